@@ -130,8 +130,7 @@ agent_init(struct agent *agent)
     locks = mu_text_make(arena, "%s/schedules", settings.state_folder);
     (void)mkdir(locks, 0700);
     for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
-        agent->forms[i].series =
-            mu_series_name_join(arena, agent->id, agent->clone_nodes[i]);
+        agent->forms[i].series = mu_series_name_join(arena, agent->id, agent->clone_nodes[i]);
         agent->locks[i] = mu_text_make(arena, "%s/%s", locks, agent->forms[i].series);
     }
 }
@@ -153,8 +152,10 @@ is_startable_zone(const char *name)
     bool has_file = mu_zone_has_file(name);
 
     if (has_file && !mu_zone_database.exists(name)) {
-        syslog(LOG_WARNING, "\"%s\" is not a time zone, so a schedule uses UTC; run "
-                            "\"muster verify\"", name);
+        syslog(LOG_WARNING,
+               "\"%s\" is not a time zone, so a schedule uses UTC; run "
+               "\"muster verify\"",
+               name);
     }
     return has_file;
 }
@@ -240,15 +241,12 @@ start(struct agent *agent)
         return OCF_SUCCESS;
     }
     if (pipe(ends) < 0) {
-        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s",
-                      strerror(errno));
+        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s", strerror(errno));
     }
     pid = mu_spawn_fork(&(struct mu_spawn_worker){
-        .options = {
-            MU_SPAWN_DETACHED, .closes_fds = true, .kept_fd = ends[1], .directory = "/"}});
+        .options = {MU_SPAWN_DETACHED, .closes_fds = true, .kept_fd = ends[1], .directory = "/"}});
     if (pid < 0) {
-        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s",
-                      strerror(-pid));
+        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s", strerror(-pid));
     }
     if (pid == 0) {
         timer_process_run(agent, ends[1]);
@@ -257,8 +255,7 @@ start(struct agent *agent)
     size = read(ends[0], &byte, 1);
     (void)close(ends[0]);
     return size == 1 ? OCF_SUCCESS
-                     : refuse(OCF_ERR_GENERIC, "cannot write and lock \"%s\"",
-                              agent->locks[0]);
+                     : refuse(OCF_ERR_GENERIC, "cannot write and lock \"%s\"", agent->locks[0]);
 }
 
 /* The process first: without it no run starts here any more. The timeout of the operation

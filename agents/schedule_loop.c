@@ -34,8 +34,7 @@ void
 mu_schedule_loop_pause(int64_t span_ms)
 {
     (void)nanosleep(
-        &(struct timespec){.tv_sec = span_ms / 1000, .tv_nsec = span_ms % 1000 * 1000000},
-        NULL);
+        &(struct timespec){.tv_sec = span_ms / 1000, .tv_nsec = span_ms % 1000 * 1000000}, NULL);
 }
 
 /* Asks until there is a result, and logs each refusal once. Takes the reference; returns a
@@ -79,8 +78,8 @@ jobs_refresh(struct loop *loop)
     const char *calendar;
 
     json_decref(loop->answer);
-    loop->answer =
-        daemon_request(loop, json_pack("{s:s, s:s}", "request", "jobs", "schedule", loop->timer->series));
+    loop->answer = daemon_request(
+        loop, json_pack("{s:s, s:s}", "request", "jobs", "schedule", loop->timer->series));
     rows = json_object_get(loop->answer, "series");
     newest = json_object_get(loop->answer, "newest_due_ms");
     calendar = mu_field_text(json_array_get(rows, 0), "calendar");

@@ -46,26 +46,26 @@ struct mu_driver {
     struct mu_loop_timer deadline; /* The deadline of the core. */
     struct mu_loop_timer changed;  /* Subscribers are told. */
     struct mu_loop_timer job_check;
-    struct mu_loop_timer stand;    /* Passes the cluster's health to the alerts. */
-    struct mu_loop_timer work;     /* Requests wait in the queue. */
-    struct mu_loop_timer trim;     /* The heap may be larger than needed. */
-    struct mu_loop_timer again;    /* The nodelist has changed. */
+    struct mu_loop_timer stand; /* Passes the cluster's health to the alerts. */
+    struct mu_loop_timer work;  /* Requests wait in the queue. */
+    struct mu_loop_timer trim;  /* The heap may be larger than needed. */
+    struct mu_loop_timer again; /* The nodelist has changed. */
     struct mu_request_queue requests;
     struct mu_fence_checks *fence_checks;
     struct mu_fence_watch *fence_watch;
     struct mu_drills *drills;
     struct mu_readings_keeper *readings;
     struct mu_load_sampler *sampler;
-    uint64_t next_request;       /* Number of the next request of a client. */
-    struct mu_instant now;       /* Of the newest event. */
-    struct mu_zone zone;         /* The zone of this machine, */
-    struct mu_instant zone_due;  /* until it is looked at again. */
-    uint32_t node_id;            /* Ours, since BOOT. */
-    struct mu_digest map_digest; /* Of the nodelist that the core has. */
-    bool is_renamed; /* The cluster has another name than at BOOT. */
+    uint64_t next_request;               /* Number of the next request of a client. */
+    struct mu_instant now;               /* Of the newest event. */
+    struct mu_zone zone;                 /* The zone of this machine, */
+    struct mu_instant zone_due;          /* until it is looked at again. */
+    uint32_t node_id;                    /* Ours, since BOOT. */
+    struct mu_digest map_digest;         /* Of the nodelist that the core has. */
+    bool is_renamed;                     /* The cluster has another name than at BOOT. */
     char cluster_name[MU_NAME_SIZE_MAX]; /* Corosync's; empty when none. */
-    struct mu_identity identity; /* Of the cluster, since BOOT. */
-    uint32_t device_votes;       /* Taken from the quorum device by a forced start. */
+    struct mu_identity identity;         /* Of the cluster, since BOOT. */
+    uint32_t device_votes;               /* Taken from the quorum device by a forced start. */
     struct mu_ring_contest contest;
     int64_t round_ms; /* Corosync's token and consensus timeouts; 0: not known yet. */
     bool is_booted;

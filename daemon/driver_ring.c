@@ -36,8 +36,7 @@ map_digest(const struct mu_ring_map *map)
     mu_arena_init(&arena, 1 << 20);
     mu_text_buffer_init(&text, &arena);
     for (uint32_t i = 0; i < map->nodes_count; i++) {
-        mu_text_buffer_add(&text, "%u %s\n", map->nodes[i].id,
-                           map->nodes[i].name);
+        mu_text_buffer_add(&text, "%u %s\n", map->nodes[i].id, map->nodes[i].name);
     }
     digest = mu_digest_of(text.data, text.length);
     mu_arena_done(&arena);
@@ -60,8 +59,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .nodelist = map->nodes,
                 .nodelist_count = map->nodes_count,
                 .allows_minority = map->allows_minority,
-                .cluster_name =
-                    map->cluster_name[0] == '\0' ? NULL : map->cluster_name,
+                .cluster_name = map->cluster_name[0] == '\0' ? NULL : map->cluster_name,
                 .epoch = driver->content.epoch,
                 .config = driver->content.config,
                 .steps = driver->content.steps,
@@ -87,8 +85,8 @@ static void
 nodelist_event_send(struct mu_driver *driver, const struct mu_ring_map *map)
 {
     mu_driver_step(driver, &(struct mu_event){
-                            .type = MU_EVENT_NODELIST,
-                            .nodelist = {map->nodes, map->nodes_count, map->allows_minority}});
+                               .type = MU_EVENT_NODELIST,
+                               .nodelist = {map->nodes, map->nodes_count, map->allows_minority}});
 }
 
 /* The coordinator announces the nodes at once. One of an older version waits for the
@@ -112,8 +110,7 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
     nodelist_event_send(driver, map);
     mu_loop_timer_arm(
         &driver->again,
-        mu_instant_after(mu_clock_now(),
-                         VIEW_DELAY_MS + (int64_t)before * AGAIN_DELAY_MS));
+        mu_instant_after(mu_clock_now(), VIEW_DELAY_MS + (int64_t)before * AGAIN_DELAY_MS));
 }
 
 /* Retires the state; the daemon then starts again with an empty directory. */
@@ -126,8 +123,7 @@ state_retire(struct mu_driver *driver, const char *why)
     mu_recording_free(driver->recording); /* Its files move with the state. */
     driver->recording = NULL;
     if (mu_retire_state(driver->config.settings->state_folder, path, &err) < 0) {
-        mu_log(MU_TRACE_ERROR, "%s, and the state cannot be moved aside: %s",
-               why, err.text);
+        mu_log(MU_TRACE_ERROR, "%s, and the state cannot be moved aside: %s", why, err.text);
         mu_driver_exit(driver, MU_DRIVER_EXIT_FAILED);
         return;
     }
@@ -166,12 +162,10 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         return;
     }
     mu_keyring_save_secret(&keyring);
-    if (driver->is_booted &&
-        strcmp(driver->cluster_name, map->cluster_name) != 0) {
+    if (driver->is_booted && strcmp(driver->cluster_name, map->cluster_name) != 0) {
         driver->is_renamed = true;
     }
-    mu_text_format(driver->cluster_name, sizeof(driver->cluster_name), "%s",
-                   map->cluster_name);
+    mu_text_format(driver->cluster_name, sizeof(driver->cluster_name), "%s", map->cluster_name);
     if (!name) {
         /* The configuration identifies nodes by name, so it is unsafe to continue without one. */
         mu_log(MU_TRACE_ERROR,
@@ -184,9 +178,8 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         return;
     }
     if (!driver->is_booted) {
-        mu_log(MU_TRACE_INFO,
-               "running as node ID %u (\"%s\") of cluster \"%s\"", node_id,
-               name, map->cluster_name);
+        mu_log(MU_TRACE_INFO, "running as node ID %u (\"%s\") of cluster \"%s\"", node_id, name,
+               map->cluster_name);
         driver->node_id = node_id;
         mu_exec_node_set(driver->exec, name, node_id);
         driver->map_digest = map_digest(map);
@@ -205,8 +198,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         mu_driver_exit(driver, MU_DRIVER_EXIT_AGAIN);
         return;
     }
-    if (!driver->is_renamed &&
-        mu_digest_is_equal(map_digest(map), driver->map_digest)) {
+    if (!driver->is_renamed && mu_digest_is_equal(map_digest(map), driver->map_digest)) {
         mu_log(MU_TRACE_INFO, "the Corosync nodelist is unchanged");
         nodelist_event_send(driver, map); /* The quorum options may have changed. */
         return;
@@ -259,16 +251,15 @@ on_ring_event(void *context, struct mu_event *event)
         quorum_step(driver, event->quorum);
         return;
     }
-    if (event->type == MU_EVENT_RING &&
-        mu_ring_contest_ring(&driver->contest, &event->ring)) {
+    if (event->type == MU_EVENT_RING && mu_ring_contest_ring(&driver->contest, &event->ring)) {
         quorum_step(driver, driver->contest.quorum);
     }
     mu_driver_step(driver, event);
     /* Ahead of the signal: the next message can be another node's request to leave. */
     if (driver->has_cluster_shutdown) {
         driver->has_cluster_shutdown = false;
-        mu_driver_step(driver, &(struct mu_event){.type = MU_EVENT_SHUTDOWN,
-                                               .is_cluster_shutdown = true});
+        mu_driver_step(driver,
+                       &(struct mu_event){.type = MU_EVENT_SHUTDOWN, .is_cluster_shutdown = true});
     }
 }
 

@@ -36,8 +36,8 @@ event_make(unsigned kind, struct mu_span bytes, struct mu_arena *arena)
 
     if (kind == KIND_SIGNED || kind == KIND_RAW) {
         return (struct mu_guard_event){.type = MU_GUARD_EVENT_DATAGRAM,
-                                       .datagram.bytes = kind == KIND_RAW ? bytes
-                                                                          : sign(bytes, arena)};
+                                       .datagram.bytes =
+                                           kind == KIND_RAW ? bytes : sign(bytes, arena)};
     }
     if (kind == KIND_ORDER && mu_guard_decode_order(bytes, arena, &order)) {
         return (struct mu_guard_event){.type = MU_GUARD_EVENT_ORDER, .order = &order};

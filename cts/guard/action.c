@@ -214,15 +214,15 @@ change(struct machine *machine, const struct action *action)
 
     config_change(&world.config);
     world_trace(NULL, "on %d, %u nodes, witness %u, key %u, %u disks from %u, outage %lld ms",
-               config->is_on, config->nodes_count, config->witness, config->key,
-               config->disks_count, config->first_disk, (long long)config->outage_ms);
+                config->is_on, config->nodes_count, config->witness, config->key,
+                config->disks_count, config->first_disk, (long long)config->outage_ms);
     if (config->witness != 0) {
         machine_boot(network_witness(config));
     }
     for (uint32_t i = 0; i < world.nodes_count; i++) {
-        action_plan(world_between(0, i != machine->index && world_chance(50) ? action->duration_ms
-                                                                             : 20),
-                    (struct action){ACTION_CONFIGURE, i, 0, 0});
+        action_plan(
+            world_between(0, i != machine->index && world_chance(50) ? action->duration_ms : 20),
+            (struct action){ACTION_CONFIGURE, i, 0, 0});
     }
 }
 
@@ -309,7 +309,7 @@ action_perform(const struct action *action)
         action_plan(machine->calm_ms - world.now_ms, *action);
     } else if (action->machine < NODES_MAX || !kinds[action->type].is_for_nodes) {
         world_trace(machine, "* %s (%#x, %lld ms)", kinds[action->type].name,
-                   action->other & ((1U << MACHINES_MAX) - 1), (long long)action->duration_ms);
+                    action->other & ((1U << MACHINES_MAX) - 1), (long long)action->duration_ms);
         kinds[action->type].perform(machine, action);
     }
 }

@@ -196,8 +196,8 @@ daemon_take_report(struct machine *machine)
 
     mu_guard_make_report(machine->guard, &world.arena, &report);
     world_trace(machine, "report: state %u, bound %d, holding %d, lease %u, lapsed %d; %s",
-               report.state, report.is_bound, report.is_holding, (unsigned)(report.lease_id % 1000),
-               report.has_lapsed, report.problem);
+                report.state, report.is_bound, report.is_holding,
+                (unsigned)(report.lease_id % 1000), report.has_lapsed, report.problem);
     for (uint32_t i = 0; i < report.proofs_count; i++) {
         for (uint32_t k = 0; k < NODES_MAX; k++) {
             const struct fencing *fencing = &machine->daemon.fencings[k];

@@ -37,9 +37,9 @@ disk_handle(const struct event *event)
     for (uint32_t i = 0; i < NODES_MAX; i++) {
         if (disk->rows[i].pill != before[i]) {
             world_trace(machine, "%s n%u on disk %u",
-                       disk->rows[i].pill == MU_GUARD_PILL_NONE ? "clears the mailbox of"
-                                                                : "poisons",
-                       i + 1, exchange->disk);
+                        disk->rows[i].pill == MU_GUARD_PILL_NONE ? "clears the mailbox of"
+                                                                 : "poisons",
+                        i + 1, exchange->disk);
         }
     }
     exchange_continue(machine, exchange);

@@ -292,7 +292,7 @@ trap_spring(struct machine *machine)
     }
     trap->is_set = false;
     world_trace(machine, "the guard stops for %lld ms before an effect of type %u",
-               (long long)trap->duration_ms, trap->before);
+                (long long)trap->duration_ms, trap->before);
     if (world.is_rough && world_chance(60)) {
         action_plan(trap->duration_ms + world_between(2, 20),
                     (struct action){ACTION_STALL, machine->index, 0, 4 * world.config.outage_ms});

@@ -38,12 +38,11 @@ voter_add(struct mu_guard_terms *terms, char *word)
     mu_assert(colon);
     *colon = '\0';
     terms->voters_count++;
-    *voter = (struct mu_guard_voter){
-        .id = equals ? MU_GUARD_WITNESS_ID : terms->voters_count,
-        .weight = equals ? 1 : 2,
-        .addresses = {{.ip = {[10] = 0xff, [11] = 0xff},
-                       .port = (uint16_t)strtol(colon + 1, NULL, 10)}},
-        .addresses_count = 1};
+    *voter = (struct mu_guard_voter){.id = equals ? MU_GUARD_WITNESS_ID : terms->voters_count,
+                                     .weight = equals ? 1 : 2,
+                                     .addresses = {{.ip = {[10] = 0xff, [11] = 0xff},
+                                                    .port = (uint16_t)strtol(colon + 1, NULL, 10)}},
+                                     .addresses_count = 1};
     (void)mu_text_format(voter->name, sizeof(voter->name), equals ? "witness" : "n%u", voter->id);
     mu_assert(inet_pton(AF_INET, equals ? equals + 1 : word, voter->addresses[0].ip + 12) == 1);
 }

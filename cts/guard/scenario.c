@@ -8,10 +8,10 @@
 #include "cts/guard/world.h"
 
 static const int64_t ARMING_MS = 1500;
-static const int64_t SETTLING_MS = 1100; /* After a change, renewals are more frequent. */
+static const int64_t SETTLING_MS = 1100;  /* After a change, renewals are more frequent. */
 static const int64_t RECOVERY_MS = 45000; /* Two stalls in a row can outlast the repair. */
-static const int64_t PROMPT_MS = 200; /* A restart by systemd. */
-static const int64_t SLACK_MS = 200;  /* A few rounds of requests. */
+static const int64_t PROMPT_MS = 200;     /* A restart by systemd. */
+static const int64_t SLACK_MS = 200;      /* A few rounds of requests. */
 static const int64_t STOP_MS = 2 * (int64_t)TICK_MS; /* Until the guard knows of a stop. */
 static const uint32_t ALL = UINT32_MAX;
 
@@ -278,8 +278,8 @@ death_plan(void)
 
     world.spared = ~(run.doomed = 1U << run.target);
     run.check = proofs_check;
-    action_plan(start_ms, (struct action){types[world_below(3)], run.target, 0,
-                                          proof_ms() + TICK_MS});
+    action_plan(start_ms,
+                (struct action){types[world_below(3)], run.target, 0, proof_ms() + TICK_MS});
     action_plan(start_ms + world_between(0, world.config.outage_ms),
                 (struct action){ACTION_FENCE, run.target, run.executor,
                                 world_chance(50) ? 0 : RECOVERY_MS});
@@ -485,8 +485,8 @@ scenario_begin(uint64_t seed)
     config->disks_count = world_chance(world.nodes_count == 2 ? 55 : 25) ? 1 + world_below(3) : 0;
     config->witness = world_chance(15) || (world.nodes_count == 2 && config->disks_count == 0);
     world_trace(NULL, "%s: %u nodes, witness %u, %u disks, outage %lld ms", run.scenario->name,
-               config->nodes_count, config->witness, config->disks_count,
-               (long long)config->outage_ms);
+                config->nodes_count, config->witness, config->disks_count,
+                (long long)config->outage_ms);
     for (uint32_t i = 0; i < MACHINES_MAX; i++) {
         machine_make(i);
         if (i < world.nodes_count || &world.machines[i] == network_witness(config)) {
@@ -507,12 +507,12 @@ laggard_find(void)
         int64_t least_ms = machine->watchdog.least_ms;
         bool is_voter = i < world.config.nodes_count;
 
-        if (is_voter && (report->state != MU_GUARD_ARMED ||
-                         report->outage_ms != (world.config.outage_ms > least_ms
-                                                   ? world.config.outage_ms
-                                                   : least_ms) ||
-                         (machine->wants_work && !machine->is_running &&
-                          (run.stage != ARMING || !machine->daemon.has_launch)))) {
+        if (is_voter &&
+            (report->state != MU_GUARD_ARMED ||
+             report->outage_ms !=
+                 (world.config.outage_ms > least_ms ? world.config.outage_ms : least_ms) ||
+             (machine->wants_work && !machine->is_running &&
+              (run.stage != ARMING || !machine->daemon.has_launch)))) {
             return machine;
         }
         run.wait_ms = report->wait_ms > run.wait_ms ? report->wait_ms : run.wait_ms;

@@ -60,8 +60,8 @@ END_TEST
 
 START_TEST(a_set_is_blocking_exactly_if_the_rest_is_no_majority)
 {
-    static const uint32_t weights[][4] = {{2, 2, 0, 0}, {2, 2, 1, 0}, {3, 2, 2, 2}, {2, 2, 2, 2},
-                                          {UINT32_MAX, UINT32_MAX, 2, 1}};
+    static const uint32_t weights[][4] = {
+        {2, 2, 0, 0}, {2, 2, 1, 0}, {3, 2, 2, 2}, {2, 2, 2, 2}, {UINT32_MAX, UINT32_MAX, 2, 1}};
 
     order.terms.voters_count = 4;
     for (uint32_t set = 0; set < 16; set++) {

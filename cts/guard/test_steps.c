@@ -123,11 +123,10 @@ boot(void)
 {
     mu_guard_free(guard);
     guard = mu_guard_new();
-    step((struct mu_guard_event){
-        .type = MU_GUARD_EVENT_BOOT,
-        .boot = {.session = (uint64_t)outside.now_ms,
-                 .record = outside.record,
-                 .memory = outside.memory}});
+    step((struct mu_guard_event){.type = MU_GUARD_EVENT_BOOT,
+                                 .boot = {.session = (uint64_t)outside.now_ms,
+                                          .record = outside.record,
+                                          .memory = outside.memory}});
 }
 
 static void

@@ -102,8 +102,8 @@ struct daemon {
     uint64_t asked_id; /* The lease whose confirmation has been sent. */
     uint64_t lease_id;
     bool has_launch;
-    int64_t launch_ms;   /* It is deferred until then. */
-    bool is_launch_void; /* The node was fenced after the launch had been decided. */
+    int64_t launch_ms;                  /* It is deferred until then. */
+    bool is_launch_void;                /* The node was fenced after the launch had been decided. */
     struct fencing fencings[NODES_MAX]; /* That it executes, by target. */
 };
 

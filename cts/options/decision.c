@@ -105,10 +105,9 @@ jobs_print(void)
     node->boot_id = "n1";
     state.is_quorate = true;
     state.is_complete = true;
-    ck_assert_msg(
-        mu_state_set_config(&state, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                            &err) == 0,
-        "%s", err.text);
+    ck_assert_msg(mu_state_set_config(
+                      &state, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, &err) == 0,
+                  "%s", err.text);
     job_submit(&state, "ann", 0, FIRST_SUBMISSION_MS);
     job_submit(&state, "root", 5, NOW_MS);
     scene = mu_job_context_make(&state, NULL, NOW_MS, &world.arena);
@@ -155,22 +154,16 @@ drill_print(void)
     struct mu_drill_site site;
     json_t *task;
 
-    world_configure(
-        &world,
-        mu_text_make(&world.arena,
-                     "primitive web ocf:heartbeat:Dummy meta %s\nproperty %s",
-                     option, option));
-    site = mu_drill_site_make(
-        mu_drill_scope_make(&world.arena, &world.snapshot), 0, 1, &world.arena);
+    world_configure(&world, mu_text_make(&world.arena,
+                                         "primitive web ocf:heartbeat:Dummy meta %s\nproperty %s",
+                                         option, option));
+    site =
+        mu_drill_site_make(mu_drill_scope_make(&world.arena, &world.snapshot), 0, 1, &world.arena);
     task = mu_drill_describe(&world.snapshot, 0, 1, &world.arena);
-    (void)printf("drills are %s\n", mu_drill_interval_ms(world.snapshot.config)
-                                        ? "due"
-                                        : "manual");
+    (void)printf("drills are %s\n", mu_drill_interval_ms(world.snapshot.config) ? "due" : "manual");
     (void)printf("the file is %s\n",
-                 mu_drill_is_accepted(&site, "file", "/etc/web") ? "accepted"
-                                                                 : "reported");
-    (void)printf("n2 examines %s files\n",
-                 *mu_drill_text(task, "files") ? "more" : "the usual");
+                 mu_drill_is_accepted(&site, "file", "/etc/web") ? "accepted" : "reported");
+    (void)printf("n2 examines %s files\n", *mu_drill_text(task, "files") ? "more" : "the usual");
     json_decref(task);
 }
 

@@ -12,33 +12,31 @@
 #include "daemon/exec/agent_fence.h"
 #include "daemon/exec/exec.h"
 #include "doc/doc.h"
-#include "model/fence_caps.h"
 #include "model/acl.h"
 #include "model/config.h"
 #include "model/device.h"
+#include "model/fence_caps.h"
 
 static int
 interval_print(struct mu_arena *arena, const char *option)
 {
     const char *value = strchr(option, '=');
-    const char *xml = mu_text_make(
-        arena,
-        "<configuration><crm_config><cluster_property_set id='o'><nvpair "
-        "id='i' name='%.*s' value='%s'/></cluster_property_set></crm_config>"
-        "<nodes/><resources><primitive id='f' class='stonith' type='x'/>"
-        "</resources><constraints/></configuration>",
-        value ? (int)(value - option) : 0, option, value ? value + 1 : "");
+    const char *xml =
+        mu_text_make(arena,
+                     "<configuration><crm_config><cluster_property_set id='o'><nvpair "
+                     "id='i' name='%.*s' value='%s'/></cluster_property_set></crm_config>"
+                     "<nodes/><resources><primitive id='f' class='stonith' type='x'/>"
+                     "</resources><constraints/></configuration>",
+                     value ? (int)(value - option) : 0, option, value ? value + 1 : "");
     const struct mu_config *config;
     struct mu_errbuf err;
     struct mu_doc *doc;
 
-    if (mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                     &doc, &err) < 0 ||
+    if (mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &doc, &err) < 0 ||
         mu_config_read(arena, doc, MU_CONFIG_STRICT, &config, &err) < 0) {
         return 1;
     }
-    (void)printf("%lld s, %lld inputs\n",
-                 (long long)mu_device_check_interval_ms(config) / 1000,
+    (void)printf("%lld s, %lld inputs\n", (long long)mu_device_check_interval_ms(config) / 1000,
                  (long long)config->options.inputs_max);
     mu_doc_free(doc);
     return 0;
@@ -56,14 +54,12 @@ asked_print(const char *option)
     struct mu_doc *cib;
     char xml[512];
 
-    if (!value || !mu_text_format(xml, sizeof(xml), form, (int)(value - option),
-                                  option, value + 1) ||
-        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                     &cib, NULL) < 0) {
+    if (!value ||
+        !mu_text_format(xml, sizeof(xml), form, (int)(value - option), option, value + 1) ||
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &cib, NULL) < 0) {
         return 1;
     }
-    (void)puts(mu_acl_is_enforced(cib, &(struct mu_acl_user){"anna", ""}) ? "yes"
-                                                                       : "no");
+    (void)puts(mu_acl_is_enforced(cib, &(struct mu_acl_user){"anna", ""}) ? "yes" : "no");
     mu_doc_free(cib);
     return 0;
 }
@@ -71,17 +67,15 @@ asked_print(const char *option)
 int
 main(int argc, char **argv)
 {
-    static const struct mu_agent_host host = {.fence_folder = "/bin",
-                                                 .helpers_folder = "/bin",
-                                                 .log_file = "none"};
+    static const struct mu_agent_host host = {
+        .fence_folder = "/bin", .helpers_folder = "/bin", .log_file = "none"};
     struct mu_pair params[32];
     struct mu_exec_request effect = {.agent_class = MU_AGENT_FENCE,
-                                    .type = "true", /* Any program. */
-                                    .op.resource = "device",
-                                    .target = "node1",
-                                    .params = params};
-    struct mu_agent_context context = {
-        .host = &host, .request = &effect, .marker = "m"};
+                                     .type = "true", /* Any program. */
+                                     .op.resource = "device",
+                                     .target = "node1",
+                                     .params = params};
+    struct mu_agent_context context = {.host = &host, .request = &effect, .marker = "m"};
     struct mu_call_request request = {.type = "true", .params = params};
     const struct mu_fence_caps caps = {0}; /* It takes whatever it is told. */
     struct mu_call calls[MU_CALLS_MAX];
@@ -116,8 +110,7 @@ main(int argc, char **argv)
     request.params_count = effect.params_count;
     count = mu_fence_caps_plan_calls(&caps, &request, calls, &err);
     for (int i = 0; i < count; i++) {
-        if (mu_agent_fence_command(&context, &calls[i], "outlet 3", &command,
-                                   &err) < 0) {
+        if (mu_agent_fence_command(&context, &calls[i], "outlet 3", &command, &err) < 0) {
             return 1;
         }
         (void)fwrite(command.input.data, 1, command.input.size, stdout);

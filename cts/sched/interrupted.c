@@ -34,15 +34,14 @@ action_text(const struct inspection *inspection, const struct mu_action *action)
 {
     const char *when = meta_of(action, "notify_type");
 
-    return mu_text_make(
-        inspection->arena, "%s %s%s%s%s on %s every %lld ms",
-        mu_plan_word(action->task, action->op.name), when ? when : "",
-        when ? " " : "", when ? meta_of(action, "notify_operation") : "",
-        action->op.resource ? action->op.resource : "",
-        action->node == MU_PLAN_NONE
-            ? "no node"
-            : inspection->snapshot->status->nodes[action->node].name,
-        (long long)action->op.interval_ms);
+    return mu_text_make(inspection->arena, "%s %s%s%s%s on %s every %lld ms",
+                        mu_plan_word(action->task, action->op.name), when ? when : "",
+                        when ? " " : "", when ? meta_of(action, "notify_operation") : "",
+                        action->op.resource ? action->op.resource : "",
+                        action->node == MU_PLAN_NONE
+                            ? "no node"
+                            : inspection->snapshot->status->nodes[action->node].name,
+                        (long long)action->op.interval_ms);
 }
 
 static int
@@ -82,8 +81,7 @@ lines_make(const struct inspection *inspection, const struct mu_plan *plan, uint
         }
     }
     if (lines.items.count > 0) {
-        qsort(lines.items.items, lines.items.count, sizeof(const char *),
-              line_cmp);
+        qsort(lines.items.items, lines.items.count, sizeof(const char *), line_cmp);
     }
     return lines;
 }
@@ -122,14 +120,11 @@ is_open(const struct inspection *inspection, const struct mu_status_notice *noti
 
     for (uint32_t i = 0; i < inspection->plan->actions_count; i++) {
         const struct mu_action *action = &inspection->plan->actions[i];
-        const char *name =
-            action->instance ? action->instance : action->op.resource;
+        const char *name = action->instance ? action->instance : action->op.resource;
 
-        if (action->kind != MU_ACTION_NODE && action->node != MU_PLAN_NONE &&
-            name &&
+        if (action->kind != MU_ACTION_NODE && action->node != MU_PLAN_NONE && name &&
             strcmp(mu_plan_task_name(action->task), notice->task) == 0 &&
-            is_first(instance, name) &&
-            is_first(node, nodes[action->node].name)) {
+            is_first(instance, name) && is_first(node, nodes[action->node].name)) {
             return true;
         }
     }
@@ -146,8 +141,7 @@ static void
 place_add(struct mu_text_buffer *text, const char *instances, const char *nodes)
 {
     mu_text_buffer_add(text, "%s%.*s@%.*s", text->length > 0 ? " " : "",
-                       (int)strcspn(instances, " "), instances,
-                       (int)strcspn(nodes, " "), nodes);
+                       (int)strcspn(instances, " "), instances, (int)strcspn(nodes, " "), nodes);
 }
 
 /* What the plan is about to tell, of which nothing has started but 'begun'. */
@@ -159,15 +153,13 @@ notices_make(const struct inspection *inspection, uint32_t begun, struct mu_stat
     status->notices_count = 0;
     for (uint32_t i = 0; i < inspection->plan->actions_count; i++) {
         const struct mu_action *action = &inspection->plan->actions[i];
-        struct mu_status_notice *notice =
-            &status->notices[status->notices_count];
+        struct mu_status_notice *notice = &status->notices[status->notices_count];
         struct mu_text_buffer about;
         struct mu_text_buffer news;
         const char *instance;
         const char *node;
 
-        if (action->task != MU_TASK_NOTIFY ||
-            action->kind == MU_ACTION_PSEUDO) {
+        if (action->task != MU_TASK_NOTIFY || action->kind == MU_ACTION_PSEUDO) {
             continue;
         }
         status->notices_count++;
@@ -179,11 +171,9 @@ notices_make(const struct inspection *inspection, uint32_t begun, struct mu_stat
         notice->task = meta_of(action, "notify_operation");
         notice->meta = action->meta;
         notice->meta_count = action->meta_count;
-        instance = meta_of(action, mu_text_make(inspection->arena,
-                                                "notify_%s_resource",
-                                                notice->task));
-        node = meta_of(action, mu_text_make(inspection->arena, "notify_%s_uname",
-                                            notice->task));
+        instance =
+            meta_of(action, mu_text_make(inspection->arena, "notify_%s_resource", notice->task));
+        node = meta_of(action, mu_text_make(inspection->arena, "notify_%s_uname", notice->task));
         mu_text_buffer_init(&about, inspection->arena);
         mu_text_buffer_add(&about, "%s", "");
         mu_text_buffer_init(&news, inspection->arena);
@@ -207,8 +197,7 @@ static const struct mu_snapshot *
 begin(const struct inspection *inspection, uint32_t begun)
 {
     const struct mu_action *action = &inspection->plan->actions[begun];
-    struct mu_snapshot *now =
-        mu_arena_copy(inspection->arena, inspection->snapshot, sizeof(*now));
+    struct mu_snapshot *now = mu_arena_copy(inspection->arena, inspection->snapshot, sizeof(*now));
     struct mu_status *status =
         mu_arena_copy(inspection->arena, inspection->snapshot->status, sizeof(*status));
     uint32_t count = status->flights_count;
@@ -218,15 +207,13 @@ begin(const struct inspection *inspection, uint32_t begun)
     if (action->task == MU_TASK_NOTIFY) {
         return now;
     }
-    status->flights =
-        mu_arena_new(inspection->arena, struct mu_status_flight, (size_t)count + 1);
+    status->flights = mu_arena_new(inspection->arena, struct mu_status_flight, (size_t)count + 1);
     for (uint32_t i = 0; i < count; i++) {
         status->flights[i] = inspection->snapshot->status->flights[i];
     }
     status->flights[status->flights_count++] = (struct mu_status_flight){
         .op_id = OP_ID,
-        .op.resource =
-            action->kind == MU_ACTION_RESOURCE ? action->op.resource : NULL,
+        .op.resource = action->kind == MU_ACTION_RESOURCE ? action->op.resource : NULL,
         .op.name = action->op.name,
         .op.interval_ms = action->op.interval_ms,
         .node = action->node,
@@ -239,8 +226,7 @@ begin(const struct inspection *inspection, uint32_t begun)
 static bool
 takes_time(const struct mu_action *action)
 {
-    return (action->kind == MU_ACTION_RESOURCE ||
-            action->kind == MU_ACTION_FENCE) &&
+    return (action->kind == MU_ACTION_RESOURCE || action->kind == MU_ACTION_FENCE) &&
            action->task != MU_TASK_CANCEL && action->task != MU_TASK_DELETE &&
            action->task != MU_TASK_LRM_DELETE;
 }
@@ -264,19 +250,16 @@ started_check(const struct inspection *inspection, uint32_t begun)
         mu_text_buffer_add(inspection->found, "interrupted: %s: it is not known\n",
                            action_text(inspection, &inspection->plan->actions[begun]));
     }
-    while (shown < SHOWN_MAX &&
-           (i < before.items.count || j < after.items.count)) {
+    while (shown < SHOWN_MAX && (i < before.items.count || j < after.items.count)) {
         int order = i == before.items.count  ? 1
                     : j == after.items.count ? -1
-                                             : strcmp(before.items.items[i],
-                                                      after.items.items[j]);
+                                             : strcmp(before.items.items[i], after.items.items[j]);
 
         if (order != 0) {
-            mu_text_buffer_add(
-                inspection->found, "interrupted: %s: %s %s\n",
-                action_text(inspection, &inspection->plan->actions[begun]),
-                order < 0 ? "no longer" : "now",
-                order < 0 ? before.items.items[i] : after.items.items[j]);
+            mu_text_buffer_add(inspection->found, "interrupted: %s: %s %s\n",
+                               action_text(inspection, &inspection->plan->actions[begun]),
+                               order < 0 ? "no longer" : "now",
+                               order < 0 ? before.items.items[i] : after.items.items[j]);
             shown++;
         }
         i += order <= 0;
@@ -300,8 +283,7 @@ ready_find(const struct inspection *inspection)
 
             for (uint32_t k = 0; k < action->after_count && may; k++) {
                 may = is_ready[action->after[k]] &&
-                      inspection->plan->actions[action->after[k]].kind ==
-                          MU_ACTION_PSEUDO;
+                      inspection->plan->actions[action->after[k]].kind == MU_ACTION_PSEUDO;
             }
             is_ready[i] |= may;
             is_moving |= may;
@@ -315,10 +297,9 @@ static const struct mu_snapshot *
 step(const struct inspection *inspection, const bool *is_ready)
 {
     uint32_t count = inspection->plan->actions_count;
-    struct mu_plan *part =
-        mu_arena_copy(inspection->arena, inspection->plan, sizeof(*part));
-    struct mu_action *actions = mu_arena_copy(
-        inspection->arena, inspection->plan->actions, count * sizeof(*actions));
+    struct mu_plan *part = mu_arena_copy(inspection->arena, inspection->plan, sizeof(*part));
+    struct mu_action *actions =
+        mu_arena_copy(inspection->arena, inspection->plan->actions, count * sizeof(*actions));
 
     part->actions = actions;
     for (uint32_t i = 0; i < count; i++) {
@@ -343,9 +324,7 @@ may_reconsider(const struct inspection *inspection)
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_params_context context = {
-            .config = config,
-            .resource = i,
-            .now_ms = inspection->snapshot->now_ms};
+            .config = config, .resource = i, .now_ms = inspection->snapshot->now_ms};
         const char *value = mu_params_meta(&context, "globally-unique", NULL);
         bool is_unique;
 
@@ -355,8 +334,7 @@ may_reconsider(const struct inspection *inspection)
     }
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         for (uint32_t k = 0; k < status->nodes[i].attributes_count; k++) {
-            if (strncmp(status->nodes[i].attributes[k].name, "master-", 7) ==
-                    0 &&
+            if (strncmp(status->nodes[i].attributes[k].name, "master-", 7) == 0 &&
                 strchr(status->nodes[i].attributes[k].name, ':')) {
                 return true; /* As agents of old say it. */
             }
@@ -385,8 +363,7 @@ mu_interrupted_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             return;
         }
         is_ready = ready_find(&inspection);
-        for (uint32_t i = 0;
-             i < inspection.plan->actions_count && tried < TRIED_MAX; i++) {
+        for (uint32_t i = 0; i < inspection.plan->actions_count && tried < TRIED_MAX; i++) {
             if (is_ready[i] && takes_time(&inspection.plan->actions[i]) &&
                 !inspection.plan->actions[i].in_flight) {
                 started_check(&inspection, i);

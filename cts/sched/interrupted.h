@@ -12,8 +12,7 @@
 
 /* Appends a line to 'found' for each difference. The cluster is looked at on its
  * way until nothing is left to be done, a few operations at each step. */
-void mu_interrupted_check(struct mu_arena *arena,
-                          const struct mu_snapshot *snapshot,
+void mu_interrupted_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                           struct mu_text_buffer *found);
 
 #endif /* MU_CTS_SCHED_INTERRUPTED_H */

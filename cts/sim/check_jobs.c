@@ -32,8 +32,7 @@ is_alive(const struct mu_sim *sim, const struct mu_sim_job_run *run)
 static bool
 has_fencing(const struct mu_sim *sim)
 {
-    return sim->configs.versions_count == 0 ||
-           sim->configs.versions[0].wishes.has_fencing;
+    return sim->configs.versions_count == 0 || sim->configs.versions[0].wishes.has_fencing;
 }
 
 /* The acknowledged submission of job 'id'. Null also if several ask for one due time. */
@@ -160,8 +159,7 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
     for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
         const struct mu_sim_job_run *other = &sim->jobs.runs[i];
 
-        if (other->job != run->job || other->part != run->part ||
-            other->how == MU_JOB_REFUSED) {
+        if (other->job != run->job || other->part != run->part || other->how == MU_JOB_REFUSED) {
             continue;
         }
         if (is_alive(sim, other) && has_fencing(sim)) {
@@ -177,8 +175,7 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
             mu_sim_fail(sim, "J4: part %" PRIu64 ".%" PRIu32 " is begun twice", run->job,
                         run->part);
         }
-        if (other->is_taken && other->how == MU_JOB_EXITED && other->rc == 0 &&
-            has_fencing(sim)) {
+        if (other->is_taken && other->how == MU_JOB_EXITED && other->rc == 0 && has_fencing(sim)) {
             mu_sim_fail(sim,
                         "J3: part %" PRIu64 ".%" PRIu32 " has succeeded and is begun "
                         "again",
@@ -203,8 +200,8 @@ mu_check_jobs_acked(struct mu_sim *sim, uint32_t node, const struct mu_sim_job *
         return; /* It was due before, or a later one is there. */
     }
     if (!found) {
-        mu_sim_fail(sim, "J2: n%" PRIu32 " acknowledges %s, and has no job %" PRIu64,
-                    node, job->name, job->id);
+        mu_sim_fail(sim, "J2: n%" PRIu32 " acknowledges %s, and has no job %" PRIu64, node,
+                    job->name, job->id);
         return;
     }
     for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
@@ -214,8 +211,8 @@ mu_check_jobs_acked(struct mu_sim *sim, uint32_t node, const struct mu_sim_job *
             continue;
         }
         if ((other->id == job->id) != is_same_due(other, job)) {
-            mu_sim_fail(sim, "J4: %s and %s are jobs %" PRIu64 " and %" PRIu64,
-                        job->name, other->name, job->id, other->id);
+            mu_sim_fail(sim, "J4: %s and %s are jobs %" PRIu64 " and %" PRIu64, job->name,
+                        other->name, job->id, other->id);
         }
     }
 }
@@ -227,8 +224,7 @@ are_actions_equal(const struct mu_action *a, const struct mu_action *b)
            a->op.interval_ms == b->op.interval_ms && a->timeout_ms == b->timeout_ms &&
            a->priority == b->priority && a->in_flight == b->in_flight &&
            mu_text_equal_or_null(a->op.resource, b->op.resource) &&
-           mu_text_equal_or_null(a->op.name, b->op.name) &&
-           a->after_count == b->after_count &&
+           mu_text_equal_or_null(a->op.name, b->op.name) && a->after_count == b->after_count &&
            (a->after_count == 0 ||
             memcmp(a->after, b->after, a->after_count * sizeof(*a->after)) == 0);
 }
@@ -317,10 +313,9 @@ mu_check_jobs_end(struct mu_sim *sim, uint32_t node)
         const struct mu_sim_job *asked = &sim->jobs.asked[i];
         const struct mu_job *job = mu_job_table_find(jobs, asked->id);
 
-        if (asked->id != 0 &&
-            (!job || (!*asked->series && strcmp(job->name, asked->name) != 0))) {
-            mu_sim_fail(sim, "J2: n%" PRIu32 " has lost job %" PRIu64 " (%s)", node,
-                        asked->id, asked->name);
+        if (asked->id != 0 && (!job || (!*asked->series && strcmp(job->name, asked->name) != 0))) {
+            mu_sim_fail(sim, "J2: n%" PRIu32 " has lost job %" PRIu64 " (%s)", node, asked->id,
+                        asked->name);
         }
     }
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {

@@ -42,8 +42,7 @@ is_started_elsewhere(const struct mu_state *state, const struct mu_pending_op *s
 /* Whether it could just as well run on: it does its work, there alone, on a node
  * that stays. */
 static bool
-is_healthy(struct mu_sim *sim, const struct mu_state *state,
-           const struct mu_pending_op *stop)
+is_healthy(struct mu_sim *sim, const struct mu_state *state, const struct mu_pending_op *stop)
 {
     uint32_t resource = mu_sim_agent_resource(sim, stop->op.resource);
     struct mu_state_history_cursor cursor = {0};
@@ -65,8 +64,7 @@ is_healthy(struct mu_sim *sim, const struct mu_state *state,
         }
     }
     return sim->agents.instances[stop->node_id][resource].is_active &&
-           !sim->agents.has_op_failed[stop->node_id] &&
-           mu_sim_config_is_independent(sim, resource);
+           !sim->agents.has_op_failed[stop->node_id] && mu_sim_config_is_independent(sim, resource);
 }
 
 void
@@ -78,12 +76,10 @@ mu_check_moves(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
     for (uint32_t i = 0; is_next && i < state->pending_ops_count; i++) {
         const struct mu_pending_op *stop = &state->pending_ops[i];
         bool is_new = stop->task == MU_TASK_STOP && stop->node_id == node &&
-                      stop->op.resource[0] == 'p' &&
-                      stop->op_id >= before->next_op_id;
+                      stop->op.resource[0] == 'p' && stop->op_id >= before->next_op_id;
         const struct mu_state_action *fencing = is_new ? fencing_find(state) : NULL;
 
-        if (fencing && is_started_elsewhere(state, stop) &&
-            is_healthy(sim, state, stop)) {
+        if (fencing && is_started_elsewhere(state, stop) && is_healthy(sim, state, stop)) {
             mu_sim_fail(sim,
                         "L2: n%" PRIu32 " stops %s for a move that has to wait for the "
                         "fencing of n%" PRIu32,

@@ -123,8 +123,8 @@ void
 mu_check_remote_fenced(struct mu_sim *sim, uint32_t machine, const char *how)
 {
     struct mu_sim_machine *self = &sim->remotes.machines[machine];
-    bool is_healthy = self->daemon && (self->troubled_us == 0 ||
-                                       sim->world.now_us - self->troubled_us > GRUDGE_US);
+    bool is_healthy = self->daemon &&
+                      (self->troubled_us == 0 || sim->world.now_us - self->troubled_us > GRUDGE_US);
 
     if (sim->remotes.stage != MU_SIM_REMOTE_STAGE_FAULTS && !self->is_dead) {
         mu_sim_fail(sim, "R4: the loss of another node has %s %s", how ? "fenced" : "reset",
@@ -245,8 +245,8 @@ stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *sta
                            node->remote.lease_wait_ms == 0 &&
                            (sim->options.device != MU_SIM_LEASE_DEVICE_WORKS || !has_fencing(sim));
 
-        if (is_stranded && (node->remote.is_condemned ||
-                            was_ever_unconfigured(sim, MU_SIM_REMOTE_FIRST + i))) {
+        if (is_stranded &&
+            (node->remote.is_condemned || was_ever_unconfigured(sim, MU_SIM_REMOTE_FIRST + i))) {
             mu_sim_remote_power_off(sim, MU_SIM_REMOTE_FIRST + i);
             (void)mu_sim_client_ask(sim, member, &event);
         }

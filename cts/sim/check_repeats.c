@@ -12,7 +12,7 @@
 #include "replica/state.h"
 
 enum {
-    OPS_MAX = 12,     /* Of one kind, on one node, for one resource. */
+    OPS_MAX = 12,      /* Of one kind, on one node, for one resource. */
     NOTIFIES_MAX = 60, /* A clone is told of each of its instances. */
     PLANS_MAX = 150,
 };
@@ -24,16 +24,15 @@ mu_check_repeats_note_change(struct mu_sim *sim)
 }
 
 void
-mu_check_repeats_op(struct mu_sim *sim, uint32_t node, const char *resource,
-                    const char *op_name, const char *target)
+mu_check_repeats_op(struct mu_sim *sim, uint32_t node, const char *resource, const char *op_name,
+                    const char *target)
 {
     char key[128];
     struct mu_digest digest;
     struct mu_check_repeat *slot;
     uint32_t most = strcmp(op_name, "notify") == 0 ? NOTIFIES_MAX : OPS_MAX;
 
-    (void)snprintf(key, sizeof(key), "%" PRIu32 "/%s/%s/%s", node, resource,
-                   op_name, target);
+    (void)snprintf(key, sizeof(key), "%" PRIu32 "/%s/%s/%s", node, resource, op_name, target);
     digest = mu_digest_of(key, strlen(key));
     slot = &sim->checks.repeats[digest.low % MU_CHECK_REPEATS];
     if (slot->key != digest.low || slot->news != sim->checks.news_count) {
@@ -43,8 +42,7 @@ mu_check_repeats_op(struct mu_sim *sim, uint32_t node, const char *resource,
         mu_sim_fail(sim,
                     "L1: n%" PRIu32 " begins to %s %s%s%s for the %" PRIu32
                     "th time since anything happened",
-                    node, op_name, resource, *target ? " of " : "", target,
-                    slot->count);
+                    node, op_name, resource, *target ? " of " : "", target, slot->count);
     }
 }
 
@@ -66,8 +64,7 @@ is_all_known(const struct mu_state *state)
         }
     }
     return state->is_quorate && state->pending_ops_count == 0 && state->config &&
-           state->config->options.fencing_enabled &&
-           !state->config->options.maintenance_mode;
+           state->config->options.fencing_enabled && !state->config->options.maintenance_mode;
 }
 
 /* The second plan for one state that begins nothing, because the kernel refuses it, will
@@ -95,17 +92,15 @@ stalemate_check(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
 }
 
 void
-mu_check_repeats_plan(struct mu_sim *sim, uint32_t node,
-                      const struct mu_state *state)
+mu_check_repeats_plan(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
 {
     struct mu_check_plans *plans = &sim->checks.plans;
 
     /* Another epoch may be that of another state, which counts again; who wakes
      * up sees in a moment what the others have taken long for. */
     if (plans->epoch != state->epoch) {
-        *plans = (struct mu_check_plans){.epoch = state->epoch,
-                                         .newest = state->plan_number,
-                                         .since = state->plan_number};
+        *plans = (struct mu_check_plans){
+            .epoch = state->epoch, .newest = state->plan_number, .since = state->plan_number};
     }
     if (state->plan_number <= plans->newest) {
         return;
@@ -117,9 +112,7 @@ mu_check_repeats_plan(struct mu_sim *sim, uint32_t node,
         plans->since = state->plan_number;
     }
     if (state->plan_number - plans->since > PLANS_MAX) {
-        mu_sim_fail(sim,
-                    "L1: n%" PRIu32 " has seen %" PRIu64
-                    " plans since anything happened",
+        mu_sim_fail(sim, "L1: n%" PRIu32 " has seen %" PRIu64 " plans since anything happened",
                     node, state->plan_number - plans->since);
     }
 }

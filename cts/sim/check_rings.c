@@ -24,14 +24,12 @@ static void
 note_newest(struct mu_check *checks, const struct mu_state *state)
 {
     uint64_t index = mu_state_sequence(state);
-    bool is_same = mu_state_epoch_known(state->epoch) ==
-                   mu_state_epoch_known(checks->newest_epoch);
+    bool is_same = mu_state_epoch_known(state->epoch) == mu_state_epoch_known(checks->newest_epoch);
 
     if (state->epoch > checks->newest_epoch) {
         checks->newest_epoch = state->epoch;
-        checks->newest_index = is_same && checks->newest_index > index
-                                   ? checks->newest_index
-                                   : index;
+        checks->newest_index =
+            is_same && checks->newest_index > index ? checks->newest_index : index;
     } else if (is_same && index > checks->newest_index) {
         checks->newest_index = index;
     }
@@ -44,9 +42,8 @@ are_together(const struct mu_sim *sim, uint32_t a, uint32_t b)
     const struct mu_sim_node *left = &sim->nodes[a];
     const struct mu_sim_node *right = &sim->nodes[b];
 
-    return left->core && right->core && !left->is_frozen &&
-           !right->is_frozen && left->ring_number != 0 &&
-           left->ring_number == right->ring_number &&
+    return left->core && right->core && !left->is_frozen && !right->is_frozen &&
+           left->ring_number != 0 && left->ring_number == right->ring_number &&
            mu_sim_ring_is_stable(sim, a) && mu_sim_ring_is_stable(sim, b);
 }
 
@@ -103,8 +100,7 @@ note_speech(struct mu_sim *sim, uint32_t node, const struct mu_msg *msg)
         sim->checks.stored[node] =
             (struct mu_check_stored){hello.durable_epoch, hello.durable_index};
     } else if (msg->type == MU_MSG_EXCLUDE &&
-               mu_body_decode(&sim->checks.scratch, msg->body, mu_body_exclude,
-                              &exclude) &&
+               mu_body_decode(&sim->checks.scratch, msg->body, mu_body_exclude, &exclude) &&
                exclude.node_id <= sim->options.nodes_count) {
         sim->checks.spoken_rings[exclude.node_id] = 0;
     }
@@ -127,8 +123,7 @@ mu_check_rings_sent(struct mu_sim *sim, uint32_t node, struct mu_span bytes)
     }
     *cold = (struct mu_check_cold){0};
     if (!mu_body_decode(&sim->checks.scratch, msg.body, mu_body_view, &view) ||
-        (!view.is_cold &&
-         (is_quorate(sim, node) || mu_sim_node_is_active(sim, node)))) {
+        (!view.is_cold && (is_quorate(sim, node) || mu_sim_node_is_active(sim, node)))) {
         return; /* A view that follows the sender's own needs no choice. */
     }
     cold->epoch = view.epoch;
@@ -140,16 +135,14 @@ mu_check_rings_sent(struct mu_sim *sim, uint32_t node, struct mu_span bytes)
         bool is_known = (sim->nodes[node].group & 1U << other) != 0;
 
         if (is_known && are_together(sim, node, other) && has_newest(sim, other) &&
-            (view.is_cold || is_choosing(sim, other)) &&
-            !has_received_more(sim, node, other)) {
+            (view.is_cold || is_choosing(sim, other)) && !has_received_more(sim, node, other)) {
             cold->victim = other;
         }
     }
 }
 
 void
-mu_check_rings_step(struct mu_sim *sim, uint32_t node,
-                    const struct mu_state *state)
+mu_check_rings_step(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
 {
     const struct mu_check_cold *cold = &sim->checks.colds[node];
 
@@ -158,8 +151,7 @@ mu_check_rings_step(struct mu_sim *sim, uint32_t node,
         mu_sim_fail(sim,
                     "S5: n%" PRIu32 " starts the cluster from its %s, but n%" PRIu32
                     " has the newest state and is in the same ring",
-                    node, cold->is_cold ? "disk" : "time without quorum",
-                    cold->victim);
+                    node, cold->is_cold ? "disk" : "time without quorum", cold->victim);
         return;
     }
     if (state->is_quorate) {
@@ -179,8 +171,7 @@ is_coordinating(const struct mu_sim *sim, uint32_t node)
 void
 mu_check_rings_begin(struct mu_sim *sim)
 {
-    mu_sim_world_after(&sim->world, POLL_US,
-                       (struct mu_sim_event){.handler = on_poll});
+    mu_sim_world_after(&sim->world, POLL_US, (struct mu_sim_event){.handler = on_poll});
 }
 
 static void
@@ -190,8 +181,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
         int64_t *since_us = &sim->checks.rivals_us[node];
         uint32_t rival = 0;
 
-        for (uint32_t other = 1; is_coordinating(sim, node) && other < node;
-             other++) {
+        for (uint32_t other = 1; is_coordinating(sim, node) && other < node; other++) {
             if (is_coordinating(sim, other) && are_together(sim, node, other)) {
                 rival = other;
             }
@@ -204,8 +194,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
             mu_sim_fail(sim,
                         "S5: n%" PRIu32 " and n%" PRIu32
                         " have both coordinated one ring for %" PRId64 " s",
-                        rival, node,
-                        (sim->world.now_us - *since_us) / 1000000);
+                        rival, node, (sim->world.now_us - *since_us) / 1000000);
             return;
         }
     }

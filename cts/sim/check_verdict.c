@@ -31,8 +31,7 @@ draw_node(struct mu_sim *sim)
 const struct mu_audit_facts *
 mu_check_verdict_make_facts(struct mu_sim *sim, uint32_t judge, struct mu_arena *arena)
 {
-    struct mu_audit_facts *facts =
-        mu_arena_new(arena, struct mu_audit_facts, 1);
+    struct mu_audit_facts *facts = mu_arena_new(arena, struct mu_audit_facts, 1);
     struct mu_audit_fault *faults =
         mu_arena_new(arena, struct mu_audit_fault, sim->options.nodes_count);
     bool is_broken =
@@ -42,8 +41,7 @@ mu_check_verdict_make_facts(struct mu_sim *sim, uint32_t judge, struct mu_arena 
         faults[node - 1] = (struct mu_audit_fault){
             .node = sim->nodes[node].name,
             .fencing = is_broken ? "its check fails" : NULL,
-            .disk =
-                sim->nodes[node].disk.is_failed ? "its disk has failed" : NULL};
+            .disk = sim->nodes[node].disk.is_failed ? "its disk has failed" : NULL};
     }
     facts->votes = mu_sim_votes_report(sim, judge, arena);
     facts->faults = faults;
@@ -59,8 +57,7 @@ running_mask(const struct mu_sim *sim, bool is_promoted)
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         for (uint32_t i = 0; i < sim->agents.names_count; i++) {
-            const struct mu_sim_instance *instance =
-                &sim->agents.instances[node][i];
+            const struct mu_sim_instance *instance = &sim->agents.instances[node][i];
 
             if (!sim->agents.is_device[i] &&
                 (is_promoted ? instance->is_promoted : instance->is_active)) {
@@ -78,10 +75,9 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     uint64_t lost = (self->active_mask & ~running_mask(sim, false)) |
                     (self->promoted_mask & ~running_mask(sim, true));
     uint32_t node = draw_node(sim);
-    bool is_settled =
-        mu_sim_node_is_active(sim, node) &&
-        mu_core_is_at_rest(sim->nodes[node].core) &&
-        mu_core_get_state(sim->nodes[node].core)->members_count == event->tag;
+    bool is_settled = mu_sim_node_is_active(sim, node) &&
+                      mu_core_is_at_rest(sim->nodes[node].core) &&
+                      mu_core_get_state(sim->nodes[node].core)->members_count == event->tag;
 
     if (lost != 0 || !is_settled) {
         self->bad_us = sim->world.now_us;
@@ -89,10 +85,8 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     if (sim->world.now_us - self->bad_us >= CALM_US) {
         on_evaluate(sim, event);
     } else if (self->bad_us - self->crashed_us > sim->options.bound_us) {
-        mu_sim_fail(
-            sim,
-            "V1: the verdict tolerated the failure, but %s does not recover",
-            lost ? sim->agents.names[__builtin_ctzll(lost)] : "the cluster");
+        mu_sim_fail(sim, "V1: the verdict tolerated the failure, but %s does not recover",
+                    lost ? sim->agents.names[__builtin_ctzll(lost)] : "the cluster");
     } else {
         mu_sim_world_after(&sim->world, POLL_US, *event);
     }
@@ -103,8 +97,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
 static uint32_t
 draw_victims(struct mu_sim *sim, const struct mu_verdict *verdict, const struct mu_status *status)
 {
-    uint32_t count =
-        (uint32_t)mu_sim_world_draw(&sim->prng, 1, verdict->tolerates + 1);
+    uint32_t count = (uint32_t)mu_sim_world_draw(&sim->prng, 1, verdict->tolerates + 1);
     uint32_t mask = 0;
 
     for (uint32_t i = 0; i < count && i < verdict->tolerates; i++) {
@@ -139,8 +132,8 @@ on_evaluate(struct mu_sim *sim, const struct mu_sim_event *event)
         return;
     }
     mu_arena_reset(arena);
-    snapshot = mu_core_make_snapshot(sim->nodes[judge].core, arena,
-                                     mu_sim_node_wall_ms(sim, judge));
+    snapshot =
+        mu_core_make_snapshot(sim->nodes[judge].core, arena, mu_sim_node_wall_ms(sim, judge));
     facts = mu_check_verdict_make_facts(sim, judge, arena);
     verdict = mu_verdict_assess(arena, mu_audit_make_with(arena, snapshot, facts)).verdict;
     mu_sim_story_tell(sim, judge, "verdict: %s", verdict->text);
@@ -151,16 +144,14 @@ on_evaluate(struct mu_sim *sim, const struct mu_sim_event *event)
     self->crashed_us = self->bad_us = sim->world.now_us;
     sim->ring.votes.before_mask = 0;
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        sim->ring.votes.before_mask |= (uint32_t)!sim->nodes[node].is_dead
-                                       << node;
+        sim->ring.votes.before_mask |= (uint32_t)!sim->nodes[node].is_dead << node;
         if (victims >> node & 1) {
             mu_sim_node_destroy(sim, node);
         }
         left += !sim->nodes[node].is_dead;
     }
     if (left == 0) {
-        mu_sim_fail(sim,
-                    "V1: the verdict tolerated the failure of the last node");
+        mu_sim_fail(sim, "V1: the verdict tolerated the failure of the last node");
     }
     sim->is_finished = victims == 0;
     mu_sim_world_after(&sim->world, POLL_US,
@@ -178,11 +169,10 @@ mu_check_verdict_begin(struct mu_sim *sim)
     if (mu_sim_world_chance(&sim->prng, 100)) {
         mu_sim_story_tell(sim, 0, "fencing fails for good");
         sim->checks.verdict.is_fencing_broken = true;
-        mu_sim_agent_trouble(
-            sim, &(struct mu_sim_trouble){.until_us = INT64_MAX,
-                                          .kind = MU_SIM_TROUBLE_FAIL,
-                                          .resource = UINT32_MAX,
-                                          .op_name = "fence"});
+        mu_sim_agent_trouble(sim, &(struct mu_sim_trouble){.until_us = INT64_MAX,
+                                                           .kind = MU_SIM_TROUBLE_FAIL,
+                                                           .resource = UINT32_MAX,
+                                                           .op_name = "fence"});
     }
     if (mu_sim_world_chance(&sim->prng, 200)) {
         uint32_t node = draw_node(sim);
@@ -190,6 +180,5 @@ mu_check_verdict_begin(struct mu_sim *sim)
         mu_sim_story_tell(sim, node, "its disk fails for good");
         sim->nodes[node].disk.is_failed = true;
     }
-    mu_sim_world_after(&sim->world, CALM_US,
-                       (struct mu_sim_event){.handler = on_evaluate});
+    mu_sim_world_after(&sim->world, CALM_US, (struct mu_sim_event){.handler = on_evaluate});
 }

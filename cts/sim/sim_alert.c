@@ -62,9 +62,9 @@ mu_sim_alert_update(struct mu_sim *sim, uint32_t node)
 {
     static const struct mu_zone utc;
     const struct mu_alert_context moment = {.node_id = node,
-                                           .wall_ms = mu_sim_node_wall_ms(sim, node),
-                                           .zone = &utc,
-                                           .now.ms = sim->nodes[node].now_ms};
+                                            .wall_ms = mu_sim_node_wall_ms(sim, node),
+                                            .zone = &utc,
+                                            .now.ms = sim->nodes[node].now_ms};
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
     struct mu_alert_queue *queue;
     bool is_changed;

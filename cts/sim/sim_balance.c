@@ -8,7 +8,7 @@
 enum {
     MEASURE_US = 1000000,
     LINGER_US = 10000000, /* Of the overload, after the faults. */
-    CAPACITY = 1000, /* Of CPU and of memory. */
+    CAPACITY = 1000,      /* Of CPU and of memory. */
     OTHER_MILLI = 600,
     HEAVY_MILLI = 300,
     LIGHT_MILLI = 2,
@@ -58,7 +58,8 @@ load_report(struct mu_sim *sim, uint32_t node)
             load.cpu_used_milli += milli;
         }
     }
-    if (last->generation == sim->nodes[node].generation && last->used_milli == load.cpu_used_milli &&
+    if (last->generation == sim->nodes[node].generation &&
+        last->used_milli == load.cpu_used_milli &&
         (sim->world.now_us - last->sent_us) / 1000 < MU_LOAD_HEARTBEAT_MS) {
         return;
     }

@@ -40,7 +40,8 @@ mu_sim_drill_has_override(const struct mu_sim *sim, const struct mu_state *state
 /* A move or a ban gets the first resource that can leave the origin. Returns whether any service
  * is tested. */
 static bool
-services_list(struct mu_arena *arena, const struct mu_snapshot *snapshot, struct mu_drill_record *drill)
+services_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              struct mu_drill_record *drill)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_plan *plan = mu_sched_plan(arena, snapshot, MU_SCHED_STATE);
@@ -49,11 +50,12 @@ services_list(struct mu_arena *arena, const struct mu_snapshot *snapshot, struct
     drill->services = mu_arena_new(arena, struct mu_drill_service, 2 * config->resources_count + 1);
     for (uint32_t i = 0; i < 2 * config->resources_count; i++) {
         const bool is_promoted = i % 2 == 1;
-        struct mu_drill_service one = {.id = config->resources[i / 2].id,
-                                       .top = config->resources[mu_config_outermost(config, i / 2)].id,
-                                       .is_promoted = is_promoted,
-                                       .needs_stop = is_promoted,
-                                       .has_copies = !is_promoted && mu_intent_has_copies(config, i / 2)};
+        struct mu_drill_service one = {
+            .id = config->resources[i / 2].id,
+            .top = config->resources[mu_config_outermost(config, i / 2)].id,
+            .is_promoted = is_promoted,
+            .needs_stop = is_promoted,
+            .has_copies = !is_promoted && mu_intent_has_copies(config, i / 2)};
 
         one.home = mu_drill_step_list_nodes(arena, snapshot, plan, &one, false);
         if (one.id[0] != 'p' || one.home.count == 0) {
@@ -98,10 +100,12 @@ drill_start(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
                            state->members_count == count && mu_sim_votes_tolerates(sim, origin);
     struct mu_doc *cib;
 
-    drill.method = (enum mu_drill_method)draw(sim, 0, may_fence ? MU_DRILL_FENCE : MU_DRILL_STANDBY);
+    drill.method =
+        (enum mu_drill_method)draw(sim, 0, may_fence ? MU_DRILL_FENCE : MU_DRILL_STANDBY);
     drill.timeout_ms = draw(sim, 2000, 20000);
     mu_arena_reset(arena);
-    if (!services_list(arena, mu_core_make_snapshot(sim->nodes[node].core, arena, state->wall_ms), &drill) ||
+    if (!services_list(arena, mu_core_make_snapshot(sim->nodes[node].core, arena, state->wall_ms),
+                       &drill) ||
         mu_doc_parse(state->config_xml, &cib, NULL) < 0) {
         return;
     }
@@ -110,7 +114,8 @@ drill_start(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
     sim->drill.owner = drill.owner;
     sim->drill.serial = 0;
     sim->drill.fence_target = drill.method == MU_DRILL_FENCE ? origin : 0;
-    mu_sim_story_tell(sim, node, "starts a live drill of %s, method %d", drill.origin, (int)drill.method);
+    mu_sim_story_tell(sim, node, "starts a live drill of %s, method %d", drill.origin,
+                      (int)drill.method);
     request_submit(sim, node, (struct mu_procedure_request){.node = drill.origin, .drill = drill});
 }
 
@@ -133,7 +138,8 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     if (!mu_procedure_has_drill(&state->jobs.procedures)) {
         if (mu_procedure_find(&state->jobs, state->wall_ms).kind == MU_PROCEDURE_NONE &&
             (mu_core_is_idle(sim->nodes[node].core) || draw(sim, 0, 7) == 0) &&
-            !mu_sim_drill_has_override(sim, state) && draw(sim, 0, 2 * (int64_t)sim->drill.owner) == 0) {
+            !mu_sim_drill_has_override(sim, state) &&
+            draw(sim, 0, 2 * (int64_t)sim->drill.owner) == 0) {
             drill_start(sim, node, state);
         }
     } else if (draw(sim, 0, 60) == 0) {
@@ -175,19 +181,22 @@ mu_sim_drill_check(struct mu_sim *sim, const struct mu_state *state)
     const struct mu_drill_progress *progress = &state->jobs.procedures.drill.progress;
     const struct mu_drill_outcome *outcomes = progress->outcomes;
 
-    if (state->jobs.procedures.drill.owner != sim->drill.owner || progress->serial <= sim->drill.serial) {
+    if (state->jobs.procedures.drill.owner != sim->drill.owner ||
+        progress->serial <= sim->drill.serial) {
         return;
     }
     sim->drill.serial = progress->serial;
     *mu_vec_add(&sim->world.arena, &sim->drill.expiries) = progress->until_ms;
     mu_check_repeats_note_change(sim);
-    mu_sim_story_tell(sim, 0, "the live drill is in stage %d; causes %d %d %d %d", (int)progress->stage,
-                      (int)outcomes[MU_DRILL_LEAVING].cause, (int)outcomes[MU_DRILL_AWAY].cause,
-                      (int)outcomes[MU_DRILL_RETURNING].cause, (int)outcomes[MU_DRILL_RELEASING].cause);
+    mu_sim_story_tell(sim, 0, "the live drill is in stage %d; causes %d %d %d %d",
+                      (int)progress->stage, (int)outcomes[MU_DRILL_LEAVING].cause,
+                      (int)outcomes[MU_DRILL_AWAY].cause, (int)outcomes[MU_DRILL_RETURNING].cause,
+                      (int)outcomes[MU_DRILL_RELEASING].cause);
     if (progress->stage == MU_DRILL_LEAVING && progress->is_applied) {
         mu_sim_feature_note(sim, MU_SIM_DRILL);
     }
-    if (progress->stage == MU_DRILL_DONE && outcomes[MU_DRILL_RELEASING].cause != MU_DRILL_CAUSE_REFUSED &&
+    if (progress->stage == MU_DRILL_DONE &&
+        outcomes[MU_DRILL_RELEASING].cause != MU_DRILL_CAUSE_REFUSED &&
         mu_sim_drill_has_override(sim, state)) {
         mu_sim_fail(sim, "P4: a live drill has ended, and has left an override behind");
     }

@@ -6,8 +6,8 @@
  *
  * Unlike the command, it also starts drills that cannot succeed.
  *
- * Invariant (P4): every drill ends, and leaves no override behind. Only a drill that could not change
- * the configuration, or whose record was lost, may leave its overrides to their expiry. */
+ * Invariant (P4): every drill ends, and leaves no override behind. Only a drill that could not
+ * change the configuration, or whose record was lost, may leave its overrides to their expiry. */
 
 #include <stdbool.h>
 
@@ -28,7 +28,8 @@ struct mu_sim_drill {
 
 void mu_sim_drill_init(struct mu_sim *sim);
 
-/* Starts a drill in the recovered cluster, if the faults have admitted none. Returns whether it did. */
+/* Starts a drill in the recovered cluster, if the faults have admitted none. Returns whether it
+ * did. */
 bool mu_sim_drill_advance(struct mu_sim *sim, const struct mu_state *state);
 
 /* Checks the state of a node after each message. */

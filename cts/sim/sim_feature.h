@@ -88,7 +88,8 @@ void mu_sim_feature_note(struct mu_sim *sim, enum mu_sim_feature feature);
 void mu_sim_feature_count_pairs(struct mu_sim_feature_pairs *pairs, uint32_t active);
 
 /* Returns the two features of a possible pair that has fewer than 'count_min' runs, or 0. */
-uint32_t mu_sim_feature_find_rare_pair(const struct mu_sim_feature_pairs *pairs, uint32_t count_min);
+uint32_t mu_sim_feature_find_rare_pair(const struct mu_sim_feature_pairs *pairs,
+                                       uint32_t count_min);
 
 /* Prints the table. Returns false if a possible pair has fewer than 'count_min' runs. */
 bool mu_sim_feature_report_pairs(const struct mu_sim_feature_pairs *pairs, uint32_t count_min);

@@ -175,8 +175,8 @@ mu_sim_guard_daemon_started(struct mu_sim *sim, uint32_t node)
     }
     nodes = mu_arena_new(&sim->world.arena, struct mu_site_node, sim->options.nodes_count);
     for (uint32_t i = 0; i < sim->options.nodes_count; i++) {
-        nodes[i] = (struct mu_site_node){i + 1, 1 + votes->extra[i + 1], sim->nodes[i + 1].name,
-                                         {address_of(i + 1)}, 1};
+        nodes[i] = (struct mu_site_node){
+            i + 1, 1 + votes->extra[i + 1], sim->nodes[i + 1].name, {address_of(i + 1)}, 1};
     }
     site = mu_arena_new(&sim->world.arena, struct mu_site, 1);
     *site = (struct mu_site){.nodes = nodes,
@@ -199,8 +199,8 @@ is_delivered(struct mu_sim *sim, uint32_t from, uint32_t to)
 {
     struct mu_sim_guards *guards = &sim->guards;
     int64_t now_us = sim->world.now_us;
-    bool is_lossy = now_us < guards->items[from].lossy_until_us ||
-                    now_us < guards->items[to].lossy_until_us;
+    bool is_lossy =
+        now_us < guards->items[from].lossy_until_us || now_us < guards->items[to].lossy_until_us;
 
     if (from == MU_SIM_WITNESS || to == MU_SIM_WITNESS
             ? now_us < guards->items[from + to].remote_until_us
@@ -306,9 +306,9 @@ on_opened(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     if (is_current(sim, event)) {
         step(sim, event->node,
-             (struct mu_guard_event){
-                 .type = MU_GUARD_EVENT_WATCHDOG,
-                 .watchdog.timeout_ms = sim->guards.items[event->node].timeout_ms});
+             (struct mu_guard_event){.type = MU_GUARD_EVENT_WATCHDOG,
+                                     .watchdog.timeout_ms =
+                                         sim->guards.items[event->node].timeout_ms});
     }
 }
 
@@ -413,7 +413,8 @@ step(struct mu_sim *sim, uint32_t node, struct mu_guard_event event)
             if (effect->type == MU_GUARD_EFFECT_RESET) {
                 mu_sim_story_tell(sim, node, "  guard: %s", effect->reset.cause);
                 machine_reset(sim, node,
-                              effect->reset.action == MU_GUARD_OFF ? "its guard (off)" : "its guard");
+                              effect->reset.action == MU_GUARD_OFF ? "its guard (off)"
+                                                                   : "its guard");
                 return;
             }
             if (effect->type == MU_GUARD_EFFECT_EXIT) {

@@ -48,7 +48,7 @@ struct mu_sim_guards {
     struct mu_prng prng;
     struct mu_sim_guard items[MU_SIM_NODES_MAX + 1];
     struct shared_disk disks[MU_GUARD_DISKS_MAX];
-    uint64_t next_number; /* Of sessions and connections. */
+    uint64_t next_number;        /* Of sessions and connections. */
     struct mu_guard_order order; /* Too large for the stack. */
 };
 

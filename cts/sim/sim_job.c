@@ -129,7 +129,7 @@ static struct mu_job_entry
 word_make(struct mu_sim *sim)
 {
     static const enum mu_job_control words[] = {MU_JOB_CANCEL, MU_JOB_HOLD, MU_JOB_RELEASE,
-                                             MU_JOB_RETRY};
+                                                MU_JOB_RETRY};
     struct mu_job_entry entry = {
         .type = MU_JOB_ENTRY_CONTROL, .user = "alice", .word = words[draw(sim, 0, 3)]};
 
@@ -179,8 +179,8 @@ mu_sim_job_ask(struct mu_sim *sim, uint32_t node, const struct mu_job_entry *ent
     request->job.request = request->job.client;
     request->job.entry = mu_arena_copy(&sim->world.arena, entry, sizeof(*entry));
     mu_sim_story_tell(sim, node, "user asks #%" PRIu32 ": %s %" PRIu64 " %s %" PRIu32,
-                      sim->jobs.asked_count, job->is_word ? "word about" : "submits",
-                      job->about, job->name, job->parts);
+                      sim->jobs.asked_count, job->is_word ? "word about" : "submits", job->about,
+                      job->name, job->parts);
     mu_check_repeats_note_change(sim);
     mu_sim_node_push(sim, node, request);
     return job;
@@ -193,8 +193,7 @@ on_submit(struct mu_sim *sim, const struct mu_sim_event *event)
     struct mu_job_entry entry;
 
     (void)event;
-    if (!node || !sim->clients.is_configured ||
-        sim->jobs.asked_count == MU_SIM_JOBS_MAX) {
+    if (!node || !sim->clients.is_configured || sim->jobs.asked_count == MU_SIM_JOBS_MAX) {
         return;
     }
     entry = sim->jobs.asked_count > 0 && mu_sim_world_chance(&sim->jobs.prng, 250)
@@ -214,10 +213,9 @@ mu_sim_job_reply(struct mu_sim *sim, uint32_t node, const struct mu_effect_reply
         return;
     }
     job = &sim->jobs.asked[at - 1];
-    mu_sim_story_tell(sim, node, "user hears #%" PRIu64 ": %d %s, job %" PRIu64, at,
-                      effect->error, effect->text, effect->job);
-    if (job->is_answered || job->node != node ||
-        job->generation != sim->nodes[node].generation) {
+    mu_sim_story_tell(sim, node, "user hears #%" PRIu64 ": %d %s, job %" PRIu64, at, effect->error,
+                      effect->text, effect->job);
+    if (job->is_answered || job->node != node || job->generation != sim->nodes[node].generation) {
         mu_sim_fail(sim, "J2: n%" PRIu32 " answers #%" PRIu64 " once more", node, at);
         return;
     }
@@ -269,8 +267,8 @@ end_report(struct mu_sim *sim, const struct mu_sim_job_run *run)
     struct mu_event *event = mu_arena_new(&sim->world.arena, struct mu_event, 1);
 
     event->type = MU_EVENT_JOB_END;
-    event->job_end = (struct mu_event_job_end){
-        .number = run->number, .how = run->how, .rc = run->rc};
+    event->job_end =
+        (struct mu_event_job_end){.number = run->number, .how = run->how, .rc = run->rc};
     if (run->node >= MU_SIM_REMOTE_FIRST) {
         mu_sim_remote_job_end(sim, run->node, &event->job_end);
     } else {
@@ -283,10 +281,9 @@ static void
 end_later(struct mu_sim *sim, const struct mu_sim_job_run *run, int64_t delay_us,
           enum mu_job_end_cause how)
 {
-    mu_sim_world_after(&sim->world, delay_us,
-                       (struct mu_sim_event){.handler = on_run_end,
-                                             .node = (uint32_t)how,
-                                             .tag = run->number});
+    mu_sim_world_after(
+        &sim->world, delay_us,
+        (struct mu_sim_event){.handler = on_run_end, .node = (uint32_t)how, .tag = run->number});
 }
 
 static void
@@ -303,12 +300,12 @@ on_run_end(struct mu_sim *sim, const struct mu_sim_event *event)
         run->has_ended = true;
         run->how = (enum mu_job_end_cause)event->node;
         run->rc = run->how == MU_JOB_EXITED && mu_sim_world_chance(&sim->jobs.prng, 150);
-        mu_sim_story_tell(sim, run->node, "run %" PRIu64 " ends: %d, %" PRId32,
-                          run->number, (int)run->how, run->rc);
+        mu_sim_story_tell(sim, run->node, "run %" PRIu64 " ends: %d, %" PRId32, run->number,
+                          (int)run->how, run->rc);
         mu_check_repeats_note_change(sim);
         if (run->downtime_us > 0 && run->how == MU_JOB_EXITED && run->rc == 0) {
-            (run->node < MU_SIM_REMOTE_FIRST ? mu_sim_node_reboot
-                                             : mu_sim_remote_reboot)(sim, run->node, run->downtime_us);
+            (run->node < MU_SIM_REMOTE_FIRST ? mu_sim_node_reboot : mu_sim_remote_reboot)(
+                sim, run->node, run->downtime_us);
         }
     }
     end_report(sim, run);
@@ -344,8 +341,8 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
 
     if (run) {
         if (run->node != node || run->boot != mu_sim_job_boot(sim, node)) {
-            mu_sim_fail(sim, "J1: run %" PRIu64 " begins on n%" PRIu32 ", and was on n%"
-                             PRIu32, run->number, node, run->node);
+            mu_sim_fail(sim, "J1: run %" PRIu64 " begins on n%" PRIu32 ", and was on n%" PRIu32,
+                        run->number, node, run->node);
         } else if (run->has_ended) {
             end_later(sim, run, 0, run->how);
         }
@@ -397,8 +394,7 @@ mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number)
     }
     if (run) {
         run->is_stopping = true;
-        end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 1000, KILL_US),
-                  MU_JOB_STOPPED);
+        end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 1000, KILL_US), MU_JOB_STOPPED);
     }
 }
 
@@ -411,9 +407,8 @@ mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_re
     for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
         const struct mu_sim_job_run *run = &sim->jobs.runs[i];
 
-        if (run->node == node && run->boot == mu_sim_job_boot(sim, node) &&
-            !run->has_ended && !run->is_stopping &&
-            strcmp(run->resource, exec->op.resource) == 0) {
+        if (run->node == node && run->boot == mu_sim_job_boot(sim, node) && !run->has_ended &&
+            !run->is_stopping && strcmp(run->resource, exec->op.resource) == 0) {
             mu_sim_fail(sim, "J6: n%" PRIu32 " stops %s before its run %" PRIu64, node,
                         run->resource, run->number);
         }
@@ -426,8 +421,8 @@ mu_sim_job_taken(struct mu_sim *sim, uint32_t node, uint64_t number)
     struct mu_sim_job_run *run = run_find(sim, number);
 
     if (!run || run->node != node || !run->has_ended) {
-        mu_sim_fail(sim, "J3: n%" PRIu32 " takes the end of run %" PRIu64
-                         ", which has none", node, number);
+        mu_sim_fail(sim, "J3: n%" PRIu32 " takes the end of run %" PRIu64 ", which has none", node,
+                    number);
         return;
     }
     /* An executor can keep an end while its node is fenced and the run is counted as lost. */

@@ -35,16 +35,16 @@ struct mu_sim_job { /* A submission, or a word about one. */
     bool is_once;
     const char *resource; /* To which it is bound, or empty. */
     uint32_t parts;
-    uint64_t after;  /* The job that the submission depends on; 0: none. */
+    uint64_t after; /* The job that the submission depends on; 0: none. */
     enum mu_job_after after_kind;
     int64_t retry_delay_ms;
     struct mu_job_span tasks; /* Of a word; a step of 0: the whole job. */
     uint64_t first_run;       /* Of a word: no earlier run was granted after its answer. */
-    uint32_t node;   /* Whose daemon was asked. */
+    uint32_t node;            /* Whose daemon was asked. */
     uint64_t generation;
     bool is_answered;
     int error;
-    uint64_t id;     /* As acknowledged; 0: not. */
+    uint64_t id; /* As acknowledged; 0: not. */
 };
 
 struct mu_sim_job_run {
@@ -53,8 +53,8 @@ struct mu_sim_job_run {
     uint32_t part;
     uint32_t index; /* Of that part, as the user counts. */
     bool is_once;
-    uint32_t node; /* A machine of sim_remote.h. */
-    uint64_t boot; /* Of that node. */
+    uint32_t node;        /* A machine of sim_remote.h. */
+    uint64_t boot;        /* Of that node. */
     const char *resource; /* To which its job is bound, or empty. */
     bool is_update;       /* It is the command of an update. */
     int64_t downtime_us;  /* Not 0: its success reboots the machine. */
@@ -91,8 +91,7 @@ const struct mu_sim_job *mu_sim_job_ask(struct mu_sim *sim, uint32_t node,
 void mu_sim_job_fork(struct mu_sim *sim);
 
 /* Performs MU_EFFECT_JOB_BEGIN, STOP and TAKEN. */
-void mu_sim_job_begin(struct mu_sim *sim, uint32_t node,
-                      const struct mu_effect_job *effect);
+void mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *effect);
 void mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number);
 void mu_sim_job_taken(struct mu_sim *sim, uint32_t node, uint64_t number);
 
@@ -112,11 +111,9 @@ void mu_sim_remote_job_end(struct mu_sim *sim, uint32_t machine,
                            const struct mu_event_job_end *end);
 
 /* Checks that no run still depends on the primitive that 'exec' stops. */
-void mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node,
-                           const struct mu_exec_request *exec);
+void mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *exec);
 
 /* Performs MU_EFFECT_REPLY to a request about jobs. */
-void mu_sim_job_reply(struct mu_sim *sim, uint32_t node,
-                      const struct mu_effect_reply *effect);
+void mu_sim_job_reply(struct mu_sim *sim, uint32_t node, const struct mu_effect_reply *effect);
 
 #endif /* MU_SIM_JOB_H */

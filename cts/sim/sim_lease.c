@@ -108,11 +108,11 @@ static void
 device_break(struct mu_sim *sim)
 {
     bool is_hung = sim->options.device == MU_SIM_LEASE_DEVICE_HANGS;
-    const struct mu_sim_trouble trouble = {
-        .until_us = INT64_MAX,
-        .kind = is_hung ? MU_SIM_TROUBLE_HANG : MU_SIM_TROUBLE_FAIL,
-        .resource = UINT32_MAX,
-        .op_name = "fence"};
+    const struct mu_sim_trouble trouble = {.until_us = INT64_MAX,
+                                           .kind =
+                                               is_hung ? MU_SIM_TROUBLE_HANG : MU_SIM_TROUBLE_FAIL,
+                                           .resource = UINT32_MAX,
+                                           .op_name = "fence"};
 
     if (is_hung || sim->options.device == MU_SIM_LEASE_DEVICE_FAILS) {
         mu_sim_agent_trouble(sim, &trouble);

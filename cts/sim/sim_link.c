@@ -95,15 +95,15 @@ is_passable(struct mu_sim *sim, const struct mu_sim_link *link, enum side side)
 static void
 member_deliver(struct mu_sim *sim, struct mu_sim_link *link, const struct segment *segment)
 {
-    const struct mu_event event = {
-        .type = MU_EVENT_LINK,
-        .link = {.id = link->ids[TO_MEMBER],
-                 .change = segment->change,
-                 .cluster = "sim",
-                 .bytes = segment->bytes,
-                 .fault = segment->fault,
-                 .text = segment->fault == MU_LINK_FAULT_REFUSED ? "connection refused"
-                                                                 : "connection reset"}};
+    const struct mu_event event = {.type = MU_EVENT_LINK,
+                                   .link = {.id = link->ids[TO_MEMBER],
+                                            .change = segment->change,
+                                            .cluster = "sim",
+                                            .bytes = segment->bytes,
+                                            .fault = segment->fault,
+                                            .text = segment->fault == MU_LINK_FAULT_REFUSED
+                                                        ? "connection refused"
+                                                        : "connection reset"}};
 
     if (sim->nodes[link->ends[TO_MEMBER]].generation != link->generations[TO_MEMBER]) {
         end_close(sim, link, TO_MEMBER, MU_LINK_FAULT_HANGUP);

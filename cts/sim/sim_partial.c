@@ -39,11 +39,9 @@ draw_mask(struct mu_sim *sim)
 static enum mu_sim_confinement
 draw_confinement(struct mu_sim *sim, const struct mu_sim_partial_site *site)
 {
-    return (enum mu_sim_confinement)draw(sim,
-                                         site->is_undiscovered
-                                             ? MU_SIM_CONFINED_BY_NEVER
-                                             : MU_SIM_CONFINED_BY_AGENT,
-                                         MU_SIM_CONFINED_BY_EXCLUSIVE);
+    return (enum mu_sim_confinement)draw(
+        sim, site->is_undiscovered ? MU_SIM_CONFINED_BY_NEVER : MU_SIM_CONFINED_BY_AGENT,
+        MU_SIM_CONFINED_BY_EXCLUSIVE);
 }
 
 void
@@ -58,24 +56,21 @@ mu_sim_partial_init(struct mu_sim *sim)
         site->home_mask = draw_mask(sim) | anchor_mask;
         site->installed_masks[0] = site->home_mask;
         for (uint32_t agent = 1; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
-            site->installed_masks[agent] =
-                (draw_mask(sim) & site->home_mask) | anchor_mask;
+            site->installed_masks[agent] = (draw_mask(sim) & site->home_mask) | anchor_mask;
         }
         site->is_undiscovered = chance(sim, 400);
         site->changes_agent = chance(sim, 400);
         site->may_migrate = !site->changes_agent && chance(sim, 400);
         site->lacks_program = chance(sim, 500);
         sim->configs.wishes.partials[i].exists = chance(sim, 800);
-        sim->configs.wishes.partials[i].confinement =
-            draw_confinement(sim, site);
+        sim->configs.wishes.partials[i].confinement = draw_confinement(sim, site);
     }
 }
 
 void
 mu_sim_partial_change(struct mu_sim *sim)
 {
-    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
-         i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
         const struct mu_sim_partial_site *site = &sim->partials.sites[i];
         struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
 
@@ -91,11 +86,9 @@ mu_sim_partial_change(struct mu_sim *sim)
 }
 
 void
-mu_sim_partial_write_resources(const struct mu_sim *sim,
-                               struct mu_text_buffer *text)
+mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text)
 {
-    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
-         i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
         const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
         const char *id = names[i];
 
@@ -103,21 +96,19 @@ mu_sim_partial_write_resources(const struct mu_sim *sim,
             continue;
         }
         mu_text_buffer_add(text, "<primitive id=\"%s\" %s type=\"%s\">", id,
-                           agents[self->agent].standard,
-                           agents[self->agent].type);
+                           agents[self->agent].standard, agents[self->agent].type);
         mu_text_buffer_add(text,
                            "<instance_attributes id=\"%s-params\"><nvpair "
                            "id=\"%s-for\" name=\"for\" value=\"%s\"/>"
                            "</instance_attributes>",
                            id, id, agents[self->agent].type);
-        mu_text_buffer_add(
-            text,
-            "<meta_attributes id=\"%s-meta\">"
-            "<nvpair id=\"%s-role\" name=\"target-role\" value=\"%s\"/>"
-            "<nvpair id=\"%s-live\" name=\"allow-migrate\" value=\"%s\"/>"
-            "</meta_attributes>",
-            id, id, self->is_stopped ? "Stopped" : "Started", id,
-            sim->partials.sites[i].may_migrate ? "true" : "false");
+        mu_text_buffer_add(text,
+                           "<meta_attributes id=\"%s-meta\">"
+                           "<nvpair id=\"%s-role\" name=\"target-role\" value=\"%s\"/>"
+                           "<nvpair id=\"%s-live\" name=\"allow-migrate\" value=\"%s\"/>"
+                           "</meta_attributes>",
+                           id, id, self->is_stopped ? "Stopped" : "Started", id,
+                           sim->partials.sites[i].may_migrate ? "true" : "false");
         mu_text_buffer_add(text,
                            "<operations><op id=\"%s-monitor\" name=\"monitor\" "
                            "interval=\"10s\"/></operations></primitive>",
@@ -126,31 +117,24 @@ mu_sim_partial_write_resources(const struct mu_sim *sim,
 }
 
 void
-mu_sim_partial_write_constraints(const struct mu_sim *sim,
-                                 struct mu_text_buffer *text)
+mu_sim_partial_write_constraints(const struct mu_sim *sim, struct mu_text_buffer *text)
 {
     static const char *const terms[] = {
         [MU_SIM_CONFINED_BY_BAN] = "score=\"-INFINITY\"",
-        [MU_SIM_CONFINED_BY_NEVER] =
-            "score=\"-INFINITY\" resource-discovery=\"never\"",
-        [MU_SIM_CONFINED_BY_EXCLUSIVE] =
-            "score=\"0\" resource-discovery=\"exclusive\""};
+        [MU_SIM_CONFINED_BY_NEVER] = "score=\"-INFINITY\" resource-discovery=\"never\"",
+        [MU_SIM_CONFINED_BY_EXCLUSIVE] = "score=\"0\" resource-discovery=\"exclusive\""};
 
-    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
-         i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
         const struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
 
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             bool is_home = sim->partials.sites[i].home_mask >> node & 1;
 
             if (self->exists && terms[self->confinement] &&
-                is_home ==
-                    (self->confinement == MU_SIM_CONFINED_BY_EXCLUSIVE)) {
-                mu_text_buffer_add(
-                    text,
-                    "<rsc_location id=\"%s-%s\" rsc=\"%s\" node=\"%s\" %s/>",
-                    names[i], sim->nodes[node].name, names[i],
-                    sim->nodes[node].name, terms[self->confinement]);
+                is_home == (self->confinement == MU_SIM_CONFINED_BY_EXCLUSIVE)) {
+                mu_text_buffer_add(text, "<rsc_location id=\"%s-%s\" rsc=\"%s\" node=\"%s\" %s/>",
+                                   names[i], sim->nodes[node].name, names[i], sim->nodes[node].name,
+                                   terms[self->confinement]);
             }
         }
     }
@@ -159,8 +143,7 @@ mu_sim_partial_write_constraints(const struct mu_sim *sim,
 static const struct mu_sim_partial_site *
 find_site(const struct mu_sim *sim, const char *resource)
 {
-    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
-         i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
         if (strcmp(names[i], resource) == 0) {
             return &sim->partials.sites[i];
         }
@@ -169,8 +152,7 @@ find_site(const struct mu_sim *sim, const char *resource)
 }
 
 enum mu_sim_presence
-mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
-                    const struct mu_exec_request *effect)
+mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
 {
     const struct mu_sim_partial_site *site = find_site(sim, effect->op.resource);
 
@@ -179,13 +161,12 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node,
     }
     mu_sim_feature_note(sim, MU_SIM_AGENTS);
     if (site->is_undiscovered && !(site->home_mask >> node & 1)) {
-        mu_sim_fail(
-            sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off",
-            node, effect->op.name, effect->op.resource);
+        mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off", node,
+                    effect->op.name, effect->op.resource);
     }
     if (effect->params_count == 0) {
-        mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s without its parameters",
-                    node, effect->op.name, effect->op.resource);
+        mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s without its parameters", node,
+                    effect->op.name, effect->op.resource);
     }
     for (uint32_t agent = 0; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
         if (strcmp(agents[agent].type, effect->type) == 0 &&
@@ -206,12 +187,10 @@ mu_sim_partial_check(struct mu_sim *sim, uint32_t node)
     const struct mu_state_history *row;
 
     while (sim->partials.is_played && (row = mu_state_next_history(state, &cursor))) {
-        if (row->rc == MU_RC_NOT_INSTALLED &&
-            strcmp(row->op.name, "stop") == 0 &&
+        if (row->rc == MU_RC_NOT_INSTALLED && strcmp(row->op.name, "stop") == 0 &&
             find_site(sim, row->op.resource)) {
             mu_sim_fail(sim,
-                        "S9: healthy n%" PRIu32
-                        " is to be fenced: it lacks the agent %s "
+                        "S9: healthy n%" PRIu32 " is to be fenced: it lacks the agent %s "
                         "for a stop of %s",
                         row->node_id, row->agent.type, row->op.resource);
         }
@@ -225,15 +204,12 @@ mu_sim_partial_has(const struct mu_sim *sim, const char *resource)
 }
 
 const char *
-mu_sim_partial_find_wrong(struct mu_sim *sim,
-                          const struct mu_sim_wishes *wishes)
+mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes)
 {
-    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX;
-         i++) {
+    for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
         const struct mu_sim_partial *self = &wishes->partials[i];
         uint32_t resource = mu_sim_agent_resource(sim, names[i]);
-        uint32_t installed_mask =
-            sim->partials.sites[i].installed_masks[self->agent];
+        uint32_t installed_mask = sim->partials.sites[i].installed_masks[self->agent];
         bool is_wanted = false;
         uint32_t active = 0;
 
@@ -242,11 +218,9 @@ mu_sim_partial_find_wrong(struct mu_sim *sim,
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             is_wanted |= self->exists && !self->is_stopped && installed_mask >> node & 1 &&
                          node != wishes->standby && !sim->nodes[node].is_dead;
-            active += sim->agents.instances[node][resource].is_active &&
-                      installed_mask >> node & 1;
+            active += sim->agents.instances[node][resource].is_active && installed_mask >> node & 1;
         }
-        if (active != is_wanted &&
-            (self->exists || !sim->partials.sites[i].changes_agent)) {
+        if (active != is_wanted && (self->exists || !sim->partials.sites[i].changes_agent)) {
             return names[i];
         }
     }

@@ -44,12 +44,10 @@ struct mu_sim_partial_site { /* For the whole run. Masks have a bit for each
                                 node. */
     uint32_t home_mask;
     uint32_t installed_masks[MU_SIM_PARTIAL_AGENTS];
-    bool
-        is_undiscovered; /* Every version forbids probes outside 'home_mask'. */
+    bool is_undiscovered; /* Every version forbids probes outside 'home_mask'. */
     bool changes_agent;
     bool may_migrate;
-    bool
-        lacks_program; /* The agent is there, and exits with "not installed". */
+    bool lacks_program; /* The agent is there, and exits with "not installed". */
 };
 
 struct mu_sim_partials {
@@ -63,10 +61,8 @@ void mu_sim_partial_init(struct mu_sim *sim);
 void mu_sim_partial_change(struct mu_sim *sim);
 
 /* Append the current wishes to a configuration. */
-void mu_sim_partial_write_resources(const struct mu_sim *sim,
-                                    struct mu_text_buffer *text);
-void mu_sim_partial_write_constraints(const struct mu_sim *sim,
-                                      struct mu_text_buffer *text);
+void mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text);
+void mu_sim_partial_write_constraints(const struct mu_sim *sim, struct mu_text_buffer *text);
 
 enum mu_sim_presence {
     MU_SIM_AGENT_PRESENT,
@@ -85,7 +81,6 @@ bool mu_sim_partial_has(const struct mu_sim *sim, const char *resource);
 void mu_sim_partial_check(struct mu_sim *sim, uint32_t node);
 
 /* Returns the name of a resource that does not run as 'wishes' say, or null. */
-const char *mu_sim_partial_find_wrong(struct mu_sim *sim,
-                                      const struct mu_sim_wishes *wishes);
+const char *mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes);
 
 #endif /* MU_SIM_PARTIAL_H */

@@ -128,7 +128,8 @@ step_compute(struct mu_sim *sim, uint32_t node, struct mu_procedure_input *input
         mu_sim_fail(sim, "a step of a procedure cannot be decoded");
     }
     sim->procedures.runners[node].is_computing = true;
-    mu_sim_world_after(&sim->world, mu_sim_world_draw_wide(&sim->procedures.prng, 1000, STEP_US_MAX),
+    mu_sim_world_after(&sim->world,
+                       mu_sim_world_draw_wide(&sim->procedures.prng, 1000, STEP_US_MAX),
                        (struct mu_sim_event){.handler = on_computed,
                                              .node = node,
                                              .tag = sim->nodes[node].generation,
@@ -150,8 +151,8 @@ poll_within(struct mu_sim *sim, uint32_t node, int64_t delay_ms)
 
 /* An analysis may be delayed. On the other nodes it yields only a notice. */
 static bool
-is_due(struct mu_sim *sim, const struct mu_sim_procedure_runner *runner, enum mu_procedure_need need,
-       bool is_coordinator)
+is_due(struct mu_sim *sim, const struct mu_sim_procedure_runner *runner,
+       enum mu_procedure_need need, bool is_coordinator)
 {
     return need == MU_PROCEDURE_NEED_STEP ||
            (need == MU_PROCEDURE_NEED_ANALYSIS && sim->world.now_us >= runner->rest_us &&

@@ -171,7 +171,8 @@ void
 mu_sim_remote_reboot(struct mu_sim *sim, uint32_t machine, int64_t downtime_us)
 {
     sim->remotes.machines[machine].downtime_us = downtime_us;
-    mu_sim_world_after(&sim->world, 0, (struct mu_sim_event){.handler = on_halting, .node = machine});
+    mu_sim_world_after(&sim->world, 0,
+                       (struct mu_sim_event){.handler = on_halting, .node = machine});
 }
 
 static void
@@ -342,9 +343,9 @@ mu_sim_remote_start(struct mu_sim *sim, uint32_t machine)
         mu_sim_remote_trouble(sim, machine, 0);
     }
     event.boot = (struct mu_remote_boot){
-        .boot_id = mu_text_make(&sim->world.arena, "boot-%" PRIu64,
-                                self->kind == MU_REMOTE_KIND_BUNDLE ? self->host
-                                                                    : self->boots_count),
+        .boot_id =
+            mu_text_make(&sim->world.arena, "boot-%" PRIu64,
+                         self->kind == MU_REMOTE_KIND_BUNDLE ? self->host : self->boots_count),
         .incarnation = self->generation << 16 | machine,
         .processors = 2,
         .release = "sim",

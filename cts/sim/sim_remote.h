@@ -105,7 +105,7 @@ struct mu_sim_remotes {
     struct mu_sim_service *services;
     uint32_t services_count;
     struct mu_index names; /* Of machines and, after 'machines_count', of services. */
-    MU_VEC(void *) links; /* By the id that the remote daemon has, less 1. */
+    MU_VEC(void *) links;  /* By the id that the remote daemon has, less 1. */
     MU_VEC(void *) member_links[MU_SIM_NODES_MAX + 1]; /* By the core's id. */
     bool has_clone;
     bool has_bundle;

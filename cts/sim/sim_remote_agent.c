@@ -68,10 +68,10 @@ static void
 work_begin(struct mu_sim *sim, struct mu_sim_work *work)
 {
     struct mu_sim_machine *self = &sim->remotes.machines[work->machine];
-    int64_t duration_us = self->slow_us > sim->world.now_us
-                              ? mu_sim_world_draw(&sim->remotes.prng, 1000000, 8000000)
-                              : mu_sim_world_draw_wide(&sim->remotes.prng, 2000,
-                                                       sim->agents.duration_us_max);
+    int64_t duration_us =
+        self->slow_us > sim->world.now_us
+            ? mu_sim_world_draw(&sim->remotes.prng, 1000000, 8000000)
+            : mu_sim_world_draw_wide(&sim->remotes.prng, 2000, sim->agents.duration_us_max);
 
     if (self->stop_us > 0 && is_named(work, "stop")) {
         duration_us = self->stop_us;
@@ -127,17 +127,17 @@ mu_sim_remote_exec(struct mu_sim *sim, uint32_t machine, const struct mu_exec_re
     for (tail = &sim->remotes.machines[machine].works; *tail; tail = &(*tail)->next) {
     }
     *tail = mu_arena_new(&sim->world.arena, struct mu_sim_work, 1);
-    **tail = (struct mu_sim_work){
-        .machine = machine,
-        .exec_id = request->exec_id,
-        .resource = mu_arena_strdup(&sim->world.arena, request->op.resource),
-        .service = service,
-        .name = mu_arena_strdup(&sim->world.arena, request->op.name),
-        .is_recurring = request->op.interval_ms > 0,
-        .target = target_machine != UINT32_MAX ? target_machine : 0,
-        .timeout_us = request->timeout_ms * 1000,
-        .is_fencing = request->target != NULL,
-        .result = {.exec_id = request->exec_id, .end = MU_OP_END_EXITED}};
+    **tail =
+        (struct mu_sim_work){.machine = machine,
+                             .exec_id = request->exec_id,
+                             .resource = mu_arena_strdup(&sim->world.arena, request->op.resource),
+                             .service = service,
+                             .name = mu_arena_strdup(&sim->world.arena, request->op.name),
+                             .is_recurring = request->op.interval_ms > 0,
+                             .target = target_machine != UINT32_MAX ? target_machine : 0,
+                             .timeout_us = request->timeout_ms * 1000,
+                             .is_fencing = request->target != NULL,
+                             .result = {.exec_id = request->exec_id, .end = MU_OP_END_EXITED}};
     sim->agents.ops_count++;
     if (request->target) {
         mu_check_remote_fenced(sim, target_machine, sim->nodes[machine].name);

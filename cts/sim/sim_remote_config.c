@@ -88,8 +88,8 @@ shape_make(struct mu_sim *sim, uint32_t services_count, uint32_t guests_count)
     struct mu_arena *arena = &sim->world.arena;
 
     remotes->machines = mu_arena_new(arena, struct mu_sim_machine,
-                                     MU_SIM_REMOTE_FIRST + sim->options.remotes_count +
-                                         GUESTS_MAX + REPLICAS_COUNT);
+                                     MU_SIM_REMOTE_FIRST + sim->options.remotes_count + GUESTS_MAX +
+                                         REPLICAS_COUNT);
     remotes->services = mu_arena_new(arena, struct mu_sim_service,
                                      services_count + GUESTS_MAX + REPLICAS_COUNT + 2);
     for (uint32_t i = 0; i < services_count; i++) {
@@ -167,8 +167,8 @@ mu_sim_remote_init(struct mu_sim *sim)
 
         fault.at_us = mu_sim_world_draw(prng, 3000000, sim->options.faults_us);
         fault.duration_us = mu_sim_world_draw_wide(prng, 200000, 50000000);
-        fault.node = (uint32_t)mu_sim_world_draw(prng, MU_SIM_REMOTE_FIRST,
-                                                 remotes->machines_count - 1);
+        fault.node =
+            (uint32_t)mu_sim_world_draw(prng, MU_SIM_REMOTE_FIRST, remotes->machines_count - 1);
         fault.mask = (uint32_t)mu_sim_world_draw(prng, 1, (2 << sim->options.nodes_count) - 1);
         fault.random = mu_prng_next(prng);
         mu_sim_faults_add(sim, &fault);
@@ -304,9 +304,10 @@ connection_write(struct mu_sim *sim, struct mu_text_buffer *text, uint32_t machi
         mu_text_buffer_add(text, "</meta_attributes>");
     }
     if (machine % 2 == 0) {
-        mu_text_buffer_add(
-            text, "<operations><op id=\"%s-monitor\" name=\"monitor\" interval=\"30s\"/>"
-                  "</operations>", id);
+        mu_text_buffer_add(text,
+                           "<operations><op id=\"%s-monitor\" name=\"monitor\" interval=\"30s\"/>"
+                           "</operations>",
+                           id);
     }
     mu_text_buffer_add(text, "</primitive>");
 }
@@ -367,8 +368,8 @@ preferences_write(struct mu_sim *sim, struct mu_text_buffer *text, uint32_t inde
 {
     const struct mu_sim_remotes *remotes = &sim->remotes;
     bool is_large = sim->options.remotes_count == MU_SIM_REMOTE_LARGE;
-    uint32_t count = remotes->machines_count - MU_SIM_REMOTE_FIRST -
-                     (remotes->has_bundle ? REPLICAS_COUNT : 0);
+    uint32_t count =
+        remotes->machines_count - MU_SIM_REMOTE_FIRST - (remotes->has_bundle ? REPLICAS_COUNT : 0);
     uint32_t rotation = sim->configs.wishes.remote.rotation;
     uint32_t choices = is_large ? 5 : 1;
 
@@ -393,10 +394,11 @@ mu_sim_remote_write_constraints(struct mu_sim *sim, struct mu_text_buffer *text)
     if (!remotes->machines) {
         return;
     }
-    mu_text_buffer_add(text, "<rsc_location id=\"on-members\" rsc-pattern=\"^[cgp%s%s][0-9]\">"
-                             "<rule id=\"on-members-rule\" score=\"-INFINITY\"><expression "
-                             "id=\"on-members-kind\" attribute=\"#kind\" operation=\"ne\" "
-                             "value=\"cluster\"/></rule></rsc_location>",
+    mu_text_buffer_add(text,
+                       "<rsc_location id=\"on-members\" rsc-pattern=\"^[cgp%s%s][0-9]\">"
+                       "<rule id=\"on-members-rule\" score=\"-INFINITY\"><expression "
+                       "id=\"on-members-kind\" attribute=\"#kind\" operation=\"ne\" "
+                       "value=\"cluster\"/></rule></rsc_location>",
                        mu_sim_has(&sim->options, MU_SIM_TICKETS) ? "t" : "",
                        mu_sim_has(&sim->options, MU_SIM_AGENTS) ? "x" : "");
     for (uint32_t i = 0; i < remotes->services_count && remotes->services[i].is_plain; i++) {
@@ -409,8 +411,8 @@ mu_sim_remote_write_constraints(struct mu_sim *sim, struct mu_text_buffer *text)
                                  "operation=\"ne\" value=\"cluster\"/></rule></rsc_location>");
     }
     if (wishes->favored != 0 && wishes->removed != MU_SIM_REMOTE_FIRST) {
-        mu_text_buffer_add(
-            text, "<rsc_location id=\"r1-via\" rsc=\"r1\" node=\"n%u\" score=\"500\"/>",
-            wishes->favored);
+        mu_text_buffer_add(text,
+                           "<rsc_location id=\"r1-via\" rsc=\"r1\" node=\"n%u\" score=\"500\"/>",
+                           wishes->favored);
     }
 }

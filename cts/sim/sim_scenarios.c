@@ -4,21 +4,21 @@
 #include "cts/sim/sim.h"
 
 enum who { /* Roles; somebody may not be there. */
-    NOBODY,
-    A, /* Has something promoted, if anybody has. */
-    B,
-    C,
-    D,
-    E,
-    ALL = 100,
-    OTHERS, /* All but A. */
+           NOBODY,
+           A, /* Has something promoted, if anybody has. */
+           B,
+           C,
+           D,
+           E,
+           ALL = 100,
+           OTHERS, /* All but A. */
 };
 
 struct part {
     enum mu_sim_fault_kind kind;
     enum who who;
-    uint32_t chance;         /* Per thousand. */
-    int32_t from_ms, to_ms;  /* When it begins. */
+    uint32_t chance;           /* Per thousand. */
+    int32_t from_ms, to_ms;    /* When it begins. */
     int32_t least_ms, most_ms; /* How long it lasts. */
 };
 
@@ -220,16 +220,14 @@ on_cast(struct mu_sim *sim, const struct mu_sim_event *event)
 }
 
 static void
-add_part(struct mu_sim *sim, struct mu_prng *prng, const struct part *part,
-         int64_t at_us)
+add_part(struct mu_sim *sim, struct mu_prng *prng, const struct part *part, int64_t at_us)
 {
     uint32_t nodes = sim->options.nodes_count;
     bool is_many = part->who == ALL || part->who == OTHERS;
     uint32_t first = part->who == OTHERS ? B : is_many ? A : part->who;
     uint32_t last = is_many ? nodes : part->who;
     bool is_agents = part->kind >= MU_SIM_FAULT_SLOW_PROBE;
-    int64_t begin_us =
-        at_us + mu_sim_world_draw(prng, part->from_ms, part->to_ms) * 1000;
+    int64_t begin_us = at_us + mu_sim_world_draw(prng, part->from_ms, part->to_ms) * 1000;
 
     last = is_agents ? first : last; /* One for all nodes. */
     for (uint32_t role = first; role <= last && role <= nodes; role++) {
@@ -237,8 +235,7 @@ add_part(struct mu_sim *sim, struct mu_prng *prng, const struct part *part,
             .kind = part->kind,
             .role = role,
             .at_us = begin_us + mu_sim_world_draw(prng, 0, 20000),
-            .duration_us =
-                mu_sim_world_draw(prng, part->least_ms, part->most_ms) * 1000,
+            .duration_us = mu_sim_world_draw(prng, part->least_ms, part->most_ms) * 1000,
             .random = mu_prng_next(prng),
         };
 
@@ -253,8 +250,7 @@ mu_sim_scenarios_init(struct mu_sim *sim, uint32_t number, int64_t at_us)
 
     mu_prng_init(&prng, sim->options.seed ^ 0x7363656e);
     mu_sim_world_after(&sim->world, at_us,
-                       (struct mu_sim_event){.handler = on_cast,
-                                             .tag = mu_prng_next(&prng)});
+                       (struct mu_sim_event){.handler = on_cast, .tag = mu_prng_next(&prng)});
     for (uint32_t i = 0; i < PARTS_MAX && scenes[number - 1][i].chance; i++) {
         if (mu_sim_world_chance(&prng, scenes[number - 1][i].chance)) {
             add_part(sim, &prng, &scenes[number - 1][i], at_us);

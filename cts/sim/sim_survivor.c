@@ -17,8 +17,7 @@ draw_survivor(struct mu_sim *sim)
     uint32_t count = sim->options.nodes_count;
     uint32_t node = (uint32_t)mu_sim_world_draw(&sim->prng, 1, count);
 
-    for (uint32_t i = 0; i < count && sim->nodes[node].disk.configs_count == 0;
-         i++) {
+    for (uint32_t i = 0; i < count && sim->nodes[node].disk.configs_count == 0; i++) {
         node = node % count + 1;
     }
     return node;
@@ -64,11 +63,10 @@ mu_sim_survivor_fork(struct mu_sim *sim)
 static bool
 is_waiting_for_others(const struct mu_sim *sim)
 {
-    const struct mu_state *state =
-        mu_core_get_state(sim->nodes[sim->survivor.node].core);
+    const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
 
-    return !mu_sim_node_is_active(sim, sim->survivor.node) ||
-           !state->is_quorate || !state->is_complete;
+    return !mu_sim_node_is_active(sim, sim->survivor.node) || !state->is_quorate ||
+           !state->is_complete;
 }
 
 /* muster-recovery(7), SELF-FENCING: a member has no lease, and the missing voters are off. */
@@ -92,8 +90,7 @@ static void
 configure(struct mu_sim *sim, uint32_t version)
 {
     if (version > 0) {
-        mu_sim_client_configure(sim, sim->survivor.node,
-                                sim->configs.versions[version - 1].xml);
+        mu_sim_client_configure(sim, sim->survivor.node, sim->configs.versions[version - 1].xml);
     }
 }
 
@@ -124,9 +121,8 @@ mu_sim_survivor_tend(struct mu_sim *sim)
         if (!self->is_forced) {
             mu_sim_survivor_fork(sim);
         }
-        (void)mu_sim_client_ask(
-            sim, self->node,
-            &(struct mu_event){.request.type = MU_REQUEST_FORCE_START});
+        (void)mu_sim_client_ask(sim, self->node,
+                                &(struct mu_event){.request.type = MU_REQUEST_FORCE_START});
         mu_sim_client_clean(sim);
         return;
     }
@@ -136,8 +132,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
     /* A disk without a configuration gets it from a backup; a standby is ended.
      */
     version = mu_sim_config_recognise(sim, mu_core_get_state(core)->config_xml);
-    if (version == 0 ||
-        sim->configs.versions[version - 1].wishes.standby == self->node ||
+    if (version == 0 || sim->configs.versions[version - 1].wishes.standby == self->node ||
         mu_sim_survivor_is_changing(sim)) {
         sim->configs.wishes.standby = 0;
         configure(sim, mu_sim_config_end_maintenance(sim));
@@ -153,12 +148,11 @@ is_in_log(struct mu_sim *sim, const struct mu_state *state, uint32_t version)
         struct mu_span xml;
 
         mu_arena_reset(&sim->checks.scratch);
-        if (mu_revision_content(state, &state->revisions.items[i],
-                                &sim->checks.scratch, &xml) == 0 &&
+        if (mu_revision_content(state, &state->revisions.items[i], &sim->checks.scratch, &xml) ==
+                0 &&
             mu_sim_config_recognise(sim, xml) >= version &&
             (mu_sim_config_recognise(sim, xml) == version ||
-             strcmp(state->revisions.items[i].author.program,
-                    MU_REVISION_KEPT) == 0)) {
+             strcmp(state->revisions.items[i].author.program, MU_REVISION_KEPT) == 0)) {
             return true;
         }
     }
@@ -199,8 +193,7 @@ bool
 mu_sim_survivor_advance(struct mu_sim *sim)
 {
     struct mu_sim_survivor *self = &sim->survivor;
-    const struct mu_state *state =
-        mu_core_get_state(sim->nodes[self->node].core);
+    const struct mu_state *state = mu_core_get_state(sim->nodes[self->node].core);
     uint32_t version = mu_sim_config_recognise(sim, state->config_xml);
 
     if (!self->has_changed) {
@@ -215,10 +208,9 @@ mu_sim_survivor_advance(struct mu_sim *sim)
         return false;
     }
     if (self->running_version > 0 && self->running_version != version) {
-        mu_sim_fail(sim,
-                    "F2: a node has returned, and version %" PRIu32
-                    " has replaced version %" PRIu32,
-                    version, self->running_version);
+        mu_sim_fail(
+            sim, "F2: a node has returned, and version %" PRIu32 " has replaced version %" PRIu32,
+            version, self->running_version);
     }
     self->running_version = version;
     if (repair_one(sim)) {
@@ -226,10 +218,8 @@ mu_sim_survivor_advance(struct mu_sim *sim)
         return true;
     }
     self->is_over = true;
-    if (self->acked_version > 0 &&
-        !is_in_log(sim, state, self->acked_version)) {
-        mu_sim_fail(sim,
-                    "F2: version %" PRIu32 " was acknowledged, and is not kept",
+    if (self->acked_version > 0 && !is_in_log(sim, state, self->acked_version)) {
+        mu_sim_fail(sim, "F2: version %" PRIu32 " was acknowledged, and is not kept",
                     self->acked_version);
     }
     return false;

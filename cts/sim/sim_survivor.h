@@ -26,14 +26,13 @@
 struct mu_sim;
 
 struct mu_sim_survivor {
-    uint32_t node;          /* 0: not chosen yet, or not in this run. */
-    uint32_t acked_version; /* The newest before the forced start; 0: none. */
-    uint32_t
-        running_version; /* In force before the others returned; 0: none has. */
-    uint32_t acked_count; /* The operator's change is done at this count. */
+    uint32_t node;            /* 0: not chosen yet, or not in this run. */
+    uint32_t acked_version;   /* The newest before the forced start; 0: none. */
+    uint32_t running_version; /* In force before the others returned; 0: none has. */
+    uint32_t acked_count;     /* The operator's change is done at this count. */
     bool has_changed;
     bool is_forced;
-    bool is_over; /* All nodes are back. */
+    bool is_over;     /* All nodes are back. */
     int64_t asked_us; /* When the operator gave the last command. */
 };
 

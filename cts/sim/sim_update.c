@@ -38,7 +38,8 @@ command_make(struct mu_sim *sim, const char *program)
 }
 
 static void
-action_submit(struct mu_sim *sim, uint32_t node, enum mu_update_action action, struct mu_span record)
+action_submit(struct mu_sim *sim, uint32_t node, enum mu_update_action action,
+              struct mu_span record)
 {
     static const char *const verbs[] = {"starts", "pauses", "resumes", "skips a node of", "aborts"};
 
@@ -154,8 +155,7 @@ mu_sim_update_init(struct mu_sim *sim)
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&sim->update.prng));
     }
     sim->update.starts_left = (uint32_t)draw(sim, 1, 4);
-    mu_sim_world_after(&sim->world, OPERATE_US,
-                       (struct mu_sim_event){.handler = on_operate});
+    mu_sim_world_after(&sim->world, OPERATE_US, (struct mu_sim_event){.handler = on_operate});
 }
 
 int64_t

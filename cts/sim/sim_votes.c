@@ -27,8 +27,7 @@ mu_sim_votes_draw(struct mu_sim_options *options, bool has_device)
              (votes->kind == MU_SIM_QUORUM_FFSPLIT || votes->kind == MU_SIM_QUORUM_LMS));
     if (votes->kind == MU_SIM_QUORUM_TWO_NODE) {
         options->nodes_count = 2;
-    } else if (votes->kind == MU_SIM_QUORUM_FFSPLIT ||
-               votes->kind == MU_SIM_QUORUM_TIE_BREAKER) {
+    } else if (votes->kind == MU_SIM_QUORUM_FFSPLIT || votes->kind == MU_SIM_QUORUM_TIE_BREAKER) {
         options->nodes_count = mu_sim_world_chance(&prng, 700) ? 2 : 4;
     } else {
         options->nodes_count = (uint32_t)mu_sim_world_draw(&prng, 2, 5);
@@ -36,27 +35,24 @@ mu_sim_votes_draw(struct mu_sim_options *options, bool has_device)
     if (votes->kind == MU_SIM_QUORUM_UNEQUAL) {
         int64_t node = mu_sim_world_draw(&prng, 1, options->nodes_count);
 
-        votes->extra[node] =
-            (uint32_t)mu_sim_world_draw(&prng, 1, options->nodes_count);
+        votes->extra[node] = (uint32_t)mu_sim_world_draw(&prng, 1, options->nodes_count);
     }
     if (mu_sim_world_chance(&prng, 500)) {
         votes->outage_us = mu_sim_world_draw(&prng, 0, options->faults_us);
-        votes->outage_end_us =
-            mu_sim_world_draw(&prng, votes->outage_us, options->heal_us);
+        votes->outage_end_us = mu_sim_world_draw(&prng, votes->outage_us, options->heal_us);
     }
 }
 
 const char *
 mu_sim_votes_name(enum mu_sim_quorum kind)
 {
-    static const char *const names[] = {
-        [MU_SIM_QUORUM_MAJORITY] = "majority",
-        [MU_SIM_QUORUM_TWO_NODE] = "two_node",
-        [MU_SIM_QUORUM_FFSPLIT] = "ffsplit",
-        [MU_SIM_QUORUM_LMS] = "lms",
-        [MU_SIM_QUORUM_UNEQUAL] = "unequal votes",
-        [MU_SIM_QUORUM_TIE_BREAKER] = "auto_tie_breaker",
-        [MU_SIM_QUORUM_LAST_MAN_STANDING] = "last_man_standing"};
+    static const char *const names[] = {[MU_SIM_QUORUM_MAJORITY] = "majority",
+                                        [MU_SIM_QUORUM_TWO_NODE] = "two_node",
+                                        [MU_SIM_QUORUM_FFSPLIT] = "ffsplit",
+                                        [MU_SIM_QUORUM_LMS] = "lms",
+                                        [MU_SIM_QUORUM_UNEQUAL] = "unequal votes",
+                                        [MU_SIM_QUORUM_TIE_BREAKER] = "auto_tie_breaker",
+                                        [MU_SIM_QUORUM_LAST_MAN_STANDING] = "last_man_standing"};
 
     return names[kind];
 }
@@ -77,8 +73,7 @@ device_votes(const struct mu_sim *sim)
 {
     enum mu_sim_quorum kind = sim->ring.options.votes.kind;
 
-    return kind == MU_SIM_QUORUM_LMS ? sim->options.nodes_count - 1
-                                     : kind == MU_SIM_QUORUM_FFSPLIT;
+    return kind == MU_SIM_QUORUM_LMS ? sim->options.nodes_count - 1 : kind == MU_SIM_QUORUM_FFSPLIT;
 }
 
 static bool
@@ -86,8 +81,8 @@ is_device_up(const struct mu_sim *sim)
 {
     const struct mu_sim_votes_options *votes = &sim->ring.options.votes;
 
-    return device_votes(sim) > 0 && (sim->world.now_us < votes->outage_us ||
-                                     sim->world.now_us >= votes->outage_end_us);
+    return device_votes(sim) > 0 &&
+           (sim->world.now_us < votes->outage_us || sim->world.now_us >= votes->outage_end_us);
 }
 
 /* The ring that has the votes keeps them while it lasts. Then the largest gets
@@ -104,15 +99,13 @@ device_decide(struct mu_sim *sim)
         const struct mu_sim_totem *ring = corosync->ring;
 
         if (!corosync->is_up || corosync->is_paused || !ring ||
-            (is_ffsplit &&
-             2 * node_votes(sim, ring->mask) < sim->options.nodes_count)) {
+            (is_ffsplit && 2 * node_votes(sim, ring->mask) < sim->options.nodes_count)) {
             continue;
         }
         if (ring == sim->ring.votes.holder) {
             return;
         }
-        if (!best ||
-            node_votes(sim, ring->mask) > node_votes(sim, best->mask)) {
+        if (!best || node_votes(sim, ring->mask) > node_votes(sim, best->mask)) {
             best = ring;
         }
     }
@@ -138,8 +131,7 @@ wins_tie(const struct mu_sim *sim, uint32_t mask, uint32_t expected)
 }
 
 static bool
-is_quorate(const struct mu_sim *sim, uint32_t node,
-           const struct mu_sim_totem *totem)
+is_quorate(const struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
 {
     enum mu_sim_quorum kind = sim->ring.options.votes.kind;
     bool is_shrinking = kind == MU_SIM_QUORUM_LAST_MAN_STANDING;
@@ -160,9 +152,8 @@ is_quorate(const struct mu_sim *sim, uint32_t node,
     if (totem == sim->ring.votes.holder && is_device_up(sim)) {
         votes += device_votes(sim);
     }
-    return 2 * votes > expected ||
-           ((is_shrinking || kind == MU_SIM_QUORUM_TIE_BREAKER) &&
-            wins_tie(sim, totem->mask, expected));
+    return 2 * votes > expected || ((is_shrinking || kind == MU_SIM_QUORUM_TIE_BREAKER) &&
+                                    wins_tie(sim, totem->mask, expected));
 }
 
 bool
@@ -188,13 +179,11 @@ expected_adopt(struct mu_sim *sim, const struct mu_sim_totem *totem)
     uint32_t lowest = UINT32_MAX;
 
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        if (totem->mask >> node & 1 && expected[node] > 0 &&
-            expected[node] < lowest) {
+        if (totem->mask >> node & 1 && expected[node] > 0 && expected[node] < lowest) {
             lowest = expected[node];
         }
     }
-    for (uint32_t node = 1;
-         lowest != UINT32_MAX && node <= sim->options.nodes_count; node++) {
+    for (uint32_t node = 1; lowest != UINT32_MAX && node <= sim->options.nodes_count; node++) {
         if (totem->mask >> node & 1) {
             expected[node] = lowest > present ? lowest : present;
         }
@@ -202,8 +191,7 @@ expected_adopt(struct mu_sim *sim, const struct mu_sim_totem *totem)
 }
 
 bool
-mu_sim_votes_activate(struct mu_sim *sim, uint32_t node,
-                      const struct mu_sim_totem *totem)
+mu_sim_votes_activate(struct mu_sim *sim, uint32_t node, const struct mu_sim_totem *totem)
 {
     if (node_votes(sim, totem->mask) == node_votes(sim, UINT32_MAX)) {
         sim->ring.nodes[node].has_seen_all = true;
@@ -225,13 +213,11 @@ on_review(struct mu_sim *sim, const struct mu_sim_event *event)
         struct mu_sim_corosync *corosync = &sim->ring.nodes[node];
         struct mu_sim_totem *totem = corosync->ring;
 
-        if (!corosync->is_up || corosync->is_paused ||
-            !mu_sim_cpg_is_active(corosync)) {
+        if (!corosync->is_up || corosync->is_paused || !mu_sim_cpg_is_active(corosync)) {
             continue;
         }
         if (sim->ring.options.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING &&
-            totem->is_quorate[node] &&
-            sim->world.now_us - votes->changed_us[node] >= WINDOW_US) {
+            totem->is_quorate[node] && sim->world.now_us - votes->changed_us[node] >= WINDOW_US) {
             votes->expected[node] = node_votes(sim, totem->mask);
         }
         if (totem->is_quorate[node] != is_quorate(sim, node, totem)) {
@@ -250,24 +236,20 @@ void
 mu_sim_votes_unblock(struct mu_sim *sim, uint32_t node)
 {
     sim->ring.votes.unblocked_mask |= 1U << node;
-    mu_sim_world_after(
-        &sim->world, UNBLOCK_US,
-        (struct mu_sim_event){.handler = on_review, .tag = ONCE});
+    mu_sim_world_after(&sim->world, UNBLOCK_US,
+                       (struct mu_sim_event){.handler = on_review, .tag = ONCE});
 }
 
 void
 mu_sim_votes_init(struct mu_sim *sim)
 {
-    if (device_votes(sim) > 0 ||
-        sim->ring.options.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
-        mu_sim_world_after(&sim->world, REVIEW_US,
-                           (struct mu_sim_event){.handler = on_review});
+    if (device_votes(sim) > 0 || sim->ring.options.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
+        mu_sim_world_after(&sim->world, REVIEW_US, (struct mu_sim_event){.handler = on_review});
     }
 }
 
 const struct mu_votes *
-mu_sim_votes_report(const struct mu_sim *sim, uint32_t node,
-                    struct mu_arena *arena)
+mu_sim_votes_report(const struct mu_sim *sim, uint32_t node, struct mu_arena *arena)
 {
     enum mu_sim_quorum kind = sim->ring.options.votes.kind;
     const struct mu_sim_totem *ring = sim->ring.nodes[node].ring;
@@ -284,21 +266,17 @@ mu_sim_votes_report(const struct mu_sim *sim, uint32_t node,
             .id = id,
             .votes = node_votes(sim, 1U << id),
             .is_member = is_member,
-            .has_device_vote = is_member && ring == sim->ring.votes.holder &&
-                               is_device_up(sim)};
+            .has_device_vote = is_member && ring == sim->ring.votes.holder && is_device_up(sim)};
     }
     votes->nodes = nodes;
     votes->nodes_count = sim->options.nodes_count;
-    votes->expected =
-        lowered ? lowered : node_votes(sim, UINT32_MAX) + device_votes(sim);
+    votes->expected = lowered ? lowered : node_votes(sim, UINT32_MAX) + device_votes(sim);
     votes->is_two_node = kind == MU_SIM_QUORUM_TWO_NODE;
-    if (kind == MU_SIM_QUORUM_TIE_BREAKER ||
-        kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
+    if (kind == MU_SIM_QUORUM_TIE_BREAKER || kind == MU_SIM_QUORUM_LAST_MAN_STANDING) {
         votes->tie_breaker = MU_VOTES_TIE_LOWEST;
     }
     if (device_votes(sim) > 0) {
-        votes->device.algorithm =
-            kind == MU_SIM_QUORUM_LMS ? MU_VOTES_LMS : MU_VOTES_FFSPLIT;
+        votes->device.algorithm = kind == MU_SIM_QUORUM_LMS ? MU_VOTES_LMS : MU_VOTES_FFSPLIT;
         votes->device.votes = device_votes(sim);
     }
     return votes;

@@ -23,10 +23,10 @@ struct world {
     struct mu_snapshot snapshot;
     uint32_t nodes_count; /* They are called n1, n2, ... */
     struct world_demand capacity[WORLD_NODES_MAX];
-    struct world_demand foreign[WORLD_NODES_MAX]; /* Of work outside the cluster. */
-    bool is_unknown[WORLD_NODES_MAX];             /* The node sends no report. */
+    struct world_demand foreign[WORLD_NODES_MAX];    /* Of work outside the cluster. */
+    bool is_unknown[WORLD_NODES_MAX];                /* The node sends no report. */
     struct world_demand demand[WORLD_RESOURCES_MAX]; /* Like config->resources. */
-    bool is_max_min; /* A saturated node cuts the largest demands, not all in proportion. */
+    bool is_max_min;   /* A saturated node cuts the largest demands, not all in proportion. */
     int64_t steady_ms; /* For how long the reports claim the load to have been as it is. */
     struct mu_load loads[WORLD_NODES_MAX];
     struct mu_balance_revision revisions[256]; /* Oldest first. */

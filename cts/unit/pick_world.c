@@ -13,11 +13,11 @@ world_setup(void)
     mu_arena_init(&world.scratch, 1 << 30);
     mu_job_table_init(&world.jobs);
     world.scene = (struct mu_job_context){.jobs = &world.jobs,
-                                        .nodes = world.nodes,
-                                        .queues = &world.queue,
-                                        .queues_count = 1,
-                                        .aging_ms = 600000,
-                                        .wall_ms = 1000000};
+                                          .nodes = world.nodes,
+                                          .queues = &world.queue,
+                                          .queues_count = 1,
+                                          .aging_ms = 600000,
+                                          .wall_ms = 1000000};
 }
 
 void

@@ -20,9 +20,10 @@
     "<resources>" resources "</resources><constraints/><acls>" roles \
     "</acls></configuration></cib>"
 
-#define WEB "<primitive id='web' type='Dummy'><instance_attributes id='wi'>" \
-            "<nvpair id='wp' name='password' value='secret'/></instance_attributes>" \
-            "<meta_attributes id='wm'/></primitive>"
+#define WEB \
+    "<primitive id='web' type='Dummy'><instance_attributes id='wi'>" \
+    "<nvpair id='wp' name='password' value='secret'/></instance_attributes>" \
+    "<meta_attributes id='wm'/></primitive>"
 #define DB "<primitive id='db' type='Dummy'/>"
 
 #define ROLES \
@@ -79,8 +80,7 @@ seen_by(const char *name, const char *groups)
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &arena);
-    docs[docs_count] =
-        mu_acl_filter(mu_acl_make(&arena, cib, cib, &user), &arena);
+    docs[docs_count] = mu_acl_filter(mu_acl_make(&arena, cib, cib, &user), &arena);
     mu_doc_write_line(mu_doc_root(docs[docs_count++]), &text);
     return text.data;
 }
@@ -93,8 +93,7 @@ refusal(const char *name, const char *to)
     const struct mu_acl_user user = {name, ""};
 
     err = (struct mu_errbuf){.text = ""};
-    return mu_acl_check_change(&arena, read_doc(standard), read_doc(to), &user,
-                               &err) == 0
+    return mu_acl_check_change(&arena, read_doc(standard), read_doc(to), &user, &err) == 0
                ? ""
                : err.text;
 }
@@ -141,11 +140,11 @@ END_TEST
 START_TEST(who_may_only_look_changes_nothing)
 {
     static const char *const attempts[] = {
-        CIB("true", WEB, ROLES),                      /* Deletes. */
+        CIB("true", WEB, ROLES),                                   /* Deletes. */
         CIB("true", WEB DB "<primitive id='x' type='y'/>", ROLES), /* Makes. */
-        CIB("true", DB WEB, ROLES),                   /* Moves. */
+        CIB("true", DB WEB, ROLES),                                /* Moves. */
         CIB("true", WEB "<primitive id='db' type='z'/>", ROLES),   /* Changes. */
-        CIB("false", WEB DB, ROLES),                  /* Opens the door. */
+        CIB("false", WEB DB, ROLES),                               /* Opens the door. */
         CIB("true", WEB DB, ROLES "<acl_group id='x'/>"),
     };
 
@@ -166,20 +165,18 @@ END_TEST
 
 START_TEST(who_may_write_a_thing_writes_that_alone)
 {
+    ck_assert_str_eq(refusal("bert", CIB("true", "<primitive id='web' type='other'/>" DB, ROLES)),
+                     "permission denied: user \"bert\" may not delete nvpair \"wp\": restricted by "
+                     "no-passwords in role \"look\"; root can grant access with \"muster configure "
+                     "edit type:role type:acl_target\"");
     ck_assert_str_eq(
-        refusal("bert", CIB("true", "<primitive id='web' type='other'/>" DB, ROLES)),
-        "permission denied: user \"bert\" may not delete nvpair \"wp\": restricted by "
-        "no-passwords in role \"look\"; root can grant access with \"muster configure "
-        "edit type:role type:acl_target\"");
-    ck_assert_str_eq(
-        refusal("bert",
-                CIB("true",
-                    "<primitive id='web' type='other'><instance_attributes id='wi'>"
-                    "<nvpair id='wp' name='password' value='secret'/>"
-                    "</instance_attributes><meta_attributes id='wm'>"
-                    "<nvpair id='n' name='target-role' value='Stopped'/>"
-                    "</meta_attributes></primitive>" DB,
-                    ROLES)),
+        refusal("bert", CIB("true",
+                            "<primitive id='web' type='other'><instance_attributes id='wi'>"
+                            "<nvpair id='wp' name='password' value='secret'/>"
+                            "</instance_attributes><meta_attributes id='wm'>"
+                            "<nvpair id='n' name='target-role' value='Stopped'/>"
+                            "</meta_attributes></primitive>" DB,
+                            ROLES)),
         "");
     ck_assert_str_ne(refusal("bert", CIB("true", WEB, ROLES)), "");
 }
@@ -221,7 +218,8 @@ START_TEST(a_password_is_for_those_who_may_change_it)
 END_TEST
 
 #define WRITER(xpath) \
-    CIB("true", WEB, "<acl_role id='r'><acl_permission id='p' kind='write' xpath=\"" xpath \
+    CIB("true", WEB, \
+        "<acl_role id='r'><acl_permission id='p' kind='write' xpath=\"" xpath \
         "\"/></acl_role><acl_target id='anna'><role id='r'/></acl_target>")
 
 static const struct {
@@ -241,9 +239,9 @@ static const struct {
 
 START_TEST(root_access_is_found)
 {
-    ck_assert_pstr_eq(mu_acl_root_reason(&arena, read_doc(root_cases[_i].cib),
-                                         &(struct mu_acl_user){"anna", ""}),
-                      root_cases[_i].reason);
+    ck_assert_pstr_eq(
+        mu_acl_root_reason(&arena, read_doc(root_cases[_i].cib), &(struct mu_acl_user){"anna", ""}),
+        root_cases[_i].reason);
 }
 END_TEST
 
@@ -261,8 +259,8 @@ START_TEST(access_follows_the_groups_of_accounts)
                                                   {{"dora", "night\n"}, true, false},
                                                   {{"hank", ""}, true, true},
                                                   {{"hacluster", ""}, true, true}};
-    const struct mu_acl_lines lines =
-        mu_acl_summary_with_accounts(&arena, read_doc(standard), &(struct mu_acl_accounts){items, 5});
+    const struct mu_acl_lines lines = mu_acl_summary_with_accounts(
+        &arena, read_doc(standard), &(struct mu_acl_accounts){items, 5});
 
     ck_assert_uint_eq(lines.count, 6);
     ck_assert_str_eq(lines.items[0].text, "may read everything except nodes, wp; may "
@@ -343,8 +341,7 @@ main(void)
     tcase_add_test(tcase, write_access_to_missing_elements_is_shown);
     tcase_add_test(tcase, access_follows_the_groups_of_accounts);
     tcase_add_test(tcase, references_to_hidden_elements_are_pruned);
-    tcase_add_loop_test(tcase, root_access_is_found, 0,
-                        sizeof(root_cases) / sizeof(root_cases[0]));
+    tcase_add_loop_test(tcase, root_access_is_found, 0, sizeof(root_cases) / sizeof(root_cases[0]));
     tcase_add_loop_test(tcase, secrets_in_text_are_masked, 0,
                         sizeof(mask_cases) / sizeof(mask_cases[0]));
     suite_add_tcase(suite, tcase);

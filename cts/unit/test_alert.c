@@ -46,8 +46,7 @@ static void
 setup(void)
 {
     struct mu_errbuf err = {.text = ""};
-    const struct mu_span xml = {(const unsigned char *)config_xml,
-                                sizeof(config_xml) - 1};
+    const struct mu_span xml = {(const unsigned char *)config_xml, sizeof(config_xml) - 1};
 
     mu_arena_init(&state_arena, 1 << 24);
     mu_arena_init(&config_arena, 1 << 24);
@@ -73,13 +72,11 @@ teardown(void)
 static uint32_t
 scan(void)
 {
-    const struct mu_alert_context moment = {OURS, (int64_t)NOON_MS * 1000 + 45,
-                                           &zone, now};
+    const struct mu_alert_context moment = {OURS, (int64_t)NOON_MS * 1000 + 45, &zone, now};
     uint32_t before = book.runs_count;
     bool is_changed;
 
-    ck_assert_uint_eq(
-        mu_alert_queue_add_events(&book, &state, &moment, &scratch, &is_changed), 0);
+    ck_assert_uint_eq(mu_alert_queue_add_events(&book, &state, &moment, &scratch, &is_changed), 0);
     ck_assert(is_changed || book.runs_count == before);
     return book.runs_count - before;
 }
@@ -98,15 +95,13 @@ variable_of(uint32_t back, const char *name)
 }
 
 static void
-result(uint32_t node_id, const char *op_name, int64_t interval_ms, int32_t rc,
-       int32_t expected_rc)
+result(uint32_t node_id, const char *op_name, int64_t interval_ms, int32_t rc, int32_t expected_rc)
 {
-    const struct mu_state_history key = {
-        .node_id = node_id,
-        .op.resource = "web",
-        .slot = interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST,
-        .op.name = op_name,
-        .op.interval_ms = interval_ms};
+    const struct mu_state_history key = {.node_id = node_id,
+                                         .op.resource = "web",
+                                         .slot = interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST,
+                                         .op.name = op_name,
+                                         .op.interval_ms = interval_ms};
     struct mu_state_history *row = mu_state_put_history(&state, &key);
 
     row->op.name = op_name;
@@ -267,8 +262,7 @@ START_TEST(a_service_without_a_way_back_is_told)
     ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "service");
     ck_assert_str_eq(variable_of(0, "CRM_alert_rsc"), "db");
     ck_assert_ptr_nonnull(strstr(variable_of(0, "CRM_alert_desc"), "no disk"));
-    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)),
-                     0);
+    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
     ck_assert_uint_eq(stand(&(struct mu_alert_health){.down = down, .down_count = 2}), 2);
     ck_assert_str_eq(variable_of(0, "CRM_alert_rsc"), "web");
     ck_assert_uint_eq(stand(&(struct mu_alert_health){.down = down, .down_count = 1}), 0);
@@ -281,8 +275,7 @@ START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
 {
     const struct mu_alert_down rows[] = {{"db", "n1: no score"}};
     const struct mu_alert_health vacant = {.vacant = rows, .no_primary_count = 1};
-    const struct mu_alert_health busy = {
-        .is_busy = true, .vacant = rows, .no_primary_count = 1};
+    const struct mu_alert_health busy = {.is_busy = true, .vacant = rows, .no_primary_count = 1};
 
     (void)scan();
     now.ms = 1000;
@@ -293,8 +286,7 @@ START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
     ck_assert_uint_eq(stand(&(struct mu_alert_health){0}), 0);
     ck_assert_int_eq(mu_alert_next(&book.seen).ms, INT64_MAX);
     ck_assert_uint_eq(stand(&busy), 0);
-    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)),
-                     0);
+    ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
     now = mu_alert_next(&book.seen);
     ck_assert_int_eq(now.ms, 120999);
     ck_assert_uint_eq(stand(&busy), 2);
@@ -311,16 +303,14 @@ END_TEST
 START_TEST(a_cluster_that_survives_less_is_told)
 {
     const struct mu_alert_health good = {.survives = "survives any 1 node"};
-    const struct mu_alert_health bad = {.survives = "does not survive n2",
-                                       .lost_nodes = 1};
+    const struct mu_alert_health bad = {.survives = "does not survive n2", .lost_nodes = 1};
 
     (void)scan();
     ck_assert_uint_eq(stand(&good), 0);
     ck_assert_uint_eq(stand(&bad), 2);
     ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "resilience");
-    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"),
-                     "the cluster now does not survive n2 "
-                     "(previously: survives any 1 node)");
+    ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "the cluster now does not survive n2 "
+                                                       "(previously: survives any 1 node)");
     ck_assert_uint_eq(stand(&bad), 0);
     ck_assert_uint_eq(stand(&(struct mu_alert_health){0}), 0);
     ck_assert_uint_eq(stand(&good), 0);
@@ -334,9 +324,9 @@ START_TEST(an_outdated_verdict_is_a_baseline_and_raises_no_alert)
         .survives = "does not survive n2", .lost_nodes = 1, .is_outdated = true};
 
     (void)scan();
-    ck_assert_uint_eq(stand(&(struct mu_alert_health){.survives = "survives any 1 node",
-                                                     .is_outdated = true}),
-                      0);
+    ck_assert_uint_eq(
+        stand(&(struct mu_alert_health){.survives = "survives any 1 node", .is_outdated = true}),
+        0);
     ck_assert_uint_eq(stand(&bad), 0);
     bad.is_outdated = false;
     ck_assert_uint_eq(stand(&bad), 2);
@@ -374,10 +364,9 @@ START_TEST(times_look_as_date_writes_them)
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        ck_assert_str_eq(mu_time_format_custom(&scratch, rows[i].format,
-                                             (int64_t)NOON_MS * 1000 + 45,
-                                             &zone),
-                         rows[i].text);
+        ck_assert_str_eq(
+            mu_time_format_custom(&scratch, rows[i].format, (int64_t)NOON_MS * 1000 + 45, &zone),
+            rows[i].text);
     }
 }
 END_TEST
@@ -449,12 +438,12 @@ set_node(uint32_t id, enum mu_node_state to)
 static struct mu_state_history *
 fail_monitor(void)
 {
-    struct mu_state_history *row = mu_state_put_history(
-        &state, &(struct mu_state_history){.node_id = OTHER,
-                                           .op.resource = "web",
-                                           .slot = MU_SLOT_FAILURE,
-                                           .op.name = "monitor",
-                                           .op.interval_ms = 1000});
+    struct mu_state_history *row =
+        mu_state_put_history(&state, &(struct mu_state_history){.node_id = OTHER,
+                                                                .op.resource = "web",
+                                                                .slot = MU_SLOT_FAILURE,
+                                                                .op.name = "monitor",
+                                                                .op.interval_ms = 1000});
 
     row->op.interval_ms = 1000;
     row->status = MU_OP_STATUS_DONE;
@@ -558,7 +547,7 @@ END_TEST
 
 static const char *const web_id = "web";
 static const struct mu_alert_health unresolved_stand = {.unresolved = &web_id,
-                                                       .unresolved_count = 1};
+                                                        .unresolved_count = 1};
 
 START_TEST(maintenance_neither_begins_nor_ends_an_incident)
 {

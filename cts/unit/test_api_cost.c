@@ -164,11 +164,10 @@ node_add(uint32_t id)
         MU_NODE_STATE_ACTIVE;
     for (int i = 0; i < RESOURCES + (id == 9); i++) {
         struct mu_state_history *row = mu_state_put_history(
-            &core->state,
-            &(struct mu_state_history){
-                .node_id = id,
-                .op = {.resource = mu_text_make(&arena, "r%d", i), .name = "monitor"},
-                .agent = {.class_name = "ocf", .provider = "a", .type = "b"}});
+            &core->state, &(struct mu_state_history){
+                              .node_id = id,
+                              .op = {.resource = mu_text_make(&arena, "r%d", i), .name = "monitor"},
+                              .agent = {.class_name = "ocf", .provider = "a", .type = "b"}});
 
         row->rc = id == 5 ? 0 : 7;
         row->exit_reason = id == 7 && i == 3 ? "password=hunter2 was refused" : "";
@@ -178,9 +177,14 @@ node_add(uint32_t id)
 static void
 setup(void)
 {
-    struct mu_api_host host = {.respond = on_response, .notify = on_output, .submit = on_submit,
-                               .replay = on_replay, .core = on_core, .wall_ms = on_clock,
-                               .trouble = on_trouble, .host_info = on_host_info,
+    struct mu_api_host host = {.respond = on_response,
+                               .notify = on_output,
+                               .submit = on_submit,
+                               .replay = on_replay,
+                               .core = on_core,
+                               .wall_ms = on_clock,
+                               .trouble = on_trouble,
+                               .host_info = on_host_info,
                                .node_reply = on_node_reply};
 
     mu_arena_init(&arena, 1 << 28);
@@ -590,15 +594,22 @@ END_TEST
 static void
 job_add(void)
 {
-    static struct mu_job job = {.id = 1, .name = "dump", .user = "root", .queue = "", .node = "",
-                                .resource = "r2", .series = "", .parts = 1, .next = 1};
+    static struct mu_job job = {.id = 1,
+                                .name = "dump",
+                                .user = "root",
+                                .queue = "",
+                                .node = "",
+                                .resource = "r2",
+                                .series = "",
+                                .parts = 1,
+                                .next = 1};
 
     core->phase = MU_CORE_ACTIVE;
     core->state.jobs = (struct mu_jobs){.jobs = &job, .jobs_count = 1, .next_job = 2};
 }
 
-static const char *const job_requests[] = {
-    "\"jobs\"", "\"job-wait\"", "\"job-output\"", "\"job-word\", \"word\": \"cancel\""};
+static const char *const job_requests[] = {"\"jobs\"", "\"job-wait\"", "\"job-output\"",
+                                           "\"job-word\", \"word\": \"cancel\""};
 
 START_TEST(a_hidden_job_is_like_a_missing_one)
 {
@@ -606,8 +617,9 @@ START_TEST(a_hidden_job_is_like_a_missing_one)
 
     job_add();
     for (int i = 0; i < 2; i++) {
-        answers[i] = ask(direct, &olga, mu_text_make(&arena, "{\"request\": %s, \"id\": %d}",
-                                                     job_requests[_i], i + 1));
+        answers[i] =
+            ask(direct, &olga,
+                mu_text_make(&arena, "{\"request\": %s, \"id\": %d}", job_requests[_i], i + 1));
         assert_contains(answers[i], "not found");
     }
     ck_assert_str_eq(answers[0], answers[1]);

@@ -13,8 +13,8 @@
 
 #define ON "<nvpair id='s' name='self-fencing' value='true'/>"
 #define WEB "<primitive id='web' class='ocf' provider='heartbeat' type='Dummy'/>"
-#define STOPPED_WEB                                                                                \
-    "<primitive id='web' class='ocf' provider='heartbeat' type='Dummy'><meta_attributes id='m'>"   \
+#define STOPPED_WEB \
+    "<primitive id='web' class='ocf' provider='heartbeat' type='Dummy'><meta_attributes id='m'>" \
     "<nvpair id='t' name='target-role' value='Stopped'/></meta_attributes></primitive>"
 
 static const struct mu_site_node site_nodes[] = {
@@ -50,9 +50,9 @@ post(struct mu_event event)
 static void
 report_post(void)
 {
-    post((struct mu_event){
-        .type = MU_EVENT_GUARD_REPORT,
-        .guard_report = mu_arena_copy(&world.arena, &world.report, sizeof(world.report))});
+    post((struct mu_event){.type = MU_EVENT_GUARD_REPORT,
+                           .guard_report =
+                               mu_arena_copy(&world.arena, &world.report, sizeof(world.report))});
 }
 
 static void
@@ -497,7 +497,8 @@ START_TEST(terms_follow_the_votes_and_use_the_file_of_sbd_only_for_an_import)
     ck_assert_str_eq(terms_make(sbd, witness), "2 2 4 1, 0 disks, 9000 ms");
     ck_assert_uint_eq(world.terms.voters[3].addresses[0].port, MU_GUARD_PORT);
     ck_assert_str_eq(terms_make(sbd, (struct mu_lease_policy){0}), "3 2 4 0, 1 disks, 5000 ms");
-    ck_assert_int_eq(mu_site_min_fencing_ms(&sbd, &(struct mu_lease_policy){.least_ms = -1}), 10000);
+    ck_assert_int_eq(mu_site_min_fencing_ms(&sbd, &(struct mu_lease_policy){.least_ms = -1}),
+                     10000);
 }
 END_TEST
 

@@ -19,32 +19,28 @@
     "<meta_attributes id='m'><nvpair id='r' name='target-role' value='Stopped'/>" \
     "</meta_attributes></primitive>"
 #define ROLE(id, permissions) "<acl_role id='" id "'>" permissions "</acl_role>"
-#define GRANT(id, kind, xpath) \
-    "<acl_permission id='" id "' kind='" kind "' xpath=\"" xpath "\"/>"
+#define GRANT(id, kind, xpath) "<acl_permission id='" id "' kind='" kind "' xpath=\"" xpath "\"/>"
 #define USER(id, role) "<acl_target id='" id "'><role id='" role "'/></acl_target>"
 
 static const char acls[] =
-    ROLE("all", GRANT("all-1", "write", "/cib"))
-    ROLE("monitor", GRANT("monitor-1", "read", "/cib"))
-    ROLE("web-team", GRANT("web-1", "read", "/cib")
-                     GRANT("web-2", "write", "//primitive[@id='web']")
-                     GRANT("web-3", "deny", "//primitive[@id='db']"))
-    ROLE("no-db", GRANT("no-db-1", "deny", "//primitive[@id='db']"))
-    ROLE("operator", GRANT("op-1", "read", "/cib") GRANT("op-2", "deny", "//*[@id='db']")
-                     GRANT("op-3", "write", "//nvpair[@name='target-role' or @name='standby']")
-                     GRANT("op-4", "write", "//rsc_location[@rsc='web']")
-                     GRANT("op-5", "write", "/cib/status"))
-    USER("operator", "operator")
-    USER("admin", "all") USER("viewer", "all") USER("auditor", "monitor")
-    USER("webmaster", "web-team")
-    "<acl_group id='guests'><role id='no-db'/></acl_group>";
+    ROLE("all", GRANT("all-1", "write", "/cib")) ROLE("monitor", GRANT("monitor-1", "read", "/cib"))
+        ROLE("web-team",
+             GRANT("web-1", "read", "/cib") GRANT("web-2", "write", "//primitive[@id='web']")
+                 GRANT("web-3", "deny", "//primitive[@id='db']"))
+            ROLE("no-db", GRANT("no-db-1", "deny", "//primitive[@id='db']"))
+                ROLE("operator",
+                     GRANT("op-1", "read", "/cib") GRANT("op-2", "deny", "//*[@id='db']")
+                         GRANT("op-3", "write", "//nvpair[@name='target-role' or @name='standby']")
+                             GRANT("op-4", "write", "//rsc_location[@rsc='web']")
+                                 GRANT("op-5", "write", "/cib/status")) USER("operator", "operator")
+                    USER("admin", "all") USER("viewer", "all") USER("auditor", "monitor")
+                        USER("webmaster",
+                             "web-team") "<acl_group id='guests'><role id='no-db'/></acl_group>";
 
 static const struct mu_api_credentials root = {.user = "root", .may_change = true};
-static const struct mu_api_credentials admin = {
-    .uid = 1, .user = "admin", .may_change = true};
+static const struct mu_api_credentials admin = {.uid = 1, .user = "admin", .may_change = true};
 static const struct mu_api_credentials viewer = {.uid = 2, .user = "viewer"};
-static const struct mu_api_credentials auditor = {
-    .uid = 3, .user = "auditor", .may_change = true};
+static const struct mu_api_credentials auditor = {.uid = 3, .user = "auditor", .may_change = true};
 static const struct mu_api_credentials webmaster = {
     .uid = 4, .user = "webmaster", .may_change = true};
 static const struct mu_api_credentials operator_user = {
@@ -100,8 +96,8 @@ static void
 configure(bool has_acls)
 {
     const char *xml = config_make(has_acls, DUMMY("web") DUMMY("db"));
-    int rc = mu_state_set_config(
-        &state, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, &err);
+    int rc = mu_state_set_config(&state, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                                 &err);
 
     ck_assert_msg(rc == 0, "%s", err.text);
 }
@@ -127,9 +123,9 @@ authorize(const struct mu_api_credentials *who, json_t *request)
 }
 
 #define ASK(name, fields) "{\"request\": \"" name "\"" fields "}"
-#define FENCE             ASK("fence", ", \"node\": \"n1\"")
-#define SUBMIT            ASK("job-submit", ", \"job\": {}")
-#define QUERY(name)       ASK("survey", ", \"name\": \"" name "\"")
+#define FENCE ASK("fence", ", \"node\": \"n1\"")
+#define SUBMIT ASK("job-submit", ", \"job\": {}")
+#define QUERY(name) ASK("survey", ", \"name\": \"" name "\"")
 
 static const struct {
     const struct mu_api_credentials *who;
@@ -194,8 +190,8 @@ END_TEST
 static int
 authorize_config(const struct mu_api_credentials *who, const char *resources)
 {
-    return authorize(who, json_pack("{s:s, s:s}", "request", "config", "xml",
-                                    config_make(true, resources)));
+    return authorize(
+        who, json_pack("{s:s, s:s}", "request", "config", "xml", config_make(true, resources)));
 }
 
 START_TEST(hidden_objects_survive_a_change)
@@ -241,20 +237,21 @@ END_TEST
 static const char *
 resources_with(const char *name, const char *value)
 {
-    return mu_text_make(&arena,
-                        DUMMY("web") "<primitive id='app' class='ocf' provider='heartbeat' "
-                        "type='Dummy'><instance_attributes id='s'><nvpair id='p' name='%s' "
-                        "value='%s'/></instance_attributes></primitive>",
-                        name, value);
+    return mu_text_make(
+        &arena,
+        DUMMY("web") "<primitive id='app' class='ocf' provider='heartbeat' "
+                     "type='Dummy'><instance_attributes id='s'><nvpair id='p' name='%s' "
+                     "value='%s'/></instance_attributes></primitive>",
+        name, value);
 }
 
 START_TEST(a_correct_secret_is_refused_like_a_wrong_one)
 {
     static const struct {
         const char *name, *correct, *wrong, *shown;
-    } secrets[] = {{"password", "sesame", "barley", "[removed]"},
-                   {"dsn", "port=1 password=sesame", "port=1 password=barley",
-                    "port=1 password=[removed]"}};
+    } secrets[] = {
+        {"password", "sesame", "barley", "[removed]"},
+        {"dsn", "port=1 password=sesame", "port=1 password=barley", "port=1 password=[removed]"}};
     const char *name = secrets[_i].name;
     const char *correct = resources_with(name, secrets[_i].correct);
     const char *xml = config_make(true, correct);
@@ -354,12 +351,12 @@ static const struct {
 static void
 remote_configure(bool has_acls)
 {
-    const char *xml = config_make(
-        has_acls, "<primitive id='w1' class='ocf' provider='pacemaker' type='remote'/>"
-                  "<bundle id='box'><podman image='i'/><network control-port='3122'/>"
-                  "<meta_attributes id='m'>"
-                  "<nvpair id='t' name='container-attribute-target' value='host'/>"
-                  "</meta_attributes>" DUMMY("db") "</bundle>");
+    const char *xml =
+        config_make(has_acls, "<primitive id='w1' class='ocf' provider='pacemaker' type='remote'/>"
+                              "<bundle id='box'><podman image='i'/><network control-port='3122'/>"
+                              "<meta_attributes id='m'>"
+                              "<nvpair id='t' name='container-attribute-target' value='host'/>"
+                              "</meta_attributes>" DUMMY("db") "</bundle>");
     const struct mu_state_history started = {
         .node_id = 1,
         .op = {.resource = "box-podman-0", .name = "start"},
@@ -492,9 +489,9 @@ START_TEST(a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it)
 }
 END_TEST
 
-#define EVERYTHING                                                                        \
-    "read_all fence_check jobs configuration rollback new_resource constraints options "  \
-    "maintenance resource start move cleanup resource_maintenance node standby "          \
+#define EVERYTHING \
+    "read_all fence_check jobs configuration rollback new_resource constraints options " \
+    "maintenance resource start move cleanup resource_maintenance node standby " \
     "node_maintenance fence job_preview "
 
 static const struct {
@@ -567,8 +564,8 @@ main(void)
     tcase_add_test(tcase, a_change_names_the_remote_node_that_it_comes_from);
     tcase_add_test(tcase, only_reads_and_idempotent_changes_are_repeated);
     tcase_add_loop_test(tcase, the_changes_of_a_remote_node_leave_time_for_plans, 0, 3);
-    tcase_add_loop_test(tcase, a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it,
-                        0, 2);
+    tcase_add_loop_test(tcase, a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it, 0,
+                        2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

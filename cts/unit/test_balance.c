@@ -98,8 +98,7 @@ static const struct {
     {"property balance=off", MU_CODE_DISABLED},
     {"property maintenance-mode=true", MU_CODE_MAINTENANCE},
     {"property balance-hold=11min", MU_CODE_HOLD},
-    {"node 2: n2 attributes standby=on\nnode 3: n3 attributes maintenance=true",
-     MU_CODE_NO_TARGET},
+    {"node 2: n2 attributes standby=on\nnode 3: n3 attributes maintenance=true", MU_CODE_NO_TARGET},
     {"location cli-prefer-web web inf: n1", MU_CODE_NOT_MOVABLE},
     {"rsc_defaults is-managed=false", MU_CODE_NOT_MOVABLE},
     {"colocation c inf: ip web", MU_CODE_NOT_ALLOWED},
@@ -271,8 +270,7 @@ START_TEST(a_move_is_checked_again)
 
     ck_assert_ptr_null(mu_balance_recheck(&world.arena, &input, move));
     world_configure(&world, "order o Mandatory: web db");
-    ck_assert_int_eq(mu_balance_recheck(&world.arena, &input, move)->code,
-                     MU_CODE_SIDE_EFFECT);
+    ck_assert_int_eq(mu_balance_recheck(&world.arena, &input, move)->code, MU_CODE_SIDE_EFFECT);
 }
 END_TEST
 

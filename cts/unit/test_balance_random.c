@@ -233,8 +233,7 @@ START_TEST(generated_clusters)
            clusters_count, tally.overloaded, tally.relieved, tally.moves, tally.saturated);
     for (enum mu_code i = 0; i < MU_CODES_COUNT; i++) {
         if (tally.obstacles[i] > 0) {
-            printf("  remaining obstacle %s: %u\n", mu_diagnostic_code_name(i),
-                   tally.obstacles[i]);
+            printf("  remaining obstacle %s: %u\n", mu_diagnostic_code_name(i), tally.obstacles[i]);
         }
     }
     (void)fflush(stdout);

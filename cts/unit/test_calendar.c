@@ -15,8 +15,7 @@
 static const struct mu_zone berlin = {
     .offset_s = 3600,
     .changes_count = 2,
-    .changes = {{.at_s = 1774746000, .offset_s = 7200},
-                {.at_s = 1792890000, .offset_s = 3600}},
+    .changes = {{.at_s = 1774746000, .offset_s = 7200}, {.at_s = 1792890000, .offset_s = 3600}},
 };
 
 /* Returns the UTC time that 'text' names. */
@@ -30,8 +29,7 @@ at(const char *text)
 }
 
 static void
-check_next(const char *text, const struct mu_zone *zone, const char *after,
-           const char *expected)
+check_next(const char *text, const struct mu_zone *zone, const char *after, const char *expected)
 {
     struct mu_calendar calendar;
     struct mu_errbuf err = {0};
@@ -45,8 +43,8 @@ check_next(const char *text, const struct mu_zone *zone, const char *after,
 
         strftime(found, sizeof(found), "%Y-%m-%d %H:%M:%S", gmtime(&next));
     }
-    ck_assert_msg(strcmp(found, expected) == 0, "\"%s\" after %s: %s, not %s", text, after,
-                  found, expected);
+    ck_assert_msg(strcmp(found, expected) == 0, "\"%s\" after %s: %s, not %s", text, after, found,
+                  expected);
 }
 
 /* A Thursday. */
@@ -153,8 +151,8 @@ START_TEST(refuses_with_a_sentence)
     struct mu_errbuf err = {0};
 
     ck_assert_int_eq(mu_calendar_read(wrong[_i].text, &calendar, &err), -EBADMSG);
-    ck_assert_msg(strstr(err.text, wrong[_i].sentence) != NULL, "\"%s\": %s",
-                  wrong[_i].text, err.text);
+    ck_assert_msg(strstr(err.text, wrong[_i].sentence) != NULL, "\"%s\": %s", wrong[_i].text,
+                  err.text);
 }
 END_TEST
 

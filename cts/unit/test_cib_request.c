@@ -23,22 +23,19 @@ parse(const char *xml)
     struct mu_doc *doc = NULL;
 
     ck_assert_int_eq(
-        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                     &doc, NULL),
-        0);
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &doc, NULL), 0);
     return doc;
 }
 
 static struct mu_doc *
 cib_make(const char *schema, const char *resources, const char *rest)
 {
-    return parse(
-        mu_text_make(&arena,
-                     "<cib validate-with='%s' admin_epoch='0' epoch='5' "
-                     "num_updates='0'><configuration>"
-                     "<crm_config/><nodes/><resources>%s</"
-                     "resources><constraints/>%s</configuration></cib>",
-                     schema, resources, rest));
+    return parse(mu_text_make(&arena,
+                              "<cib validate-with='%s' admin_epoch='0' epoch='5' "
+                              "num_updates='0'><configuration>"
+                              "<crm_config/><nodes/><resources>%s</"
+                              "resources><constraints/>%s</configuration></cib>",
+                              schema, resources, rest));
 }
 
 static bool
@@ -64,8 +61,7 @@ START_TEST(the_named_schema_decides_what_is_valid)
         {"none", WEB WEB, 0},
         {"pacemaker-9.9", WEB, -EBADMSG},
         {"pacemaker-3.9", "<primitive id='a' class='ocf' type='x'/>", -EBADMSG},
-        {"pacemaker-3.9", "<primitive id='a' class='lsb' type='x' y='z'/>",
-         -EBADMSG},
+        {"pacemaker-3.9", "<primitive id='a' class='lsb' type='x' y='z'/>", -EBADMSG},
         {"pacemaker-3.9", "<primitive id='a' template='nosuch'/>", -EBADMSG},
         {"pacemaker-3.9", "<group id='g'/>", -EBADMSG},
         {"pacemaker-3.2", bundle, 0},
@@ -75,8 +71,7 @@ START_TEST(the_named_schema_decides_what_is_valid)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct mu_doc *doc = cib_make(rows[i].schema, rows[i].resources, "");
 
-        ck_assert_msg(mu_cib_schema_check(&arena, doc, mu_cib_schema_of(doc),
-                                          NULL) == rows[i].rc,
+        ck_assert_msg(mu_cib_schema_check(&arena, doc, mu_cib_schema_of(doc), NULL) == rows[i].rc,
                       "row %zu", i);
         mu_doc_free(doc);
     }
@@ -85,22 +80,21 @@ END_TEST
 
 START_TEST(an_upgrade_keeps_the_rule_of_a_moved_option)
 {
-    struct mu_doc *doc = cib_make(
-        "pacemaker-1.2",
-        "<primitive id='web' class='lsb' type='x'><operations>"
-        "<op id='o' name='start' interval='0'><instance_attributes id='s'>"
-        "<rule id='r' score='1'><expression id='e' attribute='a' "
-        "operation='defined'/></rule>"
-        "<nvpair id='n' name='requires' value='nothing'/><nvpair id='t' "
-        "name='timeout' value='5'/>"
-        "</instance_attributes></op></operations></primitive>",
-        "<acls><acl_user id='ann'><read id='p' "
-        "xpath='/cib'/></acl_user></acls>");
+    struct mu_doc *doc =
+        cib_make("pacemaker-1.2",
+                 "<primitive id='web' class='lsb' type='x'><operations>"
+                 "<op id='o' name='start' interval='0'><instance_attributes id='s'>"
+                 "<rule id='r' score='1'><expression id='e' attribute='a' "
+                 "operation='defined'/></rule>"
+                 "<nvpair id='n' name='requires' value='nothing'/><nvpair id='t' "
+                 "name='timeout' value='5'/>"
+                 "</instance_attributes></op></operations></primitive>",
+                 "<acls><acl_user id='ann'><read id='p' "
+                 "xpath='/cib'/></acl_user></acls>");
 
     ck_assert(mu_cib_upgrade(&arena, doc));
     ck_assert_int_eq(mu_cib_schema_of(doc), MU_CIB_SCHEMA_LATEST);
-    ck_assert_int_eq(
-        mu_cib_schema_check(&arena, doc, MU_CIB_SCHEMA_LATEST, NULL), 0);
+    ck_assert_int_eq(mu_cib_schema_check(&arena, doc, MU_CIB_SCHEMA_LATEST, NULL), 0);
     ck_assert(contains(doc, "</rule><nvpair id=\"n\""));
     ck_assert(contains(doc, "</rule><nvpair id=\"t\""));
     ck_assert(contains(doc, "<acl_target id=\"ann\"><role id=\"auto-ann\"/>"));
@@ -123,10 +117,8 @@ START_TEST(requests_differ_between_files_and_clusters)
         {NULL, tag, MU_CIB_REQUEST_CREATE, -ENXIO, 0},
         {"tags", tag, MU_CIB_REQUEST_CREATE, -EINVAL, 0},
         {"tags", "<tags/>", MU_CIB_REQUEST_REPLACE, -ENXIO, 0},
-        {NULL, "<cib admin_epoch='0' epoch='4'/>", MU_CIB_REQUEST_REPLACE,
-         -ESTALE, -ESTALE},
-        {NULL, "<cib><configuration/></cib>", MU_CIB_REQUEST_REPLACE, -ESTALE,
-         0},
+        {NULL, "<cib admin_epoch='0' epoch='4'/>", MU_CIB_REQUEST_REPLACE, -ESTALE, -ESTALE},
+        {NULL, "<cib><configuration/></cib>", MU_CIB_REQUEST_REPLACE, -ESTALE, 0},
         {NULL,
          "<diff format='2'><version><source admin_epoch='0' epoch='5' "
          "num_updates='7'/>"
@@ -137,15 +129,12 @@ START_TEST(requests_differ_between_files_and_clusters)
     for (size_t i = 0; i < 2 * sizeof(rows) / sizeof(rows[0]); i++) {
         struct mu_doc *doc = cib_make("pacemaker-3.9", WEB, "");
         struct mu_doc *input = parse(rows[i / 2].input);
-        struct mu_cib_request request = {.kind = rows[i / 2].kind,
-                                         .scope = rows[i / 2].scope,
-                                         .input = input,
-                                         .is_live = i % 2};
+        struct mu_cib_request request = {
+            .kind = rows[i / 2].kind, .scope = rows[i / 2].scope, .input = input, .is_live = i % 2};
 
-        ck_assert_msg(
-            mu_cib_request_apply(&arena, doc, &request) ==
-                (request.is_live ? rows[i / 2].live_rc : rows[i / 2].file_rc),
-            "case %zu", i);
+        ck_assert_msg(mu_cib_request_apply(&arena, doc, &request) ==
+                          (request.is_live ? rows[i / 2].live_rc : rows[i / 2].file_rc),
+                      "case %zu", i);
         mu_doc_free(input);
         mu_doc_free(doc);
     }
@@ -154,32 +143,27 @@ END_TEST
 
 START_TEST(acls_filter_reads_and_limit_writes)
 {
-    static const char acls[] =
-        "<acls><acl_target id='ann'><role id='r'/></acl_target><acl_role "
-        "id='r'>"
-        "<acl_permission id='p' kind='read' xpath='//resources'/>"
-        "<acl_permission id='q' kind='write' "
-        "xpath='//nvpair[@name=\"target-role\"]'/>"
-        "</acl_role></acls>";
+    static const char acls[] = "<acls><acl_target id='ann'><role id='r'/></acl_target><acl_role "
+                               "id='r'>"
+                               "<acl_permission id='p' kind='read' xpath='//resources'/>"
+                               "<acl_permission id='q' kind='write' "
+                               "xpath='//nvpair[@name=\"target-role\"]'/>"
+                               "</acl_role></acls>";
     static const char changed[] =
         "<primitive id='web' class='lsb' type='x'><meta_attributes id='m'>"
         "<nvpair id='n' name='%s' value='1'/></meta_attributes></primitive>";
     struct mu_doc *cib = cib_make("pacemaker-3.9", WEB, acls);
     struct mu_doc *docs[] = {
-        cib_make("pacemaker-3.9", mu_text_make(&arena, changed, "target-role"),
-                 acls),
-        cib_make("pacemaker-3.9", mu_text_make(&arena, changed, "priority"),
-                 acls),
+        cib_make("pacemaker-3.9", mu_text_make(&arena, changed, "target-role"), acls),
+        cib_make("pacemaker-3.9", mu_text_make(&arena, changed, "priority"), acls),
         cib_make("pacemaker-3.9", "", acls)};
-    struct mu_cib_access *ann =
-        mu_cib_access_make(&arena, cib, &(struct mu_acl_user){"ann", ""});
+    struct mu_cib_access *ann = mu_cib_access_make(&arena, cib, &(struct mu_acl_user){"ann", ""});
     struct mu_doc *seen = mu_cib_access_filter(ann);
 
-    ck_assert(contains(
-        seen, "<cib><configuration><resources><primitive id=\"web\" class"));
+    ck_assert(contains(seen, "<cib><configuration><resources><primitive id=\"web\" class"));
     ck_assert(!contains(seen, "acls"));
-    ck_assert_ptr_null(mu_cib_access_filter(
-        mu_cib_access_make(&arena, cib, &(struct mu_acl_user){"bob", ""})));
+    ck_assert_ptr_null(
+        mu_cib_access_filter(mu_cib_access_make(&arena, cib, &(struct mu_acl_user){"bob", ""})));
     for (size_t i = 0; i < 3; i++) {
         ck_assert(mu_cib_access_allows(ann, docs[i], false) == (i == 0));
     }

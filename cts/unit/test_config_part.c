@@ -47,8 +47,7 @@ span(const char *text)
 }
 
 static int
-whole_read(struct mu_arena *to, const char *xml,
-           const struct mu_config **ret_config)
+whole_read(struct mu_arena *to, const char *xml, const struct mu_config **ret_config)
 {
     struct mu_doc *doc;
     int r;
@@ -68,11 +67,10 @@ blocks_describe(struct mu_text_buffer *text, const struct mu_config_blocks *bloc
     for (uint32_t i = 0; i < blocks->count; i++) {
         const struct mu_config_block *block = &blocks->blocks[i];
 
-        mu_text_buffer_add(text, " [%s %d %d:", block->id ? block->id : "-",
-                           block->score, block->rule != NULL);
+        mu_text_buffer_add(text, " [%s %d %d:", block->id ? block->id : "-", block->score,
+                           block->rule != NULL);
         for (uint32_t k = 0; k < block->pairs_count; k++) {
-            mu_text_buffer_add(text, " %s=%s", block->pairs[k].name,
-                               block->pairs[k].value);
+            mu_text_buffer_add(text, " %s=%s", block->pairs[k].name, block->pairs[k].value);
         }
         mu_text_buffer_add(text, "]");
     }
@@ -80,27 +78,23 @@ blocks_describe(struct mu_text_buffer *text, const struct mu_config_blocks *bloc
 }
 
 static void
-resource_describe(struct mu_text_buffer *text,
-              const struct mu_config_resource *resource)
+resource_describe(struct mu_text_buffer *text, const struct mu_config_resource *resource)
 {
-    mu_text_buffer_add(
-        text, "%s %d %u %u %u %d %s:%s:%s %d %s %d", resource->id,
-        (int)resource->kind, resource->parent, resource->first_child,
-        resource->children_count, (int)resource->agent_class,
-        resource->class_name ? resource->class_name : "-",
-        resource->provider ? resource->provider : "-",
-        resource->type ? resource->type : "-", resource->is_legacy_master,
-        resource->template_id ? resource->template_id : "-",
-        resource->is_only_kept);
+    mu_text_buffer_add(text, "%s %d %u %u %u %d %s:%s:%s %d %s %d", resource->id,
+                       (int)resource->kind, resource->parent, resource->first_child,
+                       resource->children_count, (int)resource->agent_class,
+                       resource->class_name ? resource->class_name : "-",
+                       resource->provider ? resource->provider : "-",
+                       resource->type ? resource->type : "-", resource->is_legacy_master,
+                       resource->template_id ? resource->template_id : "-", resource->is_only_kept);
     blocks_describe(text, &resource->params);
     blocks_describe(text, &resource->meta);
     blocks_describe(text, &resource->utilization);
     for (uint32_t i = 0; i < resource->ops_count; i++) {
         const struct mu_config_op *op = &resource->ops[i];
 
-        mu_text_buffer_add(text, " op %s %s %" PRId64 " %d %d", op->id,
-                           op->name, op->interval_ms, op->is_off,
-                           op->is_doubled);
+        mu_text_buffer_add(text, " op %s %s %" PRId64 " %d %d", op->id, op->name, op->interval_ms,
+                           op->is_off, op->is_doubled);
         blocks_describe(text, &op->meta);
         blocks_describe(text, &op->params);
     }
@@ -115,16 +109,14 @@ config_describe(const struct mu_config *config)
     mu_text_buffer_init(&text, &scratch);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         resource_describe(&text, &config->resources[i]);
-        ck_assert_uint_eq(
-            mu_config_find_resource(config, config->resources[i].id), i);
+        ck_assert_uint_eq(mu_config_find_resource(config, config->resources[i].id), i);
     }
     for (uint32_t i = 0; i < config->levels_count; i++) {
         mu_text_buffer_add(&text, "level %s\n", config->levels[i].id);
     }
     for (uint32_t i = 0; i < config->locations_count; i++) {
-        mu_text_buffer_add(
-            &text, "location %s %u %u\n", config->locations[i].id,
-            config->locations[i].resource, config->locations[i].matches_count);
+        mu_text_buffer_add(&text, "location %s %u %u\n", config->locations[i].id,
+                           config->locations[i].resource, config->locations[i].matches_count);
     }
     for (uint32_t i = 0; i < config->warnings_count; i++) {
         mu_text_buffer_add(&text, "%s\n", config->warnings[i].message);
@@ -147,12 +139,11 @@ oddity_write(struct mu_text_buffer *text, const char *id, struct mu_prng *prng)
         mu_text_buffer_add(text, "<utilization id-ref=\"r%d-u\"/>", FAMOUS);
         break;
     case 1:
-        mu_text_buffer_add(
-            text,
-            "<meta_attributes id=\"%s-r\"><rule id=\"%s-rule\" "
-            "score=\"1\"><expression id=\"%s-e\" attribute=\"a\" "
-            "operation=\"defined\"/></rule></meta_attributes>",
-            id, id, id);
+        mu_text_buffer_add(text,
+                           "<meta_attributes id=\"%s-r\"><rule id=\"%s-rule\" "
+                           "score=\"1\"><expression id=\"%s-e\" attribute=\"a\" "
+                           "operation=\"defined\"/></rule></meta_attributes>",
+                           id, id, id);
         break;
     case 2:
         mu_text_buffer_add(text, "<utilization id=\"r%d-u\"/>", FAMOUS);
@@ -161,18 +152,16 @@ oddity_write(struct mu_text_buffer *text, const char *id, struct mu_prng *prng)
         mu_text_buffer_add(text, "<utilization id=\"&#114;%d-u\"/>", FAMOUS);
         break;
     case 4:
-        mu_text_buffer_add(text, "<utilization id=\"%s-w\">text</utilization>",
-                           id);
+        mu_text_buffer_add(text, "<utilization id=\"%s-w\">text</utilization>", id);
         break;
     case 5:
         mu_text_buffer_add(text, "<!-- </primitive> -->");
         break;
     case 6:
-        mu_text_buffer_add(
-            text,
-            "<meta_attributes id=\"%s-m\"><nvpair id=\"%s-mm\" "
-            "name=\"priority\" value=\"high\"/></meta_attributes>",
-            id, id);
+        mu_text_buffer_add(text,
+                           "<meta_attributes id=\"%s-m\"><nvpair id=\"%s-mm\" "
+                           "name=\"priority\" value=\"high\"/></meta_attributes>",
+                           id, id);
         break;
     default:
         break;
@@ -180,39 +169,34 @@ oddity_write(struct mu_text_buffer *text, const char *id, struct mu_prng *prng)
 }
 
 static void
-primitive_write(struct mu_text_buffer *text, const char *id,
-                struct mu_prng *prng)
+primitive_write(struct mu_text_buffer *text, const char *id, struct mu_prng *prng)
 {
-    const char *agent = mu_prng_below(prng, 12)
-                            ? "class=\"ocf\" provider=\"heartbeat\""
-                            : "class=\"stonith\"";
+    const char *agent =
+        mu_prng_below(prng, 12) ? "class=\"ocf\" provider=\"heartbeat\"" : "class=\"stonith\"";
     uint64_t pairs = mu_prng_below(prng, 4);
 
     if (mu_prng_below(prng, 150) == 0) {
         agent = "template=\"t\"";
     }
-    mu_text_buffer_add(text, "<primitive id=\"%s\" %s type=\"%s\">\n", id,
-                       agent, mu_prng_below(prng, 2) ? "Dummy" : "Other");
+    mu_text_buffer_add(text, "<primitive id=\"%s\" %s type=\"%s\">\n", id, agent,
+                       mu_prng_below(prng, 2) ? "Dummy" : "Other");
     oddity_write(text, id, prng);
     if (mu_prng_below(prng, 2) == 0) {
-        mu_text_buffer_add(
-            text,
-            "<utilization id=\"%s-u\"><nvpair id=\"%s-uu\" name=\"cpu\" "
-            "value=\"%" PRIu64 "\"/></utilization>",
-            id, id, mu_prng_below(prng, 100));
+        mu_text_buffer_add(text,
+                           "<utilization id=\"%s-u\"><nvpair id=\"%s-uu\" name=\"cpu\" "
+                           "value=\"%" PRIu64 "\"/></utilization>",
+                           id, id, mu_prng_below(prng, 100));
     }
     mu_text_buffer_add(text, "<instance_attributes id=\"%s-p\">\n", id);
     for (uint64_t i = 0; i < pairs; i++) {
-        mu_text_buffer_add(text,
-                           "<nvpair id=\"%s-p%" PRIu64 "\" name=\"n%" PRIu64
-                           "\" value='%" PRIu64 ">\"'/>\n",
-                           id, i, i, mu_prng_below(prng, 100));
+        mu_text_buffer_add(
+            text, "<nvpair id=\"%s-p%" PRIu64 "\" name=\"n%" PRIu64 "\" value='%" PRIu64 ">\"'/>\n",
+            id, i, i, mu_prng_below(prng, 100));
     }
     mu_text_buffer_add(text, "</instance_attributes><operations>");
     for (uint64_t i = mu_prng_below(prng, 3); i > 0; i--) {
         mu_text_buffer_add(text,
-                           "<op id=\"%s-o%" PRIu64
-                           "\" name=\"monitor\" interval=\"%" PRIu64
+                           "<op id=\"%s-o%" PRIu64 "\" name=\"monitor\" interval=\"%" PRIu64
                            "\" timeout=\"%" PRIu64 "s\"/>",
                            id, i, 100 * i + (mu_prng_below(prng, 100) ? i : 0),
                            mu_prng_below(prng, 60));
@@ -238,8 +222,7 @@ object_write(struct mu_text_buffer *text, unsigned number, uint64_t seed)
     }
     mu_text_buffer_add(text, "<%s id=\"%s\">", kinds[kind], id);
     for (uint64_t i = 0; i <= (mu_prng_below(&prng, 4) ? kind : 0); i++) {
-        primitive_write(text, mu_text_make(&scratch, "%s-c%" PRIu64, id, i),
-                        &prng);
+        primitive_write(text, mu_text_make(&scratch, "%s-c%" PRIu64, id, i), &prng);
     }
     mu_text_buffer_add(text, "</%s>\n", kinds[kind]);
 }
@@ -253,30 +236,25 @@ config_write(const uint64_t seeds[OBJECTS_COUNT], uint64_t others)
     mu_text_buffer_add(&text, "<configuration>\n<resources>\n");
     for (unsigned i = 0; i < OBJECTS_COUNT; i++) {
         if (i == FAMOUS) {
-            mu_text_buffer_add(
-                &text,
-                "<template id=\"t\" class=\"ocf\" provider=\"heartbeat\" "
-                "type=\"T%" PRIu64 "\"/>",
-                others % 100);
+            mu_text_buffer_add(&text,
+                               "<template id=\"t\" class=\"ocf\" provider=\"heartbeat\" "
+                               "type=\"T%" PRIu64 "\"/>",
+                               others % 100);
         }
         object_write(&text, i, seeds[i]);
     }
-    mu_text_buffer_add(&text,
-                       "</resources><constraints>\n<rsc_location id=\"l\" "
-                       "rsc-pattern=\"r.*\" node=\"n\" score=\"1\"/>");
+    mu_text_buffer_add(&text, "</resources><constraints>\n<rsc_location id=\"l\" "
+                              "rsc-pattern=\"r.*\" node=\"n\" score=\"1\"/>");
     mu_text_buffer_add(&text, "</constraints>\n");
     if (others % 4 == 1) { /* It may name what does not exist. */
-        mu_text_buffer_add(
-            &text,
-            "<tags><tag id=\"tag\"><obj_ref id=\"r%d-p0\"/></tag></tags>",
-            FAMOUS);
+        mu_text_buffer_add(&text, "<tags><tag id=\"tag\"><obj_ref id=\"r%d-p0\"/></tag></tags>",
+                           FAMOUS);
     }
     if (others % 4 == 2) { /* Or what is no device. */
-        mu_text_buffer_add(
-            &text,
-            "<fencing-topology><fencing-level id=\"f\" index=\"1\" "
-            "target=\"n\" devices=\"r%d\"/></fencing-topology>",
-            FAMOUS);
+        mu_text_buffer_add(&text,
+                           "<fencing-topology><fencing-level id=\"f\" index=\"1\" "
+                           "target=\"n\" devices=\"r%d\"/></fencing-topology>",
+                           FAMOUS);
     }
     mu_text_buffer_add(&text, "</configuration>\n");
     return text.data;
@@ -285,8 +263,7 @@ config_write(const uint64_t seeds[OBJECTS_COUNT], uint64_t others)
 static void
 change(uint64_t seeds[OBJECTS_COUNT], uint64_t *others, struct mu_prng *prng)
 {
-    uint64_t at =
-        mu_prng_below(prng, 4) ? mu_prng_below(prng, OBJECTS_COUNT) : FAMOUS;
+    uint64_t at = mu_prng_below(prng, 4) ? mu_prng_below(prng, OBJECTS_COUNT) : FAMOUS;
 
     seeds[at] = mu_prng_next(prng);
     switch (mu_prng_below(prng, 20)) {
@@ -328,8 +305,7 @@ START_TEST(a_part_gives_what_the_whole_gives)
         change(seeds, &others, &prng);
         after = config_write(seeds, others);
         r = whole_read(&whole_arena, after, &whole);
-        is_part = config && mu_config_part_find(&scratch, config, span(before),
-                                                span(after), &part);
+        is_part = config && mu_config_part_find(&scratch, config, span(before), span(after), &part);
         if (r < 0) {
             ck_assert_msg(!is_part, "%s\n%s", before, after);
             memcpy(seeds, former, sizeof(seeds));

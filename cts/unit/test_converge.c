@@ -40,9 +40,9 @@ cluster(const char *memory)
         memory);
     struct mu_snapshot *snapshot;
     struct mu_errbuf err = {0};
-    int r = mu_cib_status_read_cib(
-        &arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, 1000000,
-        MU_CONFIG_STRICT, &snapshot, &err);
+    int r =
+        mu_cib_status_read_cib(&arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                               1000000, MU_CONFIG_STRICT, &snapshot, &err);
 
     ck_assert_msg(r == 0, "%s", err.text);
     return snapshot;
@@ -53,7 +53,8 @@ START_TEST(circle_is_left)
     const struct mu_snapshot *snapshot = cluster("2");
     const struct mu_plan *plan = mu_sched_plan(&arena, snapshot, 0);
 
-    ck_assert_ptr_nonnull(strstr(mu_oscillation_predict(&arena, snapshot, plan), "\"web\" contradict"));
+    ck_assert_ptr_nonnull(
+        strstr(mu_oscillation_predict(&arena, snapshot, plan), "\"web\" contradict"));
     /* To start the web disturbs nobody. */
     ck_assert_uint_eq(mu_sched_plan(&arena, snapshot, MU_SCHED_IDLE)->actions_count,
                       plan->actions_count);

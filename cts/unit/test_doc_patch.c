@@ -18,8 +18,7 @@ parse(const char *xml)
     struct mu_doc *doc;
 
     ck_assert_msg(
-        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                     &doc, &err) == 0,
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &doc, &err) == 0,
         "%s: %s", xml, err.text);
     return doc;
 }
@@ -59,8 +58,7 @@ START_TEST(a_patch_leads_from_any_state_to_any_other)
 
         ck_assert((patch == NULL) == (i / STATES_COUNT == i % STATES_COUNT));
         if (patch) {
-            ck_assert_msg(mu_doc_patch_apply(&arena, from, patch, &err) == 0,
-                          "%s", err.text);
+            ck_assert_msg(mu_doc_patch_apply(&arena, from, patch, &err) == 0, "%s", err.text);
             ck_assert(mu_digest_is_equal(mu_doc_digest(mu_doc_root(from)),
                                          mu_doc_digest(mu_doc_root(to))));
         }
@@ -126,16 +124,15 @@ START_TEST(a_patch_says_what_others_expect)
     struct mu_doc *to = parse("<cib><r><p id='n'/><p id='x' v='2'/></r></cib>");
     struct mu_doc *patch = mu_doc_patch_make(&arena, from, to);
 
-    ck_assert_str_eq(
-        text_of(patch),
-        "<diff format=\"2\">"
-        "<change operation=\"delete\" path=\"/cib/r/p[@id='y']\"/>"
-        "<change operation=\"create\" path=\"/cib/r\" position=\"0\">"
-        "<p id=\"n\"/></change>"
-        "<change operation=\"modify\" path=\"/cib/r/p[@id='x']\">"
-        "<change-list><change-attr name=\"v\" operation=\"set\" value=\"2\"/>"
-        "</change-list><change-result><p id=\"x\" v=\"2\"/></change-result>"
-        "</change></diff>");
+    ck_assert_str_eq(text_of(patch),
+                     "<diff format=\"2\">"
+                     "<change operation=\"delete\" path=\"/cib/r/p[@id='y']\"/>"
+                     "<change operation=\"create\" path=\"/cib/r\" position=\"0\">"
+                     "<p id=\"n\"/></change>"
+                     "<change operation=\"modify\" path=\"/cib/r/p[@id='x']\">"
+                     "<change-list><change-attr name=\"v\" operation=\"set\" value=\"2\"/>"
+                     "</change-list><change-result><p id=\"x\" v=\"2\"/></change-result>"
+                     "</change></diff>");
     mu_doc_free(patch);
     mu_doc_free(from);
     mu_doc_free(to);
@@ -146,8 +143,8 @@ END_TEST
 START_TEST(what_is_gone_is_deleted_already)
 {
     struct mu_doc *doc = parse(states[0]);
-    struct mu_doc *patch = parse(
-        "<diff format='2'><change operation='delete' path='/cib/q'/></diff>");
+    struct mu_doc *patch =
+        parse("<diff format='2'><change operation='delete' path='/cib/q'/></diff>");
     struct mu_digest before = mu_doc_digest(mu_doc_root(doc));
     struct mu_errbuf err = {.text = ""};
 
@@ -167,14 +164,10 @@ START_TEST(what_cannot_be_done_is_refused)
         {"<diff format='1'/>", -EBADMSG},
         {"<cib/>", -EBADMSG},
         {"<diff format='2'><change operation='delete'/></diff>", -EBADMSG},
-        {"<diff format='2'><change operation='delete' path='/cib'/></diff>",
-         -EBADMSG},
-        {"<diff format='2'><change operation='x' path='/cib/a'/></diff>",
-         -EBADMSG},
-        {"<diff format='2'><change operation='create' path='/cib'/></diff>",
-         -EBADMSG},
-        {"<diff format='2'><change operation='modify' path='/cib/q'/></diff>",
-         -ENOENT},
+        {"<diff format='2'><change operation='delete' path='/cib'/></diff>", -EBADMSG},
+        {"<diff format='2'><change operation='x' path='/cib/a'/></diff>", -EBADMSG},
+        {"<diff format='2'><change operation='create' path='/cib'/></diff>", -EBADMSG},
+        {"<diff format='2'><change operation='modify' path='/cib/q'/></diff>", -ENOENT},
     };
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -182,8 +175,7 @@ START_TEST(what_cannot_be_done_is_refused)
         struct mu_doc *patch = parse(rows[i].patch);
         struct mu_errbuf err = {.text = ""};
 
-        ck_assert_int_eq(mu_doc_patch_apply(&arena, doc, patch, &err),
-                         rows[i].rc);
+        ck_assert_int_eq(mu_doc_patch_apply(&arena, doc, patch, &err), rows[i].rc);
         ck_assert_str_ne(err.text, "");
         mu_doc_free(patch);
         mu_doc_free(doc);

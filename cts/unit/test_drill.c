@@ -14,14 +14,13 @@
     "primitive drbd ocf:linbit:drbd\nclone mirror drbd meta promotable=true\n" \
     "order o Mandatory: mirror:promote app:start\n"
 #define FILESYSTEM "primitive app ocf:heartbeat:Filesystem params directory=/srv device="
-#define APP        "primitive app ocf:heartbeat:Dummy\n"
+#define APP "primitive app ocf:heartbeat:Dummy\n"
 #define SHARED \
     APP "primitive fs ocf:heartbeat:Filesystem params " \
         "directory=/srv/a/\ngroup g fs app\n"
 #define FOUND "'exists': true"
 #define INVALID FOUND ", 'need': 4, 'fault': 'exit status 5', 'detail': "
-#define ADDRESS \
-    "primitive ip ocf:heartbeat:IPaddr2 params ip=192.0.2.10\ngroup g ip app\n"
+#define ADDRESS "primitive ip ocf:heartbeat:IPaddr2 params ip=192.0.2.10\ngroup g ip app\n"
 
 static struct world world;
 
@@ -120,7 +119,8 @@ static const char *const layouts[] = {
 
 START_TEST(a_failure_is_tolerated_while_one_standby_works)
 {
-    static const struct mu_audit_obstacle obstacles[] = {{"app", "n2", false}, {"app", "n3", false}};
+    static const struct mu_audit_obstacle obstacles[] = {{"app", "n2", false},
+                                                         {"app", "n3", false}};
 
     world_configure(&world, layouts[_i]);
     for (uint32_t count = 0; count <= 2; count++) {

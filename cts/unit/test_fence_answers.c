@@ -26,21 +26,17 @@ evaluate(const struct way *ways, bool is_member)
     json_t *nodes;
     bool is_good;
 
-    (void)json_array_append_new(machines,
-                                json_pack("{s:s, s:b, s:n}", "node", "n2",
-                                          "member", is_member, "facts"));
+    (void)json_array_append_new(
+        machines, json_pack("{s:s, s:b, s:n}", "node", "n2", "member", is_member, "facts"));
     for (int i = 0; i < 3 && ways[i].by; i++) {
         (void)json_array_append_new(
-            machines,
-            json_pack("{s:s, s:b, s:{s:[{s:s, s:s, s:i, s:s}]}}", "node",
-                      ways[i].by, "member", 1, "facts", "fencing", "node", "n2",
-                      "device", ways[i].device, "level", ways[i].level, "state",
-                      ways[i].state));
+            machines, json_pack("{s:s, s:b, s:{s:[{s:s, s:s, s:i, s:s}]}}", "node", ways[i].by,
+                                "member", 1, "facts", "fencing", "node", "n2", "device",
+                                ways[i].device, "level", ways[i].level, "state", ways[i].state));
     }
     nodes = mu_fence_answers_evaluate(machines);
     ck_assert_uint_eq(json_array_size(nodes), json_array_size(machines));
-    is_good = json_is_true(
-        json_object_get(json_array_get(nodes, 0), "can_be_fenced"));
+    is_good = json_is_true(json_object_get(json_array_get(nodes, 0), "can_be_fenced"));
     json_decref(nodes);
     json_decref(machines);
     return is_good;
@@ -62,16 +58,11 @@ START_TEST(one_whole_level_is_enough)
         {{{"n1", "a", 1, "on"}, {"n3", "b", 1, "failed"}}, true, false},
         {{{"n1", "a", 1, "on"}, {"n1", "b", 2, "failed"}}, true, true},
         {{{"n1", "a", 1, "failed"}, {"n3", "b", 2, "on"}}, true, true},
-        {{{"n1", "a", 1, "failed"},
-          {"n1", "b", 2, "on"},
-          {"n3", "c", 2, "failed"}},
-         true,
-         false},
+        {{{"n1", "a", 1, "failed"}, {"n1", "b", 2, "on"}, {"n3", "c", 2, "failed"}}, true, false},
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        ck_assert_msg(evaluate(cases[i].ways, cases[i].is_member) ==
-                          cases[i].can_be_fenced,
+        ck_assert_msg(evaluate(cases[i].ways, cases[i].is_member) == cases[i].can_be_fenced,
                       "case %zu", i);
     }
 }
@@ -134,7 +125,8 @@ START_TEST(an_armed_node_fails_its_check_while_fencing_is_disabled)
                        "<configuration><crm_config><cluster_property_set id='o'>"
                        "<nvpair id='s' name='self-fencing' value='true'/>"
                        "<nvpair id='f' name='stonith-enabled' value='%d'/></cluster_property_set>"
-                       "</crm_config><nodes/><resources/><constraints/></configuration>", _i);
+                       "</crm_config><nodes/><resources/><constraints/></configuration>",
+                       _i);
     ck_assert_int_eq(
         mu_state_set_config(&state, (struct mu_span){(const void *)xml, strlen(xml)}, NULL), 0);
     (void)mu_state_set_attribute(&state, mu_state_add_node(&state, 1, "n1"), "#lease",

@@ -12,13 +12,12 @@
 #include "doc/doc.h"
 #include "model/fence_caps.h"
 
-#define SPAN(text) \
-    ((struct mu_span){(const unsigned char *)(text), strlen(text)})
+#define SPAN(text) ((struct mu_span){(const unsigned char *)(text), strlen(text)})
 
 /* Puts the calls as "list,off+on" into 'text'. */
 static const char *
-calls_describe(const struct mu_fence_caps *caps, const struct mu_call_request *request,
-           char *text, size_t size)
+calls_describe(const struct mu_fence_caps *caps, const struct mu_call_request *request, char *text,
+               size_t size)
 {
     struct mu_call calls[MU_CALLS_MAX];
     struct mu_errbuf err = {.text = ""};
@@ -59,8 +58,7 @@ file_read(const char *path)
 
 /* Finds the row of an agent; its columns are split into 'columns'. */
 static void
-row_find(char *row, const char *table, const char *name,
-         const char *columns[static 8])
+row_find(char *row, const char *table, const char *name, const char *columns[static 8])
 {
     char key[128];
     const char *found;
@@ -86,8 +84,8 @@ START_TEST(each_agent_is_asked_for_what_it_can_do)
     unsigned count = 0;
 
     ck_assert_int_eq(mu_doc_parse(SPAN(xml), &doc, &err), 0);
-    for (const struct mu_doc_element *agent = mu_doc_first(mu_doc_root(doc));
-         agent; agent = mu_doc_next(agent)) {
+    for (const struct mu_doc_element *agent = mu_doc_first(mu_doc_root(doc)); agent;
+         agent = mu_doc_next(agent)) {
         struct mu_arena arena;
         struct mu_text_buffer one;
         struct mu_fence_caps caps;
@@ -95,8 +93,7 @@ START_TEST(each_agent_is_asked_for_what_it_can_do)
         const char *columns[8];
         char row[256];
         char text[64];
-        struct mu_call_request request = {
-            .type = name, .params = named, .params_count = 1};
+        struct mu_call_request request = {.type = name, .params = named, .params_count = 1};
 
         mu_arena_init(&arena, 1 << 20);
         mu_text_buffer_init(&one, &arena);
@@ -104,25 +101,22 @@ START_TEST(each_agent_is_asked_for_what_it_can_do)
         ck_assert_int_eq(mu_fence_caps_read(SPAN(one.data), &caps, &err), 0);
         row_find(row, table, name, columns);
         for (int i = 1; i <= 5; i++) {
-            static const char *const ops[] = {NULL, "reboot", "off",
-                                              "on", "on",     "monitor"};
+            static const char *const ops[] = {NULL, "reboot", "off", "on", "on", "monitor"};
 
             request.op_name = ops[i];
             request.is_return = i == 3;
-            ck_assert_msg(
-                strcmp(calls_describe(&caps, &request, text, sizeof(text)),
-                       columns[i]) == 0,
-                "%s: %s%s: %s, not %s", name, ops[i],
-                request.is_return ? " again" : "", text, columns[i]);
+            ck_assert_msg(strcmp(calls_describe(&caps, &request, text, sizeof(text)), columns[i]) ==
+                              0,
+                          "%s: %s%s: %s, not %s", name, ops[i], request.is_return ? " again" : "",
+                          text, columns[i]);
         }
         request = (struct mu_call_request){.op_name = "reboot", .type = name};
-        ck_assert_msg((strncmp(calls_describe(&caps, &request, text, sizeof(text)),
-                               "list,", 5) == 0) ==
-                          (strcmp(columns[6], "list") == 0),
+        ck_assert_msg((strncmp(calls_describe(&caps, &request, text, sizeof(text)), "list,", 5) ==
+                       0) == (strcmp(columns[6], "list") == 0),
                       "%s: %s", name, text);
         ck_assert_str_eq(caps.is_on_target   ? "target"
                          : caps.is_automatic ? "auto"
-                                                : "-",
+                                             : "-",
                          columns[7]);
         mu_arena_done(&arena);
         count++;
@@ -179,20 +173,18 @@ START_TEST(parameters_change_the_calls)
 
     ck_assert_int_eq(mu_fence_caps_read(SPAN(metadata), &caps, &err), 0);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        const struct mu_pair params[] = {{cases[i].name, cases[i].value},
-                                         {"pcmk_host_list", "a"}};
-        bool is_asked = strncmp(cases[i].calls, "list,", 5) == 0 ||
-                        strcmp(cases[i].name, "plug") == 0;
+        const struct mu_pair params[] = {{cases[i].name, cases[i].value}, {"pcmk_host_list", "a"}};
+        bool is_asked =
+            strncmp(cases[i].calls, "list,", 5) == 0 || strcmp(cases[i].name, "plug") == 0;
         char text[64];
         const struct mu_call_request request = {.op_name = cases[i].op_name,
-                                          .type = "fence_x",
-                                          .params = params,
-                                          .params_count = is_asked ? 1 : 2};
+                                                .type = "fence_x",
+                                                .params = params,
+                                                .params_count = is_asked ? 1 : 2};
 
-        ck_assert_msg(strcmp(calls_describe(&caps, &request, text, sizeof(text)),
-                             cases[i].calls) == 0,
-                      "%s=%s: %s: %s", cases[i].name, cases[i].value,
-                      cases[i].op_name, text);
+        ck_assert_msg(strcmp(calls_describe(&caps, &request, text, sizeof(text)), cases[i].calls) ==
+                          0,
+                      "%s=%s: %s: %s", cases[i].name, cases[i].value, cases[i].op_name, text);
     }
 }
 END_TEST
@@ -209,8 +201,7 @@ START_TEST(unknown_and_simple_agents_reboot_too)
     caps.actions = MU_FENCE_CAPS_OFF | MU_FENCE_CAPS_ON;
     ck_assert_str_eq(calls_describe(&caps, &request, text, sizeof(text)), "off+on");
     caps.actions = MU_FENCE_CAPS_MONITOR;
-    ck_assert_str_eq(calls_describe(&caps, &request, text, sizeof(text)),
-                     "refused");
+    ck_assert_str_eq(calls_describe(&caps, &request, text, sizeof(text)), "refused");
 }
 END_TEST
 
@@ -251,10 +242,9 @@ START_TEST(plugs_are_found_in_a_list)
     char plug[64];
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        ck_assert_int_eq(mu_fence_caps_find_plug(SPAN(cases[i].answer),
-                                              cases[i].node, plug,
-                                              sizeof(plug)),
-                         cases[i].rc);
+        ck_assert_int_eq(
+            mu_fence_caps_find_plug(SPAN(cases[i].answer), cases[i].node, plug, sizeof(plug)),
+            cases[i].rc);
         if (cases[i].rc == 0) {
             ck_assert_str_eq(plug, cases[i].plug);
         }

@@ -20,20 +20,19 @@ static struct mu_fence_schedule schedule;
 static void
 configure(const char *password)
 {
-    const char *xml = mu_text_make(
-        &arena,
-        "<configuration><crm_config><cluster_property_set id='o'>"
-        "<nvpair id='i' name='fencing-check-interval' value='1h'/>"
-        "</cluster_property_set></crm_config><nodes/><resources>"
-        "<primitive id='power' class='stonith' type='fence_dummy'>"
-        "<instance_attributes id='a'><nvpair id='p' name='password' value='%s'/>"
-        "</instance_attributes></primitive></resources><constraints/></configuration>",
-        password);
+    const char *xml =
+        mu_text_make(&arena,
+                     "<configuration><crm_config><cluster_property_set id='o'>"
+                     "<nvpair id='i' name='fencing-check-interval' value='1h'/>"
+                     "</cluster_property_set></crm_config><nodes/><resources>"
+                     "<primitive id='power' class='stonith' type='fence_dummy'>"
+                     "<instance_attributes id='a'><nvpair id='p' name='password' value='%s'/>"
+                     "</instance_attributes></primitive></resources><constraints/></configuration>",
+                     password);
 
-    ck_assert_int_eq(
-        mu_state_set_config(&state, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                            NULL),
-        0);
+    ck_assert_int_eq(mu_state_set_config(
+                         &state, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, NULL),
+                     0);
 }
 
 static void

@@ -137,8 +137,9 @@ START_TEST(a_search_finds_only_what_matches_and_is_readable)
         }
         ck_assert_str_eq(numbers, SEARCHES[_i].numbers);
         assert_field(page, "next", SEARCHES[_i].next);
-        assert_field(page, "oldest", SEARCHES[_i].is_restricted ? "\"2026-01-01T00:00:02.000Z\""
-                                                                : "\"2026-01-01T00:00:01.000Z\"");
+        assert_field(page, "oldest",
+                     SEARCHES[_i].is_restricted ? "\"2026-01-01T00:00:02.000Z\""
+                                                : "\"2026-01-01T00:00:01.000Z\"");
         json_decref(page);
     }
     json_decref(request);

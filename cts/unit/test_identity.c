@@ -31,8 +31,7 @@ static const struct {
 
 START_TEST(clusters_are_told_apart)
 {
-    ck_assert_int_eq(mu_identity_is_same(&cases[_i].stored, &cases[_i].found,
-                                         cases[_i].is_marked),
+    ck_assert_int_eq(mu_identity_is_same(&cases[_i].stored, &cases[_i].found, cases[_i].is_marked),
                      cases[_i].is_same);
 }
 END_TEST
@@ -62,8 +61,7 @@ main(void)
     SRunner *runner;
     int failed;
 
-    tcase_add_loop_test(tcase, clusters_are_told_apart, 0,
-                        sizeof(cases) / sizeof(cases[0]));
+    tcase_add_loop_test(tcase, clusters_are_told_apart, 0, sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(tcase, an_identity_is_read_back);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);

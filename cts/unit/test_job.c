@@ -77,18 +77,15 @@ grant(uint64_t id, uint32_t part, uint32_t node_id)
 static void
 end(uint64_t number, uint32_t node_id, enum mu_job_end_cause how, int rc)
 {
-    (void)apply((struct mu_job_entry){.type = MU_JOB_ENTRY_END,
-                                      .number = number,
-                                      .node_id = node_id,
-                                      .how = how,
-                                      .rc = rc});
+    (void)apply((struct mu_job_entry){
+        .type = MU_JOB_ENTRY_END, .number = number, .node_id = node_id, .how = how, .rc = rc});
 }
 
 static void
 lose(uint32_t node_id)
 {
-    (void)apply((struct mu_job_entry){
-        .type = MU_JOB_ENTRY_LOST, .node_id = node_id, .life = node_id});
+    (void)apply(
+        (struct mu_job_entry){.type = MU_JOB_ENTRY_LOST, .node_id = node_id, .life = node_id});
 }
 
 static int
@@ -111,11 +108,8 @@ context_make(void)
     for (uint32_t i = 0; i < 3; i++) {
         rooms[i][0] = (struct mu_job_capacity){"cpu", 4 << i, 4 << i};
         rooms[i][1] = (struct mu_job_capacity){"memory", 16, 16};
-        nodes[i] = (struct mu_job_node){.id = i + 1,
-                                        .name = names[i],
-                                        .life = i + 1,
-                                        .rooms = rooms[i],
-                                        .rooms_count = 2};
+        nodes[i] = (struct mu_job_node){
+            .id = i + 1, .name = names[i], .life = i + 1, .rooms = rooms[i], .rooms_count = 2};
     }
     return (struct mu_job_context){
         .jobs = &jobs, .nodes = nodes, .nodes_count = 3, .wall_ms = 1000};
@@ -294,10 +288,8 @@ END_TEST
 /* A submission that comes twice, or a due time, leads to one job. */
 START_TEST(comes_twice)
 {
-    struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
-                                 .incarnation = 7,
-                                 .request = 3,
-                                 .job = job_of(1)};
+    struct mu_job_entry entry = {
+        .type = MU_JOB_ENTRY_SUBMIT, .incarnation = 7, .request = 3, .job = job_of(1)};
     struct mu_job due = job_of(1);
     uint64_t id = apply(entry).id;
 
@@ -370,13 +362,11 @@ START_TEST(random_steps)
         struct mu_span bytes;
 
         entry.job.is_once = mu_prng_below(&prng, 4) == 0;
-        entry.job.retries =
-            entry.job.is_once ? 0 : (uint32_t)mu_prng_below(&prng, 3);
+        entry.job.retries = entry.job.is_once ? 0 : (uint32_t)mu_prng_below(&prng, 3);
         entry.job.begin_by_ms = step + 50;
         entry.id = jobs.next_job - 1 - mu_prng_below(&prng, 10);
         if (jobs.runs_count > 0) {
-            entry.number =
-                jobs.runs[mu_prng_below(&prng, jobs.runs_count)].number;
+            entry.number = jobs.runs[mu_prng_below(&prng, jobs.runs_count)].number;
         }
         job = mu_job_table_find(&jobs, entry.id);
         if (job) {
@@ -414,8 +404,7 @@ START_TEST(flood)
 
     for (int i = 0; i < 100000; i++) {
         mu_arena_reset(&scratch);
-        answer = apply(
-            (struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job_of(1)});
+        answer = apply((struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job_of(1)});
         ck_assert_int_eq(answer.error, i < MU_JOBS_COUNT_MAX ? 0 : -ENOSPC);
     }
     ck_assert_ptr_nonnull(strstr(answer.text, "job table is full"));

@@ -80,10 +80,8 @@ static void
 plan(enum mu_task task, uint32_t node_id)
 {
     state.actions = mu_arena_new(&arena, struct mu_state_action, 1);
-    state.actions[0] = (struct mu_state_action){.kind = MU_ACTION_RESOURCE,
-                                                .task = task,
-                                                .op.resource = "db",
-                                                .node_id = node_id};
+    state.actions[0] = (struct mu_state_action){
+        .kind = MU_ACTION_RESOURCE, .task = task, .op.resource = "db", .node_id = node_id};
     state.actions_count = 1;
 }
 
@@ -179,10 +177,8 @@ START_TEST(job_gives_way_to_a_start)
     ck_assert_int_eq(entries[0].type, MU_JOB_ENTRY_STOP);
     ck_assert_uint_eq(entries[0].number, number);
     (void)apply(entries[0]);
-    (void)apply((struct mu_job_entry){.type = MU_JOB_ENTRY_END,
-                                      .number = number,
-                                      .node_id = 1,
-                                      .how = MU_JOB_STOPPED});
+    (void)apply((struct mu_job_entry){
+        .type = MU_JOB_ENTRY_END, .number = number, .node_id = 1, .how = MU_JOB_STOPPED});
     ck_assert_uint_eq(mu_job_waiting(&state.jobs.jobs[0]), 1);
     ck_assert_uint_eq(state.jobs.jobs[0].failed.count, 0);
     scene = mu_job_context_make(&state, &loads, 1000, &scratch);

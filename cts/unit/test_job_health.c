@@ -34,10 +34,9 @@ configure(const char *role)
 {
     const char *xml = mu_text_make(&scratch, config_format, role);
 
-    ck_assert_int_eq(
-        mu_state_set_config(&state, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                            NULL),
-        0);
+    ck_assert_int_eq(mu_state_set_config(
+                         &state, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, NULL),
+                     0);
 }
 
 /* Lets 'span_ms' pass. Returns how many messages node 'node_id' sends then. */

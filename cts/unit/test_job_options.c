@@ -488,8 +488,8 @@ random_step(struct mu_prng *prng)
     uint64_t action = mu_prng_below(prng, 12);
 
     if (action == 0) {
-        (void)submit(mu_text_make(&arena, "%.*s%lld]", (int)strcspn(kind, "%"), kind,
-                                  (long long)id));
+        (void)submit(
+            mu_text_make(&arena, "%.*s%lld]", (int)strcspn(kind, "%"), kind, (long long)id));
     } else if (action == 1) {
         (void)submit(first % 2 ? "'parts':9" : "'parts':9,'retries':1,'retry_delay_ms':9");
     } else if (action < 6) {

@@ -220,8 +220,7 @@ START_TEST(the_stock_of_tasks_follows_the_recent_rate)
         granted = world_pick();
     }
     ck_assert_uint_eq(granted, 2 + 48);
-    ck_assert_uint_eq(prefetch_find(node).surplus,
-                      world.jobs.runs[2 + MU_JOB_PREFETCH_MIN].number);
+    ck_assert_uint_eq(prefetch_find(node).surplus, world.jobs.runs[2 + MU_JOB_PREFETCH_MIN].number);
     world_finish(id, granted);
     world.scene.wall_ms += 2000;
     ck_assert_uint_eq(world_pick(), 2 + MU_JOB_PREFETCH_MIN);

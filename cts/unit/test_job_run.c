@@ -51,10 +51,8 @@ on_end(void *user, uint64_t number, const struct mu_job_result *result)
 static void
 runner_make(void)
 {
-    const struct mu_job_run_config config = {.loop = stage.loop,
-                                             .folder = directory,
-                                             .program = JOB_PROGRAM,
-                                             .function = on_end};
+    const struct mu_job_run_config config = {
+        .loop = stage.loop, .folder = directory, .program = JOB_PROGRAM, .function = on_end};
     struct mu_errbuf err = {0};
 
     ck_assert_msg(mu_job_runner_new(&config, &runner, &err) == 0, "%s", err.text);
@@ -234,8 +232,7 @@ END_TEST
 
 /* Ignores SIGTERM, forks away, and forgets its marker: all of it must end. */
 #define DEAF "trap '' TERM; "
-#define AWAY \
-    "env -i setsid sh -c \"trap '' TERM; while :; do echo x >>alive; sleep 0.01; done\" & "
+#define AWAY "env -i setsid sh -c \"trap '' TERM; while :; do echo x >>alive; sleep 0.01; done\" & "
 
 START_TEST(ends_all_of_it_at_its_limit)
 {

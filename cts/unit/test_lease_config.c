@@ -19,8 +19,9 @@
 #define ON "property self-fencing=true "
 #define THIRD "\nnode 3: n3"
 #define SBD "primitive s stonith:fence_sbd params "
-#define POWER "\nprimitive p stonith:fence_x params pcmk_host_list=\"n1 n2 n3\" " \
-              "op monitor interval=1h\n"
+#define POWER \
+    "\nprimitive p stonith:fence_x params pcmk_host_list=\"n1 n2 n3\" " \
+    "op monitor interval=1h\n"
 
 static struct mu_arena arena;
 static struct mu_report report;
@@ -187,8 +188,8 @@ START_TEST(an_invalid_value_from_release_0_2_stays_readable)
     const struct mu_config *config;
 
     ck_assert_int_eq(apply("property self-fencing-outage=5s"), 0);
-    mu_doc_set(mu_doc_edit(cib, mu_doc_find(mu_doc_root(cib),
-                                            "cib-bootstrap-options-self-fencing-outage")),
+    mu_doc_set(mu_doc_edit(
+                   cib, mu_doc_find(mu_doc_root(cib), "cib-bootstrap-options-self-fencing-outage")),
                "value", "soon");
     config = config_read();
     ck_assert_ptr_nonnull(mu_lease_validate_change(&arena, config, NULL));
@@ -230,8 +231,8 @@ END_TEST
 
 START_TEST(ipv6_addresses_are_read_as_by_the_c_library)
 {
-    static const char *const parts[] = {"1:",  "db8:", "2001:", "ABCD:", ":", "::", "7",
-                                        "0:",  "1:2:3:", "12345", "g",   "9.8.7.6"};
+    static const char *const parts[] = {
+        "1:", "db8:", "2001:", "ABCD:", ":", "::", "7", "0:", "1:2:3:", "12345", "g", "9.8.7.6"};
     struct mu_prng prng;
     unsigned valid_count = 0;
 

@@ -29,8 +29,8 @@ START_TEST(similar_entries_are_named_in_one_line)
 {
     mu_text_buffer_add(&text, "plan:\n");
     for (int i = 1; i <= 100; i++) {
-        mu_text_buffer_add(&text, "  \3772stop\3770 d:%d on w%d:%*s%d ms\n    after w%d\n", i, i + 1,
-                           i < 10 ? 2 : 1, "", i, i);
+        mu_text_buffer_add(&text, "  \3772stop\3770 d:%d on w%d:%*s%d ms\n    after w%d\n", i,
+                           i + 1, i < 10 ? 2 : 1, "", i, i);
         if (i == 50) {
             mu_text_buffer_add(&text, "  stop db on w7\n");
         }
@@ -61,9 +61,8 @@ START_TEST(entries_with_lists_of_different_lengths_are_similar)
             mu_text_buffer_add(&text, "  w%d no\n", k);
         }
     }
-    ck_assert_str_eq(mu_line_fold(&arena, text.data),
-                     "d:0\n  w0 no\n  (5 more like this: w[1-5])\n"
-                     "(4 more like this: d:[1-4])\n" FOOTER);
+    ck_assert_str_eq(mu_line_fold(&arena, text.data), "d:0\n  w0 no\n  (5 more like this: w[1-5])\n"
+                                                      "(4 more like this: d:[1-4])\n" FOOTER);
 }
 END_TEST
 

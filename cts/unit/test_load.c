@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "load/history.h"
+#include "load/interval.h"
 #include "load/level.h"
 #include "load/meter.h"
-#include "load/interval.h"
 #include "load/report.h"
 #include "show/loads.h"
 #include "tools/common/metrics/metrics_load.h"
@@ -130,8 +130,8 @@ END_TEST
 static struct mu_load
 example(void)
 {
-    static const struct mu_load_resource resources[] = {
-        {"db", 250, 120, 300, 128, 5000}, {"vm", -1, -1, -1, -1, 0}};
+    static const struct mu_load_resource resources[] = {{"db", 250, 120, 300, 128, 5000},
+                                                        {"vm", -1, -1, -1, -1, 0}};
     static const struct mu_load_job jobs[] = {{7, 100, 20}};
     struct mu_load load = pass(MINUTE_MS, 1800, 0);
 
@@ -198,8 +198,8 @@ START_TEST(an_unknown_figure_is_never_shown_as_zero)
     json_t *answer;
 
     load.node = "n1";
-    answer = json_pack("{s:o}", "nodes",
-                       mu_show_loads(&(struct mu_loads){.items = &load, .count = 1}));
+    answer =
+        json_pack("{s:o}", "nodes", mu_show_loads(&(struct mu_loads){.items = &load, .count = 1}));
     ck_assert_ptr_null(mu_load_text_brief(first, &arena));
     mu_load_text_attach(status, answer);
     ck_assert_str_eq(mu_load_text_overload(first, &arena), "overloaded: cpu 90%, memory 30%");

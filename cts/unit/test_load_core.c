@@ -103,10 +103,12 @@ setup(void)
     mu_arena_init(&arena, 1 << 28);
     core = mu_core_new();
     now.ms = 1000;
-    step((struct mu_event){
-        .type = MU_EVENT_BOOT,
-        .boot = {.node_id = 1, .boot_id = "b", .incarnation = 5, .nodelist = &node,
-                 .nodelist_count = 1}});
+    step((struct mu_event){.type = MU_EVENT_BOOT,
+                           .boot = {.node_id = 1,
+                                    .boot_id = "b",
+                                    .incarnation = 5,
+                                    .nodelist = &node,
+                                    .nodelist_count = 1}});
     measure(100);
     step((struct mu_event){.type = MU_EVENT_RING,
                            .ring = {.ring = {1, 4},
@@ -114,8 +116,8 @@ setup(void)
                                     .ring_nodes_count = 1,
                                     .members = &member,
                                     .members_count = 1}});
-    step((struct mu_event){.type = MU_EVENT_QUORUM,
-                           .quorum = {.ring = {1, 4}, .is_quorate = true}});
+    step(
+        (struct mu_event){.type = MU_EVENT_QUORUM, .quorum = {.ring = {1, 4}, .is_quorate = true}});
     ck_assert_int_eq(mu_core_get_load_policy(core).threshold, 80);
     pass(5000);
     configure("none");

@@ -12,8 +12,8 @@
 #include "cts/unit/stage.h"
 #include "daemon/load/census.h"
 #include "daemon/load/host.h"
-#include "replica/load_targets.h"
 #include "doc/doc.h"
+#include "replica/load_targets.h"
 #include "sys/atomic_file.h"
 
 /* Above every real pid, because the census leaves out its own. */

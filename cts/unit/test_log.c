@@ -24,8 +24,7 @@ drain(int fd)
     size_t size = 0;
     ssize_t part;
 
-    while (size < sizeof(text) - 1 &&
-           (part = read(fd, text + size, sizeof(text) - 1 - size)) > 0) {
+    while (size < sizeof(text) - 1 && (part = read(fd, text + size, sizeof(text) - 1 - size)) > 0) {
         size += (size_t)part;
     }
     text[size] = '\0';
@@ -92,8 +91,7 @@ START_TEST(a_journal_that_stands_still_holds_nobody_up)
                    (uintmax_t)status.st_ino);
     ck_assert_int_eq(setenv("JOURNAL_STREAM", stream, 1), 0);
     mu_log_init(&(struct mu_log_config){.name = "test", .journal = address.sun_path});
-    mu_log_with(MU_TRACE_WARNING, &(struct mu_log_fields){.resource = "db", .node = "n1"},
-                "first");
+    mu_log_with(MU_TRACE_WARNING, &(struct mu_log_fields){.resource = "db", .node = "n1"}, "first");
     ck_assert_str_eq(drain(ear), "PRIORITY=4\nSYSLOG_IDENTIFIER=test\nMESSAGE=first\n"
                                  "MUSTER_RESOURCE=db\nMUSTER_NODE=n1\n");
     check_log(ear, "\nMESSAGE=a line of user's text 0\n");

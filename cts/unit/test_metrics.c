@@ -51,11 +51,11 @@ END_TEST
 
 START_TEST(an_unknown_result_of_a_schedule_has_no_sample)
 {
-    json_t *status = json_loads(
-        "{\"jobs\": null, \"schedules\": [{\"name\": \"new\", \"overdue\": \"late\"},"
-        "{\"name\": \"old\", \"last_outcome\": \"lost\","
-        "\"last_success\": \"1970-01-01T00:01:00.000Z\"}]}",
-        0, NULL);
+    json_t *status =
+        json_loads("{\"jobs\": null, \"schedules\": [{\"name\": \"new\", \"overdue\": \"late\"},"
+                   "{\"name\": \"old\", \"last_outcome\": \"lost\","
+                   "\"last_success\": \"1970-01-01T00:01:00.000Z\"}]}",
+                   0, NULL);
 
     mu_metrics_live_add_status(status, &text);
     json_decref(status);
@@ -70,10 +70,10 @@ END_TEST
 
 START_TEST(without_quorum_a_schedule_is_not_called_punctual)
 {
-    json_t *status = json_loads(
-        "{\"cluster\": {\"quorate\": false}, \"schedules\": [{\"name\": \"s\","
-        "\"last_outcome\": \"ok\", \"next\": \"1970-01-01T00:01:00.000Z\"}]}",
-        0, NULL);
+    json_t *status =
+        json_loads("{\"cluster\": {\"quorate\": false}, \"schedules\": [{\"name\": \"s\","
+                   "\"last_outcome\": \"ok\", \"next\": \"1970-01-01T00:01:00.000Z\"}]}",
+                   0, NULL);
 
     mu_metrics_live_add_status(status, &text);
     json_decref(status);
@@ -86,10 +86,10 @@ END_TEST
 START_TEST(steps_add_up)
 {
     static struct mu_counts counts;
-    json_t *notes = json_pack(
-        "[{s:s, s:{s:s, s:b, s:i}}, {s:s, s:{s:s, s:b, s:i}}, {s:s}]", "kind", "result",
-        "operation", "task", "start", "ok", 1, "ms", 20, "kind", "result", "operation",
-        "task", "start", "ok", 1, "ms", 2001, "kind", "view");
+    json_t *notes =
+        json_pack("[{s:s, s:{s:s, s:b, s:i}}, {s:s, s:{s:s, s:b, s:i}}, {s:s}]", "kind", "result",
+                  "operation", "task", "start", "ok", 1, "ms", 20, "kind", "result", "operation",
+                  "task", "start", "ok", 1, "ms", 2001, "kind", "view");
     json_t *failovers = json_pack("[{s:i}]", "settled_after_ms", 350);
     json_t *answer;
 

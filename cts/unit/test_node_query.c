@@ -49,6 +49,7 @@ static const struct {
      MU_NODE_PERMISSION_ROOT},
 };
 
+/* clang-format off */
 static const char *const denied[] = {
     "reboot",             " ",
     "Fencing",            "fencing ",
@@ -60,6 +61,7 @@ static const char *const denied[] = {
     "job-output 1 n2",    "job-output -1 0 n2",
     "job-output 1x 0 n2", "job-output 18446744073709551616 0 n2",
 };
+/* clang-format on */
 
 START_TEST(known_query_round_trips)
 {

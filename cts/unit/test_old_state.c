@@ -42,16 +42,14 @@ static void
 effect_perform(const struct mu_effect *effect)
 {
     if (effect->type == MU_EFFECT_PERSIST) {
-        *mu_vec_add(&arena, &events) =
-            (struct mu_event){.type = MU_EVENT_STORED,
-                              .stored.persist_id = effect->persist.persist_id};
+        *mu_vec_add(&arena, &events) = (struct mu_event){
+            .type = MU_EVENT_STORED, .stored.persist_id = effect->persist.persist_id};
     } else if (effect->type == MU_EFFECT_SEND) {
         struct mu_span bytes = effect->send.bytes;
 
         bytes.data = mu_arena_copy(&arena, bytes.data, bytes.size);
         *mu_vec_add(&arena, &events) = (struct mu_event){
-            .type = MU_EVENT_MESSAGE,
-            .message = {.node_id = 1, .pid = 100, .bytes = bytes}};
+            .type = MU_EVENT_MESSAGE, .message = {.node_id = 1, .pid = 100, .bytes = bytes}};
     }
 }
 
@@ -95,8 +93,7 @@ cluster_start(const struct mu_store_content *content)
                                     .ring_nodes_count = 1,
                                     .members = &member,
                                     .members_count = 1}});
-    step((struct mu_event){.type = MU_EVENT_QUORUM,
-                           .quorum = {.ring = ring, .is_quorate = true}});
+    step((struct mu_event){.type = MU_EVENT_QUORUM, .quorum = {.ring = ring, .is_quorate = true}});
     for (int i = 0; i < 5; i++) {
         now.ms += 1000;
         step((struct mu_event){.type = MU_EVENT_TIMER});
@@ -117,11 +114,9 @@ release_unpack(struct mu_stage *stage, const char *name, const char *directory)
     int status;
     pid_t pid;
 
-    (void)mu_text_format(source, sizeof(source), "%s/cts/stored/%s.tar.gz",
-                         top ? top : ".", name);
+    (void)mu_text_format(source, sizeof(source), "%s/cts/stored/%s.tar.gz", top ? top : ".", name);
     (void)mu_text_format(target, 128, "%s/%s", stage->folder, directory);
-    ck_assert_int_eq(
-        posix_spawnp(&pid, program, NULL, NULL, arguments, environ), 0);
+    ck_assert_int_eq(posix_spawnp(&pid, program, NULL, NULL, arguments, environ), 0);
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(status, 0);
     return target;
@@ -146,8 +141,7 @@ START_TEST(configuration_tickets_and_jobs_are_restored)
     mu_arena_init(&arena, 1 << 28);
     mu_stage_open(&stage, "old_state");
     config.loop = stage.loop;
-    config.folder =
-        release_unpack(&stage, releases[_i].name, releases[_i].directory);
+    config.folder = release_unpack(&stage, releases[_i].name, releases[_i].directory);
     ck_assert_int_eq(mu_store_open(&config, &store, NULL), 0);
     ck_assert_int_eq(mu_store_load(store, &content, NULL), 0);
     ck_assert(!content.is_damaged);
@@ -158,8 +152,7 @@ START_TEST(configuration_tickets_and_jobs_are_restored)
     ck_assert_int_eq(mu_core_get_phase(core), MU_CORE_ACTIVE);
     ck_assert(state->is_complete);
     ck_assert_int_eq(state->config_epoch, releases[_i].config_epoch);
-    ck_assert_uint_ne(mu_state_find_primitive(state->config, "db"),
-                      MU_CONFIG_NONE);
+    ck_assert_uint_ne(mu_state_find_primitive(state->config, "db"), MU_CONFIG_NONE);
     ck_assert_uint_eq(state->tickets_count, releases[_i].tickets_count);
     ck_assert_uint_eq(state->jobs.jobs_count, releases[_i].jobs_count);
     mu_core_free(core);

@@ -30,7 +30,9 @@ static const struct writes {
     {MU_SOURCE_EXTERNAL,
      MU_WRITER_AGENT,
      {"property sr: site_B=SOK", "property sr: site_B=SFAIL", "delete sr"}},
-    {MU_SOURCE_EXTERNAL, MU_WRITER_AGENT, {FENCE("peer", "n1"), FENCE("peer", "n2"), "delete peer"}},
+    {MU_SOURCE_EXTERNAL,
+     MU_WRITER_AGENT,
+     {FENCE("peer", "n1"), FENCE("peer", "n2"), "delete peer"}},
     {MU_SOURCE_COMMAND,
      MU_WRITER_OVERRIDE,
      {"node n1 attributes standby=on", "node n1 attributes standby=off", "node n1"}},
@@ -276,7 +278,8 @@ END_TEST
 
 START_TEST(an_edit_ends_an_override_only_if_it_changes_nothing_else)
 {
-    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=true\nnode n1 attributes standby=on");
+    (void)change(MU_SOURCE_COMMAND,
+                 "property maintenance-mode=true\nnode n1 attributes standby=on");
     options.scope = MU_PRESERVE_EDITED;
     (void)apply(CLUSTER "primitive extra Dummy");
     ck_assert(has("maintenance-mode=true") && has("standby=on"));

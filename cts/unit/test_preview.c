@@ -29,9 +29,7 @@ static struct mu_span
 config_read(const char *name)
 {
     const char *top = getenv("srcdir");
-    FILE *file = fopen(mu_text_make(&arena, "%s/cts/script/%s", top ? top : ".",
-                                    name),
-                       "re");
+    FILE *file = fopen(mu_text_make(&arena, "%s/cts/script/%s", top ? top : ".", name), "re");
     char *text = mu_arena_new(&arena, char, 1 << 16);
     size_t size;
 
@@ -48,8 +46,7 @@ setup(void)
     sim = calloc(1, sizeof(*sim));
     mu_assert(sim);
     sim->options = (struct mu_sim_options){
-        .nodes_count = 5,
-        .ring = {.detect_us_min = 300000, .detect_us_max = 300000}};
+        .nodes_count = 5, .ring = {.detect_us_min = 300000, .detect_us_max = 300000}};
     sim->agents.duration_us_max = 40000;
     mu_sim_init(sim);
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
@@ -98,11 +95,10 @@ plan_text(const struct mu_snapshot *snapshot)
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        mu_text_buffer_add(&text, "%d %s %s %s %lld on %d\n", (int)action->task,
-                           action->name ? action->name : "",
-                           action->op.resource ? action->op.resource : "",
-                           action->op.name ? action->op.name : "",
-                           (long long)action->op.interval_ms, (int)action->node);
+        mu_text_buffer_add(
+            &text, "%d %s %s %s %lld on %d\n", (int)action->task, action->name ? action->name : "",
+            action->op.resource ? action->op.resource : "", action->op.name ? action->op.name : "",
+            (long long)action->op.interval_ms, (int)action->node);
     }
     return text.data;
 }
@@ -139,15 +135,14 @@ static struct picture *
 picture_take(void)
 {
     struct picture *picture = mu_arena_new(&arena, struct picture, 1);
-    struct mu_span bytes =
-        mu_state_dump_encode(state_now(), mu_core_get_coordinator(sim->nodes[ASKED].core),
-                             "test", &arena);
+    struct mu_span bytes = mu_state_dump_encode(
+        state_now(), mu_core_get_coordinator(sim->nodes[ASKED].core), "test", &arena);
 
     mu_arena_init(&picture->arenas[0], SIZE_MAX_OF_ARENA);
     mu_arena_init(&picture->arenas[1], SIZE_MAX_OF_ARENA);
     mu_state_init(&picture->state, &picture->arenas[0], &picture->arenas[1]);
-    ck_assert_int_eq(
-        mu_state_dump_decode(bytes, "test", &picture->state, &picture->coordinator), 0);
+    ck_assert_int_eq(mu_state_dump_decode(bytes, "test", &picture->state, &picture->coordinator),
+                     0);
     return picture;
 }
 
@@ -171,8 +166,7 @@ foretell(const struct mu_request *request, int64_t wall_ms, int error)
     struct prediction prediction;
     const char *text;
 
-    ck_assert_int_eq(
-        mu_state_dump_change(&picture->state, request, wall_ms, &arena, &text), error);
+    ck_assert_int_eq(mu_state_dump_change(&picture->state, request, wall_ms, &arena, &text), error);
     if (request->type == MU_REQUEST_TICKET && error == 0) {
         /* Its answer waits for the disks, and meanwhile an empty plan is installed. */
         picture->state.plan_version = picture->state.version;
@@ -183,7 +177,7 @@ foretell(const struct mu_request *request, int64_t wall_ms, int error)
         picture->state.is_plan_dropped = false;
     }
     prediction = (struct prediction){bytes_of(&picture->state),
-                               plan_of(&picture->state, picture->coordinator, wall_ms)};
+                                     plan_of(&picture->state, picture->coordinator, wall_ms)};
     picture_drop(picture);
     return prediction;
 }
@@ -205,12 +199,10 @@ play(struct mu_request request, int error)
     now = bytes_of(state_now());
     ck_assert_str_eq(
         prediction.plan,
-        plan_of(state_now(), mu_core_get_coordinator(sim->nodes[ASKED].core),
-                wall_ms));
+        plan_of(state_now(), mu_core_get_coordinator(sim->nodes[ASKED].core), wall_ms));
     ck_assert_uint_eq(prediction.state.size, now.size);
     ck_assert_mem_eq(prediction.state.data, now.data, now.size);
-    is_changed = before.size != now.size ||
-                 memcmp(before.data, now.data, now.size) != 0;
+    is_changed = before.size != now.size || memcmp(before.data, now.data, now.size) != 0;
     ck_assert_int_eq(is_changed, error == 0);
     mu_sim_run_until(sim, sim->world.now_us + SETTLE_US);
     return prediction.plan;
@@ -218,17 +210,13 @@ play(struct mu_request request, int error)
 
 START_TEST(failures_and_what_forgets_them)
 {
-    const struct mu_request fail = {
-        .type = MU_REQUEST_FAIL, .resource = "web", .node = "n2"};
-    const struct mu_request cleanup = {.type = MU_REQUEST_CLEANUP,
-                                             .resource = "web"};
-    const struct mu_request refresh = {.type = MU_REQUEST_CLEANUP,
-                                             .is_all = true};
-    const struct mu_request count = {
-        .type = MU_REQUEST_ATTRIBUTE,
-        .node = "n2",
-        .name = "fail-count-web#monitor_5000",
-        .value = "INFINITY"};
+    const struct mu_request fail = {.type = MU_REQUEST_FAIL, .resource = "web", .node = "n2"};
+    const struct mu_request cleanup = {.type = MU_REQUEST_CLEANUP, .resource = "web"};
+    const struct mu_request refresh = {.type = MU_REQUEST_CLEANUP, .is_all = true};
+    const struct mu_request count = {.type = MU_REQUEST_ATTRIBUTE,
+                                     .node = "n2",
+                                     .name = "fail-count-web#monitor_5000",
+                                     .value = "INFINITY"};
 
     ck_assert_ptr_nonnull(strstr(play(fail, 0), "web stop"));
     ck_assert_pstr_eq(
@@ -245,10 +233,8 @@ END_TEST
 START_TEST(attributes_and_tickets)
 {
     static const char *const verbs[] = {"grant", "standby", "activate", "revoke"};
-    struct mu_request request = {.type = MU_REQUEST_ATTRIBUTE,
-                                       .node = "n2",
-                                       .name = "standby",
-                                       .value = "on"};
+    struct mu_request request = {
+        .type = MU_REQUEST_ATTRIBUTE, .node = "n2", .name = "standby", .value = "on"};
 
     ck_assert_ptr_nonnull(strstr(play(request, 0), "web stop"));
     request.value = NULL;
@@ -258,8 +244,7 @@ START_TEST(attributes_and_tickets)
     request.delay_ms = 5000;
     (void)play(request, 0);
     for (unsigned i = 0; i < 4; i++) {
-        request = (struct mu_request){
-            .type = MU_REQUEST_TICKET, .name = "geo", .value = verbs[i]};
+        request = (struct mu_request){.type = MU_REQUEST_TICKET, .name = "geo", .value = verbs[i]};
         (void)play(request, 0);
     }
 }
@@ -267,10 +252,8 @@ END_TEST
 
 START_TEST(fencing_and_its_confirmation)
 {
-    const struct mu_request fence = {.type = MU_REQUEST_FENCE,
-                                           .node = "n3"};
-    const struct mu_request confirm = {.type = MU_REQUEST_CONFIRM,
-                                             .node = "n5"};
+    const struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = "n3"};
+    const struct mu_request confirm = {.type = MU_REQUEST_CONFIRM, .node = "n5"};
 
     sim->agents.has_op_failed[3] = true; /* A reason to be shot. */
     (void)play(fence, 0);
@@ -282,12 +265,9 @@ END_TEST
 
 START_TEST(what_is_refused)
 {
-    const struct mu_request cleanup = {.type = MU_REQUEST_CLEANUP,
-                                             .resource = "nothing"};
-    const struct mu_request ticket = {
-        .type = MU_REQUEST_TICKET, .name = "geo", .value = "give"};
-    const struct mu_request fail = {
-        .type = MU_REQUEST_FAIL, .resource = "nothing", .node = "n1"};
+    const struct mu_request cleanup = {.type = MU_REQUEST_CLEANUP, .resource = "nothing"};
+    const struct mu_request ticket = {.type = MU_REQUEST_TICKET, .name = "geo", .value = "give"};
+    const struct mu_request fail = {.type = MU_REQUEST_FAIL, .resource = "nothing", .node = "n1"};
 
     (void)play(cleanup, -ENOENT);
     (void)play(ticket, -EBADMSG);
@@ -312,14 +292,13 @@ foretell_configuration(struct mu_span wanted, int64_t wall_ms)
     const char *xml = json_string_value(json_object_get(answer, "xml"));
     const char *from = strstr(xml, "<configuration>");
     const char *to = strstr(xml, "</configuration>") + strlen("</configuration>");
-    const char *whole = mu_text_make(&arena, "%.*s%.*s%s", (int)(from - xml), xml,
-                                     (int)wanted.size, (const char *)wanted.data, to);
+    const char *whole = mu_text_make(&arena, "%.*s%.*s%s", (int)(from - xml), xml, (int)wanted.size,
+                                     (const char *)wanted.data, to);
     struct mu_snapshot *snapshot;
     struct mu_errbuf err = {0};
 
     ck_assert_msg(mu_cib_status_read_cib(
-                      &arena,
-                      (struct mu_span){(const unsigned char *)whole, strlen(whole)},
+                      &arena, (struct mu_span){(const unsigned char *)whole, strlen(whole)},
                       wall_ms, MU_CONFIG_STRICT, &snapshot, &err) == 0,
                   "%s", err.text);
     json_decref(answer);
@@ -334,8 +313,7 @@ replace(struct mu_span config, const char *from, const char *to)
     const char *whole;
 
     mu_assert(at);
-    whole = mu_text_make(&arena, "%.*s%s%s", (int)(at - text), text, to,
-                         at + strlen(from));
+    whole = mu_text_make(&arena, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from));
     return (struct mu_span){(const unsigned char *)whole, strlen(whole)};
 }
 
@@ -345,9 +323,8 @@ START_TEST(score_that_goes_with_the_role)
 {
     static const char from[] = "name=\"notify\" value=\"true\"/>";
     static const char to[] = "name=\"clone-max\" value=\"2\"/>";
-    struct mu_request request = {
-        .type = MU_REQUEST_CONFIG,
-        .xml = replace(config_read("promoted.xml"), from, to)};
+    struct mu_request request = {.type = MU_REQUEST_CONFIG,
+                                 .xml = replace(config_read("promoted.xml"), from, to)};
 
     sim->options.is_cloned = true;
     (void)play(request, 0);
@@ -361,6 +338,7 @@ END_TEST
 
 START_TEST(configurations)
 {
+    /* clang-format off */
     static const char *const names[] = {
         "company.xml",         "company-tuned.xml",   "company-tuned-color.xml",
         "company-standby.xml", "company-move.xml",    "company-restart.xml",
@@ -368,13 +346,13 @@ START_TEST(configurations)
         "migrate.xml",         "migrate-to-n3.xml",   "balance.xml",
         "five.xml",            "company-unfence.xml", "removed-unseen.xml",
     };
+    /* clang-format on */
 
     unsigned stops = 0;
 
     sim->options.is_cloned = true;
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-        struct mu_request request = {.type = MU_REQUEST_CONFIG,
-                                           .xml = config_read(names[i])};
+        struct mu_request request = {.type = MU_REQUEST_CONFIG, .xml = config_read(names[i])};
         int64_t wall_ms = mu_sim_node_wall_ms(sim, ASKED);
         const char *foretold = foretell_configuration(request.xml, wall_ms);
 
@@ -438,13 +416,10 @@ play_job(struct mu_job_entry entry, int error)
 
 START_TEST(jobs)
 {
-    struct mu_job_entry submission = {.type = MU_JOB_ENTRY_SUBMIT,
-                                      .job = {.name = "j1",
-                                              .user = "alice",
-                                              .series = "",
-                                              .node = "",
-                                              .parts = 40,
-                                              .at_once = 7}};
+    struct mu_job_entry submission = {
+        .type = MU_JOB_ENTRY_SUBMIT,
+        .job = {
+            .name = "j1", .user = "alice", .series = "", .node = "", .parts = 40, .at_once = 7}};
     struct mu_job_entry word = {
         .type = MU_JOB_ENTRY_CONTROL, .user = "alice", .word = MU_JOB_HOLD, .id = 2};
 
@@ -471,8 +446,7 @@ START_TEST(bound_jobs_stop_before_their_resource)
 {
     struct mu_job_entry entry = {
         .type = MU_JOB_ENTRY_SUBMIT,
-        .job = {.user = "alice", .series = "", .name = "bound", .resource = "web",
-                .parts = 200}};
+        .job = {.user = "alice", .series = "", .name = "bound", .resource = "web", .parts = 200}};
     unsigned stopped = 0;
     unsigned unbound = 0;
 

@@ -21,13 +21,12 @@ enum { NOW_MS = 1000000 };
     "</resources><constraints>" constraints "</constraints></configuration><status>" \
     "<node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' " \
     "expected='member'/></status></cib>"
-#define DB  "<primitive id='db' " AGENT "/>"
+#define DB "<primitive id='db' " AGENT "/>"
 #define NEW "<primitive id='new' " AGENT "/>"
 #define WEB \
     "<primitive id='web' " AGENT "><operations>" \
     "<op id='m' name='monitor' interval='10s' start-delay='30s'/></operations></primitive>"
-#define ORDER(first, then) \
-    "<rsc_order id='" first "-" then "' first='" first "' then='" then "'/>"
+#define ORDER(first, then) "<rsc_order id='" first "-" then "' first='" first "' then='" then "'/>"
 #define BAN(id) "<rsc_location id='ban-" id "' rsc='" id "' node='n1' score='-INFINITY'/>"
 
 static struct mu_arena arena;
@@ -49,17 +48,16 @@ snapshot_read(const char *xml)
 {
     struct mu_snapshot *snapshot;
     struct mu_errbuf err = {.text = ""};
-    int rc = mu_cib_status_read_cib(
-        &arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, NOW_MS,
-        MU_CONFIG_STRICT, &snapshot, &err);
+    int rc =
+        mu_cib_status_read_cib(&arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                               NOW_MS, MU_CONFIG_STRICT, &snapshot, &err);
 
     ck_assert_msg(rc == 0, "%s", err.text);
     return snapshot;
 }
 
 static uint32_t
-action_find(const struct mu_plan *plan, const char *label,
-            const struct mu_snapshot *snapshot)
+action_find(const struct mu_plan *plan, const char *label, const struct mu_snapshot *snapshot)
 {
     const struct mu_why why = {&arena, snapshot, plan};
 
@@ -132,8 +130,9 @@ START_TEST(a_stop_waits_for_the_probe_of_a_related_resource)
 
     snapshot = mu_inject_plan(&arena, snapshot, plan_make(snapshot, MU_SCHED_AHEAD));
     snapshot->config =
-        snapshot_read(CIB(DB WEB NEW, ORDER("db", "web") BAN("db")
-                          "<rsc_colocation id='c' rsc='new' with-rsc='web' score='1'/>"))
+        snapshot_read(CIB(DB WEB NEW,
+                          ORDER("db", "web") BAN(
+                              "db") "<rsc_colocation id='c' rsc='new' with-rsc='web' score='1'/>"))
             ->config;
     plan = plan_make(snapshot, 0);
     ck_assert_ptr_nonnull(strstr(wait_of(snapshot, plan, "stop web on n1"), "probe new"));
@@ -147,9 +146,8 @@ START_TEST(a_stop_waits_for_the_probe_of_a_related_resource)
     causes[action_find(plan, "probe new on n1", snapshot)] = "blocked";
     mu_plan_propagate(plan, causes);
     ck_assert_pstr_eq(causes[stop], "blocked");
-    ck_assert_uint_eq(
-        action_find(mu_plan_without(&arena, plan, causes), "stop db on n1", snapshot),
-        MU_PLAN_NONE);
+    ck_assert_uint_eq(action_find(mu_plan_without(&arena, plan, causes), "stop db on n1", snapshot),
+                      MU_PLAN_NONE);
 }
 END_TEST
 

@@ -91,8 +91,8 @@ teardown(void)
 static void
 record(int64_t after_ms, const char *name)
 {
-    mu_recorder_observe(&recorder,
-                        &(struct mu_status_context){.wall_ms = START_MS + after_ms, .cluster_name = name});
+    mu_recorder_observe(&recorder, &(struct mu_status_context){.wall_ms = START_MS + after_ms,
+                                                               .cluster_name = name});
     mu_recorder_flush(&recorder, START_MS + after_ms);
 }
 
@@ -113,7 +113,7 @@ name_at(int64_t after_ms)
     return name;
 }
 
-#define assert_name_at(after_ms, part)                                                             \
+#define assert_name_at(after_ms, part) \
     ck_assert_msg(strstr(name_at(after_ms), part), "%s", name_at(after_ms))
 
 START_TEST(a_change_is_stamped_after_the_status_that_lacked_it)
@@ -197,9 +197,9 @@ START_TEST(another_digest_is_an_error)
     struct mu_redacted copy;
 
     record(0, "first");
-    mu_entry_write(&recorder.writer, &(struct mu_entry){.type = MU_ENTRY_DIGEST,
-                                                        .wall_ms = START_MS + 500,
-                                                        .digest = {1, 2}});
+    mu_entry_write(
+        &recorder.writer,
+        &(struct mu_entry){.type = MU_ENTRY_DIGEST, .wall_ms = START_MS + 500, .digest = {1, 2}});
     record(1000, "second");
     assert_name_at(499, "first");
     assert_name_at(500, "differs from the recorded digest");

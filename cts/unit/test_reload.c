@@ -23,18 +23,17 @@ read_metadata(const char *version, const char *actions)
 {
     struct mu_reload reload = {.action = "unset"};
     struct mu_errbuf err;
-    const char *xml = mu_text_make(
-        &arena,
-        "<?xml version='1.0'?>\n<!DOCTYPE resource-agent SYSTEM "
-        "'ra-api-1.dtd'>\n<resource-agent name='x'><version>%s</version>%s"
-        "<actions>%s</actions></resource-agent>",
-        version, PARAMS, actions);
+    const char *xml =
+        mu_text_make(&arena,
+                     "<?xml version='1.0'?>\n<!DOCTYPE resource-agent SYSTEM "
+                     "'ra-api-1.dtd'>\n<resource-agent name='x'><version>%s</version>%s"
+                     "<actions>%s</actions></resource-agent>",
+                     version, PARAMS, actions);
 
-    ck_assert_int_eq(
-        mu_reload_read(
-            &arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
-            &reload, &err),
-        0);
+    ck_assert_int_eq(mu_reload_read(&arena,
+                                    (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                                    &reload, &err),
+                     0);
     return reload;
 }
 
@@ -58,8 +57,7 @@ END_TEST
 /* Since OCF 1.1 "reload" makes a service read its own files again. */
 START_TEST(others_restart)
 {
-    const struct mu_reload none[] = {read_metadata("1.1", START OLD),
-                                     read_metadata("1.0", START),
+    const struct mu_reload none[] = {read_metadata("1.1", START OLD), read_metadata("1.0", START),
                                      read_metadata("1.0", START NEW)};
 
     for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++) {
@@ -75,11 +73,10 @@ START_TEST(what_is_no_metadata_is_refused)
     struct mu_reload reload;
     struct mu_errbuf err;
 
-    ck_assert_int_lt(
-        mu_reload_read(
-            &arena, (struct mu_span){(const unsigned char *)text, strlen(text)},
-            &reload, &err),
-        0);
+    ck_assert_int_lt(mu_reload_read(&arena,
+                                    (struct mu_span){(const unsigned char *)text, strlen(text)},
+                                    &reload, &err),
+                     0);
 }
 END_TEST
 

@@ -34,7 +34,7 @@ static struct peer {
     const char *stopped_password;
     struct mu_exec_result probe_result; /* Replaces the usual one if it has an exit code. */
     struct mu_exec_result stop_result;
-    uint64_t run_number; /* Of the newest job run that it was given. */
+    uint64_t run_number;        /* Of the newest job run that it was given. */
     struct mu_span held_result; /* Of the start, with 'holds_start'. */
     uint32_t targets_count;     /* The resources that it is to measure. */
     unsigned opens_count;
@@ -42,7 +42,7 @@ static struct peer {
     bool is_unresolved;
     bool is_silent;
     bool is_lease_expired;
-    bool is_starved; /* Its kernel accepts connections, but its daemon does not run. */
+    bool is_starved;       /* Its kernel accepts connections, but its daemon does not run. */
     bool has_unread_input; /* The transport has it, but delivers no frame. */
     bool ignores_monitors;
     bool claims_activity;
@@ -110,9 +110,8 @@ peer_send_work(struct mu_work work)
 static void
 peer_work(struct mu_span payload)
 {
-    static const struct mu_load load = {.cpu_capacity_milli = 4000,
-                                        .memory_total_mib = 1000,
-                                        .memory_available_mib = 1000};
+    static const struct mu_load load = {
+        .cpu_capacity_milli = 4000, .memory_total_mib = 1000, .memory_available_mib = 1000};
     struct mu_work work;
 
     ck_assert(mu_work_decode(payload, &arena, &work));
@@ -386,10 +385,10 @@ END_TEST
 static const struct mu_state_history *
 failure_find(void)
 {
-    return mu_state_find_history(
-        mu_core_get_state(core),
-        &(struct mu_state_history){
-            .node_id = row()->id, .op.resource = "db", .slot = MU_SLOT_FAILURE});
+    return mu_state_find_history(mu_core_get_state(core),
+                                 &(struct mu_state_history){.node_id = row()->id,
+                                                            .op.resource = "db",
+                                                            .slot = MU_SLOT_FAILURE});
 }
 
 static void
@@ -467,9 +466,9 @@ END_TEST
 
 START_TEST(a_violation_closes_the_link_and_the_node_is_connected_again)
 {
-    static const char *const TEXTS[] = {"not given", "unexpected or invalid WELCOME", "decoded",
-                                        "floods", "invalid JOB", "invalid load report",
-                                        "a query that it was not sent"};
+    static const char *const TEXTS[] = {
+        "not given",           "unexpected or invalid WELCOME", "decoded", "floods", "invalid JOB",
+        "invalid load report", "a query that it was not sent"};
     static const struct mu_span GARBAGE = {.data = (const unsigned char *)"\xff\xff", .size = 2};
 
     configure(NULL, "100");
@@ -608,18 +607,17 @@ spec_make(void)
 START_TEST(a_node_cannot_end_the_job_run_of_another)
 {
     const struct mu_jobs *jobs = &mu_core_get_state(core)->jobs;
-    const struct mu_job_entry entry = {
-        .type = MU_JOB_ENTRY_SUBMIT,
-        .user = "ann",
-        .text = "",
-        .job = {.name = "night",
-                .user = "ann",
-                .queue = "",
-                .node = "r2",
-                .resource = "",
-                .series = "",
-                .parts = 1,
-                .spec = spec_make()}};
+    const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
+                                       .user = "ann",
+                                       .text = "",
+                                       .job = {.name = "night",
+                                               .user = "ann",
+                                               .queue = "",
+                                               .node = "r2",
+                                               .resource = "",
+                                               .series = "",
+                                               .parts = 1,
+                                               .spec = spec_make()}};
     struct mu_work end = {.type = MU_WORK_END};
 
     configure_all("");
@@ -778,7 +776,8 @@ START_TEST(a_connection_stops_while_the_command_of_an_update_runs)
                            .job = {.client = 1, .request = 1, .entry = &entry}});
     update_advance();
     configure("name='stonith-enabled' value='false'/>"
-              "<nvpair id='g' name='stop-all-resources' value='true'", "-INFINITY");
+              "<nvpair id='g' name='stop-all-resources' value='true'",
+              "-INFINITY");
     ck_assert_uint_eq(peer->id, 0);
     ck_assert_ptr_nonnull(mu_job_table_find_run(&mu_core_get_state(core)->jobs, peer->run_number));
 }
@@ -808,14 +807,14 @@ configure_promotable(unsigned count)
     for (unsigned i = 0; i < count; i++) {
         mu_text_buffer_add(&xml, "<primitive id='db%u' class='ocf' provider='a' type='b'/>", i);
     }
-    mu_text_buffer_add(
-        &xml, "</resources><constraints>"
-              "<rsc_location id='a' rsc-pattern='^r' node='n1' score='0'/>"
-              "<rsc_location id='d' rsc-pattern='^db[0-9]' node='r1' score='-INFINITY' "
-              "resource-discovery='never'/>"
-              "<rsc_location id='b' rsc='dbs' node='r1' score='0'/>"
-              "<rsc_location id='c' rsc='dbs' role='Promoted' node='r1' score='100'/>"
-              "</constraints></configuration>");
+    mu_text_buffer_add(&xml,
+                       "</resources><constraints>"
+                       "<rsc_location id='a' rsc-pattern='^r' node='n1' score='0'/>"
+                       "<rsc_location id='d' rsc-pattern='^db[0-9]' node='r1' score='-INFINITY' "
+                       "resource-discovery='never'/>"
+                       "<rsc_location id='b' rsc='dbs' node='r1' score='0'/>"
+                       "<rsc_location id='c' rsc='dbs' role='Promoted' node='r1' score='100'/>"
+                       "</constraints></configuration>");
     xml_apply(xml.data);
 }
 

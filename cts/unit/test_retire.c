@@ -49,8 +49,7 @@ START_TEST(state_moves_to_a_private_directory_each_time)
 
     mu_stage_write(&stage, "epoch", "two", 0600);
     ck_assert_int_eq(mu_retire_state(stage.folder, second, NULL), 0);
-    ck_assert(has(second, "epoch") && !has(second, "config") &&
-              has(path, "config/1"));
+    ck_assert(has(second, "epoch") && !has(second, "config") && has(path, "config/1"));
 }
 END_TEST
 
@@ -72,8 +71,7 @@ START_TEST(an_interrupted_call_is_detected_and_completed)
     mu_stage_write(&stage, "epoch", "created again", 0600);
     ck_assert(mu_retire_is_interrupted(stage.folder));
     ck_assert_int_eq(mu_retire_state(stage.folder, path, NULL), 0);
-    ck_assert(has(path, "epoch") && has(path, "epoch.1") &&
-              !has(stage.folder, "epoch"));
+    ck_assert(has(path, "epoch") && has(path, "epoch.1") && !has(stage.folder, "epoch"));
     ck_assert(!mu_retire_is_interrupted(stage.folder));
 }
 END_TEST

@@ -53,8 +53,7 @@ static char *
 fresh(void)
 {
     struct mu_ringconf_node first = alpha;
-    struct mu_ringconf conf = {
-        .cluster_name = "web", .nodes = &first, .nodes_count = 1};
+    struct mu_ringconf conf = {.cluster_name = "web", .nodes = &first, .nodes_count = 1};
 
     ck_assert(mu_token_profile_choose("fast", 0, &conf.pace));
     return mu_ringconf_write(&arena, &conf, false);
@@ -106,11 +105,11 @@ END_TEST
 START_TEST(what_people_wrote_stays)
 {
     const char *before = mu_text_make(&arena, HAND_WRITTEN, "", 1, "");
-    const char *after = mu_text_make(
-        &arena, HAND_WRITTEN,
-        "\tnode {\n\t\tname: beta\n\t\tnodeid: 2\n\t\tring0_addr: 192.0.2.2\n"
-        "\t}\n",
-        2, "\ttwo_node: 1\n");
+    const char *after =
+        mu_text_make(&arena, HAND_WRITTEN,
+                     "\tnode {\n\t\tname: beta\n\t\tnodeid: 2\n\t\tring0_addr: 192.0.2.2\n"
+                     "\t}\n",
+                     2, "\ttwo_node: 1\n");
 
     ck_assert_str_eq(added(before, &beta), after);
     ck_assert_str_eq(removed(after, "beta"), before);
@@ -142,8 +141,7 @@ unnamed(const char *first, bool has_third, const char *quorum)
                         "nodelist {\n node {\n  ring0_addr: a\n  nodeid: 1\n%s }\n"
                         " node {\n  ring0_addr: b\n  nodeid: 2\n }\n%s}\n"
                         "quorum {\n provider: corosync_votequorum\n%s}\n",
-                        first,
-                        has_third ? " node {\n  ring0_addr: c\n  nodeid: 3\n }\n" : "",
+                        first, has_third ? " node {\n  ring0_addr: c\n  nodeid: 3\n }\n" : "",
                         quorum);
 }
 
@@ -164,10 +162,8 @@ START_TEST(votes_follow_the_nodes)
         ck_assert_str_eq(removed(unnamed(cases[i][0], true, cases[i][1]), "c"),
                          unnamed(cases[i][0], false, cases[i][2]));
     }
-    ck_assert_ptr_nonnull(
-        strstr(added(unnamed("", false, cases[1][2]), &gamma_node), cases[1][1]));
-    ck_assert_ptr_null(
-        strstr(removed(unnamed("", false, cases[0][2]), "b"), "expected_votes"));
+    ck_assert_ptr_nonnull(strstr(added(unnamed("", false, cases[1][2]), &gamma_node), cases[1][1]));
+    ck_assert_ptr_null(strstr(removed(unnamed("", false, cases[0][2]), "b"), "expected_votes"));
 }
 END_TEST
 
@@ -177,44 +173,36 @@ START_TEST(tie_breakers_follow_the_nodes)
 {
     static const char *const cases[][2] = {
         {ATB " auto_tie_breaker_node: 3 1\n", ATB " auto_tie_breaker_node: 1\n"},
-        {ATB " auto_tie_breaker_node: 3\n",
-         ATB " auto_tie_breaker_node: lowest\n"},
-        {ATB " auto_tie_breaker_node: 13  2\n",
-         ATB " auto_tie_breaker_node: 13  2\n"},
-        {DEVICE("  tie_breaker: 3\n", "lms"),
-         DEVICE("  tie_breaker: lowest\n", "lms")},
+        {ATB " auto_tie_breaker_node: 3\n", ATB " auto_tie_breaker_node: lowest\n"},
+        {ATB " auto_tie_breaker_node: 13  2\n", ATB " auto_tie_breaker_node: 13  2\n"},
+        {DEVICE("  tie_breaker: 3\n", "lms"), DEVICE("  tie_breaker: lowest\n", "lms")},
         {" two_node: 0\n two_node: 0\n", " two_node: 1\n two_node: 1\n"},
         {" wait_for_all: 1\n", " wait_for_all: 1\n two_node: 1\n"},
     };
-    static const char *const refused[] = {ATB " last_man_standing: 1\n",
-                                          ATB " wait_for_all: 0\n"};
+    static const char *const refused[] = {ATB " last_man_standing: 1\n", ATB " wait_for_all: 0\n"};
     char *after = NULL;
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         ck_assert_str_eq(removed(unnamed("", true, cases[i][0]), "c"),
                          unnamed("", false, cases[i][1]));
     }
-    ck_assert_ptr_nonnull(strstr(added(unnamed("", false, ATB), &gamma_node),
-                                 "wait_for_all: 1"));
+    ck_assert_ptr_nonnull(strstr(added(unnamed("", false, ATB), &gamma_node), "wait_for_all: 1"));
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
-        ck_assert_int_eq(mu_ringconf_add(&arena, unnamed("", false, refused[i]),
-                                         &gamma_node, &after, &err),
-                         -ENOTSUP);
+        ck_assert_int_eq(
+            mu_ringconf_add(&arena, unnamed("", false, refused[i]), &gamma_node, &after, &err),
+            -ENOTSUP);
     }
-    ck_assert_ptr_null(strstr(
-        removed(unnamed("  quorum_votes: 2\n", true, ""), "c"), "two_node"));
+    ck_assert_ptr_null(strstr(removed(unnamed("  quorum_votes: 2\n", true, ""), "c"), "two_node"));
     ck_assert_int_eq(
-        mu_ringconf_remove(&arena, unnamed("  quorum_votes: 0\n", false, ""),
-                           "b", &after, &err),
+        mu_ringconf_remove(&arena, unnamed("  quorum_votes: 0\n", false, ""), "b", &after, &err),
         -ENOTSUP);
 }
 END_TEST
 
 START_TEST(an_edit_raises_the_version_and_can_be_undone)
 {
-    const char *text =
-        mu_text_make(&arena, "totem {\n\tconfig_version: 9\n}\n%s",
-                     unnamed("  quorum_votes: 3\n", true, ""));
+    const char *text = mu_text_make(&arena, "totem {\n\tconfig_version: 9\n}\n%s",
+                                    unnamed("  quorum_votes: 3\n", true, ""));
     struct mu_ringconf conf;
 
     mu_ringconf_read(&arena, text, &conf);
@@ -242,15 +230,13 @@ START_TEST(risks_of_an_edit_are_known)
     const char *device = DEVICE("  votes: 1\n", "ffsplit");
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        ck_assert_int_eq(
-            mu_ringconf_is_quorate_without(
-                &arena,
-                unnamed(cases[i].first, cases[i].has_third, cases[i].quorum),
-                cases[i].name),
-            cases[i].is_quorate);
+        ck_assert_int_eq(mu_ringconf_is_quorate_without(
+                             &arena, unnamed(cases[i].first, cases[i].has_third, cases[i].quorum),
+                             cases[i].name),
+                         cases[i].is_quorate);
     }
-    ck_assert_ptr_nonnull(strstr(
-        mu_ringconf_warning(&arena, unnamed("", true, device)), "ffsplit"));
+    ck_assert_ptr_nonnull(
+        strstr(mu_ringconf_warning(&arena, unnamed("", true, device)), "ffsplit"));
     ck_assert_ptr_null(mu_ringconf_warning(&arena, unnamed("", false, device)));
 }
 END_TEST
@@ -258,10 +244,8 @@ END_TEST
 START_TEST(a_device_is_written_and_read_again)
 {
     struct mu_ringconf_node nodes[] = {alpha, beta};
-    struct mu_ringconf conf = {.cluster_name = "web",
-                               .nodes = nodes,
-                               .nodes_count = 2,
-                               .device_host = "192.0.2.9"};
+    struct mu_ringconf conf = {
+        .cluster_name = "web", .nodes = nodes, .nodes_count = 2, .device_host = "192.0.2.9"};
     const char *text;
 
     ck_assert(mu_token_profile_choose("fast", 0, &conf.pace));
@@ -289,16 +273,11 @@ START_TEST(what_cannot_be_is_refused)
     char *after = NULL;
 
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
-        ck_assert_int_lt(
-            mu_ringconf_add(&arena, fresh(), &wrong[i], &after, &err), 0);
+        ck_assert_int_lt(mu_ringconf_add(&arena, fresh(), &wrong[i], &after, &err), 0);
     }
-    ck_assert_int_lt(
-        mu_ringconf_add(&arena, "totem {\n}\n", &beta, &after, &err), 0);
-    ck_assert_int_lt(mu_ringconf_remove(&arena, fresh(), "alpha", &after, &err),
-                     0);
-    ck_assert_int_lt(mu_ringconf_remove(&arena, added(fresh(), &beta), "gamma",
-                                        &after, &err),
-                     0);
+    ck_assert_int_lt(mu_ringconf_add(&arena, "totem {\n}\n", &beta, &after, &err), 0);
+    ck_assert_int_lt(mu_ringconf_remove(&arena, fresh(), "alpha", &after, &err), 0);
+    ck_assert_int_lt(mu_ringconf_remove(&arena, added(fresh(), &beta), "gamma", &after, &err), 0);
     ck_assert_ptr_null(after);
 }
 END_TEST
@@ -315,8 +294,7 @@ START_TEST(the_network_bounds_the_pace)
     ck_assert_uint_eq(mu_token_profile_device_lost_ms(&pace, 3), 12000);
     ck_assert(mu_token_profile_choose("fast", 20000, &pace));
     ck_assert_uint_eq(mu_token_profile_token_ms(&pace, 2), 1000);
-    mu_ringconf_read(&arena, mu_ringconf_set_token_profile(&arena, fresh(), &pace),
-                     &conf);
+    mu_ringconf_read(&arena, mu_ringconf_set_token_profile(&arena, fresh(), &pace), &conf);
     ck_assert_uint_eq(conf.pace.token_ms, 1000);
     ck_assert_str_eq(conf.pace.name, "fast");
 }

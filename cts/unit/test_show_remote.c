@@ -72,16 +72,19 @@ configure(const char *properties, const char *more)
 
     mu_text_buffer_init(&xml, arena);
     mu_text_buffer_add(
-        &xml, "<configuration><crm_config><cluster_property_set id='o'><nvpair id='o1' "
-              "name='enable-startup-probes' value='false'/>%s</cluster_property_set></crm_config>"
-              "<nodes/><rsc_defaults><meta_attributes id='d'><nvpair id='d1' "
-              "name='resource-stickiness' value='100'/></meta_attributes></rsc_defaults>"
-              "<resources><primitive id='power' class='stonith' type='fence_lab'/>"
-              "<clone id='agents'><primitive id='agent' class='lsb' type='x'/></clone>",
+        &xml,
+        "<configuration><crm_config><cluster_property_set id='o'><nvpair id='o1' "
+        "name='enable-startup-probes' value='false'/>%s</cluster_property_set></crm_config>"
+        "<nodes/><rsc_defaults><meta_attributes id='d'><nvpair id='d1' "
+        "name='resource-stickiness' value='100'/></meta_attributes></rsc_defaults>"
+        "<resources><primitive id='power' class='stonith' type='fence_lab'/>"
+        "<clone id='agents'><primitive id='agent' class='lsb' type='x'/></clone>",
         properties);
     for (unsigned i = 1; i <= WORKERS; i++) {
-        mu_text_buffer_add(&xml, "<primitive id='w%u' class='ocf' provider='pacemaker' "
-                                 "type='remote'/>", i);
+        mu_text_buffer_add(&xml,
+                           "<primitive id='w%u' class='ocf' provider='pacemaker' "
+                           "type='remote'/>",
+                           i);
     }
     for (unsigned i = 1; i <= SERVICES; i++) {
         mu_text_buffer_add(&xml, "<primitive id='svc%u' class='lsb' type='x'/>", i);
@@ -160,12 +163,12 @@ static struct mu_status_context
 context_make(void)
 {
     struct mu_status_context context = {.state = &state,
-                             .phase = MU_CORE_ACTIVE,
-                             .node_id = 1,
-                             .coordinator = 1,
-                             .is_quorate = true,
-                             .is_idle = true,
-                             .wall_ms = (int64_t)NOW_S * 1000};
+                                        .phase = MU_CORE_ACTIVE,
+                                        .node_id = 1,
+                                        .coordinator = 1,
+                                        .is_quorate = true,
+                                        .is_idle = true,
+                                        .wall_ms = (int64_t)NOW_S * 1000};
 
     context.snapshot = mu_state_make_snapshot(&state, 1, context.wall_ms, arena);
     context.plan = mu_annotate_plan(arena, context.snapshot, 0);
@@ -202,14 +205,13 @@ count_lines(const char *text)
     return count;
 }
 
-#define assert_has(text, part)                                                                     \
+#define assert_has(text, part) \
     ck_assert_msg(strstr(text, part), "no \"%s\" in:\n%.3000s", part, text)
 
 START_TEST(names_become_ranges)
 {
-    static const char *const names[] = {"w10", "db",   "w9",       "w2",       "w2",  "w1",
-                                        "x09", "x10",  "a1.lab2",  "a2.lab2",  "x8",  "7",
-                                        "w",   "p:0",  "p:1"};
+    static const char *const names[] = {"w10",     "db",      "w9", "w2", "w2", "w1",  "x09", "x10",
+                                        "a1.lab2", "a2.lab2", "x8", "7",  "w",  "p:0", "p:1"};
     size_t count = sizeof(names) / sizeof(names[0]);
 
     ck_assert_str_eq(mu_name_ranges_format(arena, names, count, 100),
@@ -310,7 +312,8 @@ problem_field(const struct mu_status_context *context, const char *what, const c
 static const char *
 why_held(const struct mu_status_context *context, const char *resource)
 {
-    const struct mu_why why = {.arena = arena, .snapshot = context->snapshot, .plan = context->plan};
+    const struct mu_why why = {
+        .arena = arena, .snapshot = context->snapshot, .plan = context->plan};
     uint32_t i = 0;
 
     while (strcmp(context->plan->instances[i].id, resource) != 0) {
@@ -448,9 +451,8 @@ START_TEST(a_guest_that_never_answers_is_a_problem)
     struct mu_state_history failure;
     json_t *status;
 
-    configure("",
-              "<primitive id='vm' class='lsb' type='x'><meta_attributes id='m'><nvpair id='m1' "
-              "name='remote-node' value='guest'/></meta_attributes></primitive>");
+    configure("", "<primitive id='vm' class='lsb' type='x'><meta_attributes id='m'><nvpair id='m1' "
+                  "name='remote-node' value='guest'/></meta_attributes></primitive>");
     mu_state_add_remote(&state, "guest", MU_REMOTE_KIND_GUEST)->state = MU_NODE_STATE_DOWN;
     record("n1", "vm", "start", 0);
     row = record("n1", "guest", "start", 0);

@@ -53,8 +53,7 @@ START_TEST(exit_status_and_signal_are_reported)
     int result = mu_spawn_run(&(struct mu_spawn){.argv = SHELL("exit 7")}, LONG_MS);
 
     ck_assert_int_eq(mu_spawn_exit_status(result), 7);
-    result = mu_spawn_run(&(struct mu_spawn){.argv = SHELL("kill -KILL $$")},
-                          MU_SPAWN_NO_TIMEOUT);
+    result = mu_spawn_run(&(struct mu_spawn){.argv = SHELL("kill -KILL $$")}, MU_SPAWN_NO_TIMEOUT);
     ck_assert(result > 0 && WIFSIGNALED(result));
     ck_assert_int_eq(mu_spawn_exit_status(result), -1);
 }
@@ -80,8 +79,7 @@ START_TEST(failure_to_start_is_returned)
     spawn.path = NULL;
     spawn.options.directory = "/dev/null";
     ck_assert_int_eq(mu_spawn_run(&spawn, LONG_MS), -ENOTDIR);
-    spawn.options =
-        (struct mu_spawn_options){.prepare = prepare_refuse, .context = &is_called};
+    spawn.options = (struct mu_spawn_options){.prepare = prepare_refuse, .context = &is_called};
     ck_assert_int_eq(mu_spawn_run(&spawn, LONG_MS), -EPERM);
     ck_assert(is_called);
 }
@@ -91,9 +89,8 @@ START_TEST(environment_directory_and_descriptors)
 {
     char variable[] = "ONLY=this";
     char *envp[] = {variable, NULL};
-    struct mu_spawn spawn = {
-        .argv = SHELL("read -r line; echo $line $ONLY $OURS $(pwd) >&2"),
-        .options = {.stderr_fd = STDOUT_FILENO, .directory = "/dev"}};
+    struct mu_spawn spawn = {.argv = SHELL("read -r line; echo $line $ONLY $OURS $(pwd) >&2"),
+                             .options = {.stderr_fd = STDOUT_FILENO, .directory = "/dev"}};
     int ends[2];
 
     ck_assert_int_eq(setenv("OURS", "ours", 1), 0);
@@ -146,8 +143,7 @@ START_TEST(mask_is_cleared_and_ignored_signals_are_optional)
     (void)signal(SIGHUP, SIG_IGN);
     ck_assert(!has_signal((struct mu_spawn){0}, "SigBlk", SIGUSR1));
     ck_assert(has_signal((struct mu_spawn){0}, "SigIgn", SIGHUP));
-    ck_assert(
-        !has_signal((struct mu_spawn){.options.resets_signals = true}, "SigIgn", SIGHUP));
+    ck_assert(!has_signal((struct mu_spawn){.options.resets_signals = true}, "SigIgn", SIGHUP));
     (void)sigprocmask(SIG_BLOCK, NULL, &mask);
     ck_assert(sigismember(&mask, SIGUSR1) && !sigismember(&mask, SIGUSR2));
 }
@@ -231,18 +227,15 @@ START_TEST(capture_has_limits)
     ck_assert_int_eq(capture(&spawn, (struct mu_spawn_limits){LONG_MS, 4, true}), 0);
     ck_assert_str_eq(output.data, "1234");
     spawn.argv = SHELL("exec sleep 600");
-    ck_assert_int_eq(capture(&spawn, (struct mu_spawn_limits){SHORT_MS, 4, true}),
-                     -ETIMEDOUT);
+    ck_assert_int_eq(capture(&spawn, (struct mu_spawn_limits){SHORT_MS, 4, true}), -ETIMEDOUT);
     spawn.argv = SHELL("exec sleep 600 >&-");
-    ck_assert_int_eq(capture(&spawn, (struct mu_spawn_limits){SHORT_MS, 4, true}),
-                     -ETIMEDOUT);
+    ck_assert_int_eq(capture(&spawn, (struct mu_spawn_limits){SHORT_MS, 4, true}), -ETIMEDOUT);
 }
 END_TEST
 
 START_TEST(worker_has_its_options_and_timeout)
 {
-    struct mu_spawn_worker worker = {
-        .options = {.group = MU_SPAWN_NEW_GROUP, .closes_fds = true}};
+    struct mu_spawn_worker worker = {.options = {.group = MU_SPAWN_NEW_GROUP, .closes_fds = true}};
     pid_t pid;
     int result;
 

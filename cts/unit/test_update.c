@@ -36,15 +36,15 @@ static const struct mu_update *const update = &state.jobs.update;
 static void
 configure(const char *resources)
 {
-    const char *xml = mu_text_make(
-        &scratch,
-        "<configuration><crm_config><cluster_property_set id=\"p\">"
-        "<nvpair id=\"f\" name=\"stonith-enabled\" value=\"false\"/>"
-        "<nvpair id=\"s\" name=\"symmetric-cluster\" value=\"false\"/>"
-        "</cluster_property_set></crm_config><nodes><node id=\"1\" uname=\"n1\"/>"
-        "<node id=\"2\" uname=\"n2\"/><node id=\"3\" uname=\"n3\"/></nodes>"
-        "<resources>%s</resources><constraints/></configuration>",
-        resources);
+    const char *xml =
+        mu_text_make(&scratch,
+                     "<configuration><crm_config><cluster_property_set id=\"p\">"
+                     "<nvpair id=\"f\" name=\"stonith-enabled\" value=\"false\"/>"
+                     "<nvpair id=\"s\" name=\"symmetric-cluster\" value=\"false\"/>"
+                     "</cluster_property_set></crm_config><nodes><node id=\"1\" uname=\"n1\"/>"
+                     "<node id=\"2\" uname=\"n2\"/><node id=\"3\" uname=\"n3\"/></nodes>"
+                     "<resources>%s</resources><constraints/></configuration>",
+                     resources);
 
     ck_assert_int_eq(
         mu_state_set_config(&state, (struct mu_span){(const void *)xml, strlen(xml)}, NULL), 0);
@@ -479,7 +479,7 @@ END_TEST
 
 /* ---- Procedures together -------------------------------------------------------------- */
 
-#define MOVE                                                                                    \
+#define MOVE \
     ", \"move\": {\"resources\": [\"a\", \"b\"], \"metric\": \"cpu\", \"from\": {\"node\": \"n2\"}, " \
     "\"to\": {\"node\": \"n3\"}}"
 
@@ -626,8 +626,10 @@ END_TEST
 
 START_TEST(test_an_abandoned_removal_ends_soon_after_its_drain)
 {
-    const struct mu_procedure_request request = {
-        .kind = MU_PROCEDURE_REMOVAL, .owner = 1, .node = "n1", .duration_ms = MU_PROCEDURE_REMOVAL_MS};
+    const struct mu_procedure_request request = {.kind = MU_PROCEDURE_REMOVAL,
+                                                 .owner = 1,
+                                                 .node = "n1",
+                                                 .duration_ms = MU_PROCEDURE_REMOVAL_MS};
 
     start("");
     state.jobs.update = (struct mu_update){0};
@@ -738,7 +740,9 @@ START_TEST(test_an_abandoned_command_is_remembered_across_updates)
     ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 0);
     state.nodes[0].state = MU_NODE_STATE_ACTIVE;
     ck_assert_ptr_nonnull(
-        mu_job_context_make(&state, &(struct mu_loads){0}, state.wall_ms, &scratch).nodes[0].obstacle);
+        mu_job_context_make(&state, &(struct mu_loads){0}, state.wall_ms, &scratch)
+            .nodes[0]
+            .obstacle);
     advance(1);
     ck_assert_str_eq(summary(), "running draining pending pending 1");
     finish(0);
@@ -855,8 +859,8 @@ START_TEST(test_a_resume_accepts_no_fencing_that_was_not_shown)
     if (_i < 2) {
         finish(0);
     }
-    ck_assert_str_eq(summary(),
-                     _i < 2 ? "paused done pending pending 1" : "failed draining! pending pending 1");
+    ck_assert_str_eq(summary(), _i < 2 ? "paused done pending pending 1"
+                                       : "failed draining! pending pending 1");
 }
 END_TEST
 
@@ -902,7 +906,8 @@ START_TEST(test_a_member_of_release_0_3_gets_only_what_it_can_read)
     ck_assert_int_eq(procedure_send("start", "drill", 2), -EBUSY);
     control(MU_UPDATE_RESUME);
     ck_assert_str_eq(summary(), "running done updating pending 2");
-    ck_assert(!mu_update_is_extended(mu_body_encode(&scratch, mu_update_visit, &state.jobs.update)));
+    ck_assert(
+        !mu_update_is_extended(mu_body_encode(&scratch, mu_update_visit, &state.jobs.update)));
     state.members[1].feature_level = MU_FEATURE_PROCEDURE;
     finish(0);
     finish(0);

@@ -78,12 +78,14 @@ cluster_start(unsigned members, const char *configuration)
     }
     mu_text_buffer_add(&text, "property stonith-enabled=false\n%s", configuration);
     ck_assert_int_eq(mu_doc_parse(span_of(empty), &cib, &err), 0);
-    ck_assert_int_eq(mu_crm_apply(cib, span_of(text.data), &(struct mu_crm_options){0}, &report), 0);
+    ck_assert_int_eq(mu_crm_apply(cib, span_of(text.data), &(struct mu_crm_options){0}, &report),
+                     0);
     mu_text_buffer_init(&text, &arena);
     mu_doc_write_file(cib, &text);
     mu_doc_free(cib);
     ck_assert_msg(mu_cib_status_read_cib(&arena, span_of(text.data), 1000000, MU_CONFIG_STRICT,
-                                         &snapshot, &err) == 0, "%s", err.text);
+                                         &snapshot, &err) == 0,
+                  "%s", err.text);
     names = mu_arena_new(&arena, const char *, snapshot->status->nodes_count);
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         names[i] = snapshot->status->nodes[i].name;
@@ -154,8 +156,10 @@ END_TEST
 
 START_TEST(the_node_that_a_service_falls_back_to_goes_first)
 {
-    cluster_start(3, DUMMY("a") DUMMY("b") "rsc_defaults resource-stickiness=1000\n"
-                     "location a1 a 100: n1\nlocation a2 a 50: n2\nlocation b2 b 100: n2\n");
+    cluster_start(
+        3, DUMMY("a")
+               DUMMY("b") "rsc_defaults resource-stickiness=1000\n"
+                          "location a1 a 100: n1\nlocation a2 a 50: n2\nlocation b2 b 100: n2\n");
     ck_assert_str_eq(course(), "n3; n2 b>n3; n1 a>n2; end");
 }
 END_TEST
@@ -173,8 +177,10 @@ START_TEST(services_fail_back)
     static const char *const stickiness[] = {"0", "1", "100000"};
 
     cluster_start(2, mu_text_make(&arena,
-                                  DUMMY("a") DUMMY("b") DUMMY("c") "group g b c\n"
-                                  "rsc_defaults resource-stickiness=%s\n", stickiness[_i]));
+                                  DUMMY("a") DUMMY("b")
+                                      DUMMY("c") "group g b c\n"
+                                                 "rsc_defaults resource-stickiness=%s\n",
+                                  stickiness[_i]));
     input.has_failback = true;
     ck_assert_str_eq(course(), "n1 a>n2 a>n1; n2 b>n1 c>n1 b>n2 c>n2; end");
 }
@@ -210,14 +216,15 @@ END_TEST
 
 START_TEST(a_failback_causes_no_second_switchover)
 {
-    static const char *const ties[] = {"colocation c inf: a dbs:Promoted",
-                                       "colocation c inf: dbs:Promoted a",
-                                       "colocation c 100: dbs:Promoted a",
-                                       "order o Mandatory: a dbs"};
+    static const char *const ties[] = {
+        "colocation c inf: a dbs:Promoted", "colocation c inf: dbs:Promoted a",
+        "colocation c 100: dbs:Promoted a", "order o Mandatory: a dbs"};
 
-    cluster_start(2, mu_text_make(&arena,
-                                  DUMMY("a") DATABASE("pacemaker:Stateful")
-                                  "rsc_defaults resource-stickiness=100\n%s\n", ties[_i]));
+    cluster_start(
+        2, mu_text_make(&arena,
+                        DUMMY("a") DATABASE(
+                            "pacemaker:Stateful") "rsc_defaults resource-stickiness=100\n%s\n",
+                        ties[_i]));
     scores_set("10", "10", NULL);
     input.has_failback = true;
     ck_assert_str_eq(course(), "n2; n1 a>n2 db>n2; end");
@@ -240,7 +247,8 @@ START_TEST(a_former_primary_is_stopped_where_a_demotion_might_not_suffice)
                                    _i == 1 || _i == 2 ? MU_UPDATE_MARK_DONE : NULL);
     plan = mu_sched_plan(&arena, mu_inject_attribute(&arena, snapshot, 1, "master-db", "99"), 0);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        stops += plan->actions[i].kind == MU_ACTION_RESOURCE && plan->actions[i].task == MU_TASK_STOP;
+        stops +=
+            plan->actions[i].kind == MU_ACTION_RESOURCE && plan->actions[i].task == MU_TASK_STOP;
     }
     ck_assert_int_eq(stops, _i % 2);
 }
@@ -409,8 +417,10 @@ remotes_start(unsigned nodes, unsigned resources)
     mu_text_buffer_add(&text, "property placement-strategy=utilization\n"
                               "rsc_defaults resource-stickiness=1\n");
     for (unsigned i = 1; i <= nodes; i++) {
-        mu_text_buffer_add(&text, "primitive r%u ocf:pacemaker:remote\n"
-                                  "node r%u:remote utilization cpu=1\n", i, i);
+        mu_text_buffer_add(&text,
+                           "primitive r%u ocf:pacemaker:remote\n"
+                           "node r%u:remote utilization cpu=1\n",
+                           i, i);
     }
     for (unsigned i = 1; i <= resources; i++) {
         mu_text_buffer_add(&text, "primitive s%u ocf:heartbeat:Dummy utilization cpu=1\n", i);
@@ -446,9 +456,12 @@ END_TEST
 
 START_TEST(a_batch_takes_one_replica_of_a_resource)
 {
-    cluster_start(1, DATABASE("pacemaker:Stateful") "primitive r1 ocf:pacemaker:remote\n"
-                     "primitive r2 ocf:pacemaker:remote\nprimitive r3 ocf:pacemaker:remote\n"
-                     "location l dbs -inf: r3\n");
+    cluster_start(
+        1,
+        DATABASE(
+            "pacemaker:Stateful") "primitive r1 ocf:pacemaker:remote\n"
+                                  "primitive r2 ocf:pacemaker:remote\nprimitive r3 ocf:pacemaker:remote\n"
+                                  "location l dbs -inf: r3\n");
     scores_set("10", "5", "5");
     input.nodes++;
     input.nodes_count--;
@@ -493,9 +506,9 @@ START_TEST(an_assumed_downtime_is_marked)
     status.durations = durations;
     status.durations_count = (uint32_t)_i;
     snapshot.status = &status;
-    forecast = mu_update_forecast_make(
-        &arena, &(struct mu_update_plan_input){
-                    .snapshot = &snapshot, .nodes = input.nodes, .nodes_count = 2});
+    forecast = mu_update_forecast_make(&arena, &(struct mu_update_plan_input){.snapshot = &snapshot,
+                                                                              .nodes = input.nodes,
+                                                                              .nodes_count = 2});
     ck_assert_int_eq(forecast->services.items[0].downtime.expected_ms, expected[_i]);
     ck_assert_int_eq(forecast->services.items[0].downtime.limit_ms, limits[_i]);
     ck_assert_int_eq(forecast->services.items[0].downtime.doubt != NULL, _i < 2);
@@ -568,8 +581,10 @@ START_TEST(a_held_primary_follows_a_dependent_that_cannot_run)
 {
     const struct mu_audit *audit;
 
-    cluster_start(2, DATABASE("pacemaker:Stateful") DUMMY("vip")
-                  "colocation c inf: vip dbs:Promoted\nlocation l vip rule -inf: defined broken\n");
+    cluster_start(
+        2,
+        DATABASE("pacemaker:Stateful") DUMMY(
+            "vip") "colocation c inf: vip dbs:Promoted\nlocation l vip rule -inf: defined broken\n");
     scores_set("10", "5", NULL);
     attributes_set(MU_UPDATE_MARK, MU_UPDATE_MARK_DONE, MU_UPDATE_MARK_WAITING, NULL);
     attributes_set("broken", "1", NULL, NULL);
@@ -594,9 +609,10 @@ END_TEST
 
 START_TEST(replicas_in_guests_are_protected)
 {
-    cluster_start(1, DATABASE("pacemaker:Stateful") "location l dbs -inf: n1\n"
-                     "primitive v1 ocf:heartbeat:Dummy meta remote-node=x1\n"
-                     "primitive v2 ocf:heartbeat:Dummy meta remote-node=x2\n");
+    cluster_start(
+        1, DATABASE("pacemaker:Stateful") "location l dbs -inf: n1\n"
+                                          "primitive v1 ocf:heartbeat:Dummy meta remote-node=x1\n"
+                                          "primitive v2 ocf:heartbeat:Dummy meta remote-node=x2\n");
     scores_set(NULL, "10", "5");
     input.nodes++;
     input.nodes_count--;
@@ -702,7 +718,8 @@ main(void)
     tcase_add_test(tcase, a_failed_drill_prevents_a_failback);
     tcase_add_test(tcase, the_failures_of_an_updated_node_are_cleared);
     tcase_add_test(tcase, infinite_stickiness_prevents_a_failback);
-    tcase_add_loop_test(tcase, a_former_primary_is_stopped_where_a_demotion_might_not_suffice, 0, 4);
+    tcase_add_loop_test(tcase, a_former_primary_is_stopped_where_a_demotion_might_not_suffice, 0,
+                        4);
     tcase_add_loop_test(tcase, a_failback_causes_no_second_switchover, 0, 4);
     tcase_add_test(tcase, a_primary_switches_over_once);
     tcase_add_test(tcase, a_preference_moves_a_primary_only_after_the_update);

@@ -12,15 +12,13 @@
 
 #define POWER "<primitive id='power' class='stonith' type='fence_dummy'/>"
 #define DUMMY(id, inner) \
-    "<primitive id='" id \
-    "' class='ocf' provider='heartbeat' type='Dummy'>" inner "</primitive>"
+    "<primitive id='" id "' class='ocf' provider='heartbeat' type='Dummy'>" inner "</primitive>"
 #define WEB DUMMY("web", "")
 #define DISABLED \
     "<meta_attributes id='m'><nvpair id='t' name='target-role' " \
     "value='Stopped'/></meta_attributes>"
 #define BAN(resource, node) \
-    "<rsc_location id='" resource node "' rsc='" resource "' node='" node \
-    "' score='-INFINITY'/>"
+    "<rsc_location id='" resource node "' rsc='" resource "' node='" node "' score='-INFINITY'/>"
 
 static struct mu_arena arena;
 static struct mu_snapshot *snapshot;
@@ -51,10 +49,9 @@ cluster(unsigned count, const char *resources, const char *constraints)
                        "<constraints>%s</constraints></configuration>"
                        "<status>%s</status></cib>",
                        nodes.data, resources, constraints, states.data);
-    ck_assert_msg(mu_cib_status_read_cib(
-                      &arena,
-                      (struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                      0, MU_CONFIG_STRICT, &snapshot, &err) == 0,
+    ck_assert_msg(mu_cib_status_read_cib(&arena,
+                                         (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                                         0, MU_CONFIG_STRICT, &snapshot, &err) == 0,
                   "%s", err.text);
     votes = *mu_votes_assume(&arena, snapshot->status);
     memcpy(voters, votes.nodes, count * sizeof(*voters));
@@ -78,17 +75,15 @@ verdict(void)
 {
     const struct mu_audit_facts facts = {.votes = &votes, .faults = &fault, .faults_count = 1};
 
-    return mu_verdict_make(&arena, mu_audit_make_with(&arena, snapshot, &facts),
-                           NULL);
+    return mu_verdict_make(&arena, mu_audit_make_with(&arena, snapshot, &facts), NULL);
 }
 
 static void
 assert_refused(const char *cause)
 {
     ck_assert_uint_eq(verdict()->tolerates, 0);
-    ck_assert_str_eq(
-        verdict()->text,
-        mu_text_make(&arena, "cannot tolerate a node failure: %s", cause));
+    ck_assert_str_eq(verdict()->text,
+                     mu_text_make(&arena, "cannot tolerate a node failure: %s", cause));
 }
 
 START_TEST(equal_votes_need_a_majority)
@@ -143,8 +138,7 @@ START_TEST(fencing_and_disks_must_work)
     fault = (struct mu_audit_fault){.node = "n1", .disk = "disk full"};
     assert_refused("n1 cannot write to its state directory (disk full)");
     cluster(2, POWER WEB, BAN("power", "n1"));
-    assert_refused(
-        "n2 cannot be fenced (no other node can run its fence device)");
+    assert_refused("n2 cannot be fenced (no other node can run its fence device)");
     cluster(3, WEB, "");
     ck_assert_uint_eq(verdict()->tolerates, 0);
 }
@@ -158,8 +152,7 @@ START_TEST(only_wanted_services_count)
     assert_refused("web is not recovered if n2 fails");
     cluster(2, POWER "<group id='g'>" DUMMY("ip", DISABLED) WEB "</group>", "");
     ck_assert_uint_eq(verdict()->tolerates, 1);
-    cluster(2, POWER DUMMY("ip", DISABLED) WEB,
-            "<rsc_order id='o' first='ip' then='web'/>");
+    cluster(2, POWER DUMMY("ip", DISABLED) WEB, "<rsc_order id='o' first='ip' then='web'/>");
     ck_assert_uint_eq(verdict()->tolerates, 1);
 }
 END_TEST

@@ -133,9 +133,9 @@ start_cluster(void)
 static struct mu_state_history *
 put(uint32_t node_id, const char *resource)
 {
-    return mu_state_put_history(
-        &state, &(struct mu_state_history){
-                    .node_id = node_id, .op.resource = resource, .op.name = "start"});
+    return mu_state_put_history(&state, &(struct mu_state_history){.node_id = node_id,
+                                                                   .op.resource = resource,
+                                                                   .op.name = "start"});
 }
 
 static uint32_t
@@ -163,10 +163,8 @@ static void
 report(uint32_t sender_id, uint64_t op_id)
 {
     struct mu_apply apply = from(sender_id);
-    struct mu_body_result body = {.op_id = op_id,
-                                  .result.reason = "",
-                                  .params_digest = "",
-                                  .parts = mu_state_no_parts()};
+    struct mu_body_result body = {
+        .op_id = op_id, .result.reason = "", .params_digest = "", .parts = mu_state_no_parts()};
 
     mu_apply_message(&apply, MU_MSG_RESULT, mu_body_encode(&scratch, mu_body_result, &body));
 }

@@ -31,8 +31,7 @@ teardown(void)
 static enum mu_web_ready_result
 evaluate(const char *node, const char *resource, const char *role)
 {
-    return mu_web_ready_evaluate(
-        status, &(struct mu_web_ready_query){node, resource, role}, text);
+    return mu_web_ready_evaluate(status, &(struct mu_web_ready_query){node, resource, role}, text);
 }
 
 /* Writers go where the promoted role is, and nowhere else. */
@@ -103,12 +102,12 @@ deed_read(const char *request, struct mu_web_action *deed)
 START_TEST(preview_comes_first)
 {
     static const char *const preview[] = {
-        "--format", "json", "--dry-run", "-m", "move web to node2 (web interface)",
+        "--format", "json", "--dry-run", "-m",    "move web to node2 (web interface)",
         "resource", "move", "web",       "node2", NULL};
     static struct mu_web_action deed;
 
-    ck_assert_int_eq(
-        deed_read("{\"do\":\"move\",\"resource\":\"web\",\"node\":\"node2\"}", &deed), 0);
+    ck_assert_int_eq(deed_read("{\"do\":\"move\",\"resource\":\"web\",\"node\":\"node2\"}", &deed),
+                     0);
     for (unsigned i = 0; preview[i]; i++) {
         ck_assert_str_eq(deed.words[i], preview[i]);
     }

@@ -73,7 +73,7 @@ mu_api_access_find(const struct mu_api_access *access, uint64_t client)
 
 bool
 mu_api_access_add_client(struct mu_api_access *access, uint64_t client,
-                       const struct mu_api_credentials *credentials)
+                         const struct mu_api_credentials *credentials)
 {
     struct client added = {.id = client, .credentials = *credentials};
 
@@ -165,8 +165,7 @@ send_open(struct mu_api *api, uint64_t client, json_t *answer)
 }
 
 void
-mu_api_access_refuse(struct mu_api *api, uint64_t client, int error,
-                     const char *text)
+mu_api_access_refuse(struct mu_api *api, uint64_t client, int error, const char *text)
 {
     send_open(api, client, mu_response_error(error, text));
 }
@@ -246,8 +245,7 @@ output_add(struct mu_api *api, const struct mu_api_task *task)
 }
 
 void
-mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text,
-                      size_t size)
+mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text, size_t size)
 {
     output_add(api, &(struct mu_api_task){response_filter, client, NULL, 0, text, size});
 }
@@ -260,8 +258,7 @@ mu_api_access_respond_status(struct mu_api *api, uint64_t client, const char *te
 }
 
 void
-mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text,
-                     size_t size)
+mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text, size_t size)
 {
     output_add(api, &(struct mu_api_task){event_filter, client, NULL, 0, text, size});
 }

@@ -7,23 +7,20 @@
 #include "daemon/api/api_private.h"
 
 int
-mu_api_alerts_start_test(struct mu_api *api, uint64_t client, const char *id,
-                    struct mu_errbuf *err)
+mu_api_alerts_start_test(struct mu_api *api, uint64_t client, const char *id, struct mu_errbuf *err)
 {
     struct mu_api_alert_test *test = &api->alert_test;
     const struct mu_core *core = api->host.core(api->host.context);
     uint32_t count;
 
     if (!api->host.alert_test || !core ||
-        (mu_core_get_phase(core) != MU_CORE_ACTIVE &&
-         !mu_core_list_awaited(core, &api->scratch))) {
+        (mu_core_get_phase(core) != MU_CORE_ACTIVE && !mu_core_list_awaited(core, &api->scratch))) {
         mu_errbuf_set(err, "this node has not received the cluster state yet; "
                            "try again later");
         return -EAGAIN;
     }
     if (test->results) {
-        mu_errbuf_set(err,
-                      "another alert test is in progress; try again later");
+        mu_errbuf_set(err, "another alert test is in progress; try again later");
         return -EBUSY;
     }
     /* A failure to start an agent is reported immediately. */
@@ -48,8 +45,7 @@ mu_api_alerts_start_test(struct mu_api *api, uint64_t client, const char *id,
 }
 
 void
-mu_api_alert_tested(struct mu_api *api, uint64_t number,
-                    const struct mu_alerts_result *result)
+mu_api_alert_tested(struct mu_api *api, uint64_t number, const struct mu_alerts_result *result)
 {
     struct mu_api_alert_test *test = &api->alert_test;
     const struct mu_core *core = api->host.core(api->host.context);
@@ -60,21 +56,17 @@ mu_api_alert_tested(struct mu_api *api, uint64_t number,
         return;
     }
     if (result) {
-        fault = result->fault ? mu_arena_strdup(&api->scratch, result->fault)
-                              : NULL;
+        fault = result->fault ? mu_arena_strdup(&api->scratch, result->fault) : NULL;
         (void)json_array_append_new(
-            results, json_pack("{s:s, s:s?, s:s, s:b, s:I, s:s?}", "alert",
-                               result->alert, "recipient",
-                               *result->recipient ? result->recipient : NULL,
-                               "path", result->path, "ok", !result->fault, "ms",
-                               (json_int_t)result->ms, "fault",
-                               fault ? mu_show_clean(fault) : NULL));
+            results, json_pack("{s:s, s:s?, s:s, s:b, s:I, s:s?}", "alert", result->alert,
+                               "recipient", *result->recipient ? result->recipient : NULL, "path",
+                               result->path, "ok", !result->fault, "ms", (json_int_t)result->ms,
+                               "fault", fault ? mu_show_clean(fault) : NULL));
         return;
     }
     test->results = NULL;
     mu_api_respond(api, test->client,
                    json_pack("{s:s?, s:o}", "node",
-                             mu_show_node(mu_core_get_state(core),
-                                          mu_core_get_node_id(core)),
+                             mu_show_node(mu_core_get_state(core), mu_core_get_node_id(core)),
                              "runs", results));
 }

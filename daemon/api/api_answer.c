@@ -26,8 +26,7 @@ answer_hello(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_errbuf err = {.text = ""};
     json_t *result = NULL;
-    int rc = mu_response_hello(call->request, call->credentials, PACKAGE_VERSION, &result,
-                               &err);
+    int rc = mu_response_hello(call->request, call->credentials, PACKAGE_VERSION, &result, &err);
 
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
@@ -39,8 +38,9 @@ answer_hello(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_version(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_access_respond_unfiltered(api, call->client,
-                       json_pack("{s:s, s:s}", "program", "musterd", "version", PACKAGE_VERSION));
+    mu_api_access_respond_unfiltered(
+        api, call->client,
+        json_pack("{s:s, s:s}", "program", "musterd", "version", PACKAGE_VERSION));
 }
 
 static void
@@ -54,7 +54,8 @@ answer_permissions(struct mu_api *api, const struct mu_api_call *call)
                              "cluster state yet; try again later");
         return;
     }
-    mu_api_access_respond_unfiltered(api, call->client, mu_permissions_list(&client, &api->scratch));
+    mu_api_access_respond_unfiltered(api, call->client,
+                                     mu_permissions_list(&client, &api->scratch));
 }
 
 /* The cached status names this node as the local one. Returns a text on the heap, or null. */
@@ -138,8 +139,7 @@ answer_load_history(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_plan(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_respond(api, call->client,
-                   mu_show_plan(mu_api_sight_look(api), &api->scratch));
+    mu_api_respond(api, call->client, mu_show_plan(mu_api_sight_look(api), &api->scratch));
 }
 
 static void
@@ -165,9 +165,9 @@ answer_history(struct mu_api *api, const struct mu_api_call *call)
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;
     }
-    mu_api_respond(api, call->client,
-                   mu_notes_build(api->history, &search,
-                                  mu_api_access_client(api, call->credentials).view));
+    mu_api_respond(
+        api, call->client,
+        mu_notes_build(api->history, &search, mu_api_access_client(api, call->credentials).view));
 }
 
 /* Sends the monitoring counters and the number of node failures that would stop a service. */
@@ -180,11 +180,11 @@ counts_send(struct mu_api *api, const struct mu_api_task *task)
     json_t *ring = api->host.ring_facts ? api->host.ring_facts(api->host.context) : NULL;
 
     if (resilience) {
-        (void)json_object_set_new(
-            counts, "outlook",
-            json_pack("{s:I, s:I, s:I}", "nodes", (json_int_t)resilience->nodes,
-                      "lost_nodes", (json_int_t)resilience->lost_nodes, "lost_pairs",
-                      (json_int_t)resilience->lost_pairs));
+        (void)json_object_set_new(counts, "outlook",
+                                  json_pack("{s:I, s:I, s:I}", "nodes",
+                                            (json_int_t)resilience->nodes, "lost_nodes",
+                                            (json_int_t)resilience->lost_nodes, "lost_pairs",
+                                            (json_int_t)resilience->lost_pairs));
     }
     if (ring) {
         (void)json_object_set_new(counts, "corosync", ring);
@@ -217,8 +217,7 @@ idle_await(struct mu_api *api, const struct mu_api_task *task)
 static void
 answer_wait(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_worker_apply(api,
-                        &(struct mu_api_task){.function = idle_await, .client = call->client});
+    mu_api_worker_apply(api, &(struct mu_api_task){.function = idle_await, .client = call->client});
 }
 
 static void
@@ -236,8 +235,8 @@ events_subscribe(struct mu_api *api, const struct mu_api_task *task)
 static void
 answer_events(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_worker_apply(api,
-                        &(struct mu_api_task){.function = events_subscribe, .client = call->client});
+    mu_api_worker_apply(
+        api, &(struct mu_api_task){.function = events_subscribe, .client = call->client});
 }
 
 static void
@@ -346,17 +345,14 @@ answer_state(struct mu_api *api, const struct mu_api_call *call)
     struct mu_span state_dump;
 
     if (!core || mu_core_get_phase(core) != MU_CORE_ACTIVE) {
-        mu_api_respond_error(
-            api, call->client, -EAGAIN,
-            "this node has not received the cluster state yet; try "
-            "again later");
+        mu_api_respond_error(api, call->client, -EAGAIN,
+                             "this node has not received the cluster state yet; try "
+                             "again later");
         return;
     }
-    state_dump = mu_state_dump_encode(mu_core_get_state(core),
-                                   mu_core_get_coordinator(core), PACKAGE_VERSION,
-                                   &api->scratch);
-    mu_api_access_respond(api, call->client, (const char *)state_dump.data,
-                      state_dump.size);
+    state_dump = mu_state_dump_encode(mu_core_get_state(core), mu_core_get_coordinator(core),
+                                      PACKAGE_VERSION, &api->scratch);
+    mu_api_access_respond(api, call->client, (const char *)state_dump.data, state_dump.size);
 }
 
 /* Programs run on this node alone: nothing of it concerns the others. */

@@ -36,8 +36,8 @@ static bool
 is_admitted(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_errbuf err = {.text = ""};
-    int rc = call->credentials->remote_node[0] ? 0
-                                               : mu_authorize_job_change(call->credentials, &err);
+    int rc =
+        call->credentials->remote_node[0] ? 0 : mu_authorize_job_change(call->credentials, &err);
 
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
@@ -134,13 +134,13 @@ dependencies_settle(struct mu_api *api, const struct mu_api_call *call, const ch
             return false;
         }
         if (kind != MU_JOB_AFTER_ANY && found.results->is_ok != (kind == MU_JOB_AFTER_SUCCESS)) {
-            mu_api_access_refuse(api, call->client, -EPROTO,
-                                 mu_text_make(&api->scratch,
-                                              "cannot depend on job %lld: it %s; submit the job "
-                                              "without this dependency",
-                                              (long long)id,
-                                              found.results->is_ok ? "has succeeded"
-                                                                   : "did not succeed"));
+            mu_api_access_refuse(
+                api, call->client, -EPROTO,
+                mu_text_make(&api->scratch,
+                             "cannot depend on job %lld: it %s; submit the job "
+                             "without this dependency",
+                             (long long)id,
+                             found.results->is_ok ? "has succeeded" : "did not succeed"));
             return false;
         }
         (void)json_array_remove(ids, i);
@@ -291,7 +291,8 @@ answer_wait(struct mu_api *api, const struct mu_api_call *call)
         return true;
     }
     if (found.outcome) {
-        mu_api_access_respond_unfiltered(api, call->client, json_pack("{s:s}", "outcome", found.outcome));
+        mu_api_access_respond_unfiltered(api, call->client,
+                                         json_pack("{s:s}", "outcome", found.outcome));
     }
     return found.outcome != NULL;
 }

@@ -21,21 +21,21 @@ mu_api_job_refuse_expired(struct mu_api *api, const struct mu_api_call *call, in
                           const char *what, const char *unasked)
 {
     /* The roles of a client might hide the node. */
-    bool may_name = call->credentials->is_job_only ||
-                    !mu_api_access_client(api, call->credentials).view;
+    bool may_name =
+        call->credentials->is_job_only || !mu_api_access_client(api, call->credentials).view;
 
     mu_api_access_refuse(
         api, call->client, error,
-        unasked ? mu_text_make(&api->scratch,
-                               "%s is not available: it has expired, or is kept on %s, which has "
-                               "not answered; try again when all nodes are online",
-                               what,
-                               may_name ? mu_text_make(&api->scratch, "node \"%s\"", unasked)
-                                        : "a node")
-                : mu_text_make(&api->scratch,
-                               "%s is no longer kept: results are kept for seven days; see "
-                               "muster-job(8)",
-                               what));
+        unasked
+            ? mu_text_make(
+                  &api->scratch,
+                  "%s is not available: it has expired, or is kept on %s, which has "
+                  "not answered; try again when all nodes are online",
+                  what, may_name ? mu_text_make(&api->scratch, "node \"%s\"", unasked) : "a node")
+            : mu_text_make(&api->scratch,
+                           "%s is no longer kept: results are kept for seven days; see "
+                           "muster-job(8)",
+                           what));
 }
 
 void

@@ -39,8 +39,8 @@ task_check(struct mu_api *api, const struct mu_api_call *call, const struct mu_a
                            ? mu_text_make(&api->scratch, " in steps of %u", results->index_step)
                            : "";
 
-    if ((index == 0 && !is_exact) || (index >= results->first_index &&
-                                      mu_job_results_count_tasks(results, &found->query) > 0)) {
+    if ((index == 0 && !is_exact) ||
+        (index >= results->first_index && mu_job_results_count_tasks(results, &found->query) > 0)) {
         return true;
     }
     mu_api_access_refuse(
@@ -232,11 +232,11 @@ mu_api_job_output_changed(struct mu_api *api)
         if (waiter.source_id != 0 &&
             !(mu_state_is_reachable(state, waiter.source_id) &&
               mu_state_find_executor(state, waiter.source_id)->id == waiter.relay_id)) {
-            mu_api_reply(api, &(struct mu_effect_reply){
-                                  .request = waiter.request,
-                                  .error = -EHOSTDOWN,
-                                  .text = offline_text(
-                                      api, mu_state_find_node(state, waiter.source_id))});
+            mu_api_reply(
+                api, &(struct mu_effect_reply){
+                         .request = waiter.request,
+                         .error = -EHOSTDOWN,
+                         .text = offline_text(api, mu_state_find_node(state, waiter.source_id))});
         }
     }
 }

@@ -20,8 +20,7 @@ respond(struct mu_api *api, uint64_t client, json_t *answer)
     if (text) {
         mu_api_access_respond(api, client, text, strlen(text));
     } else {
-        mu_api_access_respond(api, client, failed,
-                          sizeof(failed) - 1);
+        mu_api_access_respond(api, client, failed, sizeof(failed) - 1);
     }
     free(text);
     json_decref(answer);
@@ -34,15 +33,14 @@ mu_api_respond(struct mu_api *api, uint64_t client, json_t *result)
 }
 
 void
-mu_api_respond_error(struct mu_api *api, uint64_t client, int error,
-                     const char *text)
+mu_api_respond_error(struct mu_api *api, uint64_t client, int error, const char *text)
 {
     respond(api, client, mu_response_error(error, text ? text : strerror(-error)));
 }
 
 void
 mu_api_respond_text(struct mu_api *api, uint64_t client,
-             const char *(*make)(struct mu_api *api, size_t *ret_size))
+                    const char *(*make)(struct mu_api *api, size_t *ret_size))
 {
     size_t size;
     const char *text = make(api, &size);
@@ -60,8 +58,7 @@ void
 mu_api_respond_not_ready(struct mu_api *api, uint64_t client)
 {
     const char *trouble = api->host.trouble(api->host.context);
-    bool is_joining =
-        api->host.is_joining && api->host.is_joining(api->host.context);
+    bool is_joining = api->host.is_joining && api->host.is_joining(api->host.context);
 
     respond(api, client,
             json_pack("{s:{s:i, s:s, s:b}}", "error", "code", -EAGAIN, "text",

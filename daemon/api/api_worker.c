@@ -24,8 +24,8 @@
 
 enum {
     USER_WORKERS_MAX = 3,
-    OTHERS_WORKERS_MAX = 6, /* Of all users but root. */
-    FIRST_WORKERS_MAX = 24, /* Up to this number, a user who has no worker gets one. */
+    OTHERS_WORKERS_MAX = 6,  /* Of all users but root. */
+    FIRST_WORKERS_MAX = 24,  /* Up to this number, a user who has no worker gets one. */
     ORPHANS_COUNT_MAX = 256, /* Of one user, with BATCH_SIZE_MAX in all. */
     RESUMED_WORKERS_MAX = 32,
     RUN_SECONDS_MAX = 25,
@@ -58,7 +58,7 @@ struct mu_api_workers {
     TAILQ_HEAD(, batch) running;
     struct mu_loop_timer timer;
     struct mu_mapping *results; /* While they are applied. */
-    int result_fd; /* Negative in the daemon. */
+    int result_fd;              /* Negative in the daemon. */
 };
 
 /* ---- Results: each is a task, its data and its text ----------------------------------- */
@@ -271,10 +271,10 @@ worker_fork(struct batch *batch)
     /* A replay for the time in the response must show what the worker sees. */
     (void)mu_api_sight_facts(batch->api);
     mu_api_recorded_observe(batch->api);
-    batch->pid = mu_spawn_fork_confined((struct mu_spawn_worker){
-        .name = "muster-request",
-        .timeout_s = RUN_SECONDS_MAX,
-        .options = {.resets_signals = true, .kept_fd = batch->result_fd}});
+    batch->pid = mu_spawn_fork_confined(
+        (struct mu_spawn_worker){.name = "muster-request",
+                                 .timeout_s = RUN_SECONDS_MAX,
+                                 .options = {.resets_signals = true, .kept_fd = batch->result_fd}});
     if (batch->pid == 0) {
         worker_run(batch);
     }

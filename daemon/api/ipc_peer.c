@@ -52,9 +52,7 @@ connection_read(struct connection *connection)
         return -ENOMEM;
     }
     connection->gids[0] = connection->ucred.gid;
-    return getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, connection->gids + 1, &size) < 0
-               ? -errno
-               : 0;
+    return getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, connection->gids + 1, &size) < 0 ? -errno : 0;
 }
 
 /* Accepts root, the daemon's own user, and hacluster, which runs the alert agents. */
@@ -113,8 +111,7 @@ user_accept(struct mu_api_credentials *peer, const struct mu_passwd_names *names
                       "cluster; add the user to the group \"%s\" (or \"%s\" "
                       "for read-only access, \"%s\" for jobs only) and log in again%s%s",
                       peer->user, MU_GROUP_CHANGE, MU_GROUP_VIEW, MU_GROUP_JOB,
-                      names->incomplete ? "; " : "",
-                      names->incomplete ? names->incomplete : "");
+                      names->incomplete ? "; " : "", names->incomplete ? names->incomplete : "");
         return false;
     }
     return true;
@@ -126,9 +123,8 @@ connection_finish(struct mu_ipc_peers *peers, const struct connection *connectio
 {
     const struct mu_passwd_ids ids = {connection->ucred.uid, connection->gids,
                                       connection->gids_count};
-    struct mu_api_credentials peer = {.uid = connection->ucred.uid,
-                                      .gid = connection->ucred.gid,
-                                      .pid = connection->ucred.pid};
+    struct mu_api_credentials peer = {
+        .uid = connection->ucred.uid, .gid = connection->ucred.gid, .pid = connection->ucred.pid};
     struct mu_passwd_names names;
     struct mu_errbuf err;
     struct mu_arena arena;

@@ -15,13 +15,12 @@ struct mu_ipc_peers;
 
 /* Receives 'fd' with either the peer's credentials or the reason for refusing it. Both
  * are borrowed. */
-typedef void mu_ipc_peer_function(void *user, int fd,
-                                  const struct mu_api_credentials *peer,
+typedef void mu_ipc_peer_function(void *user, int fd, const struct mu_api_credentials *peer,
                                   const char *refusal);
 
 /* Returns null without memory. */
-struct mu_ipc_peers *mu_ipc_peers_new(struct mu_loop *loop,
-                                      mu_ipc_peer_function *function, void *user);
+struct mu_ipc_peers *mu_ipc_peers_new(struct mu_loop *loop, mu_ipc_peer_function *function,
+                                      void *user);
 
 /* Closes the connections that still wait for a lookup. Null is accepted. */
 void mu_ipc_peers_free(struct mu_ipc_peers *peers);

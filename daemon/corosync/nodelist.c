@@ -86,8 +86,7 @@ conf_write(struct mu_arena *arena, const char *text, struct mu_errbuf *err)
                                        (struct mu_span){(const unsigned char *)text, strlen(text)});
     }
     if (error) {
-        mu_errbuf_set(err, "cannot write \"%s\": %s", conf_path,
-                      strerror(-error));
+        mu_errbuf_set(err, "cannot write \"%s\": %s", conf_path, strerror(-error));
         return -EIO;
     }
     return 0;
@@ -110,8 +109,7 @@ token_profile_adjust(struct mu_arena *arena, char *text, int64_t round_trip_us)
 }
 
 static int
-node_add(struct mu_arena *arena, const json_t *add, char **text,
-         struct mu_errbuf *err)
+node_add(struct mu_arena *arena, const json_t *add, char **text, struct mu_errbuf *err)
 {
     const json_t *addresses = json_object_get(add, "addresses");
     json_int_t id = mu_field_number(add, "id");
@@ -212,8 +210,8 @@ mu_nodelist_change(const char *json, const char *name)
     } else {
         error = conf_edit(&arena, change, &err);
     }
-    answer = json_pack("{s:b, s:b, s:s*}", "nodelist", !error, "retires", 1,
-                       "problem", error ? err.text : NULL);
+    answer = json_pack("{s:b, s:b, s:s*}", "nodelist", !error, "retires", 1, "problem",
+                       error ? err.text : NULL);
     text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
     json_decref(answer);
     json_decref(change);

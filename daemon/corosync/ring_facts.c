@@ -41,8 +41,8 @@ struct members {
 /* ---- Members and votes ------------------------------------------------------------ */
 
 static void
-on_members(votequorum_handle_t handle, uint64_t context, votequorum_ring_id_t ring,
-           uint32_t count, uint32_t ids[])
+on_members(votequorum_handle_t handle, uint64_t context, votequorum_ring_id_t ring, uint32_t count,
+           uint32_t ids[])
 {
     struct members *members;
     void *user;
@@ -76,9 +76,8 @@ votes_build(votequorum_handle_t handle, uint32_t node_id)
     if (votequorum_getinfo(handle, node_id, &info) != CS_OK) {
         return json_null();
     }
-    return json_pack("{s:I, s:I, s:I, s:I}", "expected_votes",
-                     (json_int_t)info.node_expected_votes, "highest_expected",
-                     (json_int_t)info.highest_expected, "total_votes",
+    return json_pack("{s:I, s:I, s:I, s:I}", "expected_votes", (json_int_t)info.node_expected_votes,
+                     "highest_expected", (json_int_t)info.highest_expected, "total_votes",
                      (json_int_t)info.total_votes, "quorum", (json_int_t)info.quorum);
 }
 
@@ -91,9 +90,9 @@ members_build(votequorum_handle_t handle, const struct members *members)
         struct votequorum_info info;
 
         if (votequorum_getinfo(handle, members->ids[i], &info) == CS_OK) {
-            (void)json_array_append_new(
-                rows, json_pack("{s:I, s:I}", "id", (json_int_t)members->ids[i], "votes",
-                                (json_int_t)info.node_votes));
+            (void)json_array_append_new(rows,
+                                        json_pack("{s:I, s:I}", "id", (json_int_t)members->ids[i],
+                                                  "votes", (json_int_t)info.node_votes));
         }
     }
     return rows;
@@ -114,8 +113,8 @@ faults_find(const struct members *members, uint32_t node_id, bool faulty[CFG_MAX
     }
     for (uint32_t i = 0; i < members->count; i++) {
         if (members->ids[i] == node_id ||
-            corosync_cfg_node_status_get(handle, members->ids[i], CFG_NODE_STATUS_V1,
-                                         status) != CS_OK) {
+            corosync_cfg_node_status_get(handle, members->ids[i], CFG_NODE_STATUS_V1, status) !=
+                CS_OK) {
             continue;
         }
         for (unsigned link = 0; link < CFG_MAX_LINKS; link++) {
@@ -165,9 +164,8 @@ links_build(const struct members *members, uint32_t node_id)
 
         mu_text_format(key, sizeof(key), "nodelist.node.%d.ring%d_addr", position, i);
         if (cmap_get_string(map, key, &address) == CS_OK) {
-            (void)json_array_append_new(links,
-                                        json_pack("{s:i, s:s, s:b}", "link", i, "address",
-                                                  address, "is_faulty", faulty[i]));
+            (void)json_array_append_new(links, json_pack("{s:i, s:s, s:b}", "link", i, "address",
+                                                         address, "is_faulty", faulty[i]));
             free(address);
         }
     }
@@ -183,10 +181,9 @@ facts_build(votequorum_handle_t handle, const struct members *members, uint32_t 
     /* As corosync-quorumtool writes it. */
     mu_text_format(ring, sizeof(ring), "%" PRIx32 ".%" PRIx64, members->ring.nodeid,
                    members->ring.seq);
-    return json_pack("{s:I, s:s, s:o, s:o, s:o}", "node_id", (json_int_t)node_id, "ring",
-                     ring, "votes", votes_build(handle, node_id), "members",
-                     members_build(handle, members), "links",
-                     links_build(members, node_id));
+    return json_pack("{s:I, s:s, s:o, s:o, s:o}", "node_id", (json_int_t)node_id, "ring", ring,
+                     "votes", votes_build(handle, node_id), "members",
+                     members_build(handle, members), "links", links_build(members, node_id));
 }
 
 static json_t *
@@ -222,8 +219,8 @@ linked_count(const struct mu_ring_map *nodes, uint32_t node_id)
     }
     for (uint32_t i = 0; i < nodes->nodes_count; i++) {
         count += nodes->nodes[i].id != node_id &&
-                 corosync_cfg_node_status_get(handle, nodes->nodes[i].id,
-                                              CFG_NODE_STATUS_V1, status) == CS_OK &&
+                 corosync_cfg_node_status_get(handle, nodes->nodes[i].id, CFG_NODE_STATUS_V1,
+                                              status) == CS_OK &&
                  status->reachable;
     }
     (void)corosync_cfg_finalize(handle);

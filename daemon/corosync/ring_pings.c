@@ -23,8 +23,8 @@ link_key(uint32_t node_id, int link, const char *name)
 {
     struct key key;
 
-    mu_text_format(key.text, sizeof(key.text),
-                   "stats.knet.node%" PRIu32 ".link%d.%s", node_id, link, name);
+    mu_text_format(key.text, sizeof(key.text), "stats.knet.node%" PRIu32 ".link%d.%s", node_id,
+                   link, name);
     return key;
 }
 
@@ -39,8 +39,7 @@ is_connected(cmap_handle_t stats, uint32_t node_id, int link)
 
 /* False: there is no such link. */
 static bool
-unanswered_get(cmap_handle_t stats, uint32_t node_id, int link,
-               int64_t *ret_count)
+unanswered_get(cmap_handle_t stats, uint32_t node_id, int link, int64_t *ret_count)
 {
     struct key pings = link_key(node_id, link, "tx_ping_packets");
     struct key pongs = link_key(node_id, link, "rx_pong_packets");
@@ -56,16 +55,14 @@ unanswered_get(cmap_handle_t stats, uint32_t node_id, int link,
 }
 
 static bool
-peer_answers(cmap_handle_t stats, const struct mu_ring_pings_peer *peer,
-             bool is_settled)
+peer_answers(cmap_handle_t stats, const struct mu_ring_pings_peer *peer, bool is_settled)
 {
     for (int link = 0; link < MU_RING_LINKS_COUNT_MAX; link++) {
         int64_t unanswered;
 
         if (is_connected(stats, peer->id, link) &&
-            (is_settled ||
-             (unanswered_get(stats, peer->id, link, &unanswered) &&
-              unanswered - peer->unanswered[link] <= PINGS_IN_FLIGHT_MAX))) {
+            (is_settled || (unanswered_get(stats, peer->id, link, &unanswered) &&
+                            unanswered - peer->unanswered[link] <= PINGS_IN_FLIGHT_MAX))) {
             return true;
         }
     }
@@ -81,8 +78,7 @@ has_node(const struct mu_event_ring *ring, uint32_t node_id)
 void
 mu_ring_pings_open(struct mu_ring_pings *pings)
 {
-    pings->is_open =
-        cmap_initialize_map(&pings->stats, CMAP_MAP_STATS) == CS_OK;
+    pings->is_open = cmap_initialize_map(&pings->stats, CMAP_MAP_STATS) == CS_OK;
 }
 
 void
@@ -95,12 +91,10 @@ mu_ring_pings_close(struct mu_ring_pings *pings)
 }
 
 bool
-mu_ring_pings_update(struct mu_ring_pings *pings,
-                     const struct mu_event_ring *ring, uint32_t node_id,
-                     struct mu_instant now)
+mu_ring_pings_update(struct mu_ring_pings *pings, const struct mu_event_ring *ring,
+                     uint32_t node_id, struct mu_instant now)
 {
-    bool is_settled = mu_instant_is_due(
-        mu_instant_after(pings->counted, LINK_SETTLED_MS), now);
+    bool is_settled = mu_instant_is_due(mu_instant_after(pings->counted, LINK_SETTLED_MS), now);
     uint32_t answering = 0;
 
     for (uint32_t i = 0; i < pings->peers_count; i++) {
@@ -111,8 +105,7 @@ mu_ring_pings_update(struct mu_ring_pings *pings,
     }
     pings->peers_count = answering;
     for (uint32_t i = 0; pings->is_open && i < ring->ring_nodes_count; i++) {
-        if (ring->ring_nodes[i] != node_id &&
-            pings->peers_count < MU_MEMBERS_COUNT_MAX) {
+        if (ring->ring_nodes[i] != node_id && pings->peers_count < MU_MEMBERS_COUNT_MAX) {
             pings->peers[pings->peers_count++].id = ring->ring_nodes[i];
         }
     }
@@ -121,8 +114,7 @@ mu_ring_pings_update(struct mu_ring_pings *pings,
 
         for (int link = 0; link < MU_RING_LINKS_COUNT_MAX; link++) {
             peer->unanswered[link] = 0;
-            (void)unanswered_get(pings->stats, peer->id, link,
-                                 &peer->unanswered[link]);
+            (void)unanswered_get(pings->stats, peer->id, link, &peer->unanswered[link]);
         }
     }
     pings->counted = now;

@@ -176,8 +176,8 @@ mu_ring_site_read(struct mu_arena *arena, cmap_handle_t cmap, corosync_cfg_handl
         return NULL;
     }
     for (uint32_t i = 0; i < map->nodes_count; i++) {
-        nodes[i] = (struct mu_site_node){
-            .id = map->nodes[i].id, .votes = 1, .name = map->nodes[i].name};
+        nodes[i] =
+            (struct mu_site_node){.id = map->nodes[i].id, .votes = 1, .name = map->nodes[i].name};
         if (!addresses_read(cfg, &nodes[i])) {
             return NULL;
         }

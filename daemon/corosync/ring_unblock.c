@@ -11,8 +11,7 @@
 #include "sys/spawn.h"
 
 static cs_error_t
-key_set(const char *key, const void *value, size_t size,
-        cmap_value_types_t type)
+key_set(const char *key, const void *value, size_t size, cmap_value_types_t type)
 {
     cmap_handle_t map;
     cs_error_t error = cmap_initialize(&map);
@@ -27,8 +26,7 @@ key_set(const char *key, const void *value, size_t size,
 static cs_error_t
 device_votes_set(uint32_t votes)
 {
-    return key_set("quorum.device.votes", &votes, sizeof(votes),
-                   CMAP_VALUETYPE_UINT32);
+    return key_set("quorum.device.votes", &votes, sizeof(votes), CMAP_VALUETYPE_UINT32);
 }
 
 /* A change of any "quorum." key makes Corosync read its configuration again and
@@ -36,8 +34,7 @@ device_votes_set(uint32_t votes)
  * larger of that number and its own. The device must therefore lose its votes
  * before another key changes, or the message would give them back. */
 static cs_error_t
-quorum_force(votequorum_handle_t handle, uint32_t node_id,
-             uint32_t *device_votes)
+quorum_force(votequorum_handle_t handle, uint32_t node_id, uint32_t *device_votes)
 {
     struct votequorum_info info;
     cs_error_t error = votequorum_getinfo(handle, node_id, &info);
@@ -57,16 +54,15 @@ quorum_force(votequorum_handle_t handle, uint32_t node_id,
         *device_votes = info.qdevice_votes;
         error = device_votes_set(0);
         /* If the key was 0 already, only another key makes Corosync read it. */
-        must_cancel |= votequorum_getinfo(handle, node_id, &after) != CS_OK ||
-                       after.qdevice_votes > 0;
+        must_cancel |=
+            votequorum_getinfo(handle, node_id, &after) != CS_OK || after.qdevice_votes > 0;
     }
     if (error == CS_OK && must_cancel) {
-        error = key_set("quorum.cancel_wait_for_all", &(uint8_t){1},
-                        sizeof(uint8_t), CMAP_VALUETYPE_UINT8);
+        error = key_set("quorum.cancel_wait_for_all", &(uint8_t){1}, sizeof(uint8_t),
+                        CMAP_VALUETYPE_UINT8);
     }
     if (error == CS_OK && lacks_votes) {
-        mu_log(MU_TRACE_WARNING,
-               "lowering Corosync's expected votes from %u to %u",
+        mu_log(MU_TRACE_WARNING, "lowering Corosync's expected votes from %u to %u",
                info.highest_expected, info.total_votes);
         error = votequorum_setexpected(handle, info.total_votes);
     }
@@ -84,10 +80,8 @@ mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
         (void)votequorum_finalize(handle);
     }
     if (error != CS_OK) {
-        mu_log(
-            MU_TRACE_ERROR,
-            "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
-            cs_strerror(error));
+        mu_log(MU_TRACE_ERROR, "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",
+               cs_strerror(error));
     }
 }
 
@@ -99,8 +93,7 @@ device_restart(void)
 {
     static const char script[] = "{ systemctl reset-failed corosync-qdevice; "
                                  "systemctl restart --no-block corosync-qdevice; } &";
-    const struct mu_spawn spawn = {
-        .argv = (const char *const[]){"/bin/sh", "-c", script, NULL}};
+    const struct mu_spawn spawn = {.argv = (const char *const[]){"/bin/sh", "-c", script, NULL}};
 
     /* The shell exits at once. */
     return access("/run/systemd/system", F_OK) == 0 &&

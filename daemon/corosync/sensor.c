@@ -50,8 +50,7 @@ static json_t *
 string_get(cmap_handle_t map, const char *key, const char *otherwise)
 {
     char *text = NULL;
-    json_t *value = json_string(
-        cmap_get_string(map, key, &text) == CS_OK ? text : otherwise);
+    json_t *value = json_string(cmap_get_string(map, key, &text) == CS_OK ? text : otherwise);
 
     free(text);
     return value;
@@ -71,10 +70,9 @@ device_read(cmap_handle_t map, const struct votequorum_info *own)
         (void)cmap_get_uint32(map, "quorum.device.votes", &votes);
     }
     return json_pack("{s:o, s:o?, s:o?, s:I}", "model", model, "host",
-                     string_get(map, "quorum.device.net.host", NULL),
-                     "algorithm",
-                     string_get(map, "quorum.device.net.algorithm", "ffsplit"),
-                     "votes", (json_int_t)votes);
+                     string_get(map, "quorum.device.net.host", NULL), "algorithm",
+                     string_get(map, "quorum.device.net.algorithm", "ffsplit"), "votes",
+                     (json_int_t)votes);
 }
 
 /* Returns the addresses of the node at 'position' of the nodelist, one for each link. */
@@ -129,18 +127,15 @@ nodes_read(const struct connection *connection)
     nodes = json_array();
     for (uint32_t i = 0; i < map.nodes_count; i++) {
         struct votequorum_info info = {0};
-        bool is_member = votequorum_getinfo(connection->quorum, map.nodes[i].id,
-                                            &info) == CS_OK &&
+        bool is_member = votequorum_getinfo(connection->quorum, map.nodes[i].id, &info) == CS_OK &&
                          info.node_state == VOTEQUORUM_NODESTATE_MEMBER;
 
         (void)json_array_append_new(
-            nodes,
-            json_pack("{s:s, s:I, s:I, s:b, s:b}", "name", map.nodes[i].name,
-                      "id", (json_int_t)map.nodes[i].id, "votes",
-                      (json_int_t)(is_member ? info.node_votes : 0), "member",
-                      is_member, "device_vote",
-                      is_member &&
-                          (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE)));
+            nodes, json_pack("{s:s, s:I, s:I, s:b, s:b}", "name", map.nodes[i].name, "id",
+                             (json_int_t)map.nodes[i].id, "votes",
+                             (json_int_t)(is_member ? info.node_votes : 0), "member", is_member,
+                             "device_vote",
+                             is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE)));
     }
     addresses_add(connection->map, &map, nodes);
     mu_ring_map_done(&map);
@@ -176,8 +171,7 @@ static bool
 connection_open(struct connection *connection)
 {
     if (!connection->is_open && cmap_initialize(&connection->map) == CS_OK) {
-        connection->is_open =
-            votequorum_initialize(&connection->quorum, NULL) == CS_OK;
+        connection->is_open = votequorum_initialize(&connection->quorum, NULL) == CS_OK;
         if (!connection->is_open) {
             (void)cmap_finalize(connection->map);
         }
@@ -192,8 +186,7 @@ votes_read(struct connection *connection)
     json_t *nodes;
 
     /* For getinfo, node 0 is the local node. */
-    if (!connection_open(connection) ||
-        votequorum_getinfo(connection->quorum, 0, &own) != CS_OK) {
+    if (!connection_open(connection) || votequorum_getinfo(connection->quorum, 0, &own) != CS_OK) {
         connection_close(connection);
         return NULL;
     }
@@ -201,19 +194,16 @@ votes_read(struct connection *connection)
     if (!nodes) {
         return NULL;
     }
-    return json_pack(
-        "{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o, s:i}", "expected",
-        (json_int_t)(own.total_votes > own.highest_expected
-                         ? own.total_votes
-                         : own.highest_expected),
-        "total", (json_int_t)own.total_votes, "quorum", (json_int_t)own.quorum,
-        "two_node", (own.flags & VOTEQUORUM_INFO_TWONODE) != 0, "tie_breaker",
-        own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER
-            ? string_get(connection->map, "quorum.auto_tie_breaker_node",
-                         "lowest")
-            : NULL,
-        "device", device_read(connection->map, &own), "nodes", nodes, "links",
-        links_count(connection->map));
+    return json_pack("{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o, s:i}", "expected",
+                     (json_int_t)(own.total_votes > own.highest_expected ? own.total_votes
+                                                                         : own.highest_expected),
+                     "total", (json_int_t)own.total_votes, "quorum", (json_int_t)own.quorum,
+                     "two_node", (own.flags & VOTEQUORUM_INFO_TWONODE) != 0, "tie_breaker",
+                     own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER
+                         ? string_get(connection->map, "quorum.auto_tie_breaker_node", "lowest")
+                         : NULL,
+                     "device", device_read(connection->map, &own), "nodes", nodes, "links",
+                     links_count(connection->map));
 }
 
 static json_t *
@@ -226,14 +216,12 @@ disk_read(const char *directory)
         fault = "not accessible";
     } else if (disk.f_flag & ST_RDONLY) {
         fault = "read-only";
-    } else if (disk.f_blocks > 0 &&
-               disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN) {
+    } else if (disk.f_blocks > 0 && disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN) {
         fault = "full";
     } else if (disk.f_files > 0 && disk.f_favail == 0) {
         fault = "out of inodes";
     }
-    return fault ? json_sprintf("the disk of %s is %s", directory, fault)
-                 : NULL;
+    return fault ? json_sprintf("the disk of %s is %s", directory, fault) : NULL;
 }
 
 static void
@@ -256,9 +244,8 @@ thread_run(void *user)
 
     for (bool is_stopped = false; !is_stopped;) {
         struct pollfd wake = {.fd = sensor->wake_fd, .events = POLLIN};
-        json_t *reading =
-            json_pack("{s:o?, s:o?}", "votes", votes_read(&connection), "disk",
-                      disk_read(sensor->directory));
+        json_t *reading = json_pack("{s:o?, s:o?}", "votes", votes_read(&connection), "disk",
+                                    disk_read(sensor->directory));
         eventfd_t count;
 
         if (!json_equal(reading, last)) {
@@ -304,25 +291,22 @@ on_ready(void *user, int fd, int events)
 }
 
 struct mu_sensor *
-mu_sensor_new(struct mu_loop *loop, const char *directory,
-              mu_sensor_function *function, void *user)
+mu_sensor_new(struct mu_loop *loop, const char *directory, mu_sensor_function *function, void *user)
 {
     struct mu_sensor *sensor = malloc(sizeof(*sensor));
     int error;
 
     mu_assert(sensor);
-    *sensor =
-        (struct mu_sensor){.loop = loop,
-                           .function = function,
-                           .user = user,
-                           .directory = strdup(directory),
-                           .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
-                           .ready_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
-                           .lock = PTHREAD_MUTEX_INITIALIZER};
-    error =
-        !sensor->directory || sensor->wake_fd < 0 || sensor->ready_fd < 0
-            ? errno
-            : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_ready, sensor);
+    *sensor = (struct mu_sensor){.loop = loop,
+                                 .function = function,
+                                 .user = user,
+                                 .directory = strdup(directory),
+                                 .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                                 .ready_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                                 .lock = PTHREAD_MUTEX_INITIALIZER};
+    error = !sensor->directory || sensor->wake_fd < 0 || sensor->ready_fd < 0
+                ? errno
+                : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_ready, sensor);
     if (!error) {
         error = -mu_thread_start(thread_run, sensor, MU_THREAD_STACK_NORMAL);
         if (!error) {

@@ -250,8 +250,7 @@ loader_examine(struct mu_inventory *inventory, json_t *subject, const char *path
         interpreter_examine(inventory, subject, text + 2);
         return;
     }
-    if (mu_inventory_run(inventory, ldd, &text) != 0 &&
-        !strstr(text, "not a dynamic executable")) {
+    if (mu_inventory_run(inventory, ldd, &text) != 0 && !strstr(text, "not a dynamic executable")) {
         mu_inventory_skip(inventory, "program",
                           mu_text_make(inventory->arena, "%s (libraries)", path),
                           "an unprivileged user cannot run ldd on it");
@@ -418,7 +417,8 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
         }
         if (*word == '/' && !mu_text_equal(keyword, "location")) {
             list_add(inventory, word,
-                     matches_pattern(keyword, "*@(Optional|if_exists)") ? MU_DRILL_NEED_POSSIBLE : need);
+                     matches_pattern(keyword, "*@(Optional|if_exists)") ? MU_DRILL_NEED_POSSIBLE
+                                                                        : need);
         }
         if (mu_names_is_among(keyword, "root DocumentRoot")) {
             document_root_examine(inventory, word);

@@ -121,7 +121,8 @@ mu_inventory_add_port(struct mu_inventory *inventory, const char *name)
         if (is_ipv6_only && !strchr(json_string_value(bound), '[')) {
             continue;
         }
-        if (socket_covers(json_string_value(bound), name) || socket_covers(name, json_string_value(bound))) {
+        if (socket_covers(json_string_value(bound), name) ||
+            socket_covers(name, json_string_value(bound))) {
             mu_field_set(subject, "exists", json_true());
         }
     }

@@ -116,8 +116,9 @@ conditions_add(struct mu_inventory *inventory, const char *unit_file)
     char *text = mu_inventory_read(inventory, unit_file, NULL);
 
     for (char *line; (line = strsep(&text, "\n"));) {
-        if (fnmatch("@(Condition|Assert)@(PathExists|PathIsDirectory|File*)=/!(run/*|var/run/*|dev/*)",
-                    line, FNM_EXTMATCH) == 0) {
+        if (fnmatch(
+                "@(Condition|Assert)@(PathExists|PathIsDirectory|File*)=/!(run/*|var/run/*|dev/*)",
+                line, FNM_EXTMATCH) == 0) {
             const char *path = line + strcspn(line, "/");
 
             (void)mu_inventory_add_file(inventory, path, MU_DRILL_NEED_NAMED,
@@ -151,7 +152,8 @@ property_add(struct mu_inventory *inventory, const char *properties, const char 
                 conditions_add(inventory, path);
             }
         }
-    } else if (mu_text_equal(name, "EnvironmentFiles") && !is_created_by_systemd(properties, value)) {
+    } else if (mu_text_equal(name, "EnvironmentFiles") &&
+               !is_created_by_systemd(properties, value)) {
         enum mu_drill_need need =
             strstr(value, "(ignore_errors=no)") ? MU_DRILL_NEED_REQUIRED : MU_DRILL_NEED_POSSIBLE;
         char *end = strrchr(value, ' ');

@@ -163,7 +163,8 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
                            host->lsb_folder, "helpers", host->helpers_folder, "secrets",
                            host->secrets_folder, "id", (json_int_t)host->node_id));
     error = slot_start(free_slot, task);
-    return error ? error_reply("cannot run muster-inventory", strerror(-error)) : slot_poll(free_slot);
+    return error ? error_reply("cannot run muster-inventory", strerror(-error))
+                 : slot_poll(free_slot);
 }
 
 char *

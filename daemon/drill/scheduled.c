@@ -42,13 +42,16 @@ on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
     free(text);
     error = error ? error : mu_connection_ask(connection, request, REPLY_MS, &answer, session->err);
     if (json_object_get(answer, "error")) {
-        mu_errbuf_set(session->err, "%s", mu_field_text_or(json_object_get(answer, "error"), "text", ""));
+        mu_errbuf_set(session->err, "%s",
+                      mu_field_text_or(json_object_get(answer, "error"), "text", ""));
         error = -EPROTO;
     }
-    if (!error && mu_connection_next_event(connection, REPLY_MS, &text, &(struct mu_errbuf){0}) == 0) {
+    if (!error &&
+        mu_connection_next_event(connection, REPLY_MS, &text, &(struct mu_errbuf){0}) == 0) {
         json_t *event = json_loads(text, 0, NULL);
 
-        *ret_reply = mu_field_is(event, "node", node) ? json_incref(json_object_get(event, "facts")) : NULL;
+        *ret_reply =
+            mu_field_is(event, "node", node) ? json_incref(json_object_get(event, "facts")) : NULL;
         json_decref(event);
         free(text);
     }
@@ -68,15 +71,16 @@ on_fetch(void *user, const struct mu_snapshot **ret_snapshot)
     int error = mu_connection_open(NULL, REPLY_MS, &connection, session->err);
 
     error = error ? error
-                  : mu_connection_request_bytes(connection, "{\"request\":\"state\"}", REPLY_MS, &reply,
-                                                session->err);
+                  : mu_connection_request_bytes(connection, "{\"request\":\"state\"}", REPLY_MS,
+                                                &reply, session->err);
     mu_connection_close(connection);
     mu_arena_reset(session->scratch);
     *ret_snapshot = NULL;
-    if (!error && mu_state_dump_decode((struct mu_span){(const unsigned char *)reply.data, reply.size},
-                                       PACKAGE_VERSION, &session->state, &coordinator) == 0) {
-        *ret_snapshot =
-            mu_state_make_snapshot(&session->state, coordinator, mu_clock_wall_ms(), session->scratch);
+    if (!error &&
+        mu_state_dump_decode((struct mu_span){(const unsigned char *)reply.data, reply.size},
+                             PACKAGE_VERSION, &session->state, &coordinator) == 0) {
+        *ret_snapshot = mu_state_make_snapshot(&session->state, coordinator, mu_clock_wall_ms(),
+                                               session->scratch);
     }
     free(reply.data);
     if (!error && !*ret_snapshot) {
@@ -108,7 +112,8 @@ mu_drill_scheduled_run(const struct mu_core *core, struct mu_arena *arena, struc
         .id = mu_text_make(arena, "0-%lld", (long long)mu_clock_monotonic_us()),
         .report = json_pack("{s:[], s:[]}", "tests", "without_standby")};
 
-    mu_state_init(&session.state, mu_arena_new_child(arena, size_max), mu_arena_new_child(arena, size_max));
+    mu_state_init(&session.state, mu_arena_new_child(arena, size_max),
+                  mu_arena_new_child(arena, size_max));
     if (mu_drill_collect(&collector, mu_core_get_state(core)) == 0) {
         err->text[0] = '\0';
     }

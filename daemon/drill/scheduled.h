@@ -10,6 +10,7 @@
 #include "node/core.h"
 
 /* Drills all resources. Sets 'err' if the drill could not finish. */
-void mu_drill_scheduled_run(const struct mu_core *core, struct mu_arena *arena, struct mu_errbuf *err);
+void mu_drill_scheduled_run(const struct mu_core *core, struct mu_arena *arena,
+                            struct mu_errbuf *err);
 
 #endif /* MU_DAEMON_DRILL_SCHEDULED_H */

@@ -228,15 +228,16 @@ schedule_run(struct mu_drills *drills, const struct mu_state *state)
 {
     const struct mu_core *core = drills->config.core;
     int64_t interval_ms = mu_drill_interval_ms(state->config);
-    int64_t rested_ms = drills->launched.ms != 0 ? mu_clock_now().ms - drills->launched.ms : INT64_MAX;
+    int64_t rested_ms =
+        drills->launched.ms != 0 ? mu_clock_now().ms - drills->launched.ms : INT64_MAX;
     int error;
 
     if (interval_ms == 0 || mu_core_get_coordinator(core) != mu_core_get_node_id(core)) {
         return;
     }
     tick_within(drills, SCHEDULE_TICK_MS);
-    if (!mu_core_is_quorate(core) || !mu_core_is_idle(core) ||
-        mu_procedure_is_open(state) || drills->scheduled.pid != 0 ||
+    if (!mu_core_is_quorate(core) || !mu_core_is_idle(core) || mu_procedure_is_open(state) ||
+        drills->scheduled.pid != 0 ||
         !mu_drill_collect_is_due(drills->summary, interval_ms, rested_ms, mu_clock_wall_ms())) {
         return;
     }

@@ -16,9 +16,8 @@
 #include "sys/log.h"
 
 enum {
-    LIST_AGE_MS_MAX =
-        60000,            /* Guests migrate, so older lists expire. */
-    LEARN_MS_MAX = 20000, /* Then the agent is taken to do what it is asked. */
+    LIST_AGE_MS_MAX = 60000, /* Guests migrate, so older lists expire. */
+    LEARN_MS_MAX = 20000,    /* Then the agent is taken to do what it is asked. */
 };
 
 /* The cached capabilities of a fence agent. */
@@ -41,8 +40,7 @@ struct mu_exec_list {
 static struct mu_digest
 agent_stamp(struct mu_exec *exec, const char *type)
 {
-    const struct mu_agent_name name = {.agent_class = MU_AGENT_FENCE,
-                                       .type = type};
+    const struct mu_agent_name name = {.agent_class = MU_AGENT_FENCE, .type = type};
     struct mu_digest stamp = {0};
     struct mu_errbuf err;
     char *path;
@@ -57,8 +55,7 @@ agent_stamp(struct mu_exec *exec, const char *type)
 static const struct mu_exec_agent *
 agent_find(struct mu_exec *exec, const char *type, struct mu_digest stamp)
 {
-    for (struct mu_exec_agent *agent = exec->agents; agent;
-         agent = agent->next) {
+    for (struct mu_exec_agent *agent = exec->agents; agent; agent = agent->next) {
         if (strcmp(agent->type, type) == 0) {
             return mu_digest_is_equal(agent->stamp, stamp) ? agent : NULL;
         }
@@ -68,7 +65,7 @@ agent_find(struct mu_exec *exec, const char *type, struct mu_digest stamp)
 
 static const struct mu_exec_agent *
 agent_cache_put(struct mu_exec *exec, const char *type, struct mu_digest stamp,
-           const struct mu_fence_caps *caps)
+                const struct mu_fence_caps *caps)
 {
     struct mu_exec_agent *agent = exec->agents;
 
@@ -152,14 +149,11 @@ target_port_name(const struct mu_exec_op *op)
 static bool
 host_list_from_cache(struct mu_exec_op *op)
 {
-    for (const struct mu_exec_list *list = op->exec->lists; list;
-         list = list->next) {
+    for (const struct mu_exec_list *list = op->exec->lists; list; list = list->next) {
         if (strcmp(list->resource, op->request.op.resource) == 0 &&
-            !mu_instant_is_due(mu_instant_after(list->asked, LIST_AGE_MS_MAX),
-                               mu_clock_now())) {
-            return mu_fence_caps_find_plug(
-                       (struct mu_span){list->data, list->size}, target_port_name(op),
-                       op->plug, sizeof(op->plug)) == 0;
+            !mu_instant_is_due(mu_instant_after(list->asked, LIST_AGE_MS_MAX), mu_clock_now())) {
+            return mu_fence_caps_find_plug((struct mu_span){list->data, list->size},
+                                           target_port_name(op), op->plug, sizeof(op->plug)) == 0;
         }
     }
     return false;
@@ -191,8 +185,8 @@ call_prepare(struct mu_exec_op *op)
     }
     op->record.deadline = op->deadline;
     if (limit_ms > 0) {
-        op->record.deadline = mu_instant_min(
-            op->deadline, mu_instant_after(mu_clock_now(), limit_ms));
+        op->record.deadline =
+            mu_instant_min(op->deadline, mu_instant_after(mu_clock_now(), limit_ms));
     }
 }
 
@@ -201,8 +195,8 @@ call_prepare(struct mu_exec_op *op)
 static bool
 is_on_wrong_node(const struct mu_exec_op *op, const struct mu_fence_caps *caps)
 {
-    return caps->is_on_target && !op->request.is_return &&
-           strcmp(op->request.op.name, "on") == 0 && op->request.target &&
+    return caps->is_on_target && !op->request.is_return && strcmp(op->request.op.name, "on") == 0 &&
+           op->request.target &&
            mu_text_casecmp(op->request.target, op->exec->config.host.node_name) != 0;
 }
 
@@ -210,18 +204,17 @@ static bool
 calls_start(struct mu_exec_op *op, const struct mu_fence_caps *caps)
 {
     const struct mu_call_request call_request = {.op_name = op->request.op.name,
-                                      .is_return = op->request.is_return,
-                                      .type = op->request.type,
-                                      .params = op->request.params,
-                                      .params_count = op->request.params_count};
+                                                 .is_return = op->request.is_return,
+                                                 .type = op->request.type,
+                                                 .params = op->request.params,
+                                                 .params_count = op->request.params_count};
     struct mu_errbuf err;
 
     if (is_on_wrong_node(op, caps)) {
         mu_exec_op_reason(op,
                           "%s can only unfence the node that it runs on; remove the "
                           "location constraint that keeps %s off %s",
-                          op->request.type, op->request.op.resource,
-                          op->request.target);
+                          op->request.type, op->request.op.resource, op->request.target);
         mu_exec_op_result(op, MU_OP_END_ERROR, 1);
         return false;
     }
@@ -232,8 +225,7 @@ calls_start(struct mu_exec_op *op, const struct mu_fence_caps *caps)
         mu_exec_op_result(op, MU_OP_END_ERROR, 1);
         return false;
     }
-    if (op->calls_count > 0 && op->calls[0].purpose == MU_CALL_LIST &&
-        host_list_from_cache(op)) {
+    if (op->calls_count > 0 && op->calls[0].purpose == MU_CALL_LIST && host_list_from_cache(op)) {
         op->call++;
     }
     if (op->calls_count == 0) {
@@ -255,9 +247,8 @@ mu_exec_fence_start(struct mu_exec_op *op)
     agent = agent_find(op->exec, op->request.type, op->stamp);
     op->deadline = op->record.deadline;
     op->plug[0] = '\0';
-    if (is_metadata ||
-        (!agent && (mu_agent_fence_is_power(&op->request) ||
-                    strcmp(op->request.op.name, "check") == 0))) {
+    if (is_metadata || (!agent && (mu_agent_fence_is_power(&op->request) ||
+                                   strcmp(op->request.op.name, "check") == 0))) {
         op->is_learning = true;
         call_prepare(op);
         return true;
@@ -275,8 +266,7 @@ metadata_read(struct mu_exec_op *op)
 
     op->is_learning = false;
     if (op->end == MU_OP_END_EXITED && op->rc == 0 && output &&
-        mu_fence_caps_read((struct mu_span){output->data, output->size}, &caps,
-                        &err) == 0) {
+        mu_fence_caps_read((struct mu_span){output->data, output->size}, &caps, &err) == 0) {
         (void)agent_cache_put(op->exec, op->request.type, op->stamp, &caps);
     } else {
         mu_log(MU_TRACE_WARNING,
@@ -304,30 +294,27 @@ host_list_evaluate(struct mu_exec_op *op)
         answer.size--; /* Half a name may be another one's. */
     }
     if (op->end == MU_OP_END_EXITED && op->rc == 0) {
-        rc = mu_fence_caps_find_plug(answer, target_port_name(op), op->plug,
-                                  sizeof(op->plug));
+        rc = mu_fence_caps_find_plug(answer, target_port_name(op), op->plug, sizeof(op->plug));
         if (rc != -ENODATA && !is_cut) {
             host_list_cache(op, answer);
         }
     }
-    if (rc == 0 || ((rc == -ENODATA || (rc == -ENOENT && is_cut)) &&
-                    op->calls[op->call].may_fail)) {
+    if (rc == 0 ||
+        ((rc == -ENODATA || (rc == -ENOENT && is_cut)) && op->calls[op->call].may_fail)) {
         return true;
     }
     if (rc == -ENOTUNIQ) {
-        mu_exec_op_reason(
-            op,
-            "%s has several ports named %s; list them all in its "
-            "pcmk_host_map",
-            op->request.op.resource, target_port_name(op));
+        mu_exec_op_reason(op,
+                          "%s has several ports named %s; list them all in its "
+                          "pcmk_host_map",
+                          op->request.op.resource, target_port_name(op));
     } else if (rc == -ENOENT) {
         mu_exec_op_reason(op,
                           "%s does not know %s: the name is not in the device's port list; "
                           "map the node to a port with pcmk_host_map",
                           op->request.op.resource, target_port_name(op));
     } else if (op->reason[0] == '\0') {
-        mu_exec_op_reason(op, "%s did not return a port list",
-                          op->request.op.resource);
+        mu_exec_op_reason(op, "%s did not return a port list", op->request.op.resource);
     }
     if (op->end == MU_OP_END_EXITED) {
         mu_exec_op_result(op, MU_OP_END_EXITED, 1);
@@ -385,36 +372,30 @@ mu_exec_fence_advance(struct mu_exec_op *op)
 }
 
 int
-mu_exec_fence_command(const struct mu_exec_op *op,
-                      const struct mu_agent_context *context,
-                      struct mu_agent_command *ret_command,
-                      struct mu_errbuf *err)
+mu_exec_fence_command(const struct mu_exec_op *op, const struct mu_agent_context *context,
+                      struct mu_agent_command *ret_command, struct mu_errbuf *err)
 {
     return op->is_learning
                ? mu_agent_fence_metadata(context, ret_command, err)
-               : mu_agent_fence_command(
-                     context, &op->calls[op->call],
-                     op->plug[0] != '\0' ? op->plug : op->request.target_port,
-                     ret_command, err);
+               : mu_agent_fence_command(context, &op->calls[op->call],
+                                        op->plug[0] != '\0' ? op->plug : op->request.target_port,
+                                        ret_command, err);
 }
 
 int32_t
 mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc)
 {
-    return op->is_learning || op->is_recovered
-               ? rc
-               : mu_agent_fence_rc(&op->calls[op->call], rc);
+    return op->is_learning || op->is_recovered ? rc : mu_agent_fence_rc(&op->calls[op->call], rc);
 }
 
 void
 mu_exec_fence_fetch_metadata(struct mu_exec_op *op)
 {
     const struct mu_exec_request request = {.agent_class = MU_AGENT_FENCE,
-                                          .type = op->request.type,
-                                          .op.resource = op->request.type,
-                                          .op.name = "metadata",
-                                          .timeout_ms =
-                                              INT64_C(3) * LEARN_MS_MAX};
+                                            .type = op->request.type,
+                                            .op.resource = op->request.type,
+                                            .op.name = "metadata",
+                                            .timeout_ms = INT64_C(3) * LEARN_MS_MAX};
 
     if (!agent_find(op->exec, op->request.type, agent_stamp(op->exec, op->request.type))) {
         mu_exec_start_own(op->exec, &request);

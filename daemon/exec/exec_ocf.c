@@ -37,10 +37,10 @@ struct mu_exec_ocf {
 static bool
 needs_metadata(const struct mu_exec_request *request)
 {
-    return request->agent_class == MU_AGENT_OCF && request->provider &&
-           request->type && request->op.interval_ms == 0 &&
+    return request->agent_class == MU_AGENT_OCF && request->provider && request->type &&
+           request->op.interval_ms == 0 &&
            mu_names_is_among(request->op.name, "monitor start promote "
-                                              "migrate_from reload-agent");
+                                               "migrate_from reload-agent");
 }
 
 static bool
@@ -55,8 +55,7 @@ is_same_agent(const struct mu_exec_ocf *agent, const struct mu_exec_request *req
 {
     char name[2 * MU_NAME_SIZE_MAX];
 
-    return mu_text_format(name, sizeof(name), "ocf:%s:%s", request->provider,
-                          request->type) &&
+    return mu_text_format(name, sizeof(name), "ocf:%s:%s", request->provider, request->type) &&
            strcmp(agent->name, name) == 0;
 }
 
@@ -81,8 +80,7 @@ on_metadata(void *user, const struct mu_exec_result *result)
     agent->is_asked = false;
     agent->until = MU_INSTANT_NEVER;
     if (result->end != MU_OP_END_EXITED || result->rc != 0 ||
-        mu_reload_read(&agent->arena, result->output, &agent->reload, &err) <
-            0) {
+        mu_reload_read(&agent->arena, result->output, &agent->reload, &err) < 0) {
         agent->until = mu_instant_after(mu_clock_now(), AGAIN_MS);
         mu_log(MU_TRACE_WARNING,
                "cannot determine the reloadable parameters of agent \"%s\", so "
@@ -92,8 +90,7 @@ on_metadata(void *user, const struct mu_exec_result *result)
     } else {
         agent->advice = mu_advice_read(result->output);
     }
-    for (struct mu_exec_queue *queue = agent->exec->queues; queue;
-         queue = queue->next) {
+    for (struct mu_exec_queue *queue = agent->exec->queues; queue; queue = queue->next) {
         struct mu_exec_op *op = queue->head;
 
         if (op && op->is_waiting && op->state == MU_EXEC_OP_DELAYED &&
@@ -108,11 +105,11 @@ static void
 metadata_request(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
 {
     const struct mu_exec_request request = {.agent_class = MU_AGENT_OCF,
-                                          .provider = op->request.provider,
-                                          .type = op->request.type,
-                                          .op.resource = agent->name,
-                                          .op.name = "meta-data",
-                                          .timeout_ms = ASK_MS_MAX};
+                                            .provider = op->request.provider,
+                                            .type = op->request.type,
+                                            .op.resource = agent->name,
+                                            .op.name = "meta-data",
+                                            .timeout_ms = ASK_MS_MAX};
 
     mu_arena_reset(&agent->arena);
     agent->reload = (struct mu_reload){0};
@@ -123,8 +120,7 @@ metadata_request(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
 bool
 mu_exec_ocf_start(struct mu_exec_op *op)
 {
-    struct mu_agent_name name = {MU_AGENT_OCF, op->request.provider,
-                                 op->request.type};
+    struct mu_agent_name name = {MU_AGENT_OCF, op->request.provider, op->request.type};
     struct mu_exec_ocf *agent;
     struct mu_errbuf err;
     struct mu_digest stamp;
@@ -132,8 +128,7 @@ mu_exec_ocf_start(struct mu_exec_op *op)
 
     if (!(needs_metadata(&op->request) ||
           (needs_advised_timeout(&op->request) && op->request.op.interval_ms == 0)) ||
-        mu_agent_locate(&op->exec->arena, &op->exec->config.host, &name, &path,
-                        &err) < 0) {
+        mu_agent_locate(&op->exec->arena, &op->exec->config.host, &name, &path, &err) < 0) {
         return true;
     }
     stamp = mu_agent_read_stamp(path);
@@ -143,15 +138,13 @@ mu_exec_ocf_start(struct mu_exec_op *op)
         mu_assert(agent);
         mu_arena_init(&agent->arena, MU_OUTPUT_SIZE_MAX);
         agent->exec = op->exec;
-        agent->name = strdup(mu_text_make(&op->exec->arena, "ocf:%s:%s",
-                                          name.provider, name.type));
+        agent->name = strdup(mu_text_make(&op->exec->arena, "ocf:%s:%s", name.provider, name.type));
         mu_assert(agent->name);
         agent->next = op->exec->ocf_agents;
         op->exec->ocf_agents = agent;
     }
-    if (!agent->is_asked &&
-        (!mu_digest_is_equal(agent->stamp, stamp) ||
-         mu_instant_is_due(agent->until, mu_clock_now()))) {
+    if (!agent->is_asked && (!mu_digest_is_equal(agent->stamp, stamp) ||
+                             mu_instant_is_due(agent->until, mu_clock_now()))) {
         agent->stamp = stamp;
         metadata_request(agent, op);
     }
@@ -170,11 +163,9 @@ mu_exec_ocf_advised_timeout_ms(const struct mu_exec_op *op)
 const char *
 mu_exec_ocf_action(const struct mu_exec_op *op)
 {
-    const struct mu_exec_ocf *agent =
-        needs_metadata(&op->request) ? agent_find(op) : NULL;
+    const struct mu_exec_ocf *agent = needs_metadata(&op->request) ? agent_find(op) : NULL;
 
-    return agent && agent->reload.action &&
-                   strcmp(op->request.op.name, "reload-agent") == 0
+    return agent && agent->reload.action && strcmp(op->request.op.name, "reload-agent") == 0
                ? agent->reload.action
                : op->request.op.name;
 }
@@ -182,8 +173,7 @@ mu_exec_ocf_action(const struct mu_exec_op *op)
 void
 mu_exec_ocf_add_reload_params(const struct mu_exec_op *op, struct mu_exec_result *result)
 {
-    const struct mu_exec_ocf *agent =
-        needs_metadata(&op->request) ? agent_find(op) : NULL;
+    const struct mu_exec_ocf *agent = needs_metadata(&op->request) ? agent_find(op) : NULL;
 
     if (agent && !agent->is_asked) {
         result->restart_params = agent->reload.restart_params;

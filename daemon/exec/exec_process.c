@@ -33,10 +33,9 @@ has_leader_exited(const struct mu_exec_process *process)
 static void
 report_exit(struct mu_exec_process *process, bool has_survivors)
 {
-    struct mu_exec_exit exit = {
-        .is_killed = process->state != MU_EXEC_PROCESS_RUNNING,
-        .has_survivors = has_survivors,
-        .is_leader_alive = has_survivors && !has_leader_exited(process)};
+    struct mu_exec_exit exit = {.is_killed = process->state != MU_EXEC_PROCESS_RUNNING,
+                                .has_survivors = has_survivors,
+                                .is_leader_alive = has_survivors && !has_leader_exited(process)};
 
     mu_loop_timer_disarm(&process->timer);
     mu_loop_fd_remove(process->loop, process->pidfd);
@@ -120,8 +119,8 @@ void
 mu_exec_process_init(struct mu_exec_process *process, struct mu_loop *loop,
                      mu_exec_process_function *function, void *user)
 {
-    *process = (struct mu_exec_process){
-        .loop = loop, .function = function, .user = user, .pidfd = -1};
+    *process =
+        (struct mu_exec_process){.loop = loop, .function = function, .user = user, .pidfd = -1};
     mu_loop_timer_init(&process->timer, loop, on_change, process);
 }
 
@@ -142,8 +141,7 @@ capture_output(struct mu_exec_process *process, const struct mu_exec_child *chil
 }
 
 int
-mu_exec_process_start(struct mu_exec_process *process,
-                      const struct mu_exec_child_plan *plan)
+mu_exec_process_start(struct mu_exec_process *process, const struct mu_exec_child_plan *plan)
 {
     struct mu_exec_child child;
     int rc = mu_exec_child_start(plan, &child);
@@ -151,8 +149,7 @@ mu_exec_process_start(struct mu_exec_process *process,
     if (rc < 0) {
         return rc;
     }
-    supervise(process,
-              &(struct mu_exec_tree){.leader = child.pid, .marker = plan->record->marker},
+    supervise(process, &(struct mu_exec_tree){.leader = child.pid, .marker = plan->record->marker},
               child.pidfd);
     rc = capture_output(process, &child);
     if (rc < 0) {
@@ -204,8 +201,7 @@ mu_exec_process_kill(struct mu_exec_process *process, int64_t grace_ms)
 
     mu_assert(process->state == MU_EXEC_PROCESS_RUNNING && tree->marker);
     /* A child has not been reaped, so it is in /proc, dead or alive. */
-    if (!process->is_adopted &&
-        mu_exec_tree_start_ticks(tree->leader, &tree->start_ticks) < 0) {
+    if (!process->is_adopted && mu_exec_tree_start_ticks(tree->leader, &tree->start_ticks) < 0) {
         tree->start_ticks = 0;
     }
     process->state = MU_EXEC_PROCESS_TERMINATING;

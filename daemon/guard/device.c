@@ -258,7 +258,8 @@ mu_guardd_device_find_owner(const struct mu_guardd_device *device, char *ret_nam
         int64_t pid = 0;
 
         (void)mu_text_format(process, sizeof(process), "/proc/%s", entry->d_name);
-        if (mu_text_parse_int64(entry->d_name, &pid) == 0 && process_has_device_open(process, names)) {
+        if (mu_text_parse_int64(entry->d_name, &pid) == 0 &&
+            process_has_device_open(process, names)) {
             owner = (int)pid;
             (void)mu_guardd_file_read_line(process, "comm", ret_name, size);
         }

@@ -14,10 +14,10 @@
 #include "sys/sbd_disk.h"
 
 enum {
-    IDLE_S = 10,         /* Without requests the disk is no longer configured: close it. */
-    SETTLE_MS = 50,      /* Between the claim of a slot and its check. */
-    TRIES_MAX = 20,      /* To claim a slot, or to lock it. */
-    REOPEN_FAULTS = 25,  /* Not after each fault, because udev probes a disk after a close. */
+    IDLE_S = 10,        /* Without requests the disk is no longer configured: close it. */
+    SETTLE_MS = 50,     /* Between the claim of a slot and its check. */
+    TRIES_MAX = 20,     /* To claim a slot, or to lock it. */
+    REOPEN_FAULTS = 25, /* Not after each fault, because udev probes a disk after a close. */
 };
 
 struct worker {
@@ -78,8 +78,10 @@ slot_allocate(struct worker *worker, struct mu_errbuf *err)
             claim.index++;
         }
         if (claim.index >= disk->header.slots_count) {
-            mu_errbuf_set(err, "all of its %u slots are in use; run \"muster fence disk create "
-                               "--force\" on it", disk->header.slots_count);
+            mu_errbuf_set(err,
+                          "all of its %u slots are in use; run \"muster fence disk create "
+                          "--force\" on it",
+                          disk->header.slots_count);
             return -ENOSPC;
         }
         memcpy(claim.name, worker->request.node, sizeof(claim.name));

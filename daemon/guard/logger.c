@@ -41,7 +41,8 @@ batch_write(void *context)
     batch->size = batch->lost_count = 0;
 }
 
-MU_PRINTF(3, 0) static void
+MU_PRINTF(3, 0)
+static void
 line_add(enum mu_trace_level level, enum mu_log_kind kind, const char *format, va_list args)
 {
     char *line = filling->lines + filling->size;

@@ -236,8 +236,9 @@ exit_prepare(struct mu_guardd_node *node)
         (void)mu_guardd_watchdog_continue(watchdog, node->process.now, &answer);
     }
     if (atomic_load(&node->memory->trail.is_running)) {
-        mu_guardd_notes_set_reset_warning(&node->notes, "muster-guard was stopped while the node ran "
-                                                 "resources, and was not started again");
+        mu_guardd_notes_set_reset_warning(&node->notes,
+                                          "muster-guard was stopped while the node ran "
+                                          "resources, and was not started again");
         mu_guardd_log(MU_TRACE_WARNING, "exiting with the watchdog running; this node resets "
                                         "unless muster-guard is started again at once");
     }

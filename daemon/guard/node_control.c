@@ -48,10 +48,10 @@ mu_guardd_node_publish(struct mu_guardd_node *node)
     }
     bytes = report_make(node);
     node->has_report = client >= 0 && !mu_guardd_server_send(&node->server, client, bytes);
-    status = mu_text_make(&node->scratch, "STATUS=%s%s%s",
-                          mu_guardd_client_state_name(report->state),
-                          report->problem[0] != '\0' ? ": " : "",
-                          mu_text_clean(&node->scratch, report->problem, MU_TEXT_LINE));
+    status =
+        mu_text_make(&node->scratch, "STATUS=%s%s%s", mu_guardd_client_state_name(report->state),
+                     report->problem[0] != '\0' ? ": " : "",
+                     mu_text_clean(&node->scratch, report->problem, MU_TEXT_LINE));
     status_id = mu_digest_of(status, strlen(status)).low;
     if (status_id != node->status_id) {
         node->status_id = status_id;

@@ -172,9 +172,9 @@ mu_guardd_node_step(struct mu_guardd_node *node, struct mu_guard_event *event)
             if (effect_perform(node, &effects.items[i], is_datagram, &cause)) {
                 /* A later effect can give the device, and its fault, to the worker. */
                 (void)mu_text_format(fault, sizeof(fault), "%s", cause ? cause : "");
-                answer = (struct mu_guard_event){
-                    .type = cause ? MU_GUARD_EVENT_WATCHDOG : MU_GUARD_EVENT_FED,
-                    .watchdog.fault = fault};
+                answer = (struct mu_guard_event){.type = cause ? MU_GUARD_EVENT_WATCHDOG
+                                                               : MU_GUARD_EVENT_FED,
+                                                 .watchdog.fault = fault};
                 event = &answer;
             }
         }
@@ -189,9 +189,9 @@ mu_guardd_node_boot(struct mu_guardd_node *node, struct mu_span record)
 
     mu_guard_free(node->guard);
     node->guard = mu_guard_new();
-    mu_guardd_node_step(node, &(struct mu_guard_event){
-                                  .type = MU_GUARD_EVENT_BOOT,
-                                  .boot = {.session = mu_guardd_process_random(),
-                                           .record = record,
-                                           .memory = has_memory ? &memory : NULL}});
+    mu_guardd_node_step(node,
+                        &(struct mu_guard_event){.type = MU_GUARD_EVENT_BOOT,
+                                                 .boot = {.session = mu_guardd_process_random(),
+                                                          .record = record,
+                                                          .memory = has_memory ? &memory : NULL}});
 }

@@ -32,8 +32,8 @@ struct mu_guardd_node {
     struct mu_guardd_process process;
     struct mu_guardd_memory *memory;
     struct mu_guardd_file record;
-    bool is_restoring;   /* The record is being written again, without a STORE effect. */
-    bool is_store_lost;  /* A STORE came meanwhile; it fails, and the guard repeats it. */
+    bool is_restoring;  /* The record is being written again, without a STORE effect. */
+    bool is_store_lost; /* A STORE came meanwhile; it fails, and the guard repeats it. */
     struct mu_guardd_watchdog watchdog;
     struct mu_guardd_notes notes;
     struct mu_guardd_reload reload;

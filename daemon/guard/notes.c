@@ -18,12 +18,14 @@ enum {
     EARLY_MS = 1500,
 };
 
-#define REMEDY                                                                                     \
-    "repair it and repeat \"muster fence check --watchdog\", or set another \"watchdog\" in "      \
+#define REMEDY \
+    "repair it and repeat \"muster fence check --watchdog\", or set another \"watchdog\" in " \
     "muster.conf"
 
+/* clang-format off */
 #define FIELD(name)                                                                                \
     {#name "=", offsetof(struct mu_guardd_notes, name), sizeof(((struct mu_guardd_notes *)0)->name)}
+/* clang-format on */
 
 static const struct {
     const char *key;

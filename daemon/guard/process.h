@@ -15,7 +15,7 @@ enum mu_guardd_exit {
     MU_GUARDD_EXIT_OK,
     MU_GUARDD_EXIT_FAILED,
     MU_GUARDD_EXIT_USAGE,
-    MU_GUARDD_EXIT_BUSY,                          /* Another one is running. */
+    MU_GUARDD_EXIT_BUSY,                         /* Another one is running. */
     MU_GUARDD_EXIT_ABSENT = MU_GUARDD_EXIT_BUSY, /* --status: none is running. */
 };
 

@@ -8,7 +8,7 @@
 
 struct mu_guardd_witness_options {
     uint16_t port;
-    const char *keys;  /* Directories. */
+    const char *keys; /* Directories. */
     const char *state;
 };
 

@@ -30,7 +30,7 @@ enum {
     NICENESS = 10,
     FILES_TIMEOUT_S = 60, /* For the working directory and the output file. */
     OWN_VARIABLES_COUNT_MAX = 16,
-    SCRIPT_FD_MIN = 100, /* Above the descriptors that scripts redirect. */
+    SCRIPT_FD_MIN = 100,          /* Above the descriptors that scripts redirect. */
     RANGE_CLOSE_ON_EXEC = 1 << 2, /* CLOSE_RANGE_CLOEXEC of Linux 5.11. */
     EXIT_NOT_RUN = 126,
     EXIT_NOT_FOUND = 127,
@@ -45,7 +45,7 @@ struct launch {
     char **envp;
     const char *directory;
     const char *output;
-    int script_fd; /* Negative without a script. */
+    int script_fd;  /* Negative without a script. */
     enum step step; /* How far the child has come. */
 };
 
@@ -310,8 +310,8 @@ failure_describe(const struct launch *launch, int error, struct mu_arena *arena)
         result.text = mu_text_make(arena, "cannot join the job's cgroup on %s: %s", node, cause);
         break;
     case STEP_USER:
-        result.text = mu_text_make(arena, "cannot become user %s: %s",
-                                   launch->command->session->name, cause);
+        result.text =
+            mu_text_make(arena, "cannot become user %s: %s", launch->command->session->name, cause);
         break;
     case STEP_DIRECTORY:
         result.text =

@@ -106,11 +106,11 @@ file_write(uint64_t number, const char *name, struct mu_span content)
 {
     char path[PATH_SIZE];
     char draft[PATH_SIZE];
-    const struct mu_atomic_file file = {
-        .directory_fd = AT_FDCWD,
-        .name = mu_job_directory_path(".", number, name, path),
-        .temporary_name = mu_job_directory_path(".", number, "draft", draft),
-        .mode = 0600};
+    const struct mu_atomic_file file = {.directory_fd = AT_FDCWD,
+                                        .name = mu_job_directory_path(".", number, name, path),
+                                        .temporary_name =
+                                            mu_job_directory_path(".", number, "draft", draft),
+                                        .mode = 0600};
 
     return mu_atomic_file_replace(&file, content);
 }

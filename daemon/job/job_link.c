@@ -41,12 +41,11 @@ static void
 on_end(void *user, uint64_t number, const struct mu_job_result *result)
 {
     struct mu_job_link *link = user;
-    struct mu_event event = {
-        .type = MU_EVENT_JOB_END,
-        .job_end = {.number = number,
-                    .how = result->how,
-                    .rc = result->rc,
-                    .text = result->text[0] ? result->text : NULL}};
+    struct mu_event event = {.type = MU_EVENT_JOB_END,
+                             .job_end = {.number = number,
+                                         .how = result->how,
+                                         .rc = result->rc,
+                                         .text = result->text[0] ? result->text : NULL}};
 
     link->config.step(link->config.user, &event);
 }
@@ -91,11 +90,10 @@ mu_job_link_new(const struct mu_job_link_config *config, struct mu_job_link **re
     }
     link->config = *config;
     mu_loop_timer_init(&link->timer, config->loop, on_request, link);
-    rc = mu_job_runner_new(&(struct mu_job_run_config){.loop = config->loop,
-                                                       .folder = config->folder,
-                                                       .function = on_end,
-                                                       .user = link},
-                           &link->runner, err);
+    rc = mu_job_runner_new(
+        &(struct mu_job_run_config){
+            .loop = config->loop, .folder = config->folder, .function = on_end, .user = link},
+        &link->runner, err);
     if (rc < 0) {
         free(link);
         return rc;
@@ -122,7 +120,8 @@ mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
     mu_job_entry_visit(&archive, &copy);
     queued_request = malloc(sizeof(*queued_request) + writer.size);
     if (queued_request) {
-        *queued_request = (struct queued_request){.client = client, .request = request, .size = writer.size};
+        *queued_request =
+            (struct queued_request){.client = client, .request = request, .size = writer.size};
         memcpy(queued_request->bytes, writer.data, writer.size);
         if (link->last) {
             link->last->next = queued_request;
@@ -154,8 +153,7 @@ run_start(struct mu_job_link *link, const struct mu_effect_job *effect, const ch
 }
 
 void
-mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
-                    const char *node)
+mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect, const char *node)
 {
     if (effect->type == MU_EFFECT_JOB_BEGIN) {
         run_start(link, &effect->job, node);
@@ -193,7 +191,8 @@ mu_job_link_free(struct mu_job_link *link)
     }
     mu_loop_timer_disarm(&link->timer);
     mu_job_runner_free(link->runner);
-    for (struct queued_request *queued_request = link->first; queued_request; queued_request = next) {
+    for (struct queued_request *queued_request = link->first; queued_request;
+         queued_request = next) {
         next = queued_request->next;
         free(queued_request);
     }

@@ -20,7 +20,7 @@ struct mu_job_link;
 
 struct mu_job_link_config {
     struct mu_loop *loop;
-    const char *folder; /* For runs. */
+    const char *folder;                               /* For runs. */
     void (*step)(void *user, struct mu_event *event); /* Gives the core an event. */
     void *user;
 };
@@ -31,8 +31,8 @@ MU_NODISCARD int mu_job_link_new(const struct mu_job_link_config *config,
 
 /* Queues 'request' of 'client'; 'entry' is copied. 0, -E2BIG when the queue is full, or another
  * negative errno. */
-MU_NODISCARD int mu_job_link_add(struct mu_job_link *link, uint64_t client,
-                                 uint64_t request, const struct mu_job_entry *entry);
+MU_NODISCARD int mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
+                                 const struct mu_job_entry *entry);
 
 /* Performs a JOB effect on node 'node'. */
 void mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,

@@ -136,10 +136,10 @@ static void
 lookup_continue(struct lookup *lookup)
 {
     const struct mu_job_lookup_config *config = &lookup->owner->config;
-    struct mu_node_query query = {
-        .type = MU_NODE_QUERY_JOB_RESULTS,
-        .text = mu_job_results_query_format(&lookup->search.query, answer_digest(lookup->known),
-                                            &lookup->arena)};
+    struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_RESULTS,
+                                  .text = mu_job_results_query_format(&lookup->search.query,
+                                                                      answer_digest(lookup->known),
+                                                                      &lookup->arena)};
 
     for (const struct mu_state_node *node; (node = node_next(lookup));) {
         const struct mu_state_member *member = mu_state_find_member(state_of(lookup), node->id);

@@ -165,10 +165,9 @@ limits_describe(enum mu_job_oom oom)
                                 : "declare what the job needs with \"--need memory=MIB\"");
     }
     if (lacks_memory || lacks_cpu) {
-        return mu_text_make(&self.run_arena,
-                            "the declared %s was not enforced: %s has no usable cgroup controller",
-                            lacks_memory ? lacks_cpu ? "cpu and memory" : "memory" : "cpu",
-                            order->node);
+        return mu_text_make(
+            &self.run_arena, "the declared %s was not enforced: %s has no usable cgroup controller",
+            lacks_memory ? lacks_cpu ? "cpu and memory" : "memory" : "cpu", order->node);
     }
     return "";
 }

@@ -137,14 +137,14 @@ process_spawn(struct mu_job_supervisor *supervisor)
     if (rc == 0) {
         rc = mu_exec_process_spawn(
             &supervisor->process,
-            &(struct mu_spawn){
-                .path = pool->program,
-                .argv = (const char *[]){"muster-job", "--serve", pool->directory, NULL},
-                .options = {.resets_signals = true,
-                            .group = MU_SPAWN_NEW_SESSION,
-                            .stdin_fd = ends[1],
-                            .stdout_fd = MU_SPAWN_NULL,
-                            .stderr_fd = MU_SPAWN_NULL}});
+            &(struct mu_spawn){.path = pool->program,
+                               .argv =
+                                   (const char *[]){"muster-job", "--serve", pool->directory, NULL},
+                               .options = {.resets_signals = true,
+                                           .group = MU_SPAWN_NEW_SESSION,
+                                           .stdin_fd = ends[1],
+                                           .stdout_fd = MU_SPAWN_NULL,
+                                           .stderr_fd = MU_SPAWN_NULL}});
     }
     (void)close(ends[1]);
     return rc;

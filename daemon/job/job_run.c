@@ -42,8 +42,8 @@ struct run {
     int starts_count;
     int start_error; /* Why the last supervisor could not write the record. */
     bool is_stopping;
-    bool is_reported;   /* Its end was reported. */
-    bool is_silent; /* A supervisor of this daemon has recorded a success without output. */
+    bool is_reported; /* Its end was reported. */
+    bool is_silent;   /* A supervisor of this daemon has recorded a success without output. */
 };
 
 struct mu_job_runner {
@@ -119,9 +119,9 @@ run_start(struct run *run)
     }
     if (run->order && run->starts_count++ < STARTS_COUNT_MAX) {
         mu_job_recycle_provide(&runner->recycler, runner->folder, run->number);
-        rc = mu_job_pool_start(&runner->pool, run->job,
-                               (struct mu_span){run->order, run->order_size}, run,
-                               &run->supervisor);
+        rc =
+            mu_job_pool_start(&runner->pool, run->job,
+                              (struct mu_span){run->order, run->order_size}, run, &run->supervisor);
     }
     if (rc == 0) {
         return;
@@ -179,11 +179,13 @@ on_poll(void *user)
         run->is_silent = run->starts_count > 0 && header.how == MU_JOB_EXITED && header.rc == 0 &&
                          !header.text[0] && header.output_size == 0;
         run->runner->growth_size += header.output_size;
-        result_report(run, &(struct mu_job_result){
-                      .how = (enum mu_job_end_cause)header.how, .rc = header.rc, .text = header.text});
+        result_report(run, &(struct mu_job_result){.how = (enum mu_job_end_cause)header.how,
+                                                   .rc = header.rc,
+                                                   .text = header.text});
     } else if (header.has_result) {
-        result_report(run, &(struct mu_job_result){
-                      .how = MU_JOB_SIGNALLED, .rc = SIGKILL, .text = "its result cannot be read"});
+        result_report(run, &(struct mu_job_result){.how = MU_JOB_SIGNALLED,
+                                                   .rc = SIGKILL,
+                                                   .text = "its result cannot be read"});
     } else {
         orphans_kill(run, header.cgroup);
     }
@@ -422,8 +424,7 @@ mu_job_runner_new(const struct mu_job_run_config *config, struct mu_job_runner *
     }
     rc = directories_create(config->folder);
     if (rc < 0) {
-        mu_errbuf_set(err, "cannot create job directory \"%s\": %s",
-                      config->folder, strerror(-rc));
+        mu_errbuf_set(err, "cannot create job directory \"%s\": %s", config->folder, strerror(-rc));
         mu_job_runner_free(runner);
         return rc;
     }

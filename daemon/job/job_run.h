@@ -25,8 +25,7 @@ enum { MU_JOB_RUN_PATH_SIZE = 512 };
 struct mu_job_runner;
 
 /* Run 'number' has ended; never reported from inside a call. 'result' is borrowed. */
-typedef void mu_job_run_function(void *user, uint64_t number,
-                                 const struct mu_job_result *result);
+typedef void mu_job_run_function(void *user, uint64_t number, const struct mu_job_result *result);
 
 struct mu_job_run_config {
     struct mu_loop *loop;
@@ -38,8 +37,7 @@ struct mu_job_run_config {
 
 /* Returns a new runner; 'config' and its strings are copied. 0 or negative errno. */
 MU_NODISCARD int mu_job_runner_new(const struct mu_job_run_config *config,
-                                   struct mu_job_runner **ret_runner,
-                                   struct mu_errbuf *err);
+                                   struct mu_job_runner **ret_runner, struct mu_errbuf *err);
 
 /* Begins a run, or finds out what has become of it. */
 void mu_job_run_start(struct mu_job_runner *runner, const struct mu_job_order *order);
@@ -57,8 +55,8 @@ void mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
 
 /* Reads the abridged output of a run from 'offset' on into 'buffer'. Returns how many bytes,
  * 0 at the end, or negative errno: -ENOENT when nothing is kept here. */
-int64_t mu_job_run_output(const struct mu_job_runner *runner, uint64_t number,
-                          uint64_t offset, void *buffer, size_t size);
+int64_t mu_job_run_output(const struct mu_job_runner *runner, uint64_t number, uint64_t offset,
+                          void *buffer, size_t size);
 
 /* Frees the runner without stopping any run. Null is accepted. */
 void mu_job_runner_free(struct mu_job_runner *runner);

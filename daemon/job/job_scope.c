@@ -83,17 +83,12 @@ mu_job_scope_enter(const char *name, const char *description, uint64_t cpu_weigh
     }
     if (rc >= 0) {
         /* With Delegate=, an OOM kill does not stop the scope; see systemd.scope(5). */
-        rc = sd_bus_call_method(bus, SERVICE, OBJECT, MANAGER, "StartTransientUnit", &error, NULL,
-                                "ssa(sv)a(sa(sv))", name, "fail", 8,
-                                "Description", "s", description,
-                                "Slice", "s", MU_JOB_CGROUP_SLICE,
-                                "PIDs", "au", 1, (uint32_t)getpid(),
-                                "Delegate", "b", 1,
-                                "CPUWeight", "t", cpu_weight,
-                                "TasksMax", "t", UINT64_MAX,
-                                "CollectMode", "s", "inactive-or-failed",
-                                "Before", "as", 2, "musterd.service", "muster-remoted.service",
-                                0);
+        rc = sd_bus_call_method(
+            bus, SERVICE, OBJECT, MANAGER, "StartTransientUnit", &error, NULL, "ssa(sv)a(sa(sv))",
+            name, "fail", 8, "Description", "s", description, "Slice", "s", MU_JOB_CGROUP_SLICE,
+            "PIDs", "au", 1, (uint32_t)getpid(), "Delegate", "b", 1, "CPUWeight", "t", cpu_weight,
+            "TasksMax", "t", UINT64_MAX, "CollectMode", "s", "inactive-or-failed", "Before", "as",
+            2, "musterd.service", "muster-remoted.service", 0);
     }
     if (rc >= 0) {
         rc = start_wait(bus, &start);

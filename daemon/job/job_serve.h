@@ -20,9 +20,9 @@ enum {
 
 /* The result itself is in the run's record, where the next musterd would find it, too. */
 struct mu_job_serve_reply {
-    int32_t error;         /* Negative errno if the record could not be written. */
-    uint32_t is_reusable;  /* The supervisor accepts another order. */
-    char scope_error[120]; /* Why it has no scope although systemd runs, or empty. */
+    int32_t error;                    /* Negative errno if the record could not be written. */
+    uint32_t is_reusable;             /* The supervisor accepts another order. */
+    char scope_error[120];            /* Why it has no scope although systemd runs, or empty. */
     char cgroup[MU_CGROUP_PATH_SIZE]; /* As in the record; for musterd to remove if it is killed. */
 };
 

@@ -34,7 +34,7 @@ struct old_run {
 
 struct old_runs {
     const char *jobs;
-    int64_t expired_s; /* Runs that have not changed since are removed. */
+    int64_t expired_s;     /* Runs that have not changed since are removed. */
     struct old_run *items; /* On the heap. */
     size_t count;
     size_t capacity;
@@ -185,7 +185,8 @@ old_run_compare(const void *a, const void *b)
 
 /* Returns the end of the user's or job's runs that start at 'first', and their size. */
 static const struct old_run *
-group_end(const struct old_run *first, const struct old_run *end, enum level level, int64_t *ret_size)
+group_end(const struct old_run *first, const struct old_run *end, enum level level,
+          int64_t *ret_size)
 {
     const struct old_run *at = first;
 

@@ -136,8 +136,13 @@ static int
 helper_start(struct transfer *transfer, int64_t port, const char *path, int stdin_fd)
 {
     char numbers[3][24];
-    const char *argv[] = {MU_TRANSFER_PROGRAM, path ? "send" : "receive", numbers[0],
-                          numbers[1], path ? numbers[2] : NULL, path, NULL};
+    const char *argv[] = {MU_TRANSFER_PROGRAM,
+                          path ? "send" : "receive",
+                          numbers[0],
+                          numbers[1],
+                          path ? numbers[2] : NULL,
+                          path,
+                          NULL};
     struct mu_spawn spawn = {.argv = argv,
                              .options = {.resets_signals = true,
                                          .stdin_fd = stdin_fd,
@@ -195,9 +200,9 @@ query_send(const struct transfer *transfer, enum mu_node_query_type type)
     const struct mu_job_transfer_config *config = &transfer->owner->config;
     struct mu_node_query query = transfer->fetch.query;
     struct mu_request request = {.type = MU_REQUEST_NODE_QUERY,
-                                       .client = transfer->fetch.client,
-                                       .request = transfer->fetch.request,
-                                       .user = "musterd"};
+                                 .client = transfer->fetch.client,
+                                 .request = transfer->fetch.request,
+                                 .user = "musterd"};
     struct mu_arena arena;
 
     query.type = type;
@@ -322,7 +327,7 @@ reply_send(const struct transfer *transfer, const char *text)
 
     config->reply(config->user,
                   &(struct mu_effect_node_query){.node = transfer->fetch.query.node,
-                                             .request = transfer->fetch.request},
+                                                 .request = transfer->fetch.request},
                   text);
 }
 
@@ -377,8 +382,9 @@ queue_advance(struct mu_job_transfers *transfers)
 }
 
 char *
-mu_job_transfers_offer(struct mu_job_transfers *transfers, const struct mu_effect_node_query *effect,
-                       const struct mu_node_query *query, uint32_t own_id)
+mu_job_transfers_offer(struct mu_job_transfers *transfers,
+                       const struct mu_effect_node_query *effect, const struct mu_node_query *query,
+                       uint32_t own_id)
 {
     struct transfer *transfer = unused_find(transfers);
     char path[MU_JOB_RUN_PATH_SIZE];

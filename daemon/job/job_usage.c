@@ -77,7 +77,7 @@ struct mu_job_counters
 mu_job_usage_total(void)
 {
     return (struct mu_job_counters){.cpu_us = counter_read(MU_JOB_CGROUP_TRACK, ""),
-                                 .memory_bytes = counter_read(MU_JOB_CGROUP_MEMORY, "")};
+                                    .memory_bytes = counter_read(MU_JOB_CGROUP_MEMORY, "")};
 }
 
 uint32_t

@@ -29,7 +29,7 @@ struct mu_remote_worker {
     struct mu_loop_timer timer; /* Armed while the inbox is not empty. */
     struct mu_arena ledger_arena;
     struct mu_ledger ledger;
-    bool is_busy; /* As last reported. */
+    bool is_busy;     /* As last reported. */
     bool is_test_due; /* The watchdog test starts once its reply is sent. */
     struct mu_job_runner *runner;
     struct mu_errbuf runner_error;
@@ -99,9 +99,9 @@ action_perform(struct mu_remote_worker *worker, struct mu_ledger_action action,
 
     if (!runner) {
         if (action.type != MU_LEDGER_RELEASE) {
-            on_end(worker, action.number,
-                   &(struct mu_job_result){.how = MU_JOB_REFUSED,
-                                           .text = worker->runner_error.text});
+            on_end(
+                worker, action.number,
+                &(struct mu_job_result){.how = MU_JOB_REFUSED, .text = worker->runner_error.text});
         }
     } else if (action.type == MU_LEDGER_BEGIN) {
         mu_job_run_start(runner, order);

@@ -7,8 +7,8 @@
 #include "base/panic.h"
 
 /* The address might be that of a healthy node of another cluster. */
-#define REJOIN                                                                                     \
-    "check the address of the connection; if it is right, run \"muster cluster destroy\" on the "  \
+#define REJOIN \
+    "check the address of the connection; if it is right, run \"muster cluster destroy\" on the " \
     "node and join it again"
 #define REPLACE "if pacemaker-remoted listens there, replace it with the package muster-remote"
 #define INSPECT "run \"journalctl -u muster-remoted\" on the node"

@@ -88,8 +88,8 @@ mu_keyring_derive(const struct mu_keyring *keyring, const char *node, const char
 
     secrets_read(keyring, &secrets, err);
     count = secrets.count;
-    count += mu_remote_key_read_secret(MU_REMOTE_KEY_PACEMAKER_PATH, &secrets.items[count], NULL) ==
-             0;
+    count +=
+        mu_remote_key_read_secret(MU_REMOTE_KEY_PACEMAKER_PATH, &secrets.items[count], NULL) == 0;
     for (uint32_t i = 0; i < count; i++) {
         mu_remote_key_derive(&secrets.items[i], node, salt, &ret_keys[i]);
     }

@@ -14,11 +14,11 @@
 
 enum {
     SCRATCH_SIZE_MAX = 16 << 20,
-    CHUNKS_COUNT_MAX = 16, /* To one node in one turn of the loop. */
-    SHARE = 10,           /* A request that took 1 ms uses up the node's right to 10 ms. */
-    COST_MIN_MS = 20,     /* A change has its cost later, on all members. */
-    BURST_MS = 10000,     /* So much of that right can be saved. */
-    SMALL_SIZE = 1 << 20, /* An answer up to this size is always queued. */
+    CHUNKS_COUNT_MAX = 16,       /* To one node in one turn of the loop. */
+    SHARE = 10,                  /* A request that took 1 ms uses up the node's right to 10 ms. */
+    COST_MIN_MS = 20,            /* A change has its cost later, on all members. */
+    BURST_MS = 10000,            /* So much of that right can be saved. */
+    SMALL_SIZE = 1 << 20,        /* An answer up to this size is always queued. */
     WAITING_SIZE_MAX = 32 << 20, /* Of the answers to all nodes; a larger one must be alone. */
 };
 
@@ -53,7 +53,7 @@ struct mu_remote_clients_node {
     struct mu_tls_stream *stream; /* Null after the close. */
     TAILQ_HEAD(, client) clients;
     STAILQ_HEAD(, answer) answers;
-    size_t events_size;      /* Of those answers. */
+    size_t events_size;     /* Of those answers. */
     struct mu_instant turn; /* No request is handled before. */
     struct mu_remote_throttle pace;
 };
@@ -92,8 +92,8 @@ mu_remote_clients_resume(struct mu_remote_clients_node *node)
 {
     struct answer *answer;
 
-    for (unsigned count = 0; node && (answer = STAILQ_FIRST(&node->answers)) &&
-                             !mu_tls_stream_is_busy(node->stream);
+    for (unsigned count = 0;
+         node && (answer = STAILQ_FIRST(&node->answers)) && !mu_tls_stream_is_busy(node->stream);
          count++) {
         struct mu_arena *scratch = &node->server->scratch;
         size_t head = answer->size - answer->tail.size;
@@ -154,7 +154,7 @@ answer_queue(struct mu_remote_clients_node *node, struct client *client, bool is
 
 bool
 mu_remote_clients_send_reply(struct mu_remote_clients *server, uint64_t id, enum mu_frame_kind kind,
-             struct mu_mapping_text text)
+                             struct mu_mapping_text text)
 {
     struct mu_remote_clients_node *node;
     struct client *client;
@@ -176,7 +176,8 @@ mu_remote_clients_send_reply(struct mu_remote_clients *server, uint64_t id, enum
 bool
 mu_remote_clients_disconnect(struct mu_remote_clients *server, uint64_t id)
 {
-    return mu_remote_clients_send_reply(server, id, MU_FRAME_EVENT, (struct mu_mapping_text){.data = ""});
+    return mu_remote_clients_send_reply(server, id, MU_FRAME_EVENT,
+                                        (struct mu_mapping_text){.data = ""});
 }
 
 static void
@@ -217,7 +218,7 @@ request_handle(struct mu_remote_clients_node *node, struct client *client, struc
     client->request = NULL;
     client->is_registered = true;
     server->handler.request(server->handler.context, client->id, &client->credentials, request,
-                          strlen(request));
+                            strlen(request));
     free(request);
     cost_ms = (mu_clock_now().ms - now.ms) * SHARE;
     node->turn.ms = node->turn.ms > now.ms - BURST_MS ? node->turn.ms : now.ms - BURST_MS;
@@ -235,7 +236,8 @@ request_admit(struct mu_remote_clients_node *node, struct client *client, struct
 
         client->request_type = kind && kind->is_change ? CHANGE : READ;
     }
-    return client->request_type == READ || !state || mu_remote_throttle_admit(&node->pace, state, now);
+    return client->request_type == READ || !state ||
+           mu_remote_throttle_admit(&node->pace, state, now);
 }
 
 /* Does one thing for the node, or arms the timer for it. The node can be freed if true. */
@@ -308,7 +310,8 @@ client_add(struct mu_remote_clients_node *node, uint64_t number, const struct mu
 }
 
 static const char *
-request_receive(struct mu_remote_clients_node *node, uint64_t number, const struct mu_api_frame *ask)
+request_receive(struct mu_remote_clients_node *node, uint64_t number,
+                const struct mu_api_frame *ask)
 {
     struct client *found = NULL;
     struct client *client;
@@ -338,7 +341,8 @@ request_receive(struct mu_remote_clients_node *node, uint64_t number, const stru
 }
 
 const char *
-mu_remote_clients_receive(struct mu_remote_clients_node *node, const struct mu_effect_link_ask *frame)
+mu_remote_clients_receive(struct mu_remote_clients_node *node,
+                          const struct mu_effect_link_ask *frame)
 {
     struct mu_remote_clients *server = node->server;
     struct mu_api_frame ask;
@@ -352,12 +356,14 @@ mu_remote_clients_receive(struct mu_remote_clients_node *node, const struct mu_e
 }
 
 struct mu_remote_clients_node *
-mu_remote_clients_open(struct mu_remote_clients *server, const char *name, struct mu_tls_stream *stream)
+mu_remote_clients_open(struct mu_remote_clients *server, const char *name,
+                       struct mu_tls_stream *stream)
 {
     struct mu_remote_clients_node *node = malloc(sizeof(*node));
 
     mu_assert(node);
-    *node = (struct mu_remote_clients_node){.server = server, .name = strdup(name), .stream = stream};
+    *node =
+        (struct mu_remote_clients_node){.server = server, .name = strdup(name), .stream = stream};
     mu_assert(node->name);
     TAILQ_INIT(&node->clients);
     STAILQ_INIT(&node->answers);
@@ -386,12 +392,14 @@ mu_remote_clients_close(struct mu_remote_clients_node *node)
 }
 
 struct mu_remote_clients *
-mu_remote_clients_new(struct mu_loop *loop, const struct mu_ipc_handler *handler, const struct mu_core *core)
+mu_remote_clients_new(struct mu_loop *loop, const struct mu_ipc_handler *handler,
+                      const struct mu_core *core)
 {
     struct mu_remote_clients *server = malloc(sizeof(*server));
 
     mu_assert(server);
-    *server = (struct mu_remote_clients){.handler = *handler, .core = core, .next_id = FIRST_CLIENT};
+    *server =
+        (struct mu_remote_clients){.handler = *handler, .core = core, .next_id = FIRST_CLIENT};
     TAILQ_INIT(&server->nodes);
     mu_loop_timer_init(&server->work, loop, on_work, server);
     mu_arena_init(&server->scratch, SCRATCH_SIZE_MAX);
@@ -404,7 +412,8 @@ mu_remote_clients_free(struct mu_remote_clients *server)
     if (!server) {
         return;
     }
-    for (struct mu_remote_clients_node *node = TAILQ_FIRST(&server->nodes), *next; node; node = next) {
+    for (struct mu_remote_clients_node *node = TAILQ_FIRST(&server->nodes), *next; node;
+         node = next) {
         next = TAILQ_NEXT(node, entry);
         for (struct client *client = TAILQ_FIRST(&node->clients), *after; client; client = after) {
             after = TAILQ_NEXT(client, entry);

@@ -17,10 +17,10 @@
 #include "sys/clock.h"
 
 enum {
-    ADDRESS_MS = 1200,  /* For one of several addresses; TCP repeats its SYN after 1 s. */
-    STALE_MS = 300,     /* After this, the addresses of an earlier lookup are used. */
-    RESOLVE_MS = 2500,  /* Less than the core waits, so that it learns the cause. */
-    OPEN_MS = 60000,    /* The core has a shorter deadline. */
+    ADDRESS_MS = 1200, /* For one of several addresses; TCP repeats its SYN after 1 s. */
+    STALE_MS = 300,    /* After this, the addresses of an earlier lookup are used. */
+    RESOLVE_MS = 2500, /* Less than the core waits, so that it learns the cause. */
+    OPEN_MS = 60000,   /* The core has a shorter deadline. */
     STALL_MS = 10000,
 };
 
@@ -139,11 +139,11 @@ on_opened(void *user)
 
     link->is_open = true;
     link->host->first = link->address;
-    event_report(link->transport,
-                 (struct mu_event_link){.id = link->id,
-                                        .change = MU_LINK_OPENED,
-                                        .cluster = identity->uuid[0] ? identity->uuid
-                                                                     : identity->name});
+    event_report(
+        link->transport,
+        (struct mu_event_link){.id = link->id,
+                               .change = MU_LINK_OPENED,
+                               .cluster = identity->uuid[0] ? identity->uuid : identity->name});
 }
 
 static void
@@ -220,13 +220,13 @@ stream_open(struct link *link)
         (void)close(fd);
         return error;
     }
-    link->stream = mu_tls_stream_new(
-        &(struct mu_tls_stream_config){.loop = link->transport->config.loop,
-                                       .handler = &handler,
-                                       .user = link,
-                                       .fd = fd,
-                                       .identity = link->identity,
-                                       .key = &link->keys[link->key]});
+    link->stream =
+        mu_tls_stream_new(&(struct mu_tls_stream_config){.loop = link->transport->config.loop,
+                                                         .handler = &handler,
+                                                         .user = link,
+                                                         .fd = fd,
+                                                         .identity = link->identity,
+                                                         .key = &link->keys[link->key]});
     return link->stream ? 0 : ENOMEM;
 }
 
@@ -341,9 +341,9 @@ link_open(struct mu_transport *transport, const struct mu_effect_link *effect)
     link->host = mu_resolver_lookup(transport->resolver, effect->address);
     link->address = link->host->first;
     if (link->host->is_pending) {
-        mu_loop_timer_arm(&link->timer, mu_instant_after(mu_clock_now(), link->host->count > 0
-                                                                             ? STALE_MS
-                                                                             : RESOLVE_MS));
+        mu_loop_timer_arm(
+            &link->timer,
+            mu_instant_after(mu_clock_now(), link->host->count > 0 ? STALE_MS : RESOLVE_MS));
     } else {
         link_connect(link);
     }

@@ -9,8 +9,8 @@
  * Invariant: events are only reported from the loop, never while an effect is performed. */
 
 #include "daemon/exec/exec.h"
-#include "daemon/link/remote_clients.h"
 #include "daemon/link/keyring.h"
+#include "daemon/link/remote_clients.h"
 #include "daemon/store/identity.h"
 #include "node/effect.h"
 #include "node/event.h"

@@ -126,10 +126,10 @@ process_find(const struct mu_load_census *census, int64_t pid)
 {
     const struct mu_load_process key = {.pid = pid};
 
-    return census->processes.count > 0 ? bsearch(&key, census->processes.items,
-                                                 census->processes.count, sizeof(key),
-                                                 process_compare)
-                                       : NULL;
+    return census->processes.count > 0
+               ? bsearch(&key, census->processes.items, census->processes.count, sizeof(key),
+                         process_compare)
+               : NULL;
 }
 
 /* Finds a process in another count; its pid may belong to a new process there. */
@@ -247,8 +247,9 @@ tallies_fill(struct count *count, struct mu_load_tally *tallies)
     }
     for (size_t i = 0; i < count->last->processes.count; i++) {
         const struct mu_load_process *old = &count->last->processes.items[i];
-        const struct mu_load_process *heir =
-            old->owner_id && !same_process_find(&count->next, old) ? live_ancestor_find(count, old) : NULL;
+        const struct mu_load_process *heir = old->owner_id && !same_process_find(&count->next, old)
+                                                 ? live_ancestor_find(count, old)
+                                                 : NULL;
 
         /* The heir now shows all the time of that process, of which some was counted before. */
         if (heir && heir->owner != NO_OWNER) {

@@ -21,7 +21,7 @@ struct mu_load_census {
 
 struct mu_load_tally {
     uint32_t processes_count;
-    int64_t cpu_us; /* Since the last count. */
+    int64_t cpu_us;       /* Since the last count. */
     int64_t memory_bytes; /* Private memory, and shared memory once. */
 };
 

@@ -16,8 +16,8 @@ static const size_t ARENA_SIZE_MAX = (size_t)1 << 31;
 void
 mu_load_history_file_open(struct mu_load_history_file *file, const char *directory)
 {
-    *file = (struct mu_load_history_file){
-        .directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    *file = (struct mu_load_history_file){.directory_fd =
+                                              open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     mu_arena_init(&file->arena, ARENA_SIZE_MAX);
     mu_load_history_init(&file->history, &file->arena);
 }

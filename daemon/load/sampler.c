@@ -44,8 +44,9 @@ is_report_due(struct mu_load_sampler *sampler, const struct mu_load *load, struc
 {
     return mu_instant_is_due(sampler->heartbeat_due, now) ||
            (mu_load_has_changed(&sampler->sent, load) &&
-            mu_load_interval_admit_report(&sampler->paid_until, now, sampler->context.policy.hold_ms,
-                               sampler->context.reporters_count));
+            mu_load_interval_admit_report(&sampler->paid_until, now,
+                                          sampler->context.policy.hold_ms,
+                                          sampler->context.reporters_count));
 }
 
 static void
@@ -145,8 +146,8 @@ mu_load_sampler_new(const struct mu_load_sampler_config *config)
 
     mu_assert(sampler);
     sampler->config = *config;
-    sampler->usage = mu_load_usage_new(&(struct mu_load_usage_config){
-        config->loop, config->state_directory, on_usage, sampler});
+    sampler->usage = mu_load_usage_new(
+        &(struct mu_load_usage_config){config->loop, config->state_directory, on_usage, sampler});
     if (!sampler->usage) {
         free(sampler);
         return NULL;

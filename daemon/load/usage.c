@@ -107,12 +107,11 @@ round_finish(struct mu_worker_item *work)
 
     if (!usage->is_closing) {
         usage->is_busy = false;
-        usage->config.done(usage->config.user,
-                           &(struct mu_load_usage_result){
-                               .resources = usage->last.resources,
-                               .resources_count = usage->last.targets.count,
-                               .processes_count = usage->census.processes.count,
-                               .is_incomplete = usage->is_incomplete});
+        usage->config.done(usage->config.user, &(struct mu_load_usage_result){
+                                                   .resources = usage->last.resources,
+                                                   .resources_count = usage->last.targets.count,
+                                                   .processes_count = usage->census.processes.count,
+                                                   .is_incomplete = usage->is_incomplete});
     }
 }
 

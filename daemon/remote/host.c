@@ -276,10 +276,8 @@ static int
 adapters_open(struct host *host, struct mu_errbuf *err)
 {
     const struct mu_settings *settings = &host->config->settings;
-    const struct mu_exec_config exec = {.loop = host->loop,
-                                        .function = on_op_result,
-                                        .changed = on_resource_changed,
-                                        .user = host};
+    const struct mu_exec_config exec = {
+        .loop = host->loop, .function = on_op_result, .changed = on_resource_changed, .user = host};
     const struct mu_remoted_listener_config listener = {.loop = host->loop,
                                                         .address = settings->remote_address,
                                                         .port = settings->remote_port,
@@ -364,7 +362,8 @@ mu_remoted_host_run(const struct mu_remoted_config *config)
     host.config = config;
     host.loop = mu_loop_new();
     error = host.loop ? lease_open(&host, &err) : -ENOMEM;
-    if (config->has_invalid_settings && (error || !mu_remoted_lease_is_watchdog_running(&host.lease))) {
+    if (config->has_invalid_settings &&
+        (error || !mu_remoted_lease_is_watchdog_running(&host.lease))) {
         return MU_REMOTED_EXIT_USAGE;
     }
     error = error ? error : adapters_open(&host, &err);

@@ -42,8 +42,10 @@ mu_remoted_keys_find(const char *path, const char *identity, struct mu_tls_key *
         error = shared_read(node, identity + length + (identity[length] != '\0'), &key, err);
     }
     if (error == -ENOENT) {
-        mu_errbuf_set(err, "key file \"%s\" not found; join this node to a cluster, see "
-                           "muster-remote(7)", path ? path : MU_REMOTE_KEY_PATH);
+        mu_errbuf_set(err,
+                      "key file \"%s\" not found; join this node to a cluster, see "
+                      "muster-remote(7)",
+                      path ? path : MU_REMOTE_KEY_PATH);
     }
     if (error) {
         return MU_TLS_FAULT_NO_KEY;

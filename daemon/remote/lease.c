@@ -73,8 +73,8 @@ on_due(void *user)
         open_finish(lease, &answer);
     }
     answer = (struct mu_guard_watchdog){
-        .fault = lease->has_watchdog ? mu_guardd_notes_continue(&lease->notes, mu_clock_now())
-                                     : NULL};
+        .fault =
+            lease->has_watchdog ? mu_guardd_notes_continue(&lease->notes, mu_clock_now()) : NULL};
     if (answer.fault) {
         answer_report(lease, &answer);
     }
@@ -124,11 +124,11 @@ mu_remoted_lease_restore(const struct mu_remoted_lease *lease, struct mu_remote_
     struct mu_guard_memory kept;
     bool is_known = mu_guardd_memory_get(lease->memory, &kept);
 
-    *ret_memory = (struct mu_remote_memory){
-        .terms = {.lease_ms = (int64_t)(kept.lease_id >> 32),
-                  .watchdog_ms = (int64_t)(kept.lease_id & UINT32_MAX)},
-        .lease_end_ms = kept.deadline_ms,
-        .is_holding = kept.is_holding};
+    *ret_memory =
+        (struct mu_remote_memory){.terms = {.lease_ms = (int64_t)(kept.lease_id >> 32),
+                                            .watchdog_ms = (int64_t)(kept.lease_id & UINT32_MAX)},
+                                  .lease_end_ms = kept.deadline_ms,
+                                  .is_holding = kept.is_holding};
     /* A container that is started again keeps its files, and has the boot id of its host. */
     if (lease->config.is_first_process && kept.lease_id == 0) {
         ret_memory->is_holding = false;
@@ -139,10 +139,10 @@ mu_remoted_lease_restore(const struct mu_remoted_lease *lease, struct mu_remote_
 static void
 state_save(const struct mu_remoted_lease *lease, const struct mu_remote_memory *memory)
 {
-    const struct mu_guard_memory kept = {
-        .lease_id = (uint64_t)memory->terms.lease_ms << 32 | (uint32_t)memory->terms.watchdog_ms,
-        .deadline_ms = memory->lease_end_ms,
-        .is_holding = memory->is_holding};
+    const struct mu_guard_memory kept = {.lease_id = (uint64_t)memory->terms.lease_ms << 32 |
+                                                     (uint32_t)memory->terms.watchdog_ms,
+                                         .deadline_ms = memory->lease_end_ms,
+                                         .is_holding = memory->is_holding};
 
     mu_guardd_memory_set(lease->memory, &kept);
 }

@@ -33,7 +33,7 @@ struct mu_remoted_lease {
     bool has_watchdog;            /* These two are initialized. */
     bool is_test;                 /* Of the newest open. */
     struct mu_loop_timer timer;
-    struct mu_instant reset_due;     /* When a node that still runs is reset once more. */
+    struct mu_instant reset_due;    /* When a node that still runs is reset once more. */
     char fault[MU_GUARD_TEXT_SIZE]; /* Of a keepalive, until it is reported. */
 };
 
@@ -43,7 +43,7 @@ MU_NODISCARD int mu_remoted_lease_open(struct mu_remoted_lease *lease,
 
 /* Returns false if no process of this boot has remembered anything. */
 bool mu_remoted_lease_restore(const struct mu_remoted_lease *lease,
-                             struct mu_remote_memory *ret_memory);
+                              struct mu_remote_memory *ret_memory);
 
 /* Performs REMEMBER, RESET or one of WATCHDOG_*. */
 void mu_remoted_lease_perform(struct mu_remoted_lease *lease,

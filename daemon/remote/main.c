@@ -42,10 +42,14 @@ static const char usage[] =
     "  -h, --help            print this help and exit\n";
 
 static const struct option known[] = {
-    {"port", required_argument, NULL, 'p'},   {"listen", required_argument, NULL, 'a'},
-    {"key", required_argument, NULL, 'k'},    {"config", required_argument, NULL, 'c'},
-    {"foreground", no_argument, NULL, 'f'},   {"verbose", no_argument, NULL, 'v'},
-    {"version", no_argument, NULL, 'V'},      {"help", no_argument, NULL, 'h'},
+    {"port", required_argument, NULL, 'p'},
+    {"listen", required_argument, NULL, 'a'},
+    {"key", required_argument, NULL, 'k'},
+    {"config", required_argument, NULL, 'c'},
+    {"foreground", no_argument, NULL, 'f'},
+    {"verbose", no_argument, NULL, 'v'},
+    {"version", no_argument, NULL, 'V'},
+    {"help", no_argument, NULL, 'h'},
     {NULL, 0, NULL, 0},
 };
 

@@ -21,8 +21,8 @@ enum { TAKEOVER_MS = 15000, ARENA_SIZE_MAX = 1 << 30 };
 static const char unconnected[] =
     REFUSAL(-107, "this remote node is not connected to a cluster; run \\\"muster status\\\" on a "
                   "cluster member, and \\\"journalctl -u muster-remoted\\\" here");
-static const char oversized[] = REFUSAL(
-    -7, "the request is too large for a remote node; run the command on a cluster member");
+static const char oversized[] =
+    REFUSAL(-7, "the request is too large for a remote node; run the command on a cluster member");
 static const char doubtful[] =
     REFUSAL(-110, "the connection to the cluster was lost, and it is unknown whether the request "
                   "was applied; check the cluster state before you retry");
@@ -33,7 +33,7 @@ struct client {
     TAILQ_ENTRY(client) entry;
     uint64_t id;
     struct mu_api_credentials credentials;
-    char *request; /* On the heap, until it is answered. */
+    char *request;    /* On the heap, until it is answered. */
     bool is_doubtful; /* A former executor might have carried the request out. */
     bool is_subscribed;
     bool is_unknown; /* The executor has yet to get the subscription. */
@@ -65,14 +65,15 @@ client_find(const struct mu_remoted_relay *relay, uint64_t id)
 }
 
 static void
-request_forward(const struct mu_remoted_relay *relay, const struct client *client, const char *request)
+request_forward(const struct mu_remoted_relay *relay, const struct client *client,
+                const char *request)
 {
     const struct mu_api_frame ask = {.is_gone = !request,
-                               .is_root = client->credentials.uid == 0,
-                               .may_change = client->credentials.may_change,
-                               .is_job_only = client->credentials.is_job_only,
-                               .user = client->credentials.user,
-                               .request = request};
+                                     .is_root = client->credentials.uid == 0,
+                                     .may_change = client->credentials.may_change,
+                                     .is_job_only = client->credentials.is_job_only,
+                                     .user = client->credentials.user,
+                                     .request = request};
     struct mu_remote_event event = {.type = MU_REMOTE_EVENT_ASK, .call.number = client->id};
     struct mu_arena arena;
 
@@ -261,11 +262,10 @@ mu_remoted_relay_new(const struct mu_remoted_relay_config *config,
     mu_loop_timer_init(&relay->work, config->loop, on_work, relay);
     answer_drop(relay);
     (void)mu_text_format(path, sizeof(path), "%s/musterd.sock", config->run_directory);
-    error = mu_ipc_new(config->loop, path,
-                       &(struct mu_ipc_handler){.context = relay,
-                                                .request = on_request,
-                                                .gone = on_client_closed},
-                       &relay->ipc, err);
+    error = mu_ipc_new(
+        config->loop, path,
+        &(struct mu_ipc_handler){.context = relay, .request = on_request, .gone = on_client_closed},
+        &relay->ipc, err);
     if (error) {
         free(relay);
         return error;

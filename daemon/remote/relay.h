@@ -2,7 +2,8 @@
 #ifndef MU_DAEMON_REMOTE_RELAY_H
 #define MU_DAEMON_REMOTE_RELAY_H
 
-/* Relay: serves the local socket by passing requests to the executor, as remote/api_frame.h specifies.
+/* Relay: serves the local socket by passing requests to the executor, as remote/api_frame.h
+ * specifies.
  *
  * A new executor gets unanswered requests and all subscriptions again, so a client does not notice
  * a takeover. Requests wait for an executor only as long as a takeover can take, and are refused

@@ -37,11 +37,9 @@ static const char user_name_else[] = "nobody";
 /* ---- The book on file ------------------------------------------------------ */
 
 static bool
-queue_path(const struct mu_alerts *alerts, char path[MU_ALERTS_PATH_SIZE],
-          const char *suffix)
+queue_path(const struct mu_alerts *alerts, char path[MU_ALERTS_PATH_SIZE], const char *suffix)
 {
-    return mu_text_format(path, MU_ALERTS_PATH_SIZE, "%s/.book%s", alerts->folder,
-                          suffix);
+    return mu_text_format(path, MU_ALERTS_PATH_SIZE, "%s/.book%s", alerts->folder, suffix);
 }
 
 static int
@@ -81,8 +79,7 @@ queue_read(struct mu_alerts *alerts)
 void
 mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE])
 {
-    mu_text_format(marker, MU_EXEC_MARKER_SIZE, "alert-%llu",
-                   (unsigned long long)number);
+    mu_text_format(marker, MU_EXEC_MARKER_SIZE, "alert-%llu", (unsigned long long)number);
 }
 
 /* Saves the queue. Only then may the records of finished runs be deleted. */
@@ -170,8 +167,8 @@ user_find(struct mu_alerts *alerts, const char *name)
 }
 
 int
-mu_alerts_new(const struct mu_alerts_config *config,
-              struct mu_alerts **ret_alerts, struct mu_errbuf *err)
+mu_alerts_new(const struct mu_alerts_config *config, struct mu_alerts **ret_alerts,
+              struct mu_errbuf *err)
 {
     struct mu_alerts *alerts = calloc(1, sizeof(*alerts));
 
@@ -189,8 +186,7 @@ mu_alerts_new(const struct mu_alerts_config *config,
         (mkdir(alerts->folder, 0700) < 0 && errno != EEXIST)) {
         int error = -errno;
 
-        mu_errbuf_set(err, "cannot create directory \"%s\": %s", alerts->folder,
-                      strerror(-error));
+        mu_errbuf_set(err, "cannot create directory \"%s\": %s", alerts->folder, strerror(-error));
         mu_alerts_free(alerts);
         return error;
     }
@@ -232,9 +228,9 @@ static struct mu_alert_context
 context_make(const struct mu_core *core, const struct mu_zone *zone)
 {
     return (struct mu_alert_context){.node_id = mu_core_get_node_id(core),
-                                    .wall_ms = mu_clock_wall_ms(),
-                                    .zone = zone,
-                                    .now = mu_clock_now()};
+                                     .wall_ms = mu_clock_wall_ms(),
+                                     .zone = zone,
+                                     .now = mu_clock_now()};
 }
 
 static void
@@ -250,15 +246,15 @@ overflow_log(struct mu_alerts *alerts, uint32_t lost)
 }
 
 struct mu_instant
-mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
-                  const struct mu_zone *zone, const struct mu_alert_health *health)
+mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core, const struct mu_zone *zone,
+                  const struct mu_alert_health *health)
 {
     const struct mu_alert_context moment = context_make(core, zone);
     uint32_t before = alerts->queue.runs_count;
 
     mu_arena_reset(&alerts->scratch);
-    overflow_log(alerts, mu_alert_queue_compare(&alerts->queue, mu_core_get_state(core),
-                                             health, &moment, &alerts->scratch));
+    overflow_log(alerts, mu_alert_queue_compare(&alerts->queue, mu_core_get_state(core), health,
+                                                &moment, &alerts->scratch));
     save_after_scan(alerts, alerts->queue.runs_count > before);
     return mu_instant_min(mu_alert_next(&alerts->queue.seen),
                           mu_alert_incident_next(&alerts->queue.incidents, moment.now));
@@ -277,8 +273,8 @@ mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
         return MU_INSTANT_NEVER;
     }
     mu_arena_reset(&alerts->scratch);
-    overflow_log(alerts,
-              mu_alert_queue_jobs(&alerts->queue, state, &moment, &alerts->scratch, &is_changed));
+    overflow_log(
+        alerts, mu_alert_queue_jobs(&alerts->queue, state, &moment, &alerts->scratch, &is_changed));
     if (is_changed) {
         save_after_scan(alerts, alerts->queue.runs_count > before);
     }
@@ -288,8 +284,7 @@ mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
 }
 
 struct mu_instant
-mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
-               const struct mu_zone *zone)
+mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core, const struct mu_zone *zone)
 {
     const struct mu_alert_context moment = context_make(core, zone);
     const struct mu_state *state = mu_core_get_state(core);
@@ -300,15 +295,15 @@ mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
     }
     mu_arena_reset(&alerts->scratch);
     overflow_log(alerts, mu_alert_queue_wait(&alerts->queue, state,
-                                          mu_core_list_awaited(core, &alerts->scratch),
-                                          &moment, &alerts->scratch));
+                                             mu_core_list_awaited(core, &alerts->scratch), &moment,
+                                             &alerts->scratch));
     save_after_scan(alerts, alerts->queue.runs_count > before);
     return mu_instant_after(moment.now, WAIT_CHECK_MS);
 }
 
 struct mu_instant
 mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
-               const struct mu_zone *zone)
+                     const struct mu_zone *zone)
 {
     const struct mu_alert_context moment = context_make(core, zone);
     uint32_t before = alerts->queue.runs_count;
@@ -320,7 +315,7 @@ mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
     }
     mu_arena_reset(&alerts->scratch);
     lost = mu_alert_queue_add_events(&alerts->queue, mu_core_get_state(core), &moment,
-                               &alerts->scratch, &is_changed);
+                                     &alerts->scratch, &is_changed);
     overflow_log(alerts, lost);
     if (is_changed) {
         save_after_scan(alerts, alerts->queue.runs_count > before);
@@ -329,21 +324,19 @@ mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
 }
 
 uint32_t
-mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core,
-               const struct mu_zone *zone, const char *id, uint64_t test)
+mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core, const struct mu_zone *zone,
+               const char *id, uint64_t test)
 {
     const struct mu_alert_context moment = context_make(core, zone);
     uint64_t before = alerts->queue.next_number;
     uint32_t count;
 
     mu_arena_reset(&alerts->scratch);
-    count = mu_alert_queue_test(&alerts->queue, mu_core_get_state(core), id,
-                                &moment, &alerts->scratch);
+    count =
+        mu_alert_queue_test(&alerts->queue, mu_core_get_state(core), id, &moment, &alerts->scratch);
     if (count > 0) {
-        alerts->test = (struct mu_alerts_trial){.id = test,
-                                     .first = before + 1,
-                                     .last = alerts->queue.next_number,
-                                     .left = count};
+        alerts->test = (struct mu_alerts_trial){
+            .id = test, .first = before + 1, .last = alerts->queue.next_number, .left = count};
         mu_alerts_schedule_save(alerts);
     }
     return count;

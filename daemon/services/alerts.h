@@ -32,8 +32,7 @@ struct mu_alerts_result {
 };
 
 /* Called once for each run of the test 'test', and with null when all have been. */
-typedef void mu_alerts_function(void *user, uint64_t test,
-                                const struct mu_alerts_result *result);
+typedef void mu_alerts_function(void *user, uint64_t test, const struct mu_alerts_result *result);
 
 struct mu_alerts_config {
     struct mu_loop *loop;
@@ -44,14 +43,13 @@ struct mu_alerts_config {
 
 /* Takes up what a daemon before this one has left. 0 or negative errno with a
  * sentence. */
-MU_NODISCARD int mu_alerts_new(const struct mu_alerts_config *config,
-                               struct mu_alerts **ret_alerts,
+MU_NODISCARD int mu_alerts_new(const struct mu_alerts_config *config, struct mu_alerts **ret_alerts,
                                struct mu_errbuf *err);
 
 /* The state of 'core' has changed; programs run soon after. Returns the time by which
  * mu_alerts_compare() must be called. */
 struct mu_instant mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
-                                 const struct mu_zone *zone);
+                                       const struct mu_zone *zone);
 
 /* Reports the cluster's health. Returns when to call again even if nothing changes. */
 struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
@@ -69,8 +67,7 @@ struct mu_instant mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core 
 /* Runs the alert 'id' (null: all) for each recipient. Returns how many runs there
  * will be. */
 uint32_t mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core,
-                        const struct mu_zone *zone, const char *id,
-                        uint64_t test);
+                        const struct mu_zone *zone, const char *id, uint64_t test);
 
 /* Starts the queued calls and frees 'alerts'; the agents keep running. Null is accepted. */
 void mu_alerts_free(struct mu_alerts *alerts);

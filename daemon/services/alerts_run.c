@@ -10,14 +10,14 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "sys/agent.h"
 #include "daemon/exec/exec_process.h"
+#include "sys/agent.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
 enum {
-    RUNNING_MAX = 64,    /* At a time; more wait for their turn. */
-    OF_ALERT_MAX = 16,   /* Per alert, so that a hung one does not block others. */
+    RUNNING_MAX = 64,  /* At a time; more wait for their turn. */
+    OF_ALERT_MAX = 16, /* Per alert, so that a hung one does not block others. */
 };
 
 /* One program that runs. */
@@ -37,8 +37,7 @@ struct mu_alerts_process {
 /* ---- The end of a program --------------------------------------------------- */
 
 static void
-test_result_report(struct mu_alerts *alerts, const struct mu_alerts_result *result,
-          uint64_t number)
+test_result_report(struct mu_alerts *alerts, const struct mu_alerts_result *result, uint64_t number)
 {
     struct mu_alerts_trial *test = &alerts->test;
 
@@ -53,22 +52,19 @@ test_result_report(struct mu_alerts *alerts, const struct mu_alerts_result *resu
 
 /* Finishes a run, whatever its result. */
 static void
-run_end(struct mu_alerts *alerts, uint64_t number,
-        const struct mu_alerts_result *result)
+run_end(struct mu_alerts *alerts, uint64_t number, const struct mu_alerts_result *result)
 {
     if (result->fault) {
-        mu_log_with(MU_TRACE_WARNING,
-                    &(struct mu_log_fields){.kind = MU_LOG_ALERT_FAILED},
+        mu_log_with(MU_TRACE_WARNING, &(struct mu_log_fields){.kind = MU_LOG_ALERT_FAILED},
                     "cannot deliver alert \"%s\"%s%s: %s: %s", result->alert,
-                    *result->recipient ? " to " : "", result->recipient,
-                    result->path, result->fault);
+                    *result->recipient ? " to " : "", result->recipient, result->path,
+                    result->fault);
     }
     test_result_report(alerts, result, number);
     mu_alert_queue_remove(&alerts->queue, number);
     if (alerts->ended_count == alerts->ended_capacity) {
         uint32_t capacity = alerts->ended_capacity * 2 + 16;
-        uint64_t *grown =
-            reallocarray(alerts->ended, capacity, sizeof(*grown));
+        uint64_t *grown = reallocarray(alerts->ended, capacity, sizeof(*grown));
 
         mu_assert(grown);
         alerts->ended = grown;
@@ -97,12 +93,11 @@ process_end(struct mu_alerts_process *process, const char *fault)
 {
     struct mu_alerts *alerts = process->alerts;
     struct mu_alerts_process **at = &alerts->processes;
-    const struct mu_alerts_result result = {
-        .alert = process->record.resource,
-        .recipient = process->recipient,
-        .path = process->path,
-        .fault = fault,
-        .ms = mu_clock_now().ms - process->started.ms};
+    const struct mu_alerts_result result = {.alert = process->record.resource,
+                                            .recipient = process->recipient,
+                                            .path = process->path,
+                                            .fault = fault,
+                                            .ms = mu_clock_now().ms - process->started.ms};
 
     run_end(alerts, process->number, &result);
     while (*at != process) {
@@ -137,8 +132,7 @@ on_agent_exit(void *user, const struct mu_exec_exit *exit)
 
         mu_text_format(text, sizeof(text), "%s %d%s%s",
                        exit->signal ? "killed by signal" : "exit code",
-                       exit->signal ? exit->signal : exit->status,
-                       *errors ? ": " : "", errors);
+                       exit->signal ? exit->signal : exit->status, *errors ? ": " : "", errors);
         fault = text;
     }
     process_end(process, fault);
@@ -160,10 +154,8 @@ process_new(struct mu_alerts *alerts, const struct mu_alert_run *run)
     process->path = strdup(run->path);
     mu_assert(process->recipient && process->path);
     mu_alerts_marker(run->number, process->record.marker);
-    mu_text_format(process->record.resource, sizeof(process->record.resource),
-                   "%s", run->alert);
-    mu_text_format(process->record.op_name, sizeof(process->record.op_name),
-                   "alert");
+    mu_text_format(process->record.resource, sizeof(process->record.resource), "%s", run->alert);
+    mu_text_format(process->record.op_name, sizeof(process->record.op_name), "alert");
     process->record.deadline = mu_instant_after(process->started, run->timeout_ms);
     mu_loop_timer_init(&process->timer, alerts->config.loop, on_timer, process);
     process->next = alerts->processes;
@@ -173,12 +165,11 @@ process_new(struct mu_alerts *alerts, const struct mu_alert_run *run)
 }
 
 static void
-command_make(struct mu_alerts *alerts, const struct mu_alert_run *run,
-             const char *marker, struct mu_agent_command *ret_command)
+command_make(struct mu_alerts *alerts, const struct mu_alert_run *run, const char *marker,
+             struct mu_agent_command *ret_command)
 {
-    const struct mu_agent_context context = {.arena = &alerts->scratch,
-                                             .host = &alerts->config.exec->host,
-                                             .marker = marker};
+    const struct mu_agent_context context = {
+        .arena = &alerts->scratch, .host = &alerts->config.exec->host, .marker = marker};
     struct mu_agent_env env;
 
     mu_agent_env_init(&env, &context, environ, "alert");
@@ -190,15 +181,13 @@ command_make(struct mu_alerts *alerts, const struct mu_alert_run *run,
     for (uint32_t i = 0; i < run->env_count; i++) {
         const char *name = run->env[i].name;
 
-        if (*name && !strchr(name, '=') &&
-            strcmp(name, MU_AGENT_MARKER_NAME) != 0) {
+        if (*name && !strchr(name, '=') && strcmp(name, MU_AGENT_MARKER_NAME) != 0) {
             mu_agent_env_put(&env, name, run->env[i].value);
         }
     }
-    *ret_command = (struct mu_agent_command){
-        .path = mu_arena_strdup(&alerts->scratch, run->path),
-        .argv = mu_arena_new(&alerts->scratch, char *, 2),
-        .envp = mu_agent_env_finish(&env)};
+    *ret_command = (struct mu_agent_command){.path = mu_arena_strdup(&alerts->scratch, run->path),
+                                             .argv = mu_arena_new(&alerts->scratch, char *, 2),
+                                             .envp = mu_agent_env_finish(&env)};
     ret_command->argv[0] = ret_command->path;
 }
 
@@ -207,13 +196,12 @@ run_start(struct mu_alerts *alerts, const struct mu_alert_run *run)
 {
     struct mu_alerts_process *process = process_new(alerts, run);
     struct mu_agent_command command;
-    const struct mu_exec_child_plan plan = {
-        .command = &command,
-        .work_folder = "/",
-        .ops_folder = alerts->folder,
-        .record = &process->record,
-        .user = alerts->has_user ? &alerts->user : NULL,
-        .is_sigpipe_ignored = true};
+    const struct mu_exec_child_plan plan = {.command = &command,
+                                            .work_folder = "/",
+                                            .ops_folder = alerts->folder,
+                                            .record = &process->record,
+                                            .user = alerts->has_user ? &alerts->user : NULL,
+                                            .is_sigpipe_ignored = true};
     int rc;
 
     mu_arena_reset(&alerts->scratch);
@@ -249,8 +237,7 @@ mu_alerts_start(struct mu_alerts *alerts)
 {
     uint32_t i = 0;
 
-    while (i < alerts->queue.runs_count &&
-           alerts->processes_count < RUNNING_MAX) {
+    while (i < alerts->queue.runs_count && alerts->processes_count < RUNNING_MAX) {
         const struct mu_alert_run *run = &alerts->queue.runs[i];
         uint64_t number = run->number;
 
@@ -294,8 +281,7 @@ mu_alerts_recover(struct mu_alerts *alerts)
             char marker[MU_EXEC_MARKER_SIZE];
 
             mu_alerts_marker(alerts->queue.runs[k].number, marker);
-            run = strcmp(marker, records[i].marker) == 0 ? &alerts->queue.runs[k]
-                                                         : NULL;
+            run = strcmp(marker, records[i].marker) == 0 ? &alerts->queue.runs[k] : NULL;
         }
         if (!run) {
             mu_exec_record_remove(alerts->folder, records[i].marker);

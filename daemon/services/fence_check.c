@@ -56,16 +56,13 @@ struct check_input {
 };
 
 struct mu_fence_checks *
-mu_fence_checks_new(struct mu_exec *exec, mu_fence_check_function *function,
-                    void *user)
+mu_fence_checks_new(struct mu_exec *exec, mu_fence_check_function *function, void *user)
 {
     struct mu_fence_checks *checks = calloc(1, sizeof(*checks));
 
     mu_assert(checks);
-    *checks = (struct mu_fence_checks){
-        .exec = exec, .function = function, .user = user};
-    checks->watchdog_test =
-        mu_watchdog_test_new(mu_exec_get_config(exec)->loop, function, user);
+    *checks = (struct mu_fence_checks){.exec = exec, .function = function, .user = user};
+    checks->watchdog_test = mu_watchdog_test_new(mu_exec_get_config(exec)->loop, function, user);
     return checks;
 }
 
@@ -108,8 +105,7 @@ mu_fence_checks_free(struct mu_fence_checks *checks)
 static void
 check_settle(struct check *check)
 {
-    const struct mu_effect_node_query survey = {.node = check->asker,
-                                            .request = check->request};
+    const struct mu_effect_node_query survey = {.node = check->asker, .request = check->request};
     struct mu_fence_checks *checks = check->checks;
     struct check **at = &checks->first;
     json_t *facts;
@@ -148,12 +144,12 @@ on_answer(void *user, const struct mu_exec_result *result)
     if (strcmp(state, "failed") == 0) {
         const char *reason = result->exit_reason;
 
-        (void)json_object_set_new(
-            question->way, "text",
-            result->end == MU_OP_END_TIMEOUT
-                ? json_sprintf("timed out after %lld ms%s%s", (long long)result->exec_ms,
-                               reason ? ": " : "", reason ? reason : "")
-                : json_string(reason ? reason : "the agent gave no reason"));
+        (void)json_object_set_new(question->way, "text",
+                                  result->end == MU_OP_END_TIMEOUT
+                                      ? json_sprintf("timed out after %lld ms%s%s",
+                                                     (long long)result->exec_ms, reason ? ": " : "",
+                                                     reason ? reason : "")
+                                      : json_string(reason ? reason : "the agent gave no reason"));
     }
     check->waiting--;
     check_settle(check);
@@ -161,11 +157,10 @@ on_answer(void *user, const struct mu_exec_result *result)
 
 static void
 device_query(struct check *check, const struct check_input *check_input,
-        const struct mu_state_node *target, const struct mu_fence_way *way)
+             const struct mu_state_node *target, const struct mu_fence_way *way)
 {
     const struct mu_state *state = check_input->state;
-    const struct mu_config_resource *device =
-        &state->config->resources[way->device];
+    const struct mu_config_resource *device = &state->config->resources[way->device];
     const struct mu_params_context context = {
         .config = state->config,
         .resource = way->device,
@@ -173,9 +168,8 @@ device_query(struct check *check, const struct check_input *check_input,
         .now_ms = state->wall_ms};
     struct device_request *question;
     struct mu_params params;
-    json_t *row =
-        json_pack("{s:s, s:s, s:i, s:s}", "node", target->name, "device",
-                  device->id, "level", (int)way->level, "state", "nobody");
+    json_t *row = json_pack("{s:s, s:s, s:i, s:s}", "node", target->name, "device", device->id,
+                            "level", (int)way->level, "state", "nobody");
 
     mu_assert(row);
     (void)json_array_append_new(check->ways, row);
@@ -185,30 +179,28 @@ device_query(struct check *check, const struct check_input *check_input,
     mu_params_resolve(check_input->arena, &context, "monitor", 0, &params);
     question = calloc(1, sizeof(*question));
     mu_assert(question);
-    *question =
-        (struct device_request){.next = check->questions, .check = check, .way = row};
+    *question = (struct device_request){.next = check->questions, .check = check, .way = row};
     check->questions = question;
     check->waiting++;
     mu_exec_ask(check->checks->exec,
                 &(struct mu_exec_request){.agent_class = MU_AGENT_FENCE,
-                                         .type = device->type,
-                                         .op.resource = device->id,
-                                         .op.name = "check",
-                                         .timeout_ms = CHECK_MS_MAX,
-                                         .params = params.params,
-                                         .params_count = params.params_count,
-                                         .target = target->name,
-                                         .target_port = way->port},
+                                          .type = device->type,
+                                          .op.resource = device->id,
+                                          .op.name = "check",
+                                          .timeout_ms = CHECK_MS_MAX,
+                                          .params = params.params,
+                                          .params_count = params.params_count,
+                                          .target = target->name,
+                                          .target_port = way->port},
                 on_answer, question);
 }
 
 static void
 method_check(struct check *check, const struct check_input *check_input,
-          const struct mu_state_node *target, const struct mu_fence_way *way)
+             const struct mu_state_node *target, const struct mu_fence_way *way)
 {
     const struct mu_config_resource *device =
-        way->device == MU_CONFIG_NONE ? NULL
-                                      : &check_input->state->config->resources[way->device];
+        way->device == MU_CONFIG_NONE ? NULL : &check_input->state->config->resources[way->device];
     json_t *row;
 
     /* Beside a running sbd, the real agent does the fencing. A built-in agent is never asked,
@@ -245,9 +237,8 @@ hint_add(struct check *check, const struct check_input *check_input, const char 
 }
 
 void
-mu_fence_checks_start(struct mu_fence_checks *checks,
-                      const struct mu_state *state, uint32_t node_id,
-                      const struct mu_effect_node_query *survey)
+mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *state,
+                      uint32_t node_id, const struct mu_effect_node_query *survey)
 {
     struct check *check = calloc(1, sizeof(*check));
     struct mu_arena arena;
@@ -265,8 +256,7 @@ mu_fence_checks_start(struct mu_fence_checks *checks,
     mu_arena_init(&arena, arena_size_max);
     for (uint32_t i = 0; state->config && i < state->nodes_count; i++) {
         const struct mu_fence_way *ways;
-        uint32_t count =
-            mu_fence_ways(state, state->nodes[i].id, &arena, &ways);
+        uint32_t count = mu_fence_ways(state, state->nodes[i].id, &arena, &ways);
 
         if (count == 0) {
             hint_add(check, &check_input, state->nodes[i].name);

@@ -16,18 +16,15 @@ struct mu_fence_checks; /* Those under way. */
 /* 'facts' is JSON: {"fencing": [{"node", "device", "level", "state", "text"}]};
  * state is on, off, good (it answers, and cannot tell), failed or nobody. For the
  * lease step see api/fence_lease.h. */
-typedef void mu_fence_check_function(void *user,
-                                     const struct mu_effect_node_query *survey,
+typedef void mu_fence_check_function(void *user, const struct mu_effect_node_query *survey,
                                      const char *facts);
 
-struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec,
-                                            mu_fence_check_function *function,
+struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec, mu_fence_check_function *function,
                                             void *user);
 
 /* Starts the queries. The reply is delivered once, later, from the loop. */
-void mu_fence_checks_start(struct mu_fence_checks *checks,
-                           const struct mu_state *state, uint32_t node_id,
-                           const struct mu_effect_node_query *survey);
+void mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *state,
+                           uint32_t node_id, const struct mu_effect_node_query *survey);
 
 /* Lets this node's watchdog fire; see watchdog_test.h. */
 void mu_fence_checks_test_watchdog(struct mu_fence_checks *checks,

@@ -29,8 +29,8 @@ on_timer(void *user)
     if (!core || !mu_fence_schedule_is_active(core)) {
         return; /* A change can make this node responsible again. */
     }
-    step = mu_fence_schedule_step(&watch->schedule, mu_core_get_state(core),
-                                  mu_core_is_idle(core), mu_clock_now());
+    step = mu_fence_schedule_step(&watch->schedule, mu_core_get_state(core), mu_core_is_idle(core),
+                                  mu_clock_now());
     if (step.is_due) {
         watch->config.ask(watch->config.user);
     }
@@ -87,8 +87,7 @@ absent_mark(const struct mu_fence_watch *watch, json_t *ways)
     for (size_t i = 0; state && i < json_array_size(ways); i++) {
         json_t *way = json_array_get(ways, i);
         const char *name = mu_field_text(way, "node");
-        const struct mu_state_node *node =
-            name ? mu_state_find_node_by_name(state, name) : NULL;
+        const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
 
         if (node && !mu_state_find_member(state, node->id)) {
             (void)json_object_set_new(way, "was_away", json_true());
@@ -113,8 +112,7 @@ has_fault(const struct mu_fence_watch *watch)
 }
 
 void
-mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node,
-                    const char *facts)
+mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node, const char *facts)
 {
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);
 
@@ -154,10 +152,8 @@ mu_fence_watch_evaluate(const struct mu_fence_watch *watch)
         leases_refresh(json_object_get(watch->answers, node->name), state);
         (void)json_array_append_new(
             machines,
-            json_pack("{s:s, s:b, s:O?}", "node", node->name, "member",
-                      is_member, "facts",
-                      is_member ? json_object_get(watch->answers, node->name)
-                                : NULL));
+            json_pack("{s:s, s:b, s:O?}", "node", node->name, "member", is_member, "facts",
+                      is_member ? json_object_get(watch->answers, node->name) : NULL));
     }
     nodes = mu_fence_answers_evaluate(machines);
     json_decref(machines);

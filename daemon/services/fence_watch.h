@@ -26,8 +26,7 @@ struct mu_fence_watch_config {
 struct mu_fence_watch;
 
 /* 'config' is copied. */
-struct mu_fence_watch *
-mu_fence_watch_new(const struct mu_fence_watch_config *config);
+struct mu_fence_watch *mu_fence_watch_new(const struct mu_fence_watch_config *config);
 
 /* Null is accepted. */
 void mu_fence_watch_free(struct mu_fence_watch *watch);
@@ -40,7 +39,7 @@ void mu_fence_watch_note_query(struct mu_fence_watch *watch);
 
 /* 'node' has answered with 'facts', JSON as the other daemon made it. */
 void mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node,
-                         const char *facts);
+                                  const char *facts);
 
 /* Returns what the answers of the present members mean, as
  * mu_fence_answers_evaluate() does; a new reference. */

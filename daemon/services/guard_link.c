@@ -48,10 +48,10 @@ struct mu_guard_link {
     bool was_on;
 
     struct mu_arena order_arena;
-    struct mu_span unsent;  /* The newest order, if the socket was full. */
-    uint64_t order_number;  /* Of the newest order. */
-    bool is_disarming;      /* That order ends the binding. */
-    bool is_obeyed;         /* The newest report shows that the guard has carried it out. */
+    struct mu_span unsent; /* The newest order, if the socket was full. */
+    uint64_t order_number; /* Of the newest order. */
+    bool is_disarming;     /* That order ends the binding. */
+    bool is_obeyed;        /* The newest report shows that the guard has carried it out. */
 
     struct mu_arena site_arena;
     const struct mu_site *site; /* Corosync's part; or null. */
@@ -235,8 +235,8 @@ report_take(struct mu_guard_link *link, bool must_notify)
     if (!mu_guard_decode_report((struct mu_span){bytes, (size_t)size}, &arena, report)) {
         mu_log(MU_TRACE_WARNING, "ignoring an invalid report from muster-guard");
     } else {
-        link->is_obeyed = report->order_number == link->order_number &&
-                          !(link->is_disarming && report->is_bound);
+        link->is_obeyed =
+            report->order_number == link->order_number && !(link->is_disarming && report->is_bound);
         if (must_notify) {
             link->config.step(link->config.user, &(struct mu_event){.type = MU_EVENT_GUARD_REPORT,
                                                                     .guard_report = report});
@@ -273,9 +273,9 @@ on_retry(void *user)
     struct mu_guard_link *link = user;
     int fd = socket_connect(link);
     int error = fd < 0 ? fd
-                       : mu_loop_fd_add_with(link->config.loop,
-                                             &(struct mu_loop_watch){fd, POLLIN, MU_LOOP_HIGH,
-                                                                     on_ready, link});
+                       : mu_loop_fd_add_with(
+                             link->config.loop,
+                             &(struct mu_loop_watch){fd, POLLIN, MU_LOOP_HIGH, on_ready, link});
 
     if (error && fd >= 0) {
         (void)close(fd);

@@ -29,21 +29,17 @@ enum { ARENA_SIZE_MAX = 1 << 17, PATH_SIZE = 512, SERVICES_SIZE_MAX = 64 << 20 }
 
 /* Names that no agent can have were refused with the configuration. */
 static bool
-agent_is_missing(struct mu_arena *arena,
-                 const struct mu_host_facts_context *context,
-                 const struct mu_config_resource *primitive,
-                 struct mu_errbuf *err)
+agent_is_missing(struct mu_arena *arena, const struct mu_host_facts_context *context,
+                 const struct mu_config_resource *primitive, struct mu_errbuf *err)
 {
-    const struct mu_agent_name name = {primitive->agent_class,
-                                       primitive->provider, primitive->type};
+    const struct mu_agent_name name = {primitive->agent_class, primitive->provider,
+                                       primitive->type};
     char *path;
     int rc;
 
     if (primitive->agent_class == MU_AGENT_SYSTEMD) {
-        mu_errbuf_set(err, "systemd unit \"%s.service\" not found",
-                      primitive->type);
-        return !strchr(primitive->type, '.') &&
-               access("/run/systemd/system", F_OK) == 0 &&
+        mu_errbuf_set(err, "systemd unit \"%s.service\" not found", primitive->type);
+        return !strchr(primitive->type, '.') && access("/run/systemd/system", F_OK) == 0 &&
                !mu_agent_unit_exists(primitive->type);
     }
     if (primitive->agent_class == MU_AGENT_FENCE && mu_agent_lease_is_builtin(primitive->type)) {
@@ -69,8 +65,7 @@ agents_build(const struct mu_host_facts_context *context)
         if (primitive->kind == MU_RESOURCE_PRIMITIVE &&
             agent_is_missing(&arena, context, primitive, &err)) {
             (void)json_array_append_new(
-                agents, json_pack("{s:s, s:s}", "resource", primitive->id,
-                                  "problem", err.text));
+                agents, json_pack("{s:s, s:s}", "resource", primitive->id, "problem", err.text));
         }
     }
     mu_arena_done(&arena);
@@ -80,8 +75,8 @@ agents_build(const struct mu_host_facts_context *context)
 static json_t *
 disks_build(const struct mu_host_facts_context *context)
 {
-    const char *const directories[] = {context->state_directory,
-                                   context->exec->run_folder, "/var/log"};
+    const char *const directories[] = {context->state_directory, context->exec->run_folder,
+                                       "/var/log"};
     json_t *disks = json_array();
 
     for (size_t i = 0; i < sizeof(directories) / sizeof(directories[0]); i++) {
@@ -93,13 +88,9 @@ disks_build(const struct mu_host_facts_context *context)
         (void)json_array_append_new(
             disks,
             json_pack("{s:s, s:I, s:I, s:I}", "folder", directories[i], "free_mib",
-                      (json_int_t)(disk.f_bavail * disk.f_frsize >> 20),
-                      "free_percent",
-                      (json_int_t)(disk.f_bavail * 100 / disk.f_blocks),
-                      "free_inodes_percent",
-                      (json_int_t)(disk.f_files == 0
-                                       ? 100
-                                       : disk.f_favail * 100 / disk.f_files)));
+                      (json_int_t)(disk.f_bavail * disk.f_frsize >> 20), "free_percent",
+                      (json_int_t)(disk.f_bavail * 100 / disk.f_blocks), "free_inodes_percent",
+                      (json_int_t)(disk.f_files == 0 ? 100 : disk.f_favail * 100 / disk.f_files)));
     }
     return disks;
 }
@@ -134,8 +125,7 @@ addresses_build(void)
         }
         if ((four->sin_family == AF_INET &&
              inet_ntop(AF_INET, &four->sin_addr, text, sizeof(text))) ||
-            (four->sin_family == AF_INET6 &&
-             !IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr) &&
+            (four->sin_family == AF_INET6 && !IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr) &&
              inet_ntop(AF_INET6, &six->sin6_addr, text, sizeof(text)))) {
             (void)json_array_append_new(addresses, json_string(text));
         }
@@ -157,12 +147,9 @@ mu_host_facts_starts_at_boot(const char *unit)
         const char *dot = strrchr(entry->d_name, '.');
         char path[PATH_SIZE];
 
-        if (dot &&
-            (strcmp(dot, ".wants") == 0 || strcmp(dot, ".requires") == 0) &&
-            mu_text_format(path, sizeof(path), "%s/%s/%s", directory,
-                           entry->d_name, unit)) {
-            is_wanted = faccessat(AT_FDCWD, path, F_OK, AT_SYMLINK_NOFOLLOW) ==
-                        0;
+        if (dot && (strcmp(dot, ".wants") == 0 || strcmp(dot, ".requires") == 0) &&
+            mu_text_format(path, sizeof(path), "%s/%s/%s", directory, entry->d_name, unit)) {
+            is_wanted = faccessat(AT_FDCWD, path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
         }
     }
     if (stream) {
@@ -240,9 +227,7 @@ service_name(struct mu_arena *arena, const struct mu_config_resource *primitive)
         return NULL;
     }
     *dot = '\0';
-    return mu_agent_unit_exists(unit)
-               ? mu_text_make(arena, "%s%s", unit, suffix)
-               : NULL;
+    return mu_agent_unit_exists(unit) ? mu_text_make(arena, "%s%s", unit, suffix) : NULL;
 }
 
 /* What systemd reports of the services that the cluster manages. */
@@ -259,8 +244,7 @@ services_build(const struct mu_host_facts_context *context)
         const char *name = service_name(&arena, &context->resources[i]);
 
         if (name) {
-            *mu_vec_add(&arena, &units) =
-                (struct mu_agent_unit_facts){.name = name};
+            *mu_vec_add(&arena, &units) = (struct mu_agent_unit_facts){.name = name};
             *mu_vec_add(&arena, &ids) = context->resources[i].id;
         }
     }
@@ -271,10 +255,9 @@ services_build(const struct mu_host_facts_context *context)
         json_int_t stop_ms = unit->stop_ms == INT64_MAX ? -1 : unit->stop_ms;
 
         (void)json_array_append_new(
-            rows, json_pack("{s:s, s:o*, s:s*}", "resource", ids.items[i],
-                            "stop_ms",
-                            unit->has_answered ? json_integer(stop_ms) : NULL,
-                            "missing_program", unit->missing_program));
+            rows, json_pack("{s:s, s:o*, s:s*}", "resource", ids.items[i], "stop_ms",
+                            unit->has_answered ? json_integer(stop_ms) : NULL, "missing_program",
+                            unit->missing_program));
     }
     mu_arena_done(&arena);
     return rows;
@@ -313,9 +296,10 @@ mu_host_facts_make(const struct mu_host_facts_context *context)
     (void)json_object_set_new(facts, "broken_hooks", broken_hooks_build(context));
     (void)json_object_set_new(facts, "exports_logs", json_true());
     if (access("/run/systemd/system", F_OK) == 0) {
-        (void)json_object_set_new(facts, "starts_at_boot",
-                                  json_boolean(mu_host_facts_starts_at_boot("musterd.service") ||
-                                               mu_host_facts_starts_at_boot("muster-remoted.service")));
+        (void)json_object_set_new(
+            facts, "starts_at_boot",
+            json_boolean(mu_host_facts_starts_at_boot("musterd.service") ||
+                         mu_host_facts_starts_at_boot("muster-remoted.service")));
     }
     if (facts && uname(&system) == 0) {
         (void)json_object_set_new(facts, "hostname", json_string(system.nodename));

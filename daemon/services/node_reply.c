@@ -26,8 +26,7 @@ fencing_reply(const struct call *call)
     const struct mu_node_reply_context *context = call->context;
 
     mu_fence_watch_note_query(context->fence_watch);
-    mu_fence_checks_start(context->fence_checks, context->state, context->node_id,
-                          call->effect);
+    mu_fence_checks_start(context->fence_checks, context->state, context->node_id, call->effect);
     return NULL;
 }
 
@@ -116,8 +115,7 @@ mu_node_reply_make(const struct mu_node_reply_context *context,
     struct mu_errbuf err;
 
     if (mu_node_query_parse(effect->facts, &call.query, &err) < 0) {
-        mu_log(MU_TRACE_WARNING, "ignoring a query from node \"%s\": %s", effect->node,
-               err.text);
+        mu_log(MU_TRACE_WARNING, "ignoring a query from node \"%s\": %s", effect->node, err.text);
         return NULL;
     }
     if (call.query.type == MU_NODE_QUERY_DRILL) {

@@ -52,8 +52,8 @@ struct mu_pcmk_files {
 static struct mu_span
 status_strip(struct mu_arena *arena, struct mu_span xml)
 {
-    static const char *const names[] = {"execution-date", "dc-uuid",
-                                        "have-quorum", "no-quorum-panic"};
+    static const char *const names[] = {"execution-date", "dc-uuid", "have-quorum",
+                                        "no-quorum-panic"};
     struct mu_errbuf err = {0};
     struct mu_text_buffer text;
     struct mu_doc_element *root;
@@ -91,14 +91,11 @@ writer_run(const struct mu_pcmk_files *files, bool is_input)
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (is_input) {
-        context.snapshot =
-            mu_core_make_snapshot(files->core, &arena, context.wall_ms);
+        context.snapshot = mu_core_make_snapshot(files->core, &arena, context.wall_ms);
     }
     json_decref(mu_show_cib_apart(&context, is_input, &arena, &xml));
-    return abs(is_input ? mu_pcmk_disk_write_input(MU_PCMK_DISK_TOP,
-                                                   files->next_input, xml)
-                        : mu_pcmk_disk_write_cib(MU_PCMK_DISK_TOP,
-                                                 status_strip(&arena, xml)));
+    return abs(is_input ? mu_pcmk_disk_write_input(MU_PCMK_DISK_TOP, files->next_input, xml)
+                        : mu_pcmk_disk_write_cib(MU_PCMK_DISK_TOP, status_strip(&arena, xml)));
 }
 
 static void
@@ -117,13 +114,11 @@ result_log(struct mu_pcmk_files *files, size_t writer, int result)
         mu_log(MU_TRACE_WARNING, "cannot write %s: %s; %s",
                writer == CIB_WRITER ? MU_PCMK_DISK_TOP "/cib/cib.xml"
                                     : "to " MU_PCMK_DISK_TOP "/pengine",
-               result == ENOEXEC ? "bzip2 is missing or has failed"
-                                 : strerror(result),
-               writer == CIB_WRITER
-                   ? "until this is fixed, \"pcs config backup\" saves an "
-                     "outdated configuration"
-                   : "to disable saving scheduler inputs, set "
-                     "pe-input-series-max=0");
+               result == ENOEXEC ? "bzip2 is missing or has failed" : strerror(result),
+               writer == CIB_WRITER ? "until this is fixed, \"pcs config backup\" saves an "
+                                      "outdated configuration"
+                                    : "to disable saving scheduler inputs, set "
+                                      "pe-input-series-max=0");
     }
     *last = result;
 }
@@ -132,18 +127,17 @@ static void
 timer_arm(struct mu_pcmk_files *files)
 {
     if (files->timer.deadline.ms == INT64_MAX) {
-        mu_loop_timer_arm(&files->timer,
-                          mu_instant_after(mu_clock_now(), REAP_MS));
+        mu_loop_timer_arm(&files->timer, mu_instant_after(mu_clock_now(), REAP_MS));
     }
 }
 
 static void
 writer_start(struct mu_pcmk_files *files, size_t writer)
 {
-    pid_t pid = mu_spawn_fork_confined((struct mu_spawn_worker){
-        .name = "muster-files",
-        .timeout_s = WRITER_SECONDS_MAX,
-        .options.niceness = WRITER_PRIORITY});
+    pid_t pid =
+        mu_spawn_fork_confined((struct mu_spawn_worker){.name = "muster-files",
+                                                        .timeout_s = WRITER_SECONDS_MAX,
+                                                        .options.niceness = WRITER_PRIORITY});
 
     if (pid == 0) {
         _exit(writer_run(files, writer != CIB_WRITER));
@@ -165,11 +159,9 @@ writers_reap(struct mu_pcmk_files *files)
     for (size_t i = 0; i < WRITERS_COUNT; i++) {
         int status = 0;
 
-        if (files->writers[i] &&
-            waitpid(files->writers[i], &status, WNOHANG) != 0) {
+        if (files->writers[i] && waitpid(files->writers[i], &status, WNOHANG) != 0) {
             files->writers[i] = 0;
-            result_log(files, i,
-                       WIFEXITED(status) ? WEXITSTATUS(status) : ETIMEDOUT);
+            result_log(files, i, WIFEXITED(status) ? WEXITSTATUS(status) : ETIMEDOUT);
         }
         is_running |= files->writers[i] != 0;
     }
@@ -214,8 +206,7 @@ input_save(struct mu_pcmk_files *files)
         mu_log(MU_TRACE_INFO,
                "pengine: calculated transition %llu, saving inputs in "
                "%s/pengine/pe-input-%u.bz2",
-               (unsigned long long)files->open_plan, MU_PCMK_DISK_TOP,
-               files->next_input);
+               (unsigned long long)files->open_plan, MU_PCMK_DISK_TOP, files->next_input);
     }
     files->next_input++;
 }
@@ -229,15 +220,14 @@ transition_end(struct mu_pcmk_files *files)
 
     if (state->plan_number == files->open_plan) {
         for (uint32_t i = 0; i < state->actions_count; i++) {
-            finished += state->actions[i].run == MU_RUN_DONE ||
-                        state->actions[i].run == MU_RUN_FAILED;
+            finished +=
+                state->actions[i].run == MU_RUN_DONE || state->actions[i].run == MU_RUN_FAILED;
         }
         mu_log(MU_TRACE_INFO,
                "crmd: Transition %llu (Complete=%u, Incomplete=%u, "
                "Source=%s/pengine/pe-input-%u.bz2): %s",
-               (unsigned long long)files->open_plan, finished,
-               state->actions_count - finished, MU_PCMK_DISK_TOP,
-               files->open_input,
+               (unsigned long long)files->open_plan, finished, state->actions_count - finished,
+               MU_PCMK_DISK_TOP, files->open_input,
                finished == state->actions_count ? "Complete" : "Stopped");
     }
     files->open_plan = 0;
@@ -295,8 +285,8 @@ mu_pcmk_files_note(struct mu_pcmk_files *files, const struct mu_effect *effect)
     struct mu_msg msg;
 
     if (effect->type != MU_EFFECT_SEND || effect->send.lane != MU_LANE_DECIDE ||
-        mu_msg_decode(effect->send.bytes, &msg) < 0 ||
-        msg.type != MU_MSG_DECIDE || msg.offset > 0) {
+        mu_msg_decode(effect->send.bytes, &msg) < 0 || msg.type != MU_MSG_DECIDE ||
+        msg.offset > 0) {
         return;
     }
     files->has_plan = true;
@@ -314,9 +304,8 @@ void
 mu_pcmk_files_update(struct mu_pcmk_files *files)
 {
     if (files->open_plan &&
-        (files->has_plan ||
-         (mu_core_get_state(files->core)->plan_number >= files->open_plan &&
-          mu_core_is_idle(files->core)))) {
+        (files->has_plan || (mu_core_get_state(files->core)->plan_number >= files->open_plan &&
+                             mu_core_is_idle(files->core)))) {
         transition_end(files);
     }
     if (files->has_actions) {

@@ -49,12 +49,12 @@ input_make(const struct mu_procedure_runner *runner, struct mu_arena *arena)
 {
     const struct mu_core *core = runner->config.core;
 
-    return (struct mu_procedure_input){
-        .state = mu_core_get_state(core),
-        .is_idle = mu_core_is_idle(core),
-        .is_coordinator = mu_core_get_coordinator(core) == mu_core_get_node_id(core),
-        .loads = mu_core_loads(core, arena, mu_clock_now()),
-        .reviewed_ms = runner->reviewed_ms};
+    return (struct mu_procedure_input){.state = mu_core_get_state(core),
+                                       .is_idle = mu_core_is_idle(core),
+                                       .is_coordinator = mu_core_get_coordinator(core) ==
+                                                         mu_core_get_node_id(core),
+                                       .loads = mu_core_loads(core, arena, mu_clock_now()),
+                                       .reviewed_ms = runner->reviewed_ms};
 }
 
 static bool

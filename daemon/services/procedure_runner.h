@@ -28,7 +28,8 @@ struct mu_procedure_runner_config {
 struct mu_procedure_runner;
 
 /* 'config' is copied. Never returns null. */
-struct mu_procedure_runner *mu_procedure_runner_new(const struct mu_procedure_runner_config *config);
+struct mu_procedure_runner *
+mu_procedure_runner_new(const struct mu_procedure_runner_config *config);
 
 /* Null is accepted. */
 void mu_procedure_runner_free(struct mu_procedure_runner *runner);

@@ -65,12 +65,12 @@ mu_query_relay_offer(struct mu_query_relay *relay, const struct mu_state *state,
     waiting = malloc(sizeof(*waiting) + size);
     if (waiting) {
         memcpy(waiting->text, effect->facts, size);
-        waiting->query = (struct mu_event_remote_query){
-            .node_id = target ? target->id : 0,
-            .asker_id = asker->id,
-            .request = effect->request,
-            .text = waiting->text,
-            .is_about_resources = query->type == MU_NODE_QUERY_HOST_INFO};
+        waiting->query = (struct mu_event_remote_query){.node_id = target ? target->id : 0,
+                                                        .asker_id = asker->id,
+                                                        .request = effect->request,
+                                                        .text = waiting->text,
+                                                        .is_about_resources =
+                                                            query->type == MU_NODE_QUERY_HOST_INFO};
         relay->waiting[relay->count++] = waiting;
         mu_loop_timer_arm(&relay->timer, mu_clock_now());
     }

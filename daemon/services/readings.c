@@ -51,8 +51,7 @@ own_name(const struct mu_readings_keeper *keeper)
     const struct mu_core *core = keeper->config.core;
     const struct mu_state_node *node =
         mu_core_get_phase(core) == MU_CORE_ACTIVE
-            ? mu_state_find_node(mu_core_get_state(core),
-                                 mu_core_get_node_id(core))
+            ? mu_state_find_node(mu_core_get_state(core), mu_core_get_node_id(core))
             : NULL;
 
     return node && node->state == MU_NODE_STATE_ACTIVE ? node->name : NULL;
@@ -71,9 +70,8 @@ disk_announce(void *user)
     if (!fault && keeper->store_error) {
         fault = strerror(-keeper->store_error);
     }
-    if (!name ||
-        (fault && announced ? strcmp(fault, announced) == 0 && !keeper->must_repeat
-                            : fault == announced)) {
+    if (!name || (fault && announced ? strcmp(fault, announced) == 0 && !keeper->must_repeat
+                                     : fault == announced)) {
         return;
     }
     facts = json_pack("{s:s?}", "state_disk", fault);
@@ -83,8 +81,7 @@ disk_announce(void *user)
     }
     free(text);
     json_decref(facts);
-    mu_loop_timer_arm(&keeper->retry,
-                      mu_instant_after(mu_clock_now(), RETRY_MS));
+    mu_loop_timer_arm(&keeper->retry, mu_instant_after(mu_clock_now(), RETRY_MS));
 }
 
 static void
@@ -102,8 +99,7 @@ on_reading(void *user, json_t *reading)
 static bool
 fencing_update(struct mu_readings_keeper *keeper)
 {
-    return replace(&keeper->fencing,
-                   mu_fence_watch_evaluate(keeper->config.fence_watch));
+    return replace(&keeper->fencing, mu_fence_watch_evaluate(keeper->config.fence_watch));
 }
 
 void
@@ -119,9 +115,8 @@ mu_readings_update(struct mu_readings_keeper *keeper)
     for (const struct mu_state_node *node = is_active ? mu_remotes_next_voter(state, NULL) : NULL;
          node; node = mu_remotes_next_voter(state, node)) {
         if (node->state == MU_NODE_STATE_ACTIVE) {
-            (void)json_object_set_new(
-                members, node->name,
-                json_integer((json_int_t)node->incarnation));
+            (void)json_object_set_new(members, node->name,
+                                      json_integer((json_int_t)node->incarnation));
         }
     }
     if (json_equal(members, keeper->members)) {
@@ -146,8 +141,7 @@ mu_readings_update(struct mu_readings_keeper *keeper)
 }
 
 void
-mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node,
-                 const char *facts)
+mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, const char *facts)
 {
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);
     json_t *fault = json_object_get(found, "state_disk");
@@ -198,8 +192,7 @@ mu_readings_new(const struct mu_readings_config *config)
     keeper->config = *config;
     keeper->disks = json_object();
     mu_loop_timer_init(&keeper->retry, config->loop, disk_announce, keeper);
-    keeper->sensor = mu_sensor_new(config->loop, config->state_directory,
-                                   on_reading, keeper);
+    keeper->sensor = mu_sensor_new(config->loop, config->state_directory, on_reading, keeper);
     if (!keeper->sensor) {
         int error = errno;
 

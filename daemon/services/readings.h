@@ -29,8 +29,7 @@ struct mu_readings_config {
 struct mu_readings_keeper;
 
 /* 'config' is copied. Returns null with errno set on failure. */
-struct mu_readings_keeper *
-mu_readings_new(const struct mu_readings_config *config);
+struct mu_readings_keeper *mu_readings_new(const struct mu_readings_config *config);
 
 /* Null is accepted. */
 void mu_readings_free(struct mu_readings_keeper *keeper);
@@ -40,7 +39,7 @@ void mu_readings_update(struct mu_readings_keeper *keeper);
 
 /* Takes the reply of 'node' to any survey, after the fence watch has. */
 void mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node,
-                      const char *facts);
+                               const char *facts);
 
 /* Takes the result of a write to the state directory: 0 or a negative errno. */
 void mu_readings_stored(struct mu_readings_keeper *keeper, int error);

@@ -22,17 +22,15 @@ job_type(sd_bus *bus, const char *unit)
     char *type = NULL;
     uint32_t id = 0;
 
-    if (sd_bus_path_encode("/org/freedesktop/systemd1/unit", unit, &path) >=
-            0 &&
-        sd_bus_get_property(bus, service_name, path,
-                            "org.freedesktop.systemd1.Unit", "Job", NULL,
+    if (sd_bus_path_encode("/org/freedesktop/systemd1/unit", unit, &path) >= 0 &&
+        sd_bus_get_property(bus, service_name, path, "org.freedesktop.systemd1.Unit", "Job", NULL,
                             &answer, "(uo)") >= 0 &&
         sd_bus_message_read(answer, "(uo)", &id, &job) >= 0) {
         if (id == 0) {
             type = strdup("");
-        } else if (sd_bus_get_property_string(
-                       bus, service_name, job, "org.freedesktop.systemd1.Job",
-                       "JobType", NULL, &type) < 0) {
+        } else if (sd_bus_get_property_string(bus, service_name, job,
+                                              "org.freedesktop.systemd1.Job", "JobType", NULL,
+                                              &type) < 0) {
             type = NULL;
         }
     }
@@ -55,8 +53,7 @@ mu_unit_job_is_restart(void)
         own = job_type(bus, unit);
         corosync = job_type(bus, "corosync.service");
     }
-    is_restart = own && strcmp(own, "restart") == 0 && corosync &&
-                 corosync[0] == '\0';
+    is_restart = own && strcmp(own, "restart") == 0 && corosync && corosync[0] == '\0';
     (void)sd_bus_flush_close_unref(bus);
     free(unit);
     free(own);

@@ -105,10 +105,9 @@ mu_watchdog_test_free(struct mu_watchdog_test *test)
 static int
 command_start(struct mu_watchdog_test *test)
 {
-    struct mu_spawn spawn = {.argv = (const char *[]){"muster-guard", "--test", NULL},
-                             .options = {.resets_signals = true,
-                                         .stdin_fd = MU_SPAWN_NULL,
-                                         .stderr_fd = STDOUT_FILENO}};
+    struct mu_spawn spawn = {
+        .argv = (const char *[]){"muster-guard", "--test", NULL},
+        .options = {.resets_signals = true, .stdin_fd = MU_SPAWN_NULL, .stderr_fd = STDOUT_FILENO}};
     int pipes[2];
     pid_t pid;
     int error;

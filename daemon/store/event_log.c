@@ -16,7 +16,7 @@
 #include "sys/worker.h"
 
 enum {
-    FILE_SIZE_MAX = 1 << 20,  /* Then it becomes the older one. */
+    FILE_SIZE_MAX = 1 << 20, /* Then it becomes the older one. */
     WAITING_SIZE_MAX = 1 << 20,
     CLOSE_MS = 1000,
 };
@@ -26,7 +26,7 @@ static const char older_name[] = "history.1";
 
 struct mu_event_log {
     int directory_fd;
-    int fd;       /* Of the newer file; -1: it could not be opened. */
+    int fd;                /* Of the newer file; -1: it could not be opened. */
     bool has_partial_line; /* It does not end with a line's end. */
     struct mu_worker *worker;
     atomic_size_t waiting_size;
@@ -41,12 +41,13 @@ struct line {
 
 /* A missing file counts as empty. */
 static int
-read_file(int directory_fd, const char *name, mu_event_log_function *function,
-          void *user, bool *ret_has_partial_line)
+read_file(int directory_fd, const char *name, mu_event_log_function *function, void *user,
+          bool *ret_has_partial_line)
 {
     const size_t size_max = FILE_SIZE_MAX + WAITING_SIZE_MAX;
     char *text = malloc(size_max);
-    ssize_t result = text ? mu_file_read_at(directory_fd, name, O_NOFOLLOW, text, size_max) : -ENOMEM;
+    ssize_t result =
+        text ? mu_file_read_at(directory_fd, name, O_NOFOLLOW, text, size_max) : -ENOMEM;
     size_t size = result > 0 ? (size_t)result : 0;
 
     *ret_has_partial_line = false;
@@ -67,9 +68,8 @@ read_file(int directory_fd, const char *name, mu_event_log_function *function,
 static void
 file_open(struct mu_event_log *journal)
 {
-    journal->fd = openat(
-        journal->directory_fd, newer_name,
-        O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    journal->fd = openat(journal->directory_fd, newer_name,
+                         O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 }
 
 /* A full disk truncates a line; the next line is intact. */
@@ -81,11 +81,9 @@ file_append(struct mu_event_log *journal, struct mu_span line)
     if (journal->fd < 0) {
         file_open(journal);
     }
-    if (journal->fd >= 0 && fstat(journal->fd, &about) == 0 &&
-        about.st_size >= FILE_SIZE_MAX) {
+    if (journal->fd >= 0 && fstat(journal->fd, &about) == 0 && about.st_size >= FILE_SIZE_MAX) {
         (void)close(journal->fd);
-        (void)renameat(journal->directory_fd, newer_name, journal->directory_fd,
-                       older_name);
+        (void)renameat(journal->directory_fd, newer_name, journal->directory_fd, older_name);
         journal->has_partial_line = false;
         file_open(journal);
     }

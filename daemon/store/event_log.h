@@ -20,8 +20,7 @@ typedef void mu_event_log_function(void *user, const char *line, size_t size);
 /* Passes all lines in 'directory' to 'function', oldest first, then starts writing. Returns null
  * and sets errno on failure. */
 MU_NODISCARD struct mu_event_log *mu_event_log_open(const char *directory,
-                                                    mu_event_log_function *function,
-                                                    void *user);
+                                                    mu_event_log_function *function, void *user);
 
 /* Adds a line, without its end; copied. Null is accepted as 'journal'. */
 void mu_event_log_add(struct mu_event_log *journal, const char *line, size_t size);

@@ -23,7 +23,7 @@ enum { KEY_SIZE_MAX = 256, LINE_SIZE = MU_NAME_SIZE_MAX + 16 };
 /* "pcs cluster destroy" deletes /var/lib/pacemaker/cib/cib*. An empty file of
  * that pattern therefore distinguishes an edited cluster from one that was
  * destroyed and set up again. */
-#define MARK_TOP  "/var/lib/pacemaker"
+#define MARK_TOP "/var/lib/pacemaker"
 #define MARK_FILE MARK_TOP "/cib/cib.muster"
 
 static const char file_name[] = "identity";
@@ -41,8 +41,7 @@ key_read(struct mu_identity *identity)
 }
 
 bool
-mu_identity_is_same(const struct mu_identity *a, const struct mu_identity *b,
-                    bool is_marked)
+mu_identity_is_same(const struct mu_identity *a, const struct mu_identity *b, bool is_marked)
 {
     bool has_uuids = *a->uuid && *b->uuid;
     bool has_keys = *a->key && *b->key;
@@ -79,8 +78,7 @@ line_read(FILE *file, const char *prefix, char *value, size_t size)
 {
     char line[LINE_SIZE];
 
-    if (!fgets(line, sizeof(line), file) ||
-        strncmp(line, prefix, strlen(prefix)) != 0) {
+    if (!fgets(line, sizeof(line), file) || strncmp(line, prefix, strlen(prefix)) != 0) {
         return false;
     }
     line[strcspn(line, "\r\n")] = '\0';
@@ -102,14 +100,10 @@ mu_identity_load(const char *directory, struct mu_identity *ret_identity)
         return false;
     }
     *ret_identity = (struct mu_identity){0};
-    is_read =
-        line_read(file, "uuid=", ret_identity->uuid,
-                  sizeof(ret_identity->uuid)) &&
-        line_read(file, "name=", ret_identity->name,
-                  sizeof(ret_identity->name)) &&
-        line_read(file, "key=", ret_identity->key, sizeof(ret_identity->key));
-    (void)line_read(file, "nodes=", ret_identity->nodes,
-                    sizeof(ret_identity->nodes));
+    is_read = line_read(file, "uuid=", ret_identity->uuid, sizeof(ret_identity->uuid)) &&
+              line_read(file, "name=", ret_identity->name, sizeof(ret_identity->name)) &&
+              line_read(file, "key=", ret_identity->key, sizeof(ret_identity->key));
+    (void)line_read(file, "nodes=", ret_identity->nodes, sizeof(ret_identity->nodes));
     (void)fclose(file);
     return is_read;
 }
@@ -122,29 +116,24 @@ mu_identity_store(const char *directory, const struct mu_identity *identity)
     int error;
     int fd;
 
-    if (mu_identity_load(directory, &stored) &&
-        strcmp(stored.uuid, identity->uuid) == 0 &&
-        strcmp(stored.name, identity->name) == 0 &&
-        strcmp(stored.key, identity->key) == 0 &&
+    if (mu_identity_load(directory, &stored) && strcmp(stored.uuid, identity->uuid) == 0 &&
+        strcmp(stored.name, identity->name) == 0 && strcmp(stored.key, identity->key) == 0 &&
         strcmp(stored.nodes, identity->nodes) == 0) {
         return;
     }
-    mu_text_format(text, sizeof(text), "uuid=%s\nname=%s\nkey=%s\nnodes=%s\n",
-                   identity->uuid, identity->name, identity->key,
-                   identity->nodes);
+    mu_text_format(text, sizeof(text), "uuid=%s\nname=%s\nkey=%s\nnodes=%s\n", identity->uuid,
+                   identity->name, identity->key, identity->nodes);
     fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    error =
-        fd < 0
-            ? -errno
-            : mu_store_file_write(
-                  fd, file_name,
-                  (struct mu_span){(const unsigned char *)text, strlen(text)});
+    error = fd < 0
+                ? -errno
+                : mu_store_file_write(fd, file_name,
+                                      (struct mu_span){(const unsigned char *)text, strlen(text)});
     if (fd >= 0) {
         (void)close(fd);
     }
     if (error) {
-        mu_log(MU_TRACE_WARNING, "cannot write \"%s/%s\": %s", directory,
-               file_name, strerror(-error));
+        mu_log(MU_TRACE_WARNING, "cannot write \"%s/%s\": %s", directory, file_name,
+               strerror(-error));
     }
 }
 
@@ -156,14 +145,12 @@ mu_identity_refresh(const char *directory, struct mu_identity *identity)
 }
 
 int
-mu_identity_bind(const char *directory, struct mu_identity *identity,
-                 struct mu_errbuf *err)
+mu_identity_bind(const char *directory, struct mu_identity *identity, struct mu_errbuf *err)
 {
     struct mu_identity stored;
 
     if (mu_retire_is_interrupted(directory)) {
-        mu_errbuf_set(err,
-                      "the stored state is left over from a previous cluster");
+        mu_errbuf_set(err, "the stored state is left over from a previous cluster");
         return -ESTALE;
     }
     key_read(identity);

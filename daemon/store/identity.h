@@ -26,8 +26,7 @@ struct mu_identity { /* A string is empty when it is not configured. */
 
 /* Fills in the key of 'identity' and binds 'directory' to that cluster. Returns
  * -ESTALE, with the reason, if the state in it must be retired instead. */
-MU_NODISCARD int mu_identity_bind(const char *directory,
-                                  struct mu_identity *identity,
+MU_NODISCARD int mu_identity_bind(const char *directory, struct mu_identity *identity,
                                   struct mu_errbuf *err);
 
 /* Rereads and stores the key. Call it only on a member of the cluster, where a
@@ -38,15 +37,13 @@ void mu_identity_refresh(const char *directory, struct mu_identity *identity);
  * or the name if there is neither a key nor a pair of UUIDs. If 'is_marked'
  * (pcs has not destroyed the cluster since), the name can change; so can the
  * key of a cluster without a UUID that keeps its name and nodes. */
-bool mu_identity_is_same(const struct mu_identity *a,
-                         const struct mu_identity *b, bool is_marked);
+bool mu_identity_is_same(const struct mu_identity *a, const struct mu_identity *b, bool is_marked);
 
 /* Reads the identity of 'directory'; false when it has none. */
 bool mu_identity_load(const char *directory, struct mu_identity *ret_identity);
 
 /* Makes 'identity' that of 'directory', unless it is already. A failure is
  * logged. */
-void mu_identity_store(const char *directory,
-                       const struct mu_identity *identity);
+void mu_identity_store(const char *directory, const struct mu_identity *identity);
 
 #endif /* MU_DAEMON_STORE_IDENTITY_H */

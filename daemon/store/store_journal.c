@@ -72,7 +72,8 @@ file_truncate(int fd, off_t offset)
 }
 
 static int
-file_create(struct mu_store_journal *journal, int directory, const char *name, struct mu_span blocks)
+file_create(struct mu_store_journal *journal, int directory, const char *name,
+            struct mu_span blocks)
 {
     int rc = mu_store_file_write(directory, name, blocks);
 
@@ -115,7 +116,8 @@ mu_store_journal_append(struct mu_store_journal *journal, int directory, const c
         return -ENOMEM;
     }
     blocks = (struct mu_span){data, blocks_size(bytes.size)};
-    rc = journal->fd < 0 ? file_create(journal, directory, name, blocks) : file_extend(journal, blocks);
+    rc = journal->fd < 0 ? file_create(journal, directory, name, blocks)
+                         : file_extend(journal, blocks);
     free(data);
     if (rc == 0 && journal->fd >= 0) {
         journal->end += (off_t)blocks.size;

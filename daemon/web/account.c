@@ -41,7 +41,7 @@ enum rights {
 /* Answers PAM's questions: what is not shown while it is typed is the password. */
 static int
 on_pam_conversation(int count, const struct pam_message **messages,
-         struct pam_response **ret_answers, void *password)
+                    struct pam_response **ret_answers, void *password)
 {
     struct pam_response *answers = calloc((size_t)count, sizeof(*answers));
 
@@ -108,8 +108,8 @@ mu_web_account_become(struct mu_web_account *account)
     struct mu_nss_user user;
 
     explicit_bzero(account->hash, sizeof(account->hash));
-    return mu_nss_find_user(account->name, &user) && user.uid != 0 &&
-           mu_nss_become(&user) == 0 && setuid(0) < 0;
+    return mu_nss_find_user(account->name, &user) && user.uid != 0 && mu_nss_become(&user) == 0 &&
+           setuid(0) < 0;
 }
 
 static bool
@@ -144,8 +144,8 @@ find_own_rights(void)
         free(text);
         return is_denied ? RIGHTS_NONE : RIGHTS_SOME;
     }
-    if (is_in_group(MU_GROUP_CHANGE) ||
-        is_in_group(MU_GROUP_PACEMAKER) || is_in_group(MU_GROUP_VIEW)) {
+    if (is_in_group(MU_GROUP_CHANGE) || is_in_group(MU_GROUP_PACEMAKER) ||
+        is_in_group(MU_GROUP_VIEW)) {
         return RIGHTS_SOME;
     }
     return error == -EACCES ? RIGHTS_NONE : RIGHTS_UNKNOWN;
@@ -161,8 +161,7 @@ find_rights(struct mu_web_account *account)
         _exit(mu_web_account_become(account) ? (int)find_own_rights() : RIGHTS_NONE);
     }
     status = mu_spawn_exit_status(mu_spawn_wait(pid, MU_SPAWN_NO_TIMEOUT));
-    return status == RIGHTS_SOME || status == RIGHTS_UNKNOWN ? (enum rights)status
-                                                             : RIGHTS_NONE;
+    return status == RIGHTS_SOME || status == RIGHTS_UNKNOWN ? (enum rights)status : RIGHTS_NONE;
 }
 
 /* ---- Login and session -------------------------------------------------------------- */

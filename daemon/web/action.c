@@ -43,6 +43,7 @@ struct row {
     struct field fields[FIELDS_COUNT_MAX + 1];
 };
 
+/* clang-format off */
 #define NO_FIELDS {0}
 #define NAME(name) {.key = (name), .kind = KIND_NAME, .is_required = true}
 #define NAMES(name) {.key = (name), .kind = KIND_NAMES, .is_required = true}
@@ -55,6 +56,7 @@ struct row {
 #define FLAG(name, word) {.key = (name), .kind = KIND_FLAG, .option = (word)}
 #define INPUT(name) {.key = (name), .kind = KIND_INPUT, .is_required = true}
 #define ACTION(verb, effect, command, ...) {verb, EFFECT_##effect, command, {__VA_ARGS__}},
+/* clang-format on */
 
 static const struct row rows[] = {
 #include "daemon/web/action.def"
@@ -215,9 +217,12 @@ add_message(struct mu_web_action *action, const struct row *row, const json_t *r
     if (json_string_length(message) > 0) {
         return add_literal(action, "-m") && add_literal(action, json_string_value(message));
     }
-    mu_text_format(text, sizeof(text), "%s%s%s%s%s (web interface)", row->verb,
-                   resource ? " " : "", resource ? resource : "",
-                   !node ? "" : resource ? " to " : " ", node ? node : "");
+    mu_text_format(text, sizeof(text), "%s%s%s%s%s (web interface)", row->verb, resource ? " " : "",
+                   resource ? resource : "",
+                   !node      ? ""
+                   : resource ? " to "
+                              : " ",
+                   node ? node : "");
     return (!message || json_is_null(message) || json_is_string(message)) &&
            add_literal(action, "-m") && add_literal(action, text);
 }
@@ -273,8 +278,10 @@ mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_
     }
     key = find_undeclared(row, request);
     if (key) {
-        mu_errbuf_set(err, "invalid request: action \"%s\" has no field \"%s\"; see "
-                           "muster-web-api(7)", verb, is_name(key) ? key : "?");
+        mu_errbuf_set(err,
+                      "invalid request: action \"%s\" has no field \"%s\"; see "
+                      "muster-web-api(7)",
+                      verb, is_name(key) ? key : "?");
         return -EINVAL;
     }
     memset(ret_action, 0, sizeof(*ret_action));

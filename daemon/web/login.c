@@ -33,8 +33,8 @@
 #include "sys/spawn.h"
 
 enum {
-    LOGIN_S = 60,      /* For the name, the password and PAM. */
-    REQUEST_S = 700,   /* For one request, a move of ten minutes among them. */
+    LOGIN_S = 60,    /* For the name, the password and PAM. */
+    REQUEST_S = 700, /* For one request, a move of ten minutes among them. */
     LOGIN_SIZE_MAX = 8192,
     REQUEST_SIZE_MAX = MU_WEB_ACTION_REQUEST_SIZE_MAX,
     IDLE_CHECK_MS = 15 * 1000,
@@ -158,13 +158,11 @@ daemon_request(int fd, const json_t *question)
     text = json_dumps(question, JSON_COMPACT);
     error = text ? mu_connection_open(NULL, ASK_MS, &daemon, &err) : -ENOMEM;
     if (!error) {
-        error = mu_connection_request(daemon, text, ASK_MS, &answer,
-                                      &err);
+        error = mu_connection_request(daemon, text, ASK_MS, &answer, &err);
     }
     mu_connection_close(daemon);
     free(text);
-    error = error ? refuse(fd, error, err.text)
-                  : frame_write(fd, answer, strlen(answer));
+    error = error ? refuse(fd, error, err.text) : frame_write(fd, answer, strlen(answer));
     free(answer);
     return error;
 }
@@ -196,10 +194,10 @@ action_run(int fd, json_t *request)
                       "check the cluster status before you retry");
     }
     messages = json_loadb(text_repair(answer.out, answer.out_size), answer.out_size,
-                      JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
-    error = answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code",
-                                       answer.code, "answer", messages ? messages : json_null(),
-                                       "said", text_repair(answer.messages, strlen(answer.messages))));
+                          JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+    error = answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code", answer.code,
+                                       "answer", messages ? messages : json_null(), "said",
+                                       text_repair(answer.messages, strlen(answer.messages))));
     free(answer.out);
     free(answer.messages);
     return error;
@@ -275,8 +273,8 @@ log_in(struct mu_web_account *account)
         request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
     }
     explicit_bzero(request_text, LOGIN_SIZE_MAX);
-    is_admitted = json_unpack(request, "{s:s, s:s, s:s}", "user", &user, "password",
-                              &password, "from", &from) == 0 &&
+    is_admitted = json_unpack(request, "{s:s, s:s, s:s}", "user", &user, "password", &password,
+                              "from", &from) == 0 &&
                   mu_web_account_log_in(user, password, from, account);
     if (password) {
         explicit_bzero(password, strlen(password));
@@ -286,8 +284,7 @@ log_in(struct mu_web_account *account)
         (void)refuse(STDIN_FILENO, -EACCES, denied);
         return -EACCES;
     }
-    return answer_write(STDIN_FILENO,
-                        json_pack("{s:{s:s}}", "result", "user", account->name));
+    return answer_write(STDIN_FILENO, json_pack("{s:{s:s}}", "result", "user", account->name));
 }
 
 int

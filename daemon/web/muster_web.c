@@ -125,8 +125,7 @@ options_validate(const struct options *options)
     if (!options->certificate != !options->key) {
         return "--certificate and --key must be used together";
     }
-    if (options->page && !options->certificate &&
-        !mu_web_server_is_local(options->page)) {
+    if (options->page && !options->certificate && !mu_web_server_is_local(options->page)) {
         return "TLS is required on a non-loopback address, to protect "
                "passwords; specify --certificate and --key, or use --page "
                "127.0.0.1:7630 with an SSH tunnel";

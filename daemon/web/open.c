@@ -16,11 +16,11 @@ respond_text(const struct mu_web_request *request, unsigned status, const char *
     char *line = NULL;
     int size = asprintf(&line, "%s\n", text);
 
-    return mu_web_server_answer(
-        request, &(struct mu_web_answer){.status = status,
-                                         .type = "text/plain; charset=utf-8",
-                                         .text = size < 0 ? NULL : line,
-                                         .size = size < 0 ? 0 : (size_t)size});
+    return mu_web_server_answer(request,
+                                &(struct mu_web_answer){.status = status,
+                                                        .type = "text/plain; charset=utf-8",
+                                                        .text = size < 0 ? NULL : line,
+                                                        .size = size < 0 ? 0 : (size_t)size});
 }
 
 /* The query string of a health check. */
@@ -54,8 +54,7 @@ parameter_take(void *context, enum MHD_ValueKind kind, const char *name, const c
 }
 
 static enum MHD_Result
-answer_health(struct mu_web_watch *watch, const struct mu_web_request *request,
-              const char *node)
+answer_health(struct mu_web_watch *watch, const struct mu_web_request *request, const char *node)
 {
     static const unsigned statuses[] = {
         [MU_WEB_READY_YES] = MHD_HTTP_OK,
@@ -67,8 +66,8 @@ answer_health(struct mu_web_watch *watch, const struct mu_web_request *request,
     enum mu_web_ready_result word = MU_WEB_READY_NO;
     char text[MU_WEB_READY_TEXT_SIZE];
 
-    (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND,
-                                    parameter_take, &query);
+    (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND, parameter_take,
+                                    &query);
     if (!query.error && query.question.role && !query.question.resource) {
         query.error = "missing parameter: role requires resource=RESOURCE";
     }
@@ -92,12 +91,11 @@ answer_metrics(struct mu_web_watch *watch, const struct mu_web_request *request)
         return respond_text(request, MHD_HTTP_SERVICE_UNAVAILABLE, why);
     }
     return mu_web_server_answer(
-        request, &(struct mu_web_answer){
-                     .status = MHD_HTTP_OK,
-                     .type = "application/openmetrics-text; version=1.0.0; "
-                             "charset=utf-8",
-                     .text = text,
-                     .size = size});
+        request, &(struct mu_web_answer){.status = MHD_HTTP_OK,
+                                         .type = "application/openmetrics-text; version=1.0.0; "
+                                                 "charset=utf-8",
+                                         .text = text,
+                                         .size = size});
 }
 
 static const char health[] = "/health";
@@ -117,8 +115,8 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0 &&
         strcmp(request->method, "OPTIONS") != 0) {
         return respond_text(request, MHD_HTTP_METHOD_NOT_ALLOWED,
-                   "method not allowed; use GET, HEAD "
-                   "or OPTIONS");
+                            "method not allowed; use GET, HEAD "
+                            "or OPTIONS");
     }
     if (strcmp(request->path, "/metrics") == 0) {
         return answer_metrics(context, request);
@@ -129,6 +127,6 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
         return answer_health(context, request, *node ? node + 1 : node);
     }
     return respond_text(request, MHD_HTTP_NOT_FOUND,
-               "not found; use /metrics or "
-               "/health/NODE");
+                        "not found; use /metrics or "
+                        "/health/NODE");
 }

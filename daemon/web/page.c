@@ -15,7 +15,9 @@ struct library {
     const char *files[2]; /* A copy in Muster's directory, then the distribution's file. */
 };
 
+/* clang-format off */
 #define LIBRARY(name, file) {"/library/" name, {LIBRARY_DIRECTORY "/" name, file}}
+/* clang-format on */
 
 static const struct library libraries[] = {
     LIBRARY("chart.min.js", "/usr/share/javascript/chart.js/chart.min.js"),

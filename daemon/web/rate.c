@@ -20,8 +20,7 @@ row_get(struct mu_web_rate *rate, const char *address, int64_t now_ms)
             oldest = row;
         }
     }
-    *oldest = (struct mu_web_rate_row){.at_ms = now_ms,
-                                       .tokens_milli = rate->tokens_max * 1000};
+    *oldest = (struct mu_web_rate_row){.at_ms = now_ms, .tokens_milli = rate->tokens_max * 1000};
     mu_text_format(oldest->address, sizeof(oldest->address), "%s", address);
     return oldest;
 }

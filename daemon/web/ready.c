@@ -60,7 +60,7 @@ has_role_on_node(const json_t *one, const char *node, const char *role)
 /* A clone needs one local instance; a group needs all of its members. */
 static enum mu_web_ready_result
 evaluate_resource(const json_t *resources, const struct mu_web_ready_query *question,
-               const char *role)
+                  const char *role)
 {
     enum mu_web_ready_result word = MU_WEB_READY_UNKNOWN;
     const json_t *one;
@@ -95,22 +95,18 @@ evaluate_resource(const json_t *resources, const struct mu_web_ready_query *ques
 }
 
 enum mu_web_ready_result
-mu_web_ready_evaluate(const json_t *status,
-                    const struct mu_web_ready_query *question,
-                    char text[MU_WEB_READY_TEXT_SIZE])
+mu_web_ready_evaluate(const json_t *status, const struct mu_web_ready_query *question,
+                      char text[MU_WEB_READY_TEXT_SIZE])
 {
     const json_t *cluster = json_object_get(status, "cluster");
-    const json_t *node =
-        find_by_field(json_object_get(status, "nodes"), "name", question->node);
+    const json_t *node = find_by_field(json_object_get(status, "nodes"), "name", question->node);
     const char *role = question->role ? question->role : "started";
     enum mu_web_ready_result word;
 
-    if (!mu_text_is_id(role) || (strcmp(role, "started") != 0 &&
-                                 strcmp(role, "promoted") != 0 &&
+    if (!mu_text_is_id(role) || (strcmp(role, "started") != 0 && strcmp(role, "promoted") != 0 &&
                                  strcmp(role, "unpromoted") != 0)) {
-        mu_text_format(
-            text, MU_WEB_READY_TEXT_SIZE,
-            "invalid role; expected started, promoted or unpromoted");
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
+                       "invalid role; expected started, promoted or unpromoted");
         return MU_WEB_READY_WRONG;
     }
     if (!node && mu_field_is_true(status, "nodes_hidden")) {
@@ -125,8 +121,7 @@ mu_web_ready_evaluate(const json_t *status,
         return MU_WEB_READY_UNKNOWN;
     }
     if (!mu_field_is_true(cluster, "quorate")) {
-        mu_text_format(text, MU_WEB_READY_TEXT_SIZE,
-                       "this partition has no quorum");
+        mu_text_format(text, MU_WEB_READY_TEXT_SIZE, "this partition has no quorum");
         return MU_WEB_READY_NO;
     }
     if (!mu_field_is_true(node, "online") || mu_field_is_true(node, "unclean")) {

@@ -27,9 +27,8 @@ struct mu_web_ready_query {
 };
 
 /* Answers 'question', with a message in 'text'. */
-enum mu_web_ready_result
-mu_web_ready_evaluate(const json_t *status,
-                    const struct mu_web_ready_query *question,
-                    char text[MU_WEB_READY_TEXT_SIZE]);
+enum mu_web_ready_result mu_web_ready_evaluate(const json_t *status,
+                                               const struct mu_web_ready_query *question,
+                                               char text[MU_WEB_READY_TEXT_SIZE]);
 
 #endif /* MU_DAEMON_WEB_READY_H */

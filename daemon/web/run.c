@@ -20,11 +20,10 @@ static int
 run(const char *const *words, int64_t timeout_ms, const int fds[3], int *ret_code)
 {
     const char *argv[MU_WEB_RUN_WORDS_MAX + 2] = {"muster"};
-    const struct mu_spawn spawn = {.argv = argv,
-                                   .options = {.resets_signals = true,
-                                               .stdin_fd = fds[0],
-                                               .stdout_fd = fds[1],
-                                               .stderr_fd = fds[2]}};
+    const struct mu_spawn spawn = {
+        .argv = argv,
+        .options = {
+            .resets_signals = true, .stdin_fd = fds[0], .stdout_fd = fds[1], .stderr_fd = fds[2]}};
     int status;
 
     for (unsigned i = 0; words[i]; i++) {

@@ -23,10 +23,10 @@ enum {
     CONNECTIONS_COUNT_MAX = MU_WEB_SERVER_CONNECTIONS_MAX,
     /* MHD_HTTP_CONTENT_TOO_LARGE needs libmicrohttpd 0.9.74. */
     HTTP_CONTENT_TOO_LARGE = 413,
-    STILL_S = 30,              /* Nothing moves on a connection. */
-    REQUEST_MS = 20 * 1000,    /* From the first byte of a request to its last. */
+    STILL_S = 30,               /* Nothing moves on a connection. */
+    REQUEST_MS = 20 * 1000,     /* From the first byte of a request to its last. */
     ANSWER_MS = 15 * 60 * 1000, /* From there to the last byte of its answer. */
-    MEMORY_SIZE = 16 * 1024,   /* For the head of a request. */
+    MEMORY_SIZE = 16 * 1024,    /* For the head of a request. */
     STACK_SIZE = 256 * 1024,
     BODIES_SIZE_MAX = 8 << 20, /* Of all large bodies together. */
     REQUESTS_BURST = 200,
@@ -72,8 +72,7 @@ deadline_set(struct MHD_Connection *connection, int64_t after_ms)
 
     if (place) {
         __atomic_store_n(&place->deadline_ms,
-                         after_ms < 0 ? INT64_MAX : mu_clock_now().ms + after_ms,
-                         __ATOMIC_RELAXED);
+                         after_ms < 0 ? INT64_MAX : mu_clock_now().ms + after_ms, __ATOMIC_RELAXED);
     }
 }
 
@@ -126,7 +125,7 @@ connections_evict(struct mu_web_server *server)
 
 static void
 on_connection_change(void *user, struct MHD_Connection *connection, void **context,
-                   enum MHD_ConnectionNotificationCode code)
+                     enum MHD_ConnectionNotificationCode code)
 {
     struct mu_web_server *server = user;
     const union MHD_ConnectionInfo *info =
@@ -188,11 +187,10 @@ refuse(const struct mu_web_request *request, unsigned status, const char *why)
 {
     char *text = strdup(why);
 
-    return mu_web_server_answer(request,
-                                &(struct mu_web_answer){.status = status,
-                                                        .type = "text/plain",
-                                                        .text = text,
-                                                        .size = text ? strlen(text) : 0});
+    return mu_web_server_answer(request, &(struct mu_web_answer){.status = status,
+                                                                 .type = "text/plain",
+                                                                 .text = text,
+                                                                 .size = text ? strlen(text) : 0});
 }
 
 static bool
@@ -241,7 +239,7 @@ body_reserve(struct mu_web_server *server, struct body_buffer *body_buffer, size
 /* Reserves the announced size at once, so that bodies do not each get half of what they need. */
 static void
 body_append(struct mu_web_server *server, const struct mu_web_request *request,
-           struct body_buffer *body_buffer, struct mu_span data)
+            struct body_buffer *body_buffer, struct mu_span data)
 {
     const char *length =
         MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, "Content-Length");
@@ -252,7 +250,8 @@ body_append(struct mu_web_server *server, const struct mu_web_request *request,
     }
     size = size > body_buffer->size + data.size ? size : body_buffer->size + data.size;
     body_buffer->is_too_long = size > body_buffer->size_max;
-    body_buffer->is_over_budget = !body_buffer->is_too_long && !body_reserve(server, body_buffer, (size_t)size);
+    body_buffer->is_over_budget =
+        !body_buffer->is_too_long && !body_reserve(server, body_buffer, (size_t)size);
     if (!body_buffer->is_too_long && !body_buffer->is_over_budget) {
         memcpy(body_buffer->body + body_buffer->size, data.data, data.size);
         body_buffer->size += data.size;
@@ -261,7 +260,7 @@ body_append(struct mu_web_server *server, const struct mu_web_request *request,
 
 static enum MHD_Result
 body_deliver(struct mu_web_server *server, const struct mu_web_request *request,
-               const struct body_buffer *body_buffer)
+             const struct body_buffer *body_buffer)
 {
     const struct mu_web_server_options *options = &server->options;
     char text[160];
@@ -289,9 +288,8 @@ body_deliver(struct mu_web_server *server, const struct mu_web_request *request,
 /* Called for the head, for each part of the body, and at the end. */
 static enum MHD_Result
 /* NOLINTNEXTLINE(readability-function-size): the library's type. */
-on_request(void *user, struct MHD_Connection *connection, const char *path,
-              const char *method, const char *version, const char *data, size_t *size,
-              void **context)
+on_request(void *user, struct MHD_Connection *connection, const char *path, const char *method,
+           const char *version, const char *data, size_t *size, void **context)
 {
     struct mu_web_server *server = user;
     struct mu_web_request request = {connection, method, path, "", ""};
@@ -304,7 +302,8 @@ on_request(void *user, struct MHD_Connection *connection, const char *path,
         return *context ? MHD_YES : MHD_NO;
     }
     if (*size > 0) {
-        body_append(server, &request, body_buffer, (struct mu_span){(const unsigned char *)data, *size});
+        body_append(server, &request, body_buffer,
+                    (struct mu_span){(const unsigned char *)data, *size});
         *size = 0;
         return MHD_YES;
     }
@@ -316,7 +315,7 @@ on_request(void *user, struct MHD_Connection *connection, const char *path,
 
 static void
 on_request_completed(void *user, struct MHD_Connection *connection, void **context,
-             enum MHD_RequestTerminationCode code)
+                     enum MHD_RequestTerminationCode code)
 {
     struct body_buffer *body_buffer = *context;
 
@@ -349,8 +348,7 @@ mu_web_server_send(const struct mu_web_request *request, struct MHD_Response *re
                                                        : "no-store");
     (void)MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
     for (unsigned i = 0; answer->headers && answer->headers[i]; i += 2) {
-        (void)MHD_add_response_header(response, answer->headers[i],
-                                      answer->headers[i + 1]);
+        (void)MHD_add_response_header(response, answer->headers[i], answer->headers[i + 1]);
     }
     result = MHD_queue_response(request->connection, answer->status, response);
     MHD_destroy_response(response);
@@ -358,8 +356,7 @@ mu_web_server_send(const struct mu_web_request *request, struct MHD_Response *re
 }
 
 enum MHD_Result
-mu_web_server_answer(const struct mu_web_request *request,
-                     const struct mu_web_answer *answer)
+mu_web_server_answer(const struct mu_web_request *request, const struct mu_web_answer *answer)
 {
     struct MHD_Response *response = MHD_create_response_from_buffer(
         answer->text ? answer->size : 0, answer->text,
@@ -379,8 +376,7 @@ static struct addrinfo *
 address_read(const char *text)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                                  .ai_flags = AI_PASSIVE | AI_NUMERICHOST |
-                                              AI_NUMERICSERV};
+                                   .ai_flags = AI_PASSIVE | AI_NUMERICHOST | AI_NUMERICSERV};
     struct addrinfo *found = NULL;
     const char *colon = strrchr(text, ':');
     char host[64];
@@ -469,16 +465,15 @@ daemon_start(struct mu_web_server *server, int fd)
         MHD_OPTION_CONNECTION_LIMIT, options->connections_count_max,
         MHD_OPTION_PER_IP_CONNECTION_LIMIT,
         options->is_vital ? 0 : options->connections_count_max * 3 / 4,
-        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)STILL_S,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)MEMORY_SIZE,
-        MHD_OPTION_THREAD_STACK_SIZE, (size_t)STACK_SIZE, MHD_OPTION_NOTIFY_CONNECTION,
-        on_connection_change, server, MHD_OPTION_NOTIFY_COMPLETED, on_request_completed, server,
-        MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)STILL_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)MEMORY_SIZE, MHD_OPTION_THREAD_STACK_SIZE, (size_t)STACK_SIZE,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection_change, server, MHD_OPTION_NOTIFY_COMPLETED,
+        on_request_completed, server, MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
 }
 
 int
-mu_web_server_new(const struct mu_web_server_options *options,
-                  struct mu_web_server **ret_server, struct mu_errbuf *err)
+mu_web_server_new(const struct mu_web_server_options *options, struct mu_web_server **ret_server,
+                  struct mu_errbuf *err)
 {
     struct mu_web_server *server = calloc(1, sizeof(*server));
     int fd = server ? listen_at(options->address, err) : -ENOMEM;
@@ -495,10 +490,8 @@ mu_web_server_new(const struct mu_web_server_options *options,
     }
     (void)pthread_mutex_init(&server->lock, NULL);
     server->daemon = daemon_start(server, fd);
-    if (!server->daemon ||
-        mu_thread_start(sweep_run, server, MU_THREAD_STACK_NORMAL) != 0) {
-        mu_errbuf_set(err, "cannot start the HTTP server on %s%s",
-                      options->address,
+    if (!server->daemon || mu_thread_start(sweep_run, server, MU_THREAD_STACK_NORMAL) != 0) {
+        mu_errbuf_set(err, "cannot start the HTTP server on %s%s", options->address,
                       options->certificate ? "; check that the key matches the "
                                              "certificate"
                                            : "");

@@ -51,8 +51,7 @@ struct mu_web_server_options {
 
 /* Begins to serve. 0, or negative errno with a message. */
 MU_NODISCARD int mu_web_server_new(const struct mu_web_server_options *options,
-                                   struct mu_web_server **ret_server,
-                                   struct mu_errbuf *err);
+                                   struct mu_web_server **ret_server, struct mu_errbuf *err);
 
 /* Returns whether 'address' can be reached from this machine alone. */
 bool mu_web_server_is_local(const char *address);

@@ -63,8 +63,7 @@ static bool
 is_alive(const struct session *session)
 {
     char byte;
-    ssize_t count =
-        recv(mu_connection_get_fd(session->process), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+    ssize_t count = recv(mu_connection_get_fd(session->process), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
 
     return count > 0 || (count < 0 && errno != ECONNRESET);
 }
@@ -76,8 +75,7 @@ sessions_expire(struct mu_web_sessions *session_table, int64_t now_ms)
         struct session *session = &session_table->sessions[i];
 
         if (session->process && (now_ms - session->asked_ms >= SILENCE_MS ||
-                                 now_ms - session->began_ms >= SESSION_MS ||
-                                 !is_alive(session))) {
+                                 now_ms - session->began_ms >= SESSION_MS || !is_alive(session))) {
             session_end(session);
         }
     }
@@ -172,10 +170,8 @@ session_start(struct mu_web_sessions *session_table, struct mu_connection *proce
         free_one = session_evict(session_table);
     }
     if (free_one) {
-        *free_one = (struct session){.process = process,
-                                     .web_user = *web_user,
-                                     .began_ms = now_ms,
-                                     .asked_ms = now_ms};
+        *free_one = (struct session){
+            .process = process, .web_user = *web_user, .began_ms = now_ms, .asked_ms = now_ms};
     }
     (void)pthread_mutex_unlock(&session_table->lock);
     return free_one ? 0 : -EAGAIN;
@@ -204,18 +200,17 @@ answer_read(const char *text, struct mu_web_user *web_user, struct mu_errbuf *er
 
 int
 mu_web_sessions_log_in(struct mu_web_sessions *session_table, const json_t *request,
-                      struct mu_web_user *ret_user, struct mu_errbuf *err)
+                       struct mu_web_user *ret_user, struct mu_errbuf *err)
 {
     struct mu_web_user web_user = {0};
     struct mu_connection *process = NULL;
     char *text = json_dumps(request, JSON_COMPACT);
     char *answer = NULL;
-    int error = text ? mu_connection_open(session_table->socket, CONNECT_MS, &process, err)
-                     : -ENOMEM;
+    int error =
+        text ? mu_connection_open(session_table->socket, CONNECT_MS, &process, err) : -ENOMEM;
 
     if (!error) {
-        error = mu_connection_request(process, text, LOGIN_MS, &answer,
-                                      err);
+        error = mu_connection_request(process, text, LOGIN_MS, &answer, err);
     }
     if (error) {
         mu_errbuf_set(err, "the login service is unavailable; on the node, run "
@@ -298,7 +293,7 @@ socket_pass(int to, int fd)
 /* Returns a new socket that is connected to the session's process. */
 static int
 process_connect(struct mu_web_sessions *session_table, const struct mu_web_user *web_user,
-              struct mu_connection **ret_ipc)
+                struct mu_connection **ret_ipc)
 {
     int ends[2];
     const struct session *session;
@@ -323,7 +318,7 @@ process_connect(struct mu_web_sessions *session_table, const struct mu_web_user 
 
 int
 mu_web_sessions_request(struct mu_web_sessions *session_table, const struct mu_web_user *web_user,
-                    const char *request, char **ret_answer, struct mu_errbuf *err)
+                        const char *request, char **ret_answer, struct mu_errbuf *err)
 {
     struct mu_connection *ipc = NULL;
     int error = process_connect(session_table, web_user, &ipc);

@@ -35,9 +35,8 @@ struct mu_web_sessions *mu_web_sessions_new(const char *socket);
 /* Begins a session for {"user": ..., "password": ..., "from": ...}. 0, -EACCES, or
  * another negative errno, with a message. */
 MU_NODISCARD int mu_web_sessions_log_in(struct mu_web_sessions *session_table,
-                                       const json_t *request,
-                                       struct mu_web_user *ret_user,
-                                       struct mu_errbuf *err);
+                                        const json_t *request, struct mu_web_user *ret_user,
+                                        struct mu_errbuf *err);
 
 /* Finds the user whose session has 'secret'. */
 MU_NODISCARD bool mu_web_sessions_find(struct mu_web_sessions *session_table, const char *secret,
@@ -46,12 +45,11 @@ MU_NODISCARD bool mu_web_sessions_find(struct mu_web_sessions *session_table, co
 /* Has the session's process execute 'request'. It and '*ret_answer', which is on the heap, are JSON
  * text. 0 or negative errno, with a message. */
 MU_NODISCARD int mu_web_sessions_request(struct mu_web_sessions *session_table,
-                                     const struct mu_web_user *web_user,
-                                     const char *request, char **ret_answer,
-                                     struct mu_errbuf *err);
+                                         const struct mu_web_user *web_user, const char *request,
+                                         char **ret_answer, struct mu_errbuf *err);
 
 /* Closes the user's session. */
 void mu_web_sessions_log_out(struct mu_web_sessions *session_table,
-                           const struct mu_web_user *web_user);
+                             const struct mu_web_user *web_user);
 
 #endif /* MU_DAEMON_WEB_SESSION_H */

@@ -29,7 +29,7 @@ enum {
 struct mu_web_site {
     struct mu_web_sessions *session_table;
     struct mu_web_watch *watch;
-    pthread_mutex_t lock; /* Of the rates. */
+    pthread_mutex_t lock;        /* Of the rates. */
     struct mu_web_rate logins;   /* By address. */
     struct mu_web_rate requests; /* By user. */
 };
@@ -38,8 +38,7 @@ struct route {
     const char *path;
     const char *method;
     bool is_for_all; /* Else a session is needed. */
-    enum MHD_Result (*answer)(struct mu_web_site *site,
-                              const struct mu_web_request *request,
+    enum MHD_Result (*answer)(struct mu_web_site *site, const struct mu_web_request *request,
                               const struct mu_web_user *web_user);
 };
 
@@ -51,8 +50,7 @@ send_text(const struct mu_web_request *request, unsigned status, char *text,
           const char *const *headers)
 {
     return mu_web_server_answer(
-        request, &(struct mu_web_answer){.status = text ? status
-                                                        : MHD_HTTP_INTERNAL_SERVER_ERROR,
+        request, &(struct mu_web_answer){.status = text ? status : MHD_HTTP_INTERNAL_SERVER_ERROR,
                                          .type = "application/json",
                                          .text = text,
                                          .size = text ? strlen(text) : 0,
@@ -73,15 +71,14 @@ send_json(const struct mu_web_request *request, unsigned status, json_t *json,
 static enum MHD_Result
 send_error(const struct mu_web_request *request, unsigned status, const char *text)
 {
-    return send_json(request, status, json_pack("{s:{s:s}}", "error", "text", text),
-                     NULL);
+    return send_json(request, status, json_pack("{s:{s:s}}", "error", "text", text), NULL);
 }
 
 static const char log_in_first[] = "authentication required";
 
 static enum MHD_Result
 forward_request_text(const struct mu_web_site *site, const struct mu_web_request *request,
-              const struct mu_web_user *web_user, const char *question)
+                     const struct mu_web_user *web_user, const char *question)
 {
     struct mu_errbuf err = {0};
     struct mu_web_user current;
@@ -100,7 +97,7 @@ forward_request_text(const struct mu_web_site *site, const struct mu_web_request
 /* Takes the reference to 'question', which is null if an argument was not UTF-8. */
 static enum MHD_Result
 forward_request(const struct mu_web_site *site, const struct mu_web_request *request,
-         const struct mu_web_user *web_user, json_t *question)
+                const struct mu_web_user *web_user, json_t *question)
 {
     char *text = json_dumps(question, JSON_COMPACT);
     enum MHD_Result result =
@@ -115,15 +112,13 @@ forward_request(const struct mu_web_site *site, const struct mu_web_request *req
 static const char *
 get_argument(const struct mu_web_request *request, const char *name)
 {
-    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND,
-                                       name);
+    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
 static const char *
 get_header(const struct mu_web_request *request, const char *name)
 {
-    const char *value =
-        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
+    const char *value = MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
 
     return value ? value : "";
 }
@@ -136,7 +131,7 @@ answer_hello(struct mu_web_site *site, const struct mu_web_request *request,
              const struct mu_web_user *web_user)
 {
     return forward_request(site, request, web_user,
-                    json_pack("{s:{s:s}}", "ask", "request", "hello"));
+                           json_pack("{s:{s:s}}", "ask", "request", "hello"));
 }
 
 static enum MHD_Result
@@ -144,7 +139,7 @@ answer_status(struct mu_web_site *site, const struct mu_web_request *request,
               const struct mu_web_user *web_user)
 {
     return forward_request(site, request, web_user,
-                    json_pack("{s:{s:s}}", "ask", "request", "status"));
+                           json_pack("{s:{s:s}}", "ask", "request", "status"));
 }
 
 static enum MHD_Result
@@ -152,8 +147,7 @@ answer_history(struct mu_web_site *site, const struct mu_web_request *request,
                const struct mu_web_user *web_user)
 {
     return forward_request(site, request, web_user,
-                    json_pack("{s:{s:s, s:i}}", "ask", "request", "history", "limit",
-                              60));
+                           json_pack("{s:{s:s, s:i}}", "ask", "request", "history", "limit", 60));
 }
 
 static enum MHD_Result
@@ -161,17 +155,17 @@ answer_timeline(struct mu_web_site *site, const struct mu_web_request *request,
                 const struct mu_web_user *web_user)
 {
     return forward_request(site, request, web_user,
-                    json_pack("{s:{s:s, s:s*}}", "ask", "request", "timeline", "id",
-                              get_argument(request, "id")));
+                           json_pack("{s:{s:s, s:s*}}", "ask", "request", "timeline", "id",
+                                     get_argument(request, "id")));
 }
 
 static enum MHD_Result
 answer_why(struct mu_web_site *site, const struct mu_web_request *request,
            const struct mu_web_user *web_user)
 {
-    return forward_request(site, request, web_user,
-                    json_pack("{s:s, s:s*}", "do", "why", "resource",
-                              get_argument(request, "resource")));
+    return forward_request(
+        site, request, web_user,
+        json_pack("{s:s, s:s*}", "do", "why", "resource", get_argument(request, "resource")));
 }
 
 static enum MHD_Result
@@ -183,7 +177,7 @@ answer_audit(struct mu_web_site *site, const struct mu_web_request *request,
 
 static enum MHD_Result
 answer_current_user(struct mu_web_site *site, const struct mu_web_request *request,
-          const struct mu_web_user *web_user)
+                    const struct mu_web_user *web_user)
 {
     static const char question[] = "{\"ask\":{\"request\":\"hello\"}}";
     struct mu_web_user current;
@@ -253,8 +247,8 @@ answer_events(struct mu_web_site *site, const struct mu_web_request *request,
     if (seen) {
         stream->seen = strtoull(seen, NULL, 10);
     }
-    response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_SIZE,
-                                                 stream_read, stream, stream_free);
+    response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_SIZE, stream_read,
+                                                 stream, stream_free);
     if (!response) {
         free(stream);
         return MHD_NO;
@@ -310,8 +304,7 @@ cookie_name(const struct mu_web_request *request, char name[COOKIE_NAME_SIZE])
 static const char *
 cookie_end(const struct mu_web_request *request)
 {
-    return MHD_get_connection_info(request->connection,
-                                   MHD_CONNECTION_INFO_GNUTLS_SESSION)
+    return MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)
                ? "; Path=/; HttpOnly; SameSite=Strict; Secure"
                : "; Path=/; HttpOnly; SameSite=Strict";
 }
@@ -361,16 +354,15 @@ answer_login(struct mu_web_site *site, const struct mu_web_request *request,
         return send_error(request, MHD_HTTP_TOO_MANY_REQUESTS,
                           "too many login attempts; try again in a minute");
     }
-    login = json_pack("{s:O, s:O, s:s}", "user", user, "password", password, "from",
-                      request->address);
+    login =
+        json_pack("{s:O, s:O, s:s}", "user", user, "password", password, "from", request->address);
     error = mu_web_sessions_log_in(site->session_table, login, &entered, &err);
     wipe_secret(password);
     json_decref(login);
     json_decref(body);
     if (error) {
         return send_error(request,
-                          error == -EACCES ? MHD_HTTP_FORBIDDEN
-                                           : MHD_HTTP_SERVICE_UNAVAILABLE,
+                          error == -EACCES ? MHD_HTTP_FORBIDDEN : MHD_HTTP_SERVICE_UNAVAILABLE,
                           err.text);
     }
     return send_session(request, &entered, wants_token);
@@ -392,7 +384,7 @@ answer_logout(struct mu_web_site *site, const struct mu_web_request *request,
 
 static enum MHD_Result
 answer_action(struct mu_web_site *site, const struct mu_web_request *request,
-          const struct mu_web_user *web_user)
+              const struct mu_web_user *web_user)
 {
     /* Parsing multiplies the size of a body, so a large one is left to the user's process. */
     bool is_large = strnlen(request->body, MU_WEB_SERVER_BODY_SIZE + 1) > MU_WEB_SERVER_BODY_SIZE;
@@ -409,7 +401,7 @@ answer_action(struct mu_web_site *site, const struct mu_web_request *request,
 /* A read-only request of muster-api(7). */
 static enum MHD_Result
 answer_api_request(struct mu_web_site *site, const struct mu_web_request *request,
-           const struct mu_web_user *web_user)
+                   const struct mu_web_user *web_user)
 {
     json_t *body = json_loads(request->body, JSON_REJECT_DUPLICATES, NULL);
 
@@ -465,7 +457,7 @@ find_by_token(struct mu_web_site *site, const char *token, struct mu_web_user *r
 
 static bool
 find_user(struct mu_web_site *site, const struct mu_web_request *request,
-            struct mu_web_user *ret_user)
+          struct mu_web_user *ret_user)
 {
     const char *cookie = cookie_value(request);
     const char *token = get_header(request, "X-Muster-Token");

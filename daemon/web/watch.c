@@ -26,7 +26,7 @@ enum {
     METRICS_WANTED_MS = 5 * 60 * 1000, /* After this time, scraping is assumed to have stopped. */
     METRICS_AGE_MS = 15 * 1000,        /* Some numbers change with time alone. */
     METRICS_PAUSE_MS = 1000,
-    METRICS_SHARE = 10, /* The pause after a run, as a multiple of its duration. */
+    METRICS_SHARE = 10,       /* The pause after a run, as a multiple of its duration. */
     METRICS_WAITERS_MAX = 16, /* More would take connections from health checks. */
 };
 
@@ -38,9 +38,9 @@ struct mu_web_watch {
 
     pthread_mutex_t status_lock; /* Protects the next five fields. */
     struct mu_connection *ipc;
-    json_t *status; /* Null: musterd does not answer, or refuses. */
+    json_t *status;                       /* Null: musterd does not answer, or refuses. */
     char trouble[MU_WEB_READY_TEXT_SIZE]; /* Why, then. */
-    char node[256]; /* Ours. */
+    char node[256];                       /* Ours. */
     int64_t status_ms;
 
     char *metrics; /* Null: none. */
@@ -162,8 +162,8 @@ events_follow(struct mu_web_watch *watch, struct mu_connection *ipc)
             }
             check_ms = monotonic_ms() + ACCESS_CHECK_MS;
         }
-        error = mu_connection_next_event(ipc, is_restricted ? RETRY_MS : ACCESS_CHECK_MS, &text,
-                                         &err);
+        error =
+            mu_connection_next_event(ipc, is_restricted ? RETRY_MS : ACCESS_CHECK_MS, &text, &err);
         free(text);
     }
 }
@@ -183,8 +183,7 @@ listen_run(void *user)
         int error = mu_connection_open(NULL, ASK_MS, &ipc, &err);
 
         if (!error) {
-            error = mu_connection_request(ipc, subscribe, ASK_MS,
-                                          &text, &err);
+            error = mu_connection_request(ipc, subscribe, ASK_MS, &text, &err);
         }
         if (!error && is_refusal(text)) {
             error = -EACCES;
@@ -217,8 +216,7 @@ request(struct mu_web_watch *watch, const char *question)
         error = mu_connection_open(NULL, ASK_MS, &watch->ipc, &err);
     }
     if (!error) {
-        error = mu_connection_request(watch->ipc, question, ASK_MS,
-                                      &text, &err);
+        error = mu_connection_request(watch->ipc, question, ASK_MS, &text, &err);
     }
     if (error) {
         mu_text_format(watch->trouble, sizeof(watch->trouble), "%s", err.text);
@@ -273,10 +271,8 @@ status_refresh(struct mu_web_watch *watch)
 }
 
 int
-mu_web_watch_ready(struct mu_web_watch *watch,
-                    const struct mu_web_ready_query *question,
-                    enum mu_web_ready_result *ret_word,
-                    char text[MU_WEB_READY_TEXT_SIZE])
+mu_web_watch_ready(struct mu_web_watch *watch, const struct mu_web_ready_query *question,
+                   enum mu_web_ready_result *ret_word, char text[MU_WEB_READY_TEXT_SIZE])
 {
     struct mu_web_ready_query asked = *question;
     int error = 0;
@@ -349,8 +345,7 @@ is_due(const struct mu_web_watch *watch, int64_t now_ms)
 
 /* Takes what the command has printed, if it has. */
 static void
-metrics_take(struct mu_web_watch *watch, struct mu_web_run_answer *answer,
-             uint64_t changes)
+metrics_take(struct mu_web_watch *watch, struct mu_web_run_answer *answer, uint64_t changes)
 {
     (void)pthread_mutex_lock(&watch->lock);
     free(watch->metrics);

@@ -21,15 +21,14 @@ struct mu_web_watch *mu_web_watch_new(void);
 
 /* Waits until something has changed since 'seen' (a former result; 0: any), at most
  * 'timeout_ms'. Returns the number of changes so far. */
-uint64_t mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen,
-                           int64_t timeout_ms);
+uint64_t mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen, int64_t timeout_ms);
 
 /* Answers a question about health; of the node "local" it is this one. -ENOTCONN when
  * musterd does not answer or refuses, with a message in 'text'. */
 MU_NODISCARD int mu_web_watch_ready(struct mu_web_watch *watch,
-                                     const struct mu_web_ready_query *question,
-                                     enum mu_web_ready_result *ret_word,
-                                     char text[MU_WEB_READY_TEXT_SIZE]);
+                                    const struct mu_web_ready_query *question,
+                                    enum mu_web_ready_result *ret_word,
+                                    char text[MU_WEB_READY_TEXT_SIZE]);
 
 /* Returns the newest metrics, on the heap; null when there are none or musterd does not
  * respond, with a message in 'text'. */

@@ -58,13 +58,10 @@ draft_number(struct draft *draft, const char *name, int64_t value)
 }
 
 static struct mu_alert_event
-draft_end(const struct draft *draft, enum mu_alert_kind kind,
-          enum mu_alert_severity severity)
+draft_end(const struct draft *draft, enum mu_alert_kind kind, enum mu_alert_severity severity)
 {
-    return (struct mu_alert_event){.kind = kind,
-                                   .severity = severity,
-                                   .facts = draft->facts,
-                                   .facts_count = draft->count};
+    return (struct mu_alert_event){
+        .kind = kind, .severity = severity, .facts = draft->facts, .facts_count = draft->count};
 }
 
 static struct mu_alert_event *
@@ -108,8 +105,7 @@ was_member(const struct mu_alert_seen *seen, uint32_t node_id, uint32_t *at)
 }
 
 struct mu_alert_event
-mu_alert_describe_node(const struct mu_state_node *node, bool is_member,
-                       struct mu_arena *arena)
+mu_alert_describe_node(const struct mu_state_node *node, bool is_member, struct mu_arena *arena)
 {
     struct draft draft = draft_init(arena);
 
@@ -142,8 +138,7 @@ scan_nodes(struct scan *scan)
         }
     }
     if (is_changed || count != seen->members_count) {
-        seen->members = mu_arena_copy(seen->arena, members,
-                                      count * sizeof(members[0]));
+        seen->members = mu_arena_copy(seen->arena, members, count * sizeof(members[0]));
         seen->members_count = count;
     }
 }
@@ -179,17 +174,14 @@ mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fenc
     draft_text(&draft, "node", name);
     draft_text(&draft, "task", fence->action);
     draft_number(&draft, "rc", is_done ? 0 : FENCING_FAILED_RC);
-    draft_text(
-        &draft, "desc",
-        mu_text_make(
-            arena, "Operation %s of %s by %s: %s%s%s", fence->action, name,
-            by               ? by->name
-            : *fence->device ? fence->device
-                             : "nobody",
-            is_done ? "OK" : "Error", is_done || !*fence->reason ? "" : ": ",
-            is_done ? "" : fence->reason));
-    return draft_end(&draft, MU_ALERT_FENCING,
-                     is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
+    draft_text(&draft, "desc",
+               mu_text_make(arena, "Operation %s of %s by %s: %s%s%s", fence->action, name,
+                            by               ? by->name
+                            : *fence->device ? fence->device
+                                             : "nobody",
+                            is_done ? "OK" : "Error", is_done || !*fence->reason ? "" : ": ",
+                            is_done ? "" : fence->reason));
+    return draft_end(&draft, MU_ALERT_FENCING, is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
 }
 
 static void
@@ -216,13 +208,11 @@ scan_fencings(struct scan *scan)
         if (seen->has_scanned && now.is_done && !before.is_done) {
             emit(scan, mu_alert_describe_fence(state, fence, true, scan->arena));
         }
-        is_changed = is_changed || now.rounds != before.rounds ||
-                     now.is_done != before.is_done;
+        is_changed = is_changed || now.rounds != before.rounds || now.is_done != before.is_done;
         fences[count++] = now;
     }
     if (is_changed || count != seen->fences_count) {
-        seen->fences =
-            mu_arena_copy(seen->arena, fences, count * sizeof(fences[0]));
+        seen->fences = mu_arena_copy(seen->arena, fences, count * sizeof(fences[0]));
         seen->fences_count = count;
     }
 }
@@ -230,8 +220,8 @@ scan_fencings(struct scan *scan)
 /* ---- Attributes ----------------------------------------------------------- */
 
 static void
-emit_attribute_event(struct scan *scan, const struct mu_state_node *node,
-               const char *name, const char *value)
+emit_attribute_event(struct scan *scan, const struct mu_state_node *node, const char *name,
+                     const char *value)
 {
     struct draft draft = draft_init(scan->arena);
 
@@ -254,15 +244,16 @@ mu_alert_compare_attributes(const struct mu_alert_seen *seen, const struct mu_st
     uint32_t now = 0;
 
     while (now < count || before < *known_count) {
-        int order = now == count             ? 1
-                    : before == *known_count ? -1
-                                             : strcmp(node->attributes[now].name,
-                                                      (*known)[before].name);
+        int order = now == count ? 1
+                    : before == *known_count
+                        ? -1
+                        : strcmp(node->attributes[now].name, (*known)[before].name);
 
         if (order > 0) {
             emit_attribute_event(&scan, node, (*known)[before].name, "");
         } else if (order < 0 || strcmp(node->attributes[now].value, (*known)[before].value) != 0) {
-            emit_attribute_event(&scan, node, node->attributes[now].name, node->attributes[now].value);
+            emit_attribute_event(&scan, node, node->attributes[now].name,
+                                 node->attributes[now].value);
         }
         before += order >= 0;
         now += order <= 0;
@@ -286,8 +277,8 @@ scan_attributes(struct scan *scan)
     struct mu_alert_events events = {0};
 
     if (node) {
-        events = mu_alert_compare_attributes(seen, node, &seen->attributes,
-                                             &seen->attributes_count, scan->arena);
+        events = mu_alert_compare_attributes(seen, node, &seen->attributes, &seen->attributes_count,
+                                             scan->arena);
     }
     for (uint32_t i = 0; i < events.count && seen->has_scanned; i++) {
         emit(scan, events.items[i]);
@@ -313,14 +304,12 @@ results_clear(struct mu_alert_seen *seen, const char *resource)
 }
 
 static void
-result_record(struct mu_alert_seen *seen, const struct mu_state_history *row,
-             int32_t rc)
+result_record(struct mu_alert_seen *seen, const struct mu_state_history *row, int32_t rc)
 {
     struct mu_alert_seen_run *run = run_find(seen, row);
 
     if (!run) {
-        MU_ROWS_ROOM(seen->arena, seen->runs, seen->runs_count,
-                     seen->runs_capacity);
+        MU_ROWS_ROOM(seen->arena, seen->runs, seen->runs_count, seen->runs_capacity);
         run = &seen->runs[seen->runs_count++];
         run->resource = mu_arena_strdup(seen->arena, row->op.resource);
         run->op_name = mu_arena_strdup(seen->arena, row->op.name);
@@ -336,8 +325,7 @@ static bool
 is_new_result(struct mu_alert_seen *seen, const struct mu_state_history *row)
 {
     const struct mu_alert_seen_run *before = run_find(seen, row);
-    bool is_known =
-        before && before->rc == row->rc && before->status == (int32_t)row->status;
+    bool is_known = before && before->rc == row->rc && before->status == (int32_t)row->status;
     bool is_done = row->status == MU_OP_STATUS_DONE;
     bool is_good = is_done && row->rc == row->expected_rc;
 
@@ -354,11 +342,8 @@ is_new_result(struct mu_alert_seen *seen, const struct mu_state_history *row)
         return !is_good && !is_known;
     }
     results_clear(seen, row->op.resource);
-    if (is_good && strcmp(row->op.name, "stop") != 0 &&
-        strcmp(row->op.name, "migrate_to") != 0) {
-        result_record(seen, row,
-                     strcmp(row->op.name, "promote") == 0 ? MU_RC_PROMOTED
-                                                          : MU_RC_OK);
+    if (is_good && strcmp(row->op.name, "stop") != 0 && strcmp(row->op.name, "migrate_to") != 0) {
+        result_record(seen, row, strcmp(row->op.name, "promote") == 0 ? MU_RC_PROMOTED : MU_RC_OK);
     }
     return true;
 }
@@ -406,8 +391,7 @@ scan_final_stops(struct scan *scan, int32_t first_call_id)
                                        .exec_ms = one->newest_ms};
 
         if (one->task == MU_TASK_STOP && one->node_id == scan->node_id &&
-            one->call_id >= first_call_id &&
-            !mu_state_find_history(state, &row)) {
+            one->call_id >= first_call_id && !mu_state_find_history(state, &row)) {
             (void)is_new_result(scan->seen, &row);
             emit(scan, mu_alert_describe_result(state, &row, scan->arena));
         }
@@ -420,8 +404,7 @@ scan_results(struct scan *scan)
     const struct mu_state *state = scan->state;
     struct mu_alert_seen *seen = scan->seen;
     /* A new cluster counts from the beginning. */
-    int32_t first =
-        state->next_call_id < seen->next_call_id ? 0 : seen->next_call_id;
+    int32_t first = state->next_call_id < seen->next_call_id ? 0 : seen->next_call_id;
     const struct mu_state_node_history *history = mu_state_node_history(state, scan->node_id);
 
     if (state->next_call_id == seen->next_call_id) {
@@ -432,9 +415,8 @@ scan_results(struct scan *scan)
 
         /* A failure is recorded in two slots. */
         if (row->call_id >= first && row->slot != MU_SLOT_FAILURE &&
-            row->status != MU_OP_STATUS_PENDING &&
-            row->status != MU_OP_STATUS_CANCELLED && is_new_result(seen, row) &&
-            seen->has_scanned) {
+            row->status != MU_OP_STATUS_PENDING && row->status != MU_OP_STATUS_CANCELLED &&
+            is_new_result(seen, row) && seen->has_scanned) {
             emit(scan, mu_alert_describe_result(state, row, scan->arena));
         }
     }
@@ -445,19 +427,17 @@ scan_results(struct scan *scan)
 }
 
 struct mu_alert_events
-mu_alert_find_events(struct mu_alert_seen *seen, const struct mu_state *state,
-              uint32_t node_id, struct mu_arena *arena)
+mu_alert_find_events(struct mu_alert_seen *seen, const struct mu_state *state, uint32_t node_id,
+                     struct mu_arena *arena)
 {
-    struct scan scan = {
-        .seen = seen, .state = state, .node_id = node_id, .arena = arena};
+    struct scan scan = {.seen = seen, .state = state, .node_id = node_id, .arena = arena};
 
     scan_results(&scan);
     scan_attributes(&scan);
     scan_nodes(&scan);
     scan_fencings(&scan);
     seen->has_scanned = true;
-    return (struct mu_alert_events){scan.events.items,
-                                    (uint32_t)scan.events.count};
+    return (struct mu_alert_events){scan.events.items, (uint32_t)scan.events.count};
 }
 
 /* ---- How things stand ------------------------------------------------------- */
@@ -490,10 +470,8 @@ compare_down(struct scan *scan, const struct mu_alert_health *health)
                        mu_text_make(scan->arena,
                                     "%s is down and will not recover "
                                     "automatically: %s",
-                                    health->down[i].resource,
-                                    health->down[i].text));
-            emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
-                "service";
+                                    health->down[i].resource, health->down[i].text));
+            emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name = "service";
             is_changed = true;
         }
     }
@@ -510,7 +488,8 @@ compare_down(struct scan *scan, const struct mu_alert_health *health)
 static const struct mu_alert_seen_no_primary *
 find_no_primary(const struct mu_alert_seen *seen, const char *resource)
 {
-    return MU_FIND(item, seen->vacant, seen->no_primary_count, strcmp(item->resource, resource) == 0);
+    return MU_FIND(item, seen->vacant, seen->no_primary_count,
+                   strcmp(item->resource, resource) == 0);
 }
 
 static void
@@ -523,15 +502,12 @@ emit_no_primary(struct scan *scan, const struct mu_alert_down *vacant)
                mu_text_make(scan->arena,
                             "%s is running, but has had no promoted instance "
                             "for a minute%s%s",
-                            vacant->resource, *vacant->text ? ": " : "",
-                            vacant->text));
-    emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
-        "service";
+                            vacant->resource, *vacant->text ? ": " : "", vacant->text));
+    emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name = "service";
 }
 
 static void
-compare_no_primary(struct scan *scan, const struct mu_alert_health *health,
-               struct mu_instant now)
+compare_no_primary(struct scan *scan, const struct mu_alert_health *health, struct mu_instant now)
 {
     struct mu_alert_seen *seen = scan->seen;
     struct mu_alert_seen_no_primary *rows;
@@ -547,8 +523,7 @@ compare_no_primary(struct scan *scan, const struct mu_alert_health *health,
 
         rows[i] = before ? *before
                          : (struct mu_alert_seen_no_primary){
-                               .resource = mu_arena_strdup(seen->arena, resource),
-                               .since = now};
+                               .resource = mu_arena_strdup(seen->arena, resource), .since = now};
         if (!rows[i].is_reported &&
             mu_instant_is_due(mu_instant_after(rows[i].since, NO_PRIMARY_MS), now)) {
             rows[i].is_reported = true;
@@ -566,8 +541,7 @@ mu_alert_next(const struct mu_alert_seen *seen)
 
     for (uint32_t i = 0; i < seen->no_primary_count; i++) {
         if (!seen->vacant[i].is_reported) {
-            next = mu_instant_min(
-                next, mu_instant_after(seen->vacant[i].since, NO_PRIMARY_MS));
+            next = mu_instant_min(next, mu_instant_after(seen->vacant[i].since, NO_PRIMARY_MS));
         }
     }
     return next;
@@ -585,8 +559,7 @@ compare_hazards(struct scan *scan, const struct mu_alert_health *health)
             struct draft draft = draft_init(scan->arena);
 
             draft_text(&draft, "desc", health->hazards[i].message);
-            emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
-                "resilience";
+            emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name = "resilience";
             is_changed = true;
         }
     }
@@ -624,8 +597,7 @@ compare_survival(struct scan *scan, const struct mu_alert_health *health)
                                 "the cluster now %s (previously: "
                                 "%s)",
                                 health->survives, seen->survives));
-        emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
-            "resilience";
+        emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name = "resilience";
     }
     seen->survives = mu_arena_strdup(seen->arena, health->survives);
     seen->lost_nodes = health->lost_nodes;
@@ -644,8 +616,7 @@ mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_health *healt
         compare_hazards(&scan, health);
         compare_survival(&scan, health);
     }
-    return (struct mu_alert_events){scan.events.items,
-                                    (uint32_t)scan.events.count};
+    return (struct mu_alert_events){scan.events.items, (uint32_t)scan.events.count};
 }
 
 /* ---- As bytes ------------------------------------------------------------- */
@@ -677,8 +648,7 @@ mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen)
     MU_ARCHIVE_LIST(archive, seen->members, seen->members_count, mu_archive_u32);
     MU_ARCHIVE_LIST(archive, seen->fences, seen->fences_count, visit_fence);
     mu_archive_pairs(archive, &seen->attributes, &seen->attributes_count);
-    MU_ARCHIVE_ROWS(archive, seen->runs, seen->runs_count, seen->runs_capacity,
-                    visit_run);
+    MU_ARCHIVE_ROWS(archive, seen->runs, seen->runs_count, seen->runs_capacity, visit_run);
 }
 
 void

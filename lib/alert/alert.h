@@ -28,7 +28,7 @@ enum mu_alert_severity {
 struct mu_alert_event {
     enum mu_alert_kind kind; /* Alerts that select this kind receive the event. */
     const char *name;        /* The event's name; null: that of its kind. */
-    const char *attribute; /* Its name; null for other kinds. */
+    const char *attribute;   /* Its name; null for other kinds. */
     const struct mu_pair *facts;
     uint32_t facts_count;
     enum mu_alert_severity severity;
@@ -145,11 +145,11 @@ struct mu_alert_events mu_alert_compare_attributes(const struct mu_alert_seen *s
                                                    struct mu_arena *arena);
 
 /* Return the event for a change of membership, a fencing and an operation's result. */
-struct mu_alert_event mu_alert_describe_node(const struct mu_state_node *node,
-                                             bool is_member, struct mu_arena *arena);
+struct mu_alert_event mu_alert_describe_node(const struct mu_state_node *node, bool is_member,
+                                             struct mu_arena *arena);
 struct mu_alert_event mu_alert_describe_fence(const struct mu_state *state,
-                                              const struct mu_state_fence *fence,
-                                              bool is_done, struct mu_arena *arena);
+                                              const struct mu_state_fence *fence, bool is_done,
+                                              struct mu_arena *arena);
 struct mu_alert_event mu_alert_describe_result(const struct mu_state *state,
                                                const struct mu_state_history *row,
                                                struct mu_arena *arena);
@@ -160,15 +160,14 @@ const char *mu_alert_describe_outcome(const struct mu_state_history *row);
 /* Returns the new events in 'state' for node 'node_id', in delivery order, on 'arena'. The first
  * scan reports only the current members. */
 struct mu_alert_events mu_alert_find_events(struct mu_alert_seen *seen,
-                                     const struct mu_state *state,
-                                     uint32_t node_id, struct mu_arena *arena);
+                                            const struct mu_state *state, uint32_t node_id,
+                                            struct mu_arena *arena);
 
 /* The same for the cluster's health at 'now' of the boot-time clock: a service that went down
  * permanently, one without a promoted instance for a minute, a new hazard, and a cluster that
  * tolerates fewer failures than before, are events for every node. */
 struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
-                                        const struct mu_alert_health *health,
-                                        struct mu_instant now,
+                                        const struct mu_alert_health *health, struct mu_instant now,
                                         struct mu_arena *arena);
 
 /* Returns when to compare again though nothing changes. */

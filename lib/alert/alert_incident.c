@@ -116,8 +116,7 @@ choose_owner(const struct mu_state *state, bool must_be_active)
     const struct mu_state_node *best = NULL;
 
     for (uint32_t i = 0; i < state->members_count; i++) {
-        const struct mu_state_node *node =
-            mu_state_find_node(state, state->members[i].node_id);
+        const struct mu_state_node *node = mu_state_find_node(state, state->members[i].node_id);
 
         if (node && (node->state == MU_NODE_STATE_ACTIVE || !must_be_active) &&
             (!best || node->joined_view < best->joined_view)) {
@@ -193,8 +192,8 @@ describe(struct update *update, struct mu_alert_fault *fault, const char *text,
     fault->facts = mu_arena_new(update->arena, struct mu_pair, event.facts_count);
     fault->facts_count = event.facts_count;
     for (uint32_t i = 0; i < event.facts_count; i++) {
-        fault->facts[i] = (struct mu_pair){
-            event.facts[i].name, mu_arena_strdup(update->arena, event.facts[i].value)};
+        fault->facts[i] = (struct mu_pair){event.facts[i].name,
+                                           mu_arena_strdup(update->arena, event.facts[i].value)};
     }
 }
 
@@ -208,9 +207,8 @@ raise_plain(struct update *update, enum mu_alert_fault_type type, const char *su
 
     if (fault) {
         describe(update, fault, text,
-                 (struct mu_alert_event){
-                     .facts = facts,
-                     .facts_count = type == MU_ALERT_FAULT_SERVICE ? 2 : 1});
+                 (struct mu_alert_event){.facts = facts,
+                                         .facts_count = type == MU_ALERT_FAULT_SERVICE ? 2 : 1});
     }
 }
 
@@ -260,19 +258,15 @@ find_fencing(struct update *update)
     for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];
         const struct mu_state_node *node = mu_state_find_node(state, fence->target_id);
-        struct mu_alert_fault *fault =
-            node && fence->ended_wall_ms == 0 && fence->rounds > 0
-                ? raise_fault(update, MU_ALERT_FAULT_FENCING, node->name)
-                : NULL;
+        struct mu_alert_fault *fault = node && fence->ended_wall_ms == 0 && fence->rounds > 0
+                                           ? raise_fault(update, MU_ALERT_FAULT_FENCING, node->name)
+                                           : NULL;
 
         if (fault) {
-            describe(
-                update, fault,
-                mu_text_make(
-                    update->scratch, "fencing (%s) of %s failed%s%s",
-                    fence->action, node->name, *fence->reason ? ": " : "",
-                    fence->reason),
-                mu_alert_describe_fence(state, fence, false, update->scratch));
+            describe(update, fault,
+                     mu_text_make(update->scratch, "fencing (%s) of %s failed%s%s", fence->action,
+                                  node->name, *fence->reason ? ": " : "", fence->reason),
+                     mu_alert_describe_fence(state, fence, false, update->scratch));
         }
     }
 }
@@ -288,10 +282,9 @@ find_unfenceable(struct update *update)
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        struct mu_alert_fault *fault =
-            node->state == MU_NODE_STATE_UNCLEAN
-                ? raise_fault(update, MU_ALERT_FAULT_FENCING, node->name)
-                : NULL;
+        struct mu_alert_fault *fault = node->state == MU_NODE_STATE_UNCLEAN
+                                           ? raise_fault(update, MU_ALERT_FAULT_FENCING, node->name)
+                                           : NULL;
 
         if (fault) {
             const char *text = mu_text_make(update->scratch,
@@ -337,12 +330,11 @@ find_failures(struct update *update)
             continue;
         }
         node = mu_state_find_node(state, row->node_id);
-        fault =
-            node ? raise_fault(update, MU_ALERT_FAULT_OPERATION, row->op.resource) : NULL;
+        fault = node ? raise_fault(update, MU_ALERT_FAULT_OPERATION, row->op.resource) : NULL;
         if (fault) {
             describe(update, fault,
-                     mu_text_make(update->scratch, "%s of %s on %s failed: %s",
-                                  row->op.name, row->op.resource, node->name,
+                     mu_text_make(update->scratch, "%s of %s on %s failed: %s", row->op.name,
+                                  row->op.resource, node->name,
                                   *row->exit_reason
                                       ? mu_names_exit_reason(update->scratch,
                                                              row->status == MU_OP_STATUS_TIMEOUT,
@@ -358,9 +350,9 @@ static void
 raise_down(struct update *update, const struct mu_alert_down *down, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        raise_plain(update, MU_ALERT_FAULT_SERVICE, down[i].resource,
-                    mu_text_make(update->scratch, "%s is down: %s", down[i].resource,
-                                 down[i].text));
+        raise_plain(
+            update, MU_ALERT_FAULT_SERVICE, down[i].resource,
+            mu_text_make(update->scratch, "%s is down: %s", down[i].resource, down[i].text));
     }
 }
 
@@ -494,8 +486,7 @@ find_faults(struct update *update)
 
         if (fault_persists(update, fault)) {
             fault->cleared = MU_INSTANT_NEVER;
-        } else if (fault->type == MU_ALERT_FAULT_OPERATION ||
-                   fault->type == MU_ALERT_FAULT_RESET) {
+        } else if (fault->type == MU_ALERT_FAULT_OPERATION || fault->type == MU_ALERT_FAULT_RESET) {
             fault->cleared = mu_instant_min(fault->cleared, update->input->now);
         }
     }
@@ -542,8 +533,7 @@ resolve_fact(const struct mu_alert_fault *lead, const struct mu_pair *fact)
 }
 
 static void
-report(struct update *update, const struct mu_alert_fault *lead, bool is_end,
-       const char *summary)
+report(struct update *update, const struct mu_alert_fault *lead, bool is_end, const char *summary)
 {
     struct mu_pair *facts;
     uint32_t count = 0;
@@ -644,8 +634,8 @@ choose_main_fault(const struct update *update)
 
         if (is_unreported(update, one)) {
             lead = !lead || one->type < lead->type ? one : lead;
-            is_due |= mu_instant_is_due(mu_instant_after(one->since, GATHER_MS),
-                                        update->input->now);
+            is_due |=
+                mu_instant_is_due(mu_instant_after(one->since, GATHER_MS), update->input->now);
         }
     }
     return is_due ? lead : NULL;
@@ -662,17 +652,14 @@ describe_recovery(const struct update *update, const struct mu_alert_fault *lead
     if (health->is_busy || health->no_primary_count > 0) {
         return "; recovery is not complete yet";
     }
-    return health->down_count + health->retried_count == 0
-               ? "; no resource is down now"
-               : "";
+    return health->down_count + health->retried_count == 0 ? "; no resource is down now" : "";
 }
 
 static void
 open_incident(struct update *update, struct mu_alert_fault *lead)
 {
     struct mu_alert_incidents *all = update->incidents;
-    const char *id =
-        mu_text_make(update->arena, "%s:%s", types[lead->type].prefix, lead->subject);
+    const char *id = mu_text_make(update->arena, "%s:%s", types[lead->type].prefix, lead->subject);
     MU_VEC(const char *) lost = {0}; /* Remote nodes. */
     struct mu_text_buffer text;
     unsigned count = 0;
@@ -706,8 +693,8 @@ open_incident(struct update *update, struct mu_alert_fault *lead)
         mu_text_buffer_add(&text, "; and %u more", count - NAMED_FAULTS_MAX);
     }
     lead->summary = mu_arena_strdup(update->arena, text.data);
-    lead->owner =
-        is_startup_fault(lead) ? update->input->node_id : mu_alert_incident_owner(update->input->state);
+    lead->owner = is_startup_fault(lead) ? update->input->node_id
+                                         : mu_alert_incident_owner(update->input->state);
     report(update, lead, false,
            mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
 }
@@ -715,8 +702,7 @@ open_incident(struct update *update, struct mu_alert_fault *lead)
 static struct mu_instant
 fault_expiry(const struct mu_alert_fault *fault)
 {
-    return mu_instant_after(fault->cleared.ms > fault->since.ms ? fault->cleared
-                                                                : fault->since,
+    return mu_instant_after(fault->cleared.ms > fault->since.ms ? fault->cleared : fault->since,
                             QUIET_MS);
 }
 
@@ -800,8 +786,7 @@ track_incidents(struct mu_alert_incidents *incidents, const struct mu_state *sta
 
 void
 mu_alert_incident_record(struct mu_alert_incidents *incidents,
-                         const struct mu_alert_incident_input *input,
-                         struct mu_arena *scratch)
+                         const struct mu_alert_incident_input *input, struct mu_arena *scratch)
 {
     struct update update = {
         .incidents = incidents, .input = input, .arena = input->seen->arena, .scratch = scratch};
@@ -881,8 +866,7 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
 
         if (is_startup_fault(one) && !*one->incident && is_first_waiting(&update, awaited) &&
             mu_instant_is_due(mu_instant_after(one->since, START_MS), input->now)) {
-            describe(&update, one, text,
-                     (struct mu_alert_event){.facts = facts, .facts_count = 2});
+            describe(&update, one, text, (struct mu_alert_event){.facts = facts, .facts_count = 2});
             open_incident(&update, one);
         }
     }
@@ -961,6 +945,6 @@ mu_alert_incident_visit(struct mu_archive *archive, struct mu_alert_incidents *i
 {
     mu_archive_bool(archive, &incidents->is_tracking);
     mu_archive_i32(archive, &incidents->next_call_id);
-    MU_ARCHIVE_ROWS(archive, incidents->faults, incidents->faults_count,
-                    incidents->faults_capacity, visit_fault);
+    MU_ARCHIVE_ROWS(archive, incidents->faults, incidents->faults_count, incidents->faults_capacity,
+                    visit_fault);
 }

@@ -23,7 +23,7 @@ enum mu_alert_fault_type {
     MU_ALERT_FAULT_NODE,
     MU_ALERT_FAULT_HAZARD,
     MU_ALERT_FAULT_OPERATION,
-    MU_ALERT_FAULT_RESET,        /* A node has reset itself. It is kept, so as to report it once. */
+    MU_ALERT_FAULT_RESET,       /* A node has reset itself. It is kept, so as to report it once. */
     MU_ALERT_FAULT_SLOW_HAZARD, /* A hazard that must last to be reported. */
     MU_ALERT_FAULT_TYPES_COUNT,
 };
@@ -70,30 +70,28 @@ void mu_alert_incident_record(struct mu_alert_incidents *incidents,
                               struct mu_arena *scratch);
 
 /* Begins and ends incidents; returns the reports that this node must send. */
-struct mu_alert_events
-mu_alert_incident_update(struct mu_alert_incidents *incidents,
-                         const struct mu_alert_incident_input *input,
-                         const struct mu_alert_health *health, struct mu_arena *scratch);
+struct mu_alert_events mu_alert_incident_update(struct mu_alert_incidents *incidents,
+                                                const struct mu_alert_incident_input *input,
+                                                const struct mu_alert_health *health,
+                                                struct mu_arena *scratch);
 
 /* For a node that cannot start the cluster: begins an incident once it has waited for a
  * minute. 'awaited' is as mu_core_list_awaited() returns it. Of the nodes that wait
  * together only the first reports it, and only that node knows of it. */
 struct mu_alert_events mu_alert_incident_wait(struct mu_alert_incidents *incidents,
                                               const struct mu_alert_incident_input *input,
-                                              const char *awaited,
-                                              struct mu_arena *scratch);
+                                              const char *awaited, struct mu_arena *scratch);
 
 /* Returns 'health' without the hazards that must last and have not lasted yet; on 'scratch'. */
 struct mu_alert_health mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
-                                               const struct mu_alert_health *health,
-                                               struct mu_instant now, struct mu_arena *scratch);
+                                                const struct mu_alert_health *health,
+                                                struct mu_instant now, struct mu_arena *scratch);
 
 /* Returns the next time after 'now' at which an update is due without any change. */
 struct mu_instant mu_alert_incident_next(const struct mu_alert_incidents *incidents,
                                          struct mu_instant now);
 
 /* Writes or reads the incidents; see archive.h. */
-void mu_alert_incident_visit(struct mu_archive *archive,
-                             struct mu_alert_incidents *incidents);
+void mu_alert_incident_visit(struct mu_archive *archive, struct mu_alert_incidents *incidents);
 
 #endif /* MU_ALERT_ALERT_INCIDENT_H */

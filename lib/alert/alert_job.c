@@ -72,14 +72,14 @@ static void
 report_incident(struct update *update, const struct mu_alert_job_incident *incident, uint64_t job,
                 bool is_end)
 {
-    report(update, &(struct message){
-                       .incident = mu_text_make(update->scratch, "%s:%s",
-                                                incident->is_overdue ? "overdue" : "schedule",
-                                                incident->series),
-                       .summary = incident->summary,
-                       .series = incident->series,
-                       .job = job,
-                       .is_end = is_end});
+    report(update,
+           &(struct message){.incident = mu_text_make(update->scratch, "%s:%s",
+                                                      incident->is_overdue ? "overdue" : "schedule",
+                                                      incident->series),
+                             .summary = incident->summary,
+                             .series = incident->series,
+                             .job = job,
+                             .is_end = is_end});
 }
 
 static struct mu_alert_job_incident *
@@ -128,9 +128,8 @@ add_failure(struct update *update, const struct mu_job *job)
     incident->failed_ms = job->ended_ms;
     if (!*incident->summary || has_elapsed(update, incident->since, REMIND_MS)) {
         incident->since = update->input->now;
-        incident->summary =
-            mu_text_make(update->arena, "schedule %s: %s", job->series,
-                         mu_job_health_describe(state, job, update->scratch).text);
+        incident->summary = mu_text_make(update->arena, "schedule %s: %s", job->series,
+                                         mu_job_health_describe(state, job, update->scratch).text);
         report_incident(update, incident, job->id, false);
     }
 }
@@ -180,12 +179,12 @@ report_failures(struct update *update)
     report(update,
            &(struct message){
                .incident = mu_text_make(update->scratch, "job:%" PRIu64, jobs->first_unreported),
-               .summary = others == 0 ? jobs->first_text
-                                      : mu_text_make(update->scratch,
-                                                     "%s; %" PRIu32 " more job%s failed; run "
-                                                     "\"muster job list --all\"",
-                                                     jobs->first_text, others,
-                                                     others == 1 ? "" : "s"),
+               .summary = others == 0
+                              ? jobs->first_text
+                              : mu_text_make(update->scratch,
+                                             "%s; %" PRIu32 " more job%s failed; run "
+                                             "\"muster job list --all\"",
+                                             jobs->first_text, others, others == 1 ? "" : "s"),
                .job = jobs->first_unreported});
     jobs->unreported = 0;
     jobs->reported = update->input->now;
@@ -209,7 +208,8 @@ find_overdue(struct update *update, const struct mu_schedule_healths *schedules)
 
 /* Stopping a schedule does not repair its failed run; removing it ends both incidents. */
 static bool
-incident_persists(const struct mu_alert_job_incident *incident, const struct mu_schedule_healths *schedules)
+incident_persists(const struct mu_alert_job_incident *incident,
+                  const struct mu_schedule_healths *schedules)
 {
     for (uint32_t i = 0; i < schedules->count; i++) {
         const struct mu_schedule_health *one = &schedules->items[i];

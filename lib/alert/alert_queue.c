@@ -10,10 +10,10 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "base/vec.h"
-#include "model/time_format.h"
 #include "model/names.h"
 #include "model/rule.h"
 #include "model/secret.h"
+#include "model/time_format.h"
 
 enum { FORMAT_VERSION = 1, TIMEOUT_MS = 30000 };
 
@@ -61,8 +61,7 @@ is_event_selected(const struct mu_config_alert *alert, const struct mu_alert_eve
         }
         return (selected & event->incident_kinds) != 0;
     }
-    if (!alert->kinds[event->kind] || !event->attribute ||
-        alert->attributes_count == 0) {
+    if (!alert->kinds[event->kind] || !event->attribute || alert->attributes_count == 0) {
         return alert->kinds[event->kind];
     }
     return MU_ANY(attribute, alert->attributes, alert->attributes_count,
@@ -72,8 +71,8 @@ is_event_selected(const struct mu_config_alert *alert, const struct mu_alert_eve
 static void
 env_add(struct mu_arena *arena, env_vec *env, const char *name, const char *value)
 {
-    *mu_vec_add(arena, env) = (struct mu_pair){mu_arena_strdup(arena, name),
-                                               mu_arena_strdup(arena, value)};
+    *mu_vec_add(arena, env) =
+        (struct mu_pair){mu_arena_strdup(arena, name), mu_arena_strdup(arena, value)};
 }
 
 /* Programs that were written for ocf:pacemaker:ClusterMon know the other name. */
@@ -83,22 +82,20 @@ fact_add(struct mu_arena *arena, env_vec *env, const char *name, const char *val
     static const char *const prefixes[] = {"CRM_alert_", "CRM_notify_"};
 
     for (unsigned i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
-        env_add(arena, env, mu_text_make(arena, "%s%s", prefixes[i], name),
-                value);
+        env_add(arena, env, mu_text_make(arena, "%s%s", prefixes[i], name), value);
     }
 }
 
 /* From the weakest block to the strongest: the last value counts. */
 static void
-params_add(struct mu_arena *arena, env_vec *env,
-           const struct mu_config_blocks *blocks,
+params_add(struct mu_arena *arena, env_vec *env, const struct mu_config_blocks *blocks,
            const struct mu_rule_input *input)
 {
     for (uint32_t i = blocks->count; i > 0; i--) {
         const struct mu_config_block *block = &blocks->blocks[i - 1];
 
-        for (uint32_t k = block->pairs_count;
-             k > 0 && mu_rule_is_true(block->rule, input, NULL); k--) {
+        for (uint32_t k = block->pairs_count; k > 0 && mu_rule_is_true(block->rule, input, NULL);
+             k--) {
             const struct mu_pair *pair = &block->pairs[k - 1];
 
             if (pair->value) {
@@ -129,8 +126,8 @@ time_add(struct delivery *delivery, env_vec *env, const char *format)
     int64_t wall_ms = delivery->moment->wall_ms;
 
     fact_add(arena, env, "timestamp",
-             mu_time_format_custom(scratch, format ? format : default_format,
-                                 wall_ms, delivery->moment->zone));
+             mu_time_format_custom(scratch, format ? format : default_format, wall_ms,
+                                   delivery->moment->zone));
     fact_add(arena, env, "timestamp_epoch",
              mu_text_make(scratch, "%lld", (long long)(wall_ms / 1000)));
     fact_add(arena, env, "timestamp_usec",
@@ -140,8 +137,7 @@ time_add(struct delivery *delivery, env_vec *env, const char *format)
 static struct mu_alert_run *
 run_add(struct mu_alert_queue *queue)
 {
-    MU_ROWS_ROOM(queue->seen.arena, queue->runs, queue->runs_count,
-                 queue->runs_capacity);
+    MU_ROWS_ROOM(queue->seen.arena, queue->runs, queue->runs_count, queue->runs_capacity);
     return &queue->runs[queue->runs_count++];
 }
 
@@ -150,10 +146,8 @@ timeout_of(const char *text)
 {
     int64_t timeout_ms;
 
-    return text && mu_text_parse_duration(text, &timeout_ms) == 0 &&
-                   timeout_ms > 0
-               ? timeout_ms
-               : TIMEOUT_MS;
+    return text && mu_text_parse_duration(text, &timeout_ms) == 0 && timeout_ms > 0 ? timeout_ms
+                                                                                    : TIMEOUT_MS;
 }
 
 static void
@@ -186,10 +180,9 @@ mask_fact(struct delivery *delivery, const struct mu_pair *fact)
         collect_secrets(delivery, &delivery->config->resources[i].params);
     }
     delivery->has_secrets = true;
-    return mu_secret_mask(
-        delivery->scratch,
-        mu_secret_values_mask(delivery->scratch, &delivery->secrets, fact->value),
-        MU_SECRET_URL_TOKENS);
+    return mu_secret_mask(delivery->scratch,
+                          mu_secret_values_mask(delivery->scratch, &delivery->secrets, fact->value),
+                          MU_SECRET_URL_TOKENS);
 }
 
 static bool
@@ -199,16 +192,14 @@ is_bundled_agent(const char *path)
     const char *name = strstr(path, directory);
 
     name = name ? name + strlen(directory) : "";
-    return strcmp(name, "mail") == 0 || strcmp(name, "syslog") == 0 ||
-           strcmp(name, "webhook") == 0;
+    return strcmp(name, "mail") == 0 || strcmp(name, "syslog") == 0 || strcmp(name, "webhook") == 0;
 }
 
 /* Applies the options "events" and "min-severity". Attributes belong to no incident, and
  * reach only the alerts that select them. */
 static bool
 passes_filters(const struct mu_alert_event *event, const struct mu_config_alert *alert,
-               const struct mu_config_recipient *recipient,
-               const struct mu_rule_input *input)
+               const struct mu_config_recipient *recipient, const struct mu_rule_input *input)
 {
     const char *events = mu_config_lookup(&recipient->meta, "events", input, NULL);
     const char *least = mu_config_lookup(&recipient->meta, "min-severity", input, NULL);
@@ -225,14 +216,13 @@ passes_filters(const struct mu_alert_event *event, const struct mu_config_alert 
 
 static void
 recipient_enqueue(struct delivery *delivery, const struct mu_config_alert *alert,
-               const struct mu_config_recipient *recipient)
+                  const struct mu_config_recipient *recipient)
 {
     const struct mu_rule_input input = {.now_ms = delivery->moment->wall_ms};
     const struct mu_alert_event *event = delivery->event;
     struct mu_alert_queue *queue = delivery->queue;
     struct mu_arena *arena = queue->seen.arena;
-    const char *enabled =
-        mu_config_lookup(&recipient->meta, "enabled", &input, NULL);
+    const char *enabled = mu_config_lookup(&recipient->meta, "enabled", &input, NULL);
     struct mu_alert_run *run;
     env_vec env = {0};
 
@@ -247,18 +237,14 @@ recipient_enqueue(struct delivery *delivery, const struct mu_config_alert *alert
         return;
     }
     fact_add(arena, &env, "version", peer_version);
-    fact_add(arena, &env, "kind",
-             event->name ? event->name : kind_name(event->kind));
+    fact_add(arena, &env, "kind", event->name ? event->name : kind_name(event->kind));
     fact_add(arena, &env, "severity", severity_names[event->severity]);
     fact_add(arena, &env, "node_sequence",
-             mu_text_make(delivery->scratch, "%llu",
-                          (unsigned long long)queue->sequence));
+             mu_text_make(delivery->scratch, "%llu", (unsigned long long)queue->sequence));
     for (uint32_t i = 0; i < event->facts_count; i++) {
         fact_add(arena, &env, event->facts[i].name, mask_fact(delivery, &event->facts[i]));
     }
-    time_add(delivery, &env,
-             mu_config_lookup(&recipient->meta, "timestamp-format", &input,
-                              NULL));
+    time_add(delivery, &env, mu_config_lookup(&recipient->meta, "timestamp-format", &input, NULL));
     if (recipient->value) {
         fact_add(arena, &env, "recipient", recipient->value);
     }
@@ -267,11 +253,9 @@ recipient_enqueue(struct delivery *delivery, const struct mu_config_alert *alert
     *run = (struct mu_alert_run){
         .number = ++queue->next_number,
         .alert = mu_arena_strdup(arena, alert->id),
-        .recipient =
-            mu_arena_strdup(arena, recipient->value ? recipient->value : ""),
+        .recipient = mu_arena_strdup(arena, recipient->value ? recipient->value : ""),
         .path = mu_arena_strdup(arena, alert->path),
-        .timeout_ms = timeout_of(
-            mu_config_lookup(&recipient->meta, "timeout", &input, NULL)),
+        .timeout_ms = timeout_of(mu_config_lookup(&recipient->meta, "timeout", &input, NULL)),
         .env = env.items,
         .env_count = (uint32_t)env.count};
 }
@@ -288,14 +272,13 @@ alert_enqueue(struct delivery *delivery, const struct mu_config_alert *alert)
  * queue is full. */
 static uint32_t
 events_enqueue(struct delivery *delivery, const struct mu_state *state,
-            struct mu_alert_events events)
+               struct mu_alert_events events)
 {
     delivery->config = state->config;
     for (uint32_t i = 0; i < events.count; i++) {
         delivery->event = &events.items[i];
         delivery->queue->sequence++;
-        for (uint32_t k = 0; state->config && k < state->config->alerts_count;
-             k++) {
+        for (uint32_t k = 0; state->config && k < state->config->alerts_count; k++) {
             const struct mu_config_alert *alert = &state->config->alerts[k];
 
             if (is_event_selected(alert, delivery->event)) {
@@ -308,8 +291,8 @@ events_enqueue(struct delivery *delivery, const struct mu_state *state,
 
 uint32_t
 mu_alert_queue_compare(struct mu_alert_queue *queue, const struct mu_state *state,
-                       const struct mu_alert_health *health,
-                       const struct mu_alert_context *moment, struct mu_arena *scratch)
+                       const struct mu_alert_health *health, const struct mu_alert_context *moment,
+                       struct mu_arena *scratch)
 {
     const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
@@ -318,9 +301,9 @@ mu_alert_queue_compare(struct mu_alert_queue *queue, const struct mu_state *stat
     struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
 
     (void)events_enqueue(&delivery, state,
-                      mu_alert_compare(&queue->seen, &settled, moment->now, scratch));
+                         mu_alert_compare(&queue->seen, &settled, moment->now, scratch));
     return events_enqueue(&delivery, state,
-                       mu_alert_incident_update(&queue->incidents, &input, health, scratch));
+                          mu_alert_incident_update(&queue->incidents, &input, health, scratch));
 }
 
 uint32_t
@@ -338,22 +321,21 @@ mu_alert_queue_jobs(struct mu_alert_queue *queue, const struct mu_state *state,
 }
 
 uint32_t
-mu_alert_queue_wait(struct mu_alert_queue *queue, const struct mu_state *state,
-                    const char *awaited, const struct mu_alert_context *moment,
-                    struct mu_arena *scratch)
+mu_alert_queue_wait(struct mu_alert_queue *queue, const struct mu_state *state, const char *awaited,
+                    const struct mu_alert_context *moment, struct mu_arena *scratch)
 {
     const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
     struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
 
     return events_enqueue(&delivery, state,
-                       mu_alert_incident_wait(&queue->incidents, &input, awaited, scratch));
+                          mu_alert_incident_wait(&queue->incidents, &input, awaited, scratch));
 }
 
 uint32_t
 mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu_state *state,
-                    const struct mu_alert_context *moment,
-                    struct mu_arena *scratch, bool *ret_is_changed)
+                          const struct mu_alert_context *moment, struct mu_arena *scratch,
+                          bool *ret_is_changed)
 {
     bool had_scanned = queue->seen.has_scanned;
     int32_t next_call_id = queue->seen.next_call_id;
@@ -373,28 +355,24 @@ mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu_state *s
 }
 
 uint32_t
-mu_alert_queue_test(struct mu_alert_queue *queue, const struct mu_state *state,
-                    const char *id, const struct mu_alert_context *moment,
-                    struct mu_arena *scratch)
+mu_alert_queue_test(struct mu_alert_queue *queue, const struct mu_state *state, const char *id,
+                    const struct mu_alert_context *moment, struct mu_arena *scratch)
 {
     const struct mu_state_node *node = mu_state_find_node(state, moment->node_id);
     const struct mu_pair facts[] = {
         {"node", node ? node->name : ""},
-        {"nodeid",
-         mu_text_make(scratch, "%lu", (unsigned long)moment->node_id)},
+        {"nodeid", mu_text_make(scratch, "%lu", (unsigned long)moment->node_id)},
         {"desc", "member"},
         {"test", "true"},
     };
     const struct mu_alert_event event = {
-        .kind = MU_ALERT_NODE,
-        .facts = facts,
-        .facts_count = sizeof(facts) / sizeof(facts[0])};
+        .kind = MU_ALERT_NODE, .facts = facts, .facts_count = sizeof(facts) / sizeof(facts[0])};
     struct delivery delivery = {.queue = queue,
-                              .event = &event,
-                              .moment = moment,
-                              .scratch = scratch,
-                              .is_test = true,
-                              .config = state->config};
+                                .event = &event,
+                                .moment = moment,
+                                .scratch = scratch,
+                                .is_test = true,
+                                .config = state->config};
     uint32_t before = queue->runs_count;
 
     queue->sequence++;
@@ -433,8 +411,7 @@ visit_queue(struct mu_archive *archive, struct mu_alert_queue *queue)
     mu_archive_u64(archive, &queue->sequence);
     mu_archive_u64(archive, &queue->next_number);
     mu_alert_visit(archive, &queue->seen);
-    MU_ARCHIVE_ROWS(archive, queue->runs, queue->runs_count, queue->runs_capacity,
-                    visit_run);
+    MU_ARCHIVE_ROWS(archive, queue->runs, queue->runs_count, queue->runs_capacity, visit_run);
     if (mu_archive_more(archive, true)) {
         mu_alert_visit_health(archive, &queue->seen);
     }

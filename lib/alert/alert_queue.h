@@ -53,17 +53,14 @@ void mu_alert_queue_init(struct mu_alert_queue *queue, struct mu_arena *arena);
 
 /* Enqueues runs for the new events in 'state'. Returns the number dropped because the queue is
  * full. Sets '*ret_is_changed' if anything was detected. */
-uint32_t mu_alert_queue_add_events(struct mu_alert_queue *queue,
-                             const struct mu_state *state,
-                             const struct mu_alert_context *moment,
-                             struct mu_arena *scratch, bool *ret_is_changed);
+uint32_t mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu_state *state,
+                                   const struct mu_alert_context *moment, struct mu_arena *scratch,
+                                   bool *ret_is_changed);
 
 /* The same for the cluster's health. */
-uint32_t mu_alert_queue_compare(struct mu_alert_queue *queue,
-                                const struct mu_state *state,
+uint32_t mu_alert_queue_compare(struct mu_alert_queue *queue, const struct mu_state *state,
                                 const struct mu_alert_health *health,
-                                const struct mu_alert_context *moment,
-                                struct mu_arena *scratch);
+                                const struct mu_alert_context *moment, struct mu_arena *scratch);
 
 /* The same for jobs and schedules; see mu_alert_job_update(). */
 uint32_t mu_alert_queue_jobs(struct mu_alert_queue *queue, const struct mu_state *state,
@@ -77,21 +74,18 @@ uint32_t mu_alert_queue_wait(struct mu_alert_queue *queue, const struct mu_state
 
 /* Adds the runs of a test: each recipient of the alert 'id' (null: of all) is notified that the
  * node of 'moment' is a member, which it is. Returns the number of runs. */
-uint32_t mu_alert_queue_test(struct mu_alert_queue *queue,
-                             const struct mu_state *state, const char *id,
-                             const struct mu_alert_context *moment,
+uint32_t mu_alert_queue_test(struct mu_alert_queue *queue, const struct mu_state *state,
+                             const char *id, const struct mu_alert_context *moment,
                              struct mu_arena *scratch);
 
 /* Removes a run that has been; unknown numbers are ignored. */
 void mu_alert_queue_remove(struct mu_alert_queue *queue, uint64_t number);
 
 /* Encodes the queue on 'arena'. */
-struct mu_span mu_alert_queue_encode(struct mu_alert_queue *queue,
-                                     struct mu_arena *arena);
+struct mu_span mu_alert_queue_encode(struct mu_alert_queue *queue, struct mu_arena *arena);
 
 /* Replaces the queue with the decoded 'bytes', which must not be on its own arena. Returns -EBADMSG
  * and leaves it empty if they are invalid. */
-MU_NODISCARD int mu_alert_queue_decode(struct mu_alert_queue *queue,
-                                       struct mu_span bytes);
+MU_NODISCARD int mu_alert_queue_decode(struct mu_alert_queue *queue, struct mu_span bytes);
 
 #endif /* MU_ALERT_ALERT_QUEUE_H */

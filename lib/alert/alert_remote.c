@@ -92,8 +92,8 @@ scan_attributes(struct scan *scan)
 }
 
 struct mu_alert_events
-mu_alert_remote_find_events(struct mu_alert_seen *seen, const struct mu_state *state, uint32_t node_id,
-                     struct mu_arena *arena)
+mu_alert_remote_find_events(struct mu_alert_seen *seen, const struct mu_state *state,
+                            uint32_t node_id, struct mu_arena *arena)
 {
     struct scan scan = {.seen = seen, .state = state, .node_id = node_id, .arena = arena};
 

@@ -13,7 +13,7 @@
 /* Returns the events of the remote nodes whose executor is 'node_id'. Call it before
  * mu_alert_find_events() moves 'seen' on. */
 struct mu_alert_events mu_alert_remote_find_events(struct mu_alert_seen *seen,
-                                            const struct mu_state *state, uint32_t node_id,
-                                            struct mu_arena *arena);
+                                                   const struct mu_state *state, uint32_t node_id,
+                                                   struct mu_arena *arena);
 
 #endif /* MU_ALERT_ALERT_REMOTE_H */

@@ -114,8 +114,8 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
         return -EACCES;
     }
     if (kind->is_work && !view->is_reader && !who->may_submit &&
-        mu_acl_get(view->acl, mu_doc_first_named(mu_doc_root(view->cib), "configuration"),
-                   NULL) != MU_ACL_WRITE) {
+        mu_acl_get(view->acl, mu_doc_first_named(mu_doc_root(view->cib), "configuration"), NULL) !=
+            MU_ACL_WRITE) {
         mu_errbuf_set(err,
                       "permission denied: user \"%s\" cannot submit jobs; this "
                       "requires a role with write access to the whole "
@@ -136,8 +136,8 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
             mu_doc_first_named(mu_doc_root(view->cib), "configuration");
         const struct mu_doc_element *alerts = mu_doc_first_named(configuration, "alerts");
 
-        return mu_acl_check_write(view->acl, alerts ? alerts : configuration,
-                                  "run the agents in", err);
+        return mu_acl_check_write(view->acl, alerts ? alerts : configuration, "run the agents in",
+                                  err);
     }
     return 0;
 }
@@ -152,9 +152,8 @@ needs_change_right(const struct mu_request_kind *kind, const json_t *request)
 }
 
 int
-mu_authorize_request(const struct mu_authorize_client *client,
-                     const struct mu_request_kind *kind, const json_t *request,
-                     struct mu_errbuf *err)
+mu_authorize_request(const struct mu_authorize_client *client, const struct mu_request_kind *kind,
+                     const json_t *request, struct mu_errbuf *err)
 {
     const struct mu_api_credentials *who = client->who;
 
@@ -213,8 +212,7 @@ patch_make(const struct mu_doc *seen, const struct mu_doc_element *configuration
     struct mu_doc *full = cib_copy_without(seen, mu_doc_first(mu_doc_root(seen)));
     struct mu_doc *patch;
 
-    mu_doc_append(mu_doc_edit(full, mu_doc_root(full)),
-                  mu_doc_make_copy(full, configuration));
+    mu_doc_append(mu_doc_edit(full, mu_doc_root(full)), mu_doc_make_copy(full, configuration));
     patch = mu_doc_patch_make(scratch, seen, full);
     mu_doc_free(full);
     return patch;
@@ -265,8 +263,8 @@ config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct m
 }
 
 static int
-config_authorize(struct mu_acl_view *view, struct mu_request *change,
-                 struct mu_arena *scratch, struct mu_errbuf *err)
+config_authorize(struct mu_acl_view *view, struct mu_request *change, struct mu_arena *scratch,
+                 struct mu_errbuf *err)
 {
     struct mu_doc *current =
         cib_copy_without(view->cib, mu_doc_first_named(mu_doc_root(view->cib), "status"));
@@ -300,19 +298,17 @@ config_authorize(struct mu_acl_view *view, struct mu_request *change,
 static const char *
 path_of(const struct mu_request *change, struct mu_arena *arena)
 {
-    const char *node = change->node
-                           ? mu_text_make(arena, "node_state[@uname='%s']", change->node)
-                           : "node_state";
+    const char *node =
+        change->node ? mu_text_make(arena, "node_state[@uname='%s']", change->node) : "node_state";
 
     switch (change->type) {
     case MU_REQUEST_ATTRIBUTE:
         return mu_text_make(arena, "/cib/status/%s/transient_attributes", node);
     case MU_REQUEST_CLEANUP:
     case MU_REQUEST_FAIL:
-        return change->resource
-                   ? mu_text_make(arena, "/cib/status/%s//lrm_resource[@id='%s']", node,
-                                  change->resource)
-                   : mu_text_make(arena, "/cib/status/%s", node);
+        return change->resource ? mu_text_make(arena, "/cib/status/%s//lrm_resource[@id='%s']",
+                                               node, change->resource)
+                                : mu_text_make(arena, "/cib/status/%s", node);
     case MU_REQUEST_FENCE:
     case MU_REQUEST_CONFIRM:
         return mu_text_make(arena, "/cib/status/%s", node);
@@ -385,8 +381,7 @@ request_authorize(const struct mu_authorize_client *client, struct mu_request *c
         return config_authorize(view, change, scratch, err);
     }
     if (change->type == MU_REQUEST_ATTRIBUTE && change->node && change->name &&
-        mu_acl_override_may_set(scratch, view->cib, &view->user, change->node,
-                                change->name)) {
+        mu_acl_override_may_set(scratch, view->cib, &view->user, change->node, change->name)) {
         return 0;
     }
     path = path_of(change, scratch);
@@ -395,8 +390,8 @@ request_authorize(const struct mu_authorize_client *client, struct mu_request *c
         (change->resource && strchr(change->resource, '\'')) ||
         mu_doc_path_find(view->cib, path, scratch, &found, err) < 0 || found.count == 0) {
         /* To create an element requires write access to its container. */
-        return mu_acl_check_write(view->acl, status ? status : mu_doc_root(view->cib),
-                                  "change", err);
+        return mu_acl_check_write(view->acl, status ? status : mu_doc_root(view->cib), "change",
+                                  err);
     }
     for (size_t i = 0; i < found.count && rc == 0; i++) {
         rc = mu_acl_check_write(view->acl, found.items[i], "change", err);
@@ -449,8 +444,7 @@ guesses_check(const struct mu_acl_view *view, const struct mu_request *change,
 
 int
 mu_authorize_change(const struct mu_authorize_client *client, const json_t *request,
-                    struct mu_request *change, struct mu_arena *scratch,
-                    struct mu_errbuf *err)
+                    struct mu_request *change, struct mu_arena *scratch, struct mu_errbuf *err)
 {
     /* A restricted client has seen another text, so it cannot send a part of this one. */
     struct mu_span in_force =

@@ -51,8 +51,8 @@ bool mu_authorize_is_cached(const struct mu_acl_view *cache, const struct mu_sta
 /* Returns 0 if the client may send 'request'. Otherwise returns, with a message, -EPERM if
  * its groups forbid it and -EACCES if the ACLs do. */
 MU_NODISCARD int mu_authorize_request(const struct mu_authorize_client *client,
-                                      const struct mu_request_kind *kind,
-                                      const json_t *request, struct mu_errbuf *err);
+                                      const struct mu_request_kind *kind, const json_t *request,
+                                      struct mu_errbuf *err);
 
 /* Authorizes 'change', which mu_request_read() has decoded from 'request'. A configuration
  * is first completed, on 'scratch', with the parts that the client has omitted or cannot
@@ -66,7 +66,6 @@ MU_NODISCARD int mu_authorize_job_change(const struct mu_api_credentials *who,
                                          struct mu_errbuf *err);
 
 /* Returns whether 'who' has the rights of the owner of 'job', such as reading its output. */
-bool mu_authorize_is_job_owner(const struct mu_api_credentials *who,
-                               const struct mu_job *job);
+bool mu_authorize_is_job_owner(const struct mu_api_credentials *who, const struct mu_job *job);
 
 #endif /* MU_API_AUTHORIZE_H */

@@ -133,8 +133,8 @@ attribute_check(const struct mu_state *state, const struct mu_state_node *node,
 }
 
 int
-mu_authorize_remote_change(const struct mu_authorize_client *client,
-                           struct mu_request *change, struct mu_errbuf *err)
+mu_authorize_remote_change(const struct mu_authorize_client *client, struct mu_request *change,
+                           struct mu_errbuf *err)
 {
     const char *asker = client->who->remote_node;
     const struct mu_state_node *node =

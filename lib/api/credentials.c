@@ -31,8 +31,7 @@ mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups)
     credentials->may_change = mu_acl_is_member(&user, MU_GROUP_CHANGE) ||
                               mu_acl_is_member(&user, MU_GROUP_PACEMAKER) ||
                               strcmp(credentials->user, MU_USER_CLUSTER) == 0;
-    may_view =
-        credentials->may_change || mu_acl_is_member(&user, MU_GROUP_VIEW);
+    may_view = credentials->may_change || mu_acl_is_member(&user, MU_GROUP_VIEW);
     credentials->may_submit = mu_acl_is_member(&user, MU_GROUP_JOB);
     credentials->is_job_only = credentials->may_submit && !may_view;
     return may_view || credentials->is_job_only;
@@ -41,10 +40,10 @@ mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups)
 struct mu_digest
 mu_credentials_digest(struct mu_arena *scratch, const struct mu_api_credentials *who)
 {
-    const char *text = mu_text_make(scratch, "%u %d%d%d%d%d\n%s\n%s\n%s\n%s", who->uid,
-                                    who->may_change, who->may_submit, who->is_job_only,
-                                    who->is_unnamed, who->is_remote_root, who->remote_node,
-                                    who->user, who->incomplete, who->groups ? who->groups : "");
+    const char *text =
+        mu_text_make(scratch, "%u %d%d%d%d%d\n%s\n%s\n%s\n%s", who->uid, who->may_change,
+                     who->may_submit, who->is_job_only, who->is_unnamed, who->is_remote_root,
+                     who->remote_node, who->user, who->incomplete, who->groups ? who->groups : "");
 
     return mu_digest_of(text, strlen(text));
 }

@@ -33,8 +33,8 @@ struct mu_api_credentials {
     bool is_job_only;            /* And may do nothing else. */
     char user[MU_API_USER_SIZE]; /* Name for the record. */
     bool is_unnamed;             /* The uid has no name; 'user' is "uid N". */
-    const char *groups; /* Names, each followed by a newline, or null. Valid until the
-                           client is gone. */
+    const char *groups;          /* Names, each followed by a newline, or null. Valid until the
+                                    client is gone. */
     char incomplete[MU_API_CAUSE_SIZE]; /* Why a name might be missing, or empty. */
     char remote_node[MU_NAME_SIZE_MAX]; /* The remote node that the client is on, or empty. */
     bool is_remote_root;                /* That node claims that the client is root. */

@@ -37,8 +37,7 @@ fault_of(const json_t *way, bool is_member)
 
 /* Adds what a node has found out about a device for 'node'. */
 static void
-device_result_add(json_t *ways, const json_t *way, const char *node, const char *by,
-        bool is_member)
+device_result_add(json_t *ways, const json_t *way, const char *node, const char *by, bool is_member)
 {
     const char *target = mu_field_text(way, "node");
     const char *fault = fault_of(way, is_member);
@@ -138,12 +137,12 @@ mu_fence_answers_evaluate(const json_t *machines)
     json_array_foreach(machines, i, machine)
     {
         const char *name = mu_field_text(machine, "node");
-        json_t *ways = device_results_collect(machines, name ? name : "", mu_field_is_true(machine, "member"));
+        json_t *ways =
+            device_results_collect(machines, name ? name : "", mu_field_is_true(machine, "member"));
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s?, s:b, s:o, s:o*}", "node", name,
-                             "can_be_fenced", can_be_fenced(ways), "devices", ways,
-                             "hint",
+            nodes, json_pack("{s:s?, s:b, s:o, s:o*}", "node", name, "can_be_fenced",
+                             can_be_fenced(ways), "devices", ways, "hint",
                              json_array_size(ways) ? NULL : hint_of(machines, name ? name : "")));
     }
     return nodes;

@@ -43,15 +43,14 @@ lease_json(const struct mu_state *state, const struct mu_lease_status *status,
         mu_lease_read_policy(arena, state->config, state->wall_ms);
     bool is_delayed = status->wait_ms > 0 && policy.least_ms > status->wait_ms;
 
-    return json_pack("{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?, s:o?, s:o}", "state",
-                     mu_lease_state_name(status->state), "problem", text_json(status->problem),
-                     "watchdog", text_json(status->watchdog), "outage_ms",
-                     time_json(status->outage_ms), "wait_ms",
-                     time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness",
-                     policy.witness, "disks", lines_json(status->disks, arena), "missing",
-                     lines_json(status->missing, arena), "last_test", text_json(status->last_test),
-                     "timing", text_json(status->timing), "silent_links",
-                     lines_json(status->silent_links, arena));
+    return json_pack(
+        "{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?, s:o?, s:o}", "state",
+        mu_lease_state_name(status->state), "problem", text_json(status->problem), "watchdog",
+        text_json(status->watchdog), "outage_ms", time_json(status->outage_ms), "wait_ms",
+        time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness", policy.witness,
+        "disks", lines_json(status->disks, arena), "missing", lines_json(status->missing, arena),
+        "last_test", text_json(status->last_test), "timing", text_json(status->timing),
+        "silent_links", lines_json(status->silent_links, arena));
 }
 
 /* Returns why self-fencing is off, or null. */
@@ -95,9 +94,8 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
     }
     if (status->state == MU_LEASE_UNKNOWN ||
         (node->is_remote && status->state == MU_LEASE_UNARMED)) {
-        return is_online(state, node)
-                   ? "the node has not reported whether it is armed"
-                   : "the node is offline, so its lease cannot be checked";
+        return is_online(state, node) ? "the node has not reported whether it is armed"
+                                      : "the node is offline, so its lease cannot be checked";
     }
     if (status->state == MU_LEASE_UNARMED) {
         return mu_text_make(arena, "not armed%s%s", *status->problem ? ": " : "", status->problem);

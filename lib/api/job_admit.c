@@ -36,7 +36,8 @@ bundle_check(const struct mu_config *config, const struct mu_job *job, struct mu
                   "cannot run a job inside bundle \"%s\"; to run it on a host of the bundle, use "
                   "--with %s",
                   config->resources[bundle].id, config->resources[bundle].id);
-    mu_errbuf_set_field(err, node && node->remote_kind == MU_REMOTE_KIND_BUNDLE ? "--node" : "--with");
+    mu_errbuf_set_field(err,
+                        node && node->remote_kind == MU_REMOTE_KIND_BUNDLE ? "--node" : "--with");
     return -EINVAL;
 }
 
@@ -72,8 +73,7 @@ job_opened(const struct mu_state *state, const struct mu_job_entry *entry)
         return &entry->job;
     }
     job = entry->word == MU_JOB_RETRY ? mu_job_table_find(&state->jobs, entry->id) : NULL;
-    return job && job->ended_ms != 0 && job->failed.count > 0 &&
-                   strcmp(job->user, entry->user) == 0
+    return job && job->ended_ms != 0 && job->failed.count > 0 && strcmp(job->user, entry->user) == 0
                ? job
                : NULL;
 }

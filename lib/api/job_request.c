@@ -58,9 +58,7 @@ form_text(struct form *form, const char *name)
                     "string",
                     name);
     }
-    return json_is_string(value)
-               ? mu_arena_strdup(form->arena, json_string_value(value))
-               : "";
+    return json_is_string(value) ? mu_arena_strdup(form->arena, json_string_value(value)) : "";
 }
 
 /* Returns the field, or null if it is absent, null, or not of 'type', which is refused. */
@@ -232,8 +230,8 @@ form_paths(struct form *form, struct mu_job_spec *spec)
 
     spec->folder = form_bytes(form, form_has(form, "directory") ? "directory" : "folder");
     spec->output = form_bytes(form, "output");
-    spec->is_output_pattern = form_flag(form, "output_pattern") &&
-                              mu_job_output_placeholders(spec->output, &unknown) > 0;
+    spec->is_output_pattern =
+        form_flag(form, "output_pattern") && mu_job_output_placeholders(spec->output, &unknown) > 0;
     if (form_has(form, "directory") && form_has(form, "folder")) {
         form_refuse(form, "the job has the field \"directory\" also by its older name; omit one");
     }
@@ -245,11 +243,11 @@ form_paths(struct form *form, struct mu_job_spec *spec)
                           "such as %%j.%%a.log");
     }
     if (unknown) {
-        form_refuse(form,
-                    "unknown placeholder \"%s\" in the name of the output file; expected %%j (job "
-                    "ID), %%a (task), %%x (job name), %%N (node) or %%%%",
-                    mu_text_clean(form->arena, mu_text_make(form->arena, "%.2s", unknown),
-                                  MU_TEXT_LINE));
+        form_refuse(
+            form,
+            "unknown placeholder \"%s\" in the name of the output file; expected %%j (job "
+            "ID), %%a (task), %%x (job name), %%N (node) or %%%%",
+            mu_text_clean(form->arena, mu_text_make(form->arena, "%.2s", unknown), MU_TEXT_LINE));
     }
 }
 
@@ -297,17 +295,18 @@ form_needs(struct form *form, struct mu_job *job)
             return;
         }
         if (strlen(name) >= MU_NAME_SIZE_MAX) {
-            form_refuse(form, "the name of job requirement \"%.64s\" is too long; the limit is "
-                        "%d characters", name, MU_NAME_SIZE_MAX - 1);
+            form_refuse(form,
+                        "the name of job requirement \"%.64s\" is too long; the limit is "
+                        "%d characters",
+                        name, MU_NAME_SIZE_MAX - 1);
             return;
         }
         if (job->needs_count == MU_JOB_NEEDS_MAX) {
-            form_refuse(form, "a job can have at most %d capacity requirements",
-                        MU_JOB_NEEDS_MAX);
+            form_refuse(form, "a job can have at most %d capacity requirements", MU_JOB_NEEDS_MAX);
             return;
         }
-        job->needs[job->needs_count++] = (struct mu_job_need){
-            mu_arena_strdup(form->arena, name), (int32_t)json_integer_value(value)};
+        job->needs[job->needs_count++] = (struct mu_job_need){mu_arena_strdup(form->arena, name),
+                                                              (int32_t)json_integer_value(value)};
     }
 }
 
@@ -349,13 +348,15 @@ static bool
 is_field(const char *name)
 {
     static const char *const names[] = {
-        "name",     "command",       "user",        "uid",      "folder",  "output",
-        "environment", "needs",      "queue",       "node",     "resource", "priority",
-        "parts",    "at_once",       "retries",     "limit_ms", "after",   "held",
-        "once",     "not_before_ms", "begin_by_ms", "series",   "due_ms",
-        "left_out", "first_index",   "index_step",  "after_failure", "after_any",
-        "retry_delay_ms", "script",  "output_pattern", "next_due_ms", "calendar", "manual",
-        "directory"};
+        "name",           "command",    "user",           "uid",
+        "folder",         "output",     "environment",    "needs",
+        "queue",          "node",       "resource",       "priority",
+        "parts",          "at_once",    "retries",        "limit_ms",
+        "after",          "held",       "once",           "not_before_ms",
+        "begin_by_ms",    "series",     "due_ms",         "left_out",
+        "first_index",    "index_step", "after_failure",  "after_any",
+        "retry_delay_ms", "script",     "output_pattern", "next_due_ms",
+        "calendar",       "manual",     "directory"};
 
     return MU_ANY(field, names, MU_COUNT(names), strcmp(*field, name) == 0);
 }
@@ -380,8 +381,8 @@ form_check_names(struct form *form)
 
 /* Only root may submit for another user. */
 static void
-form_user(struct form *form, const struct mu_api_credentials *credentials,
-          struct mu_job *job, struct mu_job_spec *spec)
+form_user(struct form *form, const struct mu_api_credentials *credentials, struct mu_job *job,
+          struct mu_job_spec *spec)
 {
     const char *user = form_text(form, "user");
     const json_t *uid = json_object_get(form->json, "uid");
@@ -565,7 +566,7 @@ tasks_read(const json_t *request, struct mu_arena *arena, struct mu_job_entry *e
 
 static int
 control_read(const json_t *request, const struct mu_api_credentials *credentials,
-          struct mu_job_entry *entry, struct mu_errbuf *err)
+             struct mu_job_entry *entry, struct mu_errbuf *err)
 {
     static const char *const words[] = {[MU_JOB_CANCEL] = "cancel",
                                         [MU_JOB_HOLD] = "hold",
@@ -590,14 +591,11 @@ control_read(const json_t *request, const struct mu_api_credentials *credentials
 
 int
 mu_job_request_read(const json_t *request, const struct mu_api_credentials *credentials,
-                    struct mu_arena *arena, struct mu_job_entry *ret_entry,
-                    struct mu_errbuf *err)
+                    struct mu_arena *arena, struct mu_job_entry *ret_entry, struct mu_errbuf *err)
 {
-    struct form form = {
-        .json = json_object_get(request, "job"), .arena = arena, .err = err};
+    struct form form = {.json = json_object_get(request, "job"), .arena = arena, .err = err};
 
-    *ret_entry = (struct mu_job_entry){
-        .type = MU_JOB_ENTRY_SUBMIT, .user = "", .text = ""};
+    *ret_entry = (struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .user = "", .text = ""};
     if (form.json) {
         return submission_read(&form, credentials, ret_entry);
     }

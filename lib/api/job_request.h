@@ -19,8 +19,7 @@ struct mu_state;
  * 0 or negative errno with a message. */
 MU_NODISCARD int mu_job_request_read(const json_t *request,
                                      const struct mu_api_credentials *credentials,
-                                     struct mu_arena *arena,
-                                     struct mu_job_entry *ret_entry,
+                                     struct mu_arena *arena, struct mu_job_entry *ret_entry,
                                      struct mu_errbuf *err);
 
 /* Returns a new JSON value for an argument, path, script or value of a variable: a string,

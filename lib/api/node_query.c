@@ -66,8 +66,7 @@ take_text(const char *at, const char **ret_text)
 }
 
 static const char *
-take_argument(const char *at, enum mu_node_query_argument argument,
-              struct mu_node_query *query)
+take_argument(const char *at, enum mu_node_query_argument argument, struct mu_node_query *query)
 {
     switch (argument) {
     case MU_NODE_ARGUMENT_NONE:

@@ -45,11 +45,11 @@ enum mu_node_query_argument {
 
 /* What a client needs. All but READ include WRITE; root has all but DENIED. */
 enum mu_node_query_permission {
-    MU_NODE_PERMISSION_READ,        /* Read access to the whole CIB. */
-    MU_NODE_PERMISSION_WRITE,       /* Root or the group muster. */
-    MU_NODE_PERMISSION_WRITE_NODES, /* With ACLs, write access to the nodes section. */
+    MU_NODE_PERMISSION_READ,            /* Read access to the whole CIB. */
+    MU_NODE_PERMISSION_WRITE,           /* Root or the group muster. */
+    MU_NODE_PERMISSION_WRITE_NODES,     /* With ACLs, write access to the nodes section. */
     MU_NODE_PERMISSION_WRITE_RESOURCES, /* With ACLs, write access to the resources section. */
-    MU_NODE_PERMISSION_FENCE,       /* With ACLs, the right to fence the query's node. */
+    MU_NODE_PERMISSION_FENCE,           /* With ACLs, the right to fence the query's node. */
     MU_NODE_PERMISSION_ROOT,
     MU_NODE_PERMISSION_DENIED,
 };

@@ -10,6 +10,7 @@
 #include "model/names.h"
 
 /* Each permission, and the request without which it is of no use. */
+/* clang-format off */
 static const struct {
     const char *key;
     const char *request;
@@ -25,6 +26,7 @@ static const struct {
     {"node_maintenance", "config"}, {"fence", "fence"},
     {"job_preview", "state"},
 };
+/* clang-format on */
 
 /* An element that a change would write. */
 struct probe {
@@ -39,8 +41,8 @@ struct evaluation {
     struct mu_arena *scratch;
     struct mu_doc_element *configuration; /* A copy, to which the probes are added. */
     MU_VEC(struct probe) probes;
-    json_t *granted; /* For each key, the names for which it is granted. */
-    json_t *denied;  /* The keys that are denied at least once. */
+    json_t *granted;           /* For each key, the names for which it is granted. */
+    json_t *denied;            /* The keys that are denied at least once. */
     struct mu_index histories; /* Resources that have one. */
     struct mu_index guarded;   /* Resources with a history that the client cannot write. */
 };
@@ -106,7 +108,8 @@ histories_collect(struct evaluation *work, const struct mu_doc_element *status)
 {
     mu_index_init(&work->histories, work->scratch);
     mu_index_init(&work->guarded, work->scratch);
-    MU_DOC_FOREACH_IN_TREE (one, status) {
+    MU_DOC_FOREACH_IN_TREE(one, status)
+    {
         const char *id = mu_doc_is(one, "lrm_resource") ? mu_doc_get(one, "id") : NULL;
 
         if (id) {
@@ -121,8 +124,7 @@ histories_collect(struct evaluation *work, const struct mu_doc_element *status)
 static void
 resource_probe(struct evaluation *work, struct mu_doc_element *resource, const char *id)
 {
-    struct mu_doc_element *location =
-        mu_doc_add(section_get(work, "constraints"), "rsc_location");
+    struct mu_doc_element *location = mu_doc_add(section_get(work, "constraints"), "rsc_location");
 
     mu_doc_set(location, "id", mu_text_make(work->scratch, "cli-prefer-%s", id));
     mu_doc_set(location, "rsc", id);
@@ -140,7 +142,8 @@ resources_probe(struct evaluation *work, const struct mu_doc_element *status)
     struct mu_doc_element *resources = section_get(work, "resources");
 
     histories_collect(work, status);
-    MU_DOC_FOREACH_IN_TREE (one, resources) {
+    MU_DOC_FOREACH_IN_TREE(one, resources)
+    {
         const char *id = mu_doc_get(one, "id");
 
         if (!mu_names_is_among(mu_doc_name(one), "primitive group clone master bundle") ||
@@ -149,9 +152,9 @@ resources_probe(struct evaluation *work, const struct mu_doc_element *status)
         }
         resource_probe(work, one, id);
         permission_record(work, "cleanup", id,
-               mu_index_find(&work->histories, id) == MU_INDEX_NONE
-                   ? access_now(work, status) == MU_ACL_WRITE
-                   : mu_index_find(&work->guarded, id) == MU_INDEX_NONE);
+                          mu_index_find(&work->histories, id) == MU_INDEX_NONE
+                              ? access_now(work, status) == MU_ACL_WRITE
+                              : mu_index_find(&work->guarded, id) == MU_INDEX_NONE);
     }
     probe_add(work, "new_resource", NULL, mu_doc_add(resources, "primitive"));
 }
@@ -167,7 +170,7 @@ node_probe(struct evaluation *work, struct mu_doc_element *node, bool is_new)
         return;
     }
     permission_record(work, "fence", name,
-           mu_authorize_change(work->client, NULL, &fence, work->scratch, &err) == 0);
+                      mu_authorize_change(work->client, NULL, &fence, work->scratch, &err) == 0);
     probe_add(work, "node", name, node);
     probe_add(work, "standby", name,
               mu_acl_override_attribute(node, "instance_attributes", "standby"))
@@ -182,11 +185,13 @@ nodes_probe(struct evaluation *work, const struct mu_doc_element *status)
 {
     struct mu_doc_element *nodes = section_get(work, "nodes");
 
-    MU_DOC_FOREACH (one, nodes) {
+    MU_DOC_FOREACH(one, nodes)
+    {
         node_probe(work, one, false);
     }
     /* A remote node is in the section only once it has an attribute. */
-    MU_DOC_FOREACH (one, status) {
+    MU_DOC_FOREACH(one, status)
+    {
         const char *name = mu_doc_get(one, "uname");
 
         if (name && !mu_doc_first_with(nodes, "node", "uname", name)) {
@@ -204,8 +209,7 @@ cluster_probe(struct evaluation *work)
 {
     struct mu_doc_element *options = section_get(work, "crm_config");
 
-    probe_add(work, "constraints", NULL,
-              mu_doc_add(section_get(work, "constraints"), "rsc_order"));
+    probe_add(work, "constraints", NULL, mu_doc_add(section_get(work, "constraints"), "rsc_order"));
     probe_add(work, "options", NULL,
               mu_acl_override_attribute(options, "cluster_property_set", "no-quorum-policy"));
     probe_add(work, "maintenance", NULL,
@@ -233,11 +237,13 @@ acls_evaluate(struct evaluation *work)
     for (size_t i = 0; i < work->probes.count; i++) {
         const struct probe *probe = &work->probes.items[i];
 
-        permission_record(work, probe->key, probe->name,
-               mu_acl_get(acl, probe->element, NULL) == MU_ACL_WRITE &&
-                   (!probe->created || mu_acl_get(acl, probe->created, NULL) == MU_ACL_WRITE));
+        permission_record(
+            work, probe->key, probe->name,
+            mu_acl_get(acl, probe->element, NULL) == MU_ACL_WRITE &&
+                (!probe->created || mu_acl_get(acl, probe->created, NULL) == MU_ACL_WRITE));
     }
-    MU_DOC_FOREACH_IN_TREE (one, work->configuration) {
+    MU_DOC_FOREACH_IN_TREE(one, work->configuration)
+    {
         if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE) {
             is_any_writable = true;
         } else {

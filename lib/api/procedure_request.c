@@ -52,7 +52,8 @@ drill_read(const char *text, struct mu_arena *arena, struct mu_procedure_request
     drill->origin = request->node;
     drill->user = request->change.user;
     drill->message = mu_text_clean(
-        arena, mu_text_make(arena, "%.*s", MU_CHANGE_TEXT_SIZE_MAX - 1, drill->message), MU_TEXT_LINE);
+        arena, mu_text_make(arena, "%.*s", MU_CHANGE_TEXT_SIZE_MAX - 1, drill->message),
+        MU_TEXT_LINE);
     drill->progress = (struct mu_drill_progress){0};
     return true;
 }
@@ -64,7 +65,8 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
 {
     static const char *const actions[] = {"start", "finish", "cancel", "check"};
     const char *name = mu_field_text(json, "node");
-    const struct mu_state_node *node = name ? mu_state_find_node_by_name(client->state, name) : NULL;
+    const struct mu_state_node *node =
+        name ? mu_state_find_node_by_name(client->state, name) : NULL;
     int action = ACTION_CHECK;
 
     *request = (struct mu_procedure_request){
@@ -86,7 +88,8 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
         request->owner == MU_PROCEDURE_OWNER_CLUSTER) {
         return -EINVAL;
     }
-    request->action = action == ACTION_CHECK ? MU_PROCEDURE_START : (enum mu_procedure_action)action;
+    request->action =
+        action == ACTION_CHECK ? MU_PROCEDURE_START : (enum mu_procedure_action)action;
     return action == MU_PROCEDURE_START &&
                    (!node || request->duration_ms <= 0 || request->duration_ms > INT32_MAX ||
                     (request->kind == MU_PROCEDURE_BALANCE) !=
@@ -149,15 +152,17 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
 
     *ret_entry = mu_procedure_make_entry(request, arena);
     if (action < 0 || ret_entry->update.size > ENTRY_SIZE_MAX) {
-        mu_errbuf_set(err, "invalid action, kind, owner, node, duration or move of a procedure; see "
-                           "muster-api(7)");
+        mu_errbuf_set(err,
+                      "invalid action, kind, owner, node, duration or move of a procedure; see "
+                      "muster-api(7)");
         return -EINVAL;
     }
     if (action == ACTION_CHECK && json_object_get(json, "since_ms")) {
         return incident_check(state, request.node, mu_field_number(json, "since_ms"), arena, err);
     }
     if (drill && !drill_read(drill, arena, &request)) {
-        mu_errbuf_set(err, "invalid plan of a live drill; compare versions with \"muster version\"");
+        mu_errbuf_set(err,
+                      "invalid plan of a live drill; compare versions with \"muster version\"");
         return -EINVAL;
     }
     if (drill && !client->view && !client->who->remote_node[0]) {
@@ -165,12 +170,14 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
     }
     error = request.action == MU_PROCEDURE_START ? start_admit(state, &request, arena, err) : 0;
     if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_DRILL &&
-        mu_procedure_has_drill(&state->jobs.procedures) && (!client->view || client->view->is_writer)) {
+        mu_procedure_has_drill(&state->jobs.procedures) &&
+        (!client->view || client->view->is_writer)) {
         return 1; /* If an abort cannot be stored, its client must get the error. */
     }
     if (error) {
         return error;
     }
     return action != ACTION_CHECK && may_record(client->view, &request, arena) &&
-           mu_state_level(state) >= MU_FEATURE_PROCEDURE && !mu_job_context_why_unstored(state, arena);
+           mu_state_level(state) >= MU_FEATURE_PROCEDURE &&
+           !mu_job_context_why_unstored(state, arena);
 }

@@ -17,10 +17,10 @@ mu_recorded_read(const json_t *request, const struct mu_authorize_client *client
     const char *name = mu_field_text(request, "name");
     const struct mu_api_credentials *who = client->who;
 
-    *ret_query = (struct mu_recorded_query){
-        .name = name ? name : "status",
-        .user = who->uid == 0 ? NULL : who->user,
-        .hides_secrets = client->view && !client->view->is_writer};
+    *ret_query =
+        (struct mu_recorded_query){.name = name ? name : "status",
+                                   .user = who->uid == 0 ? NULL : who->user,
+                                   .hides_secrets = client->view && !client->view->is_writer};
     if (who->remote_node[0]) {
         mu_errbuf_set(err, "remote nodes keep no recording; run the command on a cluster member");
         return -EPERM;

@@ -11,8 +11,8 @@
 /* Strings are borrowed from the request and the client. */
 struct mu_recorded_query {
     int64_t wall_ms;
-    const char *name;   /* The name of the request to answer; see recording/past.h. */
-    const char *user;   /* Null: root. */
+    const char *name; /* The name of the request to answer; see recording/past.h. */
+    const char *user; /* Null: root. */
     bool hides_secrets;
 };
 

@@ -157,7 +157,8 @@ mu_request_cost_screen(const struct mu_state *state, json_t *request,
     json_t *value;
 
     /* A CIB with a longer value cannot be parsed. mu_request_read() has shortened a message. */
-    json_object_foreach(request, key, value) {
+    json_object_foreach(request, key, value)
+    {
         if (json_string_length(value) > MU_VALUE_SIZE_MAX &&
             !mu_names_is_among(key, "xml message program") && !has_document(change)) {
             mu_errbuf_set(err, "invalid value for field \"%s\": expected at most %d bytes", key,

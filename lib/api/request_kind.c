@@ -7,15 +7,15 @@
 #include "base/field.h"
 #include "base/panic.h"
 
+/* clang-format off */
 #define TEXT(name) {name, MU_API_TEXT, false}
 #define REQUIRED(name) {name, MU_API_TEXT, true}
+/* clang-format on */
 /* With what a change is asked for, and why. */
 #define RECORD TEXT("program"), TEXT("message")
 
 static const struct mu_request_kind kinds[] = {
-    {.name = "hello",
-     .is_open = true,
-     .fields = {{"api", MU_API_NUMBER, false}}},
+    {.name = "hello", .is_open = true, .fields = {{"api", MU_API_NUMBER, false}}},
     {.name = "version", .is_open = true},
     {.name = "permissions", .cost = MU_COST_CONFIG},
     {.name = "status", .cost = MU_COST_CLUSTER},
@@ -29,14 +29,19 @@ static const struct mu_request_kind kinds[] = {
     {.name = "events"},
     {.name = "history",
      .cost = MU_COST_UNKNOWN,
-     .fields = {{"limit", MU_API_NUMBER, false}, {"before", MU_API_NUMBER, false}, TEXT("text"),
-                 TEXT("kinds"), TEXT("node"), TEXT("resource"), TEXT("chain"), TEXT("since"),
-                 TEXT("until"), {"routine", MU_API_FLAG, false}}},
+     .fields = {{"limit", MU_API_NUMBER, false},
+                {"before", MU_API_NUMBER, false},
+                TEXT("text"),
+                TEXT("kinds"),
+                TEXT("node"),
+                TEXT("resource"),
+                TEXT("chain"),
+                TEXT("since"),
+                TEXT("until"),
+                {"routine", MU_API_FLAG, false}}},
     {.name = "timeline", .cost = MU_COST_CLUSTER, .fields = {TEXT("id"), TEXT("lost")}},
     {.name = "counts", .is_whole = true},
-    {.name = "cib",
-     .cost = MU_COST_CLUSTER,
-     .fields = {{"status", MU_API_FLAG, false}}},
+    {.name = "cib", .cost = MU_COST_CLUSTER, .fields = {{"status", MU_API_FLAG, false}}},
     {.name = "revisions"},
     {.name = "writers", .cost = MU_COST_CONFIG},
     {.name = "revision",
@@ -52,42 +57,30 @@ static const struct mu_request_kind kinds[] = {
     {.name = "config",
      .cost = MU_COST_CONFIG,
      .is_change = true,
-     .fields = {REQUIRED("xml"), TEXT("base"), {"head", MU_API_NUMBER, false},
-                 {"tail", MU_API_NUMBER, false}, TEXT("digest"),
-                 {"restore", MU_API_FLAG, false}, TEXT("source"), RECORD}},
+     .fields = {REQUIRED("xml"),
+                TEXT("base"),
+                {"head", MU_API_NUMBER, false},
+                {"tail", MU_API_NUMBER, false},
+                TEXT("digest"),
+                {"restore", MU_API_FLAG, false},
+                TEXT("source"),
+                RECORD}},
     {.name = "cleanup",
      .is_change = true,
      .fields = {TEXT("resource"), TEXT("node"), TEXT("name"), RECORD}},
-    {.name = "refresh",
-     .is_change = true,
-     .fields = {TEXT("resource"), TEXT("node"), RECORD}},
-    {.name = "fail",
-     .is_change = true,
-     .fields = {REQUIRED("resource"), REQUIRED("node"), RECORD}},
+    {.name = "refresh", .is_change = true, .fields = {TEXT("resource"), TEXT("node"), RECORD}},
+    {.name = "fail", .is_change = true, .fields = {REQUIRED("resource"), REQUIRED("node"), RECORD}},
     {.name = "attribute",
      .is_change = true,
      .is_idempotent = true,
-     .fields = {REQUIRED("node"), REQUIRED("name"), TEXT("value"), TEXT("delay"),
-                 RECORD}},
-    {.name = "ticket",
-     .is_change = true,
-     .fields = {REQUIRED("name"), REQUIRED("value"), RECORD}},
-    {.name = "fence",
-     .is_change = true,
-     .fields = {REQUIRED("node"), TEXT("action"), RECORD}},
-    {.name = "confirm",
-     .is_change = true,
-     .fields = {REQUIRED("node"), RECORD}},
+     .fields = {REQUIRED("node"), REQUIRED("name"), TEXT("value"), TEXT("delay"), RECORD}},
+    {.name = "ticket", .is_change = true, .fields = {REQUIRED("name"), REQUIRED("value"), RECORD}},
+    {.name = "fence", .is_change = true, .fields = {REQUIRED("node"), TEXT("action"), RECORD}},
+    {.name = "confirm", .is_change = true, .fields = {REQUIRED("node"), RECORD}},
     {.name = "fence-release", .is_change = true, .fields = {RECORD}},
     {.name = "force-start", .is_change = true, .fields = {TEXT("value"), RECORD}},
-    {.name = "alert-test",
-     .is_change = true,
-     .runs_alerts = true,
-     .fields = {TEXT("alert")}},
-    {.name = "survey",
-     .is_change = true,
-     .is_whole = true,
-     .fields = {TEXT("name")}},
+    {.name = "alert-test", .is_change = true, .runs_alerts = true, .fields = {TEXT("alert")}},
+    {.name = "survey", .is_change = true, .is_whole = true, .fields = {TEXT("name")}},
     {.name = "update", .cost = MU_COST_NODES, .is_whole = true},
     {.name = "update-control",
      .is_change = true,
@@ -95,19 +88,24 @@ static const struct mu_request_kind kinds[] = {
      .fields = {REQUIRED("action"), {"update", MU_API_OBJECT, false}}},
     {.name = "procedure-control",
      .is_change = true,
-     .fields = {REQUIRED("action"), REQUIRED("kind"), TEXT("node"), {"owner", MU_API_NUMBER, false},
+     .fields = {REQUIRED("action"),
+                REQUIRED("kind"),
+                TEXT("node"),
+                {"owner", MU_API_NUMBER, false},
                 {"since_ms", MU_API_NUMBER, false},
-                {"duration_ms", MU_API_NUMBER, false}, {"move", MU_API_OBJECT, false}, TEXT("drill")}},
+                {"duration_ms", MU_API_NUMBER, false},
+                {"move", MU_API_OBJECT, false},
+                TEXT("drill")}},
     {.name = "jobs",
      .cost = MU_COST_JOBS,
      .is_job = true,
      .fields = {{"id", MU_API_NUMBER, false},
-                 {"all", MU_API_FLAG, false},
-                 {"task", MU_API_NUMBER, false},
-                 {"last_task", MU_API_NUMBER, false},
-                 {"above", MU_API_NUMBER, false},
-                 {"archive", MU_API_NUMBER, false},
-                 {"schedule", MU_API_TEXT, false}}},
+                {"all", MU_API_FLAG, false},
+                {"task", MU_API_NUMBER, false},
+                {"last_task", MU_API_NUMBER, false},
+                {"above", MU_API_NUMBER, false},
+                {"archive", MU_API_NUMBER, false},
+                {"schedule", MU_API_TEXT, false}}},
     {.name = "job-submit",
      .is_job = true,
      .is_work = true,
@@ -116,15 +114,13 @@ static const struct mu_request_kind kinds[] = {
      .is_job = true,
      .is_work = true,
      .fields = {{"id", MU_API_NUMBER, true}, REQUIRED("word"), {"tasks", MU_API_TEXT, false}}},
-    {.name = "job-wait",
-     .is_job = true,
-     .fields = {{"id", MU_API_NUMBER, true}}},
+    {.name = "job-wait", .is_job = true, .fields = {{"id", MU_API_NUMBER, true}}},
     {.name = "job-output",
      .is_job = true,
      .fields = {{"id", MU_API_NUMBER, true},
-                 {"part", MU_API_NUMBER, false},
-                 {"run", MU_API_NUMBER, false},
-                 {"offset", MU_API_NUMBER, false}}},
+                {"part", MU_API_NUMBER, false},
+                {"run", MU_API_NUMBER, false},
+                {"offset", MU_API_NUMBER, false}}},
 };
 
 static const char *
@@ -146,17 +142,14 @@ mu_request_kind_list(void)
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         json_t *members = json_array();
 
-        for (const struct mu_request_field *one = kinds[i].fields; one->name;
-             one++) {
-            (void)json_array_append_new(
-                members, json_pack("{s:s, s:s, s:b}", "name", one->name, "type",
-                                   type_name(one->type), "needed",
-                                   one->is_required ? 1 : 0));
+        for (const struct mu_request_field *one = kinds[i].fields; one->name; one++) {
+            (void)json_array_append_new(members, json_pack("{s:s, s:s, s:b}", "name", one->name,
+                                                           "type", type_name(one->type), "needed",
+                                                           one->is_required ? 1 : 0));
         }
         (void)json_array_append_new(
             all, json_pack("{s:s, s:b, s:o}", "name", kinds[i].name, "changes",
-                           kinds[i].is_change || kinds[i].is_work, "members",
-                           members));
+                           kinds[i].is_change || kinds[i].is_work, "members", members));
     }
     return all;
 }
@@ -229,8 +222,7 @@ field_find(const struct mu_request_kind *kind, const char *name)
 }
 
 int
-mu_request_kind_check(const struct mu_request_kind *kind, json_t *request,
-                    struct mu_errbuf *err)
+mu_request_kind_check(const struct mu_request_kind *kind, json_t *request, struct mu_errbuf *err)
 {
     const char *key;
     json_t *value;
@@ -253,7 +245,8 @@ mu_request_kind_check(const struct mu_request_kind *kind, json_t *request,
             mu_errbuf_set(err,
                           "invalid value for field \"%s\" of request "
                           "\"%s\": expected type %s",
-                          key, kind->name, field->type == MU_API_TEXT   ? "string"
+                          key, kind->name,
+                          field->type == MU_API_TEXT   ? "string"
                           : field->type == MU_API_FLAG ? "boolean"
                                                        : type_name(field->type));
             return -EINVAL;
@@ -262,8 +255,7 @@ mu_request_kind_check(const struct mu_request_kind *kind, json_t *request,
     for (const struct mu_request_field *one = kind->fields; one->name; one++) {
         value = json_object_get(request, one->name);
         if (one->is_required && (!value || json_is_null(value))) {
-            mu_errbuf_set(err, "request \"%s\" requires the field \"%s\"",
-                          kind->name, one->name);
+            mu_errbuf_set(err, "request \"%s\" requires the field \"%s\"", kind->name, one->name);
             return -EINVAL;
         }
     }

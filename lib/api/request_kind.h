@@ -38,14 +38,14 @@ enum mu_request_cost {
 struct mu_request_kind {
     const char *name;
     enum mu_request_cost cost;
-    bool is_change;   /* Requires root or the group muster. */
-    bool needs_root;  /* Runs commands as root. */
-    bool is_whole;    /* Requires read access to the whole CIB. */
-    bool is_work;     /* Runs jobs: requires muster-job or full write access. */
-    bool is_raw;      /* The response cannot be filtered: requires access to secrets. */
-    bool is_open;     /* Reveals nothing about the cluster: open to every client. */
-    bool is_job;      /* Also open to clients that may only submit jobs. */
-    bool runs_alerts; /* Requires write access to the alerts section. */
+    bool is_change;     /* Requires root or the group muster. */
+    bool needs_root;    /* Runs commands as root. */
+    bool is_whole;      /* Requires read access to the whole CIB. */
+    bool is_work;       /* Runs jobs: requires muster-job or full write access. */
+    bool is_raw;        /* The response cannot be filtered: requires access to secrets. */
+    bool is_open;       /* Reveals nothing about the cluster: open to every client. */
+    bool is_job;        /* Also open to clients that may only submit jobs. */
+    bool runs_alerts;   /* Requires write access to the alerts section. */
     bool is_idempotent; /* A change that has no further effect if it is sent again. */
     struct mu_request_field fields[MU_REQUEST_FIELDS_MAX]; /* The last has no name. */
 };

@@ -20,8 +20,8 @@ mu_response_error(int error, const char *text)
 }
 
 int
-mu_response_hello(const json_t *request, const struct mu_api_credentials *who,
-                  const char *version, json_t **ret_result, struct mu_errbuf *err)
+mu_response_hello(const json_t *request, const struct mu_api_credentials *who, const char *version,
+                  json_t **ret_result, struct mu_errbuf *err)
 {
     const json_t *wanted = json_object_get(request, "api");
 
@@ -30,14 +30,12 @@ mu_response_hello(const json_t *request, const struct mu_api_credentials *who,
         mu_errbuf_set(err,
                       "musterd %s supports API version %d, but the client "
                       "requires version %lld; upgrade this node",
-                      version, MU_API_VERSION,
-                      (long long)json_integer_value(wanted));
+                      version, MU_API_VERSION, (long long)json_integer_value(wanted));
         return -EPROTONOSUPPORT;
     }
-    *ret_result = json_pack("{s:s, s:s, s:i, s:s, s:b, s:o}", "program", "musterd",
-                            "version", version, "api", MU_API_VERSION, "user", who->user,
-                            "may_change", who->may_change ? 1 : 0, "requests",
-                            mu_request_kind_list());
+    *ret_result = json_pack("{s:s, s:s, s:i, s:s, s:b, s:o}", "program", "musterd", "version",
+                            version, "api", MU_API_VERSION, "user", who->user, "may_change",
+                            who->may_change ? 1 : 0, "requests", mu_request_kind_list());
     return 0;
 }
 

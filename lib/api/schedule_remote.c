@@ -20,8 +20,8 @@ enum {
 };
 
 static bool
-is_instance_active(const struct mu_state *state, const struct mu_state_node *node, const char *instance,
-        uint32_t primitive)
+is_instance_active(const struct mu_state *state, const struct mu_state_node *node,
+                   const char *instance, uint32_t primitive)
 {
     return mu_state_find_primitive(state->config, instance) == primitive &&
            mu_safety_hold(state, node, instance) == MU_HOLD_YES;
@@ -99,8 +99,8 @@ static int
 entry_make(const struct mu_schedule_reader *reader, const struct mu_schedule *schedule,
            const struct mu_series_name *name, const json_t *asked, struct mu_job_entry *ret_entry)
 {
-    static const char *const trusted[] = {"uid",      "due_ms",      "left_out", "not_before_ms",
-                                          "calendar", "next_due_ms"};
+    static const char *const trusted[] = {"uid",           "due_ms",   "left_out",
+                                          "not_before_ms", "calendar", "next_due_ms"};
     static const struct mu_api_credentials root = {.uid = 0, .user = "root"};
     const struct mu_schedule_origin origin = mu_schedule_request_origin(
         reader->arena, schedule, name->resource, name->node ? name->node : "");

@@ -41,9 +41,9 @@ mu_schedule_request_make(const struct mu_schedule *schedule,
                                         json_integer(schedule->needs[i].amount));
     }
     job = json_pack("{s:s, s:[s,s,s], s:s, s:I, s:s, s:s, s:s, s:s, s:o, s:o, s:I, s:I, s:I}",
-                    "name", origin->id, "command", schedule->shell, "-c", schedule->command,
-                    "user", schedule->user, "uid", (json_int_t)origin->uid, "series",
-                    origin->series, "resource", origin->resource, "node", origin->node, "folder",
+                    "name", origin->id, "command", schedule->shell, "-c", schedule->command, "user",
+                    schedule->user, "uid", (json_int_t)origin->uid, "series", origin->series,
+                    "resource", origin->resource, "node", origin->node, "folder",
                     schedule->directory, "environment", environment, "needs", needs, "priority",
                     (json_int_t)schedule->priority, "limit_ms", (json_int_t)schedule->limit_ms,
                     "retries", (json_int_t)schedule->retries);

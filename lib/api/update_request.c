@@ -134,12 +134,12 @@ start_read(const struct reader *reader, json_t *json, struct mu_update *update)
     int r;
 
     if (json_unpack_ex(json, &error, JSON_STRICT,
-                       "{s:o, s?o, s?o, s?I, s?I, s?I, s?I, s?I, s?I, s?s, s?b, s?b, s?I}", "command",
-                       &command, "reboot", &reboot, "nodes", &nodes, "batch", &batch, "start_ms",
-                       &start_ms, "drain_timeout_ms", &drain_ms, "command_timeout_ms", &command_ms,
-                       "reboot_timeout_ms", &reboot_ms, "wait_timeout_ms", &wait_ms, "message",
-                       &message, "allow_stop", &may_stop, "failback", &has_failback, "hold_ms",
-                       &hold_ms) < 0) {
+                       "{s:o, s?o, s?o, s?I, s?I, s?I, s?I, s?I, s?I, s?s, s?b, s?b, s?I}",
+                       "command", &command, "reboot", &reboot, "nodes", &nodes, "batch", &batch,
+                       "start_ms", &start_ms, "drain_timeout_ms", &drain_ms, "command_timeout_ms",
+                       &command_ms, "reboot_timeout_ms", &reboot_ms, "wait_timeout_ms", &wait_ms,
+                       "message", &message, "allow_stop", &may_stop, "failback", &has_failback,
+                       "hold_ms", &hold_ms) < 0) {
         mu_errbuf_set(reader->err, "invalid value for field \"update\": %s; see muster-api(7)",
                       mu_text_clean(reader->arena, error.text, MU_TEXT_LINE));
         return -EINVAL;
@@ -214,8 +214,8 @@ mu_update_request_read(const json_t *request, const struct mu_state *state, stru
                            "or pause, skip or abort without it");
         return -EINVAL;
     }
-    *ret_entry = (struct mu_job_entry){.type = MU_JOB_ENTRY_UPDATE,
-                                       .action = (enum mu_update_action)action};
+    *ret_entry =
+        (struct mu_job_entry){.type = MU_JOB_ENTRY_UPDATE, .action = (enum mu_update_action)action};
     if (action == MU_UPDATE_START) {
         r = start_read(&(struct reader){state, arena, err}, json, &update);
         ret_entry->update = mu_body_encode(arena, mu_update_visit, &update);

@@ -16,10 +16,9 @@ enum {
 /* What 0x80 to 0x9F are in Windows-1252. Nothing else uses these bytes: texts
  * that are declared as Latin-1 and have them are from Windows as well. */
 static const uint16_t windows_high[32] = {
-    0x20AC, 0x81,   0x201A, 0x0192, 0x201E, 0x2026, 0x2020, 0x2021,
-    0x02C6, 0x2030, 0x0160, 0x2039, 0x0152, 0x8D,   0x017D, 0x8F,
-    0x90,   0x2018, 0x2019, 0x201C, 0x201D, 0x2022, 0x2013, 0x2014,
-    0x02DC, 0x2122, 0x0161, 0x203A, 0x0153, 0x9D,   0x017E, 0x0178,
+    0x20AC, 0x81,   0x201A, 0x0192, 0x201E, 0x2026, 0x2020, 0x2021, 0x02C6, 0x2030, 0x0160,
+    0x2039, 0x0152, 0x8D,   0x017D, 0x8F,   0x90,   0x2018, 0x2019, 0x201C, 0x201D, 0x2022,
+    0x2013, 0x2014, 0x02DC, 0x2122, 0x0161, 0x203A, 0x0153, 0x9D,   0x017E, 0x0178,
 };
 
 /* Where Latin-9 differs from Latin-1. */
@@ -29,8 +28,7 @@ static const uint16_t latin_9[][2] = {
 };
 
 size_t
-mu_encoding_character(const unsigned char *text, size_t size,
-                      uint32_t *ret_code)
+mu_encoding_character(const unsigned char *text, size_t size, uint32_t *ret_code)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
     uint32_t code = size > 0 ? text[0] : 0;
@@ -56,9 +54,8 @@ mu_encoding_character(const unsigned char *text, size_t size,
     if (code < 0x20) {
         return code == '\t' || code == '\n' || code == '\r';
     }
-    return code < least[length] || code > 0x10FFFF ||
-                   (code >= 0xD800 && code <= 0xDFFF) || code == 0xFFFE ||
-                   code == 0xFFFF
+    return code < least[length] || code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF) ||
+                   code == 0xFFFE || code == 0xFFFF
                ? 0
                : length;
 }
@@ -67,8 +64,8 @@ mu_encoding_character(const unsigned char *text, size_t size,
 static bool
 is_compressed(struct mu_span text)
 {
-    static const char *const marks[] = {"\x1F\x8B", "BZh", "\xFD\x37zXZ",
-                                        "PK\x03\x04", "\x28\xB5\x2F\xFD"};
+    static const char *const marks[] = {"\x1F\x8B", "BZh", "\xFD\x37zXZ", "PK\x03\x04",
+                                        "\x28\xB5\x2F\xFD"};
 
     for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
         size_t size = strlen(marks[i]);
@@ -116,14 +113,13 @@ mu_encoding_check(struct mu_span text, struct mu_errbuf *err)
             unsigned byte = text.data[i];
 
             mu_errbuf_set(err,
-                          byte == 0x1B ? "byte 0x%02X starts a terminal escape "
-                                         "sequence; save the file without "
-                                         "colors"
-                          : byte < 0x80
-                              ? "byte 0x%02X is a control character; remove it"
-                              : "byte 0x%02X is not valid UTF-8: the file "
-                                "might be in Latin-1 or Windows-1252; save it "
-                                "as UTF-8",
+                          byte == 0x1B  ? "byte 0x%02X starts a terminal escape "
+                                          "sequence; save the file without "
+                                          "colors"
+                          : byte < 0x80 ? "byte 0x%02X is a control character; remove it"
+                                        : "byte 0x%02X is not valid UTF-8: the file "
+                                          "might be in Latin-1 or Windows-1252; save it "
+                                          "as UTF-8",
                           byte);
             if (err) {
                 err->line = line;
@@ -166,15 +162,13 @@ wide_read(struct mu_arena *arena, struct mu_span bytes, bool is_big)
     mu_text_buffer_init(&buffer, arena);
     mu_text_buffer_append(&buffer, "", 0);
     for (size_t i = 0; i + 1 < bytes.size; i += 2) {
-        uint32_t code = is_big
-                            ? (uint32_t)bytes.data[i] << 8 | bytes.data[i + 1]
-                            : (uint32_t)bytes.data[i + 1] << 8 | bytes.data[i];
+        uint32_t code = is_big ? (uint32_t)bytes.data[i] << 8 | bytes.data[i + 1]
+                               : (uint32_t)bytes.data[i + 1] << 8 | bytes.data[i];
         uint32_t next = 0;
 
         if (code >= 0xD800 && code < 0xDC00 && i + 3 < bytes.size) {
-            next = is_big
-                       ? (uint32_t)bytes.data[i + 2] << 8 | bytes.data[i + 3]
-                       : (uint32_t)bytes.data[i + 3] << 8 | bytes.data[i + 2];
+            next = is_big ? (uint32_t)bytes.data[i + 2] << 8 | bytes.data[i + 3]
+                          : (uint32_t)bytes.data[i + 3] << 8 | bytes.data[i + 2];
         }
         if (next >= 0xDC00 && next < 0xE000) {
             code = 0x10000 + ((code - 0xD800) << 10) + (next - 0xDC00);
@@ -195,14 +189,12 @@ declared_encoding_read(struct mu_span xml, char *name)
 {
     static const char word[] = "encoding";
     const char *at = (const char *)xml.data;
-    const char *end = xml.size > 5 && memcmp(at, "<?xml", 5) == 0
-                          ? memchr(at, '>', xml.size)
-                          : NULL;
+    const char *end =
+        xml.size > 5 && memcmp(at, "<?xml", 5) == 0 ? memchr(at, '>', xml.size) : NULL;
     size_t length = 0;
 
     *name = '\0';
-    while (end && at + sizeof(word) < end &&
-           memcmp(at, word, sizeof(word) - 1) != 0) {
+    while (end && at + sizeof(word) < end && memcmp(at, word, sizeof(word) - 1) != 0) {
         at++;
     }
     if (!end || at + sizeof(word) >= end) {
@@ -235,15 +227,14 @@ is_ascii(struct mu_span text)
 
 /* Obeys the declaration of an XML document. */
 static int
-declared_encoding_apply(struct mu_arena *arena, struct mu_span xml,
-              struct mu_span *ret_text, struct mu_errbuf *err)
+declared_encoding_apply(struct mu_arena *arena, struct mu_span xml, struct mu_span *ret_text,
+                        struct mu_errbuf *err)
 {
-    static const char *const own[] = {"UTF-8",    "UTF8",   "US-ASCII",
-                                      "ASCII",    "UTF-16", "UTF-16LE",
-                                      "UTF-16BE", "",       NULL};
-    static const char *const latin[] = {
-        "ISO-8859-1",  "ISO_8859-1",   "ISO8859-1", "latin1", "latin-1",
-        "ISO-8859-15", "windows-1252", "cp1252",    NULL};
+    static const char *const own[] = {"UTF-8",    "UTF8",     "US-ASCII", "ASCII", "UTF-16",
+                                      "UTF-16LE", "UTF-16BE", "",         NULL};
+    static const char *const latin[] = {"ISO-8859-1",   "ISO_8859-1", "ISO8859-1",
+                                        "latin1",       "latin-1",    "ISO-8859-15",
+                                        "windows-1252", "cp1252",     NULL};
     struct mu_text_buffer buffer;
     char name[NAME_SIZE];
 
@@ -269,15 +260,13 @@ declared_encoding_apply(struct mu_arena *arena, struct mu_span xml,
         if (code >= 0x80 && code < 0xA0) {
             code = windows_high[code - 0x80];
         }
-        for (size_t j = 0; strcmp(name, "ISO-8859-15") == 0 &&
-                           j < sizeof(latin_9) / sizeof(latin_9[0]);
-             j++) {
+        for (size_t j = 0;
+             strcmp(name, "ISO-8859-15") == 0 && j < sizeof(latin_9) / sizeof(latin_9[0]); j++) {
             code = code == latin_9[j][0] ? latin_9[j][1] : code;
         }
         character_append(&buffer, code);
     }
-    *ret_text =
-        (struct mu_span){(const unsigned char *)buffer.data, buffer.length};
+    *ret_text = (struct mu_span){(const unsigned char *)buffer.data, buffer.length};
     return 0;
 }
 
@@ -289,8 +278,7 @@ newlines_normalize(struct mu_arena *arena, struct mu_span text)
     size_t length = 0;
     size_t i = 0;
 
-    while (i < text.size &&
-           !strchr("\r\v\f", text.data[i] ? text.data[i] : 1)) {
+    while (i < text.size && !strchr("\r\v\f", text.data[i] ? text.data[i] : 1)) {
         i++;
     }
     if (i == text.size) {
@@ -310,19 +298,19 @@ newlines_normalize(struct mu_arena *arena, struct mu_span text)
 }
 
 int
-mu_encoding_decode(struct mu_arena *arena, struct mu_span bytes,
-                   struct mu_span *ret_text, struct mu_errbuf *err)
+mu_encoding_decode(struct mu_arena *arena, struct mu_span bytes, struct mu_span *ret_text,
+                   struct mu_errbuf *err)
 {
     const unsigned char *data = bytes.data;
     size_t size = bytes.size;
-    bool is_big = size >= 2 && ((data[0] == 0xFE && data[1] == 0xFF) ||
-                                (data[0] == '\0' && data[1] != '\0'));
-    bool is_little = size >= 2 && ((data[0] == 0xFF && data[1] == 0xFE) ||
-                                   (data[0] != '\0' && data[1] == '\0'));
+    bool is_big =
+        size >= 2 && ((data[0] == 0xFE && data[1] == 0xFF) || (data[0] == '\0' && data[1] != '\0'));
+    bool is_little =
+        size >= 2 && ((data[0] == 0xFF && data[1] == 0xFE) || (data[0] != '\0' && data[1] == '\0'));
     size_t blanks = 0;
 
-    if (size >= 4 && (memcmp(data, "\xFF\xFE\0\0", 4) == 0 ||
-                      memcmp(data, "\0\0\xFE\xFF", 4) == 0)) {
+    if (size >= 4 &&
+        (memcmp(data, "\xFF\xFE\0\0", 4) == 0 || memcmp(data, "\0\0\xFE\xFF", 4) == 0)) {
         mu_errbuf_set(err, "UTF-32 is not supported; save the file as UTF-8");
         return -EBADMSG;
     }
@@ -332,8 +320,7 @@ mu_encoding_decode(struct mu_arena *arena, struct mu_span bytes,
     while (bytes.size >= 3 && memcmp(bytes.data, "\xEF\xBB\xBF", 3) == 0) {
         bytes = (struct mu_span){bytes.data + 3, bytes.size - 3};
     }
-    while (blanks < bytes.size && bytes.data[blanks] &&
-           strchr(" \t\r\n", bytes.data[blanks])) {
+    while (blanks < bytes.size && bytes.data[blanks] && strchr(" \t\r\n", bytes.data[blanks])) {
         blanks++;
     }
     if (blanks < bytes.size && bytes.data[blanks] == '<') {

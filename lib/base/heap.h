@@ -12,10 +12,10 @@
 /* True if items[count] may be written afterwards. If memory is exhausted, nothing changes. */
 #define MU_HEAP_RESERVE(items, count, capacity) \
     ((count) < (capacity) || __extension__({ \
-         void *heap_grown = reallocarray((items), (capacity) * 2 + 16, sizeof(*(items))); \
+         void *heap_grown = reallocarray((items), (capacity)*2 + 16, sizeof(*(items))); \
          if (heap_grown) { \
              (items) = heap_grown; \
-             (capacity) = (capacity) * 2 + 16; \
+             (capacity) = (capacity)*2 + 16; \
          } \
          heap_grown != NULL; \
      }))

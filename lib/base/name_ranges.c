@@ -73,8 +73,7 @@ is_consecutive(const struct name *a, const struct name *b)
 
 /* Writes names of the family of names[0] until the text is full; returns how many. */
 static size_t
-write_family(struct mu_text_buffer *text, const struct name *names, size_t count,
-             size_t length_max)
+write_family(struct mu_text_buffer *text, const struct name *names, size_t count, size_t length_max)
 {
     size_t at = 0;
 

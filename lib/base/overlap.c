@@ -34,8 +34,8 @@ mu_overlap_end(struct mu_span a, struct mu_span b, size_t size_max)
     size_t at = 0;
 
     while (size - at >= BLOCK_SIZE &&
-           memcmp(a.data + (a.size - at - BLOCK_SIZE),
-                  b.data + (b.size - at - BLOCK_SIZE), BLOCK_SIZE) == 0) {
+           memcmp(a.data + (a.size - at - BLOCK_SIZE), b.data + (b.size - at - BLOCK_SIZE),
+                  BLOCK_SIZE) == 0) {
         at += BLOCK_SIZE;
     }
     while (at < size && a.data[a.size - at - 1] == b.data[b.size - at - 1]) {

@@ -14,8 +14,8 @@
 
 /* Used by the macro below only. */
 static inline void *
-mu_rows_reserve__(struct mu_arena *arena, void *rows, uint32_t count,
-               uint32_t *capacity, size_t size)
+mu_rows_reserve__(struct mu_arena *arena, void *rows, uint32_t count, uint32_t *capacity,
+                  size_t size)
 {
     void *grown;
 
@@ -31,8 +31,7 @@ mu_rows_reserve__(struct mu_arena *arena, void *rows, uint32_t count,
 }
 
 /* Afterwards rows[count] may be written. */
-#define MU_ROWS_ROOM(arena, rows, count, capacity)                               \
-    ((rows) = mu_rows_reserve__((arena), (rows), (count), &(capacity),              \
-                             sizeof(*(rows))))
+#define MU_ROWS_ROOM(arena, rows, count, capacity) \
+    ((rows) = mu_rows_reserve__((arena), (rows), (count), &(capacity), sizeof(*(rows))))
 
 #endif /* MU_BASE_ROWS_H */

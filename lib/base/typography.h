@@ -32,12 +32,11 @@ struct mu_typography {
 };
 
 /* Returns whether such a character is at 'text', and which. */
-bool mu_typography_detect(const char *text, size_t size,
-                        struct mu_typography *ret_found);
+bool mu_typography_detect(const char *text, size_t size, struct mu_typography *ret_found);
 
 /* Returns whether the character 'found' at 'at', in a quoted value of the word
  * that begins at 'start', is probably a slip. */
 bool mu_typography_is_suspicious(const char *start, const char *at,
-                               const struct mu_typography *found);
+                                 const struct mu_typography *found);
 
 #endif /* MU_BASE_TYPOGRAPHY_H */

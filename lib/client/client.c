@@ -95,8 +95,7 @@ muster_set_text(struct muster_value *request, const char *member, const char *te
 }
 
 int
-muster_set_number(struct muster_value *request, const char *member,
-                  long long number)
+muster_set_number(struct muster_value *request, const char *member, long long number)
 {
     return field_set(request, member, json_integer(number));
 }
@@ -108,8 +107,8 @@ muster_set_flag(struct muster_value *request, const char *member, bool flag)
 }
 
 int
-muster_ask(struct muster *muster, const struct muster_value *request,
-           int timeout_ms, struct muster_value **ret_answer)
+muster_ask(struct muster *muster, const struct muster_value *request, int timeout_ms,
+           struct muster_value **ret_answer)
 {
     struct mu_errbuf err = {.text = ""};
     json_t *answer = NULL;
@@ -135,8 +134,7 @@ muster_ask(struct muster *muster, const struct muster_value *request,
         error = (int)json_integer_value(json_object_get(refusal, "code"));
         error = fail(muster, error < 0 ? error : -EPROTO, text ? text : "refused");
     } else if (json_object_get(answer, "result")) {
-        *ret_answer = (struct muster_value *)json_incref(
-            json_object_get(answer, "result"));
+        *ret_answer = (struct muster_value *)json_incref(json_object_get(answer, "result"));
     } else {
         error = fail(muster, -EBADMSG,
                      "the response contains no result; "
@@ -147,8 +145,7 @@ muster_ask(struct muster *muster, const struct muster_value *request,
 }
 
 int
-muster_next_event(struct muster *muster, int timeout_ms,
-                  struct muster_value **ret_event)
+muster_next_event(struct muster *muster, int timeout_ms, struct muster_value **ret_event)
 {
     struct mu_errbuf err = {.text = ""};
     char *text = NULL;
@@ -165,8 +162,7 @@ muster_next_event(struct muster *muster, int timeout_ms,
     event = json_loads(text, JSON_ALLOW_NUL, NULL);
     free(text);
     if (!event) {
-        return fail(muster, -EBADMSG,
-                    "received an event that is not valid JSON");
+        return fail(muster, -EBADMSG, "received an event that is not valid JSON");
     }
     *ret_event = (struct muster_value *)event;
     return 0;

@@ -85,11 +85,10 @@ static int
 connect_error(int error, const char *path, struct mu_errbuf *err)
 {
     if (error == -ENOENT && access(RING_CONF, F_OK) < 0) {
-        mu_errbuf_set(err,
-                      "this machine is not part of a cluster (" RING_CONF " "
-                      "does not exist); run \"muster cluster init\" to "
-                      "create a cluster, or \"muster cluster join\" to "
-                      "join one");
+        mu_errbuf_set(err, "this machine is not part of a cluster (" RING_CONF " "
+                           "does not exist); run \"muster cluster init\" to "
+                           "create a cluster, or \"muster cluster join\" to "
+                           "join one");
     } else if (error == -ENOENT || error == -ECONNREFUSED) {
         mu_errbuf_set(err,
                       "musterd is not running on this node (cannot connect to "
@@ -99,18 +98,15 @@ connect_error(int error, const char *path, struct mu_errbuf *err)
         mu_errbuf_set(err, "permission denied: connecting to musterd requires "
                            "root or the group \"muster\"");
     } else {
-        mu_errbuf_set(err, "cannot connect to musterd at \"%s\": %s", path,
-                      strerror(-error));
+        mu_errbuf_set(err, "cannot connect to musterd at \"%s\": %s", path, strerror(-error));
     }
     return error;
 }
 
 static int
-connect_to(struct mu_connection *connection, const struct sockaddr_un *address,
-           int64_t deadline_ms)
+connect_to(struct mu_connection *connection, const struct sockaddr_un *address, int64_t deadline_ms)
 {
-    while (connect(connection->fd, (const struct sockaddr *)address,
-                   sizeof(*address)) < 0) {
+    while (connect(connection->fd, (const struct sockaddr *)address, sizeof(*address)) < 0) {
         struct timespec pause = {.tv_nsec = 10 * 1000000L};
 
         if (errno == EINTR) {
@@ -137,8 +133,8 @@ mu_connection_set_open_hook(int (*hook)(struct mu_errbuf *err))
 }
 
 int
-mu_connection_open(const char *path, int64_t timeout_ms,
-                   struct mu_connection **ret_connection, struct mu_errbuf *err)
+mu_connection_open(const char *path, int64_t timeout_ms, struct mu_connection **ret_connection,
+                   struct mu_errbuf *err)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct mu_connection *connection;
@@ -163,8 +159,7 @@ mu_connection_open(const char *path, int64_t timeout_ms,
     }
     mu_frame_reader_init(&connection->reader, MU_FRAME_RESPONSE_SIZE_MAX);
     connection->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    error = connection->fd < 0 ? -errno
-                        : connect_to(connection, &address, deadline_of(timeout_ms));
+    error = connection->fd < 0 ? -errno : connect_to(connection, &address, deadline_of(timeout_ms));
     if (error) {
         mu_connection_close(connection);
         return connect_error(error, path, err);
@@ -205,16 +200,14 @@ connection_error(int error, struct mu_errbuf *err)
         mu_errbuf_set(err, "invalid response from musterd; check that musterd "
                            "and this program are the same version");
     } else {
-        mu_errbuf_set(err, "lost the connection to musterd: %s",
-                      strerror(-error));
+        mu_errbuf_set(err, "lost the connection to musterd: %s", strerror(-error));
     }
     return error;
 }
 
 /* Sends everything. -ECONNRESET when the daemon closed; it might have sent the reason first. */
 static int
-send_all(struct mu_connection *connection, const void *data, size_t size,
-         int64_t deadline_ms)
+send_all(struct mu_connection *connection, const void *data, size_t size, int64_t deadline_ms)
 {
     const unsigned char *bytes = data;
 
@@ -241,8 +234,7 @@ send_all(struct mu_connection *connection, const void *data, size_t size,
 
 /* Takes the next frame of any kind; borrowed until the next call. */
 static int
-frame_next(struct mu_connection *connection, int64_t deadline_ms,
-           struct mu_frame *ret_frame)
+frame_next(struct mu_connection *connection, int64_t deadline_ms, struct mu_frame *ret_frame)
 {
     int rc;
 
@@ -306,9 +298,8 @@ event_enqueue(struct mu_connection *connection, const struct mu_frame *frame)
 
 /* Waits for a frame of 'kind'; events are kept unless they are wanted. */
 static int
-frame_wait(struct mu_connection *connection, enum mu_frame_kind kind,
-           int64_t deadline_ms, struct mu_connection_reply *ret_reply,
-           struct mu_errbuf *err)
+frame_wait(struct mu_connection *connection, enum mu_frame_kind kind, int64_t deadline_ms,
+           struct mu_connection_reply *ret_reply, struct mu_errbuf *err)
 {
     for (;;) {
         struct mu_frame frame;
@@ -317,8 +308,7 @@ frame_wait(struct mu_connection *connection, enum mu_frame_kind kind,
 
         if (!error && frame.kind == MU_FRAME_REFUSAL) {
             mu_errbuf_set(err, "musterd refused the connection: %.*s",
-                          (int)(frame.size < 400 ? frame.size : 400),
-                          (const char *)frame.data);
+                          (int)(frame.size < 400 ? frame.size : 400), (const char *)frame.data);
             return -EACCES;
         }
         if (!error && frame.kind == kind) {
@@ -340,9 +330,8 @@ frame_wait(struct mu_connection *connection, enum mu_frame_kind kind,
 }
 
 int
-mu_connection_request_bytes(struct mu_connection *connection, const char *json,
-                            int64_t timeout_ms, struct mu_connection_reply *ret_reply,
-                            struct mu_errbuf *err)
+mu_connection_request_bytes(struct mu_connection *connection, const char *json, int64_t timeout_ms,
+                            struct mu_connection_reply *ret_reply, struct mu_errbuf *err)
 {
     unsigned char header[MU_FRAME_HEADER_SIZE];
     int64_t deadline_ms = deadline_of(timeout_ms);
@@ -386,8 +375,7 @@ mu_connection_request(struct mu_connection *connection, const char *json, int64_
 static bool
 is_soon_ready(const json_t *answer)
 {
-    return json_is_true(
-        json_object_get(json_object_get(answer, "error"), "soon"));
+    return json_is_true(json_object_get(json_object_get(answer, "error"), "soon"));
 }
 
 int
@@ -395,8 +383,7 @@ mu_connection_ask(struct mu_connection *connection, const json_t *request, int64
                   json_t **ret_answer, struct mu_errbuf *err)
 {
     const struct timespec pause = {.tv_nsec = JOIN_PAUSE_MS * 1000000L};
-    int64_t left_ms =
-        timeout_ms < 0 || timeout_ms > JOIN_MS ? (int64_t)JOIN_MS : timeout_ms;
+    int64_t left_ms = timeout_ms < 0 || timeout_ms > JOIN_MS ? (int64_t)JOIN_MS : timeout_ms;
     char *text = json_dumps(request, JSON_COMPACT);
     json_t *answer = NULL;
     int error = 0;
@@ -431,8 +418,8 @@ mu_connection_ask(struct mu_connection *connection, const json_t *request, int64
 }
 
 int
-mu_connection_next_event(struct mu_connection *connection, int64_t timeout_ms,
-                         char **ret_json, struct mu_errbuf *err)
+mu_connection_next_event(struct mu_connection *connection, int64_t timeout_ms, char **ret_json,
+                         struct mu_errbuf *err)
 {
     struct waiting_event *event = connection->events;
     struct mu_connection_reply reply = {0};

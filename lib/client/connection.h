@@ -29,8 +29,7 @@ struct mu_connection_reply {
 /* Connects to 'path'; null means $MUSTER_SOCKET or the default socket. -ENOENT or
  * -ECONNREFUSED: the daemon is not running. -EACCES: permission denied. */
 MU_NODISCARD int mu_connection_open(const char *path, int64_t timeout_ms,
-                                    struct mu_connection **ret_connection,
-                                    struct mu_errbuf *err);
+                                    struct mu_connection **ret_connection, struct mu_errbuf *err);
 
 /* Makes mu_connection_open() call 'hook' first, and fail if it fails. Null removes the
  * hook. It applies to the whole process. */
@@ -43,25 +42,22 @@ MU_NODISCARD int mu_connection_adopt(int fd, struct mu_connection **ret_connecti
  * or "error". Retries while the daemon is joining the cluster. -EINVAL: the request
  * cannot be encoded. -EPROTO: the response cannot be decoded. */
 MU_NODISCARD int mu_connection_ask(struct mu_connection *connection, const json_t *request,
-                                   int64_t timeout_ms, json_t **ret_answer,
-                                   struct mu_errbuf *err);
+                                   int64_t timeout_ms, json_t **ret_answer, struct mu_errbuf *err);
 
 /* Sends JSON text once and returns the response as text, which the caller frees.
  * -ECONNRESET: the daemon closed the connection. -E2BIG: the request is too long. */
 MU_NODISCARD int mu_connection_request(struct mu_connection *connection, const char *json,
-                                       int64_t timeout_ms, char **ret_json,
-                                       struct mu_errbuf *err);
+                                       int64_t timeout_ms, char **ret_json, struct mu_errbuf *err);
 
 /* The same for a binary response. */
-MU_NODISCARD int mu_connection_request_bytes(struct mu_connection *connection,
-                                             const char *json, int64_t timeout_ms,
+MU_NODISCARD int mu_connection_request_bytes(struct mu_connection *connection, const char *json,
+                                             int64_t timeout_ms,
                                              struct mu_connection_reply *ret_reply,
                                              struct mu_errbuf *err);
 
 /* Waits for the next event of a subscription; the caller frees '*ret_json'. */
-MU_NODISCARD int mu_connection_next_event(struct mu_connection *connection,
-                                          int64_t timeout_ms, char **ret_json,
-                                          struct mu_errbuf *err);
+MU_NODISCARD int mu_connection_next_event(struct mu_connection *connection, int64_t timeout_ms,
+                                          char **ret_json, struct mu_errbuf *err);
 
 /* Returns the descriptor to poll for input. */
 int mu_connection_get_fd(const struct mu_connection *connection);

@@ -21,12 +21,10 @@ mentions_root(const struct mu_doc_element *element)
 static bool
 is_acknowledged(const struct mu_doc_element *holder)
 {
-    for (const struct mu_doc_element *one = mu_doc_first(holder); one;
-         one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_doc_first(holder); one; one = mu_doc_next(one)) {
         const char *id = mu_doc_get(one, "id");
 
-        if (id &&
-            mentions_root(mu_doc_first_with(mu_doc_parent(holder), "acl_role", "id", id))) {
+        if (id && mentions_root(mu_doc_first_with(mu_doc_parent(holder), "acl_role", "id", id))) {
             return true;
         }
     }
@@ -45,8 +43,8 @@ holder_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
         return;
     }
     reason = mu_acl_root_reason(report->arena, cib, &user);
-    if (reason && mu_acl_get(mu_acl_make(report->arena, cib, cib, &user), configuration,
-                             NULL) != MU_ACL_WRITE) {
+    if (reason && mu_acl_get(mu_acl_make(report->arena, cib, cib, &user), configuration, NULL) !=
+                      MU_ACL_WRITE) {
         mu_report_warning(report, NULL, mu_doc_get(holder, "id"),
                           "%s \"%s%s\" is effectively root: it %s; grant only meta "
                           "attributes, or add description=\"root access\" to the role; "
@@ -109,8 +107,7 @@ xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struc
 static void
 role_check(const struct mu_doc *cib, const struct mu_doc_element *role, struct mu_report *report)
 {
-    for (const struct mu_doc_element *one = mu_doc_first(role); one;
-         one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_doc_first(role); one; one = mu_doc_next(one)) {
         const char *xpath = mu_doc_get(one, "xpath");
 
         if (xpath && mu_doc_get(role, "id")) {

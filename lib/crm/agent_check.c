@@ -10,9 +10,9 @@
 /* Of agents of ocf:heartbeat in a promotable clone. */
 static const struct {
     const char *type;
-    const char *name;         /* Parameter or meta attribute. */
-    const char *value;        /* When it is not set. */
-    const char *harmful;      /* Space-separated values; for a path, its suffix. */
+    const char *name;    /* Parameter or meta attribute. */
+    const char *value;   /* When it is not set. */
+    const char *harmful; /* Space-separated values; for a path, its suffix. */
     const char *consequence;
     const char *remedy;
     bool is_meta;
@@ -37,8 +37,7 @@ static const struct {
 };
 
 static const char *
-param_of(const struct mu_params_context *context, const char *name,
-         struct mu_arena *arena)
+param_of(const struct mu_params_context *context, const char *name, struct mu_arena *arena)
 {
     struct mu_params params;
 
@@ -47,19 +46,18 @@ param_of(const struct mu_params_context *context, const char *name,
 }
 
 static void
-ignored_warn(const struct mu_params_context *context, const char *op_name,
-             const char *consequence, struct mu_report *report)
+ignored_warn(const struct mu_params_context *context, const char *op_name, const char *consequence,
+             struct mu_report *report)
 {
     const char *id = context->config->resources[context->resource].id;
     struct mu_params params;
 
     mu_params_resolve_values(report->arena, context, op_name, 0, &params);
     if (params.on_fail == MU_ON_FAIL_IGNORE) {
-        mu_report_warning(
-            report, NULL, id,
-            "resource \"%.80s\": %s has on-fail=ignore, so after a failure %s; "
-            "use on-fail=fence for safe recovery",
-            id, op_name, consequence);
+        mu_report_warning(report, NULL, id,
+                          "resource \"%.80s\": %s has on-fail=ignore, so after a failure %s; "
+                          "use on-fail=fence for safe recovery",
+                          id, op_name, consequence);
     }
 }
 
@@ -82,8 +80,7 @@ ignored_check(const struct mu_params_context *context, struct mu_report *report)
 }
 
 void
-mu_agent_check(const struct mu_config *config, int64_t now_ms,
-               struct mu_report *report)
+mu_agent_check(const struct mu_config *config, int64_t now_ms, struct mu_report *report)
 {
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
@@ -97,8 +94,8 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms,
             const char *value;
             const char *end;
 
-            if (resource->agent_class != MU_AGENT_OCF || !resource->type ||
-                !resource->provider || strcmp(resource->provider, "heartbeat") != 0 ||
+            if (resource->agent_class != MU_AGENT_OCF || !resource->type || !resource->provider ||
+                strcmp(resource->provider, "heartbeat") != 0 ||
                 strcmp(resource->type, rows[k].type) != 0 ||
                 !mu_params_is_promotable(config, i, now_ms)) {
                 continue;
@@ -111,8 +108,8 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms,
                 mu_report_warning(report, NULL, resource->id,
                                   "resource \"%.80s\": %s is %.80s: %s; set it "
                                   "to %s",
-                                  resource->id, rows[k].name, value,
-                                  rows[k].consequence, rows[k].remedy);
+                                  resource->id, rows[k].name, value, rows[k].consequence,
+                                  rows[k].remedy);
             }
         }
     }

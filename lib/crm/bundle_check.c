@@ -24,8 +24,7 @@ refuse(const struct check *check, const char *text)
 {
     struct mu_report *report = check->report;
 
-    (void)mu_report_error(report, MU_CODE_VALUE, NULL, "bundle \"%.80s\": %s", check->id,
-                          text);
+    (void)mu_report_error(report, MU_CODE_VALUE, NULL, "bundle \"%.80s\": %s", check->id, text);
     report->items[report->count - 1].object = check->id;
 }
 
@@ -189,12 +188,12 @@ contents_check(const struct check *check)
     }
     if (inner && (inner->agent_class == MU_AGENT_FENCE ||
                   mu_config_is_connection(inner->provider, inner->type))) {
-        refuse(check, mu_text_make(check->report->arena,
-                                   "resource \"%.80s\" is a %s, which runs only on cluster nodes; "
-                                   "remove it from the bundle",
-                                   inner->id,
-                                   inner->agent_class == MU_AGENT_FENCE ? "fence device"
-                                                                        : "connection"));
+        refuse(check,
+               mu_text_make(check->report->arena,
+                            "resource \"%.80s\" is a %s, which runs only on cluster nodes; "
+                            "remove it from the bundle",
+                            inner->id,
+                            inner->agent_class == MU_AGENT_FENCE ? "fence device" : "connection"));
     }
 }
 

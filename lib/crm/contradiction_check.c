@@ -11,9 +11,8 @@ static bool
 is_mandatory_colocation(const struct mu_config_colocation *one)
 {
     return one->dependent != MU_CONFIG_NONE && one->primary != MU_CONFIG_NONE &&
-           one->dependent_role == MU_ROLE_UNKNOWN &&
-           one->primary_role == MU_ROLE_UNKNOWN && !one->node_attribute &&
-           abs(one->score) >= MU_SCORE_INFINITY;
+           one->dependent_role == MU_ROLE_UNKNOWN && one->primary_role == MU_ROLE_UNKNOWN &&
+           !one->node_attribute && abs(one->score) >= MU_SCORE_INFINITY;
 }
 
 /* The direction is irrelevant: two resources either share a node or do not. */
@@ -32,21 +31,19 @@ colocations_check(const struct mu_config *config, struct mu_report *report)
         if (!is_mandatory_colocation(one)) {
             continue;
         }
-        key = mu_text_make(report->arena, "%u %u",
-                           is_turned ? one->primary : one->dependent,
+        key = mu_text_make(report->arena, "%u %u", is_turned ? one->primary : one->dependent,
                            is_turned ? one->dependent : one->primary);
         if (mu_index_add(&pairs, key, i)) {
             continue;
         }
         other = &config->colocations[mu_index_find(&pairs, key)];
         if ((other->score > 0) != (one->score > 0)) {
-            mu_report_warning(
-                report, NULL, one->id,
-                "constraints \"%.80s\" and \"%.80s\" conflict: one keeps "
-                "\"%.80s\" and \"%.80s\" on the same node, the other keeps "
-                "them apart; remove one of the constraints",
-                other->id, one->id, config->resources[one->dependent].id,
-                config->resources[one->primary].id);
+            mu_report_warning(report, NULL, one->id,
+                              "constraints \"%.80s\" and \"%.80s\" conflict: one keeps "
+                              "\"%.80s\" and \"%.80s\" on the same node, the other keeps "
+                              "them apart; remove one of the constraints",
+                              other->id, one->id, config->resources[one->dependent].id,
+                              config->resources[one->primary].id);
         }
     }
 }
@@ -55,8 +52,7 @@ static bool
 is_mandatory_order(const struct mu_config_order *one)
 {
     return one->first != MU_CONFIG_NONE && one->then != MU_CONFIG_NONE &&
-           one->kind == MU_ORDER_MANDATORY && !one->first_action &&
-           !one->then_action;
+           one->kind == MU_ORDER_MANDATORY && !one->first_action && !one->then_action;
 }
 
 static void
@@ -72,18 +68,14 @@ orders_check(const struct mu_config *config, struct mu_report *report)
         if (!is_mandatory_order(one)) {
             continue;
         }
-        (void)mu_index_add(
-            &pairs, mu_text_make(report->arena, "%u %u", one->first, one->then),
-            i);
-        other = mu_index_find(&pairs, mu_text_make(report->arena, "%u %u",
-                                                   one->then, one->first));
+        (void)mu_index_add(&pairs, mu_text_make(report->arena, "%u %u", one->first, one->then), i);
+        other = mu_index_find(&pairs, mu_text_make(report->arena, "%u %u", one->then, one->first));
         if (other != MU_INDEX_NONE) {
             mu_report_warning(report, NULL, one->id,
                               "constraints \"%.80s\" and \"%.80s\" conflict: "
                               "\"%.80s\" and \"%.80s\" would wait for each "
                               "other; remove one of the constraints",
-                              config->orders[other].id, one->id,
-                              config->resources[one->first].id,
+                              config->orders[other].id, one->id, config->resources[one->first].id,
                               config->resources[one->then].id);
         }
     }

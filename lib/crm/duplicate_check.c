@@ -14,15 +14,14 @@ struct place {
 static bool
 is_unconditional(const struct mu_config_block *block)
 {
-    return !block->rule &&
-           (block->score == 0 || block->score == MU_SCORE_INFINITY);
+    return !block->rule && (block->score == 0 || block->score == MU_SCORE_INFINITY);
 }
 
 /* Returns whether 'pair' is 'option' with another value than 'first'. One name in several sets of a
  * resource, which has an owner, is reported with these sets. */
 static bool
 has_conflicting_value(const struct mu_option *option, const char *owner,
-         const struct mu_pair *first, const struct mu_pair *pair)
+                      const struct mu_pair *first, const struct mu_pair *pair)
 {
     return pair->value && mu_option_is(option, pair->name) &&
            strcmp(pair->value, first->value) != 0 &&
@@ -39,8 +38,8 @@ set_noun(enum mu_option_scope scope)
 
 /* Reports two values of an option; 'first' comes before 'second' in the order of precedence. */
 static void
-pair_check(struct mu_report *report, const struct mu_option *option,
-           const char *owner, struct place first, struct place second)
+pair_check(struct mu_report *report, const struct mu_option *option, const char *owner,
+           struct place first, struct place second)
 {
     bool is_second = option->scope != MU_SCOPE_CLUSTER &&
                      strcmp(first.pair->name, second.pair->name) != 0 &&
@@ -55,19 +54,16 @@ pair_check(struct mu_report *report, const struct mu_option *option,
                       "%s \"%.80s\": %s=%.80s has no effect, because "
                       "%s=%.80s%s%.80s sets the same option and takes "
                       "precedence; remove one of the two settings",
-                      owner ? "resource" : set_noun(option->scope),
-                      owner ? owner : loser.block->id, loser.pair->name,
-                      loser.pair->value, winner.pair->name, winner.pair->value,
+                      owner ? "resource" : set_noun(option->scope), owner ? owner : loser.block->id,
+                      loser.pair->name, loser.pair->value, winner.pair->name, winner.pair->value,
                       owner || winner.block == loser.block ? "" : " in ",
-                      owner || winner.block == loser.block ? ""
-                                                           : winner.block->id);
+                      owner || winner.block == loser.block ? "" : winner.block->id);
 }
 
 /* Looks behind 'place' for its option with another value. */
 static void
-duplicates_find(struct mu_report *report, enum mu_option_scope scope,
-            const char *owner, const struct mu_config_blocks *blocks,
-            struct place place)
+duplicates_find(struct mu_report *report, enum mu_option_scope scope, const char *owner,
+                const struct mu_config_blocks *blocks, struct place place)
 {
     const struct mu_option *option = mu_option_find(scope, place.pair->name);
     const struct mu_config_block *end = blocks->blocks + blocks->count;
@@ -75,30 +71,25 @@ duplicates_find(struct mu_report *report, enum mu_option_scope scope,
     if (!option || !place.pair->value) {
         return;
     }
-    for (const struct mu_config_block *block = place.block; block < end;
-         block++) {
-        const struct mu_pair *pair =
-            block == place.block ? place.pair + 1 : block->pairs;
+    for (const struct mu_config_block *block = place.block; block < end; block++) {
+        const struct mu_pair *pair = block == place.block ? place.pair + 1 : block->pairs;
 
-        for (; is_unconditional(block) && pair < block->pairs + block->pairs_count;
-             pair++) {
-            pair_check(report, option, owner, place,
-                       (struct place){block, pair});
+        for (; is_unconditional(block) && pair < block->pairs + block->pairs_count; pair++) {
+            pair_check(report, option, owner, place, (struct place){block, pair});
         }
     }
 }
 
 /* 'owner' is null for options that stand alone. */
 static void
-blocks_check(struct mu_report *report, enum mu_option_scope scope,
-             const char *owner, const struct mu_config_blocks *blocks)
+blocks_check(struct mu_report *report, enum mu_option_scope scope, const char *owner,
+             const struct mu_config_blocks *blocks)
 {
     for (uint32_t i = 0; i < blocks->count; i++) {
         const struct mu_config_block *block = &blocks->blocks[i];
 
         for (uint32_t k = 0; is_unconditional(block) && k < block->pairs_count; k++) {
-            duplicates_find(report, scope, owner, blocks,
-                        (struct place){block, &block->pairs[k]});
+            duplicates_find(report, scope, owner, blocks, (struct place){block, &block->pairs[k]});
         }
     }
 }

@@ -67,7 +67,8 @@ copy_insert(struct mu_workspace *workspace, struct mu_doc_element *parent,
 {
     struct mu_doc_element *next = NULL;
 
-    MU_DOC_FOREACH_IN_TREE (one, copy) {
+    MU_DOC_FOREACH_IN_TREE(one, copy)
+    {
         id_claim(workspace, one);
     }
     while (!next && (original = mu_doc_next(original))) {

@@ -23,21 +23,24 @@ disks_check(const struct mu_params_context *device, struct mu_report *report)
         refuse(report, "fence device \"%.80s\" has both devices and sbd_device; remove one", id);
     }
     if (count > MU_LEASE_DISKS_MAX) {
-        refuse(report, "fence device \"%.80s\" names %u disks, but at most %d are supported; "
-                       "three disks survive the loss of one",
+        refuse(report,
+               "fence device \"%.80s\" names %u disks, but at most %d are supported; "
+               "three disks survive the loss of one",
                id, count, MU_LEASE_DISKS_MAX);
         return;
     }
     for (uint32_t i = 0; i < count; i++) {
         if (disks[i][0] != '/' || strlen(disks[i]) >= MU_GUARD_PATH_SIZE) {
-            refuse(report, "fence device \"%.80s\": disk \"%.80s\" is not an absolute path of "
-                           "less than %d bytes; specify a path in /dev/disk/by-id",
+            refuse(report,
+                   "fence device \"%.80s\": disk \"%.80s\" is not an absolute path of "
+                   "less than %d bytes; specify a path in /dev/disk/by-id",
                    id, disks[i], MU_GUARD_PATH_SIZE);
         }
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(disks[i], disks[k]) == 0) {
-                refuse(report, "fence device \"%.80s\" names disk \"%.80s\" twice, so one disk "
-                               "would count as two; remove one entry",
+                refuse(report,
+                       "fence device \"%.80s\" names disk \"%.80s\" twice, so one disk "
+                       "would count as two; remove one entry",
                        id, disks[i]);
             }
         }
@@ -54,7 +57,8 @@ parameters_check(const struct mu_config_resource *device, struct mu_report *repo
 
         for (uint32_t k = 0; k < block->pairs_count; k++) {
             const struct mu_pair *pair = &block->pairs[k];
-            const char *reason = pair->value ? mu_lease_agent_validate(pair->name, pair->value) : NULL;
+            const char *reason =
+                pair->value ? mu_lease_agent_validate(pair->name, pair->value) : NULL;
 
             if (reason) {
                 mu_report_warning(report, NULL, device->id,
@@ -85,9 +89,10 @@ mu_lease_check_device(const struct mu_config *config, uint32_t index, int64_t no
     }
     disks_check(&device, report);
     if (first != index && mu_device_is_enabled(config, index)) {
-        refuse(report, "fence devices \"%.80s\" and \"%.80s\" both name SBD disks, but all nodes "
-                       "must use the same disks; list up to %d disks in one device, and delete or "
-                       "stop the other",
+        refuse(report,
+               "fence devices \"%.80s\" and \"%.80s\" both name SBD disks, but all nodes "
+               "must use the same disks; list up to %d disks in one device, and delete or "
+               "stop the other",
                config->resources[first].id, resource->id, MU_LEASE_DISKS_MAX);
     }
 }
@@ -101,8 +106,9 @@ address_check(const char *witness, const char *node, const char *address, struct
 
     if (address && !mu_witness_parse(witness, &one) && !mu_witness_parse(address, &other) &&
         memcmp(one.ip, other.ip, sizeof(one.ip)) == 0) {
-        refuse(report, "self-fencing-witness=%.80s is the cluster node \"%.80s\", so both "
-                       "would fail together; run the witness on another machine",
+        refuse(report,
+               "self-fencing-witness=%.80s is the cluster node \"%.80s\", so both "
+               "would fail together; run the witness on another machine",
                witness, node);
     }
 }

@@ -37,7 +37,8 @@ beats_stickiness(const struct mu_doc_element *location, int64_t score)
     while (mu_doc_parent(top)) {
         top = mu_doc_parent(top);
     }
-    MU_DOC_FOREACH_IN_TREE (one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top)
+    {
         if (mu_text_equal_or_null(mu_doc_get(one, "name"), "resource-stickiness") &&
             score_read(mu_doc_get(one, "value")) >= score) {
             return false;
@@ -103,7 +104,8 @@ pause_check(const struct mu_doc_element *pair, const char *id, struct mu_report 
 void
 mu_load_check(const struct mu_doc_element *object, const char *subject, struct mu_report *report)
 {
-    MU_DOC_FOREACH_IN_TREE (one, object) {
+    MU_DOC_FOREACH_IN_TREE(one, object)
+    {
         const char *name = mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute") : NULL;
         const char *fault =
             name && strncmp(name, "#load", strlen("#load")) == 0 ? fault_find(one, name) : NULL;

@@ -67,14 +67,15 @@ finding_add(struct merge *merge, enum mu_preserve_outcome outcome, const struct 
         .outcome = outcome,
         .entry = entry_describe(merge->arena, one->entry),
         .current = value_describe(merge->arena, one->current, "present"),
-        .proposed =
-            value_describe(merge->arena, one->proposed, one->current ? "another version" : "present")};
+        .proposed = value_describe(merge->arena, one->proposed,
+                                   one->current ? "another version" : "present")};
 }
 
 static bool
 contains_promotable(const struct mu_doc_element *top)
 {
-    MU_DOC_FOREACH_IN_TREE (one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top)
+    {
         const char *value = mu_doc_get(one, "value");
         bool is_on = false;
 
@@ -116,7 +117,8 @@ missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *
     if (mu_cib_entry_is_resource(entry->holder)) {
         return mu_cib_entry_find_holder(other, entry->holder) ? NULL : entry->holder;
     }
-    MU_DOC_FOREACH_IN_TREE (one, entry->element) {
+    MU_DOC_FOREACH_IN_TREE(one, entry->element)
+    {
         for (size_t i = 0; i < sizeof(references) / sizeof(references[0]); i++) {
             const char *id = mu_doc_get(one, references[i]);
             const struct mu_doc_element *resource = mu_cib_entry_find_resource(own, id);
@@ -133,9 +135,11 @@ missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *
 static bool
 loses_member(const struct merge *merge, const struct mu_doc_element *top)
 {
-    const struct mu_doc_element *holder = top ? mu_cib_entry_find_holder(merge->proposed, top) : NULL;
+    const struct mu_doc_element *holder =
+        top ? mu_cib_entry_find_holder(merge->proposed, top) : NULL;
 
-    MU_DOC_FOREACH_IN_TREE (one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top)
+    {
         const struct mu_doc_element *member =
             mu_doc_is(one, "primitive") ? mu_cib_entry_find_holder(merge->proposed, one) : NULL;
         const struct mu_doc_element *above = member;
@@ -354,7 +358,8 @@ entries_decide(struct merge *merge, const struct mu_cib_entries *side)
 
         if ((!one.proposed || one.proposed == entry) &&
             (position > 0 || may_be_saved_record(merge, entry)) &&
-            keeps_entry(merge, &one, position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
+            keeps_entry(merge, &one,
+                        position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
             *mu_vec_add(merge->arena, &merge->kept) = one;
             *mu_map_at(&merge->kept_keys, entry->key) = 1;
         }

@@ -60,8 +60,10 @@ port_check(const char *id, const char *name, const char *value, struct mu_report
 
     if (value && (mu_text_parse_int64(value, &port) < 0 || port < 1 || port > PORT_MAX)) {
         refuse(report, id,
-               mu_text_make(report->arena, "invalid value \"%.40s\" for %s: expected a TCP port, "
-                                           "1 to %d", value, name, PORT_MAX));
+               mu_text_make(report->arena,
+                            "invalid value \"%.40s\" for %s: expected a TCP port, "
+                            "1 to %d",
+                            value, name, PORT_MAX));
     }
 }
 
@@ -87,7 +89,8 @@ recovery_check(const struct mu_config_resource *connection, struct mu_report *re
     if (mu_text_equal_or_null(requires, "fencing")) {
         mu_report_warning(report, NULL, connection->id,
                           "resource \"%.80s\": requires=fencing has no effect: a connection is "
-                          "taken over without waiting for fencing; remove it", connection->id);
+                          "taken over without waiting for fencing; remove it",
+                          connection->id);
     }
 }
 
@@ -101,8 +104,10 @@ connection_check(const struct mu_config_resource *connection, struct mu_report *
     recovery_check(connection, report);
     if (interval && (mu_text_parse_duration(interval, &interval_ms) < 0 || interval_ms < 0)) {
         refuse(report, connection->id,
-               mu_text_make(report->arena, "invalid value \"%.40s\" for reconnect_interval: "
-                                           "expected a duration such as 60s", interval));
+               mu_text_make(report->arena,
+                            "invalid value \"%.40s\" for reconnect_interval: "
+                            "expected a duration such as 60s",
+                            interval));
     }
 }
 
@@ -188,9 +193,8 @@ quorum_option_check(const struct mu_config *config, struct mu_report *report)
         const char *value = mu_pair_find(block->pairs, block->pairs_count, option->name);
 
         if (value && mu_option_effect(option, value) != MU_OPTION_IS_OBEYED) {
-            (void)mu_report_error(report, MU_CODE_VALUE, NULL,
-                                  "%s=%.40s is not supported: %s", option->name, value,
-                                  option->help);
+            (void)mu_report_error(report, MU_CODE_VALUE, NULL, "%s=%.40s is not supported: %s",
+                                  option->name, value, option->help);
             report->items[report->count - 1].object = block->id;
         }
     }

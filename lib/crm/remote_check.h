@@ -12,8 +12,7 @@
 
 /* Returns whether a warning of the reader is about a connection, a guest node or a bundle that
  * cannot be run as it is written. */
-bool mu_remote_check_refuses(const struct mu_config *config,
-                             const struct mu_diagnostic *warning);
+bool mu_remote_check_refuses(const struct mu_config *config, const struct mu_diagnostic *warning);
 
 /* Reports invalid and ineffective options, and connections to the same address. */
 void mu_remote_check(const struct mu_config *config, struct mu_report *report);

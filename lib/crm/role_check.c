@@ -18,8 +18,8 @@ struct check {
 
 /* Returns whether the operation recurs, and in which role. */
 static bool
-role_of(const struct check *check, uint32_t index,
-        const struct mu_config_op *op, enum mu_role *ret_role)
+role_of(const struct check *check, uint32_t index, const struct mu_config_op *op,
+        enum mu_role *ret_role)
 {
     struct mu_params_context context = {
         .config = check->config,
@@ -28,8 +28,7 @@ role_of(const struct check *check, uint32_t index,
     };
     struct mu_params params;
 
-    mu_params_resolve_values(check->report->arena, &context, op->name,
-                             op->interval_ms, &params);
+    mu_params_resolve_values(check->report->arena, &context, op->name, op->interval_ms, &params);
     *ret_role = params.role;
     return op->interval_ms > 0 && params.is_enabled;
 }
@@ -37,20 +36,17 @@ role_of(const struct check *check, uint32_t index,
 static void
 plain_ops_check(const struct check *check, uint32_t index)
 {
-    const struct mu_config_resource *resource =
-        &check->config->resources[index];
+    const struct mu_config_resource *resource = &check->config->resources[index];
 
     for (uint32_t i = 0; i < resource->ops_count; i++) {
         enum mu_role role;
 
-        if (role_of(check, index, &resource->ops[i], &role) &&
-            role >= MU_ROLE_UNPROMOTED) {
+        if (role_of(check, index, &resource->ops[i], &role) && role >= MU_ROLE_UNPROMOTED) {
             mu_report_warning(check->report, NULL, resource->id,
                               "resource \"%.80s\": the %.80s operation for "
                               "role %s never runs, because the resource is not "
                               "promotable; " REMEDY,
-                              resource->id, resource->ops[i].name,
-                              mu_names_role(role));
+                              resource->id, resource->ops[i].name, mu_names_role(role));
         }
     }
 }
@@ -59,10 +55,8 @@ plain_ops_check(const struct check *check, uint32_t index)
 static void
 promotable_ops_check(const struct check *check, uint32_t index)
 {
-    const struct mu_config_resource *resource =
-        &check->config->resources[index];
-    const char *clone =
-        check->config->resources[mu_config_outermost(check->config, index)].id;
+    const struct mu_config_resource *resource = &check->config->resources[index];
+    const char *clone = check->config->resources[mu_config_outermost(check->config, index)].id;
     int64_t interval_max_ms = 0;
     bool has_promoted = false;
 
@@ -83,9 +77,7 @@ promotable_ops_check(const struct check *check, uint32_t index)
         }
         if (strcmp(op->name, "monitor") == 0) {
             has_promoted |= role == MU_ROLE_PROMOTED;
-            interval_max_ms = op->interval_ms > interval_max_ms
-                                  ? op->interval_ms
-                                  : interval_max_ms;
+            interval_max_ms = op->interval_ms > interval_max_ms ? op->interval_ms : interval_max_ms;
         }
     }
     if (interval_max_ms > 0 && !has_promoted) {
@@ -93,8 +85,7 @@ promotable_ops_check(const struct check *check, uint32_t index)
                           "clone \"%.80s\": failures of the promoted instance "
                           "of \"%.80s\" will not be detected; run \"muster "
                           "configure monitor %.80s:Promoted %" PRId64 "s\"",
-                          clone, resource->id, resource->id,
-                          interval_max_ms / 1000 + 1);
+                          clone, resource->id, resource->id, interval_max_ms / 1000 + 1);
     }
 }
 
@@ -117,41 +108,35 @@ wants_promoted(const struct mu_config_block *block)
 static void
 target_check(const struct check *check, uint32_t index)
 {
-    const struct mu_config_resource *resource =
-        &check->config->resources[index];
+    const struct mu_config_resource *resource = &check->config->resources[index];
 
     for (uint32_t i = 0; i < resource->meta.count; i++) {
         if (wants_promoted(&resource->meta.blocks[i])) {
-            mu_report_warning(
-                check->report, NULL, resource->id,
-                "resource \"%.80s\" has target-role=Promoted but is not "
-                "promotable; " REMEDY,
-                resource->id);
+            mu_report_warning(check->report, NULL, resource->id,
+                              "resource \"%.80s\" has target-role=Promoted but is not "
+                              "promotable; " REMEDY,
+                              resource->id);
         }
     }
 }
 
 /* 'resource' may be none. */
 static void
-role_check(const struct check *check, const char *constraint, uint32_t resource,
-           enum mu_role role)
+role_check(const struct check *check, const char *constraint, uint32_t resource, enum mu_role role)
 {
     if (resource != MU_CONFIG_NONE && role >= MU_ROLE_UNPROMOTED &&
         !mu_params_is_promotable(check->config, resource, check->now_ms)) {
         mu_report_warning(check->report, NULL, constraint,
                           "constraint \"%.80s\" applies to role %s of resource "
                           "\"%.80s\", which is not promotable; " REMEDY,
-                          constraint, mu_names_role(role),
-                          check->config->resources[resource].id);
+                          constraint, mu_names_role(role), check->config->resources[resource].id);
     }
 }
 
 static void
-action_check(const struct check *check, const char *order, uint32_t resource,
-             const char *action)
+action_check(const struct check *check, const char *order, uint32_t resource, const char *action)
 {
-    if (resource != MU_CONFIG_NONE && action &&
-        mu_names_is_among(action, "promote demote") &&
+    if (resource != MU_CONFIG_NONE && action && mu_names_is_among(action, "promote demote") &&
         !mu_params_is_promotable(check->config, resource, check->now_ms)) {
         const char *id = check->config->resources[resource].id;
 
@@ -159,20 +144,18 @@ action_check(const struct check *check, const char *order, uint32_t resource,
                           "constraint \"%.80s\" orders the %s action of "
                           "resource \"%.80s\", which is not promotable; did "
                           "you mean \"%.80s:%s\"?",
-                          order, action, id, id,
-                          strcmp(action, "promote") == 0 ? "start" : "stop");
+                          order, action, id, id, strcmp(action, "promote") == 0 ? "start" : "stop");
     }
 }
 
 static void
-sets_check(const struct check *check, const char *constraint,
-           const struct mu_config_set *sets, uint32_t count)
+sets_check(const struct check *check, const char *constraint, const struct mu_config_set *sets,
+           uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t k = 0; k < sets[i].resources_count; k++) {
             role_check(check, constraint, sets[i].resources[k], sets[i].role);
-            action_check(check, constraint, sets[i].resources[k],
-                         sets[i].action);
+            action_check(check, constraint, sets[i].resources[k], sets[i].action);
         }
     }
 }
@@ -215,8 +198,7 @@ constraints_check(const struct check *check)
 }
 
 void
-mu_role_check(const struct mu_config *config, int64_t now_ms,
-              struct mu_report *report)
+mu_role_check(const struct mu_config *config, int64_t now_ms, struct mu_report *report)
 {
     struct check check = {config, now_ms, report};
 

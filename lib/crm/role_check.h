@@ -15,7 +15,6 @@
 #include "model/config.h"
 
 /* Warns of all such places. 'now_ms' is for rules. */
-void mu_role_check(const struct mu_config *config, int64_t now_ms,
-                   struct mu_report *report);
+void mu_role_check(const struct mu_config *config, int64_t now_ms, struct mu_report *report);
 
 #endif /* MU_CRM_ROLE_CHECK_H */

@@ -100,7 +100,7 @@ needs_check(const struct mu_schedule *schedule, const char *id, const struct mu_
 
 static void
 suspicious_values_check(const struct mu_schedule *schedule, const char *id,
-             const struct mu_verify_options *options, struct mu_report *report)
+                        const struct mu_verify_options *options, struct mu_report *report)
 {
     if (mu_calendar_has_long_step(&schedule->due.calendar)) {
         mu_report_warning(report, NULL, id, "schedule \"%.80s\": when=\"%.100s\" %s", id,

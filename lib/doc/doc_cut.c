@@ -42,9 +42,7 @@ static bool
 tag_skip(struct mu_span text, struct place *place)
 {
     const unsigned char *open =
-        place->at < text.size
-            ? memchr(text.data + place->at, '<', text.size - place->at)
-            : NULL;
+        place->at < text.size ? memchr(text.data + place->at, '<', text.size - place->at) : NULL;
     size_t begin = open ? (size_t)(open - text.data) + 1 : 0;
     size_t end = open ? tag_end(text, begin) : 0;
 
@@ -101,8 +99,7 @@ name_copy(struct mu_arena *arena, struct mu_span text, size_t at)
 }
 
 static struct mu_span
-part_make(struct mu_arena *arena, struct mu_span text, const struct place *from,
-          size_t to)
+part_make(struct mu_arena *arena, struct mu_span text, const struct place *from, size_t to)
 {
     const char *root = name_copy(arena, text, from->root);
     const char *section = name_copy(arena, text, from->section);

@@ -8,23 +8,19 @@
 static bool
 has_name_and_id(const struct mu_doc_element *node, const char *name, const char *id)
 {
-    return mu_doc_is(node, name) &&
-           mu_text_equal_or_null(mu_doc_get(node, "id"), id);
+    return mu_doc_is(node, name) && mu_text_equal_or_null(mu_doc_get(node, "id"), id);
 }
 
 const struct mu_doc_element *
-mu_doc_match_counterpart(const struct mu_doc_element *parent,
-                  const struct mu_doc_element *element)
+mu_doc_match_counterpart(const struct mu_doc_element *parent, const struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
     unsigned number = 0;
 
-    for (const struct mu_doc_element *one = element->previous; one;
-         one = one->previous) {
+    for (const struct mu_doc_element *one = element->previous; one; one = one->previous) {
         number += has_name_and_id(one, element->name, id);
     }
-    for (const struct mu_doc_element *one = parent->first; one;
-         one = one->next) {
+    for (const struct mu_doc_element *one = parent->first; one; one = one->next) {
         if (has_name_and_id(one, element->name, id) && number-- == 0) {
             return one;
         }
@@ -33,8 +29,7 @@ mu_doc_match_counterpart(const struct mu_doc_element *parent,
 }
 
 bool
-mu_doc_match_attributes(const struct mu_doc_element *a,
-                        const struct mu_doc_element *b)
+mu_doc_match_attributes(const struct mu_doc_element *a, const struct mu_doc_element *b)
 {
     return !MU_ANY(attribute, a->attributes, a->attributes_count,
                    !mu_text_equal_or_null(attribute->value, mu_doc_get(b, attribute->name))) &&
@@ -44,14 +39,12 @@ mu_doc_match_attributes(const struct mu_doc_element *a,
 /* Depth is bounded by the parser. */
 bool
 /* NOLINTNEXTLINE(misc-no-recursion) */
-mu_doc_match_trees(const struct mu_doc_element *a,
-                   const struct mu_doc_element *b, bool is_ordered)
+mu_doc_match_trees(const struct mu_doc_element *a, const struct mu_doc_element *b, bool is_ordered)
 {
     if (!a || !b) {
         return a == b;
     }
-    if (a->kind != b->kind || !mu_text_equal(a->name, b->name) ||
-        !mu_doc_match_attributes(a, b)) {
+    if (a->kind != b->kind || !mu_text_equal(a->name, b->name) || !mu_doc_match_attributes(a, b)) {
         return false;
     }
     for (unsigned i = 0; is_ordered && i < a->attributes_count; i++) {

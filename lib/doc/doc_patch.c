@@ -24,7 +24,7 @@ struct slot {
     struct slot *counterpart; /* In the other version, or null. */
     struct slot *next_namesake;
     struct slot *first_unmatched; /* Set in the last of all namesakes. */
-    bool is_skipped;   /* It no longer counts in positions. */
+    bool is_skipped;              /* It no longer counts in positions. */
     bool is_moved;
 };
 
@@ -43,20 +43,18 @@ number_of(const struct mu_doc_element *element, bool is_of_all)
     const char *name = mu_doc_name(element);
     unsigned number = 1;
 
-    for (const struct mu_doc_element *one =
-             parent ? mu_doc_first_named(parent, name) : element;
+    for (const struct mu_doc_element *one = parent ? mu_doc_first_named(parent, name) : element;
          one != element; one = mu_doc_next_named(one, name)) {
-        number += is_of_all || mu_text_equal_or_null(mu_doc_get(one, "id"),
-                                                     mu_doc_get(element, "id"))
-                      ? 1
-                      : 0;
+        number +=
+            is_of_all || mu_text_equal_or_null(mu_doc_get(one, "id"), mu_doc_get(element, "id"))
+                ? 1
+                : 0;
     }
     return number;
 }
 
 static const char *
-path_of(struct mu_arena *arena, const char *parent,
-        const struct mu_doc_element *element)
+path_of(struct mu_arena *arena, const char *parent, const struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
     const char *name = mu_doc_name(element);
@@ -77,8 +75,7 @@ mu_doc_patch_path(struct mu_arena *arena, const struct mu_doc_element *element)
     const char *path = "";
     size_t count = 0;
 
-    for (; element && count <= MU_DOCUMENT_DEPTH_MAX;
-         element = mu_doc_parent(element)) {
+    for (; element && count <= MU_DOCUMENT_DEPTH_MAX; element = mu_doc_parent(element)) {
         steps[count++] = element;
     }
     while (count > 0) {
@@ -90,8 +87,8 @@ mu_doc_patch_path(struct mu_arena *arena, const struct mu_doc_element *element)
 static struct mu_doc_element *
 change_add(struct maker *maker, const char *operation, const char *path)
 {
-    struct mu_doc_element *change = mu_doc_add(
-        mu_doc_edit(maker->patch, mu_doc_root(maker->patch)), "change");
+    struct mu_doc_element *change =
+        mu_doc_add(mu_doc_edit(maker->patch, mu_doc_root(maker->patch)), "change");
 
     mu_doc_set(change, "operation", operation);
     mu_doc_set(change, "path", path);
@@ -146,10 +143,8 @@ attribute_moves(const struct maker *maker, const struct mu_doc_element *from,
     after.items = mu_arena_new(maker->arena, struct slot, after.count + 1);
     for (unsigned i = 0; maker->is_ordered && i < before.count; i++) {
         for (unsigned k = 0; k < after.count; k++) {
-            if (mu_text_equal(mu_doc_attribute_name(from, i),
-                              mu_doc_attribute_name(to, k)) &&
-                mu_text_equal(mu_doc_attribute_value(from, i),
-                              mu_doc_attribute_value(to, k))) {
+            if (mu_text_equal(mu_doc_attribute_name(from, i), mu_doc_attribute_name(to, k)) &&
+                mu_text_equal(mu_doc_attribute_value(from, i), mu_doc_attribute_value(to, k))) {
                 after.items[k].counterpart = &before.items[i];
                 move_note(&before, &after, &after.items[k]);
             }
@@ -171,8 +166,7 @@ attributes_compare(struct maker *maker, const struct mu_doc_element *from,
         const char *name = mu_doc_attribute_name(to, i);
         const char *value = mu_doc_attribute_value(to, i);
 
-        if (moves.items[i].is_moved ||
-            !mu_text_equal_or_null(mu_doc_get(from, name), value)) {
+        if (moves.items[i].is_moved || !mu_text_equal_or_null(mu_doc_get(from, name), value)) {
             attribute_add(list, name, value);
         }
     }
@@ -237,16 +231,15 @@ duplicates_link(struct mu_arena *arena, const struct row *row)
 /* Namesakes are matched in order. A comment has no name, so its twin has the same text at the same
  * position. */
 static struct slot *
-counterpart_take(const struct row *after, const struct mu_index *index, const struct mu_doc_element *node,
-          size_t position)
+counterpart_take(const struct row *after, const struct mu_index *index,
+                 const struct mu_doc_element *node, size_t position)
 {
     struct slot *counterpart;
     uint32_t last;
 
     if (mu_doc_kind(node) == MU_DOC_COMMENT) {
         return position < after->count &&
-                       mu_doc_match_trees(node, after->items[position].node,
-                                          false)
+                       mu_doc_match_trees(node, after->items[position].node, false)
                    ? &after->items[position]
                    : NULL;
     }
@@ -259,15 +252,14 @@ counterpart_take(const struct row *after, const struct mu_index *index, const st
 }
 
 static void
-position_set(const struct maker *maker, struct mu_doc_element *change,
-             size_t position)
+position_set(const struct maker *maker, struct mu_doc_element *change, size_t position)
 {
     mu_doc_set(change, "position", mu_text_make(maker->arena, "%zu", position));
 }
 
 static void
-deletion_add(struct maker *maker, const struct mu_doc_element *node,
-             const char *parent, size_t position)
+deletion_add(struct maker *maker, const struct mu_doc_element *node, const char *parent,
+             size_t position)
 {
     bool is_comment = mu_doc_kind(node) == MU_DOC_COMMENT;
     struct mu_doc_element *change =
@@ -281,11 +273,9 @@ deletion_add(struct maker *maker, const struct mu_doc_element *node,
 }
 
 static void
-moves_note(const struct maker *maker, const struct row *before,
-           const struct row *after)
+moves_note(const struct maker *maker, const struct row *before, const struct row *after)
 {
-    const struct slot *passed =
-        before->items; /* The last that kept its place. */
+    const struct slot *passed = before->items; /* The last that kept its place. */
 
     for (size_t i = 0; i < after->count; i++) {
         struct slot *slot = &after->items[i];
@@ -306,8 +296,7 @@ moves_note(const struct maker *maker, const struct row *before,
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
 elements_compare(struct maker *maker, const struct mu_doc_element *from,
-                 const struct mu_doc_element *to, const char *path,
-                 bool is_deleting)
+                 const struct mu_doc_element *to, const char *path, bool is_deleting)
 {
     struct row before = row_make(maker, from);
     struct row after = row_make(maker, to);
@@ -327,8 +316,8 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
             deletion_add(maker, node, path, kept);
         } else if (is_deleting && mu_doc_first_node(node) &&
                    !mu_doc_match_trees(node, counterpart->node, true)) {
-            elements_compare(maker, node, counterpart->node,
-                             path_of(maker->arena, path, node), true);
+            elements_compare(maker, node, counterpart->node, path_of(maker->arena, path, node),
+                             true);
         }
     }
     if (is_deleting) {
@@ -345,7 +334,8 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
             position_set(maker, change, i);
             mu_doc_append(change, mu_doc_make_copy(maker->patch, slot->node));
         } else if (mu_doc_kind(slot->node) == MU_DOC_ELEMENT &&
-                   (slot->is_moved || !mu_doc_match_trees(slot->counterpart->node, slot->node, true))) {
+                   (slot->is_moved ||
+                    !mu_doc_match_trees(slot->counterpart->node, slot->node, true))) {
             const char *own = path_of(maker->arena, path, slot->counterpart->node);
 
             elements_compare(maker, slot->counterpart->node, slot->node, own, false);
@@ -357,8 +347,7 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
 }
 
 static struct mu_doc *
-patch_make(struct maker maker, const struct mu_doc *from,
-           const struct mu_doc *to)
+patch_make(struct maker maker, const struct mu_doc *from, const struct mu_doc *to)
 {
     const char *path = path_of(maker.arena, "", mu_doc_root(from));
     struct mu_doc_element *root;
@@ -376,18 +365,15 @@ patch_make(struct maker maker, const struct mu_doc *from,
 }
 
 struct mu_doc *
-mu_doc_patch_make(struct mu_arena *arena, const struct mu_doc *from,
-                  const struct mu_doc *to)
+mu_doc_patch_make(struct mu_arena *arena, const struct mu_doc *from, const struct mu_doc *to)
 {
     return patch_make((struct maker){.arena = arena}, from, to);
 }
 
 struct mu_doc *
-mu_doc_patch_make_exact(struct mu_arena *arena, const struct mu_doc *from,
-                        const struct mu_doc *to, bool is_ordered)
+mu_doc_patch_make_exact(struct mu_arena *arena, const struct mu_doc *from, const struct mu_doc *to,
+                        bool is_ordered)
 {
-    return patch_make((struct maker){.arena = arena,
-                                     .is_exact = true,
-                                     .is_ordered = is_ordered},
+    return patch_make((struct maker){.arena = arena, .is_exact = true, .is_ordered = is_ordered},
                       from, to);
 }

@@ -19,29 +19,22 @@
 
 /* Returns the patch from one document to the other, or null when they are equivalent. The caller
  * frees it. */
-struct mu_doc *mu_doc_patch_make(struct mu_arena *arena,
-                                 const struct mu_doc *from,
+struct mu_doc *mu_doc_patch_make(struct mu_arena *arena, const struct mu_doc *from,
                                  const struct mu_doc *to);
 
 /* Applies 'patch' to 'doc'. Returns -EBADMSG if the patch is invalid, or -ENOENT if it refers to a
  * missing element; 'doc' is then partly changed. */
 MU_NODISCARD int mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc,
-                                    const struct mu_doc *patch,
-                                    struct mu_errbuf *err);
+                                    const struct mu_doc *patch, struct mu_errbuf *err);
 
 /* With 'is_ordered', an attribute that only moved counts as changed. */
-struct mu_doc *mu_doc_patch_make_exact(struct mu_arena *arena,
-                                       const struct mu_doc *from,
-                                       const struct mu_doc *to,
-                                       bool is_ordered);
-MU_NODISCARD int mu_doc_patch_apply_exact(struct mu_arena *arena,
-                                          struct mu_doc *doc,
-                                          const struct mu_doc *patch,
-                                          struct mu_errbuf *err);
+struct mu_doc *mu_doc_patch_make_exact(struct mu_arena *arena, const struct mu_doc *from,
+                                       const struct mu_doc *to, bool is_ordered);
+MU_NODISCARD int mu_doc_patch_apply_exact(struct mu_arena *arena, struct mu_doc *doc,
+                                          const struct mu_doc *patch, struct mu_errbuf *err);
 
 /* Returns the path of an element as patches have it, on 'arena':
  * /cib/configuration/resources/primitive[@id='web']. */
-const char *mu_doc_patch_path(struct mu_arena *arena,
-                              const struct mu_doc_element *element);
+const char *mu_doc_patch_path(struct mu_arena *arena, const struct mu_doc_element *element);
 
 #endif /* MU_DOC_DOC_PATCH_H */

@@ -35,13 +35,11 @@ element_find(struct mu_arena *arena, struct mu_doc *doc, struct mu_doc_path_find
         path = mu_arena_strndup(arena, path, (size_t)(last - path));
     }
     if (!path || mu_doc_path_finder_run(finder, path, arena, &found, err) < 0) {
-        mu_errbuf_set(err,
-                      "a change in the patch has a missing or invalid \"path\" "
-                      "attribute");
+        mu_errbuf_set(err, "a change in the patch has a missing or invalid \"path\" "
+                           "attribute");
         return -EBADMSG;
     }
-    if (found.count == 0 &&
-        mu_text_equal_or_null(mu_doc_get(change, "operation"), "delete")) {
+    if (found.count == 0 && mu_text_equal_or_null(mu_doc_get(change, "operation"), "delete")) {
         return 0; /* A missing element counts as deleted. */
     }
     if (found.count == 0) {
@@ -56,8 +54,7 @@ element_find(struct mu_arena *arena, struct mu_doc *doc, struct mu_doc_path_find
 static struct mu_doc_element *
 child_at(const struct step *step, struct mu_doc_element *parent)
 {
-    struct mu_doc_element *node =
-        step->is_exact ? mu_doc_first_node(parent) : mu_doc_first(parent);
+    struct mu_doc_element *node = step->is_exact ? mu_doc_first_node(parent) : mu_doc_first(parent);
 
     for (int64_t i = 0; node && i < step->position; i++) {
         node = step->is_exact ? mu_doc_next_node(node) : mu_doc_next(node);
@@ -66,8 +63,7 @@ child_at(const struct step *step, struct mu_doc_element *parent)
 }
 
 static void
-attributes_replace(struct mu_doc_element *element,
-                   const struct mu_doc_element *result)
+attributes_replace(struct mu_doc_element *element, const struct mu_doc_element *result)
 {
     while (mu_doc_attributes_count(element) > 0) {
         mu_doc_unset(element, mu_doc_attribute_name(element, 0));
@@ -76,18 +72,16 @@ attributes_replace(struct mu_doc_element *element,
 }
 
 static void
-attributes_apply(struct mu_doc_element *element,
-                 const struct mu_doc_element *change)
+attributes_apply(struct mu_doc_element *element, const struct mu_doc_element *change)
 {
-    const struct mu_doc_element *list =
-        mu_doc_first_named(change, "change-list");
+    const struct mu_doc_element *list = mu_doc_first_named(change, "change-list");
 
-    MU_DOC_FOREACH (one, list) {
+    MU_DOC_FOREACH(one, list)
+    {
         const char *name = mu_doc_get(one, "name");
         const char *value = mu_doc_get(one, "value");
 
-        if (name && value &&
-            mu_text_equal_or_null(mu_doc_get(one, "operation"), "set")) {
+        if (name && value && mu_text_equal_or_null(mu_doc_get(one, "operation"), "set")) {
             mu_doc_set(element, name, value);
         } else if (name) {
             mu_doc_unset(element, name);
@@ -102,8 +96,7 @@ step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
     const char *operation = mu_doc_get(step->change, "operation");
     const char *position = mu_doc_get(step->change, "position");
     const struct mu_doc_element *parent = mu_doc_parent(step->element);
-    const struct mu_doc_element *result =
-        mu_doc_first_named(step->change, "change-result");
+    const struct mu_doc_element *result = mu_doc_first_named(step->change, "change-result");
     const struct mu_doc_element *content = mu_doc_first_node(step->change);
 
     if (position && mu_text_parse_int64(position, &step->position) < 0) {
@@ -129,9 +122,8 @@ step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
     }
     if (mu_text_equal_or_null(operation, "create") && content) {
         step->parent = step->element;
-        step->element = mu_doc_make_copy(doc, mu_doc_first(step->change)
-                                                  ? mu_doc_first(step->change)
-                                                  : content);
+        step->element = mu_doc_make_copy(
+            doc, mu_doc_first(step->change) ? mu_doc_first(step->change) : content);
         return 0;
     }
     if (parent && mu_text_equal_or_null(operation, "move")) {
@@ -171,8 +163,8 @@ step_cmp(const void *a, const void *b)
 }
 
 static int
-apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
-      bool is_exact, struct mu_errbuf *err)
+apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch, bool is_exact,
+      struct mu_errbuf *err)
 {
     const struct mu_doc_element *root = mu_doc_root(patch);
     struct mu_doc_path_finder finder = {.doc = doc};
@@ -180,20 +172,19 @@ apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
     size_t count = 0;
     int rc = 0;
 
-    if (!mu_doc_is(root, "diff") ||
-        !mu_text_equal_or_null(mu_doc_get(root, "format"), "2")) {
+    if (!mu_doc_is(root, "diff") || !mu_text_equal_or_null(mu_doc_get(root, "format"), "2")) {
         mu_errbuf_set(err, "expected a <diff format=\"2\"> document; create "
                            "the patch with crm_diff");
         return -EBADMSG;
     }
-    MU_DOC_FOREACH (one, root) {
+    MU_DOC_FOREACH(one, root)
+    {
         count++;
     }
     steps = mu_arena_new(arena, struct step, count + 1);
     count = 0;
     /* Paths are those of before. */
-    for (const struct mu_doc_element *change =
-             mu_doc_first_named(root, "change");
+    for (const struct mu_doc_element *change = mu_doc_first_named(root, "change");
          change && rc == 0; change = mu_doc_next_named(change, "change")) {
         struct step *step = &steps[count];
 
@@ -216,15 +207,15 @@ apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
 }
 
 int
-mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc,
-                   const struct mu_doc *patch, struct mu_errbuf *err)
+mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
+                   struct mu_errbuf *err)
 {
     return apply(arena, doc, patch, false, err);
 }
 
 int
-mu_doc_patch_apply_exact(struct mu_arena *arena, struct mu_doc *doc,
-                         const struct mu_doc *patch, struct mu_errbuf *err)
+mu_doc_patch_apply_exact(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
+                         struct mu_errbuf *err)
 {
     return apply(arena, doc, patch, true, err);
 }

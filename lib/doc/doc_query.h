@@ -14,20 +14,24 @@
 /* The child elements of 'parent', which is evaluated once and may be null. */
 #define MU_DOC_FOREACH(element, parent) \
     for (__typeof__(&*(parent)) element##_parent = (parent), \
-         element = element##_parent ? mu_doc_first(element##_parent) : NULL; \
+                                element = element##_parent ? mu_doc_first(element##_parent) \
+                                                           : NULL; \
          element; element = mu_doc_next(element))
 
 /* The same, only for the children called 'name'. */
 #define MU_DOC_FOREACH_NAMED(element, parent, name) \
-    for (__typeof__(&*(parent)) element##_parent = (parent), \
-         element = element##_parent ? mu_doc_first_named(element##_parent, name) : NULL; \
+    for (__typeof__(&*(parent)) \
+             element##_parent = (parent), \
+             element = element##_parent ? mu_doc_first_named(element##_parent, name) : NULL; \
          element; element = mu_doc_next_named(element, name))
 
 /* Like MU_DOC_FOREACH(), but the body may remove or move 'element'. */
 #define MU_DOC_FOREACH_SAFE(element, parent) \
     for (struct mu_doc_element *element##_parent = (parent), *element##_next = NULL, \
-         *element = element##_parent ? mu_doc_first(element##_parent) : NULL; \
-         element && ((void)(element##_next = mu_doc_next(element)), true); element = element##_next)
+                               *element = element##_parent ? mu_doc_first(element##_parent) \
+                                                           : NULL; \
+         element && ((void)(element##_next = mu_doc_next(element)), true); \
+         element = element##_next)
 
 /* 'top' and all elements below it, in document order. */
 #define MU_DOC_FOREACH_IN_TREE(element, top) \

@@ -311,7 +311,8 @@ mu_drill_collect(struct mu_drill_collector *collector, const struct mu_state *st
 }
 
 bool
-mu_drill_collect_is_due(const json_t *summary, int64_t interval_ms, int64_t rested_ms, int64_t wall_ms)
+mu_drill_collect_is_due(const json_t *summary, int64_t interval_ms, int64_t rested_ms,
+                        int64_t wall_ms)
 {
     const json_t *counts = json_object_get(summary, "counts");
     const int64_t age_ms = wall_ms - mu_field_time_or(summary, "at", wall_ms - interval_ms);

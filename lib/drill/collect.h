@@ -42,7 +42,8 @@ struct mu_drill_collector {
 };
 
 /* Runs the drill. Returns 0, or the result of the I/O function that has failed. */
-MU_NODISCARD int mu_drill_collect(struct mu_drill_collector *collector, const struct mu_state *state);
+MU_NODISCARD int mu_drill_collect(struct mu_drill_collector *collector,
+                                  const struct mu_state *state);
 
 /* Sends 'rows' to all members, and clears them. Without rows, this only checks the permission. */
 MU_NODISCARD int mu_drill_collect_publish(const struct mu_drill_io *io, json_t *rows);

@@ -199,7 +199,8 @@ mu_drill_is_current(const struct mu_drill_scope *scope, uint32_t resource,
     }
     return index != MU_CONFIG_NONE &&
            now->status->nodes_count == scope->snapshot->status->nodes_count &&
-           memcmp(&scope->roles[matrix_index(scope, resource, 0)], &next->roles[matrix_index(next, index, 0)],
+           memcmp(&scope->roles[matrix_index(scope, resource, 0)],
+                  &next->roles[matrix_index(next, index, 0)],
                   now->status->nodes_count * sizeof(*next->roles)) == 0;
 }
 
@@ -235,7 +236,8 @@ mu_drill_is_candidate(const struct mu_drill_scope *scope, uint32_t resource, uin
 
 /* Advances '*index' to the next unmarked part of 'outer'. Returns false if there is none. */
 static bool
-unmarked_find(const struct mu_config *config, const bool *is_marked, uint32_t outer, uint32_t *index)
+unmarked_find(const struct mu_config *config, const bool *is_marked, uint32_t outer,
+              uint32_t *index)
 {
     while (*index < config->resources_count &&
            (is_marked[*index] || !mu_drill_is_within(config, *index, outer))) {
@@ -308,7 +310,7 @@ mount_of(const struct mu_params_context *context, struct mu_arena *arena)
 /* Route validates that its gateway is reachable, which it might be only from a floating address. */
 static bool
 provides_dependency(const struct mu_config_resource *first, const struct mu_config_resource *then,
-         struct mu_arena *arena)
+                    struct mu_arena *arena)
 {
     if (first->agent_class != MU_AGENT_OCF &&
         mu_names_is_among(mu_arena_strndup(arena, first->type, strcspn(first->type, ".")),
@@ -353,8 +355,8 @@ mu_drill_site_make(const struct mu_drill_scope *scope, uint32_t resource, uint32
     struct mu_drill_site site = {.supplier = supplier_find(scope, resource, node, arena),
                                  .accepted = accepted ? accepted : "",
                                  .node = context.node->name,
-                                 .is_active =
-                                     scope->roles[matrix_index(scope, resource, node)] > MU_ROLE_STOPPED};
+                                 .is_active = scope->roles[matrix_index(scope, resource, node)] >
+                                              MU_ROLE_STOPPED};
 
     for (uint32_t i = 0; i < context.config->resources_count; i++) {
         const struct mu_config_resource *other = &context.config->resources[i];

@@ -228,7 +228,8 @@ presence_compare(const struct evaluation *evaluation, const json_t *own, const j
         mu_field_is_true(own, "matched")) {
         return (struct outcome){WARNING, "is included here, but not on the active node"};
     }
-    /* The active node does not prove that this fault is harmless: it might be newer than the start. */
+    /* The active node does not prove that this fault is harmless: it might be newer than the start.
+     */
     if (*mu_drill_text(own, "fault") && (!evaluation->reference || *mu_drill_text(own, "detail"))) {
         return (struct outcome){UNTESTED, mu_text_make(arena, "%s, which might be intended",
                                                        mu_drill_text(own, "fault"))};

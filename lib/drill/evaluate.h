@@ -35,7 +35,8 @@ enum mu_drill_need {
 };
 
 /* Returns {"result", "fatal", "checks"} as in muster-drill(8), a new reference. 'reference' is
- * null if there is no inventory of an active node; its untested subjects are added to 'inventory'. */
+ * null if there is no inventory of an active node; its untested subjects are added to 'inventory'.
+ */
 json_t *mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *reference,
                           struct mu_arena *arena);
 

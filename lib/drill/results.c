@@ -11,9 +11,9 @@
 
 static const int64_t TIME_MAX_MS = (int64_t)1 << 47;
 
-static const char *const check_names[] = {
-    "agent", "validate-all", "unit", "program",   "file",   "device", "mount",
-    "user",  "group",        "port", "interface", "locale", "host",   "sysctl"};
+static const char *const check_names[] = {"agent",     "validate-all", "unit", "program", "file",
+                                          "device",    "mount",        "user", "group",   "port",
+                                          "interface", "locale",       "host", "sysctl"};
 
 static bool
 is_finding(const json_t *row)

@@ -15,8 +15,8 @@
 
 /* The strings are never null. */
 struct mu_absence {
-    const char *line;  /* The whole entry, for display. */
-    const char *name;  /* Of a node; "witness"; or the path of a disk. */
+    const char *line; /* The whole entry, for display. */
+    const char *name; /* Of a node; "witness"; or the path of a disk. */
     const char *cause;
 };
 

@@ -29,8 +29,8 @@ mu_guard_arming_asked_ms(const struct mu_guard *guard)
         return policy->terms.outage_ms;
     }
     for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
-        header_ms = guard->disks[i].watchdog_ms > header_ms ? guard->disks[i].watchdog_ms
-                                                            : header_ms;
+        header_ms =
+            guard->disks[i].watchdog_ms > header_ms ? guard->disks[i].watchdog_ms : header_ms;
     }
     if (header_ms == 0) {
         return mu_guard_is_bound(guard) ? guard->arming.asked_ms : policy->terms.outage_ms;
@@ -180,7 +180,8 @@ release_cause(const struct mu_guard *guard)
         (guard->device.state == MU_GUARD_OPEN && arming->binding.wait_ms != wait_ms(guard))) {
         return "the voters, the disks or the timeouts have changed";
     }
-    if (guard->memory.is_holding && has_leaving_voter(guard) && !mu_guard_holder_is_viable(guard, 0)) {
+    if (guard->memory.is_holding && has_leaving_voter(guard) &&
+        !mu_guard_holder_is_viable(guard, 0)) {
         return "a voter that its lease depends on is shutting down";
     }
     third_ms = third_ms > guard->started_ms ? third_ms : guard->started_ms;

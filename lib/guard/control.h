@@ -62,10 +62,10 @@ struct mu_guard_order {
 };
 
 enum mu_guard_state {
-    MU_GUARD_DISABLED,  /* Self-fencing is off, or not wanted on this node. */
-    MU_GUARD_UNARMED,   /* It is wanted, but the node is not armed; see 'problem'. */
-    MU_GUARD_NO_LEASE,  /* Armed without a lease: the node cannot start anything. */
-    MU_GUARD_DEGRADED,  /* Armed, but the other nodes could not prove an expiry now. */
+    MU_GUARD_DISABLED, /* Self-fencing is off, or not wanted on this node. */
+    MU_GUARD_UNARMED,  /* It is wanted, but the node is not armed; see 'problem'. */
+    MU_GUARD_NO_LEASE, /* Armed without a lease: the node cannot start anything. */
+    MU_GUARD_DEGRADED, /* Armed, but the other nodes could not prove an expiry now. */
     MU_GUARD_ARMED,
 };
 
@@ -84,12 +84,12 @@ struct mu_guard_proof {
 struct mu_guard_report {
     uint64_t order_number; /* Of the newest order on this connection; or 0. */
     enum mu_guard_state state;
-    bool is_bound;     /* The node may run work only under a lease. */
-    bool is_holding;   /* The guard has accepted WORK_SOME; only then may work start. */
-    uint64_t lease_id; /* Changes whenever the lease lapses; 0: no work can start now. */
-    bool has_lapsed;   /* A lease has lapsed since musterd last confirmed one. */
-    int64_t outage_ms; /* That the node survives; 0 unless it is bound. */
-    int64_t wait_ms;   /* From the last grant to the proof; 0 unless it is bound. */
+    bool is_bound;       /* The node may run work only under a lease. */
+    bool is_holding;     /* The guard has accepted WORK_SOME; only then may work start. */
+    uint64_t lease_id;   /* Changes whenever the lease lapses; 0: no work can start now. */
+    bool has_lapsed;     /* A lease has lapsed since musterd last confirmed one. */
+    int64_t outage_ms;   /* That the node survives; 0 unless it is bound. */
+    int64_t wait_ms;     /* From the last grant to the proof; 0 unless it is bound. */
     const char *problem; /* Cause and remedy unless the state is ARMED or off; never null. */
     const char *missing; /* Voters and disks that do not grant, each "NAME: cause", one per
                             line; the witness is named "witness". Never null. */
@@ -109,8 +109,7 @@ struct mu_guard_report {
 
 /* Each encodes on 'arena'. */
 struct mu_span mu_guard_encode_order(const struct mu_guard_order *order, struct mu_arena *arena);
-struct mu_span mu_guard_encode_report(const struct mu_guard_report *report,
-                                      struct mu_arena *arena);
+struct mu_span mu_guard_encode_report(const struct mu_guard_report *report, struct mu_arena *arena);
 
 /* Each returns false if 'bytes' are no such message. Strings are on 'arena'. */
 MU_NODISCARD bool mu_guard_decode_order(struct mu_span bytes, struct mu_arena *arena,

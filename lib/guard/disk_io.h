@@ -54,7 +54,7 @@ struct mu_guard_disk_request {
     const char *node; /* This node; its slot is allocated if it has none. */
     bool has_heartbeat;
     struct mu_guard_heartbeat heartbeat;
-    bool clears_mailbox; /* This node's. */
+    bool clears_mailbox;                    /* This node's. */
     const struct mu_guard_disk_pill *pills; /* Marked as written by a guard. */
     uint32_t pills_count;
 };

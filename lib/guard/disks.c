@@ -107,10 +107,11 @@ mu_guard_disks_submit(struct mu_guard *guard)
 }
 
 static void
-user_pill_execute(struct mu_guard *guard, const char *path, const struct mu_guard_disk_result *result)
+user_pill_execute(struct mu_guard *guard, const char *path,
+                  const struct mu_guard_disk_result *result)
 {
-    const char *from = mu_text_make(&guard->scratch, "from \"%s\" on disk \"%s\"",
-                                    result->sender, path);
+    const char *from =
+        mu_text_make(&guard->scratch, "from \"%s\" on disk \"%s\"", result->sender, path);
 
     if (result->pill == MU_GUARD_PILL_TEST) {
         mu_guard_trace(guard, MU_TRACE_INFO, "received a test message %s", from);
@@ -152,7 +153,7 @@ mailbox_take(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_
 
 static void
 heartbeats_record(struct mu_guard *guard, struct mu_guard_disk *disk,
-           const struct mu_guard_disk_result *result)
+                  const struct mu_guard_disk_result *result)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
 

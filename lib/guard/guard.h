@@ -30,24 +30,24 @@ struct mu_guard_memory {
 };
 
 enum mu_guard_event_type {
-    MU_GUARD_EVENT_BOOT,      /* First and once. */
-    MU_GUARD_EVENT_TIMER,     /* The time of mu_guard_deadline() has come. */
+    MU_GUARD_EVENT_BOOT,  /* First and once. */
+    MU_GUARD_EVENT_TIMER, /* The time of mu_guard_deadline() has come. */
     MU_GUARD_EVENT_DATAGRAM,
-    MU_GUARD_EVENT_ORDER,     /* From musterd, which is thereby connected. */
-    MU_GUARD_EVENT_HANGUP,    /* musterd has closed the connection. */
-    MU_GUARD_EVENT_STORED,    /* The STORE effect has finished. */
-    MU_GUARD_EVENT_WATCHDOG,  /* The answer to an OPEN, or a FEED has failed. */
-    MU_GUARD_EVENT_FED,       /* A FEED has returned; 'now' is read after that. */
+    MU_GUARD_EVENT_ORDER,    /* From musterd, which is thereby connected. */
+    MU_GUARD_EVENT_HANGUP,   /* musterd has closed the connection. */
+    MU_GUARD_EVENT_STORED,   /* The STORE effect has finished. */
+    MU_GUARD_EVENT_WATCHDOG, /* The answer to an OPEN, or a FEED has failed. */
+    MU_GUARD_EVENT_FED,      /* A FEED has returned; 'now' is read after that. */
     MU_GUARD_EVENT_DISK,
-    MU_GUARD_EVENT_LEAVE,     /* The process was asked to stop. */
-    MU_GUARD_EVENT_TEST,      /* Let the watchdog of this empty node fire. */
+    MU_GUARD_EVENT_LEAVE, /* The process was asked to stop. */
+    MU_GUARD_EVENT_TEST,  /* Let the watchdog of this empty node fire. */
 };
 
 struct mu_guard_boot {
-    uint64_t session;      /* Random, drawn at each start; not 0. */
-    struct mu_span record; /* Of the newest STORE; empty if there is none. */
+    uint64_t session;                     /* Random, drawn at each start; not 0. */
+    struct mu_span record;                /* Of the newest STORE; empty if there is none. */
     const struct mu_guard_memory *memory; /* Null at the first start since the boot. */
-    bool is_witness;       /* It only votes, with 'witness_key'. */
+    bool is_witness;                      /* It only votes, with 'witness_key'. */
     struct mu_digest witness_key;
 };
 

@@ -75,23 +75,23 @@ struct mu_guard_link {
     int64_t recorded_ms;
     int64_t wrong_key_ms;
     int64_t silent_ms[MU_GUARD_LINKS_MAX]; /* A duration for each address of the voter. */
-    enum mu_guard_grant grant; /* Of the newest reply. */
+    enum mu_guard_grant grant;             /* Of the newest reply. */
     uint32_t blocker_id;
     bool is_leaving;
 };
 
 struct mu_guard_holder {
-    int64_t stamp_ms;  /* Of the newest round of renewals. */
-    int64_t due_ms;    /* An extra round is due then. */
-    int64_t hurry_ms;  /* Until then rounds are frequent. */
+    int64_t stamp_ms; /* Of the newest round of renewals. */
+    int64_t due_ms;   /* An extra round is due then. */
+    int64_t hurry_ms; /* Until then rounds are frequent. */
     bool is_in_danger;
-    uint64_t danger_id; /* A digest of the last DANGER text. */
+    uint64_t danger_id;                              /* A digest of the last DANGER text. */
     struct mu_guard_link links[MU_GUARD_VOTERS_MAX]; /* Indexed like the voters. */
 };
 
 enum mu_guard_phase {
     MU_GUARD_FREE,
-    MU_GUARD_BINDING,   /* The record is being stored; nothing is announced yet. */
+    MU_GUARD_BINDING, /* The record is being stored; nothing is announced yet. */
     MU_GUARD_BOUND,
     MU_GUARD_RELEASING, /* Still bound, until enough voters or disks know of the release. */
 };
@@ -100,11 +100,11 @@ enum mu_guard_phase {
 struct mu_guard_arming {
     enum mu_guard_phase phase;
     struct mu_guard_binding binding;
-    int64_t asked_ms;     /* The outage that was asked for when the node bound itself. */
-    int64_t outage_ms;    /* The same, or the watchdog's timeout if that is longer. */
-    int64_t announced_ms; /* Renewals from then on carry the present announcement. */
-    uint64_t version;     /* BINDING: the version of the record with the binding. */
-    bool is_suspended;    /* By a poison pill "exit". */
+    int64_t asked_ms;            /* The outage that was asked for when the node bound itself. */
+    int64_t outage_ms;           /* The same, or the watchdog's timeout if that is longer. */
+    int64_t announced_ms;        /* Renewals from then on carry the present announcement. */
+    uint64_t version;            /* BINDING: the version of the record with the binding. */
+    bool is_suspended;           /* By a poison pill "exit". */
     struct mu_guard_terms terms; /* While FREE, those of the policy. */
 };
 
@@ -155,13 +155,13 @@ struct mu_guard_beat {
 
 /* A shared disk (disks.c). */
 struct mu_guard_disk {
-    uint64_t number;       /* The number of the request in progress; 0: none. */
-    int64_t submitted_ms;  /* Of that request. */
-    bool is_beating;       /* That request writes a heartbeat. */
-    bool is_clearing;      /* That request clears the mailbox. */
-    int64_t read_ms;       /* When the newest good request was submitted. */
-    int64_t granted_ms;    /* The same for one that has written a heartbeat. */
-    bool is_known;         /* It has been read since the boot, so a user's pill is new. */
+    uint64_t number;      /* The number of the request in progress; 0: none. */
+    int64_t submitted_ms; /* Of that request. */
+    bool is_beating;      /* That request writes a heartbeat. */
+    bool is_clearing;     /* That request clears the mailbox. */
+    int64_t read_ms;      /* When the newest good request was submitted. */
+    int64_t granted_ms;   /* The same for one that has written a heartbeat. */
+    bool is_known;        /* It has been read since the boot, so a user's pill is new. */
     uint8_t uuid[16];
     int64_t watchdog_ms;
     enum mu_guard_pill pill;
@@ -182,7 +182,7 @@ struct mu_guard_vote {
 struct mu_guard_op {
     struct mu_guard_revocation request;
     enum mu_guard_verdict verdict;
-    bool is_ordered;     /* It is in musterd's newest order. */
+    bool is_ordered; /* It is in musterd's newest order. */
     bool may_block;
     int64_t start_ms;
     int64_t hopeful_ms;  /* When it could last block. */
@@ -201,7 +201,7 @@ struct mu_guard {
     uint64_t session;
     bool is_witness;
     bool has_ended;
-    int64_t leave_ms; /* When it exits at the latest; 0: it is not leaving. */
+    int64_t leave_ms;   /* When it exits at the latest; 0: it is not leaving. */
     uint64_t report_id; /* A digest of the newest report. */
 
     struct mu_guard_memory memory; /* The deadline is INT64_MAX unless the node is bound. */

@@ -163,9 +163,8 @@ mu_guard_holder_take_work(struct mu_guard *guard)
         memory->is_holding = false;
     } else if (guard->policy.work == MU_GUARD_WORK_SOME && is_confirmed && guard->leave_ms == 0 &&
                guard->device.test == MU_GUARD_NO_TEST && !mu_guard_disks_refuse_start(guard) &&
-               (!mu_guard_is_bound(guard) ||
-                (mu_guard_watchdog_fits(guard, memory->deadline_ms) &&
-                 mu_guard_holder_is_viable(guard, 0)))) {
+               (!mu_guard_is_bound(guard) || (mu_guard_watchdog_fits(guard, memory->deadline_ms) &&
+                                              mu_guard_holder_is_viable(guard, 0)))) {
         memory->is_holding = true;
     }
 }

@@ -80,8 +80,7 @@ mu_guard_sign(struct mu_writer *writer, struct mu_digest key)
 }
 
 struct mu_span
-mu_guard_encode_packet(struct mu_guard_packet *packet, struct mu_digest key,
-                       struct mu_arena *arena)
+mu_guard_encode_packet(struct mu_guard_packet *packet, struct mu_digest key, struct mu_arena *arena)
 {
     bool is_signed = packet->type != MU_GUARD_WRONG_KEY;
     struct mu_writer writer;

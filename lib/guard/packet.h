@@ -34,7 +34,7 @@ enum mu_guard_ask {
     MU_GUARD_ASK_IF_EXPIRED, /* Block it once its last grant has expired. */
     MU_GUARD_ASK_IF_STEADY,  /* Block it also if it has renewed its lease without a gap. */
     MU_GUARD_ASK_BLOCK,
-    MU_GUARD_ASK_PROVEN,     /* Its lease has expired; notify it if it returns. */
+    MU_GUARD_ASK_PROVEN, /* Its lease has expired; notify it if it returns. */
 };
 
 /* The answer in a REPLY. From RENEWING on, each is closer to a proof. */

@@ -91,10 +91,9 @@ mu_guard_list_missing(const struct mu_guard *guard, int64_t since_ms, const char
                                 : disk_explain(&guard->disks[i - terms->voters_count], since_ms);
 
         if (fault) {
-            mu_text_buffer_add(&text, "%s%s: %s", text.length > 0 ? separator : "",
-                               is_voter ? terms->voters[i].name
-                                        : terms->disks[i - terms->voters_count],
-                               fault);
+            mu_text_buffer_add(
+                &text, "%s%s: %s", text.length > 0 ? separator : "",
+                is_voter ? terms->voters[i].name : terms->disks[i - terms->voters_count], fault);
         }
     }
     return text.length > 0 ? text.data : "";
@@ -200,8 +199,8 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         const struct mu_guard_link *link = &guard->holder.links[i];
 
-        answers[i] = terms->voters[i].id != terms->self_id &&
-                     mu_guard_is_fresh(guard, link->granted_ms);
+        answers[i] =
+            terms->voters[i].id != terms->self_id && mu_guard_is_fresh(guard, link->granted_ms);
         records[i] = answers[i] && link->recorded_ms >= guard->arming.announced_ms;
     }
     for (uint32_t i = 0; i < terms->disks_count; i++) {
@@ -209,8 +208,10 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
                  guard->disks[i].granted_ms >= guard->arming.announced_ms;
     }
     if (lacks_tie_breaker(terms, answers)) {
-        return with_missing(guard, "too few voters are left to confirm an expiry, because this "
-                                   "node has the tie-breaking vote", arena);
+        return with_missing(guard,
+                            "too few voters are left to confirm an expiry, because this "
+                            "node has the tie-breaking vote",
+                            arena);
     }
     if (!mu_guard_is_blocking(terms, answers) || disks < mu_guard_disks_to_prove(terms)) {
         return with_missing(guard, "too few voters or disks are left to confirm an expiry", arena);

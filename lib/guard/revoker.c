@@ -116,8 +116,8 @@ vote_take(struct mu_guard *guard, uint32_t voter, const struct mu_guard_entry *e
         struct mu_guard_op *op = &guard->ops[i];
 
         if (op->request.target_id == entry->target_id && entry->answer != MU_GUARD_NO_ANSWER &&
-            entry->target_id != guard->arming.terms.voters[voter].id &&
-            stamp_ms >= op->start_ms && stamp_ms >= op->votes[voter].stamp_ms) {
+            entry->target_id != guard->arming.terms.voters[voter].id && stamp_ms >= op->start_ms &&
+            stamp_ms >= op->votes[voter].stamp_ms) {
             op->votes[voter] = (struct mu_guard_vote){entry->answer, entry->binding_id, stamp_ms};
         }
     }
@@ -172,9 +172,9 @@ mu_guard_revoker_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
         if (beat && beat->changed_ms != 0 && op->verdict == MU_GUARD_WAITING && op->may_block &&
             beat->row.pill == MU_GUARD_PILL_NONE &&
             (is_due(guard, op) || disk->read_ms - beat->changed_ms >= STILL_MS)) {
-            pills[count++] = (struct mu_guard_disk_pill){
-                terms->voters[target].name,
-                op->request.is_off ? MU_GUARD_PILL_OFF : MU_GUARD_PILL_RESET};
+            pills[count++] = (struct mu_guard_disk_pill){terms->voters[target].name,
+                                                         op->request.is_off ? MU_GUARD_PILL_OFF
+                                                                            : MU_GUARD_PILL_RESET};
         }
     }
     *ret_pills = pills;
@@ -184,8 +184,8 @@ mu_guard_revoker_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
 /* Returns the binding for which a blocking set has given at least the answer 'least' to
  * requests that are at most 'age_ms' old; or 0. */
 static uint64_t
-votes_count(const struct mu_guard *guard, const struct mu_guard_op *op,
-            enum mu_guard_answer least, int64_t age_ms)
+votes_count(const struct mu_guard *guard, const struct mu_guard_op *op, enum mu_guard_answer least,
+            int64_t age_ms)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     bool marks[MU_GUARD_VOTERS_MAX];
@@ -228,11 +228,11 @@ disks_show(const struct mu_guard *guard, struct evidence wanted)
         const struct mu_guard_beat *beat = &disk->beats[wanted.target];
         const struct mu_guard_binding *binding = &beat->row.heartbeat.binding;
 
-        count += beat->changed_ms != 0 && binding->id == wanted.binding_id &&
-                 disk->read_ms >= wanted.read_ms &&
-                 (wanted.expired_ms == 0 ||
-                  (beat->row.pill != MU_GUARD_PILL_NONE &&
-                   wanted.expired_ms - beat->changed_ms >= binding->wait_ms));
+        count +=
+            beat->changed_ms != 0 && binding->id == wanted.binding_id &&
+            disk->read_ms >= wanted.read_ms &&
+            (wanted.expired_ms == 0 || (beat->row.pill != MU_GUARD_PILL_NONE &&
+                                        wanted.expired_ms - beat->changed_ms >= binding->wait_ms));
     }
     return count >= mu_guard_disks_to_prove(terms);
 }
@@ -319,8 +319,8 @@ is_proven(struct mu_guard *guard, struct mu_guard_op *op, uint32_t target)
         op->binding_id = votes_count(guard, op, MU_GUARD_EXPIRED, VALID_MS);
         op->expired_ms = 0;
         if (op->binding_id == 0 || now_ms - op->start_ms < op->request.least_ms ||
-            !disks_show(guard, (struct evidence){target, op->binding_id,
-                                                 now_ms - MU_GUARD_FRESH_MS, now_ms})) {
+            !disks_show(guard, (struct evidence){target, op->binding_id, now_ms - MU_GUARD_FRESH_MS,
+                                                 now_ms})) {
             return false;
         }
         op->expired_ms = now_ms;

@@ -107,9 +107,8 @@ mu_guard_disks_to_prove(const struct mu_guard_terms *terms)
 bool
 mu_guard_has_third_voter(const struct mu_guard_terms *terms)
 {
-    return terms->voters_count >= 3 ||
-           (terms->voters_count == 2 && terms->disks_count > 0 &&
-            mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID) < 0);
+    return terms->voters_count >= 3 || (terms->voters_count == 2 && terms->disks_count > 0 &&
+                                        mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID) < 0);
 }
 
 uint64_t

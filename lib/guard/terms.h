@@ -54,9 +54,9 @@ enum mu_guard_action {
 
 /* What is known about the time that a watchdog takes to fire. */
 enum mu_guard_timing {
-    MU_GUARD_TIMING_EXACT,    /* Its driver is known, or it has passed a test with this timeout. */
+    MU_GUARD_TIMING_EXACT, /* Its driver is known, or it has passed a test with this timeout. */
     MU_GUARD_TIMING_UNTESTED,
-    MU_GUARD_TIMING_LATE,     /* In its test, but not later than an untested one may be. */
+    MU_GUARD_TIMING_LATE, /* In its test, but not later than an untested one may be. */
 };
 
 struct mu_guard_terms {

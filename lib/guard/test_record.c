@@ -29,11 +29,13 @@ mu_test_record_decode(const char *line)
 {
     const char *end = strstr(line, ": ");
     const char *time = field_find(line, end, " time=");
-    struct mu_test_record record = {.timeout_ms = number_read(field_find(line, end, " timeout_ms=")),
-                                    .elapsed_ms = number_read(field_find(line, end, " elapsed_ms=")),
-                                    .text = end ? end + 2 : line};
+    struct mu_test_record record = {
+        .timeout_ms = number_read(field_find(line, end, " timeout_ms=")),
+        .elapsed_ms = number_read(field_find(line, end, " elapsed_ms=")),
+        .text = end ? end + 2 : line};
 
-    (void)mu_text_format(record.result, sizeof(record.result), "%.*s", (int)strcspn(line, " "), line);
+    (void)mu_text_format(record.result, sizeof(record.result), "%.*s", (int)strcspn(line, " "),
+                         line);
     (void)mu_text_format(record.time, sizeof(record.time), "%.*s", (int)strcspn(time, " "), time);
     return record;
 }

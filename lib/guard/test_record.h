@@ -2,7 +2,8 @@
 #ifndef MU_GUARD_TEST_RECORD_H
 #define MU_GUARD_TEST_RECORD_H
 
-/* Test record: decodes the stored result of a watchdog test, whose format muster-guard(8) documents.
+/* Test record: decodes the stored result of a watchdog test, whose format muster-guard(8)
+ * documents.
  *
  * Invariant: no field depends on the wording of 'text'. A missing field is empty or 0. */
 

@@ -56,8 +56,7 @@ mu_guard_voter_add(struct mu_guard *guard, uint32_t id)
 }
 
 static void
-binding_record(struct mu_guard *guard, struct mu_guard_peer *peer,
-               struct mu_guard_binding binding)
+binding_record(struct mu_guard *guard, struct mu_guard_peer *peer, struct mu_guard_binding binding)
 {
     if (peer->binding.id != binding.id) {
         peer->binding = binding;
@@ -137,8 +136,8 @@ static enum mu_guard_grant
 grant_decide(struct mu_guard *guard, struct mu_guard_peer *peer,
              const struct mu_guard_packet *renew)
 {
-    int64_t expiry_ms = mu_instant_after((struct mu_instant){guard->now_ms},
-                                         renew->binding.wait_ms).ms;
+    int64_t expiry_ms =
+        mu_instant_after((struct mu_instant){guard->now_ms}, renew->binding.wait_ms).ms;
 
     if (renew->lease_id != 0 && renew->lease_id == peer->fenced_lease_id) {
         return MU_GUARD_FENCED;
@@ -186,7 +185,8 @@ mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew
             peer->back_ms = guard->now_ms;
         }
         peer->last_received_ms = guard->now_ms;
-    } else if (renew->stamp_ms < peer->stamp_ms || guard->now_ms - peer->last_received_ms > COPY_MS) {
+    } else if (renew->stamp_ms < peer->stamp_ms ||
+               guard->now_ms - peer->last_received_ms > COPY_MS) {
         return false;
     }
     peer->lease_id = renew->lease_id != 0 ? renew->lease_id : peer->lease_id;
@@ -208,7 +208,8 @@ mu_guard_voter_is_needed(const struct mu_guard *guard)
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         const struct mu_guard_peer *peer = &guard->peers.items[i];
         /* A voter that has just started has not received a packet from every holder yet. */
-        int64_t last_received_ms = peer->last_received_ms != 0 ? peer->last_received_ms : guard->started_ms;
+        int64_t last_received_ms =
+            peer->last_received_ms != 0 ? peer->last_received_ms : guard->started_ms;
 
         if (mu_guard_is_fresh(guard, last_received_ms) && !peer->may_leave) {
             return true;

@@ -78,7 +78,8 @@ mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog 
         mu_guard_trace(guard, MU_TRACE_ERROR, "cannot arm this node: %s", fault);
     }
     if (device->test == MU_GUARD_TEST_WANTED) {
-        mu_guard_add_effect(guard, MU_GUARD_EFFECT_TEST)->text = mu_arena_strdup(&guard->scratch, fault);
+        mu_guard_add_effect(guard, MU_GUARD_EFFECT_TEST)->text =
+            mu_arena_strdup(&guard->scratch, fault);
     }
     (void)mu_text_format(device->fault, sizeof(device->fault), "%s", fault);
     device->state = MU_GUARD_BROKEN;

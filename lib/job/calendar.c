@@ -32,12 +32,10 @@ struct item {
     bool is_open; /* "5/2": a step, and no end. */
 };
 
-static const char *const month_words[] = {"jan", "feb", "mar", "apr", "may",
-                                          "jun", "jul", "aug", "sep", "oct",
-                                          "nov", "dec", NULL};
-static const char *const weekday_words[] = {"sunday",    "monday",   "tuesday",
-                                            "wednesday", "thursday", "friday",
-                                            "saturday",  NULL};
+static const char *const month_words[] = {"jan", "feb", "mar", "apr", "may", "jun", "jul",
+                                          "aug", "sep", "oct", "nov", "dec", NULL};
+static const char *const weekday_words[] = {"sunday",   "monday", "tuesday",  "wednesday",
+                                            "thursday", "friday", "saturday", NULL};
 
 static const struct field second_field = {"second", NULL, 0, 0, 59};
 static const struct field minute_field = {"minute", NULL, 0, 0, 59};
@@ -55,13 +53,20 @@ static const struct {
     const char *word;
     const char *means;
 } known_words[] = {
-    {"@hourly", "0 * * * *"},      {"@daily", "0 0 * * *"},
-    {"@midnight", "0 0 * * *"},    {"@weekly", "0 0 * * 0"},
-    {"@monthly", "0 0 1 * *"},     {"@yearly", "0 0 1 1 *"},
-    {"@annually", "0 0 1 1 *"},    {"minutely", "*-*-* *:*:00"},
-    {"hourly", "*-*-* *:00:00"},   {"daily", "*-*-* 00:00:00"},
-    {"weekly", "Mon *-*-* 00:00"}, {"monthly", "*-*-01 00:00:00"},
-    {"yearly", "*-01-01 00:00"},   {"annually", "*-01-01 00:00"},
+    {"@hourly", "0 * * * *"},
+    {"@daily", "0 0 * * *"},
+    {"@midnight", "0 0 * * *"},
+    {"@weekly", "0 0 * * 0"},
+    {"@monthly", "0 0 1 * *"},
+    {"@yearly", "0 0 1 1 *"},
+    {"@annually", "0 0 1 1 *"},
+    {"minutely", "*-*-* *:*:00"},
+    {"hourly", "*-*-* *:00:00"},
+    {"daily", "*-*-* 00:00:00"},
+    {"weekly", "Mon *-*-* 00:00"},
+    {"monthly", "*-*-01 00:00:00"},
+    {"yearly", "*-01-01 00:00"},
+    {"annually", "*-01-01 00:00"},
     {"quarterly", "*-01,04,07,10-01 00:00"},
     {"semiannually", "*-01,07-01 00:00"},
     /* systemd accepts these spellings too, without documenting them. */
@@ -141,8 +146,8 @@ refuse(const struct field *field, const char *item, struct mu_errbuf *err)
     mu_errbuf_set(err,
                   "invalid value \"%s\" for the %s: expected %d to %d, "
                   "such as \"%d\", \"%d,%d\" or \"*\"",
-                  item, field->name, field->min, field->max, field->min,
-                  field->min, field->min + 1);
+                  item, field->name, field->min, field->max, field->min, field->min,
+                  field->min + 1);
     return -EBADMSG;
 }
 
@@ -272,8 +277,7 @@ item_add(const struct field *field, struct item item, struct mu_calendar_set *se
 
 /* Reads a list with commas; 'text' is taken apart. */
 static int
-list_read(const struct field *field, char *text, struct mu_calendar_set *set,
-          struct mu_errbuf *err)
+list_read(const struct field *field, char *text, struct mu_calendar_set *set, struct mu_errbuf *err)
 {
     while (text) {
         char *comma = strchr(text, ',');
@@ -359,8 +363,7 @@ time_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
     int rc;
 
     if (!minutes) {
-        mu_errbuf_set(err, "invalid time \"%s\": expected a time such as 02:30",
-                      text);
+        mu_errbuf_set(err, "invalid time \"%s\": expected a time such as 02:30", text);
         return -EBADMSG;
     }
     *minutes++ = '\0';
@@ -369,15 +372,12 @@ time_read(char *text, struct mu_calendar *calendar, struct mu_errbuf *err)
     }
     rc = list_read(&hour_field, text, &calendar->hours, err);
     rc = rc ? rc : list_read(&minute_field, minutes, &calendar->minutes, err);
-    return rc ? rc
-              : list_read(&second_field, seconds ? seconds : zero,
-                          &calendar->seconds, err);
+    return rc ? rc : list_read(&second_field, seconds ? seconds : zero, &calendar->seconds, err);
 }
 
 /* Reads "Mon..Fri 2026-*-* 02:30:00", of which any part may be missing. */
 static int
-systemd_format_read(char **parts, int count, struct mu_calendar *calendar,
-           struct mu_errbuf *err)
+systemd_format_read(char **parts, int count, struct mu_calendar *calendar, struct mu_errbuf *err)
 {
     char all[] = "*";
     char each_day[] = "*-*-*";
@@ -392,8 +392,7 @@ systemd_format_read(char **parts, int count, struct mu_calendar *calendar,
     }
     rc = list_read(&weekday_field, has_weekdays ? parts[i++] : all, &calendar->weekdays, err);
     if (rc == 0) {
-        rc = date_read(i < count && !strchr(parts[i], ':') ? parts[i++] : each_day,
-                       calendar, err);
+        rc = date_read(i < count && !strchr(parts[i], ':') ? parts[i++] : each_day, calendar, err);
     }
     if (rc == 0) {
         rc = time_read(i < count ? parts[i++] : midnight, calendar, err);
@@ -421,8 +420,7 @@ shorthand_expand(const char *text)
 }
 
 int
-mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
-                 struct mu_errbuf *err)
+mu_calendar_read(const char *text, struct mu_calendar *ret_calendar, struct mu_errbuf *err)
 {
     static const struct mu_zone utc = {0};
     char copy[MU_CALENDAR_TEXT_SIZE];
@@ -442,8 +440,8 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
                            "program with the cluster, configure it as a resource");
         return -EBADMSG;
     }
-    for (char *part = strtok_r(copy, MU_CALENDAR_SPACES, &rest);
-         part && count <= CRON_FIELDS_COUNT; part = strtok_r(NULL, MU_CALENDAR_SPACES, &rest)) {
+    for (char *part = strtok_r(copy, MU_CALENDAR_SPACES, &rest); part && count <= CRON_FIELDS_COUNT;
+         part = strtok_r(NULL, MU_CALENDAR_SPACES, &rest)) {
         parts[count++] = part;
     }
     if (count == 0 || count > CRON_FIELDS_COUNT || parts[0][0] == '@') {
@@ -456,8 +454,7 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
     }
     rc = count == CRON_FIELDS_COUNT ? cron_read(parts, ret_calendar, err)
                                     : systemd_format_read(parts, count, ret_calendar, err);
-    if (rc == 0 &&
-        mu_calendar_next_s(ret_calendar, &utc, -1) == MU_CALENDAR_NEVER) {
+    if (rc == 0 && mu_calendar_next_s(ret_calendar, &utc, -1) == MU_CALENDAR_NEVER) {
         mu_errbuf_set(err,
                       "calendar expression \"%s\" never matches: the date "
                       "does not exist",
@@ -514,8 +511,7 @@ static bool
 day_is_due(const struct mu_calendar *calendar, const struct day *day)
 {
     int left = mu_time_days_in_month(day->year, day->month) - day->day + 1;
-    bool is_day = set_has(&calendar->days, day->day) ||
-                  set_has(&calendar->days_left, left);
+    bool is_day = set_has(&calendar->days, day->day) || set_has(&calendar->days_left, left);
     bool is_weekday = set_has(&calendar->weekdays, day->weekday);
 
     return set_has(&calendar->years, day->year - MU_CALENDAR_YEAR_MIN) &&
@@ -588,8 +584,7 @@ is_each_hour(const struct mu_calendar *calendar)
 }
 
 int64_t
-mu_calendar_next_s(const struct mu_calendar *calendar, const struct mu_zone *zone,
-                   int64_t after_s)
+mu_calendar_next_s(const struct mu_calendar *calendar, const struct mu_zone *zone, int64_t after_s)
 {
     int64_t from_s = after_s + 1;
     int64_t wall_s = after_s + mu_zone_offset_s(zone, after_s);

@@ -26,7 +26,7 @@ enum {
 };
 
 #define MU_CALENDAR_NEVER INT64_MAX
-#define MU_CALENDAR_LONG_STEP                                                            \
+#define MU_CALENDAR_LONG_STEP \
     "has a step that is longer than its field, so only the first value matches: */90 " \
     "as the minute is once an hour, not every 90 minutes"
 #define MU_CALENDAR_SPACES " \t\r\n"
@@ -38,11 +38,11 @@ struct mu_calendar_set {
 };
 
 struct mu_calendar {
-    struct mu_calendar_set years; /* Since MU_CALENDAR_YEAR_MIN. */
-    struct mu_calendar_set months;   /* From 1. */
-    struct mu_calendar_set days;     /* From 1. */
+    struct mu_calendar_set years;     /* Since MU_CALENDAR_YEAR_MIN. */
+    struct mu_calendar_set months;    /* From 1. */
+    struct mu_calendar_set days;      /* From 1. */
     struct mu_calendar_set days_left; /* 1: the last of the month. */
-    struct mu_calendar_set weekdays; /* From 0, Sunday. */
+    struct mu_calendar_set weekdays;  /* From 0, Sunday. */
     struct mu_calendar_set hours;
     struct mu_calendar_set minutes;
     struct mu_calendar_set seconds;
@@ -51,8 +51,7 @@ struct mu_calendar {
 };
 
 /* Reads 'text'. 0, or -EBADMSG with a message; an expression that is never due is refused. */
-MU_NODISCARD int mu_calendar_read(const char *text,
-                                  struct mu_calendar *ret_calendar,
+MU_NODISCARD int mu_calendar_read(const char *text, struct mu_calendar *ret_calendar,
                                   struct mu_errbuf *err);
 
 /* Returns whether a step exceeds its field, as 90 for the minute does. cron accepts it, but
@@ -61,7 +60,7 @@ bool mu_calendar_has_long_step(const struct mu_calendar *calendar);
 
 /* Returns the first second since 1970 after 'after_s' at which 'calendar' is due where
  * clocks show 'zone', or MU_CALENDAR_NEVER. */
-int64_t mu_calendar_next_s(const struct mu_calendar *calendar,
-                           const struct mu_zone *zone, int64_t after_s);
+int64_t mu_calendar_next_s(const struct mu_calendar *calendar, const struct mu_zone *zone,
+                           int64_t after_s);
 
 #endif /* MU_JOB_CALENDAR_H */

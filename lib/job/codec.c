@@ -39,16 +39,15 @@ visit_range(struct mu_archive *archive, struct mu_job_range *range)
 static void
 visit_ranges(struct mu_archive *archive, struct mu_job_ranges *ranges)
 {
-    MU_ARCHIVE_ROWS(archive, ranges->items, ranges->count, ranges->capacity,
-                    visit_range);
+    MU_ARCHIVE_ROWS(archive, ranges->items, ranges->count, ranges->capacity, visit_range);
 }
 
 static void
 visit_submitted_options(struct mu_archive *archive, struct mu_job *job)
 {
     for (uint32_t i = 0; i < job->after_count; i++) {
-        job->after_kinds[i] = (enum mu_job_after)mu_archive_enum(archive, job->after_kinds[i],
-                                                                 MU_JOB_AFTER_ANY + 1);
+        job->after_kinds[i] =
+            (enum mu_job_after)mu_archive_enum(archive, job->after_kinds[i], MU_JOB_AFTER_ANY + 1);
     }
     mu_archive_u32(archive, &job->first_index);
     mu_archive_u32(archive, &job->index_step);
@@ -169,8 +168,7 @@ visit_run(struct mu_archive *archive, struct mu_job_run *run)
     mu_archive_u32(archive, &run->node_id);
     mu_archive_u64(archive, &run->life);
     mu_archive_i64(archive, &run->granted_ms);
-    run->stop = (enum mu_job_stop)mu_archive_enum(archive, run->stop,
-                                                  MU_JOB_STOP_ROOM + 1);
+    run->stop = (enum mu_job_stop)mu_archive_enum(archive, run->stop, MU_JOB_STOP_ROOM + 1);
 }
 
 static void
@@ -197,8 +195,8 @@ visit_series(struct mu_archive *archive, struct mu_job_series *series)
     const char *first;
 
     series->calendar = series->calendar ? series->calendar : "";
-    first = series->next_due_ms != 0 || *series->calendar || series->last_job != 0 ? ""
-                                                                                   : series->name;
+    first =
+        series->next_due_ms != 0 || *series->calendar || series->last_job != 0 ? "" : series->name;
     visit_text(archive, &first);
     if (*first) {
         series->name = first;
@@ -256,10 +254,9 @@ job_is_valid(const struct mu_job *job)
 
     return job->parts >= 1 && job->parts <= MU_JOB_PARTS_MAX && job->next >= 1 &&
            job->next <= job->parts + 1 && ranges_are_valid(&job->again, job->next) &&
-           ranges_are_valid(&job->failed, job->next) &&
-           mu_job_ranges_size(&job->failed) == ended &&
-           (uint64_t)job->next - 1 == ended + counts->ok + job->running +
-                                          mu_job_ranges_size(&job->again) &&
+           ranges_are_valid(&job->failed, job->next) && mu_job_ranges_size(&job->failed) == ended &&
+           (uint64_t)job->next - 1 ==
+               ended + counts->ok + job->running + mu_job_ranges_size(&job->again) &&
            job->needs_count <= MU_JOB_NEEDS_MAX && job->retry_delay_ms >= 0 &&
            outcomes_are_valid(job) &&
            (job->ended_ms == 0 || (job->running == 0 && mu_job_waiting(job) == 0));
@@ -283,9 +280,8 @@ jobs_are_valid(const struct mu_jobs *jobs)
         const struct mu_job_run *run = &jobs->runs[i];
         const struct mu_job *job = mu_job_table_find(jobs, run->job);
 
-        if (run->number >= jobs->next_run ||
-            (i > 0 && jobs->runs[i - 1].number >= run->number) || !job ||
-            job->running == 0 || run->part < 1 || run->part >= job->next ||
+        if (run->number >= jobs->next_run || (i > 0 && jobs->runs[i - 1].number >= run->number) ||
+            !job || job->running == 0 || run->part < 1 || run->part >= job->next ||
             run->tries < 1) {
             return false;
         }
@@ -299,14 +295,10 @@ mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
     mu_archive_u64(archive, &jobs->decided);
     mu_archive_u64(archive, &jobs->next_job);
     mu_archive_u64(archive, &jobs->next_run);
-    MU_ARCHIVE_ROWS(archive, jobs->jobs, jobs->jobs_count, jobs->jobs_capacity,
-                    visit_job);
-    MU_ARCHIVE_ROWS(archive, jobs->runs, jobs->runs_count, jobs->runs_capacity,
-                    visit_run);
-    MU_ARCHIVE_ROWS(archive, jobs->ends, jobs->ends_count, jobs->ends_capacity,
-                    visit_end);
-    MU_ARCHIVE_ROWS(archive, jobs->series, jobs->series_count, jobs->series_capacity,
-                    visit_series);
+    MU_ARCHIVE_ROWS(archive, jobs->jobs, jobs->jobs_count, jobs->jobs_capacity, visit_job);
+    MU_ARCHIVE_ROWS(archive, jobs->runs, jobs->runs_count, jobs->runs_capacity, visit_run);
+    MU_ARCHIVE_ROWS(archive, jobs->ends, jobs->ends_count, jobs->ends_capacity, visit_end);
+    MU_ARCHIVE_ROWS(archive, jobs->series, jobs->series_count, jobs->series_capacity, visit_series);
     if (archive->reader && (archive->reader->has_failed || !jobs_are_valid(jobs))) {
         archive->reader->has_failed = true;
         mu_job_table_init(jobs);
@@ -321,8 +313,7 @@ mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
 static void
 visit_refused(struct mu_archive *archive, struct mu_job *job)
 {
-    MU_ARCHIVE_ROWS(archive, job->refused, job->refused_count, job->refused_capacity,
-                    visit_node);
+    MU_ARCHIVE_ROWS(archive, job->refused, job->refused_count, job->refused_capacity, visit_node);
 }
 
 void
@@ -458,8 +449,8 @@ visit_procedure_entry(struct mu_archive *archive, struct mu_job_entry *entry)
 void
 mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
 {
-    entry->type = (enum mu_job_entry_type)mu_archive_enum(archive, entry->type,
-                                                          MU_JOB_ENTRY_TYPES_COUNT);
+    entry->type =
+        (enum mu_job_entry_type)mu_archive_enum(archive, entry->type, MU_JOB_ENTRY_TYPES_COUNT);
     mu_archive_u64(archive, &entry->incarnation);
     mu_archive_u64(archive, &entry->request);
     mu_archive_i64(archive, &entry->wall_ms);
@@ -478,10 +469,8 @@ mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
     mu_archive_u64(archive, &entry->number);
     mu_archive_u32(archive, &entry->node_id);
     mu_archive_u64(archive, &entry->life);
-    entry->stop = (enum mu_job_stop)mu_archive_enum(archive, entry->stop,
-                                                    MU_JOB_STOP_ROOM + 1);
-    entry->how = (enum mu_job_end_cause)mu_archive_enum(archive, entry->how,
-                                                  MU_JOB_LOST + 1);
+    entry->stop = (enum mu_job_stop)mu_archive_enum(archive, entry->stop, MU_JOB_STOP_ROOM + 1);
+    entry->how = (enum mu_job_end_cause)mu_archive_enum(archive, entry->how, MU_JOB_LOST + 1);
     mu_archive_i32(archive, &entry->rc);
     visit_text(archive, &entry->text);
     if (entry->type == MU_JOB_ENTRY_REMOVE_SERIES) {

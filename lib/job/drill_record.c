@@ -36,8 +36,8 @@ visit_progress(struct mu_archive *archive, struct mu_drill_progress *progress)
     for (unsigned i = 0; i < MU_DRILL_DONE; i++) {
         struct mu_drill_outcome *one = &progress->outcomes[i];
 
-        one->cause =
-            (enum mu_drill_cause)mu_archive_enum(archive, one->cause, MU_DRILL_CAUSE_NO_FENCING + 1);
+        one->cause = (enum mu_drill_cause)mu_archive_enum(archive, one->cause,
+                                                          MU_DRILL_CAUSE_NO_FENCING + 1);
         one->wait = (enum mu_drill_wait)mu_archive_enum(archive, one->wait, MU_DRILL_WAIT_IDLE + 1);
         mu_archive_text(archive, &one->service);
         mu_archive_i64(archive, &one->ended_ms);
@@ -54,7 +54,8 @@ mu_drill_record_visit(struct mu_archive *archive, struct mu_drill_record *drill)
     if (drill->owner == 0) {
         return;
     }
-    drill->method = (enum mu_drill_method)mu_archive_enum(archive, drill->method, MU_DRILL_FENCE + 1);
+    drill->method =
+        (enum mu_drill_method)mu_archive_enum(archive, drill->method, MU_DRILL_FENCE + 1);
     mu_archive_text(archive, &drill->resource);
     mu_archive_text(archive, &drill->origin);
     mu_archive_text(archive, &drill->target);

@@ -96,13 +96,13 @@ struct mu_drill_progress {
 struct mu_drill_record {
     uint64_t owner; /* As in its procedure; 0: there is no record. */
     enum mu_drill_method method;
-    const char *resource; /* Empty for the drill of a node. */
-    const char *origin;   /* The node that is vacated. */
-    const char *target;   /* The destination of MU_DRILL_MOVE. */
-    bool is_promotable;   /* Only the promoted role of 'resource' moves. */
-    int64_t timeout_ms;   /* Of each stage. */
-    const char *user;     /* The author of the revisions. */
-    const char *message;  /* Of the revisions. */
+    const char *resource;         /* Empty for the drill of a node. */
+    const char *origin;           /* The node that is vacated. */
+    const char *target;           /* The destination of MU_DRILL_MOVE. */
+    bool is_promotable;           /* Only the promoted role of 'resource' moves. */
+    int64_t timeout_ms;           /* Of each stage. */
+    const char *user;             /* The author of the revisions. */
+    const char *message;          /* Of the revisions. */
     struct mu_drill_nodes listed; /* The remote nodes that had an entry in the configuration. */
     struct mu_drill_service *services;
     uint32_t services_count;

@@ -96,8 +96,8 @@ mu_due_read(const char *when, const char *timezone, const struct mu_zone_databas
     }
     zone = zone_cut(text, fields_copy(when, text));
     if (zone[0] && timezone[0] && mu_text_casecmp(zone, timezone) != 0) {
-        mu_errbuf_set(err, "conflicting time zones \"%.64s\" and \"%.64s\"; specify only one",
-                      zone, timezone);
+        mu_errbuf_set(err, "conflicting time zones \"%.64s\" and \"%.64s\"; specify only one", zone,
+                      timezone);
         return -EBADMSG;
     }
     zone = zone[0] ? zone : timezone;

@@ -192,9 +192,8 @@ unstarted_tasks_requeue(const struct mu_job_work *work, struct mu_job *job, uint
 {
     if (last >= job->next) {
         mu_job_ranges_put(&job->again, work->arena,
-                          (struct mu_job_range){.first = job->next,
-                                                .count = last + 1 - job->next,
-                                                .is_fresh = true});
+                          (struct mu_job_range){
+                              .first = job->next, .count = last + 1 - job->next, .is_fresh = true});
         job->next = last + 1;
     }
 }
@@ -260,8 +259,7 @@ grant_apply(const struct mu_job_work *work, uint64_t epoch)
     struct mu_job *job = mu_job_row_change(jobs, entry->id);
     struct mu_job_range part;
 
-    if (!job || job->is_held || job->after_count > 0 ||
-        jobs->runs_count >= MU_JOB_RUNS_MAX ||
+    if (!job || job->is_held || job->after_count > 0 || jobs->runs_count >= MU_JOB_RUNS_MAX ||
         (job->at_once > 0 && job->running >= job->at_once)) {
         return mu_job_done(); /* The table has changed meanwhile; the coordinator reschedules. */
     }
@@ -306,7 +304,7 @@ end_add(const struct mu_job_work *work, const struct mu_job_end *end)
  * counted separately. Without an outcome the task is requeued. */
 static enum mu_job_outcome
 task_outcome(const struct mu_job *job, struct mu_job_run *run, enum mu_job_end_cause how,
-        int32_t rc)
+             int32_t rc)
 {
     if (how == MU_JOB_EXITED && rc == 0) {
         return MU_JOB_OUTCOME_OK;
@@ -366,24 +364,23 @@ run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_end_cause how)
     const struct mu_job_entry *entry = work->entry;
     struct mu_job_run run = jobs->runs[at];
     struct mu_job *job = mu_job_row_change(jobs, run.job);
-    struct mu_job_end end = {.number = run.number,
-                             .job = run.job,
-                             .part = run.part,
-                             .node_id = run.node_id,
-                             .tries = run.tries,
-                             .how = how,
-                             .rc = how == MU_JOB_LOST ? 0 : entry->rc,
-                             .granted_ms = run.granted_ms,
-                             .ended_ms = entry->wall_ms,
-                             .text = mu_arena_strdup(
-                                 work->arena, how == MU_JOB_LOST ? "" : entry->text)};
+    struct mu_job_end end = {
+        .number = run.number,
+        .job = run.job,
+        .part = run.part,
+        .node_id = run.node_id,
+        .tries = run.tries,
+        .how = how,
+        .rc = how == MU_JOB_LOST ? 0 : entry->rc,
+        .granted_ms = run.granted_ms,
+        .ended_ms = entry->wall_ms,
+        .text = mu_arena_strdup(work->arena, how == MU_JOB_LOST ? "" : entry->text)};
     enum mu_job_outcome fate = task_outcome(job, &run, how, end.rc);
     struct mu_job_range part = {
         .first = run.part, .count = 1, .tries = run.tries, .losses = run.losses};
 
     jobs->runs_count--;
-    memmove(&jobs->runs[at], &jobs->runs[at + 1],
-            (jobs->runs_count - at) * sizeof(*jobs->runs));
+    memmove(&jobs->runs[at], &jobs->runs[at + 1], (jobs->runs_count - at) * sizeof(*jobs->runs));
     job->running--;
     job->has_options |= entry->has_options;
     if (how == MU_JOB_REFUSED) {
@@ -463,8 +460,8 @@ give_up_apply(const struct mu_job_work *work)
     if (!job || job->ended_ms != 0 || job->refused_count == 0) {
         return mu_job_done(); /* A control request was applied in the meantime. */
     }
-    while (at > 0 && (jobs->ends[at - 1].job != job->id ||
-                      jobs->ends[at - 1].how != MU_JOB_REFUSED)) {
+    while (at > 0 &&
+           (jobs->ends[at - 1].job != job->id || jobs->ends[at - 1].how != MU_JOB_REFUSED)) {
         at--;
     }
     if (at > 0) {
@@ -515,7 +512,7 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
 
 struct mu_job_answer
 mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena *scratch,
-              uint64_t epoch, const struct mu_job_entry *entry)
+                   uint64_t epoch, const struct mu_job_entry *entry)
 {
     struct mu_job_finishes finishes = {0};
     struct mu_arena temporary;

@@ -29,25 +29,25 @@
 #include "wire/archive.h"
 
 enum {
-    MU_JOBS_COUNT_MAX = 10000,       /* That have not ended. */
-    MU_JOBS_ENDED_MAX = 2000,        /* Finished jobs; older ones are discarded. */
-    MU_JOBS_SIZE_MAX = 32 << 20,     /* Of all commands and names. */
-    MU_JOB_PARTS_MAX = 100000,       /* Of one job, */
-    MU_JOBS_PARTS_MAX = 1000000,     /* and of all that have not ended. */
-    MU_JOB_SPEC_SIZE_MAX = 4 << 10,  /* Without the script. */
+    MU_JOBS_COUNT_MAX = 10000,      /* That have not ended. */
+    MU_JOBS_ENDED_MAX = 2000,       /* Finished jobs; older ones are discarded. */
+    MU_JOBS_SIZE_MAX = 32 << 20,    /* Of all commands and names. */
+    MU_JOB_PARTS_MAX = 100000,      /* Of one job, */
+    MU_JOBS_PARTS_MAX = 1000000,    /* and of all that have not ended. */
+    MU_JOB_SPEC_SIZE_MAX = 4 << 10, /* Without the script. */
     MU_JOB_SCRIPT_SIZE_MAX = 64 << 10,
-    MU_JOB_INDEX_MAX = INT32_MAX,    /* The highest task index. */
-    MU_JOB_PRIORITY_MAX = 1000,      /* And its negative; of a schedule. */
+    MU_JOB_INDEX_MAX = INT32_MAX, /* The highest task index. */
+    MU_JOB_PRIORITY_MAX = 1000,   /* And its negative; of a schedule. */
     MU_JOB_RETRIES_MAX = 1000,
     MU_JOB_CALENDAR_SIZE_MAX = 1024, /* With its NUL. */
     MU_JOB_SPANS_MAX = 64,           /* Task ranges in one request. */
     MU_JOB_AFTER_MAX = 8,
     MU_JOB_NEEDS_MAX = 16,
-    MU_JOB_RUNS_MAX = 20000,         /* At once. */
-    MU_JOB_ENDS_MAX = 2000,          /* The newest outcomes of runs. */
+    MU_JOB_RUNS_MAX = 20000, /* At once. */
+    MU_JOB_ENDS_MAX = 2000,  /* The newest outcomes of runs. */
     MU_JOB_SERIES_MAX = 1000,
-    MU_JOB_LOSSES_MAX = 5,           /* Nodes that may die under a part before it
-                                        is taken for the cause. */
+    MU_JOB_LOSSES_MAX = 5, /* Nodes that may die under a part before it
+                              is taken for the cause. */
 };
 
 /* A declared need, such as cpu=2; names as in "utilization". */
@@ -71,8 +71,8 @@ struct mu_job_range {
     uint32_t count;
     uint32_t tries;
     uint32_t losses;
-    int64_t ready_ms; /* Option. Wall clock: the end of the pause before a retry. */
-    bool is_fresh;    /* Option. Never started: a later task was cancelled. */
+    int64_t ready_ms;            /* Option. Wall clock: the end of the pause before a retry. */
+    bool is_fresh;               /* Option. Never started: a later task was cancelled. */
     enum mu_job_outcome outcome; /* Option. Of parts in 'failed'. */
 };
 
@@ -105,58 +105,58 @@ enum {
 };
 
 struct mu_job {
-    uint64_t id;            /* Counts up from 1. */
-    const char *name;       /* Texts are never null. */
-    const char *user;       /* The submitter, as whom the job runs. */
-    struct mu_span spec;    /* Command, directory, environment, output: the runner's
-                               own encoding; the table never looks inside. */
-    const char *queue;      /* Empty: the one without limits. */
-    const char *node;       /* Only there; empty: anywhere. */
-    const char *resource;   /* Only where this one is active; empty: anywhere. */
-    int32_t priority;       /* The higher the sooner. */
+    uint64_t id;               /* Counts up from 1. */
+    const char *name;          /* Texts are never null. */
+    const char *user;          /* The submitter, as whom the job runs. */
+    struct mu_span spec;       /* Command, directory, environment, output: the runner's
+                                  own encoding; the table never looks inside. */
+    const char *queue;         /* Empty: the one without limits. */
+    const char *node;          /* Only there; empty: anywhere. */
+    const char *resource;      /* Only where this one is active; empty: anywhere. */
+    int32_t priority;          /* The higher the sooner. */
     struct mu_job_need *needs; /* None given: one processor. */
     uint32_t needs_count;
-    uint32_t parts;         /* Numbered from 1; at least 1. A schedule submits 0 for a
-                               due time that it leaves out. */
-    uint32_t at_once;       /* Maximum concurrent tasks; 0: no limit. */
-    uint32_t retries;       /* Maximum retries of a failed task. */
-    int64_t limit_ms;       /* A run may take so long; 0: no limit. */
-    int64_t not_before_ms;  /* Wall clock; 0: at once. */
-    int64_t begin_by_ms;    /* Wall clock: parts not started by then are cancelled;
-                               0: none. */
+    uint32_t parts;                   /* Numbered from 1; at least 1. A schedule submits 0 for a
+                                         due time that it leaves out. */
+    uint32_t at_once;                 /* Maximum concurrent tasks; 0: no limit. */
+    uint32_t retries;                 /* Maximum retries of a failed task. */
+    int64_t limit_ms;                 /* A run may take so long; 0: no limit. */
+    int64_t not_before_ms;            /* Wall clock; 0: at once. */
+    int64_t begin_by_ms;              /* Wall clock: parts not started by then are cancelled;
+                                         0: none. */
     uint64_t after[MU_JOB_AFTER_MAX]; /* Dependencies that are not met yet. */
     uint32_t after_count;
     bool is_held;
-    bool is_once;           /* No part is started twice. */
-    const char *series;     /* The schedule that made it; empty: none. */
-    int64_t due_ms;         /* For which due time. */
-    uint64_t incarnation;   /* The daemon that took it from a client, */
-    uint64_t request;       /* and that one's number for the request. */
-    int64_t submitted_ms;   /* Wall clock. */
+    bool is_once;         /* No part is started twice. */
+    const char *series;   /* The schedule that made it; empty: none. */
+    int64_t due_ms;       /* For which due time. */
+    uint64_t incarnation; /* The daemon that took it from a client, */
+    uint64_t request;     /* and that one's number for the request. */
+    int64_t submitted_ms; /* Wall clock. */
 
     bool has_options;
     enum mu_job_after after_kinds[MU_JOB_AFTER_MAX]; /* Option. Parallel to 'after'. */
-    uint32_t first_index;   /* Option. The user's index of part 1, if 'index_step' is set. */
-    uint32_t index_step;    /* Option. 0: the index of a task is its part. */
-    int64_t retry_delay_ms; /* Option. The pause between a failure and the next try. */
-    bool is_cpu_declared;   /* Option. Its need cpu=1 is not the implied one. */
-    bool is_manual;         /* Option. Of a series, but for no due time. */
+    uint32_t first_index;     /* Option. The user's index of part 1, if 'index_step' is set. */
+    uint32_t index_step;      /* Option. 0: the index of a task is its part. */
+    int64_t retry_delay_ms;   /* Option. The pause between a failure and the next try. */
+    bool is_cpu_declared;     /* Option. Its need cpu=1 is not the implied one. */
+    bool is_manual;           /* Option. Of a series, but for no due time. */
     bool is_priority_granted; /* Option. Root gave this job of another user its priority. */
-    bool has_expired;       /* Option. 'begin_by_ms' has cancelled tasks. */
-    uint64_t unmet;         /* Option. It was cancelled because this job had the other
-                               outcome; 0: it was not. */
+    bool has_expired;         /* Option. 'begin_by_ms' has cancelled tasks. */
+    uint64_t unmet;           /* Option. It was cancelled because this job had the other
+                                 outcome; 0: it was not. */
 
-    uint32_t next;          /* The first part that was never started. */
+    uint32_t next;               /* The first part that was never started. */
     struct mu_job_ranges again;  /* Started before, and waiting again. */
     struct mu_job_ranges failed; /* Ended without success, for whatever reason. */
-    uint32_t *refused;      /* Ids of nodes that cannot run it as it is meant. */
+    uint32_t *refused;           /* Ids of nodes that cannot run it as it is meant. */
     uint32_t refused_count;
     uint32_t refused_capacity;
     struct mu_job_counts counts;
     uint32_t running;
-    int64_t ended_ms;       /* Wall clock of the last outcome; 0: not ended. */
+    int64_t ended_ms;        /* Wall clock of the last outcome; 0: not ended. */
     struct mu_digest digest; /* The digest of all above; zeros since it has changed. */
-    uint32_t dependents;    /* At most so often 'after' of other jobs names it; not encoded. */
+    uint32_t dependents;     /* At most so often 'after' of other jobs names it; not encoded. */
 };
 
 /* Why a run is to be ended before it ends by itself. */
@@ -171,24 +171,24 @@ struct mu_job_run {
     uint64_t number;
     uint64_t job;
     uint32_t part;
-    uint32_t tries;       /* This one included. */
+    uint32_t tries; /* This one included. */
     uint32_t losses;
     uint32_t node_id;
-    uint64_t life;        /* Of that node: mu_job_hash_boot_id() of its boot identity. */
-    int64_t granted_ms;   /* Wall clock. */
+    uint64_t life;      /* Of that node: mu_job_hash_boot_id() of its boot identity. */
+    int64_t granted_ms; /* Wall clock. */
     enum mu_job_stop stop;
 };
 
 /* How a run ended. Its node reports that, except LOST, which the other nodes report. */
 enum mu_job_end_cause {
-    MU_JOB_EXITED,   /* 'rc' is its exit code. */
+    MU_JOB_EXITED,    /* 'rc' is its exit code. */
     MU_JOB_SIGNALLED, /* 'rc' is the signal. */
-    MU_JOB_LATE,     /* Ended at its limit. */
+    MU_JOB_LATE,      /* Ended at its limit. */
     /* Could not start on that node, for the reason in 'text'. Other nodes are tried. */
     MU_JOB_REFUSED,
-    MU_JOB_STOPPED,  /* Ended as 'stop' of the run wanted, or because what it is to
-                        run with leaves its node: then the part waits again. */
-    MU_JOB_LOST,     /* Its node has died. */
+    MU_JOB_STOPPED, /* Ended as 'stop' of the run wanted, or because what it is to
+                       run with leaves its node: then the part waits again. */
+    MU_JOB_LOST,    /* Its node has died. */
 };
 
 /* The end of a run; kept for a while. */
@@ -200,10 +200,10 @@ struct mu_job_end {
     uint32_t tries;
     enum mu_job_end_cause how;
     int32_t rc;
-    bool is_final;        /* The outcome of its part; else it is started again. */
+    bool is_final; /* The outcome of its part; else it is started again. */
     int64_t granted_ms;
-    int64_t ended_ms;     /* Wall clock. */
-    const char *text;     /* Never null. */
+    int64_t ended_ms;        /* Wall clock. */
+    const char *text;        /* Never null. */
     struct mu_digest digest; /* The digest of all above; zeros: not known yet. */
 };
 
@@ -212,11 +212,11 @@ struct mu_job_series {
     int64_t newest_due_ms; /* Only grows: a due time leads to one job at most. INT64_MIN:
                               there were only manual runs. */
     /* The others are options; times are wall clock, and 0 is unknown or never. */
-    int64_t next_due_ms;   /* As the schedule announced it last. */
-    const char *calendar;  /* What 'next_due_ms' was computed from; never null. */
-    uint64_t last_job;     /* The job that finished last. */
+    int64_t next_due_ms;  /* As the schedule announced it last. */
+    const char *calendar; /* What 'next_due_ms' was computed from; never null. */
+    uint64_t last_job;    /* The job that finished last. */
     enum mu_job_outcome last_outcome;
-    int32_t last_status;   /* As mu_job_end_status(). */
+    int32_t last_status; /* As mu_job_end_status(). */
     int64_t last_ended_ms;
     int64_t last_success_ms;
 };
@@ -237,12 +237,12 @@ struct mu_job_source {
 
 /* Derived from the rows; not encoded. */
 struct mu_job_totals {
-    uint32_t open;    /* Jobs that have not ended, */
-    uint64_t parts;   /* and their parts. */
-    uint32_t ended;   /* Jobs that have. */
-    uint32_t waiting; /* Jobs that wait for others. */
-    size_t size;      /* The size of all texts and commands. */
-    size_t ended_scripts_size; /* Of the finished jobs with large scripts. */
+    uint32_t open;              /* Jobs that have not ended, */
+    uint64_t parts;             /* and their parts. */
+    uint32_t ended;             /* Jobs that have. */
+    uint32_t waiting;           /* Jobs that wait for others. */
+    size_t size;                /* The size of all texts and commands. */
+    size_t ended_scripts_size;  /* Of the finished jobs with large scripts. */
     struct mu_job_share *users; /* Those with unfinished jobs, sorted by name. */
     uint32_t users_count;
     uint32_t users_capacity;
@@ -252,10 +252,10 @@ struct mu_job_totals {
 };
 
 struct mu_jobs {
-    uint64_t decided;     /* Batches of entries that were applied. */
-    uint64_t next_job;    /* Ids from 1. */
+    uint64_t decided;  /* Batches of entries that were applied. */
+    uint64_t next_job; /* Ids from 1. */
     uint64_t next_run;
-    struct mu_job *jobs;  /* Those that have ended, too. */
+    struct mu_job *jobs; /* Those that have ended, too. */
     uint32_t jobs_count;
     uint32_t jobs_capacity;
     struct mu_job_run *runs;
@@ -267,7 +267,7 @@ struct mu_jobs {
     struct mu_job_series *series; /* Sorted by name. */
     uint32_t series_count;
     uint32_t series_capacity;
-    struct mu_update update; /* Encoded apart from the table. */
+    struct mu_update update;         /* Encoded apart from the table. */
     struct mu_procedures procedures; /* Encoded with the update. */
     struct mu_job_totals totals;
 };
@@ -281,18 +281,18 @@ enum mu_job_control {
 };
 
 enum mu_job_entry_type {
-    MU_JOB_ENTRY_SUBMIT, /* 'job': all but what the table counts itself. */
-    MU_JOB_ENTRY_CONTROL,   /* 'word' about 'id'; 'user' must own it, or be root. */
-    MU_JOB_ENTRY_GRANT,  /* The coordinator: part 'part' of 'id' runs on 'node_id'. */
-    MU_JOB_ENTRY_STOP,   /* The coordinator: run 'number' ends because of 'stop'. */
-    MU_JOB_ENTRY_END,    /* The node: run 'number' ended 'how', with 'rc'. */
-    MU_JOB_ENTRY_LOST,   /* The coordinator: the boot 'life' of 'node_id' is over. */
-    MU_JOB_ENTRY_EXPIRE, /* The coordinator: 'id' was not started in time. */
-    MU_JOB_ENTRY_GIVE_UP, /* The coordinator: no node is left that could run 'id'. */
+    MU_JOB_ENTRY_SUBMIT,        /* 'job': all but what the table counts itself. */
+    MU_JOB_ENTRY_CONTROL,       /* 'word' about 'id'; 'user' must own it, or be root. */
+    MU_JOB_ENTRY_GRANT,         /* The coordinator: part 'part' of 'id' runs on 'node_id'. */
+    MU_JOB_ENTRY_STOP,          /* The coordinator: run 'number' ends because of 'stop'. */
+    MU_JOB_ENTRY_END,           /* The node: run 'number' ended 'how', with 'rc'. */
+    MU_JOB_ENTRY_LOST,          /* The coordinator: the boot 'life' of 'node_id' is over. */
+    MU_JOB_ENTRY_EXPIRE,        /* The coordinator: 'id' was not started in time. */
+    MU_JOB_ENTRY_GIVE_UP,       /* The coordinator: no node is left that could run 'id'. */
     MU_JOB_ENTRY_REMOVE_SERIES, /* The coordinator: there is no schedule 'text' any more, whose
                             newest due time was 'due_ms'. */
-    MU_JOB_ENTRY_UPDATE, /* Option. 'action' on the cluster update. */
-    MU_JOB_ENTRY_PROCEDURE, /* 'update' is an encoded struct mu_procedure_request. */
+    MU_JOB_ENTRY_UPDATE,        /* Option. 'action' on the cluster update. */
+    MU_JOB_ENTRY_PROCEDURE,     /* 'update' is an encoded struct mu_procedure_request. */
     MU_JOB_ENTRY_TYPES_COUNT,
 };
 
@@ -323,10 +323,10 @@ struct mu_job_entry {
     const char *text;
     int64_t due_ms;
 
-    bool has_options;     /* SUBMIT: as that of 'job'. END: the job gets the flag. */
-    bool is_limited;      /* Option. The limits for users other than root apply. */
-    int64_t next_due_ms;  /* Option. SUBMIT: for the series. */
-    const char *calendar; /* Option. SUBMIT: for the series; may be null. */
+    bool has_options;          /* SUBMIT: as that of 'job'. END: the job gets the flag. */
+    bool is_limited;           /* Option. The limits for users other than root apply. */
+    int64_t next_due_ms;       /* Option. SUBMIT: for the series. */
+    const char *calendar;      /* Option. SUBMIT: for the series; may be null. */
     struct mu_job_span *spans; /* Option. WORD: cancel or retry only these tasks. */
     uint32_t spans_count;
     enum mu_update_action action;
@@ -335,9 +335,9 @@ struct mu_job_entry {
 
 /* The result of applying an entry. */
 struct mu_job_answer {
-    int error;        /* 0 or negative errno; 'text' has problem, cause and remedy. */
-    uint64_t id;      /* SUBMIT: the job's; GRANT: the number of the run. */
-    const char *text; /* On the arena for answers; never null. */
+    int error;                      /* 0 or negative errno; 'text' has problem, cause and remedy. */
+    uint64_t id;                    /* SUBMIT: the job's; GRANT: the number of the run. */
+    const char *text;               /* On the arena for answers; never null. */
     struct mu_job_finish *finished; /* What has finished by the entry; see finish.h. */
 };
 
@@ -347,19 +347,17 @@ void mu_job_table_init(struct mu_jobs *jobs);
 /* Applies an entry; rows grow on 'arena', the answer's text on 'scratch'. 'epoch' is that in which
  * the entry is applied: run numbers restart within it. */
 struct mu_job_answer mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *arena,
-                                   struct mu_arena *scratch, uint64_t epoch,
-                                   const struct mu_job_entry *entry);
+                                        struct mu_arena *scratch, uint64_t epoch,
+                                        const struct mu_job_entry *entry);
 
 /* Validates a submission independently of the table. 'err' gets the cause and the remedy. */
 MU_NODISCARD int mu_job_check(const struct mu_job *job, struct mu_errbuf *err);
 
 /* Lookups; they return null if nothing is found. */
 const struct mu_job *mu_job_table_find(const struct mu_jobs *jobs, uint64_t id);
-const struct mu_job_run *mu_job_table_find_run(const struct mu_jobs *jobs,
-                                          uint64_t number);
+const struct mu_job_run *mu_job_table_find_run(const struct mu_jobs *jobs, uint64_t number);
 
-const struct mu_job_series *mu_job_table_find_series(const struct mu_jobs *jobs,
-                                                     const char *name);
+const struct mu_job_series *mu_job_table_find_series(const struct mu_jobs *jobs, const char *name);
 
 /* How many parts wait, including those that pause before a retry. */
 uint32_t mu_job_waiting(const struct mu_job *job);
@@ -408,8 +406,7 @@ void mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry);
 
 /* Returns the digest of all that the two visit. Rows remember theirs: only those that
  * have changed cost anything. */
-struct mu_digest mu_job_table_digest(const struct mu_jobs *jobs,
-                                     struct mu_arena *scratch);
+struct mu_digest mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch);
 /* Visits the digests that the rows cache; only for local copies. */
 void mu_job_table_visit_digests(struct mu_archive *archive, struct mu_jobs *jobs);
 

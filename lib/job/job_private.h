@@ -24,8 +24,8 @@ mu_job_done(void)
 }
 
 MU_PRINTF(3, 4)
-struct mu_job_answer mu_job_refuse(const struct mu_job_work *work, int error,
-                                   const char *format, ...);
+struct mu_job_answer mu_job_refuse(const struct mu_job_work *work, int error, const char *format,
+                                   ...);
 
 /* The only way to a row that is there already and is to change; null: there is none. */
 struct mu_job *mu_job_row_change(const struct mu_jobs *jobs, uint64_t id);
@@ -34,8 +34,8 @@ struct mu_job *mu_job_row_change(const struct mu_jobs *jobs, uint64_t id);
 uint32_t *mu_job_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome);
 
 /* Gives 'outcome' to the waiting parts for which 'is_selected[part]' is set; null: to all. */
-void mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job,
-                        const bool *is_selected, enum mu_job_outcome outcome);
+void mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job, const bool *is_selected,
+                        enum mu_job_outcome outcome);
 
 /* Finishes 'job' if nothing of it waits or runs any more. Rows can move afterwards. */
 void mu_job_settle(const struct mu_job_work *work, struct mu_job *job);

@@ -32,8 +32,8 @@ struct mu_job_node {
     bool is_leaving;      /* Its tasks must be stopped. */
     struct mu_job_capacity *rooms;
     uint32_t rooms_count;
-    bool is_cpu_automatic;    /* The configuration does not declare the capacity "cpu". */
-    bool is_memory_automatic; /* Nor "memory", which has a room only if it was measured. */
+    bool is_cpu_automatic;        /* The configuration does not declare the capacity "cpu". */
+    bool is_memory_automatic;     /* Nor "memory", which has a room only if it was measured. */
     const struct mu_load *load;   /* Null: unknown. */
     const char *const *resources; /* IDs of those that are active there, if a job needs them. */
     uint32_t resources_count;
@@ -62,7 +62,7 @@ struct mu_job_context {
     int64_t aging_ms;     /* job-aging-time; 0: waiting does not help a job. */
     const char *obstacle; /* Why no task starts anywhere, or null. */
     int64_t wall_ms;
-    int64_t table_lag_ms; /* By how much the time of new entries is behind 'wall_ms'. */
+    int64_t table_lag_ms;     /* By how much the time of new entries is behind 'wall_ms'. */
     struct mu_job_memo *memo; /* May be null. */
 };
 

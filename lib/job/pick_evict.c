@@ -67,7 +67,8 @@ victim_find(const struct eviction *eviction)
         const struct mu_job *job = host->tasks.items[i].job;
 
         if (!eviction->is_going[i] && !job->is_once &&
-            (victim == host->tasks.count || is_evicted_before(job, host->tasks.items[victim].job)) &&
+            (victim == host->tasks.count ||
+             is_evicted_before(job, host->tasks.items[victim].job)) &&
             (host->node->is_leaving || free_capacity_adjust(eviction, job, 0))) {
             victim = i;
         }
@@ -91,7 +92,8 @@ host_evict_tasks(struct mu_pick *pick, const struct mu_pick_host *host)
     }
     for (size_t i = 0; i < host->tasks.count; i++) {
         eviction.is_going[i] = host->tasks.items[i].run->stop != MU_JOB_STOP_NONE;
-        (void)free_capacity_adjust(&eviction, host->tasks.items[i].job, eviction.is_going[i] ? 0 : -1);
+        (void)free_capacity_adjust(&eviction, host->tasks.items[i].job,
+                                   eviction.is_going[i] ? 0 : -1);
     }
     while ((victim = victim_find(&eviction)) < host->tasks.count &&
            (entry = mu_pick_add(pick, MU_JOB_ENTRY_STOP)) != NULL) {

@@ -98,7 +98,8 @@ mu_pick_queue(const struct mu_job_context *context, const struct mu_job *job)
 }
 
 bool
-mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host, uint32_t queue)
+mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host,
+                           uint32_t queue)
 {
     const struct mu_job_queue *limits;
 
@@ -205,7 +206,7 @@ mu_pick_allocate(struct mu_pick *pick, struct mu_pick_host *host, const struct m
 
 void
 mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
-                         const struct mu_pick_turn *turn)
+                        const struct mu_pick_turn *turn)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
     uint32_t count = mu_pick_demands(host, turn->job, demands);
@@ -253,12 +254,11 @@ memory_measure(struct mu_pick *pick, struct mu_pick_host *host)
             allocated += amount;
         }
     }
-    host->memory->free = minimum(host->memory->free,
-                               load->memory_available_mib - (declared - allocated));
-    host->memory->usable = minimum(host->memory->usable,
-                                 load->memory_available_mib +
-                                     (load->memory_jobs_mib >= 0 ? load->memory_jobs_mib
-                                                                 : declared));
+    host->memory->free =
+        minimum(host->memory->free, load->memory_available_mib - (declared - allocated));
+    host->memory->usable = minimum(
+        host->memory->usable, load->memory_available_mib +
+                                  (load->memory_jobs_mib >= 0 ? load->memory_jobs_mib : declared));
 }
 
 static void

@@ -37,10 +37,10 @@ struct reading {
     struct mu_pick *pick;
     struct mu_map activity_positions; /* By job ID, counted from 1. */
     MU_VEC(struct activity) activities;
-    struct mu_index user_positions;   /* By name. */
+    struct mu_index user_positions; /* By name. */
     MU_VEC(struct mu_pick_user *) users;
-    struct mu_map flow_positions;     /* By user, level and priority, counted from 1. */
-    const struct mu_job *last_job;    /* The last one whose flow was looked up. */
+    struct mu_map flow_positions;  /* By user, level and priority, counted from 1. */
+    const struct mu_job *last_job; /* The last one whose flow was looked up. */
     struct mu_pick_flow *last_flow;
 };
 
@@ -202,7 +202,8 @@ job_review(struct mu_pick *pick, const struct mu_job *job)
     if (job->ended_ms != 0) {
         return 0;
     }
-    if (job->begin_by_ms != 0 && job->begin_by_ms <= context->wall_ms && mu_job_has_unstarted(job)) {
+    if (job->begin_by_ms != 0 && job->begin_by_ms <= context->wall_ms &&
+        mu_job_has_unstarted(job)) {
         if (job->begin_by_ms <= context->wall_ms - context->table_lag_ms) {
             job_end(pick, job, MU_JOB_ENTRY_EXPIRE); /* Earlier, the table would ignore it. */
         }
@@ -240,8 +241,8 @@ turn_add(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *j
         .ready = ready,
         .is_aged = user && context->aging_ms > 0 && user->running_since_ms < ready_ms &&
                    context->wall_ms - maximum(ready_ms, user->last_end_ms) >= context->aging_ms,
-        .is_short = user && activity->short_ends * SHORT_SHARE > activity->ends &&
-                    !activity->has_long_run,
+        .is_short =
+            user && activity->short_ends * SHORT_SHARE > activity->ends && !activity->has_long_run,
         .is_frequent = activity->recent_ends * SHORT_SHARE >= ENDS_READ};
     *(flow->tail ? &flow->tail->next : &flow->head) = turn;
     flow->tail = turn;

@@ -139,7 +139,8 @@ alternatives_find(const struct mu_pick *pick, const struct mu_job *job)
             continue;
         }
         found.spare_milli += host->spare_milli;
-        if (host->is_saturated || pick->context->wall_ms - host->progress_ms >= MU_PICK_PATIENCE_MS) {
+        if (host->is_saturated ||
+            pick->context->wall_ms - host->progress_ms >= MU_PICK_PATIENCE_MS) {
             continue;
         }
         if (core_speed_milli(host) > core_speed_milli(found.fastest[0])) {
@@ -157,7 +158,7 @@ alternatives_find(const struct mu_pick *pick, const struct mu_job *job)
  * the remaining tasks before this node finishes one. */
 static bool
 should_await_other_node(const struct mu_pick *pick, const struct mu_pick_host *host,
-               const struct mu_pick_turn *turn, enum fit fit, struct alternatives *all)
+                        const struct mu_pick_turn *turn, enum fit fit, struct alternatives *all)
 {
     int64_t speed = speed_milli(host, turn->job);
     int64_t remaining = mu_job_waiting(turn->job) - turn->granted;

@@ -18,9 +18,9 @@ enum {
 /* The account of one capacity of a node. */
 struct mu_pick_pool {
     const struct mu_job_capacity *room;
-    int64_t usable;   /* What would be free if no task ran. */
-    int64_t free;     /* Negative if it is overcommitted. */
-    int64_t reserved; /* For waiting jobs; can exceed 'free'. */
+    int64_t usable;                    /* What would be free if no task ran. */
+    int64_t free;                      /* Negative if it is overcommitted. */
+    int64_t reserved;                  /* For waiting jobs; can exceed 'free'. */
     const struct mu_pick_turn *holder; /* The first job that waits for more of it, or null. */
 };
 
@@ -83,7 +83,7 @@ struct mu_pick_flow {
 };
 
 enum mu_pick_verdict {
-    MU_PICK_OPEN,       /* Not decided yet, or all that may start is granted. */
+    MU_PICK_OPEN, /* Not decided yet, or all that may start is granted. */
     MU_PICK_USER_LIMIT,
     MU_PICK_RUNS_LIMIT, /* The user's share of MU_JOB_RUNS_MAX. */
     MU_PICK_NO_NODE,
@@ -100,11 +100,11 @@ struct mu_pick_turn {
     int64_t since_ms;  /* When it became ready, or last started a task. */
     uint32_t ready;    /* Tasks that may start. */
     uint32_t granted;
-    uint32_t rank;     /* Counts the verdicts other than MU_PICK_OPEN. */
+    uint32_t rank; /* Counts the verdicts other than MU_PICK_OPEN. */
     enum mu_pick_verdict verdict;
     bool is_aged;
-    bool is_short;     /* Its recent tasks took little more time than a handover. */
-    bool is_frequent;  /* A fair share of the tasks that have just finished were its own. */
+    bool is_short;    /* Its recent tasks took little more time than a handover. */
+    bool is_frequent; /* A fair share of the tasks that have just finished were its own. */
 };
 
 struct mu_pick {
@@ -120,8 +120,8 @@ struct mu_pick {
     uint32_t turns_count;
     /* Each user's highest flow of each level; schedules first, then by falling level. */
     MU_VEC(struct mu_pick_flow *) flows;
-    uint32_t users_count;       /* Those with running or ready tasks. */
-    int64_t cpu_total;          /* Usable, on the nodes that take tasks. */
+    uint32_t users_count;                         /* Those with running or ready tasks. */
+    int64_t cpu_total;                            /* Usable, on the nodes that take tasks. */
     MU_VEC(const struct mu_pick_turn *) refusals; /* Turns whose like need not be tried. */
     uint32_t verdicts_count;
 };
@@ -154,11 +154,11 @@ uint32_t mu_pick_demands(const struct mu_pick_host *host, const struct mu_job *j
 /* Books a task that is granted now, or a reservation. */
 void mu_pick_allocate(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job);
 void mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
-                              const struct mu_pick_turn *turn);
+                             const struct mu_pick_turn *turn);
 /* Returns the index of the job's queue; the number of queues if it has no limits. */
 uint32_t mu_pick_queue(const struct mu_job_context *context, const struct mu_job *job);
 bool mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host,
-                            uint32_t queue);
+                                uint32_t queue);
 /* Whether the options of the job allow the node, and the node has not refused the job. */
 bool mu_pick_is_allowed(const struct mu_pick_host *host, const struct mu_job *job);
 /* Whether the node's capacities are large enough, or might be: some are not always known. */

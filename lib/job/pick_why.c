@@ -25,7 +25,8 @@ struct question {
 };
 
 static const char *
-dependency_why(const struct mu_job_context *context, const struct mu_job *job, struct mu_arena *arena)
+dependency_why(const struct mu_job_context *context, const struct mu_job *job,
+               struct mu_arena *arena)
 {
     for (uint32_t i = 0; i < job->after_count; i++) {
         const struct mu_job *before = mu_job_table_find(context->jobs, job->after[i]);
@@ -121,7 +122,8 @@ supply_add(struct supply *supply, const struct mu_pick_host *host)
     int64_t free;
 
     for (uint32_t i = 0; i < host->node->rooms_count; i++) {
-        pool = mu_text_equal(host->pools[i].room->name, supply->demand.name) ? &host->pools[i] : pool;
+        pool =
+            mu_text_equal(host->pools[i].room->name, supply->demand.name) ? &host->pools[i] : pool;
     }
     free = pool && pool->free > 0 ? pool->free : 0;
     if (!supply->freest || free > supply->free) {
@@ -181,10 +183,9 @@ shortage_text(const struct question *question, const struct supply *supply)
     if (!supply->freest) {
         return "no single node has enough free capacity for all of its needs";
     }
-    return mu_text_make(question->arena,
-                        "needs %s=%" PRId64 ", but at most %" PRId64 " is free (on %s)",
-                        supply->demand.name, supply->demand.amount, supply->free,
-                        supply->freest->node->name);
+    return mu_text_make(
+        question->arena, "needs %s=%" PRId64 ", but at most %" PRId64 " is free (on %s)",
+        supply->demand.name, supply->demand.amount, supply->free, supply->freest->node->name);
 }
 
 /* Why the job would not start even if no other task ran. */

@@ -21,7 +21,7 @@ enum {
 };
 
 struct mu_job_prefetch_node {
-    const uint64_t *runs;     /* The numbers of its runs in the table, in order. */
+    const uint64_t *runs; /* The numbers of its runs in the table, in order. */
     size_t runs_count;
     uint32_t cpus;            /* 0: the capacity is declared, and the pick never exceeds it. */
     uint64_t started;         /* Its runs up to this number have been started. */
@@ -30,8 +30,8 @@ struct mu_job_prefetch_node {
 };
 
 struct mu_job_prefetch {
-    uint64_t first; /* The number of the first run that waits for a CPU. */
-    uint32_t count; /* 0: none waits. */
+    uint64_t first;   /* The number of the first run that waits for a CPU. */
+    uint32_t count;   /* 0: none waits. */
     uint64_t surplus; /* The first of them beyond the basic stock, or 0. */
 };
 

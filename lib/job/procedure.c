@@ -151,12 +151,12 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
         change_withdraw(&jobs->procedures);
     }
     jobs->update.baseline.is_met = false;
-    jobs->procedures.current =
-        (struct mu_procedure){.kind = request->kind,
-                              .owner = request->owner,
-                              .node = request->node,
-                              .started_ms = has_same_owner(&first, request) ? first.started_ms : wall_ms,
-                              .until_ms = wall_ms + request->duration_ms};
+    jobs->procedures.current = (struct mu_procedure){
+        .kind = request->kind,
+        .owner = request->owner,
+        .node = request->node,
+        .started_ms = has_same_owner(&first, request) ? first.started_ms : wall_ms,
+        .until_ms = wall_ms + request->duration_ms};
     if (request->kind == MU_PROCEDURE_BALANCE) {
         change_add(work, request->change);
     } else if (request->drill.owner != 0) {

@@ -43,7 +43,8 @@ struct mu_procedure {
     int64_t until_ms;   /* Wall clock of its expiry. */
 };
 
-/* A change of load balancing. It is stored before its revision, and counts only together with it. */
+/* A change of load balancing. It is stored before its revision, and counts only together with it.
+ */
 struct mu_procedure_change {
     int64_t config_epoch; /* Of the revision. */
     const char *user;     /* The author of the revision. */

@@ -87,8 +87,8 @@ mu_procedure_visit(struct mu_archive *archive, struct mu_jobs *jobs)
 void
 mu_procedure_visit_request(struct mu_archive *archive, struct mu_procedure_request *request)
 {
-    request->action =
-        (enum mu_procedure_action)mu_archive_enum(archive, request->action, MU_PROCEDURE_CANCEL + 1);
+    request->action = (enum mu_procedure_action)mu_archive_enum(archive, request->action,
+                                                                MU_PROCEDURE_CANCEL + 1);
     visit_kind(archive, &request->kind);
     mu_archive_u64(archive, &request->owner);
     mu_archive_text(archive, &request->node);

@@ -55,19 +55,16 @@ range_remove(struct mu_job_ranges *ranges, uint32_t at)
 static bool
 are_mergeable(const struct mu_job_range *a, const struct mu_job_range *b)
 {
-    return a->first + a->count == b->first && a->tries == b->tries &&
-           a->losses == b->losses && a->ready_ms == b->ready_ms &&
-           a->is_fresh == b->is_fresh && a->outcome == b->outcome;
+    return a->first + a->count == b->first && a->tries == b->tries && a->losses == b->losses &&
+           a->ready_ms == b->ready_ms && a->is_fresh == b->is_fresh && a->outcome == b->outcome;
 }
 
 void
-mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena,
-                  struct mu_job_range parts)
+mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena, struct mu_job_range parts)
 {
     uint32_t at = range_find(ranges, parts.first);
 
-    mu_assert(at == ranges->count ||
-              ranges->items[at].first >= parts.first + parts.count);
+    mu_assert(at == ranges->count || ranges->items[at].first >= parts.first + parts.count);
     if (parts.count == 0) {
         return;
     }
@@ -76,16 +73,14 @@ mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena,
     } else {
         *range_insert(ranges, arena, at) = parts;
     }
-    if (at + 1 < ranges->count &&
-        are_mergeable(&ranges->items[at], &ranges->items[at + 1])) {
+    if (at + 1 < ranges->count && are_mergeable(&ranges->items[at], &ranges->items[at + 1])) {
         ranges->items[at].count += ranges->items[at + 1].count;
         range_remove(ranges, at + 1);
     }
 }
 
 struct mu_job_range
-mu_job_ranges_take(struct mu_job_ranges *ranges, struct mu_arena *arena,
-                   uint32_t part)
+mu_job_ranges_take(struct mu_job_ranges *ranges, struct mu_arena *arena, uint32_t part)
 {
     uint32_t at = range_find(ranges, part);
     struct mu_job_range before;

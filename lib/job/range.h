@@ -12,8 +12,8 @@ void mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena,
                        struct mu_job_range parts);
 
 /* Removes 'part' and returns what is known of it; a count of 0: it is not there. */
-struct mu_job_range mu_job_ranges_take(struct mu_job_ranges *ranges,
-                                       struct mu_arena *arena, uint32_t part);
+struct mu_job_range mu_job_ranges_take(struct mu_job_ranges *ranges, struct mu_arena *arena,
+                                       uint32_t part);
 
 /* Adds all of 'more', of which none is in 'ranges' yet, in linear time. */
 void mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,

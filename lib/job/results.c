@@ -24,14 +24,14 @@ mu_job_results_key(const struct mu_job *job)
     struct mu_digest user = name_digest(job->user);
 
     /* Root's schedules, arrays and single jobs must not evict each other either. */
-    return (struct mu_job_results){
-        .id = job->id,
-        .submitted_ms = job->submitted_ms,
-        .owner = user.low,
-        .account = mu_digest_join(user, name_digest(job->series)).low ^ (job->parts > 1 ? 1 : 0),
-        .first_index = mu_job_task_index(job, 1),
-        .index_step = job->index_step > 0 ? job->index_step : 1,
-        .tasks = job->parts};
+    return (struct mu_job_results){.id = job->id,
+                                   .submitted_ms = job->submitted_ms,
+                                   .owner = user.low,
+                                   .account = mu_digest_join(user, name_digest(job->series)).low ^
+                                              (job->parts > 1 ? 1 : 0),
+                                   .first_index = mu_job_task_index(job, 1),
+                                   .index_step = job->index_step > 0 ? job->index_step : 1,
+                                   .tasks = job->parts};
 }
 
 struct mu_job_results *
@@ -175,8 +175,7 @@ mu_job_results_count_tasks(const struct mu_job_results *results,
                            const struct mu_job_results_query *query)
 {
     uint64_t step = results->index_step;
-    uint64_t from =
-        (index_clamp(results, query->first) - results->first_index + step - 1) / step;
+    uint64_t from = (index_clamp(results, query->first) - results->first_index + step - 1) / step;
     uint64_t to = (index_clamp(results, query->last) - results->first_index) / step + 1;
 
     to = to < results->tasks ? to : results->tasks;
@@ -191,8 +190,8 @@ ends_filter(struct mu_job_results *results, const struct mu_job_results_query *q
     size_t count = 0;
 
     for (size_t i = 0; i < results->ends.count; i++) {
-        if (query->is_page || (ends[i].part >= query->first &&
-                               ends[i].part <= index_clamp(results, query->last))) {
+        if (query->is_page ||
+            (ends[i].part >= query->first && ends[i].part <= index_clamp(results, query->last))) {
             ends[count++] = ends[i];
         }
     }

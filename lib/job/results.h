@@ -109,8 +109,8 @@ const char *mu_job_results_answer(struct mu_job_results_list *list,
                                   const struct mu_job_results_query *query, struct mu_arena *arena);
 
 /* Merges 'size' bytes at 'text', which are untrusted, into 'list'. */
-void mu_job_results_read(struct mu_job_results_list *list, struct mu_arena *arena,
-                         const char *text, size_t size);
+void mu_job_results_read(struct mu_job_results_list *list, struct mu_arena *arena, const char *text,
+                         size_t size);
 
 /* Convert a query to and from text. 'known' is a digest of the answer that the asking node
  * has already. Parsing returns false if the text is invalid. */

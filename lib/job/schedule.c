@@ -14,10 +14,26 @@
 #define DELAY_MAX_MS (INT64_C(30) * 86400 * 1000)
 
 enum parameter {
-    WHEN, COMMAND, USER, TIMEZONE, WHERE, MISSED, OVERLAP, LIMIT, RETRIES, RETRY_DELAY,
-    RANDOM_DELAY, ENVIRONMENT, DIRECTORY, SHELL, PRIORITY, NEEDS, PARAMETERS_COUNT,
+    WHEN,
+    COMMAND,
+    USER,
+    TIMEZONE,
+    WHERE,
+    MISSED,
+    OVERLAP,
+    LIMIT,
+    RETRIES,
+    RETRY_DELAY,
+    RANDOM_DELAY,
+    ENVIRONMENT,
+    DIRECTORY,
+    SHELL,
+    PRIORITY,
+    NEEDS,
+    PARAMETERS_COUNT,
 };
 
+/* clang-format off */
 const struct mu_schedule_parameter mu_schedule_parameters[PARAMETERS_COUNT + 1] = {
     [WHEN] = {.name = "when", .type = "string", .is_required = true,
               .description = "When to run the command, in crontab format (30 2 * * 1-5, @daily) "
@@ -60,6 +76,7 @@ const struct mu_schedule_parameter mu_schedule_parameters[PARAMETERS_COUNT + 1] 
     [NEEDS] = {.name = "needs", .type = "string",
                .description = "Capacity to reserve for a run, such as: cpu=2 memory=4G"},
 };
+/* clang-format on */
 
 /* One value while it is read. */
 struct value {
@@ -153,8 +170,8 @@ needs_read(const struct value *value, struct mu_schedule *schedule)
     static const char separators[] = ", \t";
     char *rest = NULL;
 
-    for (char *item = strtok_r(mu_arena_strdup(value->reader->arena, value->text), separators,
-                               &rest);
+    for (char *item =
+             strtok_r(mu_arena_strdup(value->reader->arena, value->text), separators, &rest);
          item; item = strtok_r(NULL, separators, &rest)) {
         char *equals = strchr(item, '=');
         int32_t amount = 0;
@@ -172,8 +189,8 @@ needs_read(const struct value *value, struct mu_schedule *schedule)
             }
         }
         if (schedule->needs_count == MU_JOB_NEEDS_MAX) {
-            return refuse(value, mu_text_make(value->reader->arena, "at most %d names",
-                                              MU_JOB_NEEDS_MAX));
+            return refuse(value,
+                          mu_text_make(value->reader->arena, "at most %d names", MU_JOB_NEEDS_MAX));
         }
         if (mu_job_need_has_unit(equals + 1)) {
             schedule->memory_mib = amount;
@@ -187,8 +204,8 @@ needs_read(const struct value *value, struct mu_schedule *schedule)
 static int
 when_read(const struct mu_schedule_reader *reader, struct mu_schedule *schedule)
 {
-    int rc = mu_due_read(schedule->when, schedule->timezone, reader->zones, &schedule->due,
-                         reader->err);
+    int rc =
+        mu_due_read(schedule->when, schedule->timezone, reader->zones, &schedule->due, reader->err);
 
     if (rc < 0) {
         mu_errbuf_wrap(reader->err, "when=\"%.100s\"", schedule->when);
@@ -248,8 +265,8 @@ value_read(const struct value *value, enum parameter parameter, struct mu_schedu
 }
 
 static int
-parameter_read(const struct mu_schedule_reader *reader, enum parameter parameter,
-               const char *text, struct mu_schedule *schedule)
+parameter_read(const struct mu_schedule_reader *reader, enum parameter parameter, const char *text,
+               struct mu_schedule *schedule)
 {
     const struct mu_schedule_parameter *declared = &mu_schedule_parameters[parameter];
     const struct value value = {

@@ -65,7 +65,7 @@ MU_NODISCARD int mu_schedule_read(const struct mu_schedule_reader *reader,
                                   struct mu_schedule *ret_schedule);
 
 /* Validates one value without regard to the others. Returns as above. */
-MU_NODISCARD int mu_schedule_check_value(const struct mu_schedule_reader *reader,
-                                         const char *name, const char *value);
+MU_NODISCARD int mu_schedule_check_value(const struct mu_schedule_reader *reader, const char *name,
+                                         const char *value);
 
 #endif /* MU_JOB_SCHEDULE_H */

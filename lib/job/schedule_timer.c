@@ -58,11 +58,11 @@ void
 mu_schedule_timer_start(struct mu_schedule_timer *timer, const struct mu_job_series *series,
                         int64_t now_ms)
 {
-    bool has_past = series && series->newest_due_ms >= 0 &&
-                    series->newest_due_ms <= now_ms + CORRECTION_MS;
+    bool has_past =
+        series && series->newest_due_ms >= 0 && series->newest_due_ms <= now_ms + CORRECTION_MS;
     /* Release 0.2 stored no calendar, so no change can be seen. */
-    bool is_changed = has_past && series->calendar[0] &&
-                      strcmp(series->calendar, timer->calendar) != 0;
+    bool is_changed =
+        has_past && series->calendar[0] && strcmp(series->calendar, timer->calendar) != 0;
     bool catches_up = has_past && !is_changed && !timer->schedule->skips_missed;
 
     restart(timer, catches_up || (has_past && series->newest_due_ms > now_ms)

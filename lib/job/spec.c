@@ -140,8 +140,7 @@ mu_job_result_visit(struct mu_archive *archive, struct mu_job_result *result)
 }
 
 int
-mu_job_spec_read(struct mu_span bytes, struct mu_arena *arena,
-                 struct mu_job_spec *ret_spec)
+mu_job_spec_read(struct mu_span bytes, struct mu_arena *arena, struct mu_job_spec *ret_spec)
 {
     struct mu_reader reader;
     struct mu_archive archive = {.reader = &reader, .arena = arena};

@@ -19,16 +19,16 @@
 
 /* The command and its environment. */
 struct mu_job_spec {
-    uint32_t uid;        /* The uid of the user where it was submitted. */
-    const char *folder;  /* Where it runs; empty: the user's home. */
-    const char *output;  /* The output file; empty: the node stores the output. */
-    const char **words;  /* The command; at least one. */
+    uint32_t uid;       /* The uid of the user where it was submitted. */
+    const char *folder; /* Where it runs; empty: the user's home. */
+    const char *output; /* The output file; empty: the node stores the output. */
+    const char **words; /* The command; at least one. */
     uint32_t words_count;
     struct mu_pair *environment; /* In addition to the default environment. */
     uint32_t environment_count;
-    const char *script;  /* Not empty: this text is run, by /bin/sh unless it starts with
-                            "#!". words[0] is then only its name; the other words are its
-                            arguments. Never null after reading. */
+    const char *script;     /* Not empty: this text is run, by /bin/sh unless it starts with
+                               "#!". words[0] is then only its name; the other words are its
+                               arguments. Never null after reading. */
     bool is_output_pattern; /* 'output' has placeholders; see mu_job_order_output(). */
 };
 
@@ -37,13 +37,13 @@ struct mu_job_order {
     uint64_t number; /* The number of the run. */
     uint64_t job;
     uint32_t part;
-    uint32_t parts; /* Of the job. */
-    uint32_t tries; /* This one included. */
-    int64_t due_ms; /* When a schedule wanted it; 0: none did. */
-    int64_t limit_ms; /* 0: none. */
+    uint32_t parts;      /* Of the job. */
+    uint32_t tries;      /* This one included. */
+    int64_t due_ms;      /* When a schedule wanted it; 0: none did. */
+    int64_t limit_ms;    /* 0: none. */
     int64_t patience_ms; /* From SIGTERM to SIGKILL. */
-    const char *node; /* Ours. */
-    const char *name; /* The name of the job. */
+    const char *node;    /* Ours. */
+    const char *name;    /* The name of the job. */
     const char *user;
     const char *schedule; /* Runs while this one is started on the node; or empty. */
     struct mu_job_spec spec;

@@ -197,8 +197,8 @@ job_adopt(const struct mu_job_work *work, struct mu_job *job)
     }
     job->needs = mu_arena_new(arena, struct mu_job_need, job->needs_count);
     for (uint32_t i = 0; i < job->needs_count; i++) {
-        job->needs[i] = (struct mu_job_need){mu_arena_strdup(arena, needs[i].name),
-                                             needs[i].amount};
+        job->needs[i] =
+            (struct mu_job_need){mu_arena_strdup(arena, needs[i].name), needs[i].amount};
     }
     job->next = 1;
     job->again = (struct mu_job_ranges){0};

@@ -117,9 +117,9 @@ mu_update_state_name(const struct mu_update *update)
 const char *
 mu_update_phase_name(enum mu_update_phase phase)
 {
-    static const char *const names[] = {
-        "pending", "draining",    "updating",     "updated", "rebooting",
-        "probing", "catching-up", "failing-back", "done",    "skipped"};
+    static const char *const names[] = {"pending",   "draining", "updating",    "updated",
+                                        "rebooting", "probing",  "catching-up", "failing-back",
+                                        "done",      "skipped"};
 
     return names[phase];
 }
@@ -170,8 +170,8 @@ mu_update_describe_node(const struct mu_update *update, const struct mu_update_n
                         struct mu_arena *arena)
 {
     static const char *const phrases[] = {
-        "is pending",   "is draining",    "is running the command", "has finished the command",
-        "is rebooting", "is being probed", "is catching up", "gets its resources back",
+        "is pending",   "is draining",     "is running the command", "has finished the command",
+        "is rebooting", "is being probed", "is catching up",         "gets its resources back",
         "is done",      "is skipped"};
     const char *text =
         mu_text_make(arena, "update %" PRIu64 ": node \"%s\" %s", update->id, node->name,

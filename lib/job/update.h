@@ -73,9 +73,9 @@ struct mu_update_options {
     struct mu_span reboot;  /* An encoded struct mu_job_spec; empty: no reboot. */
     const char *message;
     uint32_t batch_size;
-    bool may_stop;    /* Resources that cannot move may stop with their node. */
+    bool may_stop;     /* Resources that cannot move may stop with their node. */
     bool has_failback; /* Resources return to their node. */
-    int64_t start_ms; /* Wall clock; 0: at once. */
+    int64_t start_ms;  /* Wall clock; 0: at once. */
     int64_t drain_timeout_ms;
     int64_t command_timeout_ms;
     int64_t reboot_timeout_ms;
@@ -85,11 +85,11 @@ struct mu_update_options {
 
 /* Extension. What the cluster is compared with between two batches. */
 struct mu_update_baseline {
-    int64_t since_ms;    /* Wall clock: later failures are unplanned. 0: not set yet. */
+    int64_t since_ms; /* Wall clock: later failures are unplanned. 0: not set yet. */
     bool has_tolerance;
-    uint32_t tolerance;  /* The number of node failures that the cluster tolerated. */
-    bool is_met;         /* The comparison has passed since the last batch. */
-    bool is_violated;    /* The update has paused itself; 'waiting' has the cause. */
+    uint32_t tolerance; /* The number of node failures that the cluster tolerated. */
+    bool is_met;        /* The comparison has passed since the last batch. */
+    bool is_violated;   /* The update has paused itself; 'waiting' has the cause. */
 };
 
 struct mu_update {
@@ -98,9 +98,9 @@ struct mu_update {
     enum mu_update_state state;
     uint64_t state_serial; /* The serial after the last change of 'state' or 'started_ms'. */
     struct mu_update_options options;
-    int64_t started_ms;  /* Wall clock of the first step; 0: not yet. */
-    int64_t changed_ms;  /* Wall clock of the last change of the state or of a node. */
-    const char *waiting; /* What the next step waits for. */
+    int64_t started_ms;           /* Wall clock of the first step; 0: not yet. */
+    int64_t changed_ms;           /* Wall clock of the last change of the state or of a node. */
+    const char *waiting;          /* What the next step waits for. */
     struct mu_update_node *nodes; /* Before the first step, none stands for all nodes. */
     uint32_t nodes_count;
     struct mu_update_services services; /* What the current batch ran. */

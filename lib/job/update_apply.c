@@ -225,7 +225,8 @@ abandoned_cancel(const struct mu_job_work *work, const struct mu_update *next)
 {
     const struct mu_update *old = &work->jobs->update;
 
-    for (uint32_t i = 0; old->id == next->id && i < old->nodes_count && i < next->nodes_count; i++) {
+    for (uint32_t i = 0; old->id == next->id && i < old->nodes_count && i < next->nodes_count;
+         i++) {
         const struct mu_update_node *before = &old->nodes[i];
         const struct mu_update_node *node = &next->nodes[i];
         const uint64_t newest = before->reboot_job != 0 ? before->reboot_job : before->job;

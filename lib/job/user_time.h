@@ -2,7 +2,8 @@
 #ifndef MU_JOB_USER_TIME_H
 #define MU_JOB_USER_TIME_H
 
-/* User time: parses a point in time as users type it, or copy it from a log; see TIMES in muster(8).
+/* User time: parses a point in time as users type it, or copy it from a log; see TIMES in
+ * muster(8).
  *
  * Invariants: the offset is the one in force at that time, not now. As in a schedule, a local time
  * that occurs twice is the first, and one that is skipped is the time of the clock change. */

@@ -44,7 +44,7 @@ mu_load_interval_smooth_ms(const struct mu_load_interval *pace)
 
 bool
 mu_load_interval_admit_report(struct mu_instant *paid_until, struct mu_instant now, int64_t hold_ms,
-                   uint32_t members_count)
+                              uint32_t members_count)
 {
     int64_t price_ms = minimum((int64_t)members_count * REPORT_MS, hold_ms / 20);
     int64_t debt_ms = paid_until->ms > now.ms ? paid_until->ms - now.ms : 0;

@@ -32,7 +32,7 @@ int64_t mu_load_interval_smooth_ms(const struct mu_load_interval *pace);
 /* Returns whether a change may be reported at 'now', and if so, accounts for it in '*paid_until'. A
  * few reports may follow each other at once, so that a sudden change is known soon. A load that
  * keeps changing is reported less often, the more members have to receive it. */
-bool mu_load_interval_admit_report(struct mu_instant *paid_until, struct mu_instant now, int64_t hold_ms,
-                        uint32_t members_count);
+bool mu_load_interval_admit_report(struct mu_instant *paid_until, struct mu_instant now,
+                                   int64_t hold_ms, uint32_t members_count);
 
 #endif /* MU_LOAD_INTERVAL_H */

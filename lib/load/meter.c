@@ -108,14 +108,14 @@ mu_load_meter_take(struct mu_load_meter *meter, const struct mu_load_counters *c
                    struct mu_load_policy policy)
 {
     int64_t elapsed_ms = counters->at.ms - meter->last.at.ms;
-    struct mu_load load = {
-        .cpu_capacity_milli = value_clamp(counters->cpu_capacity_milli),
-        .memory_total_mib = mu_load_mib(counters->memory_total_bytes),
-        .memory_available_mib = mu_load_mib(counters->memory_available_bytes),
-        .memory_jobs_mib = counters->has_jobs ? mu_load_mib(counters->jobs_memory_bytes) : 0,
-        .pressure_cpu = value_clamp(counters->pressure_cpu),
-        .pressure_memory = value_clamp(counters->pressure_memory),
-        .pressure_io = value_clamp(counters->pressure_io)};
+    struct mu_load load = {.cpu_capacity_milli = value_clamp(counters->cpu_capacity_milli),
+                           .memory_total_mib = mu_load_mib(counters->memory_total_bytes),
+                           .memory_available_mib = mu_load_mib(counters->memory_available_bytes),
+                           .memory_jobs_mib =
+                               counters->has_jobs ? mu_load_mib(counters->jobs_memory_bytes) : 0,
+                           .pressure_cpu = value_clamp(counters->pressure_cpu),
+                           .pressure_memory = value_clamp(counters->pressure_memory),
+                           .pressure_io = value_clamp(counters->pressure_io)};
 
     if (meter->has_reading && elapsed_ms < GAP_MS) {
         cpu_take(meter, counters, elapsed_ms);

@@ -17,10 +17,10 @@
 enum { NAMESAKES_MAX = 64 };
 
 enum mark { /* In the order in which they decide about one element. */
-    MARK_NONE,
-    MARK_READ,
-    MARK_WRITE,
-    MARK_DENY,
+            MARK_NONE,
+            MARK_READ,
+            MARK_WRITE,
+            MARK_DENY,
 };
 
 struct row {
@@ -76,8 +76,7 @@ mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user)
     const struct mu_doc_element *options = section_find(cib, "crm_config");
     bool is_enabled = false;
 
-    for (const struct mu_doc_element *one = options; one;
-         one = mu_doc_walk(one, options)) {
+    for (const struct mu_doc_element *one = options; one; one = mu_doc_walk(one, options)) {
         const char *name = mu_doc_get(one, "name");
         const char *value = mu_doc_get(one, "value");
 
@@ -95,8 +94,7 @@ mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user)
 /* ---- What is permitted ------------------------------------------------------- */
 
 static void
-mark_set(struct mu_acl *acl, const struct mu_doc_element *element, enum mark mark,
-         const char *rule)
+mark_set(struct mu_acl *acl, const struct mu_doc_element *element, enum mark mark, const char *rule)
 {
     uint32_t place = mu_map_find(&acl->places, (uintptr_t)element);
 
@@ -117,16 +115,14 @@ attribute_or_alias(const struct mu_doc_element *element, const char *name, const
 }
 
 static bool
-is_matched(const struct mu_doc_element *permission,
-           const struct mu_doc_element *element)
+is_matched(const struct mu_doc_element *permission, const struct mu_doc_element *element)
 {
     const char *reference = attribute_or_alias(permission, "reference", "ref");
     const char *type = attribute_or_alias(permission, "object-type", "tag");
     const char *attribute = mu_doc_get(permission, "attribute");
 
     return (reference || type || attribute) &&
-           (!reference ||
-            mu_text_equal_or_null(mu_doc_get(element, "id"), reference)) &&
+           (!reference || mu_text_equal_or_null(mu_doc_get(element, "id"), reference)) &&
            (!type || strcmp(type, "*") == 0 || mu_doc_is(element, type)) &&
            (!attribute || mu_doc_get(element, attribute));
 }
@@ -135,9 +131,8 @@ static enum mark
 mark_of(const struct mu_doc_element *permission)
 {
     /* Before schema 2.0 the element was called like its kind. */
-    const char *kind = mu_doc_is(permission, "acl_permission")
-                           ? mu_doc_get(permission, "kind")
-                           : mu_doc_name(permission);
+    const char *kind = mu_doc_is(permission, "acl_permission") ? mu_doc_get(permission, "kind")
+                                                               : mu_doc_name(permission);
 
     return !kind                        ? MARK_NONE
            : strcmp(kind, "read") == 0  ? MARK_READ
@@ -147,14 +142,13 @@ mark_of(const struct mu_doc_element *permission)
 }
 
 static void
-permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission,
-                 const char *role)
+permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission, const char *role)
 {
     const char *xpath = mu_doc_get(permission, "xpath");
     const char *id = mu_doc_get(permission, "id");
     enum mark mark = mark_of(permission);
-    const char *rule = mu_text_make(acl->arena, "%s in role \"%s\"",
-                                    id ? id : "a permission", role);
+    const char *rule =
+        mu_text_make(acl->arena, "%s in role \"%s\"", id ? id : "a permission", role);
     struct mu_errbuf err = {.text = ""};
     struct mu_doc_path found = {0};
 
@@ -187,8 +181,7 @@ role_add(struct mu_arena *arena, const struct mu_doc_element *acls, const char *
     for (; role && id; role = mu_doc_next_named(role, "acl_role")) {
         const struct mu_doc_element *one = mu_doc_first(role);
 
-        for (; one && mu_text_equal_or_null(mu_doc_get(role, "id"), id);
-             one = mu_doc_next(one)) {
+        for (; one && mu_text_equal_or_null(mu_doc_get(role, "id"), id); one = mu_doc_next(one)) {
             *mu_vec_add(arena, permissions) = (struct permission){one, id};
         }
     }
@@ -218,8 +211,7 @@ applies_to_user(const struct mu_doc_element *holder, const struct mu_acl_user *u
     }
     return mu_doc_is(holder, "acl_group")
                ? mu_acl_is_member(user, name)
-               : (mu_doc_is(holder, "acl_target") ||
-                  mu_doc_is(holder, "acl_user")) &&
+               : (mu_doc_is(holder, "acl_target") || mu_doc_is(holder, "acl_user")) &&
                      strcmp(name, user->name) == 0;
 }
 
@@ -235,8 +227,7 @@ has_deny(const struct mu_doc_element *parent)
 }
 
 bool
-mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
-                  bool is_unnamed)
+mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user, bool is_unnamed)
 {
     const struct mu_doc_element *acls = section_find(cib, "acls");
     const struct mu_doc_element *holder = acls ? mu_doc_first(acls) : NULL;
@@ -246,8 +237,7 @@ mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
             (!is_unnamed && !mu_doc_is(holder, "acl_group"))) {
             continue;
         }
-        for (const struct mu_doc_element *one = mu_doc_first(holder); one;
-             one = mu_doc_next(one)) {
+        for (const struct mu_doc_element *one = mu_doc_first(holder); one; one = mu_doc_next(one)) {
             const char *id = mu_doc_get(one, "id");
 
             if (mark_of(one) == MARK_DENY ||
@@ -266,10 +256,8 @@ rows_fill(struct mu_acl *acl)
     MU_VEC(struct row) rows = {0};
 
     mu_map_init(&acl->places, acl->arena);
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
-        uint32_t parent =
-            mu_map_find(&acl->places, (uintptr_t)mu_doc_parent(one));
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        uint32_t parent = mu_map_find(&acl->places, (uintptr_t)mu_doc_parent(one));
 
         *mu_vec_add(acl->arena, &rows) =
             (struct row){.element = one, .parent = parent > 0 ? parent - 1 : 0};
@@ -376,8 +364,8 @@ mu_acl_weigh(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_a
 }
 
 const struct mu_acl *
-mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib,
-            const struct mu_doc *doc, const struct mu_acl_user *user)
+mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_doc *doc,
+            const struct mu_acl_user *user)
 {
     struct mu_acl *acl = mu_arena_new(arena, struct mu_acl, 1);
     const permission_vec permissions = permissions_list(arena, cib, user);
@@ -419,8 +407,7 @@ access_of(const struct row *row)
 }
 
 enum mu_acl_access
-mu_acl_get(const struct mu_acl *acl, const struct mu_doc_element *element,
-           const char **ret_rule)
+mu_acl_get(const struct mu_acl *acl, const struct mu_doc_element *element, const char **ret_rule)
 {
     uint32_t place = mu_map_find(&acl->places, (uintptr_t)element);
 
@@ -472,8 +459,8 @@ texts_remove(struct mu_doc_element *element, bool has_secret_only, struct mu_are
         const char *text = mu_doc_kind(node) == MU_DOC_ELEMENT ? NULL : mu_doc_text(node);
 
         next = mu_doc_next_node(node);
-        if (text && (!has_secret_only ||
-                     mu_secret_mask(scratch, text, MU_SECRET_URL_TOKENS) != text)) {
+        if (text &&
+            (!has_secret_only || mu_secret_mask(scratch, text, MU_SECRET_URL_TOKENS) != text)) {
             mu_doc_remove(node);
         }
     }
@@ -483,10 +470,9 @@ texts_remove(struct mu_doc_element *element, bool has_secret_only, struct mu_are
 static void
 attributes_strip(struct mu_doc_element *element)
 {
-    const char *kept = mu_doc_is(element, "cib")
-                           ? "id admin_epoch epoch num_updates validate-with "
-                             "crm_feature_set have-quorum execution-date"
-                           : "id";
+    const char *kept = mu_doc_is(element, "cib") ? "id admin_epoch epoch num_updates validate-with "
+                                                   "crm_feature_set have-quorum execution-date"
+                                                 : "id";
 
     for (unsigned i = mu_doc_attributes_count(element); i > 0; i--) {
         const char *name = mu_doc_attribute_name(element, i - 1);
@@ -507,8 +493,7 @@ mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
         mu_arena_new(scratch, struct mu_doc_element *, acl->rows_count);
     uint32_t i = 0;
 
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
         elements[i++] = mu_doc_edit(copy, one);
     }
     is_kept[0] = true;
@@ -533,8 +518,8 @@ mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
 /* ---- What is changed ------------------------------------------------------------ */
 
 int
-mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *element,
-                   const char *what, struct mu_errbuf *err)
+mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *element, const char *what,
+                   struct mu_errbuf *err)
 {
     const char *id = mu_doc_get(element, "id");
     const char *rule = NULL;
@@ -547,8 +532,7 @@ mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *elemen
                   "root can grant access with \"muster configure edit "
                   "type:role type:acl_target\"",
                   acl->user->name, what, mu_doc_name(element), id ? " \"" : "", id ? id : "",
-                  id ? "\"" : "", rule ? "restricted by " : "no role permits it",
-                  rule ? rule : "");
+                  id ? "\"" : "", rule ? "restricted by " : "no role permits it", rule ? rule : "");
     return -EACCES;
 }
 
@@ -567,11 +551,10 @@ paths_make(const struct mu_acl *acl, struct mu_index *index)
 
         do {
             /* Limits the work that an excessive number of duplicates can cause. */
-            paths[i] = mu_text_make(acl->arena, "%s/%s %s %u",
-                                    i > 0 ? paths[acl->rows[i].parent] : "",
-                                    mu_doc_name(element), id ? id : "",
-                                    number < NAMESAKES_MAX ? number
-                                                           : NAMESAKES_MAX + i);
+            paths[i] =
+                mu_text_make(acl->arena, "%s/%s %s %u", i > 0 ? paths[acl->rows[i].parent] : "",
+                             mu_doc_name(element), id ? id : "",
+                             number < NAMESAKES_MAX ? number : NAMESAKES_MAX + i);
             number++;
         } while (!mu_index_add(index, paths[i], i));
     }
@@ -605,8 +588,7 @@ is_plain_container(const struct mu_doc_element *element)
             return false;
         }
     }
-    return mu_doc_attributes_count(element) ==
-           (mu_doc_get(element, "id") ? 1u : 0u);
+    return mu_doc_attributes_count(element) == (mu_doc_get(element, "id") ? 1u : 0u);
 }
 
 struct change {
@@ -628,14 +610,12 @@ common_element_check(const struct change *change, uint32_t at, uint32_t *newest)
 
     if (!has_same_attributes(from->element, to->element)) {
         rc = mu_acl_check_write(change->from, from->element, "change", change->err);
-        rc = rc ? rc
-                : mu_acl_check_write(change->to, to->element, "change", change->err);
+        rc = rc ? rc : mu_acl_check_write(change->to, to->element, "change", change->err);
     }
     if (rc == 0 && before > change->was[at]) {
         rc = mu_acl_check_write(change->from, from->element, "move", change->err);
         rc = rc ? rc
-                : mu_acl_check_write(change->from,
-                                     change->from->rows[before].element, "move",
+                : mu_acl_check_write(change->from, change->from->rows[before].element, "move",
                                      change->err);
     }
     if (change->was[at] > before) {
@@ -645,8 +625,7 @@ common_element_check(const struct change *change, uint32_t at, uint32_t *newest)
 }
 
 static int
-changes_check(const struct change *change, const bool *is_there,
-              struct mu_arena *scratch)
+changes_check(const struct change *change, const bool *is_there, struct mu_arena *scratch)
 {
     uint32_t *newest = mu_arena_new(scratch, uint32_t, change->to->rows_count);
     int rc = 0;
@@ -654,8 +633,8 @@ changes_check(const struct change *change, const bool *is_there,
     mu_assert(change->from->rows && change->to->rows);
     for (uint32_t i = 0; i < change->from->rows_count && rc == 0; i++) {
         if (!is_there[i]) {
-            rc = mu_acl_check_write(change->from, change->from->rows[i].element,
-                                    "delete", change->err);
+            rc = mu_acl_check_write(change->from, change->from->rows[i].element, "delete",
+                                    change->err);
         }
     }
     for (uint32_t i = 0; i < change->to->rows_count && rc == 0; i++) {
@@ -671,9 +650,8 @@ changes_check(const struct change *change, const bool *is_there,
 }
 
 int
-mu_acl_check_change(struct mu_arena *scratch, const struct mu_doc *from,
-                    const struct mu_doc *to, const struct mu_acl_user *user,
-                    struct mu_errbuf *err)
+mu_acl_check_change(struct mu_arena *scratch, const struct mu_doc *from, const struct mu_doc *to,
+                    const struct mu_acl_user *user, struct mu_errbuf *err)
 {
     const struct mu_acl *old = mu_acl_make(scratch, from, from, user);
     const struct mu_acl *new = mu_acl_make(scratch, from, to, user);
@@ -713,8 +691,8 @@ has_guess(const struct row *row, const struct mu_doc_element *sent, struct mu_ar
 }
 
 int
-mu_acl_check_guesses(const struct mu_acl *acl, const struct mu_doc *sent,
-                     struct mu_arena *scratch, struct mu_errbuf *err)
+mu_acl_check_guesses(const struct mu_acl *acl, const struct mu_doc *sent, struct mu_arena *scratch,
+                     struct mu_errbuf *err)
 {
     const struct mu_acl *new = mu_acl_make(scratch, NULL, sent, acl->user);
     struct mu_acl old = *acl;

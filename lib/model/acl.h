@@ -25,9 +25,9 @@ struct mu_acl_user {
 };
 
 enum mu_acl_access { /* In ascending order of access. */
-    MU_ACL_HIDDEN,
-    MU_ACL_READ,
-    MU_ACL_WRITE,
+                     MU_ACL_HIDDEN,
+                     MU_ACL_READ,
+                     MU_ACL_WRITE,
 };
 
 struct mu_acl;
@@ -37,8 +37,7 @@ bool mu_acl_is_member(const struct mu_acl_user *user, const char *name);
 
 /* Returns whether 'cib' denies something to a group that 'user' is not known to be in; with
  * 'is_unnamed', also to any user. */
-bool mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user,
-                       bool is_unnamed);
+bool mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user, bool is_unnamed);
 
 /* Returns the first role, user or group of the "acls" section; null if there is none. */
 const struct mu_doc_element *mu_acl_first(const struct mu_doc *cib);
@@ -54,8 +53,7 @@ bool mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user
  * 'arena'. Both have a root called cib. A null 'cib' lets the user read all and change
  * nothing. Borrows 'doc'. */
 const struct mu_acl *mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib,
-                                 const struct mu_doc *doc,
-                                 const struct mu_acl_user *user);
+                                 const struct mu_doc *doc, const struct mu_acl_user *user);
 
 /* Lists the values of "id" and "uname" by which the rules of 'user' select among elements of
  * 'types', which are names separated by spaces. Returns false if a rule might depend on any other
@@ -71,8 +69,7 @@ uint32_t mu_acl_weigh(struct mu_arena *arena, const struct mu_doc *cib,
 
 /* Returns what the user may do with an element of the document. '*ret_rule' (may be null) is set to
  * the deciding permission, or null. */
-enum mu_acl_access mu_acl_get(const struct mu_acl *acl,
-                              const struct mu_doc_element *element,
+enum mu_acl_access mu_acl_get(const struct mu_acl *acl, const struct mu_doc_element *element,
                               const char **ret_rule);
 
 /* Returns the XPaths of the user's write permissions that match no element yet, separated
@@ -89,10 +86,8 @@ struct mu_doc *mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
 
 /* Checks that the ACLs of 'from' let the user change it to 'to'. Returns 0, or -EACCES with a
  * message that names the user, the element and the permission. */
-MU_NODISCARD int mu_acl_check_change(struct mu_arena *scratch,
-                                     const struct mu_doc *from,
-                                     const struct mu_doc *to,
-                                     const struct mu_acl_user *user,
+MU_NODISCARD int mu_acl_check_change(struct mu_arena *scratch, const struct mu_doc *from,
+                                     const struct mu_doc *to, const struct mu_acl_user *user,
                                      struct mu_errbuf *err);
 
 /* Refuses 'sent', a CIB as the user has sent it, if it states a value that mu_acl_filter() hides.
@@ -102,8 +97,7 @@ MU_NODISCARD int mu_acl_check_guesses(const struct mu_acl *acl, const struct mu_
 
 /* As mu_acl_check_change(), for one element: whether the user may change it. 'what' is what is
  * wanted of it, for the sentence. */
-MU_NODISCARD int mu_acl_check_write(const struct mu_acl *acl,
-                                    const struct mu_doc_element *element,
+MU_NODISCARD int mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *element,
                                     const char *what, struct mu_errbuf *err);
 
 #endif /* MU_MODEL_ACL_H */

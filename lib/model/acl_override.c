@@ -28,14 +28,13 @@ attribute_of_timed_set(const struct mu_doc_element *set)
         names = "target-role maintenance";
     } else if (mu_doc_is(set, "cluster_property_set")) {
         names = "maintenance-mode";
-    } else if (mu_doc_is(set, "instance_attributes") &&
-               mu_doc_is(mu_doc_parent(set), "node")) {
+    } else if (mu_doc_is(set, "instance_attributes") && mu_doc_is(mu_doc_parent(set), "node")) {
         names = "standby maintenance";
     }
     return id && strncmp(id, "cli-", 4) == 0 && name && mu_names_is_among(name, names) &&
                    mu_doc_is(rule, "rule") && mu_doc_is(date, "date_expression") &&
-                   !mu_doc_next(date) && !mu_doc_first(date) &&
-                   mu_doc_is(pair, "nvpair") && !mu_doc_next(pair) && !mu_doc_first(pair)
+                   !mu_doc_next(date) && !mu_doc_first(date) && mu_doc_is(pair, "nvpair") &&
+                   !mu_doc_next(pair) && !mu_doc_first(pair)
                ? name
                : NULL;
 }
@@ -63,8 +62,8 @@ mu_acl_override_attribute(struct mu_doc_element *object, const char *tag, const 
 
 /* Returns a copy of 'doc' without the timed sets that 'cib' lets 'user' write. */
 static struct mu_doc *
-timed_sets_strip(struct mu_arena *scratch, const struct mu_doc *cib,
-                 const struct mu_doc *doc, const struct mu_acl_user *user)
+timed_sets_strip(struct mu_arena *scratch, const struct mu_doc *cib, const struct mu_doc *doc,
+                 const struct mu_acl_user *user)
 {
     struct mu_doc *result = mu_doc_copy(doc);
     struct mu_doc *trial = mu_doc_copy(doc);
@@ -143,9 +142,8 @@ emptied_sets_strip(struct mu_arena *scratch, struct mu_doc *from, const struct m
 }
 
 int
-mu_acl_override_check(struct mu_arena *scratch, const struct mu_doc *from,
-                      const struct mu_doc *to, const struct mu_acl_user *user,
-                      struct mu_errbuf *err)
+mu_acl_override_check(struct mu_arena *scratch, const struct mu_doc *from, const struct mu_doc *to,
+                      const struct mu_acl_user *user, struct mu_errbuf *err)
 {
     struct mu_doc *before;
     struct mu_doc *after;
@@ -184,8 +182,8 @@ mu_acl_override_may_set(struct mu_arena *scratch, const struct mu_doc *cib,
             pair = mu_acl_override_attribute(mu_doc_edit(trial, one), "instance_attributes", name);
         }
     }
-    may_set = pair && mu_acl_get(mu_acl_make(scratch, cib, trial, user), pair, NULL) ==
-                          MU_ACL_WRITE;
+    may_set =
+        pair && mu_acl_get(mu_acl_make(scratch, cib, trial, user), pair, NULL) == MU_ACL_WRITE;
     mu_doc_free(trial);
     return may_set;
 }

@@ -13,9 +13,8 @@
 
 /* Like mu_acl_check_change(), with the rule above. A set may also be deleted together
  * with its last attributes. */
-MU_NODISCARD int mu_acl_override_check(struct mu_arena *scratch,
-                                       const struct mu_doc *from, const struct mu_doc *to,
-                                       const struct mu_acl_user *user,
+MU_NODISCARD int mu_acl_override_check(struct mu_arena *scratch, const struct mu_doc *from,
+                                       const struct mu_doc *to, const struct mu_acl_user *user,
                                        struct mu_errbuf *err);
 
 /* Returns the plain attribute 'name' in the sets called 'tag' of 'object', and adds it if it
@@ -26,7 +25,6 @@ const struct mu_doc_element *mu_acl_override_attribute(struct mu_doc_element *ob
 /* Returns whether 'name' is standby or maintenance, and 'user' may write that permanent
  * attribute of 'node'. The mark of a drain counts as standby. */
 bool mu_acl_override_may_set(struct mu_arena *scratch, const struct mu_doc *cib,
-                             const struct mu_acl_user *user, const char *node,
-                             const char *name);
+                             const struct mu_acl_user *user, const char *node, const char *name);
 
 #endif /* MU_MODEL_ACL_OVERRIDE_H */

@@ -42,16 +42,15 @@ snapshot_read(struct mu_arena *arena, const struct mu_doc *cib)
 
     mu_text_buffer_init(&text, arena);
     mu_doc_write_line(mu_doc_root(cib), &text);
-    return mu_cib_status_read_cib(
-               arena, (struct mu_span){(const unsigned char *)text.data, text.length}, 0,
-               MU_CONFIG_LENIENT, &snapshot, NULL) < 0
+    return mu_cib_status_read_cib(arena,
+                                  (struct mu_span){(const unsigned char *)text.data, text.length},
+                                  0, MU_CONFIG_LENIENT, &snapshot, NULL) < 0
                ? NULL
                : snapshot;
 }
 
 static void
-digests_replace(struct mu_arena *arena, const struct contexts *contexts,
-                struct mu_doc_element *op)
+digests_replace(struct mu_arena *arena, const struct contexts *contexts, struct mu_doc_element *op)
 {
     const char *restart = mu_doc_get(op, "op-force-restart");
     const char *interval = mu_doc_get(op, "interval");
@@ -98,8 +97,7 @@ context_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         history = mu_doc_parent(history);
     }
     for (uint32_t i = 0; history && i < snapshot->status->nodes_count; i++) {
-        if (mu_text_equal_or_null(mu_doc_get(history, "uname"),
-                                  snapshot->status->nodes[i].name)) {
+        if (mu_text_equal_or_null(mu_doc_get(history, "uname"), snapshot->status->nodes[i].name)) {
             context.node = &snapshot->status->nodes[i];
             context.is_coordinator = i == snapshot->coordinator;
         }
@@ -191,12 +189,10 @@ is_dangling(struct mu_arena *arena, const struct mu_index *ids,
     }
     if (mu_names_is_among(name, "rsc_location rsc_colocation rsc_order rsc_ticket")) {
         return !mu_doc_get(element, "rsc") && !mu_doc_get(element, "first") &&
-               !mu_doc_get(element, "rsc-pattern") &&
-               !mu_doc_first_named(element, "resource_set");
+               !mu_doc_get(element, "rsc-pattern") && !mu_doc_first_named(element, "resource_set");
     }
     if (mu_names_is_among(name, "group clone master")) {
-        return !mu_doc_first_named(element, "primitive") &&
-               !mu_doc_first_named(element, "group");
+        return !mu_doc_first_named(element, "primitive") && !mu_doc_first_named(element, "group");
     }
     if (mu_names_is_among(name, "resource_set tag")) {
         return !mu_doc_first(element) && !mu_doc_get(element, "id-ref");

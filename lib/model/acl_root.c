@@ -63,9 +63,8 @@ privilege_direct(const struct mu_doc_element *element)
         return POWER_AGENT;
     }
     part = ancestor_find(element, "instance_attributes meta_attributes primitive bundle");
-    return mu_doc_is(part, "instance_attributes") || mu_doc_is(part, "bundle")
-               ? POWER_PARAMETERS
-               : POWER_NONE;
+    return mu_doc_is(part, "instance_attributes") || mu_doc_is(part, "bundle") ? POWER_PARAMETERS
+                                                                               : POWER_NONE;
 }
 
 /* What can be created inside 'element'. */
@@ -98,8 +97,7 @@ privilege_of(const struct mu_doc_element *element, const struct mu_index *refere
 }
 
 static void
-references_collect(struct mu_arena *arena, const struct mu_doc *cib,
-                   struct mu_index *referenced)
+references_collect(struct mu_arena *arena, const struct mu_doc *cib, struct mu_index *referenced)
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
     bool has_grown = true;
@@ -137,7 +135,7 @@ with_placeholders(const struct mu_doc *cib)
 
 static const char *
 privilege_describe(struct mu_arena *arena, enum privilege privilege,
-               const struct mu_doc_element *element)
+                   const struct mu_doc_element *element)
 {
     const struct mu_doc_element *resource =
         ancestor_find(element, "primitive template bundle group clone master");
@@ -150,13 +148,11 @@ privilege_describe(struct mu_arena *arena, enum privilege privilege,
         return "may change alerts, whose agents run as hacluster";
     }
     return mu_text_make(arena, "may change the %s of %s",
-                        privilege == POWER_AGENT ? "agent" : "parameters",
-                        id ? id : "a resource");
+                        privilege == POWER_AGENT ? "agent" : "parameters", id ? id : "a resource");
 }
 
 const char *
-mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib,
-                   const struct mu_acl_user *user)
+mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
     struct mu_doc *doc = with_placeholders(cib);
     const struct mu_doc_element *root = mu_doc_root(doc);
@@ -165,8 +161,7 @@ mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib,
     struct mu_index referenced;
 
     references_collect(arena, doc, &referenced);
-    for (const struct mu_doc_element *one = root; one && !reason;
-         one = mu_doc_walk(one, root)) {
+    for (const struct mu_doc_element *one = root; one && !reason; one = mu_doc_walk(one, root)) {
         if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE && !ancestor_find(one, "status")) {
             enum privilege privilege = privilege_of(one, &referenced);
 
@@ -206,13 +201,11 @@ privileged_list(struct mu_arena *arena, const struct mu_doc *cib)
 }
 
 int
-mu_acl_root_check(struct mu_arena *scratch, const struct mu_doc *from,
-                  const struct mu_doc *to, const struct mu_acl_user *user,
-                  struct mu_errbuf *err)
+mu_acl_root_check(struct mu_arena *scratch, const struct mu_doc *from, const struct mu_doc *to,
+                  const struct mu_acl_user *user, struct mu_errbuf *err)
 {
     if (mu_acl_root_reason(scratch, from, user) ||
-        (mu_text_equal_or_null(privileged_list(scratch, from),
-                               privileged_list(scratch, to)) &&
+        (mu_text_equal_or_null(privileged_list(scratch, from), privileged_list(scratch, to)) &&
          !mu_acl_root_reason(scratch, to, user))) {
         return 0;
     }

@@ -20,7 +20,7 @@ const char *mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib,
 /* Returns -EACCES with a message if 'user' is not effectively root in 'from', but would
  * use or gain such access by the change to 'to'. Otherwise 0. */
 MU_NODISCARD int mu_acl_root_check(struct mu_arena *scratch, const struct mu_doc *from,
-                                   const struct mu_doc *to,
-                                   const struct mu_acl_user *user, struct mu_errbuf *err);
+                                   const struct mu_doc *to, const struct mu_acl_user *user,
+                                   struct mu_errbuf *err);
 
 #endif /* MU_MODEL_ACL_ROOT_H */

@@ -40,27 +40,24 @@ static const char *
 names_get(struct mu_arena *arena, const struct names *names)
 {
     return names->count > NAMES_MAX
-               ? mu_text_make(arena, "%s and %u more", names->text.data,
-                              names->count - NAMES_MAX)
+               ? mu_text_make(arena, "%s and %u more", names->text.data, names->count - NAMES_MAX)
                : names->text.data;
 }
 
 /* "everything", "everything except x", "x, y" or "nothing". */
 static const char *
-scope_describe(struct mu_arena *arena, bool is_all, const struct names *in,
-       const struct names *out)
+scope_describe(struct mu_arena *arena, bool is_all, const struct names *in, const struct names *out)
 {
     if (is_all) {
-        return out->count > 0 ? mu_text_make(arena, "everything except %s",
-                                             names_get(arena, out))
+        return out->count > 0 ? mu_text_make(arena, "everything except %s", names_get(arena, out))
                               : "everything";
     }
     return in->count > 0 ? names_get(arena, in) : "nothing";
 }
 
 static const char *
-user_describe(struct mu_arena *arena, const struct mu_doc *cib,
-          const struct mu_acl_user *user, bool *ret_can_write)
+user_describe(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user,
+              bool *ret_can_write)
 {
     const struct mu_acl *acl = mu_acl_make(arena, cib, cib, user);
     const struct mu_doc_element *root = mu_doc_root(cib);
@@ -89,15 +86,14 @@ user_describe(struct mu_arena *arena, const struct mu_doc *cib,
     }
     *ret_can_write = unmatched || whole == MU_ACL_WRITE || changed.count > 0;
     if (unmatched && whole != MU_ACL_WRITE && changed.count == 0) {
-        return mu_text_make(
-            arena, "may read %s; may create and change %s",
-            scope_describe(arena, whole != MU_ACL_HIDDEN, &seen, &unseen), unmatched);
+        return mu_text_make(arena, "may read %s; may create and change %s",
+                            scope_describe(arena, whole != MU_ACL_HIDDEN, &seen, &unseen),
+                            unmatched);
     }
-    return mu_text_make(
-        arena, "may read %s; may change %s%s%s",
-        scope_describe(arena, whole != MU_ACL_HIDDEN, &seen, &unseen),
-        scope_describe(arena, whole == MU_ACL_WRITE, &changed, &unchanged),
-        unmatched ? "; may create " : "", unmatched ? unmatched : "");
+    return mu_text_make(arena, "may read %s; may change %s%s%s",
+                        scope_describe(arena, whole != MU_ACL_HIDDEN, &seen, &unseen),
+                        scope_describe(arena, whole == MU_ACL_WRITE, &changed, &unchanged),
+                        unmatched ? "; may create " : "", unmatched ? unmatched : "");
 }
 
 /* A running cluster always has a status section, and permissions refer to it. */
@@ -120,17 +116,15 @@ mu_acl_summary_make_user(const struct mu_doc_element *holder, struct mu_acl_user
 
     name = name ? name : mu_doc_get(holder, "id");
     *ret_user = (struct mu_acl_user){is_group ? "" : name, is_group ? name : ""};
-    return name &&
-           (is_group || mu_doc_is(holder, "acl_target") || mu_doc_is(holder, "acl_user"));
+    return name && (is_group || mu_doc_is(holder, "acl_target") || mu_doc_is(holder, "acl_user"));
 }
 
 static struct mu_acl_line
 line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
-    struct mu_acl_line line = {
-        .who = *user->name ? mu_arena_strdup(arena, user->name)
-                           : mu_text_make(arena, "group %s", user->groups),
-        .root = mu_acl_root_reason(arena, cib, user)};
+    struct mu_acl_line line = {.who = *user->name ? mu_arena_strdup(arena, user->name)
+                                                  : mu_text_make(arena, "group %s", user->groups),
+                               .root = mu_acl_root_reason(arena, cib, user)};
 
     line.text = user_describe(arena, cib, user, &line.can_write);
     if (line.root) {
@@ -140,8 +134,8 @@ line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_
 }
 
 static struct mu_acl_line
-account_line_make(struct mu_arena *arena, const struct mu_doc *cib,
-                  const struct mu_acl_user *user, const struct mu_acl_accounts *accounts)
+account_line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user,
+                  const struct mu_acl_accounts *accounts)
 {
     const struct mu_acl_account *account = NULL;
     const char *limit = NULL;
@@ -198,13 +192,12 @@ other_users_describe(struct mu_arena *arena, bool is_asked, const char *without_
     return mu_text_make(arena,
                         "no access%s%s; root and hacluster have full "
                         "access",
-                        without_role ? ", including " : "",
-                        without_role ? without_role : "");
+                        without_role ? ", including " : "", without_role ? without_role : "");
 }
 
 struct mu_acl_lines
 mu_acl_summary_with_accounts(struct mu_arena *arena, const struct mu_doc *cib,
-                     const struct mu_acl_accounts *accounts)
+                             const struct mu_acl_accounts *accounts)
 {
     const struct mu_acl_user any_user = {"", ""};
     const struct mu_doc_element *configuration =
@@ -239,8 +232,8 @@ mu_acl_summary_with_accounts(struct mu_arena *arena, const struct mu_doc *cib,
         if (has_group_role(acls, user)) {
             *mu_vec_add(arena, &lines) = account_line_make(arena, whole, user, accounts);
         } else {
-            mu_text_buffer_add(&without_role.text, "%s%s",
-                               without_role.count++ > 0 ? ", " : "", user->name);
+            mu_text_buffer_add(&without_role.text, "%s%s", without_role.count++ > 0 ? ", " : "",
+                               user->name);
         }
     }
     mu_doc_free(whole);
@@ -248,7 +241,7 @@ mu_acl_summary_with_accounts(struct mu_arena *arena, const struct mu_doc *cib,
         *mu_vec_add(arena, &lines) = (struct mu_acl_line){
             .who = "others",
             .text = other_users_describe(arena, is_asked,
-                                without_role.count > 0 ? without_role.text.data : NULL)};
+                                         without_role.count > 0 ? without_role.text.data : NULL)};
     }
     return (struct mu_acl_lines){lines.items, (uint32_t)lines.count};
 }

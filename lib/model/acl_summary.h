@@ -44,6 +44,6 @@ struct mu_acl_accounts {
 /* The same with the roles and the rights that users have through their groups. 'accounts'
  * has the existing users that 'cib' names, and the members of the daemon's groups. */
 struct mu_acl_lines mu_acl_summary_with_accounts(struct mu_arena *arena, const struct mu_doc *cib,
-                                         const struct mu_acl_accounts *accounts);
+                                                 const struct mu_acl_accounts *accounts);
 
 #endif /* MU_MODEL_ACL_SUMMARY_H */

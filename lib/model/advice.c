@@ -72,7 +72,8 @@ mu_advice_read(struct mu_span metadata)
         return advice;
     }
     root = mu_doc_root(doc);
-    MU_DOC_FOREACH_IN_TREE (at, root) {
+    MU_DOC_FOREACH_IN_TREE(at, root)
+    {
         int action = mu_doc_is(at, "action") ? action_find(mu_doc_get(at, "name")) : -1;
         const char *timeout = mu_doc_get(at, "timeout");
         const char *depth = mu_doc_get(at, "depth");

@@ -86,9 +86,7 @@ mu_agent_env_init(struct mu_agent_env *env, const struct mu_agent_context *conte
     if (!path || path[0] == '\0') {
         path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     }
-    mu_agent_env_put(
-        env, "PATH",
-        mu_text_make(env->arena, "%s:%s", host->helpers_folder, path));
+    mu_agent_env_put(env, "PATH", mu_text_make(env->arena, "%s:%s", host->helpers_folder, path));
     mu_agent_env_put(env, MU_AGENT_MARKER_NAME, context->marker);
     mu_agent_env_put(env, "HA_SBIN_DIR", host->helpers_folder);
     mu_agent_env_put(env, "HA_LOGFACILITY", "daemon");
@@ -103,8 +101,7 @@ mu_agent_env_init(struct mu_agent_env *env, const struct mu_agent_context *conte
     pair_set(env, "quorum_type", "corosync");
     pair_set(env, "mcp", "true");
     mu_agent_env_put(env, "PCMK_service", service);
-    mu_agent_env_put(env, "PCMK_watchdog",
-                     host->has_watchdog ? "true" : "false");
+    mu_agent_env_put(env, "PCMK_watchdog", host->has_watchdog ? "true" : "false");
 }
 
 void
@@ -147,8 +144,7 @@ char **
 mu_agent_env_finish(struct mu_agent_env *env)
 {
     size_t count = env->variables.count;
-    struct env_entry *entries =
-        mu_arena_new(env->arena, struct env_entry, count);
+    struct env_entry *entries = mu_arena_new(env->arena, struct env_entry, count);
     char **envp = mu_arena_new(env->arena, char *, count + 1);
     size_t kept = 0;
 
@@ -179,8 +175,7 @@ mu_agent_param(const struct mu_exec_request *request, const char *name)
 
 /* Agents see the number of an instance only where instances differ. */
 static const char *
-plain_name(struct mu_arena *arena, const char *instance,
-           const struct mu_exec_request *request)
+plain_name(struct mu_arena *arena, const char *instance, const struct mu_exec_request *request)
 {
     const char *colon = strrchr(instance, ':');
     bool is_unique = false;
@@ -220,9 +215,8 @@ metas_set(struct mu_agent_env *env, const struct mu_exec_request *request)
     mu_agent_env_put(env, "OCF_RESKEY_CRM_meta_timeout",
                      mu_text_make(env->arena, "%" PRId64, request->timeout_ms));
     if (request->op.interval_ms > 0) {
-        mu_agent_env_put(
-            env, "OCF_RESKEY_CRM_meta_interval",
-            mu_text_make(env->arena, "%" PRId64, request->op.interval_ms));
+        mu_agent_env_put(env, "OCF_RESKEY_CRM_meta_interval",
+                         mu_text_make(env->arena, "%" PRId64, request->op.interval_ms));
     }
     for (uint32_t i = 0; i < request->meta_count; i++) {
         const struct mu_pair *pair = &request->meta[i];
@@ -253,8 +247,7 @@ mu_agent_env_put_ocf(struct mu_agent_env *env, const struct mu_agent_context *co
     mu_agent_env_put(env, "OCF_RESOURCE_TYPE", request->type);
     mu_agent_env_put(env, "OCF_RESKEY_crm_feature_set", feature_set);
     if (context->host->node_name[0] != '\0') {
-        mu_agent_env_put(env, "OCF_RESKEY_CRM_meta_on_node",
-                         context->host->node_name);
+        mu_agent_env_put(env, "OCF_RESKEY_CRM_meta_on_node", context->host->node_name);
         mu_agent_env_put(env, "OCF_RESKEY_CRM_meta_on_node_uuid",
                          mu_text_make(arena, "%u", context->host->node_id));
     }

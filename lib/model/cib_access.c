@@ -45,10 +45,9 @@ permission_add(struct mu_cib_access *access, const struct mu_doc_element *one)
         return;
     }
     if (!xpath) {
-        xpath = mu_text_make(
-            access->arena, "//%s%s%s", type ? type : "*",
-            id ? mu_text_make(access->arena, "[@id='%s']", id) : "",
-            attribute ? mu_text_make(access->arena, "[@%s]", attribute) : "");
+        xpath = mu_text_make(access->arena, "//%s%s%s", type ? type : "*",
+                             id ? mu_text_make(access->arena, "[@id='%s']", id) : "",
+                             attribute ? mu_text_make(access->arena, "[@%s]", attribute) : "");
     }
     *mu_vec_add(access->arena, &access->permissions) =
         (struct permission){xpath, *kind == 'r'   ? MARK_READ
@@ -59,7 +58,8 @@ permission_add(struct mu_cib_access *access, const struct mu_doc_element *one)
 static void
 holder_add(struct mu_cib_access *access, const struct mu_doc_element *holder)
 {
-    MU_DOC_FOREACH (one, holder) {
+    MU_DOC_FOREACH(one, holder)
+    {
         const char *id = mu_doc_get(one, "id");
         const struct mu_doc_element *role =
             id && mu_names_is_among(mu_doc_name(one), "role role_ref")
@@ -67,8 +67,7 @@ holder_add(struct mu_cib_access *access, const struct mu_doc_element *holder)
                 : NULL;
 
         permission_add(access, one);
-        for (role = role ? mu_doc_first(role) : NULL; role;
-             role = mu_doc_next(role)) {
+        for (role = role ? mu_doc_first(role) : NULL; role; role = mu_doc_next(role)) {
             permission_add(access, role);
         }
     }
@@ -76,7 +75,7 @@ holder_add(struct mu_cib_access *access, const struct mu_doc_element *holder)
 
 static struct mu_doc_path
 xpath_select(const struct mu_cib_access *access, const struct mu_doc *doc,
-         const struct permission *permission)
+             const struct permission *permission)
 {
     struct mu_doc_path found;
 
@@ -93,19 +92,16 @@ marks_set(struct mu_cib_access *access, const struct mu_doc *doc)
         struct mu_doc_path found = xpath_select(access, doc, permission);
 
         for (size_t k = 0; k < found.count; k++) {
-            *mu_map_at(&access->marks, (uintptr_t)found.items[k]) |=
-                permission->mark;
+            *mu_map_at(&access->marks, (uintptr_t)found.items[k]) |= permission->mark;
         }
     }
 }
 
 struct mu_cib_access *
-mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
-                   const struct mu_acl_user *user)
+mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
     struct mu_cib_access *access = mu_arena_new(arena, struct mu_cib_access, 1);
-    const struct mu_doc_element *one =
-        mu_doc_first_named(mu_doc_root(cib), "configuration");
+    const struct mu_doc_element *one = mu_doc_first_named(mu_doc_root(cib), "configuration");
 
     *access = (struct mu_cib_access){.arena = arena, .cib = cib};
     mu_map_init(&access->marks, arena);
@@ -113,10 +109,9 @@ mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
     for (one = one ? mu_doc_first(one) : NULL; one; one = mu_doc_next(one)) {
         const char *name = mu_doc_get_or(one, "name", mu_doc_get(one, "id"));
 
-        if (name &&
-            (mu_doc_is(one, "acl_group") ? mu_acl_is_member(user, name)
-                                         : !mu_doc_is(one, "acl_role") &&
-                                               strcmp(name, user->name) == 0)) {
+        if (name && (mu_doc_is(one, "acl_group")
+                         ? mu_acl_is_member(user, name)
+                         : !mu_doc_is(one, "acl_role") && strcmp(name, user->name) == 0)) {
             holder_add(access, one);
         }
     }
@@ -131,20 +126,17 @@ mu_cib_access_has_permissions(const struct mu_cib_access *access)
 }
 
 static unsigned
-marks_of(const struct mu_cib_access *access,
-         const struct mu_doc_element *element)
+marks_of(const struct mu_cib_access *access, const struct mu_doc_element *element)
 {
     return mu_map_find(&access->marks, (uintptr_t)element);
 }
 
 enum mu_acl_access
-mu_cib_access_get(const struct mu_cib_access *access,
-                  const struct mu_doc_element *element)
+mu_cib_access_get(const struct mu_cib_access *access, const struct mu_doc_element *element)
 {
     unsigned marks = 0;
 
-    for (; element && !(marks_of(access, element) & MARK_DENY);
-         element = mu_doc_parent(element)) {
+    for (; element && !(marks_of(access, element) & MARK_DENY); element = mu_doc_parent(element)) {
         marks |= marks_of(access, element);
     }
     if (marks & MARK_WRITE) {
@@ -171,8 +163,7 @@ purge(const struct mu_cib_access *access, struct mu_doc_element *node)
             mu_doc_unset(node, mu_doc_attribute_name(node, i - 1));
         }
     }
-    for (struct mu_doc_element *child = mu_doc_first_node(node); child;
-         child = next) {
+    for (struct mu_doc_element *child = mu_doc_first_node(node); child; child = next) {
         next = mu_doc_next_node(child);
         if (purge(access, child)) {
             is_kept = true;
@@ -236,15 +227,13 @@ is_plain_container(const struct mu_doc_element *element)
 /* 'before' is null for a new element. Depth is bounded by the parser. */
 static bool
 /* NOLINTNEXTLINE(misc-no-recursion) */
-is_allowed(const struct mu_cib_access *access,
-           const struct mu_doc_element *before,
+is_allowed(const struct mu_cib_access *access, const struct mu_doc_element *before,
            const struct mu_doc_element *after, struct rights outer)
 {
     unsigned marks = marks_of(access, before);
-    struct rights own = {is_writable(marks, outer.before),
-                         is_writable((access->is_replacement ? 0 : marks) |
-                                         marks_of(access, after),
-                                     outer.after)};
+    struct rights own = {
+        is_writable(marks, outer.before),
+        is_writable((access->is_replacement ? 0 : marks) | marks_of(access, after), outer.after)};
 
     if (!after) {
         return own.before;
@@ -254,18 +243,14 @@ is_allowed(const struct mu_cib_access *access,
                : !is_plain_container(after) && !own.after) {
         return false;
     }
-    for (const struct mu_doc_element *one = before ? mu_doc_first(before)
-                                                   : NULL;
-         one; one = mu_doc_next(one)) {
-        if (!mu_doc_match_counterpart(after, one) &&
-            !is_allowed(access, one, NULL, own)) {
+    for (const struct mu_doc_element *one = before ? mu_doc_first(before) : NULL; one;
+         one = mu_doc_next(one)) {
+        if (!mu_doc_match_counterpart(after, one) && !is_allowed(access, one, NULL, own)) {
             return false;
         }
     }
-    for (const struct mu_doc_element *one = mu_doc_first(after); one;
-         one = mu_doc_next(one)) {
-        if (!is_allowed(access, before ? mu_doc_match_counterpart(before, one) : NULL,
-                        one, own)) {
+    for (const struct mu_doc_element *one = mu_doc_first(after); one; one = mu_doc_next(one)) {
+        if (!is_allowed(access, before ? mu_doc_match_counterpart(before, one) : NULL, one, own)) {
             return false;
         }
     }
@@ -273,12 +258,10 @@ is_allowed(const struct mu_cib_access *access,
 }
 
 bool
-mu_cib_access_allows(struct mu_cib_access *access, const struct mu_doc *after,
-                     bool is_replacement)
+mu_cib_access_allows(struct mu_cib_access *access, const struct mu_doc *after, bool is_replacement)
 {
     if (access->permissions.count == 0) {
-        return mu_doc_match_trees(mu_doc_root(access->cib), mu_doc_root(after),
-                                  false);
+        return mu_doc_match_trees(mu_doc_root(access->cib), mu_doc_root(after), false);
     }
     access->is_replacement = is_replacement;
     marks_set(access, after);

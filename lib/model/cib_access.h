@@ -15,8 +15,7 @@
 struct mu_cib_access;
 
 /* Collects the permissions that 'cib' gives 'user'. Borrows 'cib'. */
-struct mu_cib_access *mu_cib_access_make(struct mu_arena *arena,
-                                         const struct mu_doc *cib,
+struct mu_cib_access *mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib,
                                          const struct mu_acl_user *user);
 
 bool mu_cib_access_has_permissions(const struct mu_cib_access *access);
@@ -31,7 +30,7 @@ struct mu_doc *mu_cib_access_filter(const struct mu_cib_access *access);
 
 /* Returns whether the user may turn the CIB into 'after'. With 'is_replacement', a changed element
  * is checked against the permissions that select its new form. */
-bool mu_cib_access_allows(struct mu_cib_access *access,
-                          const struct mu_doc *after, bool is_replacement);
+bool mu_cib_access_allows(struct mu_cib_access *access, const struct mu_doc *after,
+                          bool is_replacement);
 
 #endif /* MU_MODEL_CIB_ACCESS_H */

@@ -139,7 +139,8 @@ set_read(struct mu_cib_entries *entries, const struct mu_doc_element *set)
         timed_set_read(entries, set);
         return;
     }
-    MU_DOC_FOREACH_NAMED (pair, set, "nvpair") {
+    MU_DOC_FOREACH_NAMED(pair, set, "nvpair")
+    {
         if (mu_doc_get(pair, "name")) {
             entry_add(entries, pair_read(pair));
         }
@@ -152,7 +153,8 @@ bans_promotion(const struct mu_doc_element *location)
     bool is_promoted = false;
     bool is_ban = false;
 
-    MU_DOC_FOREACH_IN_TREE (one, location) {
+    MU_DOC_FOREACH_IN_TREE(one, location)
+    {
         enum mu_role role;
 
         is_promoted |=
@@ -203,7 +205,8 @@ mu_cib_entry_list(struct mu_arena *arena, const struct mu_doc *doc)
     entries->configuration = top;
     mu_map_init(&entries->by_key, arena);
     mu_index_init(&entries->by_holder, arena);
-    MU_DOC_FOREACH_IN_TREE (one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top)
+    {
         if (is_holder(one)) {
             (void)mu_index_add(&entries->by_holder, holder_name(arena, one),
                                (uint32_t)entries->holders.count);
@@ -282,7 +285,8 @@ entry_digest(const struct mu_cib_entry *entry)
     struct mu_digest digest = {0};
 
     for (; entry; entry = entry->next) {
-        MU_DOC_FOREACH_IN_TREE (one, entry->element) {
+        MU_DOC_FOREACH_IN_TREE(one, entry->element)
+        {
             digest = mu_digest_join(digest, tag_digest(one, true));
             digest.low ^= one != entry->element && mu_doc_next(one); /* The shape of the tree. */
         }
@@ -300,7 +304,7 @@ mu_cib_entry_is_equal(const struct mu_cib_entry *a, const struct mu_cib_entry *b
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
 remainder_add(const struct mu_doc_element *element, const struct mu_map *skipped, bool counts_nodes,
-         struct mu_digest *digest)
+              struct mu_digest *digest)
 {
     const struct mu_digest none = {0};
     struct mu_digest inner = mu_doc_text(element) ? text_digest(mu_doc_text(element)) : none;
@@ -311,17 +315,18 @@ remainder_add(const struct mu_doc_element *element, const struct mu_map *skipped
     for (const struct mu_doc_element *one = mu_doc_first(element); one; one = mu_doc_next(one)) {
         remainder_add(one, skipped, counts_nodes, &inner);
     }
-    if (mu_digest_is_equal(inner, none) &&
-        ((is_set(element) && !mu_doc_get(element, "id-ref")) ||
-         mu_doc_is(element, "configuration") || mu_doc_is(mu_doc_parent(element), "configuration") ||
-         (!counts_nodes && mu_doc_is(element, "node")))) {
+    if (mu_digest_is_equal(inner, none) && ((is_set(element) && !mu_doc_get(element, "id-ref")) ||
+                                            mu_doc_is(element, "configuration") ||
+                                            mu_doc_is(mu_doc_parent(element), "configuration") ||
+                                            (!counts_nodes && mu_doc_is(element, "node")))) {
         return;
     }
     *digest = mu_digest_join(*digest, mu_digest_join(tag_digest(element, false), inner));
 }
 
 static struct mu_digest
-remainder_digest(const struct mu_cib_entries *entries, const struct mu_map *ignored, bool counts_nodes)
+remainder_digest(const struct mu_cib_entries *entries, const struct mu_map *ignored,
+                 bool counts_nodes)
 {
     struct mu_digest digest = {0};
     struct mu_map skipped;

@@ -44,8 +44,7 @@ struct work {
 static const char *
 section_name(const char *name, bool has_members)
 {
-    for (size_t i = 0; name && i < sizeof(sections) / sizeof(sections[0]);
-         i++) {
+    for (size_t i = 0; name && i < sizeof(sections) / sizeof(sections[0]); i++) {
         if (strcmp(name, sections[i].name) == 0 ||
             (has_members && mu_names_is_among(name, sections[i].members))) {
             return sections[i].name;
@@ -83,9 +82,7 @@ mu_cib_request_section(const struct mu_doc *doc, const char *scope)
 {
     const struct mu_doc_element *root = mu_doc_root(doc);
     const struct mu_doc_element *configuration =
-        mu_doc_is(root, "configuration")
-            ? root
-            : mu_doc_first_named(root, "configuration");
+        mu_doc_is(root, "configuration") ? root : mu_doc_first_named(root, "configuration");
 
     if (section_name(scope, false)) {
         return configuration ? mu_doc_first_named(configuration, scope) : NULL;
@@ -99,13 +96,10 @@ mu_cib_request_section(const struct mu_doc *doc, const char *scope)
 static struct mu_doc_element *
 section_get(const struct work *work, bool may_create)
 {
-    const struct mu_doc_element *found =
-        mu_cib_request_section(work->doc, work->scope);
-    const struct mu_doc_element *configuration =
-        mu_cib_request_section(work->doc, "configuration");
+    const struct mu_doc_element *found = mu_cib_request_section(work->doc, work->scope);
+    const struct mu_doc_element *configuration = mu_cib_request_section(work->doc, "configuration");
 
-    if (!found && may_create && configuration &&
-        section_name(work->scope, false)) {
+    if (!found && may_create && configuration && section_name(work->scope, false)) {
         return mu_doc_add(mu_doc_edit(work->doc, configuration), work->scope);
     }
     return mu_doc_edit(work->doc, found);
@@ -118,8 +112,8 @@ has_name(const struct mu_doc_element *element, const char *name)
 }
 
 static bool
-is_match(const struct mu_doc_element *element,
-         const struct mu_doc_element *pattern, bool by_attributes)
+is_match(const struct mu_doc_element *element, const struct mu_doc_element *pattern,
+         bool by_attributes)
 {
     const char *id = mu_doc_get(pattern, "id");
 
@@ -127,13 +121,10 @@ is_match(const struct mu_doc_element *element,
         (id && !mu_text_equal_or_null(id, mu_doc_get(element, "id")))) {
         return false;
     }
-    for (unsigned i = 0; by_attributes && i < mu_doc_attributes_count(pattern);
-         i++) {
-        const char *value =
-            mu_doc_get(element, mu_doc_attribute_name(pattern, i));
+    for (unsigned i = 0; by_attributes && i < mu_doc_attributes_count(pattern); i++) {
+        const char *value = mu_doc_get(element, mu_doc_attribute_name(pattern, i));
 
-        if (!value ||
-            mu_text_casecmp(value, mu_doc_attribute_value(pattern, i)) != 0) {
+        if (!value || mu_text_casecmp(value, mu_doc_attribute_value(pattern, i)) != 0) {
             return false;
         }
     }
@@ -142,8 +133,8 @@ is_match(const struct mu_doc_element *element,
 
 /* 'top' itself never matches. */
 static const struct mu_doc_element *
-match_find(const struct mu_doc_element *top,
-           const struct mu_doc_element *pattern, bool by_attributes)
+match_find(const struct mu_doc_element *top, const struct mu_doc_element *pattern,
+           bool by_attributes)
 {
     const struct mu_doc_element *one = top ? mu_doc_walk(top, top) : NULL;
 
@@ -155,7 +146,7 @@ match_find(const struct mu_doc_element *top,
 
 const struct mu_doc_element *
 mu_cib_request_find_to_delete(const struct mu_doc_element *top,
-                      const struct mu_doc_element *pattern)
+                              const struct mu_doc_element *pattern)
 {
     return match_find(top, pattern, true);
 }
@@ -167,7 +158,8 @@ merge_below(const struct work *work, struct mu_doc_element *top)
 {
     const char *id = mu_doc_get(work->input, "id");
 
-    MU_DOC_FOREACH_IN_TREE (one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top)
+    {
         if (mu_doc_is(one, mu_doc_name(work->input)) &&
             mu_text_equal_or_null(mu_doc_get(one, "id"), id)) {
             mu_cib_update_merge(work->doc, one, work->input);
@@ -187,16 +179,14 @@ input_append(const struct work *work, struct mu_doc_element *parent)
 static void
 input_substitute(const struct work *work, const struct mu_doc_element *old)
 {
-    mu_doc_insert_before(mu_doc_edit(work->doc, old),
-                         mu_doc_make_copy(work->doc, work->input));
+    mu_doc_insert_before(mu_doc_edit(work->doc, old), mu_doc_make_copy(work->doc, work->input));
     mu_doc_remove(mu_doc_edit(work->doc, old));
 }
 
 static int
 xpath_delete(const struct work *work, const struct mu_doc_path *found)
 {
-    for (size_t i = 0;
-         i < found->count && (i == 0 || work->request->is_multiple); i++) {
+    for (size_t i = 0; i < found->count && (i == 0 || work->request->is_multiple); i++) {
         if (found->items[i] == mu_doc_root(work->doc)) {
             return -EINVAL;
         }
@@ -213,9 +203,7 @@ xpath_apply(const struct work *work)
     struct mu_doc_element *first;
 
     if (mu_doc_path_find(work->doc, work->scope, work->arena, &found, NULL)) {
-        return kind == MU_CIB_REQUEST_DELETE && !work->request->is_live
-                   ? 0
-                   : -ENXIO;
+        return kind == MU_CIB_REQUEST_DELETE && !work->request->is_live ? 0 : -ENXIO;
     }
     if (kind == MU_CIB_REQUEST_DELETE) {
         return xpath_delete(work, &found);
@@ -233,8 +221,7 @@ xpath_apply(const struct work *work)
         return merge_below(work, first);
     } else if (!mu_doc_parent(first)) {
         mu_doc_set_root(work->doc, mu_doc_make_copy(work->doc, work->input));
-        work->request->touched =
-            mu_cib_request_section(work->doc, "configuration");
+        work->request->touched = mu_cib_request_section(work->doc, "configuration");
     } else if (work->request->is_live) {
         input_substitute(work, first);
     } else {
@@ -285,8 +272,7 @@ create(struct work *work)
     }
     section = section_get(work, is_live);
     is_section = has_name(work->input, work->scope);
-    for (const struct mu_doc_element *one =
-             is_section ? mu_doc_first(work->input) : work->input;
+    for (const struct mu_doc_element *one = is_section ? mu_doc_first(work->input) : work->input;
          one; one = is_section ? mu_doc_next(one) : NULL) {
         const char *name = mu_doc_name(one);
         const char *id = mu_doc_get(one, "id");
@@ -295,8 +281,7 @@ create(struct work *work)
         if (!section) {
             return -EINVAL;
         }
-        if (id ? mu_doc_first_with(section, name, "id", id)
-               : mu_doc_first_named(section, name)) {
+        if (id ? mu_doc_first_with(section, name, "id", id) : mu_doc_first_named(section, name)) {
             return -EEXIST;
         }
         mu_cib_update_merge(work->doc, mu_doc_add(section, name), one);
@@ -307,8 +292,7 @@ create(struct work *work)
 static int
 replace_whole(struct work *work)
 {
-    struct mu_doc_element *root =
-        mu_doc_edit(work->doc, mu_doc_root(work->doc));
+    struct mu_doc_element *root = mu_doc_edit(work->doc, mu_doc_root(work->doc));
     bool is_live = work->request->is_live;
 
     if ((!is_live || mu_doc_get(work->input, "epoch")) &&
@@ -344,8 +328,7 @@ replace(struct work *work)
         work->scope = NULL;
     }
     found = match_find(section_get(work, false), work->input, false);
-    if (!found && work->request->is_live && !work->scope &&
-        section_name(name, false)) {
+    if (!found && work->request->is_live && !work->scope && section_name(name, false)) {
         work->scope = name;
         found = section_get(work, true);
     }
@@ -363,8 +346,7 @@ delete_matches(const struct work *work)
     const struct mu_doc_element *top = section_get(work, false);
     bool is_section = has_name(work->input, work->scope);
 
-    for (const struct mu_doc_element *one =
-             is_section ? mu_doc_first(work->input) : work->input;
+    for (const struct mu_doc_element *one = is_section ? mu_doc_first(work->input) : work->input;
          one; one = is_section ? mu_doc_next(one) : NULL) {
         const struct mu_doc_element *found = mu_cib_request_find_to_delete(top, one);
 
@@ -376,28 +358,22 @@ delete_matches(const struct work *work)
 }
 
 int
-mu_cib_request_patch_check(const struct mu_doc *cib, const struct mu_doc *patch,
-                           bool is_live)
+mu_cib_request_patch_check(const struct mu_doc *cib, const struct mu_doc *patch, bool is_live)
 {
-    const struct mu_doc_element *version =
-        mu_doc_first_named(mu_doc_root(patch), "version");
-    const struct mu_doc_element *source =
-        version ? mu_doc_first_named(version, "source") : NULL;
-    const struct mu_doc_element *target =
-        version ? mu_doc_first_named(version, "target") : NULL;
+    const struct mu_doc_element *version = mu_doc_first_named(mu_doc_root(patch), "version");
+    const struct mu_doc_element *source = version ? mu_doc_first_named(version, "source") : NULL;
+    const struct mu_doc_element *target = version ? mu_doc_first_named(version, "target") : NULL;
     int order;
 
     if (!source || (is_live && !mu_doc_get(source, "epoch"))) {
         return 0;
     }
     /* In a cluster, num_updates moves with every change of the status. */
-    order =
-        mu_cib_update_version_cmp(source, mu_doc_root(cib), is_live ? 2 : 3);
+    order = mu_cib_update_version_cmp(source, mu_doc_root(cib), is_live ? 2 : 3);
     if (order > 0) {
         return -EAGAIN;
     }
-    return order < 0 || (!is_live && target &&
-                         mu_cib_update_version_cmp(target, source, 3) <= 0)
+    return order < 0 || (!is_live && target && mu_cib_update_version_cmp(target, source, 3) <= 0)
                ? -ESTALE
                : 0;
 }
@@ -406,15 +382,12 @@ static int
 patch(const struct work *work)
 {
     const struct mu_doc *input = work->request->input;
-    int rc =
-        mu_cib_request_patch_check(work->doc, input, work->request->is_live);
+    int rc = mu_cib_request_patch_check(work->doc, input, work->request->is_live);
 
-    if (rc == 0 &&
-        !mu_text_equal_or_null(mu_doc_get(work->input, "format"), "2")) {
+    if (rc == 0 && !mu_text_equal_or_null(mu_doc_get(work->input, "format"), "2")) {
         return -EBADMSG;
     }
-    if (rc == 0 &&
-        mu_doc_patch_apply_exact(work->arena, work->doc, input, NULL)) {
+    if (rc == 0 && mu_doc_patch_apply_exact(work->arena, work->doc, input, NULL)) {
         return -EBADMSG;
     }
     return rc;
@@ -423,8 +396,7 @@ patch(const struct work *work)
 static void
 counter_advance(struct mu_doc_element *root, const char *name)
 {
-    mu_cib_update_counter_set(root, name,
-                              mu_cib_update_counter(root, name, 0) + 1);
+    mu_cib_update_counter_set(root, name, mu_cib_update_counter(root, name, 0) + 1);
 }
 
 static void
@@ -451,8 +423,7 @@ upgrade(const struct work *work, struct mu_doc_element *root)
 }
 
 int
-mu_cib_request_apply(struct mu_arena *arena, struct mu_doc *doc,
-                     struct mu_cib_request *request)
+mu_cib_request_apply(struct mu_arena *arena, struct mu_doc *doc, struct mu_cib_request *request)
 {
     struct work work = {arena, doc, request, request->scope,
                         request->input ? mu_doc_root(request->input) : NULL};

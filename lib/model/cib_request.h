@@ -24,7 +24,7 @@ enum mu_cib_request_kind {
 
 struct mu_cib_request {
     enum mu_cib_request_kind kind;
-    const char *scope; /* A section or an XPath; null: the whole CIB. */
+    const char *scope;          /* A section or an XPath; null: the whole CIB. */
     const struct mu_doc *input; /* Or null. */
     bool is_xpath;
     bool allows_create;
@@ -34,8 +34,7 @@ struct mu_cib_request {
     bool is_live;
 
     /* Results. */
-    const struct mu_doc_element
-        *subject; /* The last input that was to be created. */
+    const struct mu_doc_element *subject; /* The last input that was to be created. */
     const struct mu_doc_element *touched; /* Where the input was appended. */
 };
 
@@ -44,27 +43,23 @@ struct mu_doc *mu_cib_request_empty(int64_t epoch);
 
 /* Returns the section 'scope' of 'doc', or null if it is missing. Null, "all"
  * and any name that is not a section stand for the root. */
-const struct mu_doc_element *mu_cib_request_section(const struct mu_doc *doc,
-                                                    const char *scope);
+const struct mu_doc_element *mu_cib_request_section(const struct mu_doc *doc, const char *scope);
 
 /* Returns the element of the CIB in or below 'top' that 'pattern' would delete.
  */
-const struct mu_doc_element *
-mu_cib_request_find_to_delete(const struct mu_doc_element *top,
-                      const struct mu_doc_element *pattern);
+const struct mu_doc_element *mu_cib_request_find_to_delete(const struct mu_doc_element *top,
+                                                           const struct mu_doc_element *pattern);
 
 /* Compares the version of 'cib' with the one that 'patch' was made for. 0,
  * -ESTALE if the patch is too old, -EAGAIN if it is too new. */
-MU_NODISCARD int mu_cib_request_patch_check(const struct mu_doc *cib,
-                                            const struct mu_doc *patch,
+MU_NODISCARD int mu_cib_request_patch_check(const struct mu_doc *cib, const struct mu_doc *patch,
                                             bool is_live);
 
 /* Performs 'request'. 0; -ENXIO if its target is missing; -EEXIST; -EINVAL if
  * the input is missing or does not apply; -ESTALE or -EAGAIN for versions;
  * -EBADMSG if a patch does not fit. After a failure 'doc' may be partly
  * changed. */
-MU_NODISCARD int mu_cib_request_apply(struct mu_arena *arena,
-                                      struct mu_doc *doc,
+MU_NODISCARD int mu_cib_request_apply(struct mu_arena *arena, struct mu_doc *doc,
                                       struct mu_cib_request *request);
 
 #endif /* MU_MODEL_CIB_REQUEST_H */

@@ -10,7 +10,7 @@
 #include "doc/doc_query.h"
 #include "model/names.h"
 
-#define DIGITS  "0123456789"
+#define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 static const struct form {
@@ -86,12 +86,10 @@ mu_cib_schema_version(const char *name)
                                 "pacemaker-4.2")) {
         return MU_CIB_SCHEMA_NEWER;
     }
-    for (int version = MU_CIB_SCHEMA_FIRST; version;
-         version = mu_cib_schema_next(version)) {
+    for (int version = MU_CIB_SCHEMA_FIRST; version; version = mu_cib_schema_next(version)) {
         char known[32];
 
-        mu_text_format(known, sizeof(known), "pacemaker-%d.%d", version / 100,
-                       version % 100);
+        mu_text_format(known, sizeof(known), "pacemaker-%d.%d", version / 100, version % 100);
         if (strcmp(name, known) == 0) {
             return version;
         }
@@ -104,8 +102,7 @@ static struct slice
 slice_take(struct slice *rest, char separator)
 {
     const char *end = memchr(rest->text, separator, rest->length);
-    struct slice head = {rest->text,
-                         end ? (size_t)(end - rest->text) : rest->length};
+    struct slice head = {rest->text, end ? (size_t)(end - rest->text) : rest->length};
     size_t taken = head.length + (end ? 1 : 0);
 
     rest->text += taken;
@@ -149,8 +146,7 @@ type_allows(struct check *check, struct slice type, const char *value,
     bool is_reference = token_equals(check, type, "%REF");
 
     if (is_reference || token_equals(check, type, "%ID")) {
-        *mu_vec_add(check->arena, &check->uses) =
-            (struct use){element, value, is_reference};
+        *mu_vec_add(check->arena, &check->uses) = (struct use){element, value, is_reference};
         return mu_text_is_id(value);
     }
     if (token_equals(check, type, "%BOOL")) {
@@ -160,14 +156,13 @@ type_allows(struct check *check, struct slice type, const char *value,
         return consists_of(value, DIGITS "-");
     }
     if (token_equals(check, type, "%DEVICES")) {
-        return consists_of(value, LETTERS DIGITS "_.-,") && *value != ',' &&
-               !strstr(value, ",,") && value[strlen(value) - 1] != ',';
+        return consists_of(value, LETTERS DIGITS "_.-,") && *value != ',' && !strstr(value, ",,") &&
+               value[strlen(value) - 1] != ',';
     }
     if (token_equals(check, type, "%POSITIVE") && consists_of(digits, "0")) {
         return false;
     }
-    return consists_of(digits, DIGITS) &&
-           (*value != '-' || token_equals(check, type, "%INT"));
+    return consists_of(digits, DIGITS) && (*value != '-' || token_equals(check, type, "%INT"));
 }
 
 static bool
@@ -193,20 +188,19 @@ attributes_count(struct check *check, struct slice alternative,
 
     for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
         if (token_equals(check, name, mu_doc_attribute_name(element, i))) {
-            return value_fits(check, alternative,
-                              mu_doc_attribute_value(element, i), element);
+            return value_fits(check, alternative, mu_doc_attribute_value(element, i), element);
         }
     }
     return 0;
 }
 
 static unsigned
-children_count(struct check *check, struct slice alternative,
-               const struct mu_doc_element *element)
+children_count(struct check *check, struct slice alternative, const struct mu_doc_element *element)
 {
     unsigned count = 0;
 
-    MU_DOC_FOREACH (child, element) {
+    MU_DOC_FOREACH(child, element)
+    {
         count += token_equals(check, alternative, mu_doc_name(child));
     }
     return count;
@@ -214,10 +208,9 @@ children_count(struct check *check, struct slice alternative,
 
 /* Returns whether 'terms' account for exactly 'total' attributes or children. */
 static bool
-terms_fit(struct check *check, const char *terms,
-          const struct mu_doc_element *element, unsigned total,
-          unsigned (*count_of)(struct check *, struct slice,
-                               const struct mu_doc_element *))
+terms_fit(struct check *check, const char *terms, const struct mu_doc_element *element,
+          unsigned total,
+          unsigned (*count_of)(struct check *, struct slice, const struct mu_doc_element *))
 {
     struct slice rest = {terms, strlen(terms)};
 
@@ -250,7 +243,8 @@ has_form(struct check *check, const struct mu_doc_element *element)
     size_t uses_count = check->uses.count;
     unsigned children = 0;
 
-    MU_DOC_FOREACH (child, element) {
+    MU_DOC_FOREACH(child, element)
+    {
         children++;
     }
     while (*form->name && !mu_text_equal(form->name, name)) {
@@ -258,10 +252,9 @@ has_form(struct check *check, const struct mu_doc_element *element)
     }
     for (; mu_text_equal(form->name, name); form++) {
         check->uses.count = uses_count;
-        if (terms_fit(check, form->attributes, element,
-                      mu_doc_attributes_count(element), attributes_count) &&
-            terms_fit(check, form->children, element, children,
-                      children_count)) {
+        if (terms_fit(check, form->attributes, element, mu_doc_attributes_count(element),
+                      attributes_count) &&
+            terms_fit(check, form->children, element, children, children_count)) {
             return true;
         }
     }
@@ -288,34 +281,29 @@ mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version)
     if (mu_doc_is(set, "instance_attributes")) { /* Allowed again in 3.1. */
         return version == MU_CIB_SCHEMA_SUPPORTED &&
                (strcmp(owner, "op") == 0
-                    ? mu_names_is_among(
-                          name, "interval-origin start-delay enabled on-fail "
-                                "record-pending role timeout requires")
+                    ? mu_names_is_among(name, "interval-origin start-delay enabled on-fail "
+                                              "record-pending role timeout requires")
                     : mu_names_is_among(owner, "primitive template") &&
-                          mu_names_is_among(
-                              name, "pcmk_arg_map pcmk_list_cmd pcmk_off_cmd "
-                                    "pcmk_monitor_cmd pcmk_on_cmd "
-                                    "pcmk_reboot_cmd pcmk_status_cmd"));
+                          mu_names_is_among(name, "pcmk_arg_map pcmk_list_cmd pcmk_off_cmd "
+                                                  "pcmk_monitor_cmd pcmk_on_cmd "
+                                                  "pcmk_reboot_cmd pcmk_status_cmd"));
     }
     if (!mu_doc_is(set, "meta_attributes")) {
         return false;
     }
-    return strcmp(owner, "op") == 0
-               ? strcmp(name, "requires") == 0
-               : mu_names_is_among(owner, "primitive template") &&
-                     mu_names_is_among(name, "isolation isolation-host "
-                                             "isolation-instance "
-                                             "isolation-wrapper");
+    return strcmp(owner, "op") == 0 ? strcmp(name, "requires") == 0
+                                    : mu_names_is_among(owner, "primitive template") &&
+                                          mu_names_is_among(name, "isolation isolation-host "
+                                                                  "isolation-instance "
+                                                                  "isolation-wrapper");
 }
 
 static int
-refuse(const struct mu_doc_element *element, const char *reason,
-       struct mu_errbuf *err)
+refuse(const struct mu_doc_element *element, const char *reason, struct mu_errbuf *err)
 {
     const char *id = mu_doc_get(element, "id");
 
-    mu_errbuf_set(err, "%s%s%s: %s", mu_doc_name(element), id ? " " : "",
-                  id ? id : "", reason);
+    mu_errbuf_set(err, "%s%s%s: %s", mu_doc_name(element), id ? " " : "", id ? id : "", reason);
     if (err) {
         err->line = mu_doc_line(element);
     }
@@ -340,17 +328,15 @@ uses_check(const struct check *check, struct mu_errbuf *err)
 
         if (mu_index_find(&ids, use->id) == MU_INDEX_NONE) {
             return refuse(use->element,
-                          mu_text_make(check->arena,
-                                       "no element has the id \"%s\"", use->id),
-                          err);
+                          mu_text_make(check->arena, "no element has the id \"%s\"", use->id), err);
         }
     }
     return 0;
 }
 
 int
-mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
-                    int version, struct mu_errbuf *err)
+mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc, int version,
+                    struct mu_errbuf *err)
 {
     struct check check = {.arena = scratch, .version = version};
     const struct mu_doc_element *root = mu_doc_root(doc);
@@ -362,14 +348,14 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
     if (version == MU_CIB_SCHEMA_UNKNOWN) {
         return refuse(root, "validate-with specifies an unknown schema", err);
     }
-    if (!mu_doc_is(root, "cib") || !has_form(&check, root) ||
-        !mu_doc_is(top, "configuration")) {
+    if (!mu_doc_is(root, "cib") || !has_form(&check, root) || !mu_doc_is(top, "configuration")) {
         return refuse(root,
                       "expected a <cib> element with admin_epoch, epoch and "
                       "num_updates that contains <configuration> and <status>",
                       err);
     }
-    MU_DOC_FOREACH_IN_TREE (one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top)
+    {
         if (!has_form(&check, one)) {
             return refuse(one,
                           "an attribute or child element is missing, unknown "

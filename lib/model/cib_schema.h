@@ -41,9 +41,8 @@ int mu_cib_schema_next(int version);
 bool mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version);
 
 /* Checks 'doc' against 'version'. 0, or -EBADMSG with the first fault. */
-MU_NODISCARD int mu_cib_schema_check(struct mu_arena *scratch,
-                                     const struct mu_doc *doc, int version,
-                                     struct mu_errbuf *err);
+MU_NODISCARD int mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
+                                     int version, struct mu_errbuf *err);
 
 /* Returns the version that a document names. */
 static inline int

@@ -11,8 +11,7 @@
 #define MU_CIB_UPDATE_FEATURE_SET "3.16.1"
 
 /* Sets an attribute. If it exists, "NAME++" and "NAME+=N" add to its value. */
-void mu_cib_update_set(struct mu_doc_element *element, const char *name,
-                       const char *value);
+void mu_cib_update_set(struct mu_doc_element *element, const char *name, const char *value);
 
 /* Resolves every "NAME++" and "NAME+=N" left in 'doc', counting from 0, and
  * removes text between elements. */
@@ -24,14 +23,12 @@ void mu_cib_update_merge(struct mu_doc *doc, struct mu_doc_element *to,
                          const struct mu_doc_element *from);
 
 /* Returns a version counter of a <cib>, or 'fallback' if it has none. */
-int64_t mu_cib_update_counter(const struct mu_doc_element *cib,
-                              const char *name, int64_t fallback);
-void mu_cib_update_counter_set(struct mu_doc_element *cib, const char *name,
-                               int64_t value);
+int64_t mu_cib_update_counter(const struct mu_doc_element *cib, const char *name, int64_t fallback);
+void mu_cib_update_counter_set(struct mu_doc_element *cib, const char *name, int64_t value);
 
 /* Compares the first 'count' of admin_epoch, epoch and num_updates. A missing
  * counter is less than any other. */
-int mu_cib_update_version_cmp(const struct mu_doc_element *a,
-                              const struct mu_doc_element *b, unsigned count);
+int mu_cib_update_version_cmp(const struct mu_doc_element *a, const struct mu_doc_element *b,
+                              unsigned count);
 
 #endif /* MU_MODEL_CIB_UPDATE_H */

@@ -37,8 +37,8 @@ static const struct {
 };
 
 static void
-attribute_copy(struct mu_doc_element *to, const char *name,
-               const struct mu_doc_element *from, const char *old_name)
+attribute_copy(struct mu_doc_element *to, const char *name, const struct mu_doc_element *from,
+               const char *old_name)
 {
     if (mu_doc_get(from, old_name)) {
         mu_doc_set(to, name, mu_doc_get(from, old_name));
@@ -59,9 +59,7 @@ permission_add(const struct upgrade *upgrade, struct mu_doc_element *role,
         attribute_copy(permission, "reference", old, "ref");
     } else if (xpath) {
         mu_doc_set(permission, "xpath",
-                   attribute ? mu_text_make(upgrade->arena, "%s[@%s]", xpath,
-                                            attribute)
-                             : xpath);
+                   attribute ? mu_text_make(upgrade->arena, "%s[@%s]", xpath, attribute) : xpath);
     } else {
         attribute_copy(permission, "object-type", old, "tag");
         attribute_copy(permission, "attribute", old, "attribute");
@@ -69,8 +67,8 @@ permission_add(const struct upgrade *upgrade, struct mu_doc_element *role,
 }
 
 static struct mu_doc_element *
-sibling_add(const struct upgrade *upgrade, struct mu_doc_element *next,
-            const char *name, const char *id)
+sibling_add(const struct upgrade *upgrade, struct mu_doc_element *next, const char *name,
+            const char *id)
 {
     struct mu_doc_element *element = mu_doc_make(upgrade->doc, name);
 
@@ -89,14 +87,15 @@ holder_convert(const struct upgrade *upgrade, struct mu_doc_element *old)
         sibling_add(upgrade, old, is_user ? "acl_target" : "acl_role", id);
     struct mu_doc_element *role = is_user ? NULL : holder;
 
-    MU_DOC_FOREACH (one, old) {
+    MU_DOC_FOREACH(one, old)
+    {
         if (mu_doc_is(one, "role_ref")) {
             attribute_copy(mu_doc_add(holder, "role"), "id", one, "id");
             continue;
         }
         if (!role) {
-            role = sibling_add(upgrade, old, "acl_role",
-                               mu_text_make(upgrade->arena, "auto-%s", id));
+            role =
+                sibling_add(upgrade, old, "acl_role", mu_text_make(upgrade->arena, "auto-%s", id));
             attribute_copy(mu_doc_add(holder, "role"), "id", role, "id");
         }
         permission_add(upgrade, role, one);
@@ -107,12 +106,10 @@ holder_convert(const struct upgrade *upgrade, struct mu_doc_element *old)
 static void
 acls_convert(const struct upgrade *upgrade)
 {
-    struct mu_doc_element *acls =
-        mu_doc_first_named(upgrade->configuration, "acls");
+    struct mu_doc_element *acls = mu_doc_first_named(upgrade->configuration, "acls");
     struct mu_doc_element *next;
 
-    for (struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one;
-         one = next) {
+    for (struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one; one = next) {
         next = mu_doc_next(one);
         holder_convert(upgrade, one);
     }
@@ -120,8 +117,8 @@ acls_convert(const struct upgrade *upgrade)
 
 /* Returns the meta_attributes that the upgrade adds to 'owner'. */
 static struct mu_doc_element *
-set_get(const struct upgrade *upgrade, struct mu_doc_element *owner,
-        const char *stem, const char *suffix)
+set_get(const struct upgrade *upgrade, struct mu_doc_element *owner, const char *stem,
+        const char *suffix)
 {
     return mu_doc_ensure_child(owner, "meta_attributes",
                                mu_text_make(upgrade->arena, NEW_ID "%s%s", stem, suffix));
@@ -130,22 +127,20 @@ set_get(const struct upgrade *upgrade, struct mu_doc_element *owner,
 /* Moves 'pair' into 'set' of 'owner', or into a set of its own if a rule
  * applies to it. A null 'set' is the one called after 'stem'. */
 static void
-pair_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
-          struct mu_doc_element *owner, struct mu_doc_element *set,
-          const char *stem)
+pair_move(const struct upgrade *upgrade, struct mu_doc_element *pair, struct mu_doc_element *owner,
+          struct mu_doc_element *set, const char *stem)
 {
-    const struct mu_doc_element *rule =
-        mu_doc_first_named(mu_doc_parent(pair), "rule");
+    const struct mu_doc_element *rule = mu_doc_first_named(mu_doc_parent(pair), "rule");
 
     if (rule) {
         struct mu_doc_element *copy = mu_doc_make_copy(upgrade->doc, rule);
 
         set = set_get(upgrade, owner, mu_doc_get(pair, "id"), "");
-        MU_DOC_FOREACH_IN_TREE (one, copy) {
+        MU_DOC_FOREACH_IN_TREE(one, copy)
+        {
             if (mu_doc_get(one, "id")) {
                 mu_doc_set(one, "id",
-                           mu_text_make(upgrade->arena, "%s-%s",
-                                        mu_doc_get(set, "id"),
+                           mu_text_make(upgrade->arena, "%s-%s", mu_doc_get(set, "id"),
                                         mu_doc_get(one, "id")));
             }
         }
@@ -155,20 +150,16 @@ pair_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
 }
 
 static void
-default_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
-             const char *kind)
+default_move(const struct upgrade *upgrade, struct mu_doc_element *pair, const char *kind)
 {
     const char *name = mu_text_make(upgrade->arena, "%s_defaults", kind);
-    struct mu_doc_element *section =
-        mu_doc_first_named(upgrade->configuration, name);
-    struct mu_doc_element *later =
-        mu_doc_first_named(upgrade->configuration, "rsc_defaults");
+    struct mu_doc_element *section = mu_doc_first_named(upgrade->configuration, name);
+    struct mu_doc_element *later = mu_doc_first_named(upgrade->configuration, "rsc_defaults");
     struct mu_doc_element *set;
 
     if (!section) {
         section = mu_doc_add(upgrade->configuration, name);
-        if (later && mu_doc_first_with(later, "meta_attributes", "id",
-                                       NEW_ID "-rsc-defaults")) {
+        if (later && mu_doc_first_with(later, "meta_attributes", "id", NEW_ID "-rsc-defaults")) {
             mu_doc_insert_before(later, section);
         }
     }
@@ -176,8 +167,7 @@ default_move(const struct upgrade *upgrade, struct mu_doc_element *pair,
     while (set && (!mu_doc_get(set, "id") || mu_doc_first_named(set, "rule"))) {
         set = mu_doc_next(set);
     }
-    pair_move(upgrade, pair, section, set,
-              mu_text_make(upgrade->arena, "-%s-defaults", kind));
+    pair_move(upgrade, pair, section, set, mu_text_make(upgrade->arena, "-%s-defaults", kind));
 }
 
 static void
@@ -196,8 +186,7 @@ property_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
             continue;
         }
         if (!properties[i].name ||
-            (is_failure &&
-             !mu_text_equal_or_null(mu_doc_get(pair, "value"), "-INFINITY"))) {
+            (is_failure && !mu_text_equal_or_null(mu_doc_get(pair, "value"), "-INFINITY"))) {
             mu_doc_remove(pair);
             return;
         }
@@ -224,24 +213,22 @@ static void
 pair_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
 {
     struct mu_doc_element *set = mu_doc_parent(pair);
-    struct mu_doc_element *op =
-        mu_doc_is(mu_doc_parent(set), "op") ? mu_doc_parent(set) : NULL;
+    struct mu_doc_element *op = mu_doc_is(mu_doc_parent(set), "op") ? mu_doc_parent(set) : NULL;
     const char *name = mu_doc_get(pair, "name");
 
     if (mu_doc_is(set, "cluster_property_set")) {
         property_convert(upgrade, pair);
     } else if (op && strcmp(name, "requires") != 0) {
-        pair_move(
-            upgrade, pair, op, NULL,
-            mu_text_make(upgrade->arena, "%s-meta", mu_doc_get(op, "id")));
+        pair_move(upgrade, pair, op, NULL,
+                  mu_text_make(upgrade->arena, "%s-meta", mu_doc_get(op, "id")));
     } else if (op && requirer_of(op)) {
         pair_move(upgrade, pair, requirer_of(op), NULL, mu_doc_get(set, "id"));
     } else if (op || strcmp(name, "pcmk_arg_map") == 0) {
         mu_doc_remove(pair);
     } else if (mu_doc_is(set, "instance_attributes")) {
-        mu_doc_set(pair, "name",
-                   mu_text_make(upgrade->arena, "%.*saction",
-                                (int)(strlen(name) - strlen("cmd")), name));
+        mu_doc_set(
+            pair, "name",
+            mu_text_make(upgrade->arena, "%.*saction", (int)(strlen(name) - strlen("cmd")), name));
     } else { /* Without its isolation, the resource must not run. */
         mu_doc_set(pair, "name", "target-role");
         mu_doc_set(pair, "value", "Stopped");
@@ -268,12 +255,11 @@ element_convert(const struct upgrade *upgrade, struct mu_doc_element *element)
 
         if (resource) {
             struct mu_doc_element *pair = mu_doc_add(
-                set_get(upgrade, resource, mu_doc_get(resource, "id"), "-meta"),
-                "nvpair");
+                set_get(upgrade, resource, mu_doc_get(resource, "id"), "-meta"), "nvpair");
 
-            mu_doc_set(pair, "id",
-                       mu_text_make(upgrade->arena, NEW_ID "%s-meta-requires",
-                                    mu_doc_get(element, "id")));
+            mu_doc_set(
+                pair, "id",
+                mu_text_make(upgrade->arena, NEW_ID "%s-meta-requires", mu_doc_get(element, "id")));
             mu_doc_set(pair, "name", "requires");
             attribute_copy(pair, "value", element, "requires");
         }
@@ -287,7 +273,8 @@ options_convert(const struct upgrade *upgrade)
     MU_VEC(struct mu_doc_element *) elements = {0};
 
     /* Conversions move elements, so the walk is finished first. */
-    MU_DOC_FOREACH_IN_TREE (one, upgrade->configuration) {
+    MU_DOC_FOREACH_IN_TREE(one, upgrade->configuration)
+    {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
         *mu_vec_add(upgrade->arena, &elements) = one;
     }
@@ -304,15 +291,12 @@ mu_cib_upgrade(struct mu_arena *scratch, struct mu_doc *doc)
     const int first = mu_cib_schema_of(doc);
     int version = first;
 
-    if (first >= MU_CIB_SCHEMA_LATEST ||
-        mu_cib_schema_check(scratch, doc, first, NULL)) {
+    if (first >= MU_CIB_SCHEMA_LATEST || mu_cib_schema_check(scratch, doc, first, NULL)) {
         return false;
     }
-    for (int next = mu_cib_schema_next(first); next;
-         next = mu_cib_schema_next(next)) {
+    for (int next = mu_cib_schema_next(first); next; next = mu_cib_schema_next(next)) {
         if (next % 100 == 0 && mu_cib_schema_check(scratch, doc, next, NULL)) {
-            (next == MU_CIB_SCHEMA_SUPPORTED ? options_convert
-                                             : acls_convert)(&upgrade);
+            (next == MU_CIB_SCHEMA_SUPPORTED ? options_convert : acls_convert)(&upgrade);
             if (mu_cib_schema_check(scratch, doc, next, NULL)) {
                 break;
             }

@@ -48,9 +48,8 @@ mu_config_bundle_replica(const struct mu_config *config, uint32_t bundle, uint32
     return (struct mu_config_replica){
         .container = first,
         .address = resource->bundle->ip_range_start ? first + 1 : MU_CONFIG_NONE,
-        .connection = mu_config_bundle_clone(config, bundle) != MU_CONFIG_NONE
-                          ? first + count - 1
-                          : MU_CONFIG_NONE,
+        .connection = mu_config_bundle_clone(config, bundle) != MU_CONFIG_NONE ? first + count - 1
+                                                                               : MU_CONFIG_NONE,
     };
 }
 

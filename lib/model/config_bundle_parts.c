@@ -28,8 +28,8 @@ struct maker {
     MU_VEC(struct mu_config_resource) parts;
 };
 
-#define BLOCKS(arena, ...)                                                                         \
-    mu_config_blocks_make(arena, (const struct mu_pair[]){__VA_ARGS__},                            \
+#define BLOCKS(arena, ...) \
+    mu_config_blocks_make(arena, (const struct mu_pair[]){__VA_ARGS__}, \
                           sizeof((const struct mu_pair[]){__VA_ARGS__}) / sizeof(struct mu_pair))
 
 static struct mu_config_resource *
@@ -237,20 +237,18 @@ container_add(struct maker *maker, struct launch *launch, const char *id)
     if (!command && maker->has_primitive) {
         command = MU_BUNDLE_RUN_COMMAND;
     }
-    primitive_add(maker, id, bundle->runtime)->params =
-        BLOCKS(maker->arena, {"image", bundle->image}, {"allow_pull", "true"},
-               {"force_kill", "false"}, {"reuse", "false"}, {"run_opts", options},
-               {"mount_points", directories ? directories : ""}, {"run_cmd", command},
-               {"monitor_cmd", "/bin/true"});
+    primitive_add(maker, id, bundle->runtime)->params = BLOCKS(
+        maker->arena, {"image", bundle->image}, {"allow_pull", "true"}, {"force_kill", "false"},
+        {"reuse", "false"}, {"run_opts", options}, {"mount_points", directories ? directories : ""},
+        {"run_cmd", command}, {"monitor_cmd", "/bin/true"});
 }
 
 static void
 address_add(struct maker *maker, const char *address)
 {
     const struct mu_config_bundle *bundle = maker->bundle;
-    char *id = mu_arena_strdup(maker->arena,
-                               mu_text_make(maker->reader->scratch, "%s-ip-%s", maker->id,
-                                            address));
+    char *id = mu_arena_strdup(
+        maker->arena, mu_text_make(maker->reader->scratch, "%s-ip-%s", maker->id, address));
 
     for (char *colon = strchr(id, ':'); colon; colon = strchr(colon, ':')) {
         *colon = '.'; /* A colon would introduce the number of an instance. */
@@ -296,11 +294,11 @@ clone_add(struct maker *maker)
     const char *per_host = mu_text_make(arena, "%d", (int)bundle->replicas_per_host);
     const char *promoted = mu_text_make(arena, "%d", (int)bundle->promoted_max);
 
-    part_add(maker, MU_RESOURCE_CLONE, id)->meta = BLOCKS(
-        arena, {"ordered", "true"}, {"clone-max", replicas}, {"clone-node-max", per_host},
-        {"globally-unique", bundle->replicas_per_host > 1 ? "true" : "false"},
-        {"promotable", is_promotable ? "true" : NULL},
-        {"promoted-max", is_promotable ? promoted : NULL});
+    part_add(maker, MU_RESOURCE_CLONE, id)->meta =
+        BLOCKS(arena, {"ordered", "true"}, {"clone-max", replicas}, {"clone-node-max", per_host},
+               {"globally-unique", bundle->replicas_per_host > 1 ? "true" : "false"},
+               {"promotable", is_promotable ? "true" : NULL},
+               {"promoted-max", is_promotable ? promoted : NULL});
 }
 
 /* Returns why the bundle cannot have replicas, with the remedy; or null. */

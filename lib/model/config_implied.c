@@ -174,11 +174,10 @@ node_add(struct implied *implied, uint32_t index)
     struct mu_config_node *node;
 
     if (is_cloned(implied, index) || is_member(reader, connection->id)) {
-        mu_config_reader_warn(reader, element_of(implied, index),
-                              "this connection is never started: %s",
-                              is_cloned(implied, index)
-                                  ? "it cannot be cloned; create one for each remote node"
-                                  : "a cluster node has its name; rename the resource");
+        mu_config_reader_warn(
+            reader, element_of(implied, index), "this connection is never started: %s",
+            is_cloned(implied, index) ? "it cannot be cloned; create one for each remote node"
+                                      : "a cluster node has its name; rename the resource");
         return;
     }
     if (mu_index_add(names, connection->id, (uint32_t)reader->nodes.count)) {

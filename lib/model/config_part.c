@@ -41,8 +41,7 @@ is_mentioned(struct mu_span text, const char *id)
         if (!at) {
             return false;
         }
-        if (at > text.data && is_quote(at[-1]) && at + length < end &&
-            is_quote(at[length])) {
+        if (at > text.data && is_quote(at[-1]) && at + length < end && is_quote(at[length])) {
             return true;
         }
         text = (struct mu_span){at + 1, (size_t)(end - at) - 1};
@@ -52,15 +51,16 @@ is_mentioned(struct mu_span text, const char *id)
 /* Returns whether 'text' mentions an id that is in 'doc' and not in 'other', or there are too many
  * to check. */
 static bool
-has_mentioned(struct mu_arena *arena, const struct mu_doc *doc,
-              const struct mu_doc *other, struct mu_span text)
+has_mentioned(struct mu_arena *arena, const struct mu_doc *doc, const struct mu_doc *other,
+              struct mu_span text)
 {
     const struct mu_doc_element *top = mu_doc_root(other);
     struct mu_index known;
     unsigned count = 0;
 
     mu_index_init(&known, arena);
-    MU_DOC_FOREACH_IN_TREE (at, top) {
+    MU_DOC_FOREACH_IN_TREE(at, top)
+    {
         const char *id = mu_doc_get(at, "id");
 
         if (id) {
@@ -68,7 +68,8 @@ has_mentioned(struct mu_arena *arena, const struct mu_doc *doc,
         }
     }
     top = mu_doc_root(doc);
-    MU_DOC_FOREACH_IN_TREE (at, top) {
+    MU_DOC_FOREACH_IN_TREE(at, top)
+    {
         const char *id = mu_doc_get(at, "id");
 
         if (id && mu_index_find(&known, id) == MU_INDEX_NONE &&
@@ -88,7 +89,8 @@ objects_count(const struct mu_doc *doc)
     const struct mu_doc_element *section = mu_doc_first(root);
     uint32_t count = 0;
 
-    MU_DOC_FOREACH_IN_TREE (at, root) {
+    MU_DOC_FOREACH_IN_TREE(at, root)
+    {
         if (mu_doc_is(at, "rule")) {
             return 0;
         }
@@ -107,39 +109,33 @@ is_self_contained(const struct mu_config_resource *resource)
 /* Returns whether others see the same resource in both, which is 'first' places
  * further in 'config'. */
 static bool
-is_same_resource(const struct mu_config_resource *former,
-              const struct mu_config_resource *resource, uint32_t first)
+is_same_resource(const struct mu_config_resource *former, const struct mu_config_resource *resource,
+                 uint32_t first)
 {
-    uint32_t parent = resource->parent == MU_CONFIG_NONE
-                          ? MU_CONFIG_NONE
-                          : resource->parent + first;
+    uint32_t parent =
+        resource->parent == MU_CONFIG_NONE ? MU_CONFIG_NONE : resource->parent + first;
 
     /* Connections and containers are tied to nodes and resources outside the part. */
     return is_self_contained(former) && is_self_contained(resource) &&
-           strcmp(former->id, resource->id) == 0 &&
-           former->kind == resource->kind &&
-           former->agent_class == resource->agent_class &&
-           former->parent == parent &&
+           strcmp(former->id, resource->id) == 0 && former->kind == resource->kind &&
+           former->agent_class == resource->agent_class && former->parent == parent &&
            former->children_count == resource->children_count;
 }
 
 /* Finds the place of what was read of a part that has 'count' objects. */
 static bool
-position_find(const struct mu_config *config, const struct mu_config *part,
-           uint32_t count, uint32_t *ret_first)
+position_find(const struct mu_config *config, const struct mu_config *part, uint32_t count,
+              uint32_t *ret_first)
 {
-    uint32_t first =
-        part->resources_count > 0
-            ? mu_config_find_resource(config, part->resources[0].id)
-            : MU_CONFIG_NONE;
+    uint32_t first = part->resources_count > 0
+                         ? mu_config_find_resource(config, part->resources[0].id)
+                         : MU_CONFIG_NONE;
 
-    if (first == MU_CONFIG_NONE ||
-        part->resources_count > config->resources_count - first) {
+    if (first == MU_CONFIG_NONE || part->resources_count > config->resources_count - first) {
         return false;
     }
     for (uint32_t i = 0; i < part->resources_count; i++) {
-        if (!is_same_resource(&config->resources[first + i], &part->resources[i],
-                           first)) {
+        if (!is_same_resource(&config->resources[first + i], &part->resources[i], first)) {
             return false;
         }
         count -= part->resources[i].parent == MU_CONFIG_NONE ? 1 : 0;
@@ -149,8 +145,8 @@ position_find(const struct mu_config *config, const struct mu_config *part,
 }
 
 static bool
-part_validate(struct mu_arena *arena, const struct mu_config *config,
-           const struct mu_doc *doc, uint32_t *ret_first)
+part_validate(struct mu_arena *arena, const struct mu_config *config, const struct mu_doc *doc,
+              uint32_t *ret_first)
 {
     const struct mu_config *part;
 
@@ -160,9 +156,8 @@ part_validate(struct mu_arena *arena, const struct mu_config *config,
 }
 
 bool
-mu_config_part_find(struct mu_arena *arena, const struct mu_config *config,
-                    struct mu_span before, struct mu_span after,
-                    struct mu_config_part *ret_part)
+mu_config_part_find(struct mu_arena *arena, const struct mu_config *config, struct mu_span before,
+                    struct mu_span after, struct mu_config_part *ret_part)
 {
     struct mu_span old_part = before;
     struct mu_span part = after;
@@ -171,17 +166,15 @@ mu_config_part_find(struct mu_arena *arena, const struct mu_config *config,
     bool is_found;
 
     /* Warnings and faults name lines, which may be others now. */
-    if (config->warnings_count > 0 || config->faults_count > 0 ||
-        config->has_references || after.size > TEXT_SIZE_MAX) {
+    if (config->warnings_count > 0 || config->faults_count > 0 || config->has_references ||
+        after.size > TEXT_SIZE_MAX) {
         return false;
     }
     mu_doc_cut(arena, &old_part, &part);
-    if (part.data == after.data ||
-        old_part.size + part.size > after.size / SHARE_MAX) {
+    if (part.data == after.data || old_part.size + part.size > after.size / SHARE_MAX) {
         return false;
     }
-    is_found = mu_doc_parse(old_part, &old_doc, NULL) == 0 &&
-               mu_doc_parse(part, &doc, NULL) == 0 &&
+    is_found = mu_doc_parse(old_part, &old_doc, NULL) == 0 && mu_doc_parse(part, &doc, NULL) == 0 &&
                mu_doc_is(mu_doc_root(doc), "configuration") &&
                objects_count(old_doc) == objects_count(doc) &&
                part_validate(arena, config, doc, &ret_part->first) &&
@@ -214,9 +207,7 @@ mu_config_part_take(struct mu_arena *arena, const struct mu_config *config,
         struct mu_config_resource *resource = &resources[part->first + i];
 
         *resource = read->resources[i];
-        resource->parent +=
-            resource->parent == MU_CONFIG_NONE ? 0 : part->first;
-        resource->first_child +=
-            resource->first_child == MU_CONFIG_NONE ? 0 : part->first;
+        resource->parent += resource->parent == MU_CONFIG_NONE ? 0 : part->first;
+        resource->first_child += resource->first_child == MU_CONFIG_NONE ? 0 : part->first;
     }
 }

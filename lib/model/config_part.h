@@ -20,10 +20,8 @@ struct mu_config_part {
 
 /* Finds what has changed between 'before', from which 'config' was read, and
  * 'after'. Texts of the part are on 'arena'. False: the whole is to be read. */
-MU_NODISCARD bool mu_config_part_find(struct mu_arena *arena,
-                                      const struct mu_config *config,
-                                      struct mu_span before,
-                                      struct mu_span after,
+MU_NODISCARD bool mu_config_part_find(struct mu_arena *arena, const struct mu_config *config,
+                                      struct mu_span before, struct mu_span after,
                                       struct mu_config_part *ret_part);
 
 /* Applies a part to the 'config' that it was found for, which is on 'arena'. This is the only

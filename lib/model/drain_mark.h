@@ -8,7 +8,8 @@
 #include "model/params.h"
 
 /* A drain, a live drill or a cluster update has displaced a promoted role, which can return at any
- * later time. The name ends with the ID of the primitive; the value is the node that had the role. */
+ * later time. The name ends with the ID of the primitive; the value is the node that had the role.
+ */
 #define MU_DRAIN_MARK "#drained-"
 
 /* An instance was demoted and has not stopped since. A probe erases that from the history. */

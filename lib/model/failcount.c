@@ -8,11 +8,10 @@
 #include "base/value.h"
 
 #define COUNT "fail-count-"
-#define LAST  "last-failure-"
+#define LAST "last-failure-"
 
 static const char *
-name_make(struct mu_arena *arena, const char *prefix,
-          const struct mu_op *op)
+name_make(struct mu_arena *arena, const char *prefix, const struct mu_op *op)
 {
     return mu_text_make(arena, "%s%s#%s_%lld", prefix, op->resource, op->name,
                         (long long)op->interval_ms);
@@ -36,18 +35,16 @@ mu_failcount_read(const char *name, struct mu_failcount_key *ret_key)
         return false;
     }
     hash = strrchr(resource, '#');
-    *ret_key = (struct mu_failcount_key){
-        .is_time = is_time,
-        .resource = resource,
-        .resource_length = hash ? (size_t)(hash - resource) : strlen(resource),
-        .op = hash ? hash + 1 : NULL,
-        .interval_ms = -1};
+    *ret_key = (struct mu_failcount_key){.is_time = is_time,
+                                         .resource = resource,
+                                         .resource_length =
+                                             hash ? (size_t)(hash - resource) : strlen(resource),
+                                         .op = hash ? hash + 1 : NULL,
+                                         .interval_ms = -1};
     if (hash) {
         interval = strrchr(hash, '_');
-        ret_key->op_length =
-            interval ? (size_t)(interval - hash - 1) : strlen(hash + 1);
-        if (interval &&
-            mu_text_parse_int64(interval + 1, &ret_key->interval_ms) < 0) {
+        ret_key->op_length = interval ? (size_t)(interval - hash - 1) : strlen(hash + 1);
+        if (interval && mu_text_parse_int64(interval + 1, &ret_key->interval_ms) < 0) {
             ret_key->interval_ms = -1;
         }
     }
@@ -61,11 +58,9 @@ text_equals(const char *text, size_t length, const char *wanted)
 }
 
 bool
-mu_failcount_is_of(const struct mu_failcount_key *key,
-                   const struct mu_op *op)
+mu_failcount_is_of(const struct mu_failcount_key *key, const struct mu_op *op)
 {
-    return key->op &&
-           text_equals(key->resource, key->resource_length, op->resource) &&
+    return key->op && text_equals(key->resource, key->resource_length, op->resource) &&
            (!op->name || text_equals(key->op, key->op_length, op->name)) &&
            (op->interval_ms < 0 || op->interval_ms == key->interval_ms);
 }
@@ -79,15 +74,13 @@ is_counted(const struct mu_failcount_failure *failure, bool *ret_is_fatal)
     bool is_stop = strcmp(name, "stop") == 0;
 
     *ret_is_fatal = is_stop || (is_start && failure->is_start_fatal);
-    return is_start || is_stop || failure->op.interval_ms > 0 ||
-           strcmp(name, "promote") == 0 || strcmp(name, "demote") == 0 ||
-           strcmp(name, "asyncmon") == 0;
+    return is_start || is_stop || failure->op.interval_ms > 0 || strcmp(name, "promote") == 0 ||
+           strcmp(name, "demote") == 0 || strcmp(name, "asyncmon") == 0;
 }
 
 bool
 mu_failcount_add(struct mu_arena *arena, const struct mu_pair *attributes,
-                 uint32_t attributes_count,
-                 const struct mu_failcount_failure *failure,
+                 uint32_t attributes_count, const struct mu_failcount_failure *failure,
                  struct mu_pair ret_pairs[2])
 {
     bool is_fatal;
@@ -102,7 +95,6 @@ mu_failcount_add(struct mu_arena *arena, const struct mu_pair *attributes,
     ret_pairs[0].value = is_fatal || count >= MU_SCORE_INFINITY - 1
                              ? "INFINITY"
                              : mu_text_make(arena, "%d", (int)count + 1);
-    ret_pairs[1].value =
-        mu_text_make(arena, "%lld", (long long)(failure->now_ms / 1000));
+    ret_pairs[1].value = mu_text_make(arena, "%lld", (long long)(failure->now_ms / 1000));
     return true;
 }

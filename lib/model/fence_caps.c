@@ -37,8 +37,7 @@ action_read(const struct mu_doc_element *element, struct mu_fence_caps *caps)
 }
 
 int
-mu_fence_caps_read(struct mu_span metadata, struct mu_fence_caps *ret_caps,
-                struct mu_errbuf *err)
+mu_fence_caps_read(struct mu_span metadata, struct mu_fence_caps *ret_caps, struct mu_errbuf *err)
 {
     const struct mu_doc_element *root;
     struct mu_fence_caps caps = {0};
@@ -49,7 +48,8 @@ mu_fence_caps_read(struct mu_span metadata, struct mu_fence_caps *ret_caps,
         return rc;
     }
     root = mu_doc_root(doc);
-    MU_DOC_FOREACH_IN_TREE (at, root) {
+    MU_DOC_FOREACH_IN_TREE(at, root)
+    {
         const char *name = mu_doc_get(at, "name");
 
         if (mu_doc_is(at, "action")) {
@@ -92,8 +92,7 @@ mapped_action(const struct mu_call_request *request, const char *name)
     if (!plain || !*plain || strcmp(plain, "reboot") == 0) {
         return NULL;
     }
-    return strcmp(name, "reboot") == 0 ||
-                   (strcmp(name, "off") == 0 && strcmp(plain, "off") != 0)
+    return strcmp(name, "reboot") == 0 || (strcmp(name, "off") == 0 && strcmp(plain, "off") != 0)
                ? plain
                : NULL;
 }
@@ -101,9 +100,9 @@ mapped_action(const struct mu_call_request *request, const char *name)
 bool
 mu_fence_caps_is_harmless_action(const char *action)
 {
-    static const char *const words[] = {
-        "status", "monitor", "list",         "list-status", "metadata",
-        "on",     "manpage", "validate-all", "meta-data",   "help"};
+    static const char *const words[] = {"status",    "monitor", "list",    "list-status",
+                                        "metadata",  "on",      "manpage", "validate-all",
+                                        "meta-data", "help"};
 
     return MU_ANY(word, words, MU_COUNT(words), mu_text_casecmp(action, *word) == 0);
 }
@@ -115,13 +114,11 @@ supports_action(const struct mu_fence_caps *caps, uint32_t action)
 }
 
 static struct mu_call
-call_make(const struct mu_call_request *request, enum mu_call_purpose purpose,
-          const char *name)
+call_make(const struct mu_call_request *request, enum mu_call_purpose purpose, const char *name)
 {
     const char *mapped = mapped_action(request, name);
 
-    return (struct mu_call){
-        .purpose = purpose, .name = name, .action = mapped ? mapped : name};
+    return (struct mu_call){.purpose = purpose, .name = name, .action = mapped ? mapped : name};
 }
 
 /* Returns whether the parameters specify a port. The device then fences only one machine, and needs
@@ -129,8 +126,7 @@ call_make(const struct mu_call_request *request, enum mu_call_purpose purpose,
 static bool
 is_port_fixed(const struct mu_call_request *request)
 {
-    const char *const names[] = {param_of(request, "pcmk_host_argument"), "plug",
-                                 "port"};
+    const char *const names[] = {param_of(request, "pcmk_host_argument"), "plug", "port"};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         const char *port = names[i] ? param_of(request, names[i]) : NULL;
@@ -164,10 +160,9 @@ check_add(const struct mu_fence_caps *caps, const struct mu_call_request *reques
         calls[0] = call_make(request, MU_CALL_STATUS, "status");
         return 1;
     }
-    if (is_list || (!check && caps->takes_port &&
-                    (caps->actions & MU_FENCE_CAPS_LIST) != 0 &&
-                    !param_of(request, "pcmk_host_list") &&
-                    !param_of(request, "pcmk_host_map") && !is_port_fixed(request))) {
+    if (is_list || (!check && caps->takes_port && (caps->actions & MU_FENCE_CAPS_LIST) != 0 &&
+                    !param_of(request, "pcmk_host_list") && !param_of(request, "pcmk_host_map") &&
+                    !is_port_fixed(request))) {
         calls[0] = call_make(request, MU_CALL_LIST, "list");
         calls[0].may_fail = !is_list;
         return 1;
@@ -178,7 +173,7 @@ check_add(const struct mu_fence_caps *caps, const struct mu_call_request *reques
 /* Adds the calls that fence or unfence a node. */
 static int
 power_calls_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
-          struct mu_call *calls, struct mu_errbuf *err)
+                struct mu_call *calls, struct mu_errbuf *err)
 {
     bool is_reboot = strcmp(request->op_name, "reboot") == 0;
     int count = 1;
@@ -216,12 +211,11 @@ power_calls_add(const struct mu_fence_caps *caps, const struct mu_call_request *
  * might still be running. */
 static int
 power_on_call_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
-       struct mu_call *calls, struct mu_errbuf *err)
+                  struct mu_call *calls, struct mu_errbuf *err)
 {
     int count;
 
-    if (request->is_return &&
-        (caps->is_automatic || !supports_action(caps, MU_FENCE_CAPS_ON))) {
+    if (request->is_return && (caps->is_automatic || !supports_action(caps, MU_FENCE_CAPS_ON))) {
         return 0;
     }
     if (!supports_action(caps, MU_FENCE_CAPS_ON)) {
@@ -245,7 +239,7 @@ power_on_call_add(const struct mu_fence_caps *caps, const struct mu_call_request
 /* Harmless, and as near to the deed as can be. */
 static int
 status_call_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
-         struct mu_call *calls, struct mu_errbuf *err)
+                struct mu_call *calls, struct mu_errbuf *err)
 {
     int count = check_add(caps, request, calls, err);
 
@@ -255,17 +249,14 @@ status_call_add(const struct mu_fence_caps *caps, const struct mu_call_request *
     if (count == 1 && calls[0].purpose == MU_CALL_STATUS) {
         count = 0; /* Once is enough. */
     }
-    calls[count] =
-        call_make(request, MU_CALL_ACT,
-                  (caps->actions & MU_FENCE_CAPS_STATUS) != 0 ? "status"
-                                                              : "monitor");
+    calls[count] = call_make(request, MU_CALL_ACT,
+                             (caps->actions & MU_FENCE_CAPS_STATUS) != 0 ? "status" : "monitor");
     return count + 1;
 }
 
 int
-mu_fence_caps_plan_calls(const struct mu_fence_caps *caps,
-                 const struct mu_call_request *request,
-                 struct mu_call calls[MU_CALLS_MAX], struct mu_errbuf *err)
+mu_fence_caps_plan_calls(const struct mu_fence_caps *caps, const struct mu_call_request *request,
+                         struct mu_call calls[MU_CALLS_MAX], struct mu_errbuf *err)
 {
     const char *name = request->op_name;
     int checks;
@@ -305,8 +296,7 @@ token_trim(const char *start, const char *end)
     while (end > start && is_space(end[-1])) {
         end--;
     }
-    return (struct mu_span){(const unsigned char *)start,
-                            (size_t)(end - start)};
+    return (struct mu_span){(const unsigned char *)start, (size_t)(end - start)};
 }
 
 static bool
@@ -324,8 +314,7 @@ token_equals(struct mu_span word, const char *name)
 
 /* Takes the first line from 'answer': a plug, and behind a comma its name. */
 static bool
-line_take(struct mu_span *answer, struct mu_span *ret_plug,
-          struct mu_span *ret_alias)
+line_take(struct mu_span *answer, struct mu_span *ret_plug, struct mu_span *ret_alias)
 {
     const char *start = (const char *)answer->data;
     const char *end;
@@ -355,13 +344,11 @@ is_no_list_notice(struct mu_span plug)
     static const char notice[] = "NOTICE:";
 
     return token_equals(plug, "N/A") ||
-           (plug.size >= strlen(notice) &&
-            memcmp(plug.data, notice, strlen(notice)) == 0);
+           (plug.size >= strlen(notice) && memcmp(plug.data, notice, strlen(notice)) == 0);
 }
 
 int
-mu_fence_caps_find_plug(struct mu_span answer, const char *node, char *plug,
-                     size_t plug_size)
+mu_fence_caps_find_plug(struct mu_span answer, const char *node, char *plug, size_t plug_size)
 {
     struct mu_span found = {NULL, 0};
     struct mu_span id;
@@ -374,8 +361,7 @@ mu_fence_caps_find_plug(struct mu_span answer, const char *node, char *plug,
         }
         is_list = true;
         if (token_equals(id, node)) {
-            found =
-                id; /* A plug of that name is meant, whatever is called so. */
+            found = id; /* A plug of that name is meant, whatever is called so. */
             break;
         }
         if (token_equals(alias, node)) {
@@ -388,8 +374,7 @@ mu_fence_caps_find_plug(struct mu_span answer, const char *node, char *plug,
     if (!found.data) {
         return is_list ? -ENOENT : -ENODATA;
     }
-    return mu_text_format(plug, plug_size, "%.*s", (int)found.size,
-                          (const char *)found.data)
+    return mu_text_format(plug, plug_size, "%.*s", (int)found.size, (const char *)found.data)
                ? 0
                : -ENODATA;
 }

@@ -46,7 +46,7 @@ enum mu_call_purpose {
 
 struct mu_call {
     enum mu_call_purpose purpose;
-    const char *name; /* The NAME in the device's pcmk_NAME_... parameters. */
+    const char *name;   /* The NAME in the device's pcmk_NAME_... parameters. */
     const char *action; /* The action passed to the agent. */
     bool may_fail;      /* Then the next one decides. */
 };
@@ -64,17 +64,16 @@ struct mu_call_request {
 };
 
 /* Parses an agent's metadata. Returns 0, or negative errno with a message if it is invalid. */
-MU_NODISCARD int mu_fence_caps_read(struct mu_span metadata,
-                                 struct mu_fence_caps *ret_caps,
-                                 struct mu_errbuf *err);
+MU_NODISCARD int mu_fence_caps_read(struct mu_span metadata, struct mu_fence_caps *ret_caps,
+                                    struct mu_errbuf *err);
 
 /* Returns how many calls make up the operation, in turn; 0 when there is
  * nothing to do. -ENOTSUP with a message when the agent cannot do it. Names
  * and actions are constants, or borrowed from the parameters. */
 MU_NODISCARD int mu_fence_caps_plan_calls(const struct mu_fence_caps *caps,
-                                  const struct mu_call_request *request,
-                                  struct mu_call calls[MU_CALLS_MAX],
-                                  struct mu_errbuf *err);
+                                          const struct mu_call_request *request,
+                                          struct mu_call calls[MU_CALLS_MAX],
+                                          struct mu_errbuf *err);
 
 /* Returns whether 'action' is a standard agent action that fences nothing. */
 bool mu_fence_caps_is_harmless_action(const char *action);
@@ -82,7 +81,7 @@ bool mu_fence_caps_is_harmless_action(const char *action);
 /* Finds 'node' in the output of "list", where each line has a plug and its alias, and copies the
  * plug to 'plug'. Returns 0; -ENOENT if it is not listed; -ENOTUNIQ if several plugs have the name,
  * so that one might not suffice; -ENODATA if the output is not a list. */
-MU_NODISCARD int mu_fence_caps_find_plug(struct mu_span answer, const char *node,
-                                      char *plug, size_t plug_size);
+MU_NODISCARD int mu_fence_caps_find_plug(struct mu_span answer, const char *node, char *plug,
+                                         size_t plug_size);
 
 #endif /* MU_MODEL_FENCE_CAPS_H */

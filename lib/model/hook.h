@@ -14,7 +14,7 @@
     "install muster-pacemaker-compat on each node, or run \"make install-names\" there"
 
 struct mu_hook {
-    const char *types;   /* The agents that manage the software, separated by spaces. */
+    const char *types; /* The agents that manage the software, separated by spaces. */
     const char *caller;
     const char *command; /* In MU_HOOK_DIRECTORY. */
     const char *harm;    /* The consequence of a failed call. */

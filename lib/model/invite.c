@@ -20,8 +20,7 @@ checksum_of(const unsigned char values[MU_INVITE_RANDOM_SIZE])
 }
 
 void
-mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE],
-                char ret_code[MU_INVITE_SIZE])
+mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE], char ret_code[MU_INVITE_SIZE])
 {
     unsigned char values[MU_INVITE_RANDOM_SIZE];
     unsigned at = 0;
@@ -72,8 +71,7 @@ mu_invite_read(const char *text, char ret_code[MU_INVITE_SIZE])
         }
         values[count++] = (unsigned char)value;
     }
-    if (count != sizeof(values) ||
-        values[MU_INVITE_RANDOM_SIZE] != checksum_of(values)) {
+    if (count != sizeof(values) || values[MU_INVITE_RANDOM_SIZE] != checksum_of(values)) {
         return -EINVAL;
     }
     mu_invite_write(values, ret_code);

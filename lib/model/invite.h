@@ -21,7 +21,6 @@ void mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE],
 
 /* Reads a code as a user typed it; '*ret_code' is as mu_invite_write() made it. 0, or -EINVAL when
  * it is malformed. */
-MU_NODISCARD int mu_invite_read(const char *text,
-                                char ret_code[MU_INVITE_SIZE]);
+MU_NODISCARD int mu_invite_read(const char *text, char ret_code[MU_INVITE_SIZE]);
 
 #endif /* MU_MODEL_INVITE_H */

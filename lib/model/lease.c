@@ -12,8 +12,8 @@
 #include "model/witness.h"
 
 static const char *const state_names[] = {
-    [MU_LEASE_UNKNOWN] = "unknown",   [MU_LEASE_UNARMED] = "unarmed",
-    [MU_LEASE_LAPSED] = "no-lease",   [MU_LEASE_DEGRADED] = "degraded",
+    [MU_LEASE_UNKNOWN] = "unknown", [MU_LEASE_UNARMED] = "unarmed",
+    [MU_LEASE_LAPSED] = "no-lease", [MU_LEASE_DEGRADED] = "degraded",
     [MU_LEASE_ARMED] = "armed",
 };
 
@@ -145,7 +145,7 @@ mu_lease_validate_property(struct mu_arena *arena, const char *name, const char 
 
 const char *
 mu_lease_validate_change(struct mu_arena *arena, const struct mu_config *config,
-                      const struct mu_config *former)
+                         const struct mu_config *former)
 {
     for (uint32_t i = 0; i < config->properties.count; i++) {
         const struct mu_config_block *block = &config->properties.blocks[i];
@@ -155,9 +155,8 @@ mu_lease_validate_change(struct mu_arena *arena, const struct mu_config *config,
             const char *fault =
                 pair->value ? mu_lease_validate_property(arena, pair->name, pair->value) : NULL;
 
-            if (fault &&
-                !(former &&
-                  mu_text_equal_or_null(mu_config_option(former, pair->name), pair->value))) {
+            if (fault && !(former && mu_text_equal_or_null(mu_config_option(former, pair->name),
+                                                           pair->value))) {
                 return mu_text_make(arena, "%s=%.80s %s", pair->name, pair->value, fault);
             }
         }
@@ -167,7 +166,7 @@ mu_lease_validate_change(struct mu_arena *arena, const struct mu_config *config,
 
 bool
 mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_context *context,
-               const char *target, uint32_t *ret_device)
+                       const char *target, uint32_t *ret_device)
 {
     const struct mu_lease_policy policy =
         mu_lease_read_policy(arena, context->config, context->now_ms);
@@ -275,16 +274,16 @@ mu_lease_read_status(const struct mu_status_node *node)
 {
     const char *text = attribute_get(node, MU_LEASE_ATTRIBUTE);
     size_t length = strcspn(text, " ");
-    struct mu_lease_status status = {
-        .problem = attribute_get(node, MU_LEASE_ATTRIBUTE_PROBLEM),
-        .missing = attribute_get(node, MU_LEASE_ATTRIBUTE_MISSING),
-        .silent_links = attribute_get(node, MU_LEASE_ATTRIBUTE_LINKS),
-        .disks = attribute_get(node, MU_LEASE_ATTRIBUTE_DISKS),
-        .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
-        .timing = attribute_get(node, MU_LEASE_ATTRIBUTE_TIMING),
-        .last_reset = attribute_get(node, MU_LEASE_ATTRIBUTE_RESET),
-        .is_left_to_sbd = *attribute_get(node, MU_LEASE_ATTRIBUTE_SBD) != '\0',
-        .last_test = attribute_get(node, MU_LEASE_ATTRIBUTE_TEST)};
+    struct mu_lease_status status = {.problem = attribute_get(node, MU_LEASE_ATTRIBUTE_PROBLEM),
+                                     .missing = attribute_get(node, MU_LEASE_ATTRIBUTE_MISSING),
+                                     .silent_links = attribute_get(node, MU_LEASE_ATTRIBUTE_LINKS),
+                                     .disks = attribute_get(node, MU_LEASE_ATTRIBUTE_DISKS),
+                                     .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
+                                     .timing = attribute_get(node, MU_LEASE_ATTRIBUTE_TIMING),
+                                     .last_reset = attribute_get(node, MU_LEASE_ATTRIBUTE_RESET),
+                                     .is_left_to_sbd =
+                                         *attribute_get(node, MU_LEASE_ATTRIBUTE_SBD) != '\0',
+                                     .last_test = attribute_get(node, MU_LEASE_ATTRIBUTE_TEST)};
 
     for (unsigned i = 0; i <= MU_LEASE_ARMED; i++) {
         if (strlen(state_names[i]) == length && strncmp(text, state_names[i], length) == 0) {

@@ -32,18 +32,18 @@
 enum { MU_LEASE_DISKS_MAX = 3 };
 
 struct mu_lease_policy {
-    bool is_on;          /* Fencing is enabled, and a property or a device asks for leases. */
-    int64_t outage_ms;   /* self-fencing-outage; 0: the default. */
-    int64_t least_ms;    /* fencing-watchdog-timeout; -1: twice SBD_WATCHDOG_TIMEOUT; 0: none. */
-    const char *witness; /* self-fencing-witness, "ADDRESS[:PORT]"; or null. */
+    bool is_on;           /* Fencing is enabled, and a property or a device asks for leases. */
+    int64_t outage_ms;    /* self-fencing-outage; 0: the default. */
+    int64_t least_ms;     /* fencing-watchdog-timeout; -1: twice SBD_WATCHDOG_TIMEOUT; 0: none. */
+    const char *witness;  /* self-fencing-witness, "ADDRESS[:PORT]"; or null. */
     uint32_t disk_device; /* Index of the enabled SBD device resource, or MU_CONFIG_NONE. */
     const char *disks[MU_LEASE_DISKS_MAX]; /* Its devices; none: each node's SBD_DEVICE. */
     uint32_t disks_count;
 };
 
 /* The strings are on 'arena' or in 'config'. */
-struct mu_lease_policy mu_lease_read_policy(struct mu_arena *arena,
-                                            const struct mu_config *config, int64_t now_ms);
+struct mu_lease_policy mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config,
+                                            int64_t now_ms);
 
 /* Returns whether a witness or a disk grants leases beside the nodes. */
 bool mu_lease_has_arbiter(const struct mu_lease_policy *policy);
@@ -59,7 +59,7 @@ const char *mu_lease_validate_property(struct mu_arena *arena, const char *name,
 /* Returns a message about the first such value in 'config' that 'former', which can be null,
  * does not have too; or null. */
 const char *mu_lease_validate_change(struct mu_arena *arena, const struct mu_config *config,
-                                  const struct mu_config *former);
+                                     const struct mu_config *former);
 
 /* Returns whether resource 'index' stands for the lease step: fence_watchdog, fence_sbd or
  * external/sbd. */
@@ -83,7 +83,7 @@ uint32_t mu_lease_list_disks(struct mu_arena *arena, const struct mu_params_cont
  * topology. '*ret_device' is the lease device that is responsible, or MU_CONFIG_NONE. Of the
  * context, the node and the resource do not count. */
 bool mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_context *context,
-                    const char *target, uint32_t *ret_device);
+                            const char *target, uint32_t *ret_device);
 
 /* Returns whether 'name', a device of a topology level, stands for the lease step. */
 bool mu_lease_is_named(const struct mu_config *config, const char *name);

@@ -25,7 +25,8 @@ action_find(const struct mu_doc_element *root, bool is_new)
 {
     const char *wanted = is_new ? "reload-agent" : "reload";
 
-    MU_DOC_FOREACH_IN_TREE (at, root) {
+    MU_DOC_FOREACH_IN_TREE(at, root)
+    {
         if (mu_doc_is(at, "action") && mu_doc_has(at, "name", wanted)) {
             return wanted;
         }
@@ -40,8 +41,8 @@ list_finish(const struct mu_text_buffer *list)
 }
 
 int
-mu_reload_read(struct mu_arena *arena, struct mu_span metadata,
-               struct mu_reload *ret_reload, struct mu_errbuf *err)
+mu_reload_read(struct mu_arena *arena, struct mu_span metadata, struct mu_reload *ret_reload,
+               struct mu_errbuf *err)
 {
     struct mu_text_buffer restart;
     struct mu_text_buffer secret;
@@ -59,7 +60,8 @@ mu_reload_read(struct mu_arena *arena, struct mu_span metadata,
     mu_text_buffer_init(&secret, arena);
     mu_text_buffer_add(&restart, " ");
     mu_text_buffer_add(&secret, " ");
-    MU_DOC_FOREACH_IN_TREE (at, root) {
+    MU_DOC_FOREACH_IN_TREE(at, root)
+    {
         const char *name = mu_doc_get(at, "name");
 
         if (!name || !mu_doc_is(at, "parameter")) {

@@ -121,8 +121,8 @@ lines_read(struct mu_arena *arena, const char *text)
 static bool
 line_is(const struct line *line, const char *section, const char *key)
 {
-    return line->value && line->depth == 1 &&
-           strcmp(line->section, section) == 0 && strcmp(line->key, key) == 0;
+    return line->value && line->depth == 1 && strcmp(line->section, section) == 0 &&
+           strcmp(line->key, key) == 0;
 }
 
 static uint32_t
@@ -130,8 +130,7 @@ number_of(const char *text)
 {
     int64_t value;
 
-    return mu_text_parse_int64(text, &value) == 0 && value >= 0 &&
-                   value <= UINT32_MAX
+    return mu_text_parse_int64(text, &value) == 0 && value >= 0 && value <= UINT32_MAX
                ? (uint32_t)value
                : 0;
 }
@@ -169,16 +168,14 @@ nodelist_read(struct mu_ringconf *conf, const struct line *line)
 }
 
 void
-mu_ringconf_read(struct mu_arena *arena, const char *text,
-                 struct mu_ringconf *ret_conf)
+mu_ringconf_read(struct mu_arena *arena, const char *text, struct mu_ringconf *ret_conf)
 {
     struct lines lines = lines_read(arena, text);
     struct mu_ringconf *conf = ret_conf;
 
     *conf = (struct mu_ringconf){
         .cluster_name = "",
-        .nodes =
-            mu_arena_new(arena, struct mu_ringconf_node, lines.count + 1),
+        .nodes = mu_arena_new(arena, struct mu_ringconf_node, lines.count + 1),
         .pace.step_ms = MU_TOKEN_PROFILE_STEP_MS,
     };
     for (size_t i = 0; i < lines.count; i++) {
@@ -199,8 +196,8 @@ mu_ringconf_read(struct mu_arena *arena, const char *text,
         } else if (strcmp(line->section, "quorum") == 0 && line->is_opening &&
                    strcmp(line->key, "device") == 0) {
             conf->has_device = true;
-        } else if (strcmp(line->section, "quorum") == 0 && conf->has_device &&
-                   line->value && strcmp(line->key, "host") == 0) {
+        } else if (strcmp(line->section, "quorum") == 0 && conf->has_device && line->value &&
+                   strcmp(line->key, "host") == 0) {
             conf->device_host = line->value;
         } else if (strcmp(line->section, "nodelist") == 0 && line->depth == 2) {
             nodelist_read(conf, line);
@@ -220,8 +217,8 @@ mu_ringconf_is_example(const struct mu_ringconf *conf)
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         const char *address = conf->nodes[i].addresses[0];
 
-        if (address && strncmp(address, "127.", 4) != 0 &&
-            strcmp(address, "::1") != 0 && strcmp(address, "localhost") != 0) {
+        if (address && strncmp(address, "127.", 4) != 0 && strcmp(address, "::1") != 0 &&
+            strcmp(address, "localhost") != 0) {
             return false;
         }
     }
@@ -273,8 +270,7 @@ mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err)
         return -EINVAL;
     }
     if (node->id == 0 || !node->addresses[0]) {
-        mu_errbuf_set(err, "node \"%s\" has no node ID or no address",
-                      node->name);
+        mu_errbuf_set(err, "node \"%s\" has no node ID or no address", node->name);
         return -EINVAL;
     }
     if (node->votes && !is_valid_name(node->votes)) {
@@ -292,23 +288,20 @@ mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err)
 
 /* The lines of one node, each behind 'indent' and ended by 'newline'. */
 static void
-node_write(struct mu_text_buffer *buffer, const struct mu_ringconf_node *node,
-           const char *indent, const char *step, const char *newline)
+node_write(struct mu_text_buffer *buffer, const struct mu_ringconf_node *node, const char *indent,
+           const char *step, const char *newline)
 {
     mu_text_buffer_add(buffer, "%snode {%s", indent, newline);
-    mu_text_buffer_add(buffer, "%s%sname: %s%s", indent, step, node->name,
-                       newline);
-    mu_text_buffer_add(buffer, "%s%snodeid: %u%s", indent, step, node->id,
-                       newline);
+    mu_text_buffer_add(buffer, "%s%sname: %s%s", indent, step, node->name, newline);
+    mu_text_buffer_add(buffer, "%s%snodeid: %u%s", indent, step, node->id, newline);
     for (unsigned i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
         if (node->addresses[i]) {
-            mu_text_buffer_add(buffer, "%s%sring%u_addr: %s%s", indent, step, i,
-                               node->addresses[i], newline);
+            mu_text_buffer_add(buffer, "%s%sring%u_addr: %s%s", indent, step, i, node->addresses[i],
+                               newline);
         }
     }
     if (node->votes) {
-        mu_text_buffer_add(buffer, "%s%squorum_votes: %s%s", indent, step,
-                           node->votes, newline);
+        mu_text_buffer_add(buffer, "%s%squorum_votes: %s%s", indent, step, node->votes, newline);
     }
     mu_text_buffer_add(buffer, "%s}%s", indent, newline);
 }
@@ -333,8 +326,7 @@ device_text(struct mu_arena *arena, const char *host)
 }
 
 char *
-mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf,
-                  bool is_container)
+mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf, bool is_container)
 {
     struct mu_text_buffer buffer;
 
@@ -352,24 +344,22 @@ mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf,
                        "nodelist {\n",
                        conf->cluster_name,
                        conf->cluster_uuid
-                           ? mu_text_make(arena, "    cluster_uuid: %s\n",
-                                          conf->cluster_uuid)
+                           ? mu_text_make(arena, "    cluster_uuid: %s\n", conf->cluster_uuid)
                            : "");
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         node_write(&buffer, &conf->nodes[i], "    ", "    ", "\n");
     }
-    mu_text_buffer_add(
-        &buffer,
-        "}\n"
-        "quorum {\n"
-        "    provider: corosync_votequorum\n"
-        "%s%s"
-        "}\n"
-        "logging {\n"
-        "    to_syslog: yes\n"
-        "}\n",
-        conf->nodes_count == 2 && !conf->device_host ? "    two_node: 1\n" : "",
-        device_text(arena, conf->device_host));
+    mu_text_buffer_add(&buffer,
+                       "}\n"
+                       "quorum {\n"
+                       "    provider: corosync_votequorum\n"
+                       "%s%s"
+                       "}\n"
+                       "logging {\n"
+                       "    to_syslog: yes\n"
+                       "}\n",
+                       conf->nodes_count == 2 && !conf->device_host ? "    two_node: 1\n" : "",
+                       device_text(arena, conf->device_host));
     if (is_container) {
         mu_text_buffer_add(&buffer, "# As a container allows it.\n"
                                     "system {\n"
@@ -396,8 +386,7 @@ edit_apply(struct mu_arena *arena, const char *text, struct edit *edit)
     size_t at = 0;
 
     for (size_t i = 1; i < edit->count; i++) {
-        for (size_t k = i; k > 0 && edit->items[k].at < edit->items[k - 1].at;
-             k--) {
+        for (size_t k = i; k > 0 && edit->items[k].at < edit->items[k - 1].at; k--) {
             struct splice later = edit->items[k - 1];
 
             edit->items[k - 1] = edit->items[k];
@@ -416,8 +405,7 @@ edit_apply(struct mu_arena *arena, const char *text, struct edit *edit)
 
 /* Returns the leading whitespace of a line. */
 static const char *
-indent_of(struct mu_arena *arena, const struct lines *lines,
-          const struct line *line)
+indent_of(struct mu_arena *arena, const struct lines *lines, const struct line *line)
 {
     const char *begin = lines->text + line->begin;
 
@@ -426,12 +414,11 @@ indent_of(struct mu_arena *arena, const struct lines *lines,
 
 /* Gives a pair another value, or takes it out for null. */
 static void
-value_set(struct mu_arena *arena, const struct lines *lines,
-          const struct line *line, const char *value, struct edit *edit)
+value_set(struct mu_arena *arena, const struct lines *lines, const struct line *line,
+          const char *value, struct edit *edit)
 {
     edit_add(edit, line->begin, line->end - line->begin,
-             value ? mu_text_make(arena, "%s%s: %s%s",
-                                  indent_of(arena, lines, line), line->key,
+             value ? mu_text_make(arena, "%s%s: %s%s", indent_of(arena, lines, line), line->key,
                                   value, lines->newline)
                    : "");
 }
@@ -461,8 +448,7 @@ key_set(struct mu_arena *arena, const struct lines *lines, const char *section,
     }
     if (!is_found && end && pair[1]) {
         edit_add(edit, end->begin, 0,
-                 mu_text_make(arena, "%s%s: %s%s", indent, pair[0], pair[1],
-                              lines->newline));
+                 mu_text_make(arena, "%s%s: %s%s", indent, pair[0], pair[1], lines->newline));
     }
 }
 
@@ -492,8 +478,7 @@ is_key_enabled(const struct lines *lines, const char *quorum_option)
 static bool
 is_key_disabled(const struct lines *lines, const char *quorum_option)
 {
-    return key_get(lines, "quorum", quorum_option) &&
-           !is_key_enabled(lines, quorum_option);
+    return key_get(lines, "quorum", quorum_option) && !is_key_enabled(lines, quorum_option);
 }
 
 /* The vote settings of the file. */
@@ -513,10 +498,8 @@ votes_read(const struct lines *lines)
 
     for (size_t i = 0; i < lines->count; i++) {
         const struct line *line = &lines->items[i];
-        bool is_node =
-            strcmp(line->section, "nodelist") == 0 && line->depth == 2;
-        bool is_device =
-            strcmp(line->section, "quorum") == 0 && line->depth >= 2;
+        bool is_node = strcmp(line->section, "nodelist") == 0 && line->depth == 2;
+        bool is_device = strcmp(line->section, "quorum") == 0 && line->depth >= 2;
 
         if (is_node && line->is_closing) {
             votes.nodes_count++;
@@ -543,23 +526,20 @@ device_votes(const struct votes *votes)
     if (!votes->has_device) {
         return 0;
     }
-    return votes->of_device ? number_of(votes->of_device->value)
-                            : votes->of_nodes - 1;
+    return votes->of_device ? number_of(votes->of_device->value) : votes->of_nodes - 1;
 }
 
 /* Returns the device's votes. Under lms they let the last node keep the quorum,
  * so they follow the nodes' votes, unless the user chose another number. */
 static uint32_t
-device_votes_adjust(struct mu_arena *arena, const struct lines *lines,
-                 const struct votes *before, const struct votes *after,
-                 struct edit *edit)
+device_votes_adjust(struct mu_arena *arena, const struct lines *lines, const struct votes *before,
+                    const struct votes *after, struct edit *edit)
 {
     uint32_t count = device_votes(after);
 
     if (after->of_device && after->is_lms && count + 1 == before->of_nodes) {
         count = after->of_nodes - 1;
-        value_set(arena, lines, after->of_device,
-                  mu_text_make(arena, "%u", count), edit);
+        value_set(arena, lines, after->of_device, mu_text_make(arena, "%u", count), edit);
     }
     return count;
 }
@@ -567,8 +547,7 @@ device_votes_adjust(struct mu_arena *arena, const struct lines *lines,
 /* Takes the node 'id' out of the tie breakers; the default of both is the
  * lowest id. */
 static void
-tie_breakers_drop(struct mu_arena *arena, const struct lines *lines,
-                  uint32_t id, struct edit *edit)
+tie_breakers_drop(struct mu_arena *arena, const struct lines *lines, uint32_t id, struct edit *edit)
 {
     for (size_t i = 0; i < lines->count && id != 0; i++) {
         const struct line *line = &lines->items[i];
@@ -592,8 +571,7 @@ tie_breakers_drop(struct mu_arena *arena, const struct lines *lines,
             }
         }
         if (is_named) {
-            value_set(arena, lines, line, kept.length ? kept.data : "lowest",
-                      edit);
+            value_set(arena, lines, line, kept.length ? kept.data : "lowest", edit);
         }
     }
 }
@@ -602,9 +580,8 @@ tie_breakers_drop(struct mu_arena *arena, const struct lines *lines,
  * auto_tie_breaker. Without it, it turns the tie breaker off, or, with
  * last_man_standing, ignores the reload and does not start again. */
 static int
-tie_breaker_adjust(struct mu_arena *arena, const struct lines *lines,
-                const struct votes *after, struct edit *edit,
-                struct mu_errbuf *err)
+tie_breaker_adjust(struct mu_arena *arena, const struct lines *lines, const struct votes *after,
+                   struct edit *edit, struct mu_errbuf *err)
 {
     if (!is_key_enabled(lines, "auto_tie_breaker") || after->of_nodes % 2 == 0 ||
         is_key_enabled(lines, "wait_for_all")) {
@@ -616,65 +593,55 @@ tie_breaker_adjust(struct mu_arena *arena, const struct lines *lines,
                            "corosync.conf on all nodes and restart Corosync");
         return -ENOTSUP;
     }
-    key_set(arena, lines, "quorum", (const char *[]){"wait_for_all", "1"},
-            edit);
+    key_set(arena, lines, "quorum", (const char *[]){"wait_for_all", "1"}, edit);
     return 0;
 }
 
 /* Corosync exits on a node that joins with a lower version than the others. */
 static void
-version_raise(struct mu_arena *arena, const struct lines *lines,
-              struct edit *edit)
+version_raise(struct mu_arena *arena, const struct lines *lines, struct edit *edit)
 {
     const char *value = key_get(lines, "totem", "config_version");
     int64_t version;
 
-    if (value && mu_text_parse_int64(value, &version) == 0 && version > 0 &&
-        version < INT64_MAX) {
+    if (value && mu_text_parse_int64(value, &version) == 0 && version > 0 && version < INT64_MAX) {
         value = mu_text_make(arena, "%lld", (long long)version + 1);
-        key_set(arena, lines, "totem",
-                (const char *[]){"config_version", value}, edit);
+        key_set(arena, lines, "totem", (const char *[]){"config_version", value}, edit);
     }
 }
 
 /* Sets '*ret_text' to 'text', whose nodelist was that of 'old', with a quorum
  * that fits. */
 static int
-quorum_adjust(struct mu_arena *arena, const struct lines *old, const char *text,
-           char **ret_text, struct mu_errbuf *err)
+quorum_adjust(struct mu_arena *arena, const struct lines *old, const char *text, char **ret_text,
+              struct mu_errbuf *err)
 {
     struct lines lines = lines_read(arena, text);
     struct votes before = votes_read(old);
     struct votes after = votes_read(&lines);
     struct edit edit = {0};
-    bool is_two = after.nodes_count == 2 && after.of_nodes == 2 &&
-                  !after.has_device && !is_key_enabled(&lines, "auto_tie_breaker");
+    bool is_two = after.nodes_count == 2 && after.of_nodes == 2 && !after.has_device &&
+                  !is_key_enabled(&lines, "auto_tie_breaker");
     uint32_t total;
 
     if (after.of_nodes == 0) {
-        mu_errbuf_set(err,
-                      "no remaining node would have a vote; first set "
-                      "quorum_votes for a remaining node in corosync.conf");
+        mu_errbuf_set(err, "no remaining node would have a vote; first set "
+                           "quorum_votes for a remaining node in corosync.conf");
         return -ENOTSUP;
     }
     if (tie_breaker_adjust(arena, &lines, &after, &edit, err)) {
         return -ENOTSUP;
     }
-    total = after.of_nodes +
-            device_votes_adjust(arena, &lines, &before, &after, &edit);
+    total = after.of_nodes + device_votes_adjust(arena, &lines, &before, &after, &edit);
     if (key_get(&lines, "quorum", "expected_votes")) {
         /* With a device, Corosync refuses the key unless the device's votes are
          * given and the nodes have two. Without the key it counts by itself. */
-        bool is_refused =
-            after.has_device && (!after.of_device || after.of_nodes < 2);
-        const char *value =
-            is_refused ? NULL : mu_text_make(arena, "%u", total);
+        bool is_refused = after.has_device && (!after.of_device || after.of_nodes < 2);
+        const char *value = is_refused ? NULL : mu_text_make(arena, "%u", total);
 
-        key_set(arena, &lines, "quorum",
-                (const char *[]){"expected_votes", value}, &edit);
+        key_set(arena, &lines, "quorum", (const char *[]){"expected_votes", value}, &edit);
     }
-    key_set(arena, &lines, "quorum",
-            (const char *[]){"two_node", is_two ? "1" : NULL}, &edit);
+    key_set(arena, &lines, "quorum", (const char *[]){"two_node", is_two ? "1" : NULL}, &edit);
     version_raise(arena, &lines, &edit);
     *ret_text = edit_apply(arena, text, &edit);
     return 0;
@@ -689,13 +656,12 @@ is_tie_breaker(const struct lines *lines, const struct mu_ringconf *conf,
     bool is_highest = choice && strcmp(choice, "highest") == 0;
     int64_t first = 0; /* Of a list of node ids. */
 
-    for (const char *at = choice ? choice : "";
-         *at >= '0' && *at <= '9' && first <= UINT32_MAX; at++) {
+    for (const char *at = choice ? choice : ""; *at >= '0' && *at <= '9' && first <= UINT32_MAX;
+         at++) {
         first = first * 10 + (*at - '0');
     }
     for (uint32_t i = 0; i < conf->nodes_count && first == 0; i++) {
-        if (is_highest ? conf->nodes[i].id > node->id
-                       : conf->nodes[i].id < node->id) {
+        if (is_highest ? conf->nodes[i].id > node->id : conf->nodes[i].id < node->id) {
             return false;
         }
     }
@@ -703,8 +669,7 @@ is_tie_breaker(const struct lines *lines, const struct mu_ringconf *conf,
 }
 
 bool
-mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
-                               const char *name)
+mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text, const char *name)
 {
     struct lines lines = lines_read(arena, text);
     struct votes votes = votes_read(&lines);
@@ -724,11 +689,9 @@ mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text,
         total = number_of(expected);
     }
     if (is_key_enabled(&lines, "auto_tie_breaker")) {
-        return 2 * left > total ||
-               (2 * left == total && !is_tie_breaker(&lines, &conf, node));
+        return 2 * left > total || (2 * left == total && !is_tie_breaker(&lines, &conf, node));
     }
-    return 2 * left > total ||
-           (is_key_enabled(&lines, "two_node") && votes.nodes_count == 2);
+    return 2 * left > total || (is_key_enabled(&lines, "two_node") && votes.nodes_count == 2);
 }
 
 const char *
@@ -738,14 +701,13 @@ mu_ringconf_warning(struct mu_arena *arena, const char *text)
     struct votes votes = votes_read(&lines);
 
     if (votes.has_device && !votes.is_lms && votes.nodes_count % 2 == 1) {
-        return mu_text_make(
-            arena,
-            "the quorum device uses the ffsplit algorithm, which is designed "
-            "for an even number of nodes, but the cluster now has %u: while "
-            "the quorum device is down, the cluster tolerates one less node "
-            "failure; add or remove a node, or see the \"lms\" algorithm in "
-            "corosync-qdevice(8)",
-            votes.nodes_count);
+        return mu_text_make(arena,
+                            "the quorum device uses the ffsplit algorithm, which is designed "
+                            "for an even number of nodes, but the cluster now has %u: while "
+                            "the quorum device is down, the cluster tolerates one less node "
+                            "failure; add or remove a node, or see the \"lms\" algorithm in "
+                            "corosync-qdevice(8)",
+                            votes.nodes_count);
     }
     if (is_key_enabled(&lines, "two_node") && is_key_disabled(&lines, "wait_for_all")) {
         return "with two_node and \"wait_for_all: 0\", a node that boots "
@@ -766,8 +728,7 @@ mu_ringconf_warning(struct mu_arena *arena, const char *text)
 }
 
 static bool
-has_same_address(const struct mu_ringconf_node *a,
-                 const struct mu_ringconf_node *b)
+has_same_address(const struct mu_ringconf_node *a, const struct mu_ringconf_node *b)
 {
     bool is_same = false;
 
@@ -781,7 +742,7 @@ has_same_address(const struct mu_ringconf_node *a,
 /* Whether something of 'node' belongs to another one. */
 static int
 duplicate_node_check(const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
-            struct mu_errbuf *err)
+                     struct mu_errbuf *err)
 {
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         const struct mu_ringconf_node *other = &conf->nodes[i];
@@ -805,9 +766,8 @@ duplicate_node_check(const struct mu_ringconf *conf, const struct mu_ringconf_no
 }
 
 int
-mu_ringconf_add(struct mu_arena *arena, const char *text,
-                const struct mu_ringconf_node *node, char **ret_text,
-                struct mu_errbuf *err)
+mu_ringconf_add(struct mu_arena *arena, const char *text, const struct mu_ringconf_node *node,
+                char **ret_text, struct mu_errbuf *err)
 {
     struct lines lines = lines_read(arena, text);
     const struct line *end = NULL;
@@ -844,13 +804,12 @@ mu_ringconf_add(struct mu_arena *arena, const char *text,
     mu_text_buffer_init(&buffer, arena);
     node_write(&buffer, node, indent, step, lines.newline);
     edit_add(&edit, end->begin, 0, buffer.data);
-    return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit), ret_text,
-                      err);
+    return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit), ret_text, err);
 }
 
 int
-mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
-                   char **ret_text, struct mu_errbuf *err)
+mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name, char **ret_text,
+                   struct mu_errbuf *err)
 {
     struct lines lines = lines_read(arena, text);
     const struct line *begin = NULL;
@@ -861,8 +820,7 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
 
     mu_ringconf_read(arena, text, &conf);
     if (conf.nodes_count == 1) {
-        mu_errbuf_set(err, "cannot remove node \"%s\": it is the only node",
-                      conf.nodes[0].name);
+        mu_errbuf_set(err, "cannot remove node \"%s\": it is the only node", conf.nodes[0].name);
         return -EINVAL;
     }
     for (size_t i = 0; i < lines.count; i++) {
@@ -876,10 +834,8 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
             is_found = strcmp(conf.nodes[position++].name, name) == 0;
         } else if (line->is_closing && begin && is_found) {
             edit_add(&edit, begin->begin, line->end - begin->begin, "");
-            tie_breakers_drop(arena, &lines, conf.nodes[position - 1].id,
-                              &edit);
-            return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit),
-                              ret_text, err);
+            tie_breakers_drop(arena, &lines, conf.nodes[position - 1].id, &edit);
+            return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit), ret_text, err);
         }
     }
     mu_errbuf_set(err, "node \"%s\" not found", name);
@@ -888,7 +844,7 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
 
 char *
 mu_ringconf_set_token_profile(struct mu_arena *arena, const char *text,
-                     const struct mu_token_profile *profile)
+                              const struct mu_token_profile *profile)
 {
     struct lines lines = lines_read(arena, text);
     struct edit edit = {0};
@@ -902,18 +858,14 @@ mu_ringconf_set_token_profile(struct mu_arena *arena, const char *text,
         if (profile->name && line->is_closing && line->depth == 1 &&
             strcmp(line->section, "totem") == 0) {
             edit_add(&edit, line->begin, 0,
-                     mu_text_make(arena, "    %s%s%s", chosen, profile->name,
-                                  lines.newline));
+                     mu_text_make(arena, "    %s%s%s", chosen, profile->name, lines.newline));
         }
     }
     if (profile->token_ms) {
         key_set(arena, &lines, "totem",
-                (const char *[]){"token",
-                                 mu_text_make(arena, "%u", profile->token_ms)},
-                &edit);
+                (const char *[]){"token", mu_text_make(arena, "%u", profile->token_ms)}, &edit);
         key_set(arena, &lines, "totem",
-                (const char *[]){"token_coefficient",
-                                 mu_text_make(arena, "%u", profile->step_ms)},
+                (const char *[]){"token_coefficient", mu_text_make(arena, "%u", profile->step_ms)},
                 &edit);
     }
     return edit_apply(arena, text, &edit);

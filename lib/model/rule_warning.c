@@ -47,8 +47,7 @@ is_out_of_range(int64_t bound, const struct field *field)
 static const char *
 date_spec_warning(struct mu_arena *arena, const struct mu_rule *rule)
 {
-    static const int lengths[] = {31, 29, 31, 30, 31, 30,
-                                  31, 31, 30, 31, 30, 31};
+    static const int lengths[] = {31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
     const struct mu_rule_range *months = &rule->fields[MU_RULE_MONTHS];
     const struct mu_rule_range *days = &rule->fields[MU_RULE_MONTHDAYS];
     bool is_day = !days->is_set || !months->is_set;
@@ -63,23 +62,19 @@ date_spec_warning(struct mu_arena *arena, const struct mu_rule *rule)
                 arena,
                 "values for %s range from %lld to %lld%s; %lld never "
                 "matches",
-                field->name, (long long)field->first, (long long)field->last,
-                field->help,
-                (long long)(is_out_of_range(range->low, field) ? range->low
-                                                         : range->high));
+                field->name, (long long)field->first, (long long)field->last, field->help,
+                (long long)(is_out_of_range(range->low, field) ? range->low : range->high));
         }
         if (range->is_set && range->low > range->high) {
             return mu_text_make(arena,
                                 "%s=%lld-%lld never matches, because the range "
                                 "ends before it starts; use two ranges joined "
                                 "by \"or\"",
-                                field->name, (long long)range->low,
-                                (long long)range->high);
+                                field->name, (long long)range->low, (long long)range->high);
         }
     }
     for (int month = 1; month <= 12 && !is_day; month++) {
-        is_day = month >= months->low && month <= months->high &&
-                 lengths[month - 1] >= days->low;
+        is_day = month >= months->low && month <= months->high && lengths[month - 1] >= days->low;
     }
     return is_day ? NULL
                   : "the rule never matches: the specified day does not exist "
@@ -88,8 +83,8 @@ date_spec_warning(struct mu_arena *arena, const struct mu_rule *rule)
 
 /* The zone of dates may not be known yet, and is at most a day. */
 static bool
-is_after(const struct mu_rule *a, const struct mu_rule_point *start,
-         const struct mu_rule *b, const struct mu_rule_point *stop)
+is_after(const struct mu_rule *a, const struct mu_rule_point *start, const struct mu_rule *b,
+         const struct mu_rule_point *stop)
 {
     int64_t start_s = mu_rule_point_s(a, start);
     int64_t stop_s = mu_rule_point_s(b, stop);
@@ -109,8 +104,7 @@ has_disjoint_dates(const struct mu_rule *rule)
             const struct mu_rule *a = rule->parts[i];
             const struct mu_rule *b = rule->parts[k];
 
-            if (i != k && a->type == MU_RULE_DATE_RANGE &&
-                b->type == MU_RULE_DATE_RANGE &&
+            if (i != k && a->type == MU_RULE_DATE_RANGE && b->type == MU_RULE_DATE_RANGE &&
                 is_after(a, &a->start, b, &b->stop)) {
                 return true;
             }
@@ -127,18 +121,17 @@ nearby_find(const char *value, struct nearby *ret_nearby)
 
     ret_nearby->count = 0;
     for (size_t i = 0; i < sizeof(tails) / sizeof(tails[0]); i++) {
-        (void)mu_text_format(ret_nearby->texts[ret_nearby->count++], VALUE_SIZE,
-                             "%s%s", value, tails[i]);
+        (void)mu_text_format(ret_nearby->texts[ret_nearby->count++], VALUE_SIZE, "%s%s", value,
+                             tails[i]);
     }
-    if (mu_text_parse_int64(value, &number) < 0 || number <= INT32_MIN ||
-        number >= INT32_MAX) {
+    if (mu_text_parse_int64(value, &number) < 0 || number <= INT32_MIN || number >= INT32_MAX) {
         return;
     }
     for (int64_t step = -1; step <= 1; step += 2) {
-        (void)mu_text_format(ret_nearby->texts[ret_nearby->count++], VALUE_SIZE,
-                             "%lld", (long long)number + step);
-        (void)mu_text_format(ret_nearby->texts[ret_nearby->count++], VALUE_SIZE,
-                             "%lld.5", (long long)number + step);
+        (void)mu_text_format(ret_nearby->texts[ret_nearby->count++], VALUE_SIZE, "%lld",
+                             (long long)number + step);
+        (void)mu_text_format(ret_nearby->texts[ret_nearby->count++], VALUE_SIZE, "%lld.5",
+                             (long long)number + step);
     }
 }
 
@@ -152,19 +145,16 @@ value_lookup(const void *context, const char *name)
 static bool
 tests_attribute(const struct mu_rule *part, const char *attribute)
 {
-    return part->type == MU_RULE_ATTRIBUTE &&
-           part->source == MU_RULE_SOURCE_LITERAL &&
+    return part->type == MU_RULE_ATTRIBUTE && part->source == MU_RULE_SOURCE_LITERAL &&
            strcmp(part->attribute, attribute) == 0;
 }
 
 /* Returns whether every condition on 'attribute' is as wanted when it has the
  * value 'value'. */
 static bool
-is_satisfied_by(const struct mu_rule *rule, const char *attribute,
-            const char *value)
+is_satisfied_by(const struct mu_rule *rule, const char *attribute, const char *value)
 {
-    struct mu_rule_input input = {.node_lookup = value_lookup,
-                                  .node_context = value};
+    struct mu_rule_input input = {.node_lookup = value_lookup, .node_context = value};
 
     return !MU_ANY(part, rule->parts, rule->parts_count,
                    tests_attribute(*part, attribute) &&
@@ -179,8 +169,7 @@ has_constant_result(const struct mu_rule *rule, const char *attribute)
     struct nearby nearby;
     unsigned count = 0;
 
-    if (is_satisfied_by(rule, attribute, NULL) ||
-        is_satisfied_by(rule, attribute, "!")) {
+    if (is_satisfied_by(rule, attribute, NULL) || is_satisfied_by(rule, attribute, "!")) {
         return false;
     }
     for (uint32_t i = 0; i < rule->parts_count; i++) {
@@ -215,18 +204,16 @@ conditions_warning(struct mu_arena *arena, const struct mu_rule *rule)
     for (uint32_t i = 0; i < rule->parts_count; i++) {
         const struct mu_rule *part = rule->parts[i];
 
-        if (part->type == MU_RULE_ATTRIBUTE &&
-            part->source == MU_RULE_SOURCE_LITERAL &&
+        if (part->type == MU_RULE_ATTRIBUTE && part->source == MU_RULE_SOURCE_LITERAL &&
             has_constant_result(rule, part->attribute)) {
-            return mu_text_make(
-                arena,
-                rule->is_or ? "the rule always matches: one of its conditions "
-                              "on \"%.80s\" is always true; did you mean "
-                              "\"and\"?"
-                            : "the rule never matches: its conditions on "
-                              "\"%.80s\" are mutually exclusive; did you mean "
-                              "\"or\"?",
-                part->attribute);
+            return mu_text_make(arena,
+                                rule->is_or ? "the rule always matches: one of its conditions "
+                                              "on \"%.80s\" is always true; did you mean "
+                                              "\"and\"?"
+                                            : "the rule never matches: its conditions on "
+                                              "\"%.80s\" are mutually exclusive; did you mean "
+                                              "\"or\"?",
+                                part->attribute);
         }
     }
     return NULL;
@@ -237,10 +224,8 @@ attribute_warning(struct mu_arena *arena, const struct mu_rule *rule)
 {
     const char *value = rule->value;
 
-    if (rule->source != MU_RULE_SOURCE_LITERAL || !value ||
-        rule->operation > MU_RULE_GTE ||
-        rule->value_type == MU_RULE_VALUE_STRING ||
-        rule->value_type == MU_RULE_VALUE_VERSION) {
+    if (rule->source != MU_RULE_SOURCE_LITERAL || !value || rule->operation > MU_RULE_GTE ||
+        rule->value_type == MU_RULE_VALUE_STRING || rule->value_type == MU_RULE_VALUE_VERSION) {
         return NULL;
     }
     value += *value == '-' || *value == '+';

@@ -41,8 +41,7 @@ mu_secret_values_add(struct mu_arena *arena, mu_secret_values *values, const cha
 }
 
 const char *
-mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values,
-                      const char *text)
+mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values, const char *text)
 {
     for (size_t i = 0; i < values->count; i++) {
         const char *at = strstr(text, values->items[i]);
@@ -83,8 +82,8 @@ secret_hide(struct masker *masker, const char *from, const char *to)
         (length == strlen(MU_NAMES_HIDDEN) && memcmp(from, MU_NAMES_HIDDEN, length) == 0)) {
         return;
     }
-    mu_text_buffer_add(&masker->result, "%.*s%s", (int)(from - masker->copied),
-                       masker->copied, MU_NAMES_HIDDEN);
+    mu_text_buffer_add(&masker->result, "%.*s%s", (int)(from - masker->copied), masker->copied,
+                       MU_NAMES_HIDDEN);
     masker->copied = to;
 }
 
@@ -93,8 +92,7 @@ is_token(const char *from, const char *to)
 {
     size_t length = (size_t)(to - from);
 
-    return length >= TOKEN_LENGTH_MIN &&
-           strspn(from, LETTERS DIGITS "-_:=%+~") >= length &&
+    return length >= TOKEN_LENGTH_MIN && strspn(from, LETTERS DIGITS "-_:=%+~") >= length &&
            strcspn(from, DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ") < length;
 }
 
@@ -200,8 +198,7 @@ argument_find(const char *word, size_t length)
     const char *value = word + length + strspn(word + length, " \t");
 
     return *word == '-' && value > word + length && *value && *value != '-' &&
-                   strncmp(word, "--no-", strlen("--no-")) != 0 &&
-                   mu_names_is_secret(word, length)
+                   strncmp(word, "--no-", strlen("--no-")) != 0 && mu_names_is_secret(word, length)
                ? value
                : NULL;
 }

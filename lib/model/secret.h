@@ -24,18 +24,15 @@ typedef MU_VEC(const char *) mu_secret_values;
 
 /* Returns 'text' itself if it has no secret, or else a copy on 'arena' with
  * MU_NAMES_HIDDEN in place of each. */
-const char *mu_secret_mask(struct mu_arena *arena, const char *text,
-                           enum mu_secret_paths paths);
+const char *mu_secret_mask(struct mu_arena *arena, const char *text, enum mu_secret_paths paths);
 
 /* The same for the attribute at 'index' of an element of a CIB. If 'found' is not null,
  * the secrets are added to it. */
-const char *mu_secret_mask_attribute(struct mu_arena *arena,
-                                     const struct mu_doc_element *element, unsigned index,
-                                     mu_secret_values *found);
+const char *mu_secret_mask_attribute(struct mu_arena *arena, const struct mu_doc_element *element,
+                                     unsigned index, mu_secret_values *found);
 
 /* Adds a copy of 'value', unless it is so short that it would match everywhere. */
-void mu_secret_values_add(struct mu_arena *arena, mu_secret_values *values,
-                          const char *value);
+void mu_secret_values_add(struct mu_arena *arena, mu_secret_values *values, const char *value);
 
 /* Returns 'text' itself, or a copy on 'arena' in which 'values' are masked. */
 const char *mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values,

@@ -66,11 +66,11 @@ enum mu_op_task { /* What an operation does, as its name says. */
 
 /* One entry of the operation history (lrm_rsc_op). */
 struct mu_status_op {
-    const char *id;   /* Entry id such as web_last_0, or null. */
+    const char *id; /* Entry id such as web_last_0, or null. */
     struct mu_op key;
     enum mu_op_task task; /* Of 'key.name'. */
     bool is_failure;      /* A ..._last_failure_... entry. */
-    int32_t call_id; /* -1 while pending. */
+    int32_t call_id;      /* -1 while pending. */
     int32_t rc;
     int32_t expected_rc; /* -1 when not known. */
     enum mu_op_status status;
@@ -78,7 +78,7 @@ struct mu_status_op {
     int64_t last_run_ms;
     int64_t exec_ms;
     int64_t queue_ms;
-    bool lacks_durations; /* Neither of the two was recorded. */
+    bool lacks_durations;          /* Neither of the two was recorded. */
     const char *exit_reason;       /* Null when none. */
     const char *digest_all;        /* op-digest, or null. */
     const char *digest_restart;    /* op-restart-digest, or null. */
@@ -136,8 +136,8 @@ struct mu_status_node {
     uint32_t config_node;     /* Index into config->nodes, or NONE: only the
                                  status knows it. */
     bool is_remote;           /* node_state/remote_node, or so configured. */
-    uint32_t listed; /* Histories are read in this order, ties in that of
-                        the nodes: it numbers anonymous instances. */
+    uint32_t listed;          /* Histories are read in this order, ties in that of
+                                 the nodes: it numbers anonymous instances. */
     bool is_seen;             /* There is a node_state for it. */
     bool is_member;           /* In the membership (in_ccm). */
     bool is_process_up;       /* Its daemon is up (crmd). */
@@ -148,17 +148,17 @@ struct mu_status_node {
     int64_t process_since_ms; /* Likewise. */
     enum mu_join join;
     enum mu_expected expected;
-    bool is_held;           /* Its daemon is away for a moment: what runs
-                               there is kept, nothing is asked of it, and
-                               it is not to be fenced yet. */
-    bool is_in_maintenance; /* node_in_maintenance, remote nodes only. */
-    bool is_fenced;         /* Remote nodes: node_fenced. */
+    bool is_held;                      /* Its daemon is away for a moment: what runs
+                                          there is kept, nothing is asked of it, and
+                                          it is not to be fenced yet. */
+    bool is_in_maintenance;            /* node_in_maintenance, remote nodes only. */
+    bool is_fenced;                    /* Remote nodes: node_fenced. */
     enum mu_remote_state remote_state; /* Unless UNSET, it takes the place of 'is_member',
                                           'is_process_up', 'join', 'expected' and 'is_held'. */
-    bool is_armed;     /* A remote node that resets itself when its lease ends. */
+    bool is_armed;                     /* A remote node that resets itself when its lease ends. */
     int64_t lease_wait_ms; /* From the last grant of that lease to the proof; 0: unknown. */
-    const char *avoid; /* The member that has just lost or failed to reach this remote node, or
-                          null: another one is tried first. */
+    const char *avoid;     /* The member that has just lost or failed to reach this remote node, or
+                              null: another one is tried first. */
     bool is_reconnect_delayed; /* Its connection has just failed: it is not started yet. */
     bool is_orphaned; /* Its connection was removed, but can start in order to empty the node. */
     bool is_overdue;  /* It has waited so long for its connection that it will soon be fenced. */
@@ -176,7 +176,7 @@ struct mu_status_ticket {
     const char *id;
     bool is_granted;
     bool is_standby;
-    int64_t last_granted_s; /* -1: never. */
+    int64_t last_granted_s;     /* -1: never. */
     struct mu_pair *attributes; /* What its keeper (booth) left there, sorted by
                                    name. */
     uint32_t attributes_count;
@@ -184,8 +184,8 @@ struct mu_status_ticket {
 
 /* An operation that has been asked for and has not answered yet. */
 struct mu_status_flight {
-    uint64_t op_id;       /* Handed back in mu_action.in_flight. */
-    struct mu_op op;      /* For fencing, the resource is null. */
+    uint64_t op_id;             /* Handed back in mu_action.in_flight. */
+    struct mu_op op;            /* For fencing, the resource is null. */
     uint32_t node;              /* Where it runs; for fencing: the target. */
     const char *migrate_source; /* Node names, migrations only. */
     const char *migrate_target;
@@ -199,10 +199,10 @@ struct mu_status_notice {
     const char *resource; /* History id of who hears it. */
     uint32_t node;
     bool is_post;
-    const char *task;     /* What it is about: start, stop, promote, demote. */
-    const char *about;    /* Who does that, as "INSTANCE@NODE ...". */
-    const char *news;     /* Those of them that have not started; with 'is_post'
-                             those that are done. */
+    const char *task;           /* What it is about: start, stop, promote, demote. */
+    const char *about;          /* Who does that, as "INSTANCE@NODE ...". */
+    const char *news;           /* Those of them that have not started; with 'is_post'
+                                   those that are done. */
     const struct mu_pair *meta; /* What it says. */
     uint32_t meta_count;
 };

@@ -4,24 +4,19 @@
 #include <string.h>
 
 struct mu_pair *
-mu_status_put_attribute(struct mu_arena *arena,
-                        const struct mu_pair *attributes, uint32_t *count,
+mu_status_put_attribute(struct mu_arena *arena, const struct mu_pair *attributes, uint32_t *count,
                         const struct mu_pair *attribute)
 {
-    struct mu_pair *pairs =
-        mu_arena_new(arena, struct mu_pair, (size_t)*count + 1);
+    struct mu_pair *pairs = mu_arena_new(arena, struct mu_pair, (size_t)*count + 1);
     uint32_t before = 0;
     uint32_t after;
     uint32_t kept = 0;
 
-    while (before < *count &&
-           strcmp(attributes[before].name, attribute->name) < 0) {
+    while (before < *count && strcmp(attributes[before].name, attribute->name) < 0) {
         pairs[kept++] = attributes[before++];
     }
-    after = before < *count &&
-                    strcmp(attributes[before].name, attribute->name) == 0
-                ? before + 1
-                : before;
+    after = before < *count && strcmp(attributes[before].name, attribute->name) == 0 ? before + 1
+                                                                                     : before;
     if (attribute->value) {
         pairs[kept++] = *attribute;
     }
@@ -73,7 +68,7 @@ mu_status_mark(const struct mu_status_op *op)
     bool is_reload = !is_recurring && op->task == MU_OP_TASK_RELOAD_AGENT;
     bool is_stopped = op->status == MU_OP_STATUS_DONE && op->rc == MU_RC_NOT_RUNNING;
     bool is_probe_result = is_monitor && !is_recurring && op->status == MU_OP_STATUS_DONE &&
-                      (is_stopped || op->rc == MU_RC_OK || op->rc == MU_RC_PROMOTED);
+                           (is_stopped || op->rc == MU_RC_OK || op->rc == MU_RC_PROMOTED);
     struct mu_status_mark mark = {.is_expected = is_expected(op)};
 
     mark.is_newest = !is_notice && !is_reload;
@@ -93,7 +88,7 @@ is_same_op_kind(const struct mu_status_op *op, const struct mu_status_op *like)
         return op->key.interval_ms <= 0 && like->key.interval_ms <= 0;
     }
     return !like->key.name || (op->key.interval_ms == like->key.interval_ms &&
-                           strcmp(op->key.name, like->key.name) == 0);
+                               strcmp(op->key.name, like->key.name) == 0);
 }
 
 /* Returns a copy without the entries of the same kind as 'like', with space for one more. */
@@ -137,8 +132,8 @@ mu_status_put_op(struct mu_arena *arena, struct mu_status_resource *resource,
 }
 
 struct mu_status_ticket *
-mu_status_get_ticket(struct mu_arena *arena, struct mu_status_ticket **tickets,
-                     uint32_t *count, const char *id)
+mu_status_get_ticket(struct mu_arena *arena, struct mu_status_ticket **tickets, uint32_t *count,
+                     const char *id)
 {
     struct mu_status_ticket *rows =
         mu_arena_new(arena, struct mu_status_ticket, (size_t)*count + 1);
@@ -167,8 +162,7 @@ mu_status_get_ticket(struct mu_arena *arena, struct mu_status_ticket **tickets,
 }
 
 bool
-mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb,
-                       int64_t now_ms)
+mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb, int64_t now_ms)
 {
     if (strcmp(verb, "grant") == 0) {
         ticket->is_granted = true;

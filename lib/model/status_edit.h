@@ -14,22 +14,20 @@
 #include "model/status.h"
 
 /* Returns the attributes with 'attribute' among them; a null value removes it. */
-struct mu_pair *mu_status_put_attribute(struct mu_arena *arena,
-                                        const struct mu_pair *attributes,
-                                        uint32_t *count,
-                                        const struct mu_pair *attribute);
+struct mu_pair *mu_status_put_attribute(struct mu_arena *arena, const struct mu_pair *attributes,
+                                        uint32_t *count, const struct mu_pair *attribute);
 
 /* Marks 'node' as down and clears its attributes. The caller clears its resource history. */
 void mu_status_set_node_down(struct mu_status_node *node);
 
 /* The history entries that a finished operation leaves. */
 struct mu_status_mark {
-    bool is_expected;      /* The result is the expected one. */
-    bool is_newest;        /* It takes the place of its like, see below. */
-    bool is_reload;        /* The resource has the parameters of today from now on: it
-                              is what it was, promoted or not. */
-    bool is_failure;       /* It is the newest failure as well. */
-    bool may_stay_locked;  /* A resource that waits for this node still does. */
+    bool is_expected;     /* The result is the expected one. */
+    bool is_newest;       /* It takes the place of its like, see below. */
+    bool is_reload;       /* The resource has the parameters of today from now on: it
+                             is what it was, promoted or not. */
+    bool is_failure;      /* It is the newest failure as well. */
+    bool may_stay_locked; /* A resource that waits for this node still does. */
 };
 
 /* Classifies 'op' by its task, interval and result. */
@@ -47,11 +45,10 @@ void mu_status_put_op(struct mu_arena *arena, struct mu_status_resource *resourc
 /* Returns the ticket 'id' of 'tickets', which is reallocated. A new ticket is neither granted nor
  * in standby. */
 struct mu_status_ticket *mu_status_get_ticket(struct mu_arena *arena,
-                                              struct mu_status_ticket **tickets,
-                                              uint32_t *count, const char *id);
+                                              struct mu_status_ticket **tickets, uint32_t *count,
+                                              const char *id);
 
 /* Applies 'verb': grant, revoke, standby or activate. Returns false for any other value. */
-bool mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb,
-                            int64_t now_ms);
+bool mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb, int64_t now_ms);
 
 #endif /* MU_MODEL_STATUS_EDIT_H */

@@ -18,28 +18,25 @@ enum { ATTRIBUTES_COUNT_MAX = 32 };
 static bool
 is_free_name(const char *name)
 {
-    static const char *const taken[] = {"id", "granted", "standby",
-                                        "last-granted"};
+    static const char *const taken[] = {"id", "granted", "standby", "last-granted"};
 
     if (MU_ANY(item, taken, MU_COUNT(taken), strcmp(name, *item) == 0)) {
         return false;
     }
-    return mu_text_is_id(name) && !strchr(name, ':') &&
-           strlen(name) < MU_NAME_SIZE_MAX;
+    return mu_text_is_id(name) && !strchr(name, ':') && strlen(name) < MU_NAME_SIZE_MAX;
 }
 
 /* Sets an attribute, or deletes it if the value is null. */
 static int
-attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket,
-              const struct mu_pair *wanted, struct mu_errbuf *err)
+attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket, const struct mu_pair *wanted,
+              struct mu_errbuf *err)
 {
-    struct mu_pair *pairs = mu_arena_new(arena, struct mu_pair,
-                                         (size_t)ticket->attributes_count + 1);
+    struct mu_pair *pairs =
+        mu_arena_new(arena, struct mu_pair, (size_t)ticket->attributes_count + 1);
     uint32_t count = 0;
     uint32_t at = 0;
 
-    if (!is_free_name(wanted->name) ||
-        (wanted->value && strlen(wanted->value) >= VALUE_SIZE_MAX)) {
+    if (!is_free_name(wanted->name) || (wanted->value && strlen(wanted->value) >= VALUE_SIZE_MAX)) {
         mu_errbuf_set(err,
                       "ticket \"%s\": cannot set attribute \"%.40s\": the "
                       "name is reserved or invalid, or the value is too "
@@ -47,24 +44,21 @@ attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket,
                       ticket->id, wanted->name);
         return -EBADMSG;
     }
-    while (at < ticket->attributes_count &&
-           strcmp(ticket->attributes[at].name, wanted->name) < 0) {
+    while (at < ticket->attributes_count && strcmp(ticket->attributes[at].name, wanted->name) < 0) {
         pairs[count++] = ticket->attributes[at++];
     }
     if (wanted->value) {
         pairs[count++] = *wanted;
     }
-    if (at < ticket->attributes_count &&
-        strcmp(ticket->attributes[at].name, wanted->name) == 0) {
+    if (at < ticket->attributes_count && strcmp(ticket->attributes[at].name, wanted->name) == 0) {
         at++;
     }
     while (at < ticket->attributes_count) {
         pairs[count++] = ticket->attributes[at++];
     }
     if (count > ATTRIBUTES_COUNT_MAX) {
-        mu_errbuf_set(err,
-                      "ticket \"%s\": too many attributes: the limit is %d",
-                      ticket->id, ATTRIBUTES_COUNT_MAX);
+        mu_errbuf_set(err, "ticket \"%s\": too many attributes: the limit is %d", ticket->id,
+                      ATTRIBUTES_COUNT_MAX);
         return -EBADMSG;
     }
     ticket->attributes = pairs;
@@ -73,14 +67,13 @@ attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket,
 }
 
 static int
-line_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line,
-          int64_t now_ms, struct mu_errbuf *err)
+line_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line, int64_t now_ms,
+          struct mu_errbuf *err)
 {
     char *value = strchr(line, '=');
 
     if (*line == '-') {
-        return attribute_set(arena, ticket, &(struct mu_pair){line + 1, NULL},
-                             err);
+        return attribute_set(arena, ticket, &(struct mu_pair){line + 1, NULL}, err);
     }
     if (value) {
         *value++ = '\0';
@@ -97,8 +90,8 @@ line_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line,
 }
 
 int
-mu_ticket_edit(struct mu_arena *arena, struct mu_status_ticket *ticket,
-               const char *changes, int64_t now_ms, struct mu_errbuf *err)
+mu_ticket_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, const char *changes,
+               int64_t now_ms, struct mu_errbuf *err)
 {
     struct mu_status_ticket edited = *ticket;
     char *line = mu_arena_strdup(arena, changes);

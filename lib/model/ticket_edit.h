@@ -16,10 +16,8 @@
 
 /* Changes '*ticket'; new texts live on the arena. 'now_ms' counts from 1970. Returns
  * 0, or -EBADMSG with the ticket as it was. */
-MU_NODISCARD int mu_ticket_edit(struct mu_arena *arena,
-                                struct mu_status_ticket *ticket,
-                                const char *changes, int64_t now_ms,
-                                struct mu_errbuf *err);
+MU_NODISCARD int mu_ticket_edit(struct mu_arena *arena, struct mu_status_ticket *ticket,
+                                const char *changes, int64_t now_ms, struct mu_errbuf *err);
 
 /* Returns the value of the attribute 'name', or null. */
 const char *mu_ticket_get_attribute(const struct mu_status_ticket *ticket, const char *name);

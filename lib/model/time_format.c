@@ -10,9 +10,9 @@ enum { FRACTION_DIGITS = 6 };
 
 static const char *const days[] = {"Monday", "Tuesday",  "Wednesday", "Thursday",
                                    "Friday", "Saturday", "Sunday"};
-static const char *const months[] = {
-    "January", "February", "March",     "April",   "May",      "June",
-    "July",    "August",   "September", "October", "November", "December"};
+static const char *const months[] = {"January",   "February", "March",    "April",
+                                     "May",       "June",     "July",     "August",
+                                     "September", "October",  "November", "December"};
 
 struct local_time {
     struct mu_rule_date date; /* As the wall clock shows it. */
@@ -50,8 +50,7 @@ add_zone(struct mu_text_buffer *text, int32_t offset_s)
 {
     int32_t minutes = (offset_s < 0 ? -offset_s : offset_s) / 60;
 
-    mu_text_buffer_add(text, "%c%02d%02d", offset_s < 0 ? '-' : '+',
-                       minutes / 60, minutes % 60);
+    mu_text_buffer_add(text, "%c%02d%02d", offset_s < 0 ? '-' : '+', minutes / 60, minutes % 60);
 }
 
 static void
@@ -60,8 +59,7 @@ add_fraction(struct mu_text_buffer *text, int32_t ms, int digits)
     char all[16];
 
     mu_text_format(all, sizeof(all), "%03d000000", ms % 1000);
-    mu_text_buffer_add(text, "%.*s", digits > 0 ? digits : FRACTION_DIGITS,
-                       all);
+    mu_text_buffer_add(text, "%.*s", digits > 0 ? digits : FRACTION_DIGITS, all);
 }
 
 /* Returns false if the specifier is not a date field. */
@@ -97,8 +95,7 @@ add_day(struct mu_text_buffer *text, const struct mu_rule_date *date, char lette
         mu_text_buffer_add(text, "%02d", (year_day + 7 - since_sunday) / 7);
         return true;
     case 'W':
-        mu_text_buffer_add(text, "%02d",
-                           (year_day + 7 - (date->week_day - 1)) / 7);
+        mu_text_buffer_add(text, "%02d", (year_day + 7 - (date->week_day - 1)) / 7);
         return true;
     default:
         return false;
@@ -116,14 +113,22 @@ add_number(struct mu_text_buffer *text, const struct local_time *local_time, cha
         int width; /* Padded with zeros; negative: with spaces. */
         int64_t value;
     } rows[] = {
-        {'C', 2, date->year / 100}, {'d', 2, date->month_day},
-        {'e', -2, date->month_day}, {'g', 2, date->week_year % 100},
-        {'G', 1, date->week_year},  {'H', 2, date->hour},
-        {'I', 2, hour},             {'j', 3, date->year_day},
-        {'k', -2, date->hour},      {'l', -2, hour},
-        {'m', 2, date->month},      {'M', 2, date->minute},
-        {'s', 1, local_time->at_s},     {'S', 2, date->second},
-        {'V', 2, date->week},       {'y', 2, date->year % 100},
+        {'C', 2, date->year / 100},
+        {'d', 2, date->month_day},
+        {'e', -2, date->month_day},
+        {'g', 2, date->week_year % 100},
+        {'G', 1, date->week_year},
+        {'H', 2, date->hour},
+        {'I', 2, hour},
+        {'j', 3, date->year_day},
+        {'k', -2, date->hour},
+        {'l', -2, hour},
+        {'m', 2, date->month},
+        {'M', 2, date->minute},
+        {'s', 1, local_time->at_s},
+        {'S', 2, date->second},
+        {'V', 2, date->week},
+        {'y', 2, date->year % 100},
         {'Y', 1, date->year},
     };
 
@@ -168,8 +173,7 @@ add_letter(struct mu_text_buffer *text, const struct local_time *local_time, int
         mu_text_buffer_add(text, "%%");
         break;
     default:
-        if (!add_day(text, &local_time->date, letter) &&
-            !add_number(text, local_time, letter)) {
+        if (!add_day(text, &local_time->date, letter) && !add_number(text, local_time, letter)) {
             mu_text_buffer_add(text, "%%%c", letter);
         }
     }
@@ -197,8 +201,7 @@ format_expand(struct mu_arena *arena, const char *format)
 }
 
 static void
-add_format(struct mu_text_buffer *text, const struct local_time *local_time,
-           const char *format)
+add_format(struct mu_text_buffer *text, const struct local_time *local_time, const char *format)
 {
     for (const char *at = format; *at; at++) {
         int digits = 0;
@@ -221,12 +224,11 @@ add_format(struct mu_text_buffer *text, const struct local_time *local_time,
 
 const char *
 mu_time_format_custom(struct mu_arena *arena, const char *format, int64_t wall_ms,
-                    const struct mu_zone *zone)
+                      const struct mu_zone *zone)
 {
     int64_t at_s = wall_ms / 1000;
-    struct local_time local_time = {.at_s = at_s,
-                            .offset_s = mu_zone_offset_s(zone, at_s),
-                            .ms = (int32_t)(wall_ms % 1000)};
+    struct local_time local_time = {
+        .at_s = at_s, .offset_s = mu_zone_offset_s(zone, at_s), .ms = (int32_t)(wall_ms % 1000)};
     struct mu_text_buffer text;
 
     mu_rule_date_from(at_s + local_time.offset_s, &local_time.date);

@@ -13,7 +13,7 @@
 #include "model/zone.h"
 
 /* Returns 'wall_ms' (milliseconds since 1970) in 'format', on 'arena'. */
-const char *mu_time_format_custom(struct mu_arena *arena, const char *format,
-                                int64_t wall_ms, const struct mu_zone *zone);
+const char *mu_time_format_custom(struct mu_arena *arena, const char *format, int64_t wall_ms,
+                                  const struct mu_zone *zone);
 
 #endif /* MU_MODEL_TIME_FORMAT_H */

@@ -17,22 +17,18 @@ static const struct mu_token_profile paces[] = {
 uint32_t
 mu_token_profile_min_ms(uint32_t round_trip_us)
 {
-    return round_trip_us / 1000 * ROUND_TRIPS +
-           round_trip_us % 1000 * ROUND_TRIPS / 1000;
+    return round_trip_us / 1000 * ROUND_TRIPS + round_trip_us % 1000 * ROUND_TRIPS / 1000;
 }
 
 bool
-mu_token_profile_choose(const char *name, uint32_t round_trip_us,
-               struct mu_token_profile *ret_pace)
+mu_token_profile_choose(const char *name, uint32_t round_trip_us, struct mu_token_profile *ret_pace)
 {
     uint32_t least_ms = mu_token_profile_min_ms(round_trip_us);
 
     for (size_t i = 0; i < sizeof(paces) / sizeof(paces[0]); i++) {
         if (strcmp(paces[i].name, name) == 0) {
             *ret_pace = paces[i];
-            ret_pace->token_ms = least_ms > ret_pace->token_ms
-                                     ? least_ms
-                                     : ret_pace->token_ms;
+            ret_pace->token_ms = least_ms > ret_pace->token_ms ? least_ms : ret_pace->token_ms;
             return true;
         }
     }
@@ -44,8 +40,7 @@ mu_token_profile_token_ms(const struct mu_token_profile *profile, uint32_t nodes
 {
     uint32_t token_ms = profile->token_ms ? profile->token_ms : MU_TOKEN_PROFILE_TOKEN_MS;
 
-    return nodes_count > 2 ? token_ms + (nodes_count - 2) * profile->step_ms
-                           : token_ms;
+    return nodes_count > 2 ? token_ms + (nodes_count - 2) * profile->step_ms : token_ms;
 }
 
 uint32_t

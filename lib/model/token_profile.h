@@ -29,7 +29,7 @@ enum {
 /* Sets '*ret_pace' for the profile 'name' in a network with this round trip; 0 us: not measured.
  * False: there is no such profile. */
 bool mu_token_profile_choose(const char *name, uint32_t round_trip_us,
-                    struct mu_token_profile *ret_pace);
+                             struct mu_token_profile *ret_pace);
 
 /* Returns the shortest token timeout that such a network allows. */
 uint32_t mu_token_profile_min_ms(uint32_t round_trip_us);
@@ -42,6 +42,6 @@ uint32_t mu_token_profile_lost_ms(const struct mu_token_profile *profile, uint32
 
 /* The same at most, in a cluster with a quorum device. */
 uint32_t mu_token_profile_device_lost_ms(const struct mu_token_profile *profile,
-                                uint32_t nodes_count);
+                                         uint32_t nodes_count);
 
 #endif /* MU_MODEL_TOKEN_PROFILE_H */

@@ -20,8 +20,7 @@ mu_unit_name_make(const char *name, char *buffer, size_t size)
         MU_ANY(suffix, suffixes, MU_COUNT(suffixes), (dot && strcmp(dot, *suffix) == 0));
 
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') ||
-        !mu_text_format(buffer, size, "%s%s", name,
-                        has_suffix ? "" : ".service")) {
+        !mu_text_format(buffer, size, "%s%s", name, has_suffix ? "" : ".service")) {
         return -EINVAL;
     }
     return 0;

@@ -10,7 +10,6 @@
 
 /* Writes the full name of a unit: "x" means x.service. -EINVAL when 'name'
  * cannot be one. */
-MU_NODISCARD int mu_unit_name_make(const char *name, char *buffer,
-                                    size_t size);
+MU_NODISCARD int mu_unit_name_make(const char *name, char *buffer, size_t size);
 
 #endif /* MU_MODEL_UNIT_NAME_H */

@@ -9,25 +9,23 @@ struct mu_votes *
 mu_votes_assume(struct mu_arena *arena, const struct mu_status *status)
 {
     struct mu_votes *votes = mu_arena_new(arena, struct mu_votes, 1);
-    struct mu_votes_node *nodes = mu_arena_new(arena, struct mu_votes_node,
-                                               (size_t)status->nodes_count + 1);
+    struct mu_votes_node *nodes =
+        mu_arena_new(arena, struct mu_votes_node, (size_t)status->nodes_count + 1);
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         const struct mu_status_node *node = &status->nodes[i];
 
         if (!node->is_remote) {
-            nodes[count++] = (struct mu_votes_node){
-                .name = node->name,
-                .id = i + 1,
-                .votes = 1,
-                .is_member = node->is_member && node->join == MU_JOIN_MEMBER};
+            nodes[count++] = (struct mu_votes_node){.name = node->name,
+                                                    .id = i + 1,
+                                                    .votes = 1,
+                                                    .is_member = node->is_member &&
+                                                                 node->join == MU_JOIN_MEMBER};
         }
     }
-    *votes = (struct mu_votes){.nodes = nodes,
-                               .nodes_count = count,
-                               .expected = count,
-                               .is_two_node = count == 2};
+    *votes = (struct mu_votes){
+        .nodes = nodes, .nodes_count = count, .expected = count, .is_two_node = count == 2};
     return votes;
 }
 
@@ -58,19 +56,17 @@ survivors_count(const struct mu_votes *votes, const bool *lost)
 uint32_t
 mu_votes_quorum(const struct mu_votes *votes)
 {
-    return votes->is_two_node && votes->nodes_count <= 2
-               ? 1
-               : votes->expected / 2 + 1;
+    return votes->is_two_node && votes->nodes_count <= 2 ? 1 : votes->expected / 2 + 1;
 }
 
 uint32_t
 mu_votes_total(const struct mu_votes *votes, const bool *lost)
 {
     uint32_t count = survivors_count(votes, lost);
-    bool has_device = votes->device.algorithm == MU_VOTES_LMS
-                          ? count > 0
-                          : votes->device.algorithm == MU_VOTES_FFSPLIT &&
-                                count * 2 >= votes->nodes_count;
+    bool has_device =
+        votes->device.algorithm == MU_VOTES_LMS
+            ? count > 0
+            : votes->device.algorithm == MU_VOTES_FFSPLIT && count * 2 >= votes->nodes_count;
     uint32_t total = 0;
 
     for (uint32_t i = 0; i < votes->nodes_count; i++) {
@@ -128,13 +124,11 @@ mu_votes_keep_quorum(const struct mu_votes *votes, const bool *lost)
 {
     uint32_t total = mu_votes_total(votes, lost);
     uint32_t quorum = mu_votes_quorum(votes);
-    uint32_t departed =
-        survivors_count(votes, NULL) - survivors_count(votes, lost);
+    uint32_t departed = survivors_count(votes, NULL) - survivors_count(votes, lost);
 
     /* Corosync breaks no tie if the departed nodes could be quorate. */
     return total >= quorum ||
-           (total == votes->expected / 2 && departed < quorum &&
-            has_tie_breaker(votes, lost));
+           (total == votes->expected / 2 && departed < quorum && has_tie_breaker(votes, lost));
 }
 
 uint32_t

@@ -57,8 +57,7 @@ struct mu_votes {
 
 /* Returns the votes to assume without Corosync: one for each node, two_node for
  * two nodes, no quorum device. */
-struct mu_votes *mu_votes_assume(struct mu_arena *arena,
-                                 const struct mu_status *status);
+struct mu_votes *mu_votes_assume(struct mu_arena *arena, const struct mu_status *status);
 
 /* Returns the index of the node 'name', or MU_CONFIG_NONE. */
 uint32_t mu_votes_find(const struct mu_votes *votes, const char *name);

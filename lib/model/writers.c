@@ -229,8 +229,8 @@ mu_writers_parse(const char *name)
 const char *
 mu_writers_source_name(enum mu_change_source source)
 {
-    static const char *const names[] = {"external", "command", "file", "backup",
-                                        "agent", "rollback", "terminal", "cluster"};
+    static const char *const names[] = {"external", "command",  "file",     "backup",
+                                        "agent",    "rollback", "terminal", "cluster"};
 
     return names[source];
 }

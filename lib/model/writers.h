@@ -39,8 +39,8 @@ struct mu_writers_row {
     uint64_t key;
     enum mu_writer_kind writer;
     bool is_deleted;
-    bool was_on;  /* The override has been on, so a saved file can contain that value. */
-    bool was_off; /* The same for a value that turns the override off. */
+    bool was_on;       /* The override has been on, so a saved file can contain that value. */
+    bool was_off;      /* The same for a value that turns the override off. */
     bool was_declared; /* A file had turned the override on before a command changed it. */
 };
 

@@ -4,8 +4,7 @@
 bool
 mu_zone_is_equal(const struct mu_zone *a, const struct mu_zone *b)
 {
-    bool is_equal = a->offset_s == b->offset_s &&
-                    a->changes_count == b->changes_count;
+    bool is_equal = a->offset_s == b->offset_s && a->changes_count == b->changes_count;
 
     for (uint32_t i = 0; is_equal && i < a->changes_count; i++) {
         is_equal = a->changes[i].at_s == b->changes[i].at_s &&
@@ -19,8 +18,7 @@ mu_zone_offset_s(const struct mu_zone *zone, int64_t at_s)
 {
     int32_t offset_s = zone->offset_s;
 
-    for (uint32_t i = 0;
-         i < zone->changes_count && zone->changes[i].at_s <= at_s; i++) {
+    for (uint32_t i = 0; i < zone->changes_count && zone->changes[i].at_s <= at_s; i++) {
         offset_s = zone->changes[i].offset_s;
     }
     return offset_s;

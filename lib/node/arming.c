@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "node/core_private.h"
-#include "replica/fence_request.h"
 #include "node/work.h"
+#include "replica/fence_request.h"
 
 static const size_t ARENA_SIZE_MAX = 16 << 20;
 /* Rules and node attributes can change the policy without a new configuration. */

@@ -28,8 +28,7 @@ is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
         struct mu_span content;
 
         if (revision->index == index &&
-            mu_revision_content(state, revision, &core->scratch, &content) ==
-                0 &&
+            mu_revision_content(state, revision, &core->scratch, &content) == 0 &&
             mu_span_is_equal(content, xml)) {
             return true;
         }
@@ -54,12 +53,11 @@ mu_conflict_reset(struct mu_core *core)
 static const char *
 message_make(struct mu_arena *arena, const struct mu_revision *former)
 {
-    const char *brief = mu_text_make(
-        arena, "kept, not applied: formerly revision %lld.%lld",
-        (long long)former->admin_epoch, (long long)former->config_epoch);
-    const char *full =
-        mu_text_make(arena, "%s by %s@%s: %s", brief, former->author.user,
-                     former->author.node, former->author.message);
+    const char *brief =
+        mu_text_make(arena, "kept, not applied: formerly revision %lld.%lld",
+                     (long long)former->admin_epoch, (long long)former->config_epoch);
+    const char *full = mu_text_make(arena, "%s by %s@%s: %s", brief, former->author.user,
+                                    former->author.node, former->author.message);
 
     return strlen(full) <= MU_CHANGE_TEXT_SIZE_MAX / 2 ? full : brief;
 }
@@ -94,18 +92,17 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revi
         return false;
     }
     if (!mu_span_is_equal(xml, core->force.conflict.xml)) {
-        core->force.conflict = (struct mu_core_conflict){
-            .xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
-            .message = message_make(arena, newest),
-            .index = fork_find(log, &core->state.revisions),
-            .request = mu_outbox_next_request(core)};
-        mu_core_trace(
-            core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
-            "revision %lld.%lld on this node conflicts with the cluster's "
-            "configuration and is not applied; it is kept in the revision "
-            "history, with a copy in the conflict/ subdirectory of the state "
-            "directory",
-            (long long)newest->admin_epoch, (long long)newest->config_epoch)
+        core->force.conflict =
+            (struct mu_core_conflict){.xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
+                                      .message = message_make(arena, newest),
+                                      .index = fork_find(log, &core->state.revisions),
+                                      .request = mu_outbox_next_request(core)};
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
+                      "revision %lld.%lld on this node conflicts with the cluster's "
+                      "configuration and is not applied; it is kept in the revision "
+                      "history, with a copy in the conflict/ subdirectory of the state "
+                      "directory",
+                      (long long)newest->admin_epoch, (long long)newest->config_epoch)
             ->kind = MU_LOG_CONFIG_CONFLICT;
     }
     return true;
@@ -209,9 +206,8 @@ mu_conflict_consider(struct mu_core *core)
         conflict->due = mu_instant_after(core->now, RETRY_MS);
         strays_note(core);
         config.kept_index = mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE ? conflict->index : 0;
-        (void)mu_outbox_send(
-            core, MU_MSG_CONFIG, MU_LANE_CONFIG,
-            mu_body_encode(&core->scratch, mu_body_config, &config));
+        (void)mu_outbox_send(core, MU_MSG_CONFIG, MU_LANE_CONFIG,
+                             mu_body_encode(&core->scratch, mu_body_config, &config));
     }
 }
 

@@ -29,7 +29,7 @@ params_resolve(struct mu_core *core, struct mu_op op)
 
 static void
 result_report(struct mu_core *core, const struct mu_pending_op *pending, struct mu_op_result result,
-       const struct mu_params *params)
+              const struct mu_params *params)
 {
     const struct mu_link_done done = {.result.restart_params = RESTART_PARAMS,
                                       .params = params->params,
@@ -51,7 +51,8 @@ result_report(struct mu_core *core, const struct mu_pending_op *pending, struct 
 }
 
 static void
-result_report_now(struct mu_core *core, const struct mu_pending_op *pending, struct mu_op_result result)
+result_report_now(struct mu_core *core, const struct mu_pending_op *pending,
+                  struct mu_op_result result)
 {
     const struct mu_params params = params_resolve(core, pending->op);
 
@@ -189,12 +190,12 @@ mu_connection_fail(struct mu_core *core, struct mu_core_link *link)
     }
     if (pending) {
         result_report_now(core, pending,
-                   (struct mu_op_result){.end = link->cause == MU_LINK_CAUSE_SILENT
-                                                    ? MU_OP_END_TIMEOUT
-                                                    : MU_OP_END_EXITED,
-                                         .rc = 1,
-                                         .exec_ms = core->now.ms - link->began.ms,
-                                         .reason = link->reason});
+                          (struct mu_op_result){.end = link->cause == MU_LINK_CAUSE_SILENT
+                                                           ? MU_OP_END_TIMEOUT
+                                                           : MU_OP_END_EXITED,
+                                                .rc = 1,
+                                                .exec_ms = core->now.ms - link->began.ms,
+                                                .reason = link->reason});
     }
     mu_links_remove(core, link);
 }
@@ -219,7 +220,8 @@ mu_connection_succeed(struct mu_core *core, const struct mu_core_link *link)
         result_report(core, pending, (struct mu_op_result){.rc = MU_RC_OK}, &params);
         return;
     }
-    result_report(core, pending, (struct mu_op_result){.exec_ms = core->now.ms - link->began.ms}, &params);
+    result_report(core, pending, (struct mu_op_result){.exec_ms = core->now.ms - link->began.ms},
+                  &params);
 }
 
 /* A node with an operation in progress cannot be notified that it is empty, and would reset itself
@@ -285,8 +287,8 @@ mu_connection_launch(struct mu_core *core, const struct mu_pending_op *pending)
         mu_links_wake(core, link);
     } else {
         result_report_now(core, pending,
-                   (struct mu_op_result){.rc = pending->task == MU_TASK_MONITOR && is_absent
-                                                   ? MU_RC_NOT_RUNNING
-                                                   : MU_RC_OK});
+                          (struct mu_op_result){.rc = pending->task == MU_TASK_MONITOR && is_absent
+                                                          ? MU_RC_NOT_RUNNING
+                                                          : MU_RC_OK});
     }
 }

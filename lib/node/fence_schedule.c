@@ -19,7 +19,7 @@ static const size_t arena_size_max = (size_t)1 << 30;
  * daemon has no earlier answers, so its incarnation counts too. */
 static void
 fence_methods_add(struct mu_text_buffer *text, const struct mu_state *state,
-         const struct mu_state_node *node)
+                  const struct mu_state_node *node)
 {
     const struct mu_fence_way *ways;
     struct mu_arena arena;
@@ -29,9 +29,8 @@ fence_methods_add(struct mu_text_buffer *text, const struct mu_state *state,
     count = mu_fence_ways(state, node->id, &arena, &ways);
     mu_text_buffer_add(text, "%s %" PRIu64 ":", node->name, node->incarnation);
     for (uint32_t i = 0; i < count; i++) {
-        mu_text_buffer_add(text, "%" PRIu32 " %" PRIu32 " %" PRIu32 " %s,",
-                           ways[i].device, ways[i].level, ways[i].executor_id,
-                           ways[i].port);
+        mu_text_buffer_add(text, "%" PRIu32 " %" PRIu32 " %" PRIu32 " %s,", ways[i].device,
+                           ways[i].level, ways[i].executor_id, ways[i].port);
     }
     mu_arena_done(&arena);
 }
@@ -85,16 +84,14 @@ mu_fence_schedule_is_active(const struct mu_core *core)
 }
 
 struct mu_instant
-mu_fence_schedule_due_after_change(const struct mu_fence_schedule *schedule,
-                       struct mu_instant now)
+mu_fence_schedule_due_after_change(const struct mu_fence_schedule *schedule, struct mu_instant now)
 {
     return mu_instant_after(now, schedule->has_fault ? FAULT_CALM_MS : CALM_MS);
 }
 
 struct mu_fence_schedule_step
-mu_fence_schedule_step(struct mu_fence_schedule *schedule,
-                       const struct mu_state *state, bool is_idle,
-                       struct mu_instant now)
+mu_fence_schedule_step(struct mu_fence_schedule *schedule, const struct mu_state *state,
+                       bool is_idle, struct mu_instant now)
 {
     int64_t interval_ms = mu_device_check_interval_ms(state->config);
     struct mu_digest devices;
@@ -105,14 +102,12 @@ mu_fence_schedule_step(struct mu_fence_schedule *schedule,
             .next = mu_fence_schedule_due_after_change(schedule, now)};
     }
     devices = devices_digest(state);
-    is_due = schedule->checked.ms == INT64_MAX ||
-             !mu_digest_is_equal(devices, schedule->devices) ||
-             mu_instant_is_due(mu_instant_after(schedule->checked, interval_ms),
-                               now);
+    is_due = schedule->checked.ms == INT64_MAX || !mu_digest_is_equal(devices, schedule->devices) ||
+             mu_instant_is_due(mu_instant_after(schedule->checked, interval_ms), now);
     if (is_due) {
         schedule->devices = devices;
         schedule->checked = now;
     }
-    return (struct mu_fence_schedule_step){
-        is_due, mu_instant_after(schedule->checked, interval_ms)};
+    return (struct mu_fence_schedule_step){is_due,
+                                           mu_instant_after(schedule->checked, interval_ms)};
 }

@@ -28,14 +28,12 @@ struct mu_fence_schedule_step {
 bool mu_fence_schedule_is_active(const struct mu_core *core);
 
 /* Call only while the schedule is active. */
-struct mu_fence_schedule_step
-mu_fence_schedule_step(struct mu_fence_schedule *schedule,
-                       const struct mu_state *state, bool is_idle,
-                       struct mu_instant now);
+struct mu_fence_schedule_step mu_fence_schedule_step(struct mu_fence_schedule *schedule,
+                                                     const struct mu_state *state, bool is_idle,
+                                                     struct mu_instant now);
 
 /* Returns when a step is due at the latest, after a change of the state at 'now'. */
-struct mu_instant
-mu_fence_schedule_due_after_change(const struct mu_fence_schedule *schedule,
-                       struct mu_instant now);
+struct mu_instant mu_fence_schedule_due_after_change(const struct mu_fence_schedule *schedule,
+                                                     struct mu_instant now);
 
 #endif /* MU_NODE_FENCE_SCHEDULE_H */

@@ -28,8 +28,7 @@ is_off_due(const struct mu_core *core)
 static void
 reset_self(struct mu_core *core, const char *why)
 {
-    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why)->kind =
-        MU_LOG_SELF_FENCING;
+    mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why)->kind = MU_LOG_SELF_FENCING;
     mu_core_add(core, MU_EFFECT_RESET)->is_power_off = is_off_due(core);
     mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 1;
     core->phase = MU_CORE_ENDED;
@@ -116,14 +115,13 @@ mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
     if (event->end != MU_OP_END_NOT_INSTALLED &&
         (event->end != MU_OP_END_EXITED ||
          (event->rc != MU_RC_OK && event->rc != MU_RC_NOT_INSTALLED))) {
-        mu_core_trace(
-            core, MU_TRACE_ERROR, MU_TOPIC_SELF,
-            "cannot stop resource \"%s\" on this node, which was fenced: %s",
-            exec->op.resource,
-            event->exit_reason || event->end == MU_OP_END_TIMEOUT
-                ? mu_names_exit_reason(&core->scratch, event->end == MU_OP_END_TIMEOUT,
-                                       event->exit_reason)
-                : "the agent gave no reason");
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
+                      "cannot stop resource \"%s\" on this node, which was fenced: %s",
+                      exec->op.resource,
+                      event->exit_reason || event->end == MU_OP_END_TIMEOUT
+                          ? mu_names_exit_reason(&core->scratch, event->end == MU_OP_END_TIMEOUT,
+                                                 event->exit_reason)
+                          : "the agent gave no reason");
         active_add(core, exec->op.resource);
     }
     round_finish(core);

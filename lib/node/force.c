@@ -21,8 +21,7 @@ static const int64_t CONFIRMED_MS = 600000;
 static bool
 is_force_pending(const struct mu_core *core, const struct mu_outbox_entry *entry)
 {
-    return entry->is_force && !entry->is_done &&
-           !mu_instant_is_due(entry->deadline, core->now);
+    return entry->is_force && !entry->is_done && !mu_instant_is_due(entry->deadline, core->now);
 }
 
 bool
@@ -91,18 +90,15 @@ obstacle_find(struct mu_core *core)
         const struct mu_core_hello *hello = mu_view_find_hello(core, node->id);
 
         if (hello && mu_gather_is_unsupported(core, hello->body.feature_level)) {
-            return mu_text_make(
-                &core->scratch,
-                "node \"%s\" runs an older version of musterd; upgrade it",
-                node->name);
+            return mu_text_make(&core->scratch,
+                                "node \"%s\" runs an older version of musterd; upgrade it",
+                                node->name);
         }
-        if (!hello && node->id != core->node_id &&
-            mu_view_has_ring_node(core, node->id)) {
-            return mu_text_make(
-                &core->scratch,
-                "node \"%s\" is running, but its musterd is not; run \"muster "
-                "cluster start\" on that node, or power it off",
-                node->name);
+        if (!hello && node->id != core->node_id && mu_view_has_ring_node(core, node->id)) {
+            return mu_text_make(&core->scratch,
+                                "node \"%s\" is running, but its musterd is not; run \"muster "
+                                "cluster start\" on that node, or power it off",
+                                node->name);
         }
     }
     return NULL;
@@ -110,8 +106,7 @@ obstacle_find(struct mu_core *core)
 
 /* Asks the members to continue alone; 'ids' are the nodes that are confirmed to be off. */
 static struct mu_outbox_entry *
-force_enqueue(struct mu_core *core, struct mu_request request,
-              const char *ids)
+force_enqueue(struct mu_core *core, struct mu_request request, const char *ids)
 {
     struct mu_outbox_entry *entry;
 
@@ -182,9 +177,8 @@ mu_force_start(struct mu_core *core, const struct mu_request *event)
 
     obstacle = obstacle ? obstacle : unconfirmed_find(core, event->value);
     if (obstacle) {
-        mu_client_reply(
-            core, event, -EPROTO,
-            mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
+        mu_client_reply(core, event, -EPROTO,
+                        mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
         return;
     }
     quorum_unblock(core);
@@ -197,20 +191,18 @@ mu_force_start(struct mu_core *core, const struct mu_request *event)
 void
 mu_force_confirm(struct mu_core *core, const struct mu_request *event)
 {
-    const struct mu_state_node *node = mu_state_find_node_by_name(
-        &core->state, event->node ? event->node : "");
+    const struct mu_state_node *node =
+        mu_state_find_node_by_name(&core->state, event->node ? event->node : "");
     const char *obstacle = obstacle_find(core);
     bool is_complete = true;
 
     if (!node || mu_view_has_ring_node(core, node->id) || obstacle) {
-        mu_client_reply(
-            core, event, node ? -EPROTO : -ENOENT,
-            mu_text_make(&core->scratch,
-                         "cannot confirm that node \"%s\" is off: %s",
-                         event->node ? event->node : "",
-                         !node      ? "node not found; see \"muster status\""
-                         : obstacle ? obstacle
-                                    : "the node is a Corosync member"));
+        mu_client_reply(core, event, node ? -EPROTO : -ENOENT,
+                        mu_text_make(&core->scratch, "cannot confirm that node \"%s\" is off: %s",
+                                     event->node ? event->node : "",
+                                     !node      ? "node not found; see \"muster status\""
+                                     : obstacle ? obstacle
+                                                : "the node is a Corosync member"));
         return;
     }
     if (!is_confirmed(core, node->id)) {
@@ -219,19 +211,15 @@ mu_force_confirm(struct mu_core *core, const struct mu_request *event)
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
         uint32_t id = core->nodelist[i].id;
 
-        is_complete &=
-            mu_view_has_ring_node(core, id) || is_confirmed(core, id);
+        is_complete &= mu_view_has_ring_node(core, id) || is_confirmed(core, id);
     }
     if (is_complete && !mu_force_is_pending(core)) {
-        force_enqueue(core, (struct mu_request){.user = event->user},
-                      absent_list(core))
-            ->deadline = mu_instant_after(core->now, CONFIRMED_MS);
+        force_enqueue(core, (struct mu_request){.user = event->user}, absent_list(core))->deadline =
+            mu_instant_after(core->now, CONFIRMED_MS);
     }
-    mu_client_reply(
-        core, event, 0,
-        is_complete
-            ? "confirmed; the cluster starts once Corosync has quorum"
-            : "confirmed; the cluster is still waiting for other nodes");
+    mu_client_reply(core, event, 0,
+                    is_complete ? "confirmed; the cluster starts once Corosync has quorum"
+                                : "confirmed; the cluster is still waiting for other nodes");
 }
 
 /* Quorum that rests on nodes without a daemon is no mandate for the few with one. Nor is
@@ -249,17 +237,15 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
     const struct mu_state *state = &core->state;
     bool is_wanted;
 
-    if (core->phase != MU_CORE_ACTIVE || !state->is_quorate ||
-        mu_apply_may_complete(state) || mu_force_is_pending(core)) {
+    if (core->phase != MU_CORE_ACTIVE || !state->is_quorate || mu_apply_may_complete(state) ||
+        mu_force_is_pending(core)) {
         return;
     }
-    is_wanted = mu_apply_are_others_down(state)
-                    ? is_eligible_minority(core)
-                    : xml.size > 0 && mu_fence_any_pending(state) &&
-                          mu_apply_is_fencing_change(state, xml);
+    is_wanted = mu_apply_are_others_down(state) ? is_eligible_minority(core)
+                                                : xml.size > 0 && mu_fence_any_pending(state) &&
+                                                      mu_apply_is_fencing_change(state, xml);
     if (is_wanted) {
-        (void)force_enqueue(core, (struct mu_request){.user = "musterd"},
-                            "");
+        (void)force_enqueue(core, (struct mu_request){.user = "musterd"}, "");
     }
 }
 
@@ -289,8 +275,7 @@ mu_force_consider(struct mu_core *core)
     }
     MU_KEEP_IF(id, core->force.absent_ids, core->force.absent_count,
                !mu_state_find_member(state, *id));
-    if (!state->is_complete &&
-        (state->proposal.is_present || state->jobs.jobs_count > 0) &&
+    if (!state->is_complete && (state->proposal.is_present || state->jobs.jobs_count > 0) &&
         mu_view_coordinator(core) == core->node_id) {
         mu_force_prepare(core, (struct mu_span){0});
     }

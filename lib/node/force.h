@@ -35,8 +35,8 @@ struct mu_core_force {
     uint32_t confirmed_ids[MU_MEMBERS_COUNT_MAX]; /* Confirmed off while we wait. */
     uint32_t confirmed_count;
     uint64_t applied_view; /* The newest in which a forced start was applied or repeated. */
-    bool is_unblocked; /* Quorum rests on a forced start, and no node has left since. */
-    bool is_applied;   /* The members have applied a forced start, and no node has left since. */
+    bool is_unblocked;     /* Quorum rests on a forced start, and no node has left since. */
+    bool is_applied; /* The members have applied a forced start, and no node has left since. */
     uint32_t absent_ids[MU_MEMBERS_COUNT_MAX]; /* Down ever since a forced start. */
     uint32_t absent_count;
     const char *strays; /* Unfenced remote nodes of the conflict, until they are reported. */
@@ -66,8 +66,7 @@ void mu_force_end(struct mu_core *core);
 void mu_conflict_reset(struct mu_core *core);
 /* Returns whether 'xml', the content of the newest revision of 'log', conflicts with the
  * state, and keeps it if so. */
-bool mu_conflict_check(struct mu_core *core, struct mu_span xml,
-                       const struct mu_revisions *log);
+bool mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revisions *log);
 /* Proposes the revision that keeps it. Called after every event. */
 void mu_conflict_consider(struct mu_core *core);
 /* Its copy, or that of the lost jobs, is on disk. */

@@ -41,15 +41,14 @@ entries_encode(struct mu_core *core, struct mu_job_entry *entries, uint32_t coun
 }
 
 static const char *
-request_refuse(const struct mu_core *core, const struct mu_job_entry *entry,
-               struct mu_errbuf *err, int *ret_error)
+request_refuse(const struct mu_core *core, const struct mu_job_entry *entry, struct mu_errbuf *err,
+               int *ret_error)
 {
     *ret_error = -EPROTO;
     if (core->is_shutting) {
         return "this node is shutting down; run the command on another node";
     }
-    *ret_error =
-        entry->type == MU_JOB_ENTRY_SUBMIT ? mu_job_check(&entry->job, err) : 0;
+    *ret_error = entry->type == MU_JOB_ENTRY_SUBMIT ? mu_job_check(&entry->job, err) : 0;
     return *ret_error == 0 ? NULL : err->text;
 }
 
@@ -223,8 +222,8 @@ series_review(const struct mu_core *core, int64_t wall_ms, struct mu_job_entry *
 static void
 drains_update(struct mu_core *core, struct mu_job_context *context)
 {
-    const struct mu_core_drain *before = mu_arena_copy(
-        &core->scratch, core->jobs.drains, core->jobs.drains_count * sizeof(*before));
+    const struct mu_core_drain *before =
+        mu_arena_copy(&core->scratch, core->jobs.drains, core->jobs.drains_count * sizeof(*before));
     struct mu_map positions; /* In 'before', by node ID, counted from 1. */
 
     mu_map_init(&positions, &core->scratch);
@@ -268,8 +267,8 @@ pick_pause_ms(const struct mu_core *core)
     int64_t cost = state->jobs.totals.open;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        cost += (int64_t)mu_state_node_history(state, state->nodes[i].id)->count *
-                PICK_JOBS_PER_ROW;
+        cost +=
+            (int64_t)mu_state_node_history(state, state->nodes[i].id)->count * PICK_JOBS_PER_ROW;
     }
     cost *= finished_runs_count(&state->jobs) == core->jobs.pick_ends ? PICK_SUBMISSION_FACTOR : 1;
     return cost / PICK_JOBS_PER_MS < PICK_MS ? cost / PICK_JOBS_PER_MS : PICK_MS;
@@ -310,11 +309,12 @@ pick_consider(struct mu_core *core)
     core->jobs.pick_wall_ms = core->state.wall_ms;
     core->jobs.pick_ends = finished_runs_count(&core->state.jobs);
     loads = mu_core_loads(core, &core->scratch, core->now);
-    context = mu_job_context_make(&core->state, &loads, mu_coordination_wall_ms(core), &core->scratch);
+    context =
+        mu_job_context_make(&core->state, &loads, mu_coordination_wall_ms(core), &core->scratch);
     drains_update(core, &context);
     picked_count = mu_job_pick(&context, &core->scratch, ENTRIES_MAX, &picked);
-    entries = entries_new(core, core->state.jobs.runs_count, core->state.jobs.series_count,
-                          picked_count);
+    entries =
+        entries_new(core, core->state.jobs.runs_count, core->state.jobs.series_count, picked_count);
     count = mu_job_context_review(&core->state, &core->scratch, entries, ENTRIES_MAX);
     count += series_review(core, mu_coordination_wall_ms(core), entries + count);
     /* One is enough: its cancellation changes the table, which causes the next pick. */
@@ -323,8 +323,8 @@ pick_consider(struct mu_core *core)
         entries[count++] = picked[i];
     }
     if (count > 0) {
-        core->jobs.pick_sequence = mu_outbox_send(core, MU_MSG_JOBS, MU_LANE_DECIDE,
-                                                  entries_encode(core, entries, count));
+        core->jobs.pick_sequence =
+            mu_outbox_send(core, MU_MSG_JOBS, MU_LANE_DECIDE, entries_encode(core, entries, count));
     }
 }
 
@@ -344,8 +344,8 @@ mu_jobs_deadline(const struct mu_core *core)
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
     if (is_scheduling_jobs(core)) {
-        deadline = is_order_waiting(core) ? mu_instant_after(core->now, PICK_MS_MAX)
-                                          : pick_due(core);
+        deadline =
+            is_order_waiting(core) ? mu_instant_after(core->now, PICK_MS_MAX) : pick_due(core);
     }
     return mu_instant_min(deadline, mu_runs_deadline(core, &core->jobs.runs));
 }

@@ -23,9 +23,9 @@ struct mu_core_jobs {
     struct mu_runs_stamp seen;
     struct mu_runs runs;
     struct mu_runs_stamp pick_seen;
-    uint64_t pick_ends;        /* Changes when a run finishes; as of the last pick. */
-    int64_t pick_wall_ms;      /* The time of the state at the last pick. */
-    uint64_t pick_sequence;    /* The sequence of this node's pending JOBS message, or 0. */
+    uint64_t pick_ends;     /* Changes when a run finishes; as of the last pick. */
+    int64_t pick_wall_ms;   /* The time of the state at the last pick. */
+    uint64_t pick_sequence; /* The sequence of this node's pending JOBS message, or 0. */
     struct mu_instant pick_sent;
     struct mu_core_drain drains[MU_NODES_COUNT_MAX];
     uint32_t drains_count;

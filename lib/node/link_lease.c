@@ -54,10 +54,9 @@ beat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_empty)
     grant_advance(core, &link->lease);
     if (node && node->executor_id == core->node_id && core->state.is_quorate) {
         frame.beat.number = link->lease.number;
-        frame.beat.terms =
-            (struct mu_link_terms){.lease_ms = node->remote.lease_ms,
-                                   .watchdog_ms =
-                                       node->remote.lease_ms > 0 ? MU_REMOTE_LEASE_WATCHDOG_MS : 0};
+        frame.beat.terms = (struct mu_link_terms){
+            .lease_ms = node->remote.lease_ms,
+            .watchdog_ms = node->remote.lease_ms > 0 ? MU_REMOTE_LEASE_WATCHDOG_MS : 0};
     }
     link->lease.has_sent_empty = has_sent_empty;
     link->beats_sent++;

@@ -183,7 +183,7 @@ job_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span payl
 
 static void
 api_request_receive(struct mu_core *core, const struct mu_core_link *link,
-            const struct mu_link_frame *frame)
+                    const struct mu_link_frame *frame)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
 
@@ -272,8 +272,9 @@ frame_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span by
         mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED, frame.text);
     } else if (link->phase < MU_LINK_PHASE_WELCOMED || !frame_dispatch(core, link, &frame)) {
         protocol_violation(core, link,
-                  mu_text_make(&core->scratch, "has sent an unexpected or invalid %s frame",
-                               mu_link_frame_name(frame.type)));
+                           mu_text_make(&core->scratch,
+                                        "has sent an unexpected or invalid %s frame",
+                                        mu_link_frame_name(frame.type)));
     }
 }
 

@@ -18,7 +18,8 @@ watchdog_ms(const struct mu_core_link *link)
 
 /* Returns whether the state lacks something of the link, and what. */
 static bool
-change_find(const struct mu_core *core, const struct mu_core_link *link, enum mu_link_news *ret_change)
+change_find(const struct mu_core *core, const struct mu_core_link *link,
+            enum mu_link_news *ret_change)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
 

@@ -34,14 +34,14 @@ struct mu_link_lease {
     bool has_fault;             /* It cannot be armed. */
     bool is_fault_logged;
     struct mu_instant publish_due; /* The attributes of its watchdog are not sent before. */
-    bool is_awaiting;        /* It is not armed, and gets a BEAT once a grant is possible. */
-    uint32_t haste_count;    /* How often that was so. */
-    uint64_t waiting_number; /* A BEAT that no LINKS has confirmed yet; or 0. */
-    uint64_t waiting_round;  /* The round of LINKS in which it arrived. */
-    uint64_t number;         /* The newest confirmed BEAT; or 0. */
-    uint64_t disarming_count; /* Terms are outdated until it has read so many BEAT frames. */
-    bool has_sent_empty;      /* The newest BEAT has reported that the node has no work. */
-    uint64_t empty_serial;   /* Of the execution when 'is_empty' was found. */
+    bool is_awaiting;              /* It is not armed, and gets a BEAT once a grant is possible. */
+    uint32_t haste_count;          /* How often that was so. */
+    uint64_t waiting_number;       /* A BEAT that no LINKS has confirmed yet; or 0. */
+    uint64_t waiting_round;        /* The round of LINKS in which it arrived. */
+    uint64_t number;               /* The newest confirmed BEAT; or 0. */
+    uint64_t disarming_count;      /* Terms are outdated until it has read so many BEAT frames. */
+    bool has_sent_empty;           /* The newest BEAT has reported that the node has no work. */
+    uint64_t empty_serial;         /* Of the execution when 'is_empty' was found. */
     bool is_empty;
 };
 
@@ -58,8 +58,8 @@ struct mu_core_link {
     /* The end of the phase. While it is up: when its silence is too long. */
     struct mu_instant limit;
     uint32_t extensions_count; /* Of the limit, since the newest frame. */
-    bool is_accepted;    /* The machine has accepted the TCP connection of this try. */
-    uint64_t stop_op_id; /* A stop of the connection that waits for the node's jobs; or 0. */
+    bool is_accepted;          /* The machine has accepted the TCP connection of this try. */
+    uint64_t stop_op_id;       /* A stop of the connection that waits for the node's jobs; or 0. */
     char params_digest[MU_CORE_DIGEST_SIZE]; /* Of the connection, for the result. */
 
     /* From WELCOME. */
@@ -74,8 +74,8 @@ struct mu_core_link {
     bool is_leaving;
     enum mu_link_cause cause;             /* LOST */
     char reason[MU_CHANGE_TEXT_SIZE_MAX]; /* LOST, or why the last try has failed. */
-    bool has_change;                        /* It is on the list for the next LINKS. */
-    struct mu_instant report_due;           /* The same report is not repeated before this time. */
+    bool has_change;                      /* It is on the list for the next LINKS. */
+    struct mu_instant report_due;         /* The same report is not repeated before this time. */
 
     struct mu_instant beat_due;
     uint64_t beats_sent;

@@ -130,8 +130,8 @@ mu_loads_consider(struct mu_core *core)
 
 /* Returns the fresh report of 'node' and when it arrived; or null. */
 static const struct mu_load *
-fresh_report_find(const struct mu_core *core, const struct mu_state_node *node, struct mu_instant now,
-           struct mu_instant *ret_arrived)
+fresh_report_find(const struct mu_core *core, const struct mu_state_node *node,
+                  struct mu_instant now, struct mu_instant *ret_arrived)
 {
     if (node->is_remote) {
         const struct mu_core_remote_load *slot = mu_remote_loads_at(core, node->id, now);

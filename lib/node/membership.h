@@ -41,19 +41,19 @@ struct mu_core_membership {
     uint32_t ring_nodes_count;
     struct mu_group_member members[MU_MEMBERS_COUNT_MAX];
     uint32_t members_count;
-    bool is_in_group;         /* We are among 'members'. */
-    bool is_quorum_known;     /* Corosync has reported whether it is quorate. */
-    bool is_quorate;          /* As reported by Corosync. */
+    bool is_in_group;              /* We are among 'members'. */
+    bool is_quorum_known;          /* Corosync has reported whether it is quorate. */
+    bool is_quorate;               /* As reported by Corosync. */
     struct mu_ring_id quorum_ring; /* For which ring. */
     struct mu_instant quorum_lost; /* When Corosync last reported the loss of quorum. */
-    uint32_t linked_count;    /* These two as in mu_event_quorum. */
+    uint32_t linked_count;         /* These two as in mu_event_quorum. */
     int64_t round_ms;
-    bool is_objecting;        /* This node was excluded before it could send HELLO. */
+    bool is_objecting; /* This node was excluded before it could send HELLO. */
     bool is_hello_sent;
-    struct mu_instant hello_due; /* When an objection is resent. */
-    bool is_decided;          /* A view was announced in this ring. */
-    bool is_view_sent;        /* By us, and not delivered yet. */
-    struct mu_instant view_deadline; /* For silent members, lost sends. */
+    struct mu_instant hello_due;       /* When an objection is resent. */
+    bool is_decided;                   /* A view was announced in this ring. */
+    bool is_view_sent;                 /* By us, and not delivered yet. */
+    struct mu_instant view_deadline;   /* For silent members, lost sends. */
     struct mu_instant let_in_deadline; /* For admission to the view of the other nodes. */
     /* Until then, an excluded node can object to a cold start. */
     struct mu_instant objection_deadline;
@@ -64,14 +64,14 @@ struct mu_core_membership {
     struct mu_group_member others[MU_MEMBERS_COUNT_MAX]; /* Have a view without
                                                           us. */
     uint32_t others_count;
-    bool is_refusing;         /* We stay out of a view; 'others' are its unsupported members. */
+    bool is_refusing;             /* We stay out of a view; 'others' are its unsupported members. */
     struct mu_instant synced_due; /* When to confirm the state transfer; 0: confirmed. */
-    bool is_hot;              /* The state is what the group had agreed on. */
-    bool was_away;            /* From the group, since the newest view of that state. */
-    bool is_outvoted;         /* It had no quorum since it was last complete. */
-    bool is_waiting_logged;     /* "Waiting for nodes" was logged once. */
+    bool is_hot;                  /* The state is what the group had agreed on. */
+    bool was_away;                /* From the group, since the newest view of that state. */
+    bool is_outvoted;             /* It had no quorum since it was last complete. */
+    bool is_waiting_logged;       /* "Waiting for nodes" was logged once. */
 
-    bool shows_stored;        /* 'state' is the disk's, for users, while we wait. */
+    bool shows_stored;               /* 'state' is the disk's, for users, while we wait. */
     struct mu_instant sync_deadline; /* The state must have arrived by then. */
     struct mu_core_splits splits;
 };
@@ -81,13 +81,11 @@ void mu_view_ring(struct mu_core *core, const struct mu_event_ring *event);
 void mu_view_group(struct mu_core *core, const struct mu_event_group *event);
 void mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event);
 void mu_view_lost(struct mu_core *core);
-void mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
-                   uint64_t incarnation, struct mu_span body);
+void mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid, uint64_t incarnation,
+                   struct mu_span body);
 void mu_view_exclude(struct mu_core *core, struct mu_span body);
-void mu_view_announced(struct mu_core *core, uint64_t sequence,
-                       struct mu_span body);
-void mu_view_snapshot(struct mu_core *core, uint32_t node_id,
-                      struct mu_span body);
+void mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body);
+void mu_view_snapshot(struct mu_core *core, uint32_t node_id, struct mu_span body);
 /* Does what is due: HELLO, EXCLUDE, VIEW. Called after every event. */
 void mu_view_consider(struct mu_core *core);
 struct mu_instant mu_view_deadline(const struct mu_core *core);
@@ -104,18 +102,15 @@ struct mu_instant mu_view_quorum_awaited(const struct mu_core *core);
 void mu_view_rejoin(struct mu_core *core, const char *why);
 
 /* Helpers of the view machine's two files. */
-bool mu_view_has_member(const struct mu_core *core, uint32_t node_id,
-                        uint32_t pid);
+bool mu_view_has_member(const struct mu_core *core, uint32_t node_id, uint32_t pid);
 bool mu_view_has_ring_node(const struct mu_core *core, uint32_t node_id);
-bool mu_view_is_excluded(const struct mu_core *core, uint32_t node_id,
-                         uint32_t pid);
+bool mu_view_is_excluded(const struct mu_core *core, uint32_t node_id, uint32_t pid);
 bool mu_view_has_hello(const struct mu_core *core, uint32_t node_id);
-struct mu_core_hello *mu_view_find_hello(struct mu_core *core,
-                                         uint32_t node_id);
+struct mu_core_hello *mu_view_find_hello(struct mu_core *core, uint32_t node_id);
 bool mu_view_is_of_member(const struct mu_core *core, const struct mu_core_hello *hello);
 bool mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello);
-void mu_view_add_member(struct mu_body_view *view,
-                        const struct mu_core_hello *hello, bool is_joiner);
+void mu_view_add_member(struct mu_body_view *view, const struct mu_core_hello *hello,
+                        bool is_joiner);
 void mu_view_announce(struct mu_core *core, struct mu_body_view *view);
 
 /* gather.c: the first view of a ring. */
@@ -127,8 +122,7 @@ struct mu_instant mu_gather_deadline(const struct mu_core *core);
 bool mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b);
 /* Records the members of a view that excludes this node, because only they can admit it; and
  * returns whether any of them is still in the group. */
-void mu_gather_learn_others(struct mu_core *core,
-                            const struct mu_body_view *view);
+void mu_gather_learn_others(struct mu_core *core, const struct mu_body_view *view);
 bool mu_gather_has_others(const struct mu_core *core);
 /* Whether a daemon of 'level' is too old to share a view with this one. */
 bool mu_gather_is_unsupported(const struct mu_core *core, uint32_t level);
@@ -138,8 +132,7 @@ bool mu_gather_is_blocked_by(const struct mu_core *core, uint32_t node_id);
 bool mu_gather_is_deferring(const struct mu_core *core);
 void mu_gather_exclude(struct mu_core *core, uint32_t node_id, uint32_t pid);
 /* The epoch of a quorate view of so many members that follows 'epoch'. */
-uint64_t mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,
-                              uint32_t members_count);
+uint64_t mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch, uint32_t members_count);
 /* Whether we, who are few, one of two, or had no quorum until now, lack what a daemon in
  * the ring knows, or has on its disk, and others may have acknowledged. */
 bool mu_gather_is_overtaken(const struct mu_core *core);

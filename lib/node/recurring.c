@@ -43,7 +43,7 @@ row_find(const struct mu_core *core, uint32_t node_id, struct mu_op op)
  * can answer strangely, but it does run. */
 static bool
 is_result_relevant(const struct mu_core *core, const struct mu_pending_op *pending,
-          const struct mu_exec_result *event)
+                   const struct mu_exec_result *event)
 {
     return core->phase == MU_CORE_ACTIVE && event->end != MU_OP_END_CANCELLED &&
            (!pending || (pending->task == MU_TASK_NOTIFY && event->end == MU_OP_END_EXITED &&
@@ -57,15 +57,16 @@ mu_recurring_result(struct mu_core *core, struct mu_agents *agents, const struct
     struct mu_core_recurring *recurring = recurring_find(agents, mu_op_load(&exec->op));
     const struct mu_state_history *row = row_find(core, agents->node_id, mu_op_load(&exec->op));
     struct mu_body_recurring report = {.op = mu_op_load(&exec->op),
-                                     .result = mu_agents_make_result(core, event),
-                                     .node_id = agents->link ? agents->node_id : 0};
+                                       .result = mu_agents_make_result(core, event),
+                                       .node_id = agents->link ? agents->node_id : 0};
     bool is_ok = event->end == MU_OP_END_EXITED;
 
     if (!recurring || recurring->exec_id != exec->exec_id) {
         return; /* Cancelled meanwhile. */
     }
     recurring->exec_id = 0;
-    if (!row || !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
+    if (!row ||
+        !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
         return;
     }
     if (is_ok == (row->status == MU_OP_STATUS_DONE) && (!is_ok || event->rc == row->rc)) {
@@ -152,7 +153,8 @@ is_cancel_planned(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 /* A change of role does not wait for one more monitor of the former role, unless the change does
  * not come: a notification might be hanging. */
 static bool
-is_paused_for_role_change(const struct mu_core *core, uint32_t node_id, struct mu_core_recurring *recurring)
+is_paused_for_role_change(const struct mu_core *core, uint32_t node_id,
+                          struct mu_core_recurring *recurring)
 {
     if (!is_cancel_planned(core, node_id, mu_op_load(&recurring->op))) {
         recurring->rests_until = (struct mu_instant){.ms = 0};

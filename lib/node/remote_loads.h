@@ -23,9 +23,9 @@ struct mu_core_remote_load {
 
 struct mu_core_remote_loads {
     struct mu_arena arena;
-    size_t live_size; /* Of the arena after it was last compacted. */
+    size_t live_size;                         /* Of the arena after it was last compacted. */
     MU_VEC(struct mu_core_remote_load) slots; /* Sorted by node ID. */
-    size_t next;           /* The slot with which the next message starts. */
+    size_t next;                              /* The slot with which the next message starts. */
     uint64_t sent_members; /* Checksum of the members that were sent all reports. */
 };
 

@@ -214,9 +214,9 @@ query_relay(struct mu_core *core, struct mu_remote_work_node *node,
     if (event->is_about_resources) {
         resources_list(core, node->runs.node_id, &query);
     }
-    query_send(core, node, query,
-               (struct mu_remote_work_asker){.node_id = event->asker_id,
-                                             .request = event->request});
+    query_send(
+        core, node, query,
+        (struct mu_remote_work_asker){.node_id = event->asker_id, .request = event->request});
 }
 
 void
@@ -379,7 +379,9 @@ measure_send(struct mu_core *core, struct mu_remote_work_node *node)
                                       .reporters_count = state->nodes_count,
                                       .targets_sum = mu_load_targets_checksum(state, node_id)};
     uint64_t sum = (measure.targets_sum + (uint64_t)measure.policy.hold_ms * 101 +
-                    (uint64_t)measure.policy.threshold) << 1 | 1;
+                    (uint64_t)measure.policy.threshold)
+                       << 1 |
+                   1;
 
     if (sum != node->measure_sum && mu_job_context_is_host(state, node_id)) {
         measure.targets = mu_load_targets_list(state, node_id, &core->scratch);

@@ -25,8 +25,8 @@ struct mu_remote_work_node {
     uint64_t session; /* See mu_links_session(). */
     struct mu_instant due;
     bool is_synced;
-    bool has_listed;      /* The last SYNC has listed runs. */
-    size_t unread_size;   /* Bytes sent since the last PING that was answered. */
+    bool has_listed;    /* The last SYNC has listed runs. */
+    size_t unread_size; /* Bytes sent since the last PING that was answered. */
     bool is_pinging;
     uint64_t measure_sum; /* Of the last MEASURE; 0: none was sent. */
     struct mu_load_publisher publisher;
@@ -39,10 +39,10 @@ struct mu_core_remote_work {
     MU_VEC(struct mu_remote_work_node *) nodes;  /* Sorted by node ID. */
     MU_VEC(struct mu_remote_work_node *) spares; /* Unused, with the memory of their vectors. */
     struct mu_runs_stamp seen;
-    bool had_runs;            /* The job table had runs at 'seen'. */
-    struct mu_instant due;    /* The earliest of the nodes. */
-    struct mu_instant tick;   /* When all nodes are visited next. */
-    uint64_t tick_version;    /* Of the state and its history at the last visit. */
+    bool had_runs;                     /* The job table had runs at 'seen'. */
+    struct mu_instant due;             /* The earliest of the nodes. */
+    struct mu_instant tick;            /* When all nodes are visited next. */
+    uint64_t tick_version;             /* Of the state and its history at the last visit. */
     struct mu_instant unquorate_since; /* Or 0. */
 };
 

@@ -19,12 +19,11 @@ static const int64_t HOLD_MS = 3000;
 static const int64_t RETRY_MS = 10000;
 
 static void
-reference_rename(struct mu_doc *doc, const struct mu_doc_element *element,
-                 const char *from, const char *to)
+reference_rename(struct mu_doc *doc, const struct mu_doc_element *element, const char *from,
+                 const char *to)
 {
     const char *subject = mu_doc_get(element, "attribute");
-    bool is_uname = mu_doc_is(element, "expression") && subject &&
-                    strcmp(subject, "#uname") == 0;
+    bool is_uname = mu_doc_is(element, "expression") && subject && strcmp(subject, "#uname") == 0;
     const char *attribute = mu_doc_is(element, "node")           ? "uname"
                             : mu_doc_is(element, "rsc_location") ? "node"
                             : is_uname                           ? "value"
@@ -45,10 +44,8 @@ rename_propose(struct mu_core *core, const char *from, const char *to)
         .request = mu_outbox_next_request(core),
         .user = "musterd",
         .program = "musterd",
-        .message =
-            mu_text_make(&core->scratch, "node %s was renamed to %s", from, to),
-        .base_revision = mu_text_make(&core->scratch, "%lld.%lld",
-                                      (long long)state->admin_epoch,
+        .message = mu_text_make(&core->scratch, "node %s was renamed to %s", from, to),
+        .base_revision = mu_text_make(&core->scratch, "%lld.%lld", (long long)state->admin_epoch,
                                       (long long)state->config_epoch),
         .objects_count = 1};
     struct mu_text_buffer text;
@@ -57,14 +54,14 @@ rename_propose(struct mu_core *core, const char *from, const char *to)
     if (mu_doc_parse(state->config_xml, &doc, NULL) < 0) {
         return; /* It is in force, so it has been parsed before. */
     }
-    MU_DOC_FOREACH_IN_TREE (element, mu_doc_root(doc)) {
+    MU_DOC_FOREACH_IN_TREE(element, mu_doc_root(doc))
+    {
         reference_rename(doc, element, from, to);
     }
     mu_text_buffer_init(&text, &core->scratch);
     mu_doc_write_pretty(mu_doc_root(doc), 1, &text);
     mu_doc_free(doc);
-    request.xml =
-        (struct mu_span){(const unsigned char *)text.data, text.length};
+    request.xml = (struct mu_span){(const unsigned char *)text.data, text.length};
     (void)mu_client_enqueue(core, &request);
 }
 

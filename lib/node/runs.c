@@ -158,10 +158,11 @@ mu_runs_must_stop(const struct mu_core *core)
     return !state->is_quorate && state->config &&
            state->config->options.quorum_policy != MU_QUORUM_IGNORE &&
            state->config->options.quorum_policy != MU_QUORUM_FREEZE &&
-           mu_instant_is_due(state->config->options.fencing_enabled
-                                 ? mu_view_quorum_awaited(core)
-                                 : mu_instant_after(core->membership.ring_started, MU_VIEW_MERGE_MS),
-                             core->now);
+           mu_instant_is_due(
+               state->config->options.fencing_enabled
+                   ? mu_view_quorum_awaited(core)
+                   : mu_instant_after(core->membership.ring_started, MU_VIEW_MERGE_MS),
+               core->now);
 }
 
 /* ---- Starting ------------------------------------------------------------------------- */
@@ -180,8 +181,8 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
           bool is_stopping)
 {
     const struct mu_job *job = mu_job_table_find(&core->state.jobs, run->job);
-    int32_t memory_limit_mib = mu_job_context_memory_limit_mib(&core->state, job, run->node_id,
-                                                             load_find(core, runs), &core->scratch);
+    int32_t memory_limit_mib = mu_job_context_memory_limit_mib(
+        &core->state, job, run->node_id, load_find(core, runs), &core->scratch);
 
     if (is_local_node(core, runs)) {
         mu_core_add(core, MU_EFFECT_JOB_BEGIN)->job =
@@ -244,7 +245,8 @@ static bool
 is_admitted(struct mu_core *core, const struct mu_runs *runs)
 {
     return mu_execution_may_begin(core) &&
-           (is_local_node(core, runs) ? mu_arming_admit(core) : mu_remote_work_admit(core, runs->node_id));
+           (is_local_node(core, runs) ? mu_arming_admit(core)
+                                      : mu_remote_work_admit(core, runs->node_id));
 }
 
 void

@@ -52,13 +52,13 @@ struct mu_runs {
     uint32_t node_id;
     uint64_t life;
     MU_VEC(uint64_t) numbers; /* The runs that the table has for this life, in order. */
-    uint64_t last_started;           /* Those up to this number were started; 0 when the state is new. */
+    uint64_t last_started;    /* Those up to this number were started; 0 when the state is new. */
     bool is_waiting;          /* One of them could not start yet. */
     MU_VEC(uint64_t) stops;   /* Runs that were ordered to stop. */
     MU_VEC(struct mu_runs_end) ends;
     struct mu_wave wave;
     MU_VEC(struct mu_runs_binding) bindings; /* Kept when the state is replaced. */
-    uint32_t prefetched;              /* Runs that wait for a CPU; see job/prefetch.h. */
+    uint32_t prefetched;                     /* Runs that wait for a CPU; see job/prefetch.h. */
     bool is_prefetch_over;            /* That time has come, and some have not started yet. */
     uint64_t first_fresh;             /* No earlier daemon has started runs from this number on. */
     struct mu_instant prefetch_until; /* When they start anyway. */

@@ -105,9 +105,9 @@ request_make(struct mu_arena *arena, const struct mu_state *state,
     mu_report_init(&report, arena);
     if ((move ? mu_edit_move(cib, &place, &report)
               : mu_edit_property(cib, MU_BALANCE_PAUSE_PROPERTY, place.until, &report)) < 0) {
-        step->notice = (struct mu_procedure_notice){
-            .text = "load balancing cannot change the configuration",
-            .next = "for the cause, run: muster balance --apply"};
+        step->notice =
+            (struct mu_procedure_notice){.text = "load balancing cannot change the configuration",
+                                         .next = "for the cause, run: muster balance --apply"};
     } else {
         mu_text_buffer_init(&text, arena);
         mu_doc_write_pretty(mu_doc_root(cib), 1, &text);
@@ -140,7 +140,8 @@ admitted_find(const struct mu_procedures *record, const struct mu_procedure_chan
     return stored->balance.action == MU_BALANCE_PAUSE ||
                    (mu_text_equal_or_null(stored->balance.move.resource,
                                           wanted->balance.move.resource) &&
-                    mu_text_equal_or_null(stored->balance.move.to.node, wanted->balance.move.to.node))
+                    mu_text_equal_or_null(stored->balance.move.to.node,
+                                          wanted->balance.move.to.node))
                ? &stored->balance
                : NULL;
 }

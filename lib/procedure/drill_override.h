@@ -24,6 +24,7 @@ MU_NODISCARD int mu_drill_override_apply(const struct mu_drill_record *drill, st
                                          struct mu_report *report);
 
 /* Returns the value for 'listed' of a new drill, on 'arena'. */
-struct mu_drill_nodes mu_drill_override_list_remotes(struct mu_arena *arena, const struct mu_doc *cib);
+struct mu_drill_nodes mu_drill_override_list_remotes(struct mu_arena *arena,
+                                                     const struct mu_doc *cib);
 
 #endif /* MU_PROCEDURE_DRILL_OVERRIDE_H */

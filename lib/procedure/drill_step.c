@@ -21,9 +21,9 @@ struct stepping {
     struct mu_drill_record *drill;
     struct mu_drill_progress *progress;
     struct mu_overrides overrides;
-    struct mu_drill_nodes *nodes; /* By service. */
-    uint32_t origin;              /* Can be MU_CONFIG_NONE. */
-    bool has_removal;             /* The origin or a service no longer exists. */
+    struct mu_drill_nodes *nodes;        /* By service. */
+    uint32_t origin;                     /* Can be MU_CONFIG_NONE. */
+    bool has_removal;                    /* The origin or a service no longer exists. */
     const struct mu_drill_service *down; /* A service that should run and does not, or null. */
 };
 
@@ -51,7 +51,8 @@ mu_drill_step_list_nodes(struct mu_arena *arena, const struct mu_snapshot *snaps
             continue;
         }
         (void)mu_vec_add(arena, &list);
-        for (; at > 0 && mu_text_natural_cmp(list.items[at - 1].name, nodes[one->node].name) > 0; at--) {
+        for (; at > 0 && mu_text_natural_cmp(list.items[at - 1].name, nodes[one->node].name) > 0;
+             at--) {
             list.items[at] = list.items[at - 1];
         }
         list.items[at] = (struct mu_pair){nodes[one->node].name,
@@ -128,7 +129,8 @@ calls_find(const struct stepping *work, const char *id)
 
                 calls.any = op->call_id > calls.any ? op->call_id : calls.any;
                 calls.action = is_action && op->call_id > calls.action ? op->call_id : calls.action;
-                calls.failure = is_failure && op->call_id > calls.failure ? op->call_id : calls.failure;
+                calls.failure =
+                    is_failure && op->call_id > calls.failure ? op->call_id : calls.failure;
             }
         }
     }
@@ -173,8 +175,8 @@ overrides_find(const struct stepping *work, const char *top)
     for (uint32_t i = 0; i < work->overrides.count; i++) {
         const struct mu_override *one = &work->overrides.items[i];
 
-        if (top && (one->resource == MU_CONFIG_NONE ||
-                    mu_config_outermost(config, one->resource) != mu_config_find_resource(config, top))) {
+        if (top && (one->resource == MU_CONFIG_NONE || mu_config_outermost(config, one->resource) !=
+                                                           mu_config_find_resource(config, top))) {
             continue;
         }
         if (one->is_ours && mu_drill_override_is_own(work->progress, one->until_ms)) {
@@ -194,7 +196,8 @@ static bool
 has_arrived(const struct stepping *work, const struct mu_drill_service *service,
             struct mu_drill_nodes nodes)
 {
-    /* A move outweighs a finite score, so it must wait until the agent accepts the replica again. */
+    /* A move outweighs a finite score, so it must wait until the agent accepts the replica again.
+     */
     if (work->progress->stage == MU_DRILL_AWAY) {
         return !service->had_score || has_score(work, service);
     }
@@ -237,8 +240,8 @@ wait_find(const struct stepping *work)
                                              .service = drill->services[i].id};
         }
     }
-    return (struct mu_drill_outcome){.wait =
-                                         work->input->is_idle ? MU_DRILL_WAIT_NONE : MU_DRILL_WAIT_IDLE};
+    return (struct mu_drill_outcome){.wait = work->input->is_idle ? MU_DRILL_WAIT_NONE
+                                                                  : MU_DRILL_WAIT_IDLE};
 }
 
 /* Returns whether a user has overruled what the stage waits for. */
@@ -252,7 +255,8 @@ is_overruled(const struct stepping *work)
                (work->progress->is_applied && drill->method != MU_DRILL_FENCE &&
                 !(overrides_find(work, NULL) & FOUND_PLACING));
     }
-    for (uint32_t i = 0; work->progress->stage == MU_DRILL_RETURNING && i < drill->services_count; i++) {
+    for (uint32_t i = 0; work->progress->stage == MU_DRILL_RETURNING && i < drill->services_count;
+         i++) {
         if (drill->services[i].is_returning &&
             (overrides_find(work, drill->services[i].top) & FOUND_FOREIGN)) {
             return true;
@@ -294,7 +298,8 @@ outcome_find(const struct stepping *work)
     const int64_t now_ms = work->snapshot->now_ms;
     struct mu_drill_outcome outcome = wait_find(work);
     const bool is_stuck = work->input->is_idle && outcome.wait == MU_DRILL_WAIT_SERVICE;
-    const bool is_moving = progress->stage == MU_DRILL_LEAVING && work->drill->method != MU_DRILL_FENCE &&
+    const bool is_moving = progress->stage == MU_DRILL_LEAVING &&
+                           work->drill->method != MU_DRILL_FENCE &&
                            outcome.wait == MU_DRILL_WAIT_SERVICE;
 
     if (outcome.wait == MU_DRILL_WAIT_NONE) {
@@ -346,15 +351,16 @@ stage_end(const struct stepping *work, struct mu_drill_outcome outcome)
                             !work->has_removal && !work->input->is_expired &&
                             outcome.wait != MU_DRILL_WAIT_FENCING;
 
-    drill->services =
-        mu_arena_copy(work->arena, drill->services, drill->services_count * sizeof(*drill->services));
+    drill->services = mu_arena_copy(work->arena, drill->services,
+                                    drill->services_count * sizeof(*drill->services));
     for (uint32_t i = 0; i < drill->services_count; i++) {
         struct mu_drill_service *service = &drill->services[i];
 
         service->had_score |=
             stage == MU_DRILL_PLANNED && service->is_promoted && has_score(work, service);
         service->away = stage == MU_DRILL_LEAVING ? work->nodes[i] : service->away;
-        service->is_returning = !service->has_copies && !mu_drill_step_is_home(service, work->nodes[i]);
+        service->is_returning =
+            !service->has_copies && !mu_drill_step_is_home(service, work->nodes[i]);
     }
     outcome.ended_ms = work->snapshot->now_ms;
     outcome.was_idle = work->input->is_idle;
@@ -401,10 +407,11 @@ stage_advance(const struct stepping *work)
     }
     if (!progress->is_applied) {
         /* The release also removes node entries, which the snapshot does not show. */
-        progress->is_applied = !(found & FOUND_FORMER) &&
-                               (progress->stage == MU_DRILL_RELEASING
-                                    ? work->input->is_edited
-                                    : (found & FOUND_CURRENT) || !mu_drill_override_is_needed(work->drill));
+        progress->is_applied =
+            !(found & FOUND_FORMER) &&
+            (progress->stage == MU_DRILL_RELEASING
+                 ? work->input->is_edited
+                 : (found & FOUND_CURRENT) || !mu_drill_override_is_needed(work->drill));
         return progress->is_applied ? MU_DRILL_STEP_STORE : MU_DRILL_STEP_EDIT;
     }
     if (found & FOUND_FORMER) {
@@ -445,7 +452,8 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
         const struct mu_drill_service *service = &drill->services[i];
 
         work.nodes[i] = mu_drill_step_list_nodes(arena, snapshot, work.plan, service, false);
-        work.has_removal |= mu_config_find_resource(snapshot->config, service->id) == MU_CONFIG_NONE;
+        work.has_removal |=
+            mu_config_find_resource(snapshot->config, service->id) == MU_CONFIG_NONE;
         /* A service can be down because it waits for a promotion, which has the longer grace. */
         if (work.nodes[i].count == 0 && (!work.down || service->is_promoted) &&
             (!service->is_stopping || drill->progress.stage > MU_DRILL_AWAY)) {

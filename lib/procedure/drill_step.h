@@ -7,8 +7,9 @@
  * The coordinator calls this through mu_procedure_step(). If the cluster has not stored the record,
  * because of ACLs or a member of release 0.3, the command calls it with its user's rights.
  *
- * Invariants: every stage has a deadline. Anything unplanned ends the failover, and a user's move or
- * ban is never replaced. No step fences a node: the client requests that, so it happens only once. */
+ * Invariants: every stage has a deadline. Anything unplanned ends the failover, and a user's move
+ * or ban is never replaced. No step fences a node: the client requests that, so it happens only
+ * once. */
 
 #include "job/drill_record.h"
 #include "sched/plan.h"
@@ -41,7 +42,8 @@ int64_t mu_drill_step_duration_ms(const struct mu_drill_record *drill);
 struct mu_drill_nodes mu_drill_step_list_nodes(struct mu_arena *arena,
                                                const struct mu_snapshot *snapshot,
                                                const struct mu_plan *plan,
-                                               const struct mu_drill_service *service, bool is_after);
+                                               const struct mu_drill_service *service,
+                                               bool is_after);
 
 bool mu_drill_step_is_home(const struct mu_drill_service *service, struct mu_drill_nodes nodes);
 

@@ -7,7 +7,8 @@
 #include "base/text.h"
 #include "replica/evidence.h"
 
-/* A result has its node's time, which is ahead of the state's. Any later one is from a wrong clock. */
+/* A result has its node's time, which is ahead of the state's. Any later one is from a wrong clock.
+ */
 enum { CLOCK_LAG_MS = 60000 };
 
 const struct mu_procedure_work *
@@ -63,7 +64,8 @@ has_failure(const struct mu_state *state, uint32_t node_id, int64_t since_ms)
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot == MU_SLOT_FAILURE && row->changed_ms > since_ms &&
-            row->changed_ms - CLOCK_LAG_MS <= state->wall_ms && row->agent_class != MU_AGENT_FENCE &&
+            row->changed_ms - CLOCK_LAG_MS <= state->wall_ms &&
+            row->agent_class != MU_AGENT_FENCE &&
             (row->op.interval_ms > 0 || strcmp(row->op.name, "monitor") != 0) &&
             !mu_state_find_node_by_name(state, row->op.resource) &&
             !(state->config && mu_evidence_is_ignored(state, row))) {

@@ -56,9 +56,9 @@ drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const struct mu_state *state = input->state;
     const struct mu_state_node *node =
         mu_state_find_node_by_name(state, state->jobs.procedures.current.node);
-    const bool is_over =
-        !node || node->state != MU_NODE_STATE_ACTIVE ||
-        (mu_safety_is_said_of(state, node, "standby") ? !is_busy(input, node) : is_client_late(state));
+    const bool is_over = !node || node->state != MU_NODE_STATE_ACTIVE ||
+                         (mu_safety_is_said_of(state, node, "standby") ? !is_busy(input, node)
+                                                                       : is_client_late(state));
 
     return is_over ? end_make(arena, input, MU_PROCEDURE_FINISH) : (struct mu_procedure_step){0};
 }
@@ -132,15 +132,15 @@ drill_request_make(struct mu_arena *arena, const struct mu_state *state,
         }
         mu_doc_free(cib);
     }
-    return (struct mu_request){
-        .type = MU_REQUEST_CONFIG,
-        .user = drill->user,
-        .program = "musterd",
-        .message = drill->message,
-        .objects_count = 1,
-        .xml = {(const unsigned char *)text.data, text.length},
-        .base_revision = mu_text_make(arena, "%lld.%lld", (long long)state->admin_epoch,
-                                      (long long)state->config_epoch)};
+    return (struct mu_request){.type = MU_REQUEST_CONFIG,
+                               .user = drill->user,
+                               .program = "musterd",
+                               .message = drill->message,
+                               .objects_count = 1,
+                               .xml = {(const unsigned char *)text.data, text.length},
+                               .base_revision =
+                                   mu_text_make(arena, "%lld.%lld", (long long)state->admin_epoch,
+                                                (long long)state->config_epoch)};
 }
 
 static struct mu_procedure_step

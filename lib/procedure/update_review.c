@@ -88,9 +88,9 @@ tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input
     if (baseline->is_met) {
         return;
     }
-    next->waiting = mu_text_make(arena, "the cluster tolerated %u node failure%s before, and now %s",
-                                 baseline->tolerance, baseline->tolerance == 1 ? "" : "s",
-                                 verdict->text);
+    next->waiting =
+        mu_text_make(arena, "the cluster tolerated %u node failure%s before, and now %s",
+                     baseline->tolerance, baseline->tolerance == 1 ? "" : "s", verdict->text);
     if (wall_ms - next->changed_ms > hold_ms + next->options.wait_timeout_ms) {
         mu_update_review_pause(next, next->waiting);
     }
@@ -106,7 +106,8 @@ mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
     const char *failure = NULL;
     char end[MU_TIME_SIZE];
 
-    if (mu_state_level(state) < MU_FEATURE_PROCEDURE || (!has_pending && !baseline->has_tolerance)) {
+    if (mu_state_level(state) < MU_FEATURE_PROCEDURE ||
+        (!has_pending && !baseline->has_tolerance)) {
         return true;
     }
     if (baseline->since_ms == 0) {

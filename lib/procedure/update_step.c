@@ -198,9 +198,9 @@ node_wait(struct stepping *work, struct mu_update_node *node, const char *what)
     }
     if (state->wall_ms - since_ms > timeout_ms &&
         state->time_ms - state->quorate_since_ms > timeout_ms) {
-        node_fail(work, node,
-                  mu_text_make(work->arena, "%s: %s", timeout_describe(work, timeout_ms, option),
-                               what));
+        node_fail(
+            work, node,
+            mu_text_make(work->arena, "%s: %s", timeout_describe(work, timeout_ms, option), what));
     } else if (!*work->next.waiting) {
         work->next.waiting = what;
     }
@@ -208,7 +208,8 @@ node_wait(struct stepping *work, struct mu_update_node *node, const char *what)
 
 /* Returns whether the node may go on. */
 static bool
-check_result_apply(struct stepping *work, struct mu_update_node *node, struct mu_update_plan_check check)
+check_result_apply(struct stepping *work, struct mu_update_node *node,
+                   struct mu_update_plan_check check)
 {
     if (check.state == MU_UPDATE_PLAN_FAILED) {
         node_fail(work, node, check.text);
@@ -274,14 +275,16 @@ offline_await(struct stepping *work, struct mu_update_node *node)
     const struct mu_state_node *machine = mu_state_find_node_by_name(work->state, node->name);
 
     if (machine->state == MU_NODE_STATE_DOWN && machine->was_fenced) {
-        node_fail(work, node, "the node was fenced during the command, whose result is unknown "
-                              "until the node returns");
+        node_fail(work, node,
+                  "the node was fenced during the command, whose result is unknown "
+                  "until the node returns");
         return;
     }
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         if (jobs->runs[i].job == node->job && jobs->runs[i].stop == MU_JOB_STOP_CANCEL) {
-            node_fail(work, node, "the command was cancelled while the node was offline, and its "
-                                  "result is unknown");
+            node_fail(work, node,
+                      "the command was cancelled while the node was offline, and its "
+                      "result is unknown");
             return;
         }
     }
@@ -315,7 +318,8 @@ command_await(struct stepping *work, struct mu_update_node *node)
 static bool
 has_rebooted(const struct mu_update_node *node, const struct mu_state_node *machine)
 {
-    return machine->state == MU_NODE_STATE_ACTIVE && mu_job_hash_boot_id(machine->boot_id) != node->life;
+    return machine->state == MU_NODE_STATE_ACTIVE &&
+           mu_job_hash_boot_id(machine->boot_id) != node->life;
 }
 
 /* The shutdown can kill the reboot command, so only an error of its own is a failure. */
@@ -328,8 +332,9 @@ reboot_await(struct stepping *work, struct mu_update_node *node,
     if (has_rebooted(node, machine)) {
         node->phase = MU_UPDATE_NODE_PROBING;
     } else if (machine->state != MU_NODE_STATE_ACTIVE) {
-        node_wait(work, node, "the node has not rejoined the cluster; if it has booted, check that "
-                              "Muster starts at boot");
+        node_wait(work, node,
+                  "the node has not rejoined the cluster; if it has booted, check that "
+                  "Muster starts at boot");
     } else if (end && (end->how == MU_JOB_REFUSED || (end->how == MU_JOB_EXITED && end->rc != 0 &&
                                                       end->rc < MU_JOB_STATUS_SIGNAL))) {
         job_fail(work, node, node->reboot_job);
@@ -400,8 +405,9 @@ work_describe(struct stepping *work, const char *name)
     const struct mu_procedure_work *left;
 
     if (!work->running) {
-        work->running = mu_procedure_list_work(work->arena, work->state, snapshot,
-                                               mu_sched_plan(work->arena, snapshot, MU_SCHED_STATE));
+        work->running =
+            mu_procedure_list_work(work->arena, work->state, snapshot,
+                                   mu_sched_plan(work->arena, snapshot, MU_SCHED_STATE));
     }
     left = &work->running[mu_status_find_node(snapshot->status, name)];
     if (mu_procedure_is_empty(left)) {
@@ -411,7 +417,8 @@ work_describe(struct stepping *work, const char *name)
                ? mu_text_make(work->arena, "resource \"%s\" is still active on node \"%s\"",
                               left->resource, name)
                : mu_text_make(work->arena,
-                              "job tasks are running on node \"%s\"; see \"muster job list\"", name);
+                              "job tasks are running on node \"%s\"; see \"muster job list\"",
+                              name);
 }
 
 /* Returns why nothing may be done to the node 'name' now, or null. */
@@ -561,9 +568,9 @@ phase_finish(struct stepping *work, enum mu_update_phase phase, mu_update_return
 
         if (is_in_phase(node, phase) &&
             check_result_apply(work, node,
-                       is_late || all.state == MU_UPDATE_PLAN_FAILED
-                           ? check(work->arena, list.snapshot, &node->name, 1)
-                           : all) &&
+                               is_late || all.state == MU_UPDATE_PLAN_FAILED
+                                   ? check(work->arena, list.snapshot, &node->name, 1)
+                                   : all) &&
             arming_await(work, node)) {
             node->phase++;
             passed[list.nodes_count++] = node->name;

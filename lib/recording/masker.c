@@ -32,9 +32,10 @@ mu_masker_done(struct mu_masker *masker)
 const char *
 mu_masker_mask_text(const struct mu_masker *masker, const char *text, struct mu_arena *arena)
 {
-    return text && *text ? mu_secret_mask(arena, mu_secret_values_mask(arena, masker->secrets, text),
-                                          MU_SECRET_URL_TOKENS)
-                         : text;
+    return text && *text
+               ? mu_secret_mask(arena, mu_secret_values_mask(arena, masker->secrets, text),
+                                MU_SECRET_URL_TOKENS)
+               : text;
 }
 
 static const char *
@@ -152,7 +153,8 @@ mu_masker_mask_xml(struct mu_masker *masker, struct mu_span xml, struct mu_arena
         return (struct mu_span){0};
     }
     root = mu_doc_edit(doc, mu_doc_root(doc));
-    MU_DOC_FOREACH_IN_TREE (one, root) {
+    MU_DOC_FOREACH_IN_TREE(one, root)
+    {
         mask_element(masker, one, arena);
     }
     mu_text_buffer_init(&text, arena);

@@ -50,13 +50,13 @@ mu_observation_of_role(const struct mu_status_context *context)
 static json_t *
 tolerance_json(const struct mu_resilience_answer *answer)
 {
-    return !answer ? json_null()
-                   : json_pack("{s:o, s:o, s:I, s:I, s:I, s:I, s:b}", "text",
-                               text_json(answer->text), "figure", text_json(answer->figure),
-                               "tolerates", (json_int_t)answer->tolerates, "nodes",
-                               (json_int_t)answer->nodes, "lost_nodes",
-                               (json_int_t)answer->lost_nodes, "lost_pairs",
-                               (json_int_t)answer->lost_pairs, "current", answer->is_current);
+    return !answer
+               ? json_null()
+               : json_pack("{s:o, s:o, s:I, s:I, s:I, s:I, s:b}", "text", text_json(answer->text),
+                           "figure", text_json(answer->figure), "tolerates",
+                           (json_int_t)answer->tolerates, "nodes", (json_int_t)answer->nodes,
+                           "lost_nodes", (json_int_t)answer->lost_nodes, "lost_pairs",
+                           (json_int_t)answer->lost_pairs, "current", answer->is_current);
 }
 
 json_t *
@@ -67,21 +67,18 @@ mu_observation_of_daemon(const struct mu_status_context *context)
     for (uint32_t i = 0; context->splits && i < context->splits->count; i++) {
         const struct mu_core_split *split = &context->splits->items[i];
 
-        (void)json_array_append_new(splits,
-                                    json_pack("{s:I, s:I, s:b}", "node_id",
-                                              (json_int_t)split->node_id, "wall_ms",
-                                              (json_int_t)split->wall_ms, "needs_review",
-                                              split->needs_review));
+        (void)json_array_append_new(
+            splits, json_pack("{s:I, s:I, s:b}", "node_id", (json_int_t)split->node_id, "wall_ms",
+                              (json_int_t)split->wall_ms, "needs_review", split->needs_review));
     }
-    return json_pack("{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o}", "lease_expired",
-                     context->is_lease_expired, "trouble", text_json(context->trouble), "outdated_id",
-                     (json_int_t)context->outdated_id, "unsupported", text_json(context->unsupported),
-                     "awaited", text_json(context->awaited), "cluster",
-                     text_json(context->cluster_name), "splits", splits, "takeover", "node_id",
-                     (json_int_t)context->takeover.remote_id, "view",
-                     (json_int_t)context->takeover.view, "wall_ms",
-                     (json_int_t)context->takeover.wall_ms, "tolerance",
-                     tolerance_json(context->outlook));
+    return json_pack(
+        "{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o}", "lease_expired",
+        context->is_lease_expired, "trouble", text_json(context->trouble), "outdated_id",
+        (json_int_t)context->outdated_id, "unsupported", text_json(context->unsupported), "awaited",
+        text_json(context->awaited), "cluster", text_json(context->cluster_name), "splits", splits,
+        "takeover", "node_id", (json_int_t)context->takeover.remote_id, "view",
+        (json_int_t)context->takeover.view, "wall_ms", (json_int_t)context->takeover.wall_ms,
+        "tolerance", tolerance_json(context->outlook));
 }
 
 struct mu_digest
@@ -90,22 +87,28 @@ mu_observation_digest_daemon(const struct mu_status_context *context)
     static const struct mu_resilience_answer none;
     const struct mu_resilience_answer *answer = context->outlook ? context->outlook : &none;
     const char *const texts[] = {context->trouble,      context->unsupported, context->awaited,
-                                 context->cluster_name, answer->text,       answer->figure};
-    const uint64_t numbers[] = {context->is_lease_expired,        context->outdated_id,
-                                context->takeover.view,  (uint64_t)context->takeover.wall_ms,
-                                answer->tolerates,     context->takeover.remote_id,
-                                answer->nodes,         answer->lost_nodes,
-                                answer->lost_pairs,    answer->is_current};
+                                 context->cluster_name, answer->text,         answer->figure};
+    const uint64_t numbers[] = {context->is_lease_expired,
+                                context->outdated_id,
+                                context->takeover.view,
+                                (uint64_t)context->takeover.wall_ms,
+                                answer->tolerates,
+                                context->takeover.remote_id,
+                                answer->nodes,
+                                answer->lost_nodes,
+                                answer->lost_pairs,
+                                answer->is_current};
     struct mu_digest digest = mu_digest_of(numbers, sizeof(numbers));
 
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-        digest = mu_digest_keyed(digest, texts[i] ? texts[i] : "",
-                                 texts[i] ? strlen(texts[i]) + 1 : 0);
+        digest =
+            mu_digest_keyed(digest, texts[i] ? texts[i] : "", texts[i] ? strlen(texts[i]) + 1 : 0);
     }
     for (uint32_t i = 0; context->splits && i < context->splits->count; i++) {
         const struct mu_core_split *split = &context->splits->items[i];
 
-        digest = mu_digest_join(digest, (struct mu_digest){split->node_id, (uint64_t)split->wall_ms});
+        digest =
+            mu_digest_join(digest, (struct mu_digest){split->node_id, (uint64_t)split->wall_ms});
         digest = mu_digest_keyed(digest, &split->needs_review, sizeof(split->needs_review));
     }
     return digest;

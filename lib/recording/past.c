@@ -19,8 +19,8 @@ with_plan(struct mu_past *past)
     struct mu_status_context *context = &past->sight;
 
     if (!context->plan && context->state->config) {
-        context->snapshot =
-            mu_state_make_snapshot(context->state, context->coordinator, context->wall_ms, past->arena);
+        context->snapshot = mu_state_make_snapshot(context->state, context->coordinator,
+                                                   context->wall_ms, past->arena);
         context->plan =
             mu_annotate_plan(past->arena, context->snapshot, context->is_idle ? MU_SCHED_IDLE : 0);
     }
@@ -71,10 +71,10 @@ mu_past_answer(struct mu_past *past, const char *name, struct mu_errbuf *err)
                            "use the recording of another node");
         return NULL;
     }
-    (void)json_object_set_new(result, "recorded",
-                              json_pack("{s:o, s:s?, s:I, s:b}", "at", mu_show_time(context->wall_ms),
-                                        "node", mu_show_node(context->state, context->node_id),
-                                        "position", (json_int_t)context->state->position, "redacted",
-                                        past->is_redacted));
+    (void)json_object_set_new(
+        result, "recorded",
+        json_pack("{s:o, s:s?, s:I, s:b}", "at", mu_show_time(context->wall_ms), "node",
+                  mu_show_node(context->state, context->node_id), "position",
+                  (json_int_t)context->state->position, "redacted", past->is_redacted));
     return result;
 }

@@ -119,10 +119,10 @@ add_role(struct mu_recorder *recorder)
     const struct mu_core *core = recorder->core;
     const struct mu_status_context *old = &recorder->role;
     const struct mu_status_context role = {.phase = mu_core_get_phase(core),
-                                  .node_id = mu_core_get_node_id(core),
-                                  .coordinator = mu_core_get_coordinator(core),
-                                  .is_quorate = mu_core_is_quorate(core),
-                                  .is_idle = mu_core_is_idle(core)};
+                                           .node_id = mu_core_get_node_id(core),
+                                           .coordinator = mu_core_get_coordinator(core),
+                                           .is_quorate = mu_core_is_quorate(core),
+                                           .is_idle = mu_core_is_idle(core)};
 
     if (role.phase != old->phase || role.coordinator != old->coordinator ||
         role.is_quorate != old->is_quorate || role.is_idle != old->is_idle) {

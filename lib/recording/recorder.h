@@ -44,7 +44,7 @@ struct mu_recorder {
     bool has_change;     /* Since that digest, more than time has passed. */
     size_t cost;         /* Of replaying the segment, in bytes of equivalent work. */
     size_t cost_max;
-    struct mu_status_context role; /* The fields of mu_observation_of_role() as last recorded. */
+    struct mu_status_context role;  /* The fields of mu_observation_of_role() as last recorded. */
     struct mu_digest daemon_digest; /* As mu_observation_digest_daemon() last returned it. */
     uint64_t readings_version;
     json_t *observed; /* All fields as last recorded. */

@@ -13,7 +13,8 @@ mask_config(struct mu_redaction *redaction, struct mu_body_config *body)
     struct mu_span xml = {0};
 
     /* A difference that does not fit is refused, and so is an empty configuration. */
-    if (mu_difference_read(&redaction->original->state, body, &redaction->scratch, &xml, NULL) < 0) {
+    if (mu_difference_read(&redaction->original->state, body, &redaction->scratch, &xml, NULL) <
+        0) {
         xml = (struct mu_span){0};
     }
     body->is_difference = false;
@@ -66,16 +67,16 @@ mask_links(struct mu_redaction *redaction, struct mu_body_links *body)
 }
 
 /* A body that cannot be decoded has no effect, like an empty one. */
-#define DEFINE_RECODE(name)                                                                        \
-    static struct mu_span recode_##name(struct mu_redaction *redaction, struct mu_span bytes)      \
-    {                                                                                              \
-        struct mu_body_##name body = {0};                                                          \
-                                                                                                   \
-        if (!mu_body_decode(&redaction->scratch, bytes, mu_body_##name, &body)) {                  \
-            return (struct mu_span){0};                                                            \
-        }                                                                                          \
-        mask_##name(redaction, &body);                                                             \
-        return mu_body_encode(&redaction->scratch, mu_body_##name, &body);                         \
+#define DEFINE_RECODE(name) \
+    static struct mu_span recode_##name(struct mu_redaction *redaction, struct mu_span bytes) \
+    { \
+        struct mu_body_##name body = {0}; \
+\
+        if (!mu_body_decode(&redaction->scratch, bytes, mu_body_##name, &body)) { \
+            return (struct mu_span){0}; \
+        } \
+        mask_##name(redaction, &body); \
+        return mu_body_encode(&redaction->scratch, mu_body_##name, &body); \
     }
 DEFINE_RECODE(config)
 DEFINE_RECODE(decide)
@@ -89,8 +90,8 @@ mask_message(struct mu_redaction *redaction, const struct mu_applied_message *me
 {
     switch (message->type) {
     case MU_MSG_CONFIG:
-        return mu_difference_encode(&redaction->copy->state, recode_config(redaction, message->body),
-                                    &redaction->scratch);
+        return mu_difference_encode(&redaction->copy->state,
+                                    recode_config(redaction, message->body), &redaction->scratch);
     case MU_MSG_DECIDE:
         return recode_decide(redaction, message->body);
     case MU_MSG_RESULT:

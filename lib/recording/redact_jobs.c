@@ -44,7 +44,8 @@ mask_entry(struct mu_redaction *redaction, struct mu_job_entry *entry)
     if (entry->type == MU_JOB_ENTRY_PROCEDURE) {
         struct mu_procedure_request request = {0};
 
-        if (mu_body_decode(&redaction->scratch, entry->update, mu_procedure_visit_request, &request)) {
+        if (mu_body_decode(&redaction->scratch, entry->update, mu_procedure_visit_request,
+                           &request)) {
             mu_redact_text(redaction, &request.drill.message);
             entry->update = mu_procedure_make_entry(request, &redaction->scratch).update;
         }

@@ -41,11 +41,13 @@ struct mu_span mu_api_frame_encode(struct mu_arena *arena, const struct mu_api_f
 
 /* Copies the strings to 'arena'. */
 MU_NODISCARD bool mu_api_frame_decode(struct mu_arena *arena, struct mu_span bytes,
-                                struct mu_api_frame *ret_ask);
+                                      struct mu_api_frame *ret_ask);
 
-struct mu_span mu_api_frame_encode_chunk(struct mu_arena *arena, const struct mu_api_frame_chunk *chunk);
+struct mu_span mu_api_frame_encode_chunk(struct mu_arena *arena,
+                                         const struct mu_api_frame_chunk *chunk);
 
 /* The chunk borrows from 'bytes'. */
-MU_NODISCARD bool mu_api_frame_decode_chunk(struct mu_span bytes, struct mu_api_frame_chunk *ret_chunk);
+MU_NODISCARD bool mu_api_frame_decode_chunk(struct mu_span bytes,
+                                            struct mu_api_frame_chunk *ret_chunk);
 
 #endif /* MU_REMOTE_API_FRAME_H */

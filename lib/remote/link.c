@@ -165,8 +165,7 @@ run_visit(struct mu_archive *archive, struct mu_link_do *run)
     require(archive, run->planned_count <= request->meta_count);
     flags_visit(archive, request);
     optional_visit(archive, &request->replica_node, MU_NAME_SIZE_MAX);
-    require(archive,
-            *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);
+    require(archive, *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);
     if (archive->reader) {
         request->replica_key = remainder_read(archive);
     } else if (request->replica_key.size > 0) {

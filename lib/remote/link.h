@@ -19,8 +19,8 @@
 #include "model/exec_request.h"
 
 enum {
-    MU_LINK_VERSION = 2,     /* The newest that this release supports. */
-    MU_LINK_VERSION_MIN = 1, /* The oldest. */
+    MU_LINK_VERSION = 2,          /* The newest that this release supports. */
+    MU_LINK_VERSION_MIN = 1,      /* The oldest. */
     MU_LINK_VERSION_WATCHDOG = 2, /* A BEAT can describe the watchdog. */
     /* From this version on, a request can have an open timeout. */
     MU_LINK_VERSION_OPEN_TIMEOUT = 2,
@@ -81,7 +81,7 @@ struct mu_link_welcome {
     const char *boot_id;
     uint64_t incarnation;
     struct mu_link_number previous; /* The newest link on which this daemon got an operation. */
-    uint64_t sequence;             /* The highest that it has received. */
+    uint64_t sequence;              /* The highest that it has received. */
     uint32_t processors;
     struct mu_link_terms terms; /* In force. */
 };
@@ -94,20 +94,20 @@ struct mu_link_watchdog {
 };
 
 struct mu_link_beat {
-    uint64_t number;             /* R: counts up. E: the BEAT from which a lease runs; or 0. */
+    uint64_t number;            /* R: counts up. E: the BEAT from which a lease runs; or 0. */
     struct mu_link_terms terms; /* R: in force. E: granted, unless 'number' is 0. */
-    bool is_empty;               /* Nothing runs on the node, and nothing is about to. */
-    uint64_t received_count;     /* R: the BEAT frames that it has read on this link. */
-    const char *fault;           /* R: why the wanted terms are not in force; or empty. */
-    bool has_watchdog;           /* R: it has tried to open its watchdog. */
+    bool is_empty;              /* Nothing runs on the node, and nothing is about to. */
+    uint64_t received_count;    /* R: the BEAT frames that it has read on this link. */
+    const char *fault;          /* R: why the wanted terms are not in force; or empty. */
+    bool has_watchdog;          /* R: it has tried to open its watchdog. */
     struct mu_link_watchdog watchdog;
 };
 
 /* With a sequence, an operation runs at most once however often it is sent. */
 struct mu_link_do {
-    uint64_t sequence;  /* 0: one more run of a recurring operation. */
-    bool is_removed;    /* The parameters of the resource's last operation take precedence. */
-    int64_t probe_ms;   /* A stop: probe for so long first, and skip it if nothing runs; or 0. */
+    uint64_t sequence; /* 0: one more run of a recurring operation. */
+    bool is_removed;   /* The parameters of the resource's last operation take precedence. */
+    int64_t probe_ms;  /* A stop: probe for so long first, and skip it if nothing runs; or 0. */
     uint32_t planned_count; /* So many pairs at the end of 'meta' are kept for repetitions. */
     /* Without 'exec_id' and what concerns fencing. 'replica_key' is all that follows the other
      * fields, so that the sender's transport can append it to the encoded frame. */
@@ -142,7 +142,7 @@ struct mu_span mu_link_frame_encode(struct mu_arena *arena, const struct mu_link
  * or result that can be null are null if empty; no other string is. Of a TAKE whose versions are
  * not supported, only these are read. */
 MU_NODISCARD bool mu_link_frame_decode(struct mu_arena *arena, struct mu_span bytes,
-                                  struct mu_link_frame *ret_frame);
+                                       struct mu_link_frame *ret_frame);
 
 /* Returns "TAKE", "BEAT", ... */
 const char *mu_link_frame_name(enum mu_link_frame_type type);

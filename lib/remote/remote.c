@@ -288,8 +288,8 @@ holder_dispatch(struct mu_remote *remote, struct mu_link_frame *frame)
         return true;
     case MU_LINK_JOB:
     case MU_LINK_ANSWER:
-        mu_remote_add_effect(remote,
-                      frame->type == MU_LINK_JOB ? MU_REMOTE_EFFECT_JOB : MU_REMOTE_EFFECT_ANSWER)
+        mu_remote_add_effect(remote, frame->type == MU_LINK_JOB ? MU_REMOTE_EFFECT_JOB
+                                                                : MU_REMOTE_EFFECT_ANSWER)
             ->call = (struct mu_remote_call){.number = frame->number, .bytes = frame->payload};
         return true;
     case MU_LINK_TAKE:
@@ -369,7 +369,8 @@ leave_deadline(const struct mu_remote *remote)
     if (holder->is_released || !remote->lease.memory.is_holding) {
         return since;
     }
-    return mu_instant_after(holder->last_received.ms > since.ms ? holder->last_received : since, LEAVE_ALONE_MS);
+    return mu_instant_after(holder->last_received.ms > since.ms ? holder->last_received : since,
+                            LEAVE_ALONE_MS);
 }
 
 static void

@@ -48,8 +48,8 @@ struct mu_remote_boot {
     uint64_t incarnation; /* Random, drawn at each start; not 0. */
     uint32_t processors;
     const char *release;
-    const char *cluster;      /* Of the newest BIND; null if there was none. */
-    const char *binding_path; /* The file that holds it, for messages; or null. */
+    const char *cluster;                   /* Of the newest BIND; null if there was none. */
+    const char *binding_path;              /* The file that holds it, for messages; or null. */
     const struct mu_remote_memory *memory; /* Null at the first start since the boot. */
     const char *const *moved;              /* See mu_exec_get_moved(). */
     uint32_t moved_count;
@@ -93,11 +93,11 @@ struct mu_remote_event {
 };
 
 enum mu_remote_effect_type {
-    MU_REMOTE_EFFECT_SEND,      /* 'link'. Unknown ids are ignored. */
-    MU_REMOTE_EFFECT_CLOSE,     /* 'link': after what can be sent without waiting. */
-    MU_REMOTE_EFFECT_EXEC,      /* 'exec' */
-    MU_REMOTE_EFFECT_KILL,      /* 'kill_exec_id' */
-    MU_REMOTE_EFFECT_BIND,      /* Store 'text', the cluster's identity, on disk. */
+    MU_REMOTE_EFFECT_SEND,  /* 'link'. Unknown ids are ignored. */
+    MU_REMOTE_EFFECT_CLOSE, /* 'link': after what can be sent without waiting. */
+    MU_REMOTE_EFFECT_EXEC,  /* 'exec' */
+    MU_REMOTE_EFFECT_KILL,  /* 'kill_exec_id' */
+    MU_REMOTE_EFFECT_BIND,  /* Store 'text', the cluster's identity, on disk. */
     /* 'taken': the node's name and id, and its new executor. What was passed on to the former
      * one might be lost. */
     MU_REMOTE_EFFECT_TAKEN,

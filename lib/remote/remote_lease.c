@@ -6,8 +6,8 @@
  * works. If the watchdog fails under work, this daemon still enforces the lease, because the
  * cluster might not have received that report. */
 
-#include "base/text.h"
 #include "model/remote_lease.h"
+#include "base/text.h"
 #include "remote/remote_private.h"
 
 static const int64_t FEED_MS = 1000;
@@ -47,8 +47,9 @@ watchdog_open(struct mu_remote *remote, int64_t timeout_ms, bool is_running)
 
     lease->is_opening = true;
     lease->is_running = is_running;
-    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_WATCHDOG_OPEN)->watchdog = (struct mu_remote_watchdog){
-        .timeout_ms = timeout_ms, .is_running = is_running, .is_test = lease->is_testing};
+    mu_remote_add_effect(remote, MU_REMOTE_EFFECT_WATCHDOG_OPEN)->watchdog =
+        (struct mu_remote_watchdog){
+            .timeout_ms = timeout_ms, .is_running = is_running, .is_test = lease->is_testing};
 }
 
 static void

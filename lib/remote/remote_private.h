@@ -23,14 +23,14 @@ struct mu_remote_caller {
 /* The link that commands the node, or the last one that did. */
 struct mu_remote_holder {
     uint32_t version; /* The version of the link. */
-    uint64_t id; /* 0: it is closed. */
+    uint64_t id;      /* 0: it is closed. */
     struct mu_link_number link;
     char node[MU_NAME_SIZE_MAX]; /* Empty before the first TAKE. */
     char executor[MU_NAME_SIZE_MAX];
     struct mu_instant last_received;
     struct mu_instant beat_due;
     uint64_t beats_count; /* Received. */
-    bool is_released; /* It has ended with BYE. */
+    bool is_released;     /* It has ended with BYE. */
 };
 
 /* The newest operation with one key (resource, name and interval). */
@@ -57,8 +57,8 @@ struct mu_remote_operations {
     MU_VEC(struct mu_remote_run) runs;
     MU_VEC(const char *) moved; /* Resources whose live migration no executor knows of. */
     uint64_t next_exec_id;
-    uint64_t sequence;         /* The highest that has arrived. */
-    uint64_t discarded;        /* The highest whose record was discarded. */
+    uint64_t sequence;          /* The highest that has arrived. */
+    uint64_t discarded;         /* The highest whose record was discarded. */
     struct mu_link_number link; /* On which the newest has arrived. */
 };
 
@@ -73,8 +73,8 @@ struct mu_remote_lease {
     int64_t timeout_ms; /* Of the open watchdog. */
     int64_t late_ms;    /* It might fire so long after that timeout. */
     struct mu_instant feed_due;
-    struct mu_instant fed;     /* The newest keepalive; 0 if it has failed. */
-    struct mu_instant covered; /* Until then the keepalives before it last; 0: there are none. */
+    struct mu_instant fed;      /* The newest keepalive; 0 if it has failed. */
+    struct mu_instant covered;  /* Until then the keepalives before it last; 0: there are none. */
     struct mu_instant open_due; /* After a fault: when to try again. */
     char fault[MU_CHANGE_TEXT_SIZE_MAX];
     bool is_refused; /* That fault is a failed test. */
@@ -111,7 +111,8 @@ struct mu_remote {
 };
 
 /* remote.c */
-struct mu_remote_effect *mu_remote_add_effect(struct mu_remote *remote, enum mu_remote_effect_type type);
+struct mu_remote_effect *mu_remote_add_effect(struct mu_remote *remote,
+                                              enum mu_remote_effect_type type);
 MU_PRINTF(3, 4)
 void mu_remote_trace(struct mu_remote *remote, enum mu_trace_level level, const char *format, ...);
 /* Sends 'frame' to the executor, if there is one. */

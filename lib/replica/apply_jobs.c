@@ -80,7 +80,8 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
             struct mu_errbuf *err)
 {
     const struct mu_state *state = apply->state;
-    int r = mu_apply_may_change(state, is_barrier(entry) ? "the stored tickets" : "the job table", err);
+    int r =
+        mu_apply_may_change(state, is_barrier(entry) ? "the stored tickets" : "the job table", err);
 
     if (r < 0) {
         return r;
@@ -122,8 +123,7 @@ static void
 entry_add(struct mu_apply *apply, struct mu_job_entry *entry)
 {
     struct mu_state *state = apply->state;
-    struct mu_span bytes =
-        mu_body_encode(apply->scratch, mu_job_entry_visit, entry);
+    struct mu_span bytes = mu_body_encode(apply->scratch, mu_job_entry_visit, entry);
 
     MU_ROWS_ROOM(state->arena, state->job_entries, state->job_entries_count,
                  state->job_entries_capacity);
@@ -228,13 +228,11 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
             entry.has_options = is_of_old_job(state, &entry);
             entry.wall_ms = end_time_ms(state, &body->entries[i]);
         }
-        if (entry.request != 0 &&
-            mu_state_find_request(state, entry.incarnation, entry.request)) {
+        if (entry.request != 0 && mu_state_find_request(state, entry.incarnation, entry.request)) {
             mu_apply_answer(apply, entry.request, 0, "");
             continue;
         }
-        if (entry.request != 0 &&
-            is_waiting(state, entry.incarnation, entry.request)) {
+        if (entry.request != 0 && is_waiting(state, entry.incarnation, entry.request)) {
             continue; /* Sent again after a view change. */
         }
         r = entry_check(apply, &entry, size_waiting, &err);
@@ -256,20 +254,18 @@ mu_apply_jobs_propose(struct mu_apply *apply)
     struct mu_span bytes;
     size_t size = 0;
 
-    if (state->job_entries_count == 0 || state->proposal.is_present ||
-        state->is_config_waiting || !state->is_complete ||
-        mu_apply_is_fencing_only(state)) {
+    if (state->job_entries_count == 0 || state->proposal.is_present || state->is_config_waiting ||
+        !state->is_complete || mu_apply_is_fencing_only(state)) {
         return;
     }
-    batch.body.entries = mu_arena_new(apply->scratch, struct mu_job_entry,
-                                      state->job_entries_count);
-    while (batch.body.entries_count < state->job_entries_count &&
-           size < BATCH_SIZE_MAX) {
+    batch.body.entries =
+        mu_arena_new(apply->scratch, struct mu_job_entry, state->job_entries_count);
+    while (batch.body.entries_count < state->job_entries_count && size < BATCH_SIZE_MAX) {
         uint32_t i = batch.body.entries_count++;
 
         size += state->job_entries[i].bytes.size;
-        (void)mu_body_decode(apply->scratch, state->job_entries[i].bytes,
-                             mu_job_entry_visit, &batch.body.entries[i]);
+        (void)mu_body_decode(apply->scratch, state->job_entries[i].bytes, mu_job_entry_visit,
+                             &batch.body.entries[i]);
     }
     bytes = mu_body_encode(apply->scratch, batch_visit, &batch);
     state->job_entries_proposed = batch.body.entries_count;
@@ -280,8 +276,8 @@ mu_apply_jobs_propose(struct mu_apply *apply)
     /* Unique among proposals, whichever node's message caused this one. */
     state->proposal.origin_incarnation = state->epoch;
     state->proposal.request = state->position;
-    state->proposal.job_batch = (struct mu_span){
-        mu_arena_copy(state->arena, bytes.data, bytes.size), bytes.size};
+    state->proposal.job_batch =
+        (struct mu_span){mu_arena_copy(state->arena, bytes.data, bytes.size), bytes.size};
     mu_apply_ask_members(state, false);
 }
 
@@ -326,8 +322,7 @@ leaving_release(struct mu_apply *apply)
         const struct mu_state_action *action = &state->actions[i];
 
         if (action->kind == MU_ACTION_NODE && action->task == MU_TASK_SHUTDOWN &&
-            action->run == MU_RUN_RUNNING &&
-            !mu_safety_has_runs(state, action->node_id)) {
+            action->run == MU_RUN_RUNNING && !mu_safety_has_runs(state, action->node_id)) {
             mu_apply_touch(apply);
             return;
         }
@@ -438,8 +433,8 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         const struct mu_job_entry *entry = &batch.body.entries[i];
         struct mu_state_node *unprobed = late_command_find_node(state, entry);
-        struct mu_job_answer answer = mu_job_table_apply(
-            &state->jobs, state->arena, apply->scratch, batch.epoch, entry);
+        struct mu_job_answer answer =
+            mu_job_table_apply(&state->jobs, state->arena, apply->scratch, batch.epoch, entry);
 
         if (unprobed && unprobed->state == MU_NODE_STATE_ACTIVE && answer.error == 0) {
             mu_apply_node_refresh(apply, unprobed);
@@ -478,13 +473,12 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
 
         entry_answer(apply, entry, is_barrier(entry) ? &unstored : &answer);
     }
-    mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_REQUEST, NULL, "jobs: %s",
-                   answer.text);
+    mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_REQUEST, NULL, "jobs: %s", answer.text);
 }
 
 void
-mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
-                     struct mu_arena *scratch, struct mu_span bytes)
+mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena *scratch,
+                     struct mu_span bytes)
 {
     struct batch batch = {0};
 
@@ -493,8 +487,7 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
         return;
     }
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
-        (void)mu_job_table_apply(jobs, arena, scratch, batch.epoch,
-                            &batch.body.entries[i]);
+        (void)mu_job_table_apply(jobs, arena, scratch, batch.epoch, &batch.body.entries[i]);
     }
 }
 

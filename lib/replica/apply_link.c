@@ -310,8 +310,8 @@ are_attempts_exhausted(const struct mu_state *state, const struct mu_state_node 
 
 /* Ends an attempt without a link. 'cause' NONE proves nothing about the node. */
 static void
-attempt_end(struct mu_apply *apply, struct mu_state_node *node,
-            const struct mu_pending_op *pending, const struct mu_link_loss *loss)
+attempt_end(struct mu_apply *apply, struct mu_state_node *node, const struct mu_pending_op *pending,
+            const struct mu_link_loss *loss)
 {
     struct mu_state *state = apply->state;
     struct mu_state_remote *remote = &node->remote;
@@ -335,11 +335,12 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node,
     if (mu_remotes_was_down(node) && loss->cause != MU_LINK_CAUSE_NONE) {
         node_give_up(apply, node, "it is still unreachable");
     }
-    if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE && mu_remotes_has_sole_quorum(state)) {
+    if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE &&
+        mu_remotes_has_sole_quorum(state)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
         if (are_attempts_exhausted(state, node)) {
             node_give_up(apply, node,
-                    mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));
+                         mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));
         }
     }
     remote->retry_ms = retry_time_ms(state, node);
@@ -645,8 +646,8 @@ members_tick(struct mu_apply *apply, int64_t skipped_ms)
                 apply, voter,
                 &(struct mu_link_loss){
                     .cause = MU_LINK_CAUSE_EXECUTOR,
-                    .reason = mu_text_make(apply->scratch, "musterd on node \"%s\" hangs",
-                                           voter->name)});
+                    .reason =
+                        mu_text_make(apply->scratch, "musterd on node \"%s\" hangs", voter->name)});
         }
     }
 }
@@ -699,9 +700,8 @@ is_deadlocked(const struct mu_state *state, const struct mu_state_node *node)
 static bool
 is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
-    return state->time_ms - node->remote.failed_ms >= ABANDONED_MS &&
-           node->remote.retry_ms == 0 && mu_safety_is_managed(state, node->name) &&
-           !is_removed_guest(state, node) &&
+    return state->time_ms - node->remote.failed_ms >= ABANDONED_MS && node->remote.retry_ms == 0 &&
+           mu_safety_is_managed(state, node->name) && !is_removed_guest(state, node) &&
            (!mu_runner_may_plan(state, node->name, MU_TASK_START) || is_deadlocked(state, node));
 }
 

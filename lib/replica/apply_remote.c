@@ -116,8 +116,8 @@ void
 mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
-    bool may_host = node->remote.kind == MU_REMOTE_KIND_NONE ||
-                    node->remote.kind == MU_REMOTE_KIND_REMOTE;
+    bool may_host =
+        node->remote.kind == MU_REMOTE_KIND_NONE || node->remote.kind == MU_REMOTE_KIND_REMOTE;
 
     for (uint32_t i = 0; may_host && state->remotes_count > 0 && i < state->nodes_count; i++) {
         struct mu_state_node *guest = &state->nodes[i];

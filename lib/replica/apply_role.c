@@ -29,16 +29,14 @@ sole_scored_node(const struct mu_state *state, const char *name)
 }
 
 static void
-score_hand_over(struct mu_apply *apply, const char *primitive,
-                struct mu_state_node *to)
+score_hand_over(struct mu_apply *apply, const char *primitive, struct mu_state_node *to)
 {
     const char *name = mu_text_make(apply->scratch, "master-%s", primitive);
     const struct mu_state_node *from = sole_scored_node(apply->state, name);
     const char *value = from ? mu_state_get_attribute(from, name) : NULL;
     int32_t score = 0;
 
-    if (!from || from == to || mu_text_parse_score(value, &score) < 0 ||
-        score <= 0) {
+    if (!from || from == to || mu_text_parse_score(value, &score) < 0 || score <= 0) {
         return;
     }
     (void)mu_state_set_attribute(apply->state, to, name, value);
@@ -59,8 +57,7 @@ mu_apply_roles_moved(struct mu_apply *apply)
     for (uint32_t i = 0; i < overrides.count; i++) {
         const struct mu_override *one = &overrides.items[i];
         const struct mu_state_node *node =
-            one->kind == MU_OVERRIDE_MOVE && one->role == MU_ROLE_PROMOTED &&
-                    one->node
+            one->kind == MU_OVERRIDE_MOVE && one->role == MU_ROLE_PROMOTED && one->node
                 ? mu_state_find_node_by_name(state, one->node)
                 : NULL;
 
@@ -69,10 +66,8 @@ mu_apply_roles_moved(struct mu_apply *apply)
         }
         for (uint32_t k = 0; k < config->resources_count; k++) {
             if (config->resources[k].kind == MU_RESOURCE_PRIMITIVE &&
-                mu_apply_belongs_to(config, config->resources[k].id,
-                                    one->resource)) {
-                score_hand_over(apply, config->resources[k].id,
-                                mu_state_get_node(state, node->id));
+                mu_apply_belongs_to(config, config->resources[k].id, one->resource)) {
+                score_hand_over(apply, config->resources[k].id, mu_state_get_node(state, node->id));
             }
         }
     }

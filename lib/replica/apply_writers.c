@@ -62,9 +62,8 @@ mu_apply_writers_propose(struct mu_apply *apply, enum mu_change_source source,
     /* A file adds no row, so a large one need not be parsed for an empty table. */
     if (proposal->kept.size == 0 &&
         (source != MU_SOURCE_FILE || !writers->is_tracked || writers->count > 0)) {
-        change_record(apply,
-                      mu_revision_is_by_cluster(&proposal->author) ? MU_SOURCE_CLUSTER : source,
-                      doc);
+        change_record(
+            apply, mu_revision_is_by_cluster(&proposal->author) ? MU_SOURCE_CLUSTER : source, doc);
     }
 }
 

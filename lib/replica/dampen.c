@@ -38,8 +38,7 @@ mu_dampen_put(struct mu_state *state, const struct mu_state_node *node,
         return; /* An unchanged value does not restart the delay. */
     }
     if (!found) {
-        grown = mu_arena_new(state->arena, struct mu_state_damped,
-                             state->damped_count + 1);
+        grown = mu_arena_new(state->arena, struct mu_state_damped, state->damped_count + 1);
         for (uint32_t i = 0; i < state->damped_count; i++) {
             grown[i] = state->damped[i];
         }
@@ -81,8 +80,8 @@ mu_dampen_tick(struct mu_apply *apply)
         if (one.due_ms > state->time_ms) {
             state->damped[kept++] = one;
         } else if (node && node->state == MU_NODE_STATE_ACTIVE) {
-            is_changed |= mu_state_set_attribute(
-                state, node, one.name, one.has_value ? one.value : NULL);
+            is_changed |=
+                mu_state_set_attribute(state, node, one.name, one.has_value ? one.value : NULL);
         }
     }
     state->damped_count = kept;

@@ -7,8 +7,7 @@
 #include "wire/delta.h"
 
 struct mu_span
-mu_difference_encode(const struct mu_state *state, struct mu_span body,
-                     struct mu_arena *scratch)
+mu_difference_encode(const struct mu_state *state, struct mu_span body, struct mu_arena *scratch)
 {
     struct mu_body_config config = {0};
     struct mu_span delta;
@@ -32,18 +31,15 @@ mu_difference_encode(const struct mu_state *state, struct mu_span body,
 
 int
 mu_difference_read(const struct mu_state *state, const struct mu_body_config *body,
-                   struct mu_arena *scratch, struct mu_span *ret_xml,
-                   struct mu_errbuf *err)
+                   struct mu_arena *scratch, struct mu_span *ret_xml, struct mu_errbuf *err)
 {
     *ret_xml = body->xml;
     if (!body->is_difference) {
         return 0;
     }
     if (!mu_digest_is_equal(body->base, state->config_digest) ||
-        mu_delta_apply(scratch, state->config_xml, body->xml, MU_CONFIG_SIZE_MAX,
-                       ret_xml) < 0 ||
-        !mu_digest_is_equal(body->whole,
-                            mu_digest_of(ret_xml->data, ret_xml->size))) {
+        mu_delta_apply(scratch, state->config_xml, body->xml, MU_CONFIG_SIZE_MAX, ret_xml) < 0 ||
+        !mu_digest_is_equal(body->whole, mu_digest_of(ret_xml->data, ret_xml->size))) {
         mu_errbuf_set(err, "configuration not changed: your request is based "
                            "on an outdated configuration, because another "
                            "change was committed first; try again");

@@ -19,8 +19,7 @@ struct mu_span mu_difference_encode(const struct mu_state *state, struct mu_span
 
 /* Reconstructs the full configuration from 'body', on 'scratch'. Returns -EAGAIN with a message if
  * its base is not the current configuration; the sender must then retry. */
-MU_NODISCARD int mu_difference_read(const struct mu_state *state,
-                                    const struct mu_body_config *body,
+MU_NODISCARD int mu_difference_read(const struct mu_state *state, const struct mu_body_config *body,
                                     struct mu_arena *scratch, struct mu_span *ret_xml,
                                     struct mu_errbuf *err);
 

@@ -115,7 +115,8 @@ mu_drained_role_note_success(struct mu_apply *apply, const struct mu_pending_op 
     if (!home) {
         return;
     }
-    is_over = task == MU_TASK_PROMOTE && !is_updating(state) && mu_text_casecmp(home, one.node) == 0;
+    is_over =
+        task == MU_TASK_PROMOTE && !is_updating(state) && mu_text_casecmp(home, one.node) == 0;
     for (uint32_t i = 0; i < state->nodes_count && is_over; i++) {
         is_over = !mu_safety_is_said_of(state, &state->nodes[i], "standby");
     }

@@ -80,8 +80,7 @@ static bool
 reports_unpromoted(const struct mu_state_history *row)
 {
     return row->status == MU_OP_STATUS_DONE &&
-           (row->rc == MU_RC_OK || row->rc == MU_RC_DEGRADED ||
-            row->rc == MU_RC_NOT_RUNNING);
+           (row->rc == MU_RC_OK || row->rc == MU_RC_DEGRADED || row->rc == MU_RC_NOT_RUNNING);
 }
 
 /* Returns the newest run of a monitor since 'last' that has reported the role, or null. The other
@@ -104,8 +103,7 @@ later_monitor_find(const struct mu_state *state, const struct mu_state_history *
 }
 
 bool
-mu_evidence_may_be_promoted(const struct mu_state *state,
-                            const struct mu_state_history *row)
+mu_evidence_may_be_promoted(const struct mu_state *state, const struct mu_state_history *row)
 {
     const struct mu_state_history *monitor;
 
@@ -147,22 +145,19 @@ mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row)
 bool
 mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row)
 {
-    return row->reason_code == MU_FAILURE_PRESUMED &&
-           mu_state_level(state) >= MU_FEATURE_RULES_0_3;
+    return row->reason_code == MU_FAILURE_PRESUMED && mu_state_level(state) >= MU_FEATURE_RULES_0_3;
 }
 
 bool
 mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_history *row)
 {
     return mu_evidence_is_presumed(state, row) ||
-           (row->rc == MU_RC_NOT_INSTALLED &&
-            (is_op(row, "start") || is_op(row, "monitor")) &&
+           (row->rc == MU_RC_NOT_INSTALLED && (is_op(row, "start") || is_op(row, "monitor")) &&
             mu_state_level(state) >= MU_FEATURE_RULES_0_3);
 }
 
 bool
-mu_evidence_has_former_agent(const struct mu_state *state,
-                             const struct mu_state_history *row)
+mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state_history *row)
 {
     uint32_t primitive = mu_state_find_primitive(state->config, row->op.resource);
     const struct mu_config_resource *resource;

@@ -21,11 +21,10 @@ enum mu_hold {
 
 /* Returns whether the resource runs. */
 enum mu_hold mu_evidence_get_activity(const struct mu_state *state,
-                              const struct mu_state_history *row);
+                                      const struct mu_state_history *row);
 
 /* Returns whether it is promoted, or may be. */
-bool mu_evidence_may_be_promoted(const struct mu_state *state,
-                                 const struct mu_state_history *row);
+bool mu_evidence_may_be_promoted(const struct mu_state *state, const struct mu_state_history *row);
 
 /* Returns whether a row of any slot records a failure. One that has expired stays on record
  * as the newest operation, and may still block its resource. */
@@ -36,21 +35,18 @@ bool mu_evidence_is_ignored(const struct mu_state *state, const struct mu_state_
 
 /* Marks a row as a presumption that no agent has confirmed; returns whether it is one. */
 void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row);
-bool mu_evidence_is_presumed(const struct mu_state *state,
-                             const struct mu_state_history *row);
+bool mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row);
 
 /* Returns whether nothing shows that the resource ever ran: it is only presumed to, or its
  * probe or start found no agent. A stop that finds no agent either has succeeded. */
-bool mu_evidence_is_unproven(const struct mu_state *state,
-                             const struct mu_state_history *row);
+bool mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_history *row);
 
 /* Returns whether the resource is configured with another agent than the row names. */
-bool mu_evidence_has_former_agent(const struct mu_state *state,
-                                  const struct mu_state_history *row);
+bool mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state_history *row);
 
 /* Returns the row of a resource on a node, or null. */
-const struct mu_state_history *
-mu_evidence_find_last(const struct mu_state *state, uint32_t node_id, const char *resource);
+const struct mu_state_history *mu_evidence_find_last(const struct mu_state *state, uint32_t node_id,
+                                                     const char *resource);
 
 /* As mu_state_put_history(), for a row of any slot: it keeps what was known of the role before, for
  * operations that do not report it. A stop without a result proves no more than the row before

@@ -20,9 +20,9 @@ enum {
 struct mu_lease_status
 mu_fence_lease_status(const struct mu_state_node *node)
 {
-    struct mu_lease_status status = mu_lease_read_status(&(struct mu_status_node){
-        .attributes = node->attributes,
-        .attributes_count = node->is_remote ? 0 : node->attributes_count});
+    struct mu_lease_status status = mu_lease_read_status(
+        &(struct mu_status_node){.attributes = node->attributes,
+                                 .attributes_count = node->is_remote ? 0 : node->attributes_count});
 
     /* A remote node can set its own attributes, so only its row counts for decisions. */
     if (node->is_remote) {

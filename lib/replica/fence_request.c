@@ -89,8 +89,8 @@ bool
 mu_fence_request_is_off_recent(const struct mu_state *state, const struct mu_state_node *node)
 {
     if (!node || node->is_remote || node->has_run ||
-        mu_state_level(state) < MU_FEATURE_FENCE_REQUEST ||
-        mu_state_find_member(state, node->id) || mu_state_get_attribute(node, "terminate")) {
+        mu_state_level(state) < MU_FEATURE_FENCE_REQUEST || mu_state_find_member(state, node->id) ||
+        mu_state_get_attribute(node, "terminate")) {
         return false;
     }
     for (uint32_t i = state->fences_count; i-- > 0;) {

@@ -73,7 +73,8 @@ mu_job_context_is_in_maintenance(const struct mu_state *state, const struct mu_s
 }
 
 bool
-mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type, uint32_t node_id)
+mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
+                         uint32_t node_id)
 {
     return MU_ANY(entry, state->job_entries, state->job_entries_count,
                   entry->type == type && entry->node_id == node_id);
@@ -130,8 +131,9 @@ remote_obstacle(const struct builder *builder, const struct mu_state_node *node)
     if (node->state != MU_NODE_STATE_ACTIVE) {
         return NULL;
     }
-    if (!configured || is_stop_pending(builder, node->executor_id,
-                                     builder->state->config->resources[configured->connection].id)) {
+    if (!configured ||
+        is_stop_pending(builder, node->executor_id,
+                        builder->state->config->resources[configured->connection].id)) {
         return "its connection is stopping";
     }
     return node->remote.lease_ms > 0 && node->remote.watchdog_ms == 0 ? "node is not armed" : NULL;
@@ -157,8 +159,7 @@ node_obstacle(const struct builder *builder, const struct mu_state_node *node)
         return "musterd is not responding";
     }
     if (node->state != MU_NODE_STATE_ACTIVE) {
-        return mu_text_make(builder->arena, "node is %s",
-                            mu_state_node_word(node->state));
+        return mu_text_make(builder->arena, "node is %s", mu_state_node_word(node->state));
     }
     if (mu_update_is_drained(&builder->state->jobs.update, node->name)) {
         return "node is being updated";
@@ -215,8 +216,8 @@ capacity_find(const struct mu_state *state, const struct mu_state_node *node, co
 
 int32_t
 mu_job_context_memory_limit_mib(const struct mu_state *state, const struct mu_job *job,
-                              uint32_t node_id, const struct mu_load *load,
-                              struct mu_arena *scratch)
+                                uint32_t node_id, const struct mu_load *load,
+                                struct mu_arena *scratch)
 {
     int32_t need = mu_job_declared_need(job, "memory");
     const char *declared =
@@ -247,12 +248,10 @@ mu_job_context_measured_cpus(const struct mu_state *state, const struct mu_load 
 /* What a node has: as declared for services; otherwise its CPUs and memory as measured. */
 static void
 capacities_make(const struct builder *builder, const struct mu_state_node *node,
-           struct mu_job_node *to)
+                struct mu_job_node *to)
 {
     const struct mu_config_node *configured =
-        builder->state->config
-            ? mu_config_find_node(builder->state->config, node->name)
-            : NULL;
+        builder->state->config ? mu_config_find_node(builder->state->config, node->name) : NULL;
     const struct mu_config_blocks none = {0};
     const struct mu_config_blocks *blocks = configured ? &configured->utilization : &none;
     MU_VEC(struct mu_job_capacity) rooms = {0};
@@ -293,18 +292,17 @@ capacities_make(const struct builder *builder, const struct mu_state_node *node,
 
 /* Takes what a service needs out of the node's rooms. */
 static void
-service_utilization_subtract(const struct builder *builder, const struct mu_config_resource *resource,
-             struct mu_job_node *node)
+service_utilization_subtract(const struct builder *builder,
+                             const struct mu_config_resource *resource, struct mu_job_node *node)
 {
     for (uint32_t i = 0; resource->utilization.count > 0 && i < node->rooms_count; i++) {
         struct mu_job_capacity *room = &node->rooms[i];
-        const char *value = mu_config_lookup(&resource->utilization, room->name,
-                                             &builder->input, NULL);
+        const char *value =
+            mu_config_lookup(&resource->utilization, room->name, &builder->input, NULL);
         int32_t amount;
 
         if (value && mu_text_parse_score(value, &amount) == 0 && amount > 0) {
-            room->left = room->left < INT32_MIN + amount ? INT32_MIN
-                                                         : room->left - amount;
+            room->left = room->left < INT32_MIN + amount ? INT32_MIN : room->left - amount;
         }
     }
 }
@@ -315,8 +313,7 @@ service_name(const struct builder *builder, uint32_t primitive, struct names *na
 {
     const struct mu_config *config = builder->state->config;
 
-    for (uint32_t at = primitive; at != MU_CONFIG_NONE;
-         at = config->resources[at].parent) {
+    for (uint32_t at = primitive; at != MU_CONFIG_NONE; at = config->resources[at].parent) {
         *mu_vec_add(builder->arena, &names->ids) = config->resources[at].id;
     }
 }
@@ -334,8 +331,7 @@ services_count(const struct builder *builder, const struct mu_state_node *node,
         const struct mu_state_history *row = &history->rows[i];
         uint32_t primitive;
 
-        if (row->slot != MU_SLOT_LAST ||
-            strcmp(row->agent.class_name, "stonith") == 0 ||
+        if (row->slot != MU_SLOT_LAST || strcmp(row->agent.class_name, "stonith") == 0 ||
             mu_safety_hold_given(state, node, row->op.resource, &builder->targets) != MU_HOLD_YES) {
             continue;
         }
@@ -377,8 +373,7 @@ limit_read(const char *text, const char *word)
     if (!found) {
         return 0;
     }
-    for (found += strlen(word); *found >= '0' && *found <= '9' && value < 1000000;
-         found++) {
+    for (found += strlen(word); *found >= '0' && *found <= '9' && value < 1000000; found++) {
         value = value * 10 + (uint32_t)(*found - '0');
     }
     return value;
@@ -402,15 +397,13 @@ queues_make(const struct builder *builder, struct mu_job_context *context)
                 continue;
             }
             for (size_t m = 0; m < queues.count; m++) {
-                is_known |=
-                    strcmp(queues.items[m].name, name + strlen(queue_prefix)) == 0;
+                is_known |= strcmp(queues.items[m].name, name + strlen(queue_prefix)) == 0;
             }
             value = mu_config_lookup(&config->properties, name, &builder->input, NULL);
             if (value && !is_known) {
-                *mu_vec_add(builder->arena, &queues) =
-                    (struct mu_job_queue){name + strlen(queue_prefix),
-                                          limit_read(value, "at-once="),
-                                          limit_read(value, "per-node=")};
+                *mu_vec_add(builder->arena, &queues) = (struct mu_job_queue){
+                    name + strlen(queue_prefix), limit_read(value, "at-once="),
+                    limit_read(value, "per-node=")};
             }
         }
     }
@@ -422,8 +415,7 @@ queues_make(const struct builder *builder, struct mu_job_context *context)
 static bool
 is_part_of(const struct mu_config *config, uint32_t primitive, const char *id)
 {
-    while (primitive != MU_CONFIG_NONE &&
-           strcmp(config->resources[primitive].id, id) != 0) {
+    while (primitive != MU_CONFIG_NONE && strcmp(config->resources[primitive].id, id) != 0) {
         primitive = config->resources[primitive].parent;
     }
     return primitive != MU_CONFIG_NONE;
@@ -445,8 +437,7 @@ has_resource_left(const struct builder *builder, const struct mu_job_run *run, c
         enum mu_hold hold;
 
         if (row->slot != MU_SLOT_LAST ||
-            !is_part_of(state->config,
-                        mu_state_find_primitive(state->config, row->op.resource),
+            !is_part_of(state->config, mu_state_find_primitive(state->config, row->op.resource),
                         resource)) {
             continue;
         }
@@ -489,7 +480,7 @@ is_run_over(const struct mu_state *state, const struct mu_job_run *run)
 
 uint32_t
 mu_job_context_review(const struct mu_state *state, struct mu_arena *arena,
-                    struct mu_job_entry *entries, uint32_t max)
+                      struct mu_job_entry *entries, uint32_t max)
 {
     struct builder builder = {.state = state, .arena = arena};
     uint32_t count = 0;
@@ -501,22 +492,20 @@ mu_job_context_review(const struct mu_state *state, struct mu_arena *arena,
         bool is_declared = false;
 
         if (!is_run_over(state, run)) {
-            if (run->stop == MU_JOB_STOP_NONE && job && has_resource_left(&builder, run, job->resource)) {
-                entries[count++] = (struct mu_job_entry){.type = MU_JOB_ENTRY_STOP,
-                                                         .number = run->number,
-                                                         .stop = MU_JOB_STOP_ROOM};
+            if (run->stop == MU_JOB_STOP_NONE && job &&
+                has_resource_left(&builder, run, job->resource)) {
+                entries[count++] = (struct mu_job_entry){
+                    .type = MU_JOB_ENTRY_STOP, .number = run->number, .stop = MU_JOB_STOP_ROOM};
             }
             continue;
         }
         for (uint32_t k = 0; k < count; k++) {
             is_declared |= entries[k].type == MU_JOB_ENTRY_LOST &&
-                       entries[k].node_id == run->node_id &&
-                       entries[k].life == run->life;
+                           entries[k].node_id == run->node_id && entries[k].life == run->life;
         }
         if (!is_declared) {
-            entries[count++] = (struct mu_job_entry){.type = MU_JOB_ENTRY_LOST,
-                                                     .node_id = run->node_id,
-                                                     .life = run->life};
+            entries[count++] = (struct mu_job_entry){
+                .type = MU_JOB_ENTRY_LOST, .node_id = run->node_id, .life = run->life};
         }
     }
     return count;
@@ -544,8 +533,8 @@ mu_job_context_find_orphan(const struct mu_state *state, struct mu_job_entry *re
     for (uint32_t i = 0; state->config && i < state->jobs.jobs_count; i++) {
         const struct mu_job *job = &state->jobs.jobs[i];
 
-        if (job->ended_ms == 0 && job->running == 0 && *job->series &&
-            is_bound_to_schedule(job) && !mu_job_context_has_schedule(state, job->series)) {
+        if (job->ended_ms == 0 && job->running == 0 && *job->series && is_bound_to_schedule(job) &&
+            !mu_job_context_has_schedule(state, job->series)) {
             *ret_entry = (struct mu_job_entry){
                 .type = MU_JOB_ENTRY_CONTROL, .word = MU_JOB_CANCEL, .id = job->id, .user = "root"};
             return true;
@@ -592,8 +581,7 @@ cluster_obstacle(const struct builder *builder, const struct mu_config_options *
 static int
 node_cmp(const void *a, const void *b)
 {
-    return strcmp(((const struct mu_job_node *)a)->name,
-                  ((const struct mu_job_node *)b)->name);
+    return strcmp(((const struct mu_job_node *)a)->name, ((const struct mu_job_node *)b)->name);
 }
 
 /* Reading the histories of all nodes is the largest cost of a scene, and mostly of no use. */
@@ -627,7 +615,7 @@ abandoned_await(const struct mu_state *state, struct mu_job_context *context)
 
 struct mu_job_context
 mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, int64_t wall_ms,
-                  struct mu_arena *arena)
+                    struct mu_arena *arena)
 {
     struct builder builder = {.state = state, .arena = arena, .input.now_ms = wall_ms};
     bool has_services = needs_service_utilization(state);
@@ -675,4 +663,3 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
     context.obstacle = cluster_obstacle(&builder, &options);
     return context;
 }
-

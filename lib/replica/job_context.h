@@ -11,8 +11,9 @@
 
 /* Describes the cluster as jobs see it at 'wall_ms', on 'arena'. It borrows from 'state' and
  * from 'loads', which may be null, and is valid until one of them changes. */
-struct mu_job_context mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads,
-                                      int64_t wall_ms, struct mu_arena *arena);
+struct mu_job_context mu_job_context_make(const struct mu_state *state,
+                                          const struct mu_loads *loads, int64_t wall_ms,
+                                          struct mu_arena *arena);
 
 /* Returns the capacity "cpu" that 'load' gives its node; 0 if it is declared or unknown. */
 uint32_t mu_job_context_measured_cpus(const struct mu_state *state, const struct mu_load *load);
@@ -20,8 +21,8 @@ uint32_t mu_job_context_measured_cpus(const struct mu_state *state, const struct
 /* Returns the memory limit of the tasks of 'job' on a node, or 0. A need without a unit counts in
  * the unit of the node's capacity, and is a limit only if that is MiB. 'load' may be null. */
 int32_t mu_job_context_memory_limit_mib(const struct mu_state *state, const struct mu_job *job,
-                                      uint32_t node_id, const struct mu_load *load,
-                                      struct mu_arena *scratch);
+                                        uint32_t node_id, const struct mu_load *load,
+                                        struct mu_arena *scratch);
 
 /* Returns why the job table cannot change, with the remedy; null if it can. */
 const char *mu_job_context_why_unstored(const struct mu_state *state, struct mu_arena *arena);
@@ -30,11 +31,12 @@ const char *mu_job_context_why_unstored(const struct mu_state *state, struct mu_
 bool mu_job_context_is_host(const struct mu_state *state, uint32_t node_id);
 
 /* Returns whether the node or the whole cluster is in maintenance. */
-bool mu_job_context_is_in_maintenance(const struct mu_state *state, const struct mu_state_node *node);
+bool mu_job_context_is_in_maintenance(const struct mu_state *state,
+                                      const struct mu_state_node *node);
 
 /* Returns whether an entry of 'type' about a node waits to be stored. */
 bool mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
-                            uint32_t node_id);
+                              uint32_t node_id);
 
 /* Returns whether all runs that started on node 'node_id' in the boot 'life' have ended: the node
  * was fenced, has rebooted, or has left cleanly. */
@@ -43,7 +45,7 @@ bool mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_i
 /* Writes at most 'max' entries, and no more than there are runs: LOST for the lives that are over,
  * and STOP for the runs whose resource has left their node or is about to. Returns how many. */
 uint32_t mu_job_context_review(const struct mu_state *state, struct mu_arena *arena,
-                             struct mu_job_entry *entries, uint32_t max);
+                               struct mu_job_entry *entries, uint32_t max);
 
 /* Returns whether the schedule is configured that submits jobs by this name: its own, or for
  * a clone RESOURCE@NODE. There must be a configuration. */

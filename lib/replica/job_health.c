@@ -146,9 +146,8 @@ index_open_jobs(const struct mu_jobs *jobs, struct mu_arena *arena)
 
     for (uint32_t i = jobs->jobs_count; i > 0; i--) {
         const struct mu_job *job = &jobs->jobs[i - 1];
-        const struct mu_job_series *series = job->ended_ms == 0 && *job->series
-                                                 ? mu_job_table_find_series(jobs, job->series)
-                                                 : NULL;
+        const struct mu_job_series *series =
+            job->ended_ms == 0 && *job->series ? mu_job_table_find_series(jobs, job->series) : NULL;
 
         if (series) {
             oldest[series - jobs->series] = job;
@@ -158,8 +157,7 @@ index_open_jobs(const struct mu_jobs *jobs, struct mu_arena *arena)
 }
 
 struct mu_schedule_healths
-mu_job_health_list_schedules(const struct mu_state *state, int64_t wall_ms,
-                              struct mu_arena *arena)
+mu_job_health_list_schedules(const struct mu_state *state, int64_t wall_ms, struct mu_arena *arena)
 {
     const struct mu_jobs *jobs = &state->jobs;
     struct review review = {state, arena, wall_ms, INT64_MAX};
@@ -253,13 +251,12 @@ add_cause(struct mu_text_buffer *text, const struct mu_job_end *end, const char 
     if (end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED) {
         mu_text_buffer_add(text, " %" PRId32, end->rc);
     }
-    mu_text_buffer_add(text, " on %s%s%s", node ? node : "?", *end->text ? ": " : "",
-                       end->text);
+    mu_text_buffer_add(text, " on %s%s%s", node ? node : "?", *end->text ? ": " : "", end->text);
 }
 
 struct mu_job_failure
 mu_job_health_describe(const struct mu_state *state, const struct mu_job *job,
-                        struct mu_arena *arena)
+                       struct mu_arena *arena)
 {
     const struct mu_job_end *end = find_failed_run(&state->jobs, job);
     const struct mu_state_node *node = end ? mu_state_find_node(state, end->node_id) : NULL;

@@ -14,7 +14,7 @@
 struct mu_schedule_health {
     const struct mu_job_series *series;
     const char *resource;
-    const char *node;    /* Of an instance of a cloned schedule; otherwise null. */
+    const char *node; /* Of an instance of a cloned schedule; otherwise null. */
     bool is_enabled;
     const char *overdue; /* Human-readable; null: it is not. */
     uint64_t job;        /* The job that makes it overdue; 0: none was submitted. */
@@ -29,7 +29,7 @@ struct mu_schedule_healths {
 
 /* Returns the schedules at 'wall_ms', on 'arena'. */
 struct mu_schedule_healths mu_job_health_list_schedules(const struct mu_state *state,
-                                                         int64_t wall_ms, struct mu_arena *arena);
+                                                        int64_t wall_ms, struct mu_arena *arena);
 
 /* Returns whether the schedule of 'series' now submits under another name, because it has become
  * a clone or has ceased to be one. */
@@ -48,8 +48,8 @@ struct mu_job_failure {
 };
 
 /* Describes a job for which mu_job_health_has_failed() holds, on 'arena'. */
-struct mu_job_failure mu_job_health_describe(const struct mu_state *state,
-                                              const struct mu_job *job, struct mu_arena *arena);
+struct mu_job_failure mu_job_health_describe(const struct mu_state *state, const struct mu_job *job,
+                                             struct mu_arena *arena);
 
 /* Returns whether 'run' is the cancelled command or reboot of any update, also of an earlier
  * one. */

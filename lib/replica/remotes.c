@@ -258,7 +258,7 @@ mu_remotes_timeout_ms(const struct mu_state *state, const struct mu_state_node *
 /* Returns the name of another node that has or would get the id of ids[count]. */
 static const char *
 id_collision_find(const struct mu_state *state, const struct mu_config *config, const uint32_t *ids,
-           uint32_t count)
+                  uint32_t count)
 {
     const struct mu_state_node *node = mu_state_find_node(state, ids[count]);
 
@@ -304,8 +304,10 @@ mu_remotes_check_config(const struct mu_state *state, const struct mu_config *co
         count += namesake == NULL;
     }
     if (count > MU_NODES_COUNT_MAX) {
-        mu_errbuf_set(err, "too many nodes: a cluster can have at most %d; remove unused nodes "
-                           "first", MU_NODES_COUNT_MAX);
+        mu_errbuf_set(err,
+                      "too many nodes: a cluster can have at most %d; remove unused nodes "
+                      "first",
+                      MU_NODES_COUNT_MAX);
     }
     return count <= MU_NODES_COUNT_MAX;
 }

@@ -8,7 +8,7 @@ struct mu_remotes_saved
 mu_remotes_saved_make(const struct mu_state *state, struct mu_arena *arena)
 {
     struct mu_remotes_saved kept = {.is_present = state->remotes_count > 0,
-                                   .serial = state->kept_serial};
+                                    .serial = state->kept_serial};
 
     if (!kept.is_present) {
         return kept;

@@ -12,11 +12,11 @@
 #include "replica/apply.h"
 
 struct mu_remotes_saved {
-    bool is_present;       /* The state had remote nodes. */
-    uint64_t serial;       /* Its 'kept_serial'. */
-    uint32_t *down_ids;    /* Nodes that ran nothing. */
+    bool is_present;    /* The state had remote nodes. */
+    uint64_t serial;    /* Its 'kept_serial'. */
+    uint32_t *down_ids; /* Nodes that ran nothing. */
     uint32_t down_count;
-    uint32_t *armed_ids;   /* Other nodes that surely reset themselves without a lease. */
+    uint32_t *armed_ids; /* Other nodes that surely reset themselves without a lease. */
     uint32_t armed_count;
     int64_t lease_wait_ms; /* The longest among them. */
 };

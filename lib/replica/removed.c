@@ -32,22 +32,21 @@ mu_removed_list(struct mu_arena *arena, const struct mu_config *config, bool has
     if (!config) {
         return list;
     }
-    list.items = mu_arena_new(arena, struct mu_state_removed,
-                              config->resources_count + 1);
+    list.items = mu_arena_new(arena, struct mu_state_removed, config->resources_count + 1);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
         const char *provider = resource->provider ? resource->provider : "";
 
-        if (resource->kind != MU_RESOURCE_PRIMITIVE ||
-            resource->agent_class == MU_AGENT_FENCE || (resource->is_implied && !has_implied)) {
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
+            (resource->is_implied && !has_implied)) {
             continue;
         }
-        list.items[list.count++] = (struct mu_state_removed){
-            .resource = mu_arena_strdup(arena, resource->id),
-            .agent_class = resource->agent_class,
-            .class_name = mu_arena_strdup(arena, resource->class_name),
-            .provider = mu_arena_strdup(arena, provider),
-            .type = mu_arena_strdup(arena, resource->type)};
+        list.items[list.count++] =
+            (struct mu_state_removed){.resource = mu_arena_strdup(arena, resource->id),
+                                      .agent_class = resource->agent_class,
+                                      .class_name = mu_arena_strdup(arena, resource->class_name),
+                                      .provider = mu_arena_strdup(arena, provider),
+                                      .type = mu_arena_strdup(arena, resource->type)};
     }
     return list;
 }
@@ -110,8 +109,7 @@ config_find(struct mu_arena *arena, const struct mu_state *state, const char *re
 }
 
 const struct mu_config *
-mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state,
-                       const char *resource)
+mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state, const char *resource)
 {
     size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
 
@@ -153,13 +151,12 @@ origin_find(struct origin *origin, const struct mu_state *state, const char *res
 static void
 origin_plan(struct origin *origin, const struct mu_state *state)
 {
-    struct mu_state fresh = {
-        .config = origin->config,
-        .nodes = mu_arena_copy(&origin->arena, state->nodes,
-                               state->nodes_count * sizeof(*state->nodes)),
-        .nodes_count = state->nodes_count,
-        .remotes_count = state->remotes_count,
-        .is_quorate = true};
+    struct mu_state fresh = {.config = origin->config,
+                             .nodes = mu_arena_copy(&origin->arena, state->nodes,
+                                                    state->nodes_count * sizeof(*state->nodes)),
+                             .nodes_count = state->nodes_count,
+                             .remotes_count = state->remotes_count,
+                             .is_quorate = true};
     const struct mu_snapshot *snapshot;
 
     for (uint32_t i = 0; i < fresh.nodes_count; i++) {
@@ -182,8 +179,7 @@ is_undiscovered(struct origin *origin, const struct mu_state *state,
         !mu_safety_may_probe(state, origin->config, primitive, node)) {
         return true;
     }
-    if (primitive == MU_CONFIG_NONE ||
-        mu_safety_is_probed_everywhere(origin->config, primitive)) {
+    if (primitive == MU_CONFIG_NONE || mu_safety_is_probed_everywhere(origin->config, primitive)) {
         return false;
     }
     if (!origin->config->options.enable_startup_probes) {
@@ -208,7 +204,7 @@ is_undiscovered(struct origin *origin, const struct mu_state *state,
  * what was recorded before, or null. */
 static void
 presume_active(struct origin *origin, struct mu_state *state, const struct mu_state_node *node,
-        const struct mu_state_removed *removed, const struct mu_state_history *last)
+               const struct mu_state_removed *removed, const struct mu_state_history *last)
 {
     const struct mu_state_history key = key_of(removed, node);
     bool is_held = last && mu_evidence_get_activity(state, last) == MU_HOLD_YES;
@@ -237,7 +233,7 @@ presume_active(struct origin *origin, struct mu_state *state, const struct mu_st
 
 void
 mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *node,
-                   const struct mu_state_history *like)
+                          const struct mu_state_history *like)
 {
     const struct mu_state_removed removed = {.resource = like->op.resource,
                                              .agent_class = like->agent_class,
@@ -254,7 +250,7 @@ mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *no
 /* The resource counts as active wherever its state is unknown, so that it is stopped. */
 static void
 presume_active_where_unknown(struct origin *origin, struct mu_state *state,
-       const struct mu_state_removed *removed)
+                             const struct mu_state_removed *removed)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
@@ -287,8 +283,7 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_history row = key_of(removed, &state->nodes[i]);
 
-        if (state->nodes[i].state != MU_NODE_STATE_DOWN &&
-            mu_state_find_history(state, &row)) {
+        if (state->nodes[i].state != MU_NODE_STATE_DOWN && mu_state_find_history(state, &row)) {
             return true;
         }
     }
@@ -296,12 +291,10 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
 }
 
 static bool
-is_configured(const struct mu_state *state,
-              const struct mu_state_removed *removed)
+is_configured(const struct mu_state *state, const struct mu_state_removed *removed)
 {
     return state->config &&
-           mu_config_find_resource(state->config, removed->resource) !=
-               MU_CONFIG_NONE;
+           mu_config_find_resource(state->config, removed->resource) != MU_CONFIG_NONE;
 }
 
 static bool
@@ -314,18 +307,17 @@ list_contains(const struct mu_removed *list, const char *resource)
 static void
 list_store(struct mu_state *state, const struct mu_removed *list)
 {
-    struct mu_state_removed *items = mu_arena_new(
-        state->arena, struct mu_state_removed, (size_t)list->count + 1);
+    struct mu_state_removed *items =
+        mu_arena_new(state->arena, struct mu_state_removed, (size_t)list->count + 1);
 
     for (uint32_t i = 0; i < list->count; i++) {
         const struct mu_state_removed *one = &list->items[i];
 
-        items[i] = (struct mu_state_removed){
-            .resource = mu_state_text(state, one->resource),
-            .agent_class = one->agent_class,
-            .class_name = mu_state_text(state, one->class_name),
-            .provider = mu_state_text(state, one->provider),
-            .type = mu_state_text(state, one->type)};
+        items[i] = (struct mu_state_removed){.resource = mu_state_text(state, one->resource),
+                                             .agent_class = one->agent_class,
+                                             .class_name = mu_state_text(state, one->class_name),
+                                             .provider = mu_state_text(state, one->provider),
+                                             .type = mu_state_text(state, one->type)};
     }
     state->removed = items;
     state->removed_count = list->count;
@@ -349,11 +341,9 @@ presumptions_withdraw(struct mu_state *state)
     while ((row = mu_state_next_history(state, &cursor))) {
         if (mu_evidence_is_presumed(state, row) && row->status != MU_OP_STATUS_PENDING &&
             mu_state_find_primitive(state->config, row->op.resource) != MU_CONFIG_NONE &&
-            !mu_evidence_has_former_agent(state, row) &&
-            !is_stopping(state, row)) {
-            (void)mu_state_forget(state,
-                                  &(struct mu_state_filter){.node_id = row->node_id,
-                                                            .resource = row->op.resource});
+            !mu_evidence_has_former_agent(state, row) && !is_stopping(state, row)) {
+            (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = row->node_id,
+                                                                   .resource = row->op.resource});
             cursor.row--;
         }
     }
@@ -381,8 +371,7 @@ mu_removed_record(struct mu_state *state, const struct mu_removed *former)
     list.items = mu_arena_new(state->arena, struct mu_state_removed,
                               (size_t)gone.count + state->removed_count + 1);
     for (uint32_t i = 0; i < state->removed_count; i++) {
-        if (!is_configured(state, &state->removed[i]) &&
-            is_unstopped(state, &state->removed[i])) {
+        if (!is_configured(state, &state->removed[i]) && is_unstopped(state, &state->removed[i])) {
             list.items[list.count++] = state->removed[i];
         }
     }
@@ -510,11 +499,11 @@ mu_removed_check_config(const struct mu_state *state, const struct mu_config *co
     }
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
         const struct mu_config_resource *resource = &state->config->resources[i];
-        const struct mu_state_removed row = {
-            .resource = resource->id,
-            .class_name = resource->class_name,
-            .provider = resource->provider ? resource->provider : "",
-            .type = resource->type};
+        const struct mu_state_removed row = {.resource = resource->id,
+                                             .class_name = resource->class_name,
+                                             .provider =
+                                                 resource->provider ? resource->provider : "",
+                                             .type = resource->type};
 
         if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
             mu_config_find_resource(config, resource->id) != MU_CONFIG_NONE) {
@@ -539,12 +528,10 @@ mu_removed_check_config(const struct mu_state *state, const struct mu_config *co
 }
 
 struct mu_removed
-mu_removed_list_unstopped(struct mu_arena *arena, const struct mu_state *state,
-                size_t size_max)
+mu_removed_list_unstopped(struct mu_arena *arena, const struct mu_state *state, size_t size_max)
 {
-    struct mu_removed list = {mu_arena_new(arena, struct mu_state_removed,
-                                           (size_t)state->removed_count + 1),
-                              0};
+    struct mu_removed list = {
+        mu_arena_new(arena, struct mu_state_removed, (size_t)state->removed_count + 1), 0};
     size_t size = 0;
 
     for (uint32_t i = 0; i < state->removed_count && size <= size_max; i++) {
@@ -584,8 +571,8 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
         }
         config = mu_earlier_read(scratch, state, newer - 1, &budget);
         former = mu_removed_list(scratch, config, true);
-        sum.items = mu_arena_new(scratch, struct mu_state_removed,
-                                 (size_t)list.count + former.count + 1);
+        sum.items =
+            mu_arena_new(scratch, struct mu_state_removed, (size_t)list.count + former.count + 1);
         sum.count = list.count;
         if (list.count > 0) {
             memcpy(sum.items, list.items, list.count * sizeof(*list.items));

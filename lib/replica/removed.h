@@ -27,8 +27,7 @@ struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config
                                   bool has_implied);
 
 /* Records the primitives of 'former' that the configuration of 'state' no longer has. */
-void mu_removed_record(struct mu_state *state,
-                         const struct mu_removed *former);
+void mu_removed_record(struct mu_state *state, const struct mu_removed *former);
 
 /* 'foreign' are primitives of a history that forked after revision 'index'. Drops those that were
  * configured here then or later. Returns true if the log proves that the others were not. */
@@ -43,9 +42,8 @@ void mu_removed_adopt(struct mu_state *state, const struct mu_removed *foreign);
 
 /* Returns on 'arena' those of the list of 'state' that are not stopped yet, as
  * many as fit into about 'size_max' bytes. */
-struct mu_removed mu_removed_list_unstopped(struct mu_arena *arena,
-                                  const struct mu_state *state,
-                                  size_t size_max);
+struct mu_removed mu_removed_list_unstopped(struct mu_arena *arena, const struct mu_state *state,
+                                            size_t size_max);
 
 /* Returns how many bytes on disk the list of 'state' needs before anything else gets space: a
  * remote node that a cold start has lost is never fenced. */
@@ -60,8 +58,7 @@ bool mu_removed_check_config(const struct mu_state *state, const struct mu_confi
 void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 
 /* Returns whether 'removed' was the connection of a remote, guest or bundle node. */
-bool mu_removed_is_connection(const struct mu_state *state,
-                              const struct mu_state_removed *removed);
+bool mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed);
 
 /* Call it with the first view: the listed resources are probed on all nodes. */
 void mu_removed_expect(struct mu_state *state);
@@ -69,11 +66,10 @@ void mu_removed_expect(struct mu_state *state);
 /* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
  * its last record there, or else on another node. */
 void mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *node,
-                        const struct mu_state_history *like);
+                               const struct mu_state_history *like);
 
 /* Reads on 'arena' the last configuration that had 'resource', or returns null. */
-const struct mu_config *mu_removed_read_config(struct mu_arena *arena,
-                                               const struct mu_state *state,
+const struct mu_config *mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state,
                                                const char *resource);
 
 /* Clears the failures of a removed resource on a node. It would not be probed again, so it counts

@@ -25,8 +25,8 @@ ticket_find(const struct mu_state *state, const char *id)
 static void
 ticket_remove(struct mu_state *state, const struct mu_status_ticket *ticket)
 {
-    struct mu_status_ticket *rows = mu_arena_new(
-        state->arena, struct mu_status_ticket, state->tickets_count + 1);
+    struct mu_status_ticket *rows =
+        mu_arena_new(state->arena, struct mu_status_ticket, state->tickets_count + 1);
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < state->tickets_count; i++) {
@@ -44,8 +44,8 @@ mu_ticket_size(const struct mu_status_ticket *ticket)
     size_t size = strlen(ticket->id) + 4 * sizeof(uint64_t);
 
     for (uint32_t i = 0; i < ticket->attributes_count; i++) {
-        size += strlen(ticket->attributes[i].name) +
-                strlen(ticket->attributes[i].value) + 2 * sizeof(uint64_t);
+        size += strlen(ticket->attributes[i].name) + strlen(ticket->attributes[i].value) +
+                2 * sizeof(uint64_t);
     }
     return size;
 }

@@ -9,7 +9,7 @@
 #include "base/digest.h"
 #include "replica/apply.h"
 
-#define MU_TICKET_EXPIRED_FORMAT                                                                   \
+#define MU_TICKET_EXPIRED_FORMAT \
     "ticket \"%s\" is revoked: its lease has expired; check that boothd is running at this site"
 
 /* What booth has recorded in a ticket. It has no pointers, so it can outlive the state. */

@@ -162,10 +162,9 @@ location_check(struct mu_sched *sched, const struct mu_location *location)
                                          : "a primitive runs in its bundle; specify the bundle";
         uint32_t meant = (is_promoted ? resource->contents->children[0] : resource->bundle)->config;
 
-        mu_explain_warn(sched, mu_text_make(sched->arena,
-                                            "location \"%s\" has no effect: %s \"%s\" instead",
-                                            location->id, remedy,
-                                            sched->config->resources[meant].id));
+        mu_explain_warn(
+            sched, mu_text_make(sched->arena, "location \"%s\" has no effect: %s \"%s\" instead",
+                                location->id, remedy, sched->config->resources[meant].id));
     }
 }
 
@@ -184,9 +183,9 @@ mu_bundle_reserve_nodes(struct mu_sched *sched)
 
             if (resource != replica->instance && resource != bundle->contents &&
                 resource->scores[node] != MU_SCORE_ABSENT) {
-                mu_score_set(sched, resource, node, -MU_SCORE_INFINITY,
-                             &(struct mu_plan_reason){.kind = MU_REASON_REPLICA,
-                                                      .other = bundle->index});
+                mu_score_set(
+                    sched, resource, node, -MU_SCORE_INFINITY,
+                    &(struct mu_plan_reason){.kind = MU_REASON_REPLICA, .other = bundle->index});
             }
         }
     }

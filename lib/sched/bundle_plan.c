@@ -39,9 +39,8 @@ static void
 instance_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
 {
     struct mu_sched_resource *instance = replica->instance;
-    struct mu_plan_reason own = {.kind = MU_REASON_REPLICA,
-                                 .is_instead = true,
-                                 .other = replica->container->bundle->index};
+    struct mu_plan_reason own = {
+        .kind = MU_REASON_REPLICA, .is_instead = true, .other = replica->container->bundle->index};
 
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (i != replica->node && instance->scores[i] != MU_SCORE_ABSENT) {

@@ -35,17 +35,15 @@ cancel_schedule(const struct past *past, const char *why)
     struct mu_sched_action *cancel;
     uint64_t key;
 
-    if (!mu_recurring_key(past->sched, past->op->key.name, past->op->key.interval_ms,
-                          &key)) {
+    if (!mu_recurring_key(past->sched, past->op->key.name, past->op->key.interval_ms, &key)) {
         return;
     }
     cancel = mu_recurring_cancel(past->sched, past->resource, key, past->node);
     mu_explain_cause(past->sched, cancel, why);
-    mu_order_add(past->sched,
-                 &(struct mu_ordering){.first_resource = past->resource,
-                                       .first_key = mu_key(MU_VERB_STOP),
-                                       .then = cancel,
-                                       .flags = MU_ORDER_ORDERED});
+    mu_order_add(past->sched, &(struct mu_ordering){.first_resource = past->resource,
+                                                    .first_key = mu_key(MU_VERB_STOP),
+                                                    .then = cancel,
+                                                    .flags = MU_ORDER_ORDERED});
 }
 
 static bool
@@ -60,8 +58,8 @@ is_configured(const struct past *past)
 }
 
 enum mu_change
-mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
-             uint32_t node, const struct mu_status_op *op)
+mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node,
+             const struct mu_status_op *op)
 {
     /* A removed resource has no parameters. */
     struct mu_params removed = {.interval_ms = op->key.interval_ms};
@@ -80,8 +78,7 @@ mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
         params = mu_action_params(sched, resource, node, name, op->key.interval_ms);
         if (op->digest_all) {
             digest = mu_params_cache_digest(sched->cache, resource->config,
-                                            sched->nodes[node].status, name,
-                                            op->key.interval_ms);
+                                            sched->nodes[node].status, name, op->key.interval_ms);
         }
     }
     if (mu_bundle_needs_host(resource) && mu_params_compare(params, digest, op) != MU_PARAMS_SAME) {
@@ -115,15 +112,12 @@ reload_schedule(const struct past *past)
     struct mu_sched_resource *resource = past->resource;
     struct mu_sched_action *reload;
 
-    if (!resource->is_managed || resource->is_failed ||
-        resource->is_stop_pending) {
+    if (!resource->is_managed || resource->is_failed || resource->is_stop_pending) {
         return; /* If it starts again, it reads them then. */
     }
     if (resource->is_start_pending) {
-        mu_explain_changed(
-            sched,
-            mu_action_of(sched, resource, MU_VERB_STOP, past->node, true),
-            past->node, past->op);
+        mu_explain_changed(sched, mu_action_of(sched, resource, MU_VERB_STOP, past->node, true),
+                           past->node, past->op);
         return;
     }
     resource->is_reload = true;
@@ -139,8 +133,8 @@ reload_schedule(const struct past *past)
 static void
 restart_force(const struct past *past)
 {
-    struct mu_sched_action *action = mu_action_of(
-        past->sched, past->resource, MU_VERB_START, MU_STATE_NONE, true);
+    struct mu_sched_action *action =
+        mu_action_of(past->sched, past->resource, MU_VERB_START, MU_STATE_NONE, true);
 
     mu_explain_changed(past->sched, action, past->node, past->op);
     mu_fence_unfence_again(past->sched, past->resource, past->node,
@@ -172,8 +166,8 @@ recorded_op_differs(const struct past *past)
     }
     if (op->key.interval_ms > 0) {
         if (mu_recurring_key(past->sched, op->key.name, op->key.interval_ms, &key)) {
-            struct mu_sched_action *monitor = mu_action_get(
-                past->sched, past->resource, key, past->node, false);
+            struct mu_sched_action *monitor =
+                mu_action_get(past->sched, past->resource, key, past->node, false);
 
             monitor->flags |= MU_FLAG_RESCHEDULE;
             mu_explain_changed(past->sched, monitor, past->node, op);
@@ -189,11 +183,10 @@ recorded_op_differs(const struct past *past)
 }
 
 struct mu_sched_action *
-mu_change_clear_failcount(struct mu_sched *sched,
-                          struct mu_sched_resource *resource, uint32_t node)
+mu_change_clear_failcount(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
-    struct mu_sched_action *action = mu_action_get(
-        sched, resource, mu_key(MU_VERB_CLEAR_FAILCOUNT), node, true);
+    struct mu_sched_action *action =
+        mu_action_get(sched, resource, mu_key(MU_VERB_CLEAR_FAILCOUNT), node, true);
 
     action->kind = MU_ACTION_NODE;
     return action;
@@ -209,8 +202,7 @@ recorded_op_check(const struct past *past)
         return; /* What starts there has parameters of its own. */
     }
     if (!op->is_failure && op->key.interval_ms > 0 &&
-        (past->resource->is_in_maintenance ||
-         sched->nodes[past->node].is_in_maintenance)) {
+        (past->resource->is_in_maintenance || sched->nodes[past->node].is_in_maintenance)) {
         cancel_schedule(past, "it is in maintenance");
         return;
     }
@@ -225,8 +217,7 @@ recorded_op_check(const struct past *past)
             mu_change_clear_failcount(past->sched, past->resource, past->node);
 
         if (op->key.interval_ms > 0 && !is_configured(past)) {
-            mu_explain_cause(sched, action,
-                             "the failed operation is no longer configured");
+            mu_explain_cause(sched, action, "the failed operation is no longer configured");
         } else {
             mu_explain_changed(sched, action, past->node, op);
         }
@@ -235,8 +226,8 @@ recorded_op_check(const struct past *past)
 
 /* 'known': may be null. */
 static void
-record_check(struct mu_sched *sched, struct mu_sched_resource *resource,
-             uint32_t node, const struct mu_status_resource *known)
+record_check(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
+             const struct mu_status_resource *known)
 {
     int32_t start;
     int32_t stop;
@@ -248,20 +239,16 @@ record_check(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (start < stop) {
         return;
     }
-    for (int32_t i = start < 0 ? 0 : start; i < (int32_t)known->ops_count;
-         i++) {
-        struct past past = {.sched = sched,
-                            .resource = resource,
-                            .node = node,
-                            .op = &known->ops[i]};
+    for (int32_t i = start < 0 ? 0 : start; i < (int32_t)known->ops_count; i++) {
+        struct past past = {
+            .sched = sched, .resource = resource, .node = node, .op = &known->ops[i]};
 
         recorded_op_check(&past);
     }
 }
 
 static void
-resource_check(struct mu_sched *sched, struct mu_sched_resource *resource,
-               uint32_t node)
+resource_check(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
     const struct mu_status_node *status = sched->nodes[node].status;
     const char *name = resource->known_as ? resource->known_as : resource->name;
@@ -275,8 +262,7 @@ resource_check(struct mu_sched *sched, struct mu_sched_resource *resource,
     record_check(sched, resource, node, mu_history_find(status, name));
     if (strcmp(resource->id, name) != 0) {
         /* Histories of old number instances of all clones. */
-        record_check(sched, resource, node,
-                     mu_history_find(status, resource->id));
+        record_check(sched, resource, node, mu_history_find(status, resource->id));
     }
 }
 
@@ -287,14 +273,11 @@ agent_change_schedule(struct mu_sched *sched, const struct mu_old_agent *old)
 {
     struct mu_sched_resource *resource = old->resource;
 
-    mu_fence_unfence_again(sched, resource, old->node,
-                           "its fence device was replaced");
+    mu_fence_unfence_again(sched, resource, old->node, "its fence device was replaced");
     for (size_t i = 0; i < resource->running_on.count; i++) {
         if (resource->running_on.items[i] == old->node) {
-            mu_explain_cause(
-                sched,
-                mu_action_of(sched, resource, MU_VERB_STOP, old->node, true),
-                "its agent was changed");
+            mu_explain_cause(sched, mu_action_of(sched, resource, MU_VERB_STOP, old->node, true),
+                             "its agent was changed");
             resource->is_start_pending = true;
         }
     }
@@ -302,11 +285,9 @@ agent_change_schedule(struct mu_sched *sched, const struct mu_old_agent *old)
 }
 
 static void
-failcount_clear(struct mu_sched *sched, struct mu_sched_resource *resource,
-                uint32_t node)
+failcount_clear(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
-    struct mu_sched_action *action =
-        mu_change_clear_failcount(sched, resource, node);
+    struct mu_sched_action *action = mu_change_clear_failcount(sched, resource, node);
 
     mu_explain_cause(sched, action, "it is no longer in the configuration");
     mu_order_before(sched, action, resource, MU_VERB_STOP, MU_ORDER_ORDERED);
@@ -323,8 +304,7 @@ removed_check(struct mu_sched *sched, struct mu_sched_resource *resource)
             strcmp(node->replica->instance->name, resource->name) == 0) {
             continue; /* The primitive of a removed replica has the name of the others. */
         }
-        if (node->is_online &&
-            mu_failure_count(sched, resource, i, true, NULL) > 0) {
+        if (node->is_online && mu_failure_count(sched, resource, i, true, NULL) > 0) {
             failcount_clear(sched, resource, i);
         }
         if ((node->is_in_maintenance || mu_node_state_is_available(node)) &&
@@ -399,17 +379,16 @@ text_match(const char *recorded, const char **configured)
 }
 
 void
-mu_change_note_agent(struct mu_sched *sched, struct mu_sched_resource *resource,
-                     uint32_t node, const struct mu_status_resource *known)
+mu_change_note_agent(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
+                     const struct mu_status_resource *known)
 {
     if (resource->is_removed && resource->config != MU_STATE_NONE) {
         /* For a surplus instance, any instance of its clone can delete the history. */
         resource = sched->by_config[resource->config];
     }
-    if (!resource->is_removed &&
-        (!text_match(known->class_name, &resource->class_name) ||
-         !text_match(known->provider, &resource->provider) ||
-         !text_match(known->type, &resource->type))) {
+    if (!resource->is_removed && (!text_match(known->class_name, &resource->class_name) ||
+                                  !text_match(known->provider, &resource->provider) ||
+                                  !text_match(known->type, &resource->type))) {
         *mu_vec_add(sched->arena, &sched->old_agents) =
             (struct mu_old_agent){.resource = resource, .node = node};
     }

@@ -19,19 +19,17 @@ enum mu_change {
 
 /* Returns the single action that clears the failures of 'resource' on 'node'. Like any action, it
  * does not run for an unmanaged resource or on an unavailable node. */
-struct mu_sched_action *
-mu_change_clear_failcount(struct mu_sched *sched,
-                          struct mu_sched_resource *resource, uint32_t node);
+struct mu_sched_action *mu_change_clear_failcount(struct mu_sched *sched,
+                                                  struct mu_sched_resource *resource,
+                                                  uint32_t node);
 
 /* Returns how the parameters changed since 'op' ran. */
-enum mu_change mu_change_of(struct mu_sched *sched,
-                            const struct mu_sched_resource *resource,
+enum mu_change mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource,
                             uint32_t node, const struct mu_status_op *op);
 
 /* Remembers the resource when 'known', its history on 'node', is that of
  * another agent. */
-void mu_change_note_agent(struct mu_sched *sched,
-                          struct mu_sched_resource *resource, uint32_t node,
+void mu_change_note_agent(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
                           const struct mu_status_resource *known);
 
 /* Checks the history of all active resources. Schedules reloads, restarts, new monitors, and the

@@ -21,9 +21,8 @@ disturbed_find(const struct mu_plan *plan)
 }
 
 enum {
-    ROUNDS_MAX = 8, /* A cluster that converges needs fewer plans. */
-    CIRCLE_ROUNDS =
-        3, /* Actions that remain in the last rounds never converge. */
+    ROUNDS_MAX = 8,    /* A cluster that converges needs fewer plans. */
+    CIRCLE_ROUNDS = 3, /* Actions that remain in the last rounds never converge. */
 };
 
 static bool
@@ -38,8 +37,7 @@ static void
 work_mark(const struct mu_plan *plan, bool *is_marked)
 {
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_state_change(&plan->actions[i]) &&
-            plan->actions[i].primitive != MU_PLAN_NONE) {
+        if (is_state_change(&plan->actions[i]) && plan->actions[i].primitive != MU_PLAN_NONE) {
             is_marked[plan->actions[i].primitive] = true;
         }
     }
@@ -48,10 +46,9 @@ work_mark(const struct mu_plan *plan, bool *is_marked)
 /* Marks the primitives for which something is to be done for ever. */
 static void
 nonconverging_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-              const struct mu_plan *plan, bool *is_restless)
+                   const struct mu_plan *plan, bool *is_restless)
 {
-    for (unsigned round = 1; round < ROUNDS_MAX && !mu_plan_is_empty(plan);
-         round++) {
+    for (unsigned round = 1; round < ROUNDS_MAX && !mu_plan_is_empty(plan); round++) {
         snapshot = mu_inject_plan(arena, snapshot, plan);
         plan = mu_bare_plan(arena, snapshot, 0, NULL);
         if (round >= ROUNDS_MAX - CIRCLE_ROUNDS) {
@@ -71,16 +68,14 @@ is_cycle(const struct mu_plan *plan, const bool *is_restless)
 /* Keeps the current placement of every resource that 'plan' has actions for. */
 static struct mu_plan *
 placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-           const struct mu_plan *plan)
+               const struct mu_plan *plan)
 {
     struct mu_plan *rest = mu_arena_new(arena, struct mu_plan, 1);
     struct mu_plan_placement *after =
-        mu_arena_new(arena, struct mu_plan_placement,
-                     plan->before_count + plan->after_count + 1);
+        mu_arena_new(arena, struct mu_plan_placement, plan->before_count + plan->after_count + 1);
     struct mu_plan_instance *instances =
         mu_arena_new(arena, struct mu_plan_instance, plan->instances_count + 1);
-    bool *is_left =
-        mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
+    bool *is_left = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
 
     *rest = *plan;
     rest->actions_count = 0;
@@ -89,22 +84,19 @@ placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     rest->instances = instances;
     work_mark(plan, is_left);
     for (uint32_t i = 0; i < plan->after_count; i++) {
-        if (plan->after[i].primitive == MU_PLAN_NONE ||
-            !is_left[plan->after[i].primitive]) {
+        if (plan->after[i].primitive == MU_PLAN_NONE || !is_left[plan->after[i].primitive]) {
             after[rest->after_count++] = plan->after[i];
         }
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {
-        if (plan->before[i].primitive != MU_PLAN_NONE &&
-            is_left[plan->before[i].primitive]) {
+        if (plan->before[i].primitive != MU_PLAN_NONE && is_left[plan->before[i].primitive]) {
             after[rest->after_count] = plan->before[i];
             after[rest->after_count++].reason = MU_PLAN_LEFT_REASON;
         }
     }
     for (uint32_t i = 0; i < plan->instances_count; i++) {
         instances[i] = plan->instances[i];
-        if (instances[i].config != MU_PLAN_NONE &&
-            is_left[instances[i].config]) {
+        if (instances[i].config != MU_PLAN_NONE && is_left[instances[i].config]) {
             instances[i].node = instances[i].current;
             instances[i].role_after = instances[i].role_before;
             instances[i].choice = MU_CHOICE_LEFT;

@@ -16,8 +16,7 @@
 
 /* Returns 'plan', the bare plan for 'snapshot', if it converges. Otherwise returns a plan
  * on 'arena' that has no actions and has 'oscillating' set. */
-const struct mu_plan *mu_converge_plan(struct mu_arena *arena,
-                                       const struct mu_snapshot *snapshot,
+const struct mu_plan *mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                        const struct mu_plan *plan);
 
 #endif /* MU_SCHED_CONVERGE_H */

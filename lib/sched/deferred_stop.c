@@ -12,10 +12,9 @@ mu_deferred_stop_mark_displaced(struct mu_sched *sched)
         struct mu_sched_resource *resource = sched->resources.items[i];
         uint32_t node = mu_state_current_node(sched, resource);
 
-        resource->is_half_moved =
-            resource->dangling || resource->migrate_source != MU_STATE_NONE;
-        for (const struct mu_sched_resource *at = resource;
-             node != MU_STATE_NONE && at; at = at->parent) {
+        resource->is_half_moved = resource->dangling || resource->migrate_source != MU_STATE_NONE;
+        for (const struct mu_sched_resource *at = resource; node != MU_STATE_NONE && at;
+             at = at->parent) {
             resource->is_unwelcome |= at->scores[node] <= -MU_SCORE_INFINITY;
         }
     }
@@ -32,7 +31,7 @@ struct deferral {
     struct mu_sched_action *const *ordered;
     uint32_t count;
     struct lookahead *outlooks; /* By place in the order. */
-    uint32_t *work;           /* For walks. */
+    uint32_t *work;             /* For walks. */
     uint32_t work_count;
     bool is_found;
     bool is_backward; /* An edge leads against the order: look for loops. */
@@ -44,12 +43,10 @@ static bool
 is_deactivation(const struct mu_sched_action *action)
 {
     return action->resource && action->kind == MU_ACTION_RESOURCE &&
-           action->resource->kind == MU_RESOURCE_PRIMITIVE &&
-           !action->in_flight && !mu_action_has(action, MU_FLAG_PSEUDO) &&
-           (action->verb == MU_VERB_DEMOTE ||
-            action->verb == MU_VERB_MIGRATE_TO ||
-            (action->verb == MU_VERB_STOP &&
-             !mu_action_has(action, MU_FLAG_MIGRATABLE)));
+           action->resource->kind == MU_RESOURCE_PRIMITIVE && !action->in_flight &&
+           !mu_action_has(action, MU_FLAG_PSEUDO) &&
+           (action->verb == MU_VERB_DEMOTE || action->verb == MU_VERB_MIGRATE_TO ||
+            (action->verb == MU_VERB_STOP && !mu_action_has(action, MU_FLAG_MIGRATABLE)));
 }
 
 static bool
@@ -62,16 +59,14 @@ is_edge_active(const struct mu_edge *edge)
 static bool
 is_activation(const struct mu_sched_action *action)
 {
-    return action->resource &&
-           action->resource->kind == MU_RESOURCE_PRIMITIVE &&
+    return action->resource && action->resource->kind == MU_RESOURCE_PRIMITIVE &&
            (action->verb == MU_VERB_START || action->verb == MU_VERB_PROMOTE ||
             action->verb == MU_VERB_MIGRATE_FROM);
 }
 
 /* It does not do its work now. */
 static bool
-is_missing(const struct mu_sched *sched,
-           const struct mu_sched_resource *resource)
+is_missing(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     for (size_t i = 0; i < resource->running_on.count; i++) {
         if (mu_state_is_well(&sched->nodes[resource->running_on.items[i]])) {
@@ -95,8 +90,7 @@ start_add(const struct deferral *deferral, struct lookahead *lookahead,
     if (start && start != old &&
         (!old || (is_now && !was_missing) ||
          (is_now == was_missing &&
-          (urgency > old_urgency ||
-           (urgency == old_urgency && start->plan_id < old->plan_id))))) {
+          (urgency > old_urgency || (urgency == old_urgency && start->plan_id < old->plan_id))))) {
         lookahead->start = start;
     }
 }
@@ -106,8 +100,7 @@ successors_scan(const struct deferral *deferral, const struct mu_sched_action *a
 {
     struct lookahead lookahead = {0};
 
-    for (const struct mu_edge *edge = action->after; edge;
-         edge = edge->next_after) {
+    for (const struct mu_edge *edge = action->after; edge; edge = edge->next_after) {
         const struct lookahead *next;
 
         if (!is_edge_active(edge)) {
@@ -127,16 +120,14 @@ successors_scan(const struct deferral *deferral, const struct mu_sched_action *a
 /* Three deep at most, as clones of groups are. */
 static bool
 /* NOLINTNEXTLINE(misc-no-recursion) */
-is_active_on(const struct mu_sched_resource *resource, enum mu_role role,
-         uint32_t node)
+is_active_on(const struct mu_sched_resource *resource, enum mu_role role, uint32_t node)
 {
     for (uint32_t i = 0; i < resource->children_count; i++) {
         if (is_active_on(resource->children[i], role, node)) {
             return true;
         }
     }
-    return resource->kind == MU_RESOURCE_PRIMITIVE &&
-           mu_state_runs_on(resource, node) &&
+    return resource->kind == MU_RESOURCE_PRIMITIVE && mu_state_runs_on(resource, node) &&
            (role != MU_ROLE_PROMOTED || resource->role == MU_ROLE_PROMOTED);
 }
 
@@ -167,21 +158,18 @@ must_stop_now(const struct mu_sched *sched, const struct mu_sched_action *down)
     const struct mu_sched_node *node = &sched->nodes[down->node];
 
     return !mu_state_is_well(node) || node->is_shutting_down ||
-           !mu_state_runs_on(resource, down->node) || resource->is_failed ||
-           resource->is_removed || resource->is_multiply_active ||
-           resource->is_stop_unexpected || resource->is_target_stopped ||
-           resource->is_half_moved ||
+           !mu_state_runs_on(resource, down->node) || resource->is_failed || resource->is_removed ||
+           resource->is_multiply_active || resource->is_stop_unexpected ||
+           resource->is_target_stopped || resource->is_half_moved ||
            (down->verb == MU_VERB_DEMOTE && resource->is_demote_on_fail) ||
            has_lost_dependency(resource, down->node);
 }
 
 /* A more important resource must not wait for this stop. A restart in place frees nothing. */
 static bool
-frees_node_for(const struct mu_sched_action *down,
-          const struct mu_sched_action *start)
+frees_node_for(const struct mu_sched_action *down, const struct mu_sched_action *start)
 {
-    return mu_promote_urgency(start->resource) >
-               mu_promote_urgency(down->resource) &&
+    return mu_promote_urgency(start->resource) > mu_promote_urgency(down->resource) &&
            down->resource->assigned != down->node;
 }
 
@@ -189,11 +177,9 @@ static struct mu_sched_action *
 planned_find(const struct mu_sched_resource *resource, enum mu_verb verb,
              const struct mu_sched_action *down)
 {
-    struct mu_sched_action *action =
-        mu_action_find(resource, mu_key(verb), MU_STATE_NONE);
+    struct mu_sched_action *action = mu_action_find(resource, mu_key(verb), MU_STATE_NONE);
 
-    while (action && (!mu_action_has(action, MU_FLAG_IN_PLAN) ||
-                      action->plan_id < down->plan_id)) {
+    while (action && (!mu_action_has(action, MU_FLAG_IN_PLAN) || action->plan_id < down->plan_id)) {
         action = mu_action_find_next(action);
     }
     return action;
@@ -202,13 +188,11 @@ planned_find(const struct mu_sched_resource *resource, enum mu_verb verb,
 /* Another instance may be promoted instead. Three deep at most. */
 static struct mu_sched_action *
 /* NOLINTNEXTLINE(misc-no-recursion) */
-promote_find(struct mu_sched_resource *resource,
-             const struct mu_sched_action *down)
+promote_find(struct mu_sched_resource *resource, const struct mu_sched_action *down)
 {
-    struct mu_sched_action *found =
-        resource->kind == MU_RESOURCE_PRIMITIVE
-            ? planned_find(resource, MU_VERB_PROMOTE, down)
-            : NULL;
+    struct mu_sched_action *found = resource->kind == MU_RESOURCE_PRIMITIVE
+                                        ? planned_find(resource, MU_VERB_PROMOTE, down)
+                                        : NULL;
 
     for (uint32_t i = 0; !found && i < resource->children_count; i++) {
         found = promote_find(resource->children[i], down);
@@ -220,22 +204,19 @@ promote_find(struct mu_sched_resource *resource,
 static struct mu_sched_action *
 return_find(const struct mu_sched_action *down)
 {
-    enum mu_verb verb = down->verb == MU_VERB_DEMOTE ? MU_VERB_PROMOTE
-                        : down->verb == MU_VERB_MIGRATE_TO
-                            ? MU_VERB_MIGRATE_FROM
-                            : MU_VERB_START;
+    enum mu_verb verb = down->verb == MU_VERB_DEMOTE       ? MU_VERB_PROMOTE
+                        : down->verb == MU_VERB_MIGRATE_TO ? MU_VERB_MIGRATE_FROM
+                                                           : MU_VERB_START;
     struct mu_sched_action *found = planned_find(down->resource, verb, down);
 
-    return !found && verb == MU_VERB_PROMOTE
-               ? promote_find(mu_state_top(down->resource), down)
-               : found;
+    return !found && verb == MU_VERB_PROMOTE ? promote_find(mu_state_top(down->resource), down)
+                                             : found;
 }
 
 static bool
 bans_promotion(const struct mu_location *location, uint32_t node)
 {
-    return location->role == MU_ROLE_PROMOTED &&
-           location->scores[node] != MU_SCORE_ABSENT &&
+    return location->role == MU_ROLE_PROMOTED && location->scores[node] != MU_SCORE_ABSENT &&
            location->scores[node] <= -MU_SCORE_INFINITY;
 }
 
@@ -262,8 +243,7 @@ must_leave(const struct mu_sched *sched, const struct mu_sched_action *down)
 
     return node->is_standby || node->is_standby_on_fail || node->has_no_lease ||
            down->resource->is_unwelcome ||
-           (down->verb == MU_VERB_DEMOTE &&
-            is_promotion_banned(down->resource, down->node));
+           (down->verb == MU_VERB_DEMOTE && is_promotion_banned(down->resource, down->node));
 }
 
 /* The start that 'down' can wait to be ready, or null: it does not wait. */
@@ -304,7 +284,7 @@ is_first_visit(const struct deferral *deferral, struct mu_sched_action *action)
 /* Returns whether 'action' removes a colocation primary of 'resource' from the node or its role. */
 static bool
 is_dependency_leaving(const struct mu_sched_resource *resource,
-           const struct mu_sched_action *action, uint32_t node)
+                      const struct mu_sched_action *action, uint32_t node)
 {
     if (!action->resource || action->node != node || !is_deactivation(action)) {
         return false;
@@ -314,9 +294,8 @@ is_dependency_leaving(const struct mu_sched_resource *resource,
             const struct mu_colocation *one = at->this_with.list.items[i];
 
             if (one->score >= MU_SCORE_INFINITY && !one->attribute &&
-                action->verb == (one->primary_role == MU_ROLE_PROMOTED
-                                     ? MU_VERB_DEMOTE
-                                     : MU_VERB_STOP) &&
+                action->verb ==
+                    (one->primary_role == MU_ROLE_PROMOTED ? MU_VERB_DEMOTE : MU_VERB_STOP) &&
                 mu_state_top(action->resource) == mu_state_top(one->primary)) {
                 return true;
             }
@@ -337,8 +316,7 @@ follows_leaving_dependency(struct deferral *deferral, struct mu_sched_action *do
         const struct mu_sched_action *at =
             deferral->ordered[deferral->work[--deferral->work_count]];
 
-        for (const struct mu_edge *edge = at->before; edge;
-             edge = edge->next_before) {
+        for (const struct mu_edge *edge = at->before; edge; edge = edge->next_before) {
             if (!is_edge_active(edge) || (edge->flags & MU_ORDER_SPARING) ||
                 !is_first_visit(deferral, edge->first)) {
                 continue;
@@ -356,8 +334,7 @@ is_pre_notification(const struct mu_sched_action *action)
 {
     enum mu_verb about = mu_key_about(action->key);
 
-    return action->verb == MU_VERB_NOTIFY &&
-           action->key == mu_key_notify(MU_NOTIFY_PRE, about) &&
+    return action->verb == MU_VERB_NOTIFY && action->key == mu_key_notify(MU_NOTIFY_PRE, about) &&
            mu_action_has(action, MU_FLAG_PSEUDO) &&
            (about == MU_VERB_STOP || about == MU_VERB_DEMOTE);
 }
@@ -366,11 +343,9 @@ static void
 followers_add(struct deferral *deferral, const struct mu_sched_action *at,
               const struct mu_sched_action *until)
 {
-    for (const struct mu_edge *edge = at->after; edge;
-         edge = edge->next_after) {
+    for (const struct mu_edge *edge = at->after; edge; edge = edge->next_after) {
         if (is_edge_active(edge) && !(edge->flags & MU_ORDER_SPARING) &&
-            edge->then->plan_id <= until->plan_id &&
-            is_first_visit(deferral, edge->then)) {
+            edge->then->plan_id <= until->plan_id && is_first_visit(deferral, edge->then)) {
             deferral->work[deferral->work_count++] = edge->then->plan_id;
         }
     }
@@ -379,11 +354,10 @@ followers_add(struct deferral *deferral, const struct mu_sched_action *at,
 /* Orders 'down' after the predecessors of 'at'. A predecessor that follows 'down' is visited
  * instead. */
 static void
-waits_add(struct deferral *deferral, const struct mu_sched_action *at,
-          struct mu_sched_action *down, uint32_t followers)
+waits_add(struct deferral *deferral, const struct mu_sched_action *at, struct mu_sched_action *down,
+          uint32_t followers)
 {
-    for (const struct mu_edge *edge = at->before; edge;
-         edge = edge->next_before) {
+    for (const struct mu_edge *edge = at->before; edge; edge = edge->next_before) {
         struct mu_sched_action *first = edge->first;
         bool is_follower = first->visit == followers;
 
@@ -401,16 +375,14 @@ waits_add(struct deferral *deferral, const struct mu_sched_action *at,
 
 /* Orders 'down' after the other predecessors of 'start' and of the actions between them. */
 static void
-down_order(struct deferral *deferral, struct mu_sched_action *down,
-           struct mu_sched_action *start)
+down_order(struct deferral *deferral, struct mu_sched_action *down, struct mu_sched_action *start)
 {
     uint32_t followers = ++deferral->sched->visit;
 
     down->visit = followers;
     deferral->work[deferral->work_count++] = down->plan_id;
     while (deferral->work_count > 0) {
-        followers_add(deferral, deferral->ordered[deferral->work[--deferral->work_count]],
-                      start);
+        followers_add(deferral, deferral->ordered[deferral->work[--deferral->work_count]], start);
     }
     down->visit = ++deferral->sched->visit;
     start->visit = deferral->sched->visit;
@@ -440,8 +412,7 @@ action_order(struct deferral *deferral, struct mu_sched_action *action)
     if (start) {
         down_order(deferral, action, start);
     }
-    lookahead->is_urgent |=
-        action->verb == MU_VERB_FENCE || action->verb == MU_VERB_SHUTDOWN;
+    lookahead->is_urgent |= action->verb == MU_VERB_FENCE || action->verb == MU_VERB_SHUTDOWN;
 }
 
 /* The strongly connected components (SCC) of the actions, by Tarjan's algorithm. Arrays are indexed
@@ -449,11 +420,11 @@ action_order(struct deferral *deferral, struct mu_sched_action *action)
 struct sccs {
     uint32_t *number; /* In order of the visit, from 1 on; 0: not visited. */
     uint32_t *low;
-    uint32_t *scc;              /* From 1 on; 0: not known yet. */
+    uint32_t *scc;               /* From 1 on; 0: not known yet. */
     const struct mu_edge **next; /* The next edge to visit. */
-    uint32_t *open;  /* The stack of actions without an SCC yet. */
-    uint32_t *stops; /* By SCC: 1 + the index of a deferred stop, or 0. */
-    uint32_t *next_stop; /* The next stop in the same SCC, likewise. */
+    uint32_t *open;              /* The stack of actions without an SCC yet. */
+    uint32_t *stops;             /* By SCC: 1 + the index of a deferred stop, or 0. */
+    uint32_t *next_stop;         /* The next stop in the same SCC, likewise. */
     uint32_t open_count;
     uint32_t numbers_count;
     uint32_t sccs_count;
@@ -559,10 +530,8 @@ cycle_break(const struct deferral *deferral, struct sccs *sccs, uint32_t at)
     uint32_t scc = sccs->scc[at];
     bool is_tied = false;
 
-    for (struct mu_edge *edge = deferral->ordered[at]->before; edge;
-         edge = edge->next_before) {
-        if ((edge->flags & MU_ORDER_SPARING) &&
-            sccs->scc[edge->first->plan_id] == scc) {
+    for (struct mu_edge *edge = deferral->ordered[at]->before; edge; edge = edge->next_before) {
+        if ((edge->flags & MU_ORDER_SPARING) && sccs->scc[edge->first->plan_id] == scc) {
             edge->flags = 0;
             is_tied = true;
         }
@@ -579,16 +548,14 @@ cycle_share_waits(const struct deferral *deferral, const struct sccs *sccs, uint
 {
     uint32_t scc = sccs->scc[at];
 
-    for (const struct mu_edge *edge = deferral->ordered[at]->before;
-         edge && sccs->stops[scc] != 0; edge = edge->next_before) {
+    for (const struct mu_edge *edge = deferral->ordered[at]->before; edge && sccs->stops[scc] != 0;
+         edge = edge->next_before) {
         uint32_t stop =
-            is_edge_active(edge) && sccs->scc[edge->first->plan_id] != scc
-                ? sccs->stops[scc]
-                : 0;
+            is_edge_active(edge) && sccs->scc[edge->first->plan_id] != scc ? sccs->stops[scc] : 0;
 
         for (; stop != 0; stop = sccs->next_stop[stop - 1]) {
-            (void)mu_order_edge(deferral->sched, edge->first,
-                                deferral->ordered[stop - 1], MU_ORDER_SPARING);
+            (void)mu_order_edge(deferral->sched, edge->first, deferral->ordered[stop - 1],
+                                MU_ORDER_SPARING);
         }
     }
 }
@@ -610,7 +577,7 @@ cycles_break(const struct deferral *deferral)
 
 bool
 mu_deferred_stop_order(struct mu_sched *sched, struct mu_sched_action *const *ordered,
-               uint32_t count)
+                       uint32_t count)
 {
     struct deferral deferral = {.sched = sched, .ordered = ordered, .count = count};
     bool is_any = false;
@@ -621,8 +588,7 @@ mu_deferred_stop_order(struct mu_sched *sched, struct mu_sched_action *const *or
     if (!is_any) {
         return false;
     }
-    deferral.outlooks =
-        mu_arena_new(sched->arena, struct lookahead, (size_t)count + 1);
+    deferral.outlooks = mu_arena_new(sched->arena, struct lookahead, (size_t)count + 1);
     deferral.work = mu_arena_new(sched->arena, uint32_t, (size_t)count + 1);
     for (uint32_t i = count; i > 0; i--) {
         action_order(&deferral, ordered[i - 1]);

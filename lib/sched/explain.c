@@ -42,8 +42,7 @@ mu_explain_mark(const struct mu_sched *sched)
 }
 
 static bool
-is_inside(const struct mu_sched *sched, uint32_t instance,
-          const struct mu_sched_resource *outer)
+is_inside(const struct mu_sched *sched, uint32_t instance, const struct mu_sched_resource *outer)
 {
     const struct mu_sched_resource *inner = sched->resources.items[instance];
 
@@ -54,8 +53,8 @@ is_inside(const struct mu_sched *sched, uint32_t instance,
 }
 
 void
-mu_explain_discard_since(struct mu_sched *sched,
-                  const struct mu_sched_resource *resource, size_t mark)
+mu_explain_discard_since(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                         size_t mark)
 {
     for (size_t i = mark; i < sched->reasons.count; i++) {
         struct mu_plan_reason *reason = &sched->reasons.items[i];
@@ -70,8 +69,7 @@ int32_t *
 mu_explain_before(struct mu_sched *sched, const int32_t *scores)
 {
     return is_explain_enabled(sched)
-               ? mu_arena_copy(sched->arena, scores,
-                               sched->nodes_count * sizeof(int32_t))
+               ? mu_arena_copy(sched->arena, scores, sched->nodes_count * sizeof(int32_t))
                : NULL;
 }
 
@@ -98,9 +96,8 @@ is_banned_everywhere(const struct mu_sched *sched, const int32_t *scores)
 }
 
 void
-mu_explain_change(struct mu_sched *sched, struct mu_sched_resource *resource,
-                  int32_t *before, const int32_t *scores,
-                  const struct mu_plan_reason *reason)
+mu_explain_change(struct mu_sched *sched, struct mu_sched_resource *resource, int32_t *before,
+                  const int32_t *scores, const struct mu_plan_reason *reason)
 {
     struct mu_plan_reason changed = *reason;
     bool has_changed = false;
@@ -140,8 +137,8 @@ mu_explain_change(struct mu_sched *sched, struct mu_sched_resource *resource,
 }
 
 void
-mu_explain_choice(struct mu_sched *sched, struct mu_sched_resource *resource,
-                  enum mu_choice choice, uint32_t next)
+mu_explain_choice(struct mu_sched *sched, struct mu_sched_resource *resource, enum mu_choice choice,
+                  uint32_t next)
 {
     if (is_explain_enabled(sched)) {
         resource->choice = choice;
@@ -157,8 +154,7 @@ has_cause(const struct mu_sched_action *action)
 }
 
 void
-mu_explain_cause(struct mu_sched *sched, struct mu_sched_action *action,
-                 const char *text)
+mu_explain_cause(struct mu_sched *sched, struct mu_sched_action *action, const char *text)
 {
     if (is_explain_enabled(sched) && !has_cause(action) && text) {
         action->cause = text;
@@ -166,15 +162,14 @@ mu_explain_cause(struct mu_sched *sched, struct mu_sched_action *action,
 }
 
 void
-mu_explain_changed(struct mu_sched *sched, struct mu_sched_action *action,
-                   uint32_t node, const struct mu_status_op *op)
+mu_explain_changed(struct mu_sched *sched, struct mu_sched_action *action, uint32_t node,
+                   const struct mu_status_op *op)
 {
     if (action->resource->config == MU_STATE_NONE) {
         mu_explain_cause(sched, action, "it is no longer in the configuration");
     } else if (is_explain_enabled(sched) && !has_cause(action)) {
         action->cause = "its parameters were changed";
-        *mu_vec_add(sched->arena, &sched->changed) =
-            (struct mu_sched_changed){action, node, op};
+        *mu_vec_add(sched->arena, &sched->changed) = (struct mu_sched_changed){action, node, op};
     }
 }
 
@@ -204,8 +199,7 @@ leads_to(const struct mu_sched_action *from, const struct mu_sched_action *to)
 
 void
 mu_explain_follow(struct mu_sched *sched, struct mu_sched_action *then,
-                  const struct mu_sched_action *first, const char *source,
-                  bool is_before)
+                  const struct mu_sched_action *first, const char *source, bool is_before)
 {
     if (is_explain_enabled(sched) && !has_cause(then) && !leads_to(first, then)) {
         then->because = first;
@@ -216,8 +210,7 @@ mu_explain_follow(struct mu_sched *sched, struct mu_sched_action *then,
 
 void
 mu_explain_block(struct mu_sched *sched, struct mu_sched_action *then,
-                 const struct mu_sched_action *first, const char *source,
-                 bool is_together)
+                 const struct mu_sched_action *first, const char *source, bool is_together)
 {
     if (is_explain_enabled(sched) && !then->blocker && then != first) {
         then->blocker = first;

@@ -17,8 +17,7 @@ entry_cmp(const void *a, const void *b)
 {
     const struct mu_sched_failcount *left = a;
     const struct mu_sched_failcount *right = b;
-    size_t length = left->name_length < right->name_length ? left->name_length
-                                                           : right->name_length;
+    size_t length = left->name_length < right->name_length ? left->name_length : right->name_length;
     int order = memcmp(left->name, right->name, length);
 
     if (order != 0) {
@@ -89,9 +88,8 @@ node_read(struct mu_sched *sched, uint32_t node)
 void
 mu_failure_read(struct mu_sched *sched)
 {
-    sched->failcounts =
-        mu_arena_alloc(sched->arena, (size_t)sched->nodes_count + 1,
-                       sizeof(*sched->failcounts), alignof(max_align_t));
+    sched->failcounts = mu_arena_alloc(sched->arena, (size_t)sched->nodes_count + 1,
+                                       sizeof(*sched->failcounts), alignof(max_align_t));
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         node_read(sched, i);
     }
@@ -100,8 +98,8 @@ mu_failure_read(struct mu_sched *sched)
 
         for (uint32_t j = 0; j < config->ops_count; j++) {
             struct mu_rule_input input = {.now_ms = sched->now_ms};
-            const char *value = mu_config_lookup(
-                &config->ops[j].meta, "on-fail", &input, &sched->next_change);
+            const char *value =
+                mu_config_lookup(&config->ops[j].meta, "on-fail", &input, &sched->next_change);
 
             if (value && strcmp(value, "block") == 0) {
                 sched->traits[i].has_block_op = true;
@@ -114,8 +112,7 @@ mu_failure_read(struct mu_sched *sched)
 static size_t
 entry_first(const struct mu_sched *sched, uint32_t node, const char *name)
 {
-    const struct mu_sched_failcount wanted = {.name = name,
-                                              .name_length = strlen(name)};
+    const struct mu_sched_failcount wanted = {.name = name, .name_length = strlen(name)};
 
     return MU_LOWER_BOUND(entry, sched->failcounts[node].items, sched->failcounts[node].count,
                           entry_cmp(entry, &wanted) < 0);
@@ -126,15 +123,13 @@ starts_with(const struct mu_sched_failcount *entry, const char *name)
 {
     size_t length = strlen(name);
 
-    return entry->name_length >= length &&
-           memcmp(entry->name, name, length) == 0;
+    return entry->name_length >= length && memcmp(entry->name, name, length) == 0;
 }
 
 /* The entry must start with the resource's name. Instances of anonymous clones share the counts of
  * all numbers. */
 static bool
-matches_resource(const struct mu_sched_failcount *entry,
-         const struct mu_sched_resource *resource)
+matches_resource(const struct mu_sched_failcount *entry, const struct mu_sched_resource *resource)
 {
     size_t length = strlen(resource->name);
 
@@ -156,8 +151,7 @@ matches_resource(const struct mu_sched_failcount *entry,
 }
 
 static bool
-has_failed_op(const struct mu_status_node *node, const char *name,
-              const struct mu_config_op *op)
+has_failed_op(const struct mu_status_node *node, const char *name, const struct mu_config_op *op)
 {
     for (uint32_t i = 0; i < node->resources_count; i++) {
         const struct mu_status_resource *known = &node->resources[i];
@@ -169,8 +163,7 @@ has_failed_op(const struct mu_status_node *node, const char *name,
             const struct mu_status_op *entry = &known->ops[j];
 
             if (strcmp(entry->key.name, op->name) == 0 &&
-                entry->key.interval_ms == op->interval_ms &&
-                entry->rc != entry->expected_rc) {
+                entry->key.interval_ms == op->interval_ms && entry->rc != entry->expected_rc) {
                 return true;
             }
         }
@@ -180,8 +173,7 @@ has_failed_op(const struct mu_status_node *node, const char *name,
 
 /* A failure that is answered by on-fail=block does not go away by itself. */
 static bool
-is_blocking(struct mu_sched *sched, const struct mu_sched_resource *resource,
-            uint32_t node)
+is_blocking(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node)
 {
     const struct mu_config_resource *config;
 
@@ -191,12 +183,10 @@ is_blocking(struct mu_sched *sched, const struct mu_sched_resource *resource,
     config = &sched->config->resources[resource->config];
     for (uint32_t i = 0; i < config->ops_count; i++) {
         struct mu_rule_input input = {.now_ms = sched->now_ms};
-        const char *value =
-            mu_config_lookup(&config->ops[i].meta, "on-fail", &input, NULL);
+        const char *value = mu_config_lookup(&config->ops[i].meta, "on-fail", &input, NULL);
 
         if (value && strcmp(value, "block") == 0 &&
-            has_failed_op(sched->nodes[node].status, resource->name,
-                          &config->ops[i])) {
+            has_failed_op(sched->nodes[node].status, resource->name, &config->ops[i])) {
             return true;
         }
     }
@@ -204,16 +194,15 @@ is_blocking(struct mu_sched *sched, const struct mu_sched_resource *resource,
 }
 
 int32_t
-mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource,
-                 uint32_t node, bool is_effective, int64_t *ret_last_ms)
+mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
+                 bool is_effective, int64_t *ret_last_ms)
 {
     int32_t count = 0;
     int64_t last_ms = 0;
 
-    for (size_t i = entry_first(sched, node, resource->name);
-         i < sched->failcounts[node].count; i++) {
-        const struct mu_sched_failcount *entry =
-            &sched->failcounts[node].items[i];
+    for (size_t i = entry_first(sched, node, resource->name); i < sched->failcounts[node].count;
+         i++) {
+        const struct mu_sched_failcount *entry = &sched->failcounts[node].items[i];
 
         if (!starts_with(entry, resource->name)) {
             break;
@@ -226,33 +215,29 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (ret_last_ms) {
         *ret_last_ms = last_ms;
     }
-    if (count > 0 && resource->failure_timeout_ms > 0 &&
-        is_blocking(sched, resource, node)) {
+    if (count > 0 && resource->failure_timeout_ms > 0 && is_blocking(sched, resource, node)) {
         resource->failure_timeout_ms = 0; /* The failure needs an administrator. */
     }
-    if (is_effective && count > 0 && last_ms > 0 &&
-        resource->failure_timeout_ms > 0) {
-        struct mu_instant end = mu_instant_after((struct mu_instant){last_ms},
-                                                 resource->failure_timeout_ms);
+    if (is_effective && count > 0 && last_ms > 0 && resource->failure_timeout_ms > 0) {
+        struct mu_instant end =
+            mu_instant_after((struct mu_instant){last_ms}, resource->failure_timeout_ms);
 
         if (sched->now_ms > end.ms) {
             return 0;
         }
-        sched->next_change =
-            mu_instant_min(sched->next_change, mu_instant_after(end, 1000));
+        sched->next_change = mu_instant_min(sched->next_change, mu_instant_after(end, 1000));
     }
     return count;
 }
 
 bool
-mu_failure_is_at_threshold(struct mu_sched *sched,
-                        struct mu_sched_resource *resource, uint32_t node)
+mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource *resource,
+                           uint32_t node)
 {
     int32_t threshold = resource->traits->migration_threshold;
     int32_t count;
 
-    if (sched->failcounts[node].count == 0 || threshold <= 0 ||
-        resource->is_failure_ignored) {
+    if (sched->failcounts[node].count == 0 || threshold <= 0 || resource->is_failure_ignored) {
         return false;
     }
     count = mu_failure_count(sched, resource, node, true, NULL);
@@ -269,11 +254,9 @@ mu_failure_is_at_threshold(struct mu_sched *sched,
 /* A failed demote is answered as the first failed monitor of the promoted role
  * whose answer is given, unless that would be to demote it. */
 static enum mu_on_fail
-on_fail_of_promoted(struct mu_sched *sched,
-                    const struct mu_sched_resource *resource, uint32_t node)
+on_fail_of_promoted(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node)
 {
-    const struct mu_config_resource *config =
-        &sched->config->resources[resource->config];
+    const struct mu_config_resource *config = &sched->config->resources[resource->config];
 
     for (uint32_t i = 0; i < config->ops_count; i++) {
         const struct mu_config_op *op = &config->ops[i];
@@ -282,11 +265,9 @@ on_fail_of_promoted(struct mu_sched *sched,
         if (op->interval_ms <= 0 || strcmp(op->name, "monitor") != 0) {
             continue;
         }
-        params =
-            mu_action_params(sched, resource, node, op->name, op->interval_ms);
+        params = mu_action_params(sched, resource, node, op->name, op->interval_ms);
         if (params->is_enabled && params->role == MU_ROLE_PROMOTED &&
-            params->on_fail != MU_ON_FAIL_DEFAULT &&
-            params->on_fail != MU_ON_FAIL_DEMOTE) {
+            params->on_fail != MU_ON_FAIL_DEFAULT && params->on_fail != MU_ON_FAIL_DEMOTE) {
             return params->on_fail;
         }
     }
@@ -295,8 +276,8 @@ on_fail_of_promoted(struct mu_sched *sched,
 
 /* Returns the configured on-fail, if it is valid. */
 static enum mu_on_fail
-on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource,
-             uint32_t node, const struct mu_status_op *op)
+on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node,
+             const struct mu_status_op *op)
 {
     const struct mu_params *params;
     bool is_watching_promoted;
@@ -305,28 +286,24 @@ on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource,
         return MU_ON_FAIL_DEFAULT;
     }
     params = mu_action_params(sched, resource, node, op->key.name, op->key.interval_ms);
-    is_watching_promoted = op->key.interval_ms > 0 &&
-                           op->task == MU_OP_TASK_MONITOR &&
+    is_watching_promoted = op->key.interval_ms > 0 && op->task == MU_OP_TASK_MONITOR &&
                            params->role == MU_ROLE_PROMOTED;
     if (params->on_fail == MU_ON_FAIL_DEMOTE && !is_watching_promoted &&
         op->task != MU_OP_TASK_PROMOTE) {
         return MU_ON_FAIL_DEFAULT; /* It does not apply to the promoted role. */
     }
     if (op->task == MU_OP_TASK_STOP &&
-        (params->on_fail == MU_ON_FAIL_STOP ||
-         params->on_fail == MU_ON_FAIL_STANDBY)) {
+        (params->on_fail == MU_ON_FAIL_STOP || params->on_fail == MU_ON_FAIL_STANDBY)) {
         return MU_ON_FAIL_DEFAULT; /* It could not be stopped. */
     }
-    if (op->task == MU_OP_TASK_DEMOTE &&
-        params->on_fail == MU_ON_FAIL_DEFAULT) {
+    if (op->task == MU_OP_TASK_DEMOTE && params->on_fail == MU_ON_FAIL_DEFAULT) {
         return on_fail_of_promoted(sched, resource, node);
     }
     return params->on_fail;
 }
 
 enum mu_answer
-mu_failure_answer(struct mu_sched *sched,
-                  const struct mu_sched_resource *resource, uint32_t node,
+mu_failure_answer(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node,
                   const struct mu_status_op *op)
 {
     enum mu_on_fail on_fail = on_fail_find(sched, resource, node, op);

@@ -29,17 +29,15 @@ void mu_failure_read(struct mu_sched *sched);
 /* Returns how often 'resource' failed on 'node', as recorded, and when last in
  * '*ret_last_ms' (0: unknown). With 'is_effective' failures older than
  * failure-timeout count as none. */
-int32_t mu_failure_count(struct mu_sched *sched,
-                         struct mu_sched_resource *resource, uint32_t node,
+int32_t mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
                          bool is_effective, int64_t *ret_last_ms);
 
 /* Returns whether migration-threshold is reached. */
-bool mu_failure_is_at_threshold(struct mu_sched *sched,
-                             struct mu_sched_resource *resource, uint32_t node);
+bool mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource *resource,
+                                uint32_t node);
 
 /* Returns the answer to a failure of that operation. */
-enum mu_answer mu_failure_answer(struct mu_sched *sched,
-                                 const struct mu_sched_resource *resource,
+enum mu_answer mu_failure_answer(struct mu_sched *sched, const struct mu_sched_resource *resource,
                                  uint32_t node, const struct mu_status_op *op);
 
 #endif /* MU_SCHED_FAILURE_H */

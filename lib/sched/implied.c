@@ -27,14 +27,14 @@ enum {
     ROLES = 1 << 5,    /* A promotable clone, of its roles. */
     ROLE = 1 << 6,     /* Likewise an instance, with its clone. */
     PROMOTABLE = 1 << 7,
-    HEAD = 1 << 8, /* It is the first of those that follow each other, ... */
-    REST = 1 << 9, /* ... or it is not. */
-    CHAINED = 1 << 10, /* It follows the one before it, ... */
-    LOOSE = 1 << 11,   /* ... or the members are in no order. */
+    HEAD = 1 << 8,      /* It is the first of those that follow each other, ... */
+    REST = 1 << 9,      /* ... or it is not. */
+    CHAINED = 1 << 10,  /* It follows the one before it, ... */
+    LOOSE = 1 << 11,    /* ... or the members are in no order. */
     CONTENTS = 1 << 13, /* The clone inside a bundle, with the bundle. */
     INSIDE = 1 << 14,   /* An instance of that clone, with the bundle. */
     ADDRESS = 1 << 15,  /* A container (PART), with its address (LAST). */
-    GAP = 1 << 12,     /* It is active, and the one before it is not. */
+    GAP = 1 << 12,      /* It is active, and the one before it is not. */
 };
 
 static const struct rule {
@@ -54,11 +54,9 @@ static const struct rule {
     {PRIMITIVE, WHOLE, MU_VERB_DELETE, WHOLE, MU_VERB_MONITOR,
      MU_ORDER_SAME_NODE | MU_ORDER_THEN_CANCELS_FIRST},
 
-    {GROUP, WHOLE, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED,
-     MU_ORDER_UNRUNNABLE_BLOCKS},
+    {GROUP, WHOLE, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED, MU_ORDER_UNRUNNABLE_BLOCKS},
     {GROUP, WHOLE, MU_VERB_STOPPED, WHOLE, MU_VERB_START, MU_ORDER_ORDERED},
-    {GROUP, WHOLE, MU_VERB_START, WHOLE, MU_VERB_RUNNING,
-     MU_ORDER_UNRUNNABLE_BLOCKS},
+    {GROUP, WHOLE, MU_VERB_START, WHOLE, MU_VERB_RUNNING, MU_ORDER_UNRUNNABLE_BLOCKS},
 
     {MEMBER | PROMOTABLE | HEAD, WHOLE, MU_VERB_DEMOTE, PART, MU_VERB_DEMOTE,
      MU_ORDER_THEN_GRAPHS_FIRST | MU_ORDER_ORDERED},
@@ -69,66 +67,48 @@ static const struct rule {
     {MEMBER | PROMOTABLE | REST, PART, MU_VERB_DEMOTE, WHOLE, MU_VERB_DEMOTED,
      MU_ORDER_FIRST_GRAPHS_THEN},
     {MEMBER | PROMOTABLE, PART, MU_VERB_PROMOTE, WHOLE, MU_VERB_PROMOTED,
-     MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_FIRST_IMPLIES_THEN |
-         MU_ORDER_FIRST_GRAPHS_THEN},
+     MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_FIRST_GRAPHS_THEN},
     {MEMBER | PROMOTABLE, WHOLE, MU_VERB_PROMOTE, PART, MU_VERB_PROMOTE,
      MU_ORDER_THEN_GRAPHS_FIRST},
     {MEMBER | PROMOTABLE | LOOSE, WHOLE, MU_VERB_PROMOTE, PART, MU_VERB_PROMOTE,
-     MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS |
-         MU_ORDER_THEN_GRAPHS_FIRST},
-    {MEMBER | PROMOTABLE | CHAINED, LAST, MU_VERB_PROMOTE, PART,
-     MU_VERB_PROMOTE, MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS},
-    {MEMBER | PROMOTABLE | CHAINED, PART, MU_VERB_DEMOTE, LAST, MU_VERB_DEMOTE,
-     MU_ORDER_ORDERED},
+     MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_THEN_GRAPHS_FIRST},
+    {MEMBER | PROMOTABLE | CHAINED, LAST, MU_VERB_PROMOTE, PART, MU_VERB_PROMOTE,
+     MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS},
+    {MEMBER | PROMOTABLE | CHAINED, PART, MU_VERB_DEMOTE, LAST, MU_VERB_DEMOTE, MU_ORDER_ORDERED},
     {MEMBER | HEAD, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP,
      MU_ORDER_THEN_GRAPHS_FIRST | MU_ORDER_ORDERED},
-    {MEMBER | REST, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP,
-     MU_ORDER_THEN_GRAPHS_FIRST},
+    {MEMBER | REST, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP, MU_ORDER_THEN_GRAPHS_FIRST},
     {MEMBER | HEAD, PART, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED,
      MU_ORDER_FIRST_GRAPHS_THEN | MU_ORDER_FIRST_IMPLIES_THEN},
-    {MEMBER | REST, PART, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED,
-     MU_ORDER_FIRST_GRAPHS_THEN},
-    {MEMBER, WHOLE, MU_VERB_START, PART, MU_VERB_START,
-     MU_ORDER_THEN_GRAPHS_FIRST},
+    {MEMBER | REST, PART, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED, MU_ORDER_FIRST_GRAPHS_THEN},
+    {MEMBER, WHOLE, MU_VERB_START, PART, MU_VERB_START, MU_ORDER_THEN_GRAPHS_FIRST},
     {MEMBER, PART, MU_VERB_START, WHOLE, MU_VERB_RUNNING,
-     MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_FIRST_IMPLIES_THEN |
-         MU_ORDER_FIRST_GRAPHS_THEN},
+     MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_FIRST_GRAPHS_THEN},
     {MEMBER | LOOSE, WHOLE, MU_VERB_START, PART, MU_VERB_START,
-     MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS |
-         MU_ORDER_THEN_GRAPHS_FIRST},
+     MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_THEN_GRAPHS_FIRST},
     {MEMBER | CHAINED, LAST, MU_VERB_START, PART, MU_VERB_START,
      MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS},
-    {MEMBER | CHAINED, PART, MU_VERB_STOP, LAST, MU_VERB_STOP,
-     MU_ORDER_ORDERED | MU_ORDER_RESTART},
+    {MEMBER | CHAINED, PART, MU_VERB_STOP, LAST, MU_VERB_STOP, MU_ORDER_ORDERED | MU_ORDER_RESTART},
     /* A new member was put in front of an active one. */
     {MEMBER | CHAINED | GAP, PART, MU_VERB_STOP, LAST, MU_VERB_START,
      MU_ORDER_THEN_IMPLIES_FIRST | MU_ORDER_UNRUNNABLE_BLOCKS},
     /* Groups that run in part stop in order. */
-    {MEMBER | CHAINED | GAP, PART, MU_VERB_STOP, LAST_ACTIVE, MU_VERB_STOP,
-     MU_ORDER_ORDERED},
+    {MEMBER | CHAINED | GAP, PART, MU_VERB_STOP, LAST_ACTIVE, MU_VERB_STOP, MU_ORDER_ORDERED},
 
     {CLONE, WHOLE, MU_VERB_STOPPED, WHOLE, MU_VERB_START, MU_ORDER_ORDERED},
-    {CLONE, WHOLE, MU_VERB_START, WHOLE, MU_VERB_RUNNING,
-     MU_ORDER_UNRUNNABLE_BLOCKS},
-    {CLONE, WHOLE, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED,
-     MU_ORDER_UNRUNNABLE_BLOCKS},
-    {CLONE | PROMOTABLE, WHOLE, MU_VERB_DEMOTED, WHOLE, MU_VERB_STOP,
-     MU_ORDER_ORDERED},
+    {CLONE, WHOLE, MU_VERB_START, WHOLE, MU_VERB_RUNNING, MU_ORDER_UNRUNNABLE_BLOCKS},
+    {CLONE, WHOLE, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED, MU_ORDER_UNRUNNABLE_BLOCKS},
+    {CLONE | PROMOTABLE, WHOLE, MU_VERB_DEMOTED, WHOLE, MU_VERB_STOP, MU_ORDER_ORDERED},
     {CLONE | PROMOTABLE, WHOLE, MU_VERB_RUNNING, WHOLE, MU_VERB_PROMOTE,
      MU_ORDER_UNRUNNABLE_BLOCKS},
 
     {INSTANCE, WHOLE, MU_VERB_START, PART, MU_VERB_START,
      MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_THEN_GRAPHS_FIRST},
-    {INSTANCE, PART, MU_VERB_START, WHOLE, MU_VERB_RUNNING,
-     MU_ORDER_FIRST_GRAPHS_THEN},
-    {INSTANCE, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP,
-     MU_ORDER_THEN_GRAPHS_FIRST},
-    {INSTANCE, PART, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED,
-     MU_ORDER_FIRST_GRAPHS_THEN},
-    {INSTANCE | CHAINED, LAST, MU_VERB_START, PART, MU_VERB_START,
-     MU_ORDER_ORDERED},
-    {INSTANCE | CHAINED, PART, MU_VERB_STOP, LAST, MU_VERB_STOP,
-     MU_ORDER_ORDERED},
+    {INSTANCE, PART, MU_VERB_START, WHOLE, MU_VERB_RUNNING, MU_ORDER_FIRST_GRAPHS_THEN},
+    {INSTANCE, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP, MU_ORDER_THEN_GRAPHS_FIRST},
+    {INSTANCE, PART, MU_VERB_STOP, WHOLE, MU_VERB_STOPPED, MU_ORDER_FIRST_GRAPHS_THEN},
+    {INSTANCE | CHAINED, LAST, MU_VERB_START, PART, MU_VERB_START, MU_ORDER_ORDERED},
+    {INSTANCE | CHAINED, PART, MU_VERB_STOP, LAST, MU_VERB_STOP, MU_ORDER_ORDERED},
 
     {ROLES, WHOLE, MU_VERB_STOPPED, WHOLE, MU_VERB_START, MU_ORDER_ORDERED},
     {ROLES, WHOLE, MU_VERB_STOPPED, WHOLE, MU_VERB_PROMOTE, MU_ORDER_ORDERED},
@@ -141,14 +121,10 @@ static const struct rule {
     {ROLE, PART, MU_VERB_DEMOTE, PART, MU_VERB_PROMOTE, MU_ORDER_ORDERED},
     {ROLE, WHOLE, MU_VERB_PROMOTE, PART, MU_VERB_PROMOTE, MU_ORDER_ORDERED},
     {ROLE, PART, MU_VERB_PROMOTE, WHOLE, MU_VERB_PROMOTED, MU_ORDER_ORDERED},
-    {ROLE, WHOLE, MU_VERB_DEMOTE, PART, MU_VERB_DEMOTE,
-     MU_ORDER_THEN_GRAPHS_FIRST},
-    {ROLE, PART, MU_VERB_DEMOTE, WHOLE, MU_VERB_DEMOTED,
-     MU_ORDER_FIRST_GRAPHS_THEN},
-    {ROLE | CHAINED, LAST, MU_VERB_PROMOTE, PART, MU_VERB_PROMOTE,
-     MU_ORDER_ORDERED},
-    {ROLE | CHAINED, PART, MU_VERB_DEMOTE, LAST, MU_VERB_DEMOTE,
-     MU_ORDER_ORDERED},
+    {ROLE, WHOLE, MU_VERB_DEMOTE, PART, MU_VERB_DEMOTE, MU_ORDER_THEN_GRAPHS_FIRST},
+    {ROLE, PART, MU_VERB_DEMOTE, WHOLE, MU_VERB_DEMOTED, MU_ORDER_FIRST_GRAPHS_THEN},
+    {ROLE | CHAINED, LAST, MU_VERB_PROMOTE, PART, MU_VERB_PROMOTE, MU_ORDER_ORDERED},
+    {ROLE | CHAINED, PART, MU_VERB_DEMOTE, LAST, MU_VERB_DEMOTE, MU_ORDER_ORDERED},
 
     {INSIDE, WHOLE, MU_VERB_STOP, PART, MU_VERB_STOP, MU_ORDER_THEN_GRAPHS_FIRST},
     {ADDRESS, LAST, MU_VERB_START, PART, MU_VERB_START, MU_ORDER_UNRUNNABLE_BLOCKS},
@@ -169,17 +145,14 @@ static const struct rule {
 
 /* Adds the constraints that the rules define for 'who' (WHO_COUNT of them) when 'facts' hold. */
 static void
-rules_apply(struct mu_sched *sched, struct mu_sched_resource *const *who,
-            uint32_t facts)
+rules_apply(struct mu_sched *sched, struct mu_sched_resource *const *who, uint32_t facts)
 {
     for (unsigned i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
         const struct rule *rule = &rules[i];
 
-        if ((facts & rule->when) == rule->when && who[rule->first] &&
-            who[rule->then]) {
-            mu_order_ends(
-                sched, mu_order_end(who[rule->first], rule->first_verb),
-                mu_order_end(who[rule->then], rule->then_verb), rule->flags);
+        if ((facts & rule->when) == rule->when && who[rule->first] && who[rule->then]) {
+            mu_order_ends(sched, mu_order_end(who[rule->first], rule->first_verb),
+                          mu_order_end(who[rule->then], rule->then_verb), rule->flags);
         }
     }
 }
@@ -196,8 +169,7 @@ static void
 primitive_order(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     struct mu_sched_resource *who[WHO_COUNT] = {[WHOLE] = resource};
-    bool has_roles =
-        is_promotable(resource) || resource->role > MU_ROLE_UNPROMOTED;
+    bool has_roles = is_promotable(resource) || resource->role > MU_ROLE_UNPROMOTED;
 
     if (resource->is_managed) {
         rules_apply(sched, who, PRIMITIVE | (has_roles ? PROMOTABLE : 0));
@@ -241,8 +213,7 @@ clone_order(struct mu_sched *sched, struct mu_sched_resource *clone)
     bool is_ordered = clone->traits->is_ordered;
     struct mu_sched_resource *who[WHO_COUNT] = {[WHOLE] = clone};
 
-    rules_apply(sched, who,
-                CLONE | (clone->traits->is_promotable ? PROMOTABLE : 0));
+    rules_apply(sched, who, CLONE | (clone->traits->is_promotable ? PROMOTABLE : 0));
     if (is_ordered) {
         mu_instance_sort_by_number(clone);
     }

@@ -27,23 +27,20 @@ struct simulation {
 };
 
 void
-mu_inject_set_attribute(struct mu_arena *arena, struct mu_status_node *node,
-                        const char *name, const char *value)
+mu_inject_set_attribute(struct mu_arena *arena, struct mu_status_node *node, const char *name,
+                        const char *value)
 {
-    node->attributes = mu_status_put_attribute(arena, node->attributes,
-                                               &node->attributes_count,
+    node->attributes = mu_status_put_attribute(arena, node->attributes, &node->attributes_count,
                                                &(struct mu_pair){name, value});
 }
 
 void
 mu_inject_count_failure(struct mu_arena *arena, struct mu_status_node *node,
-                        const struct mu_failcount_failure *failure,
-                        bool is_for_good)
+                        const struct mu_failcount_failure *failure, bool is_for_good)
 {
     struct mu_pair pairs[2];
 
-    if (mu_failcount_add(arena, node->attributes, node->attributes_count,
-                         failure, pairs)) {
+    if (mu_failcount_add(arena, node->attributes, node->attributes_count, failure, pairs)) {
         mu_inject_set_attribute(arena, node, pairs[0].name,
                                 is_for_good ? "INFINITY" : pairs[0].value);
         mu_inject_set_attribute(arena, node, pairs[1].name, pairs[1].value);
@@ -73,10 +70,8 @@ rows_read(struct simulation *simulation)
     status->flights_count = 0;
     status->notices = NULL;
     status->notices_count = 0;
-    status->nodes = mu_arena_new(simulation->arena, struct mu_status_node,
-                                 old->nodes_count + 1);
-    simulation->nodes =
-        mu_arena_new(simulation->arena, struct rows, old->nodes_count + 1);
+    status->nodes = mu_arena_new(simulation->arena, struct mu_status_node, old->nodes_count + 1);
+    simulation->nodes = mu_arena_new(simulation->arena, struct rows, old->nodes_count + 1);
     simulation->by_config = mu_arena_new(simulation->arena, uint32_t, configured + 1);
     memset(simulation->by_config, 0xff, configured * sizeof(*simulation->by_config));
     for (uint32_t i = 0; i < old->nodes_count; i++) {
@@ -99,13 +94,11 @@ rows_read(struct simulation *simulation)
 static bool
 is_active(const struct mu_status_resource *row)
 {
-    const struct mu_status_op *last =
-        row->ops_count > 0 ? &row->ops[row->ops_count - 1] : NULL;
+    const struct mu_status_op *last = row->ops_count > 0 ? &row->ops[row->ops_count - 1] : NULL;
 
     /* A resource that is unexpectedly not running has failed, and counts. */
     return last && (last->task != MU_OP_TASK_STOP || last->rc != MU_RC_OK) &&
-           (last->rc != MU_RC_NOT_RUNNING ||
-            last->expected_rc != MU_RC_NOT_RUNNING);
+           (last->rc != MU_RC_NOT_RUNNING || last->expected_rc != MU_RC_NOT_RUNNING);
 }
 
 /* Old histories number the instances of anonymous clones, in their own way:
@@ -149,8 +142,7 @@ row_get(struct simulation *simulation, const struct mu_action *action)
     if (row) {
         return row;
     }
-    while (at < rows->items.count &&
-           strcmp(rows->items.items[at].id, action->op.resource) < 0) {
+    while (at < rows->items.count && strcmp(rows->items.items[at].id, action->op.resource) < 0) {
         at++;
     }
     (void)mu_vec_add(simulation->arena, &rows->items);
@@ -162,15 +154,14 @@ row_get(struct simulation *simulation, const struct mu_action *action)
 
 /* A removed resource uses its recorded parameters. */
 static const char *
-digest_of(struct simulation *simulation, const struct mu_action *action,
-          const char *name, int64_t interval_ms)
+digest_of(struct simulation *simulation, const struct mu_action *action, const char *name,
+          int64_t interval_ms)
 {
     return action->primitive == MU_PLAN_NONE
                ? NULL
-               : mu_params_cache_digest(
-                     simulation->params, action->primitive,
-                     &simulation->snapshot->status->nodes[action->node], name,
-                     interval_ms);
+               : mu_params_cache_digest(simulation->params, action->primitive,
+                                        &simulation->snapshot->status->nodes[action->node], name,
+                                        interval_ms);
 }
 
 static const char *
@@ -191,8 +182,8 @@ static void
 reloaded_note(struct simulation *simulation, struct mu_status_resource *row,
               const struct mu_action *action)
 {
-    struct mu_status_op *ops = mu_arena_copy(simulation->arena, row->ops,
-                                             row->ops_count * sizeof(*ops));
+    struct mu_status_op *ops =
+        mu_arena_copy(simulation->arena, row->ops, row->ops_count * sizeof(*ops));
 
     for (uint32_t i = 0; i < row->ops_count; i++) {
         if (ops[i].key.interval_ms == 0 && !ops[i].is_failure) {
@@ -206,13 +197,12 @@ static void
 failure_put(struct simulation *simulation, const struct mu_action *action,
             const struct mu_status_op *op)
 {
-    const struct mu_failcount_failure failure = {
-        .op = op->key,
-        .is_start_fatal = action->is_failure_fatal,
-        .now_ms = simulation->snapshot->now_ms};
+    const struct mu_failcount_failure failure = {.op = op->key,
+                                                 .is_start_fatal = action->is_failure_fatal,
+                                                 .now_ms = simulation->snapshot->now_ms};
 
-    mu_inject_count_failure(simulation->arena, &simulation->status->nodes[action->node],
-                            &failure, false);
+    mu_inject_count_failure(simulation->arena, &simulation->status->nodes[action->node], &failure,
+                            false);
 }
 
 /* Records the result 'rc' as the cluster would. A failure needs no separate entry, because the
@@ -260,17 +250,16 @@ result_put(struct simulation *simulation, struct mu_status_resource *row,
 /* Removes obsolete history entries. */
 static void
 history_prune(struct simulation *simulation, struct mu_status_resource *row,
-            const struct mu_action *action)
+              const struct mu_action *action)
 {
     const bool is_cancel = action->task == MU_TASK_CANCEL;
-    const struct mu_status_op recurring = {
-        .key.name = is_cancel ? action->op.name : NULL,
-        .key.interval_ms = is_cancel ? action->op.interval_ms : 1};
+    const struct mu_status_op recurring = {.key.name = is_cancel ? action->op.name : NULL,
+                                           .key.interval_ms =
+                                               is_cancel ? action->op.interval_ms : 1};
 
     if (action->task == MU_TASK_DELETE) {
         row_clear(row);
-    } else if (is_cancel || action->task == MU_TASK_STOP ||
-               action->task == MU_TASK_MIGRATE_TO) {
+    } else if (is_cancel || action->task == MU_TASK_STOP || action->task == MU_TASK_MIGRATE_TO) {
         mu_status_remove_ops(simulation->arena, row, &recurring);
     }
 }
@@ -286,8 +275,7 @@ resource_action_apply(struct simulation *simulation, const struct mu_action *act
         history_prune(simulation, row, action);
     }
     if (action->task != MU_TASK_CANCEL && action->task != MU_TASK_DELETE) {
-        result_put(simulation, row, action,
-                   is_ok ? action->expected_rc : MU_INJECT_RC_BROKEN);
+        result_put(simulation, row, action, is_ok ? action->expected_rc : MU_INJECT_RC_BROKEN);
     }
 }
 
@@ -329,8 +317,7 @@ node_action_apply(struct simulation *simulation, const struct mu_action *action)
         node_set_down(simulation, action->node);
     } else if (action->task == MU_TASK_CLEAR_FAILCOUNT) {
         failures_clear(simulation, action);
-    } else if (action->task == MU_TASK_DELETE ||
-               action->task == MU_TASK_LRM_DELETE) {
+    } else if (action->task == MU_TASK_DELETE || action->task == MU_TASK_LRM_DELETE) {
         row_clear(row_get(simulation, action));
     }
 }
@@ -371,8 +358,9 @@ static void
 node_fence(struct simulation *simulation, uint32_t index)
 {
     struct mu_status_node *node = &simulation->status->nodes[index];
-    bool is_guest = node->config_node != MU_CONFIG_NONE &&
-                    simulation->snapshot->config->nodes[node->config_node].container != MU_CONFIG_NONE;
+    bool is_guest =
+        node->config_node != MU_CONFIG_NONE &&
+        simulation->snapshot->config->nodes[node->config_node].container != MU_CONFIG_NONE;
     const struct mu_pair *old = node->attributes;
     uint32_t count = is_guest ? node->attributes_count : 0;
 
@@ -421,11 +409,10 @@ action_apply(struct simulation *simulation, const struct mu_action *action)
         return;
     case MU_ACTION_FENCE:
         if (action->task == MU_TASK_FENCE_ON) {
-            mu_inject_set_attribute(
-                simulation->arena, &simulation->status->nodes[action->node],
-                "#node-unfenced",
-                mu_text_make(simulation->arena, "%lld",
-                             (long long)(simulation->snapshot->now_ms / 1000)));
+            mu_inject_set_attribute(simulation->arena, &simulation->status->nodes[action->node],
+                                    "#node-unfenced",
+                                    mu_text_make(simulation->arena, "%lld",
+                                                 (long long)(simulation->snapshot->now_ms / 1000)));
         } else {
             node_fence(simulation, action->node);
         }
@@ -446,8 +433,8 @@ action_apply(struct simulation *simulation, const struct mu_action *action)
 static void
 pending_end(struct simulation *simulation, struct mu_status_resource *row)
 {
-    struct mu_status_op *ops = mu_arena_copy(simulation->arena, row->ops,
-                                             row->ops_count * sizeof(*ops));
+    struct mu_status_op *ops =
+        mu_arena_copy(simulation->arena, row->ops, row->ops_count * sizeof(*ops));
 
     for (uint32_t i = 0; i < row->ops_count; i++) {
         struct mu_status_op op = ops[i];
@@ -474,8 +461,8 @@ rows_write(struct simulation *simulation)
 {
     for (uint32_t i = 0; i < simulation->status->nodes_count; i++) {
         const struct rows *rows = &simulation->nodes[i];
-        struct mu_status_resource *resources = mu_arena_new(
-            simulation->arena, struct mu_status_resource, rows->items.count + 1);
+        struct mu_status_resource *resources =
+            mu_arena_new(simulation->arena, struct mu_status_resource, rows->items.count + 1);
         uint32_t count = 0;
 
         for (size_t k = 0; k < rows->items.count; k++) {
@@ -493,13 +480,13 @@ rows_write(struct simulation *simulation)
 
 struct mu_snapshot *
 mu_inject_plan_with_failure(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                   const struct mu_plan *plan, uint32_t failed)
+                            const struct mu_plan *plan, uint32_t failed)
 {
     struct simulation simulation = {.arena = arena,
-                            .snapshot = snapshot,
-                            .plan = plan,
-                            .params = mu_params_cache_new(arena, snapshot),
-                            .next_call_id = 1};
+                                    .snapshot = snapshot,
+                                    .plan = plan,
+                                    .params = mu_params_cache_new(arena, snapshot),
+                                    .next_call_id = 1};
     bool *is_done = mu_arena_new(arena, bool, plan->actions_count + 1);
     struct mu_snapshot *after = mu_arena_new(arena, struct mu_snapshot, 1);
     bool is_moving = true;

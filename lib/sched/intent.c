@@ -15,8 +15,7 @@ struct places {
 };
 
 bool
-mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive,
-                   uint32_t resource)
+mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive, uint32_t resource)
 {
     while (primitive != MU_CONFIG_NONE && primitive != resource) {
         primitive = config->resources[primitive].parent;
@@ -27,7 +26,8 @@ mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive,
 bool
 mu_intent_has_copies(const struct mu_config *config, uint32_t resource)
 {
-    const struct mu_config_resource *top = &config->resources[mu_config_outermost(config, resource)];
+    const struct mu_config_resource *top =
+        &config->resources[mu_config_outermost(config, resource)];
 
     return top->kind == MU_RESOURCE_CLONE || (top->bundle && top->bundle->replicas > 1);
 }
@@ -35,14 +35,13 @@ mu_intent_has_copies(const struct mu_config *config, uint32_t resource)
 static bool
 is_state_change(enum mu_task task)
 {
-    return task == MU_TASK_START || task == MU_TASK_STOP ||
-           task == MU_TASK_PROMOTE || task == MU_TASK_DEMOTE ||
-           task == MU_TASK_MIGRATE_TO || task == MU_TASK_MIGRATE_FROM;
+    return task == MU_TASK_START || task == MU_TASK_STOP || task == MU_TASK_PROMOTE ||
+           task == MU_TASK_DEMOTE || task == MU_TASK_MIGRATE_TO || task == MU_TASK_MIGRATE_FROM;
 }
 
 static struct places
 placements_collect(const struct mu_override *override, const struct mu_snapshot *snapshot,
-     const struct mu_plan *plan)
+                   const struct mu_plan *plan)
 {
     const struct mu_config *config = snapshot->config;
     struct places places = {0};
@@ -69,10 +68,9 @@ placements_collect(const struct mu_override *override, const struct mu_snapshot 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *one = &plan->actions[i];
 
-        places.is_changing =
-            places.is_changing ||
-            (one->kind == MU_ACTION_RESOURCE && is_state_change(one->task) &&
-             mu_intent_is_descendant(config, one->primitive, override->resource));
+        places.is_changing = places.is_changing ||
+                             (one->kind == MU_ACTION_RESOURCE && is_state_change(one->task) &&
+                              mu_intent_is_descendant(config, one->primitive, override->resource));
     }
     return places;
 }
@@ -87,8 +85,8 @@ may_be_everywhere(const struct mu_config *config, uint32_t resource)
 }
 
 bool
-mu_intent_is_met(const struct mu_override *override,
-                 const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+mu_intent_is_met(const struct mu_override *override, const struct mu_snapshot *snapshot,
+                 const struct mu_plan *plan)
 {
     struct places places;
 
@@ -103,8 +101,7 @@ mu_intent_is_met(const struct mu_override *override,
         return !places.is_there && !places.is_elsewhere;
     }
     return places.is_there &&
-           (!places.is_elsewhere ||
-            may_be_everywhere(snapshot->config, override->resource));
+           (!places.is_elsewhere || may_be_everywhere(snapshot->config, override->resource));
 }
 
 bool
@@ -113,8 +110,8 @@ mu_intent_is_lasting(struct mu_arena *arena, const struct mu_override *override,
 {
     struct mu_config config = *snapshot->config;
     struct mu_snapshot without = *snapshot;
-    struct mu_config_location *locations = mu_arena_new(
-        arena, struct mu_config_location, config.locations_count + 1);
+    struct mu_config_location *locations =
+        mu_arena_new(arena, struct mu_config_location, config.locations_count + 1);
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < config.locations_count; i++) {
@@ -125,6 +122,5 @@ mu_intent_is_lasting(struct mu_arena *arena, const struct mu_override *override,
     config.locations = locations;
     config.locations_count = count;
     without.config = &config;
-    return mu_intent_is_met(override, &without,
-                            mu_sched_plan(arena, &without, 0));
+    return mu_intent_is_met(override, &without, mu_sched_plan(arena, &without, 0));
 }

@@ -15,20 +15,17 @@
 
 /* Returns whether the intention 'override' is complete; false for other overrides. 'plan' is the
  * one for 'snapshot'. */
-bool mu_intent_is_met(const struct mu_override *override,
-                      const struct mu_snapshot *snapshot,
+bool mu_intent_is_met(const struct mu_override *override, const struct mu_snapshot *snapshot,
                       const struct mu_plan *plan);
 
 /* Returns whether a completed move is stable: without its constraint, its resource would have no
  * actions. */
-bool mu_intent_is_lasting(struct mu_arena *arena,
-                          const struct mu_override *override,
+bool mu_intent_is_lasting(struct mu_arena *arena, const struct mu_override *override,
                           const struct mu_snapshot *snapshot);
 
 /* Returns whether the primitive at index 'primitive' is the resource at index
  * 'resource' or in it. */
-bool mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive,
-                        uint32_t resource);
+bool mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive, uint32_t resource);
 
 /* Returns the node of 'one', which is among the placements 'all'; for a part of a bundle, the node
  * of its container. */

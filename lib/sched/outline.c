@@ -9,8 +9,7 @@ struct outline {
     uint32_t listed_count;
     const struct mu_sched_action **newest; /* By resource; the last is for
                                               actions without one. */
-    const struct mu_sched_action *
-        *older; /* By action: the next of its resource. */
+    const struct mu_sched_action **older;  /* By action: the next of its resource. */
     MU_VEC(struct mu_plan_change) changes;
 };
 
@@ -41,8 +40,7 @@ is_redefined(const struct mu_sched *sched, const struct mu_sched_action *action)
         const struct mu_sched_action *changed = sched->changed.items[i].action;
 
         if (changed->resource == action->resource &&
-            (changed->verb == MU_VERB_START ||
-             changed->verb == MU_VERB_RELOAD)) {
+            (changed->verb == MU_VERB_START || changed->verb == MU_VERB_RELOAD)) {
             return action->verb == MU_VERB_START;
         }
     }
@@ -52,8 +50,8 @@ is_redefined(const struct mu_sched *sched, const struct mu_sched_action *action)
 /* Returns whether 'other' is an action of another resource, and notes it if so.
  */
 static bool
-other_note(const struct mu_sched_action *action,
-           const struct mu_sched_action *other, struct mu_plan_change *change)
+other_note(const struct mu_sched_action *action, const struct mu_sched_action *other,
+           struct mu_plan_change *change)
 {
     if (!other || !other->resource || other->resource == action->resource) {
         return false;
@@ -70,14 +68,12 @@ cause_of(const struct mu_sched *sched, const struct mu_sched_action *action,
     if (!action) {
         return MU_CAUSE_NONE;
     }
-    if (action->verb == MU_VERB_START && is_unrunnable(action) &&
-        !sched->is_quorate && sched->quorum_policy != MU_QUORUM_IGNORE &&
+    if (action->verb == MU_VERB_START && is_unrunnable(action) && !sched->is_quorate &&
+        sched->quorum_policy != MU_QUORUM_IGNORE &&
         mu_action_requires(action) != MU_REQUIRES_NOTHING) {
-        return sched->quorum_policy == MU_QUORUM_FREEZE ? MU_CAUSE_FREEZE
-                                                        : MU_CAUSE_QUORUM;
+        return sched->quorum_policy == MU_QUORUM_FREEZE ? MU_CAUSE_FREEZE : MU_CAUSE_QUORUM;
     }
-    if (action->verb == MU_VERB_STOP &&
-        action->resource->assigned == MU_STATE_NONE) {
+    if (action->verb == MU_VERB_STOP && action->resource->assigned == MU_STATE_NONE) {
         return MU_CAUSE_NO_NODE;
     }
     if (is_redefined(sched, action)) {
@@ -87,8 +83,7 @@ cause_of(const struct mu_sched *sched, const struct mu_sched_action *action,
         return MU_CAUSE_REQUIRED;
     }
     if (is_unrunnable(action) && other_note(action, action->blocker, change)) {
-        return action->is_blocked_together ? MU_CAUSE_COLOCATION
-                                           : MU_CAUSE_UNRUNNABLE;
+        return action->is_blocked_together ? MU_CAUSE_COLOCATION : MU_CAUSE_UNRUNNABLE;
     }
     return MU_CAUSE_NONE;
 }
@@ -96,11 +91,10 @@ cause_of(const struct mu_sched *sched, const struct mu_sched_action *action,
 /* Adds a change that 'action' carries out, from the current to the next node.
  */
 static struct mu_plan_change *
-change_add(struct outline *outline, const struct subject *subject,
-           enum mu_outline_kind kind, const struct mu_sched_action *action)
+change_add(struct outline *outline, const struct subject *subject, enum mu_outline_kind kind,
+           const struct mu_sched_action *action)
 {
-    struct mu_plan_change *change =
-        mu_vec_add(outline->sched->arena, &outline->changes);
+    struct mu_plan_change *change = mu_vec_add(outline->sched->arena, &outline->changes);
 
     *change = (struct mu_plan_change){.kind = kind,
                                       .instance = subject->resource->id,
@@ -118,9 +112,9 @@ change_add(struct outline *outline, const struct subject *subject,
 static void
 stop_add(struct outline *outline, const struct subject *subject, uint32_t node)
 {
-    struct mu_plan_change *change = change_add(
-        outline, subject, MU_OUTLINE_STOP,
-        mu_action_find(subject->resource, mu_key(MU_VERB_STOP), node));
+    struct mu_plan_change *change =
+        change_add(outline, subject, MU_OUTLINE_STOP,
+                   mu_action_find(subject->resource, mu_key(MU_VERB_STOP), node));
 
     change->from = node;
     change->to = MU_PLAN_NONE;
@@ -132,8 +126,8 @@ stop_add(struct outline *outline, const struct subject *subject, uint32_t node)
 static bool
 is_moving(const struct subject *subject)
 {
-    return subject->current != MU_STATE_NONE &&
-           subject->next != MU_STATE_NONE && subject->current != subject->next;
+    return subject->current != MU_STATE_NONE && subject->next != MU_STATE_NONE &&
+           subject->current != subject->next;
 }
 
 static void
@@ -143,26 +137,21 @@ same_role_add(struct outline *outline, const struct subject *subject)
     const struct mu_sched_action *arrival =
         mu_action_find(resource, mu_key(MU_VERB_MIGRATE_FROM), subject->next);
 
-    if (arrival && !is_unrunnable(arrival) &&
-        subject->current != MU_STATE_NONE) {
+    if (arrival && !is_unrunnable(arrival) && subject->current != MU_STATE_NONE) {
         (void)change_add(outline, subject, MU_OUTLINE_MIGRATE, subject->start);
     } else if (resource->is_reload) {
         (void)change_add(outline, subject, MU_OUTLINE_RELOAD, subject->start);
     } else if (!is_required(subject->start)) {
         if (is_required(subject->demote) && is_required(subject->promote)) {
-            (void)change_add(outline, subject, MU_OUTLINE_REPROMOTE,
-                             subject->demote);
+            (void)change_add(outline, subject, MU_OUTLINE_REPROMOTE, subject->demote);
         }
     } else if (is_unrunnable(subject->start)) {
         stop_add(outline, subject, subject->current);
     } else if (is_moving(subject)) {
         (void)change_add(outline, subject,
-                         resource->is_failed ? MU_OUTLINE_RECOVER
-                                             : MU_OUTLINE_MOVE,
-                         subject->stop);
+                         resource->is_failed ? MU_OUTLINE_RECOVER : MU_OUTLINE_MOVE, subject->stop);
     } else if (resource->is_failed) {
-        change_add(outline, subject, MU_OUTLINE_RECOVER, subject->stop)->to =
-            MU_PLAN_NONE;
+        change_add(outline, subject, MU_OUTLINE_RECOVER, subject->stop)->to = MU_PLAN_NONE;
     } else {
         (void)change_add(outline, subject, MU_OUTLINE_RESTART, subject->start);
     }
@@ -173,8 +162,8 @@ new_role_add(struct outline *outline, const struct subject *subject)
 {
     const struct mu_sched_resource *resource = subject->resource;
 
-    if (subject->stop && (resource->next_role == MU_ROLE_STOPPED ||
-                          is_unrunnable(subject->start))) {
+    if (subject->stop &&
+        (resource->next_role == MU_ROLE_STOPPED || is_unrunnable(subject->start))) {
         for (size_t i = 0; i < resource->running_on.count; i++) {
             stop_add(outline, subject, resource->running_on.items[i]);
         }
@@ -189,11 +178,9 @@ new_role_add(struct outline *outline, const struct subject *subject)
     } else if (resource->role == MU_ROLE_PROMOTED) {
         (void)change_add(outline, subject, MU_OUTLINE_DEMOTE, subject->demote);
     } else if (resource->next_role == MU_ROLE_PROMOTED) {
-        change_add(outline, subject, MU_OUTLINE_PROMOTE, subject->promote)
-            ->is_blocked |=
+        change_add(outline, subject, MU_OUTLINE_PROMOTE, subject->promote)->is_blocked |=
             resource->role == MU_ROLE_STOPPED && is_unrunnable(subject->start);
-    } else if (resource->role == MU_ROLE_STOPPED &&
-               resource->next_role > MU_ROLE_STOPPED) {
+    } else if (resource->role == MU_ROLE_STOPPED && resource->next_role > MU_ROLE_STOPPED) {
         (void)change_add(outline, subject, MU_OUTLINE_START, subject->start);
     }
 }
@@ -211,12 +198,10 @@ primitive_add(struct outline *outline, const struct mu_sched_resource *resource)
         .demote = mu_action_find(resource, mu_key(MU_VERB_DEMOTE), next),
     };
 
-    if (!resource->is_managed ||
-        (subject.current == MU_STATE_NONE && next == MU_STATE_NONE)) {
+    if (!resource->is_managed || (subject.current == MU_STATE_NONE && next == MU_STATE_NONE)) {
         return;
     }
-    subject.stop =
-        mu_action_find(resource, mu_key(MU_VERB_STOP), subject.current);
+    subject.stop = mu_action_find(resource, mu_key(MU_VERB_STOP), subject.current);
     if (resource->role != resource->next_role) {
         new_role_add(outline, &subject);
     } else if (next != MU_STATE_NONE) {
@@ -256,8 +241,7 @@ resource_add(struct outline *outline, const struct mu_sched_resource *resource)
 }
 
 void
-mu_outline_note_scores(struct mu_sched *sched,
-                       const struct mu_sched_resource *resource,
+mu_outline_note_scores(struct mu_sched *sched, const struct mu_sched_resource *resource,
                        enum mu_score_kind kind)
 {
     if (!(sched->flags & MU_SCHED_OUTLINE) || resource->is_removed) {
@@ -265,11 +249,8 @@ mu_outline_note_scores(struct mu_sched *sched,
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (resource->scores[i] != MU_SCORE_ABSENT) {
-            *mu_vec_add(sched->arena, &sched->scores) =
-                (struct mu_plan_score){.kind = kind,
-                                       .instance = resource->id,
-                                       .node = i,
-                                       .score = resource->scores[i]};
+            *mu_vec_add(sched->arena, &sched->scores) = (struct mu_plan_score){
+                .kind = kind, .instance = resource->id, .node = i, .score = resource->scores[i]};
         }
     }
     for (uint32_t i = 0; i < resource->children_count; i++) {
@@ -280,11 +261,9 @@ mu_outline_note_scores(struct mu_sched *sched,
 /* NOLINTEND(misc-no-recursion) */
 
 void
-mu_outline_note_assigned(struct mu_sched *sched,
-                         const struct mu_sched_resource *resource)
+mu_outline_note_assigned(struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
-    if ((sched->flags & MU_SCHED_OUTLINE) &&
-        resource->assigned != MU_STATE_NONE) {
+    if ((sched->flags & MU_SCHED_OUTLINE) && resource->assigned != MU_STATE_NONE) {
         *mu_vec_add(sched->arena, &sched->scores) =
             (struct mu_plan_score){.kind = MU_SCORE_ASSIGNED,
                                    .instance = resource->id,
@@ -294,15 +273,13 @@ mu_outline_note_assigned(struct mu_sched *sched,
 }
 
 void
-mu_outline_make(struct mu_sched *sched, struct mu_action *actions,
-                struct mu_plan *plan)
+mu_outline_make(struct mu_sched *sched, struct mu_action *actions, struct mu_plan *plan)
 {
     size_t last = sched->resources.count;
     struct outline outline = {
         .sched = sched,
         .actions = actions,
-        .newest = mu_arena_new(sched->arena, const struct mu_sched_action *,
-                               last + 1),
+        .newest = mu_arena_new(sched->arena, const struct mu_sched_action *, last + 1),
         .older = mu_arena_new(sched->arena, const struct mu_sched_action *,
                               (size_t)plan->actions_count + 1)};
 

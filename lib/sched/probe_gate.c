@@ -13,9 +13,9 @@ struct gating {
     const struct mu_plan *plan;
     struct mu_action *actions; /* Those of the plan, then gates. */
     uint32_t actions_count;
-    uint32_t *gates; /* Per resource that stands for others, and one for all:
-                        the action that waits for their probes, or NONE. */
-    uint32_t *ties;  /* Per resource: its parent in the union-find forest. */
+    uint32_t *gates;  /* Per resource that stands for others, and one for all:
+                         the action that waits for their probes, or NONE. */
+    uint32_t *ties;   /* Per resource: its parent in the union-find forest. */
     uint32_t *probes; /* Actions that are probes. */
     uint32_t probes_count;
     bool *is_before; /* Per action: a probe waits for it. */
@@ -24,8 +24,8 @@ struct gating {
 static bool
 is_probe(const struct mu_action *action)
 {
-    return action->kind == MU_ACTION_RESOURCE &&
-           action->task == MU_TASK_MONITOR && action->op.interval_ms == 0;
+    return action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_MONITOR &&
+           action->op.interval_ms == 0;
 }
 
 static void
@@ -33,11 +33,9 @@ probes_find(struct gating *gating)
 {
     const struct mu_plan *plan = gating->plan;
 
-    gating->probes =
-        mu_arena_new(gating->arena, uint32_t, plan->actions_count + 1);
+    gating->probes = mu_arena_new(gating->arena, uint32_t, plan->actions_count + 1);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_probe(&plan->actions[i]) &&
-            plan->actions[i].primitive != MU_CONFIG_NONE) {
+        if (is_probe(&plan->actions[i]) && plan->actions[i].primitive != MU_CONFIG_NONE) {
             gating->probes[gating->probes_count++] = i;
         }
     }
@@ -73,8 +71,7 @@ components_join(struct gating *gating, uint32_t a, uint32_t b)
 }
 
 static void
-sets_join(struct gating *gating, const struct mu_config_set *sets,
-         uint32_t sets_count)
+sets_join(struct gating *gating, const struct mu_config_set *sets, uint32_t sets_count)
 {
     uint32_t first = MU_CONFIG_NONE;
 
@@ -93,8 +90,7 @@ components_make(struct gating *gating)
 {
     const struct mu_config *config = gating->snapshot->config;
 
-    gating->ties =
-        mu_arena_new(gating->arena, uint32_t, config->resources_count + 1);
+    gating->ties = mu_arena_new(gating->arena, uint32_t, config->resources_count + 1);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         gating->ties[i] = i;
     }
@@ -102,10 +98,8 @@ components_make(struct gating *gating)
         components_join(gating, i, config->resources[i].parent);
     }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
-        components_join(gating, config->colocations[i].dependent,
-                config->colocations[i].primary);
-        sets_join(gating, config->colocations[i].sets,
-                 config->colocations[i].sets_count);
+        components_join(gating, config->colocations[i].dependent, config->colocations[i].primary);
+        sets_join(gating, config->colocations[i].sets, config->colocations[i].sets_count);
     }
     for (uint32_t i = 0; i < config->orders_count; i++) {
         components_join(gating, config->orders[i].first, config->orders[i].then);
@@ -122,10 +116,9 @@ gates_make(struct gating *gating)
     uint32_t count = gating->snapshot->config->resources_count;
 
     gating->actions_count = plan->actions_count;
-    gating->actions = mu_arena_new(gating->arena, struct mu_action,
-                                    plan->actions_count + count + 1);
-    memcpy(gating->actions, plan->actions,
-           plan->actions_count * sizeof(*plan->actions));
+    gating->actions =
+        mu_arena_new(gating->arena, struct mu_action, plan->actions_count + count + 1);
+    memcpy(gating->actions, plan->actions, plan->actions_count * sizeof(*plan->actions));
     gating->gates = mu_arena_new(gating->arena, uint32_t, count + 1);
     for (uint32_t i = 0; i <= count; i++) {
         gating->gates[i] = MU_PLAN_NONE;
@@ -137,12 +130,10 @@ static void
 before_mark(struct gating *gating)
 {
     const struct mu_plan *plan = gating->plan;
-    uint32_t *work =
-        mu_arena_new(gating->arena, uint32_t, plan->actions_count + 1);
+    uint32_t *work = mu_arena_new(gating->arena, uint32_t, plan->actions_count + 1);
     uint32_t work_count = 0;
 
-    gating->is_before =
-        mu_arena_new(gating->arena, bool, plan->actions_count + 1);
+    gating->is_before = mu_arena_new(gating->arena, bool, plan->actions_count + 1);
     for (uint32_t i = 0; i < gating->probes_count; i++) {
         gating->is_before[gating->probes[i]] = true;
         work[work_count++] = gating->probes[i];
@@ -173,8 +164,8 @@ is_forced(const struct gating *gating, const struct mu_action *action)
     const struct mu_plan *plan = gating->plan;
     const struct mu_plan_node *node = &plan->nodes_before[action->node];
 
-    if (!node->is_online || node->is_unclean || node->is_standby ||
-        node->is_standby_on_fail || node->has_no_lease || node->is_shutting_down) {
+    if (!node->is_online || node->is_unclean || node->is_standby || node->is_standby_on_fail ||
+        node->has_no_lease || node->is_shutting_down) {
         return true;
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {
@@ -235,20 +226,16 @@ static void
 action_order(struct gating *gating, uint32_t index)
 {
     struct mu_action *action = &gating->actions[index];
-    uint32_t *after =
-        mu_arena_new(gating->arena, uint32_t, action->after_count + 1);
-    bool waits_for_all =
-        !is_forced(gating, action) && has_restart(gating, action);
-    uint32_t gate = gate_get(
-        gating, waits_for_all ? gating->snapshot->config->resources_count
-                               : component_find(gating, action->primitive));
+    uint32_t *after = mu_arena_new(gating->arena, uint32_t, action->after_count + 1);
+    bool waits_for_all = !is_forced(gating, action) && has_restart(gating, action);
+    uint32_t gate = gate_get(gating, waits_for_all ? gating->snapshot->config->resources_count
+                                                   : component_find(gating, action->primitive));
 
     for (uint32_t i = 0; i < action->after_count; i++) {
         after[i] = action->after[i];
     }
     if (action->after_by) {
-        const char **after_by =
-            mu_arena_new(gating->arena, const char *, action->after_count + 1);
+        const char **after_by = mu_arena_new(gating->arena, const char *, action->after_count + 1);
 
         for (uint32_t i = 0; i < action->after_count; i++) {
             after_by[i] = action->after_by[i];
@@ -265,8 +252,7 @@ const struct mu_plan *
 mu_probe_gate_order(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     const struct mu_plan *plan)
 {
-    struct gating gating = {
-        .arena = arena, .snapshot = snapshot, .plan = plan};
+    struct gating gating = {.arena = arena, .snapshot = snapshot, .plan = plan};
     struct mu_plan *gated;
     bool is_needed = false;
 

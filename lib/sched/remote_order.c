@@ -39,8 +39,7 @@ reachability_of(const struct mu_sched *sched, const struct mu_sched_node *node)
         return REACH_UNKNOWN;
     }
     return !mu_state_is_well(&sched->nodes[host]) ||
-                   (connection->running_on.count > 1 &&
-                    connection->migrate_target != MU_STATE_NONE)
+                   (connection->running_on.count > 1 && connection->migrate_target != MU_STATE_NONE)
                ? REACH_RESTING
                : REACH_ALIVE;
 }
@@ -158,7 +157,8 @@ guest_order(struct mu_sched *sched, struct mu_sched_action *action)
 static void
 stops_defer(struct mu_sched *sched, const struct mu_sched_action *start)
 {
-    MU_ACTION_FOREACH (stop, start->resource, mu_key(MU_VERB_STOP), MU_STATE_NONE) {
+    MU_ACTION_FOREACH(stop, start->resource, mu_key(MU_VERB_STOP), MU_STATE_NONE)
+    {
         if (stop->node != start->node) {
             mu_order_after(sched, stop, sched->nodes[start->node].connection, MU_VERB_START,
                            MU_ORDER_ORDERED);
@@ -170,8 +170,8 @@ stops_defer(struct mu_sched *sched, const struct mu_sched_action *start)
 static bool
 is_cancelled(const struct mu_sched_action *action)
 {
-    uint64_t key = mu_key_recurring(MU_VERB_CANCEL, mu_key_name(action->key),
-                                    mu_key_interval_ms(action->key));
+    uint64_t key =
+        mu_key_recurring(MU_VERB_CANCEL, mu_key_name(action->key), mu_key_interval_ms(action->key));
 
     return action->verb == MU_VERB_MONITOR && mu_action_has(action, MU_FLAG_OPTIONAL) &&
            mu_action_find(action->resource, key, action->node);
@@ -276,8 +276,7 @@ mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource
     if (container->role == MU_ROLE_STOPPED) {
         if (container->assigned != MU_STATE_NONE &&
             !mu_state_has_node(container->known, container->assigned)) {
-            mu_order_ends(sched, mu_order_end(container, MU_VERB_MONITOR), start,
-                          MU_ORDER_ORDERED);
+            mu_order_ends(sched, mu_order_end(container, MU_VERB_MONITOR), start, MU_ORDER_ORDERED);
         }
         return false;
     }

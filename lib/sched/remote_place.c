@@ -20,9 +20,9 @@ members_only(struct mu_sched *sched, struct mu_sched_resource *resource)
             mu_score_set(sched, resource, i, -MU_SCORE_INFINITY, MU_SCORE_TOLD);
         }
     }
-    mu_explain_note(sched, resource,
-                    &(struct mu_plan_reason){.kind = MU_REASON_MEMBERS_ONLY,
-                                             .scores = sched->remote_bans});
+    mu_explain_note(
+        sched, resource,
+        &(struct mu_plan_reason){.kind = MU_REASON_MEMBERS_ONLY, .scores = sched->remote_bans});
 }
 
 static void
@@ -62,14 +62,14 @@ container_follow(struct mu_sched *sched, struct mu_sched_resource *resource)
                   MU_ORDER_FIRST_IMPLIES_THEN | MU_ORDER_UNRUNNABLE_BLOCKS);
     mu_order_ends(sched, mu_order_end(resource, MU_VERB_STOP),
                   mu_order_end(container, MU_VERB_STOP), MU_ORDER_THEN_IMPLIES_FIRST);
-    mu_colocate_add(sched, &(struct mu_colocation){
-                               .id = resource->bundle ? resource->bundle->id : container->id,
-                               .dependent = resource,
-                               .primary = container,
-                               .score = is_of_replica ? REPLICA_CONNECTION_SCORE
-                                                      : MU_SCORE_INFINITY,
-                               .has_influence = true,
-                           });
+    mu_colocate_add(sched,
+                    &(struct mu_colocation){
+                        .id = resource->bundle ? resource->bundle->id : container->id,
+                        .dependent = resource,
+                        .primary = container,
+                        .score = is_of_replica ? REPLICA_CONNECTION_SCORE : MU_SCORE_INFINITY,
+                        .has_influence = true,
+                    });
 }
 
 void
@@ -119,8 +119,7 @@ host_of(const struct mu_sched *sched, const struct mu_sched_resource *connection
 
 /* Returns whether 'connection' is to stay where it is if nothing else favors another member. */
 static bool
-is_settled(const struct mu_sched *sched, const struct mu_sched_resource *connection,
-           uint32_t *room)
+is_settled(const struct mu_sched *sched, const struct mu_sched_resource *connection, uint32_t *room)
 {
     uint32_t host = host_of(sched, connection);
 
@@ -225,7 +224,7 @@ is_stranded(const struct mu_sched *sched, const struct mu_sched_resource *connec
  * maintenance the connection stays, and so do the resources of its node. */
 static int
 fallback_node_rank(const struct mu_sched *sched, const struct mu_sched_resource *connection,
-            uint32_t member)
+                   uint32_t member)
 {
     enum { USABLE = 1, UNTRIED = 2, MAINTAINED = 4, ALLOWED = 8, HOST = 16, STARTING = 32 };
     const struct mu_sched_node *node = &sched->nodes[member];

@@ -29,7 +29,8 @@ bool mu_remote_place_rescue(struct mu_sched *sched, struct mu_sched_resource *co
 void mu_remote_place_finish(struct mu_sched *sched);
 
 /* Opens the awaited nodes to 'resource', if that is stopped, or closes them again. What is placed
- * there starts with a later plan: there if the first attempt to connect succeeds, else elsewhere. */
+ * there starts with a later plan: there if the first attempt to connect succeeds, else elsewhere.
+ */
 void mu_remote_place_open(struct mu_sched *sched, const struct mu_sched_resource *resource,
                           bool is_open);
 

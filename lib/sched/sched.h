@@ -39,12 +39,11 @@ struct mu_sched_annotator;
 /* Returns the plan for 'snapshot' on 'arena'; both must outlive the plan. 'flags' are
  * MU_SCHED_*. Never fails: a configuration that cannot be honoured gives warnings and the
  * safest plan. mu_annotate_plan() returns the same plan with its reasons. */
-const struct mu_plan *mu_sched_plan(struct mu_arena *arena,
-                                    const struct mu_snapshot *snapshot, unsigned flags);
+const struct mu_plan *mu_sched_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                    unsigned flags);
 
 /* Implements mu_sched_plan() and mu_annotate_plan(). 'annotator' may be null. */
-const struct mu_plan *mu_sched_run(struct mu_arena *arena,
-                                   const struct mu_snapshot *snapshot, unsigned flags,
-                                   const struct mu_sched_annotator *annotator);
+const struct mu_plan *mu_sched_run(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                   unsigned flags, const struct mu_sched_annotator *annotator);
 
 #endif /* MU_SCHED_SCHED_H */

@@ -10,8 +10,8 @@ is_unsettled(const struct mu_plan *plan, const struct mu_action *action)
     for (uint32_t i = 0; i < action->after_count; i++) {
         const struct mu_action *before = &plan->actions[action->after[i]];
 
-        if (before->kind == MU_ACTION_RESOURCE &&
-            before->node == action->node && before->task != MU_TASK_CANCEL &&
+        if (before->kind == MU_ACTION_RESOURCE && before->node == action->node &&
+            before->task != MU_TASK_CANCEL &&
             strcmp(before->op.resource, action->op.resource) == 0) {
             return true;
         }
@@ -28,8 +28,7 @@ last_operation_ms(const struct mu_status_resource *resource)
     for (uint32_t i = 0; i < resource->ops_count; i++) {
         const struct mu_status_op *op = &resource->ops[i];
 
-        if (op->key.interval_ms == 0 && !op->is_failure &&
-            op->last_change_ms > newest_ms) {
+        if (op->key.interval_ms == 0 && !op->is_failure && op->last_change_ms > newest_ms) {
             newest_ms = op->last_change_ms;
         }
     }
@@ -58,13 +57,11 @@ due_ms(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
        const struct mu_action *action)
 {
     if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_MONITOR ||
-        action->op.interval_ms == 0 || action->start_delay_ms == 0 ||
-        action->in_flight != 0) {
+        action->op.interval_ms == 0 || action->start_delay_ms == 0 || action->in_flight != 0) {
         return 0;
     }
-    return is_unsettled(plan, action)
-               ? INT64_MAX
-               : settled_ms(snapshot, action) + action->start_delay_ms;
+    return is_unsettled(plan, action) ? INT64_MAX
+                                      : settled_ms(snapshot, action) + action->start_delay_ms;
 }
 
 const struct mu_plan *

@@ -124,8 +124,8 @@ switchover_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     const uint32_t primitive = promotion->primitive;
     /* When the whole clone starts, its agent might need all instances for the promotion. */
     const bool is_cold = is_starting(plan, primitive, promotion->node);
-    struct switchover found = {
-        .primitive = primitive, .may_run = mu_arena_new(arena, bool, snapshot->status->nodes_count)};
+    struct switchover found = {.primitive = primitive,
+                               .may_run = mu_arena_new(arena, bool, snapshot->status->nodes_count)};
 
     for (uint32_t i = 0; i < plan->after_count; i++) {
         const struct mu_plan_placement *place = &plan->after[i];

@@ -7,8 +7,8 @@
  * Some agents, such as those of SAP HANA, only record a demotion: the database accepts writes until
  * it is stopped, and would start as a primary again before the takeover. If a plan promotes an
  * instance of a clone with stop-before-promote, the stage plans again with a ban for the former
- * primary. The plan after the promotion has no such ban, and starts that instance. If the successor is
- * not running yet, an earlier plan only starts it.
+ * primary. The plan after the promotion has no such ban, and starts that instance. If the successor
+ * is not running yet, an earlier plan only starts it.
  *
  * Invariant: the stage keeps no state, and defers a start only in a plan that has the promotion. */
 

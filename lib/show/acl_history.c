@@ -62,9 +62,8 @@ intact_collect(struct effects *effects, const struct mu_doc_element *configurati
 {
     const struct mu_doc_element *resources = mu_doc_first_named(configuration, "resources");
 
-    if (!resources ||
-        subtree_classify(effects, mu_doc_first_named(configuration, "op_defaults")) !=
-            EFFECT_KEEPS) {
+    if (!resources || subtree_classify(effects, mu_doc_first_named(configuration, "op_defaults")) !=
+                          EFFECT_KEEPS) {
         return;
     }
     for (const struct mu_doc_element *top = mu_doc_first(resources); top; top = mu_doc_next(top)) {

@@ -7,7 +7,7 @@
 struct abridger {
     struct mu_arena *arena;
     const char *resource;
-    struct mu_index ids; /* Positions in 'kept'. */
+    struct mu_index ids;                    /* Positions in 'kept'. */
     MU_VEC(struct mu_status_resource) kept; /* The last one for each id. */
 };
 

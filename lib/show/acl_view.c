@@ -46,8 +46,7 @@ is_number(const char *text)
 static void
 name_add(struct mu_acl_view *view, const char *name, bool is_hidden)
 {
-    if (name && !is_number(name) &&
-        mu_index_find(&view->visible, name) == MU_INDEX_NONE) {
+    if (name && !is_number(name) && mu_index_find(&view->visible, name) == MU_INDEX_NONE) {
         (void)mu_index_add(is_hidden ? &view->hidden : &view->visible, name, 0);
     }
 }
@@ -58,9 +57,8 @@ is_needed_status(const struct mu_acl_view *view, const struct mu_doc_element *el
 {
     const char *id = mu_doc_get(element, "id");
 
-    return mu_doc_is(element, "node_state") ||
-           (mu_doc_is(element, "lrm_resource") && id &&
-            mu_index_find(&view->visible, id) != MU_INDEX_NONE);
+    return mu_doc_is(element, "node_state") || (mu_doc_is(element, "lrm_resource") && id &&
+                                                mu_index_find(&view->visible, id) != MU_INDEX_NONE);
 }
 
 /* Collects the hidden names, except those shared with a visible object, which are collected
@@ -75,16 +73,14 @@ names_collect(struct mu_acl_view *view)
     mu_index_init(&view->visible, &view->arena);
     mu_index_init(&view->hidden, &view->arena);
     mu_index_init(&view->attributes, &view->arena);
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
         if (mu_acl_get(view->acl, one, NULL) != MU_ACL_HIDDEN) {
             view->is_all_hidden = false;
             name_add(view, mu_doc_get(one, "id"), false);
             name_add(view, mu_doc_get(one, "uname"), false);
         }
     }
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
         const char *name = mu_doc_get(one, "name");
 
         if (mu_acl_get(view->acl, one, NULL) == MU_ACL_HIDDEN) {
@@ -124,8 +120,7 @@ secrets_collect(struct mu_acl_view *view)
 
     view->is_writer = true;
     memset(&view->secrets, 0, sizeof(view->secrets));
-    for (const struct mu_doc_element *one = root; one;
-         one = mu_doc_walk(one, root)) {
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
         if (mu_acl_get(view->acl, one, NULL) == MU_ACL_WRITE) {
             continue;
         }
@@ -214,8 +209,8 @@ view_fill(struct mu_acl_view *view, const char *resource)
         view->is_open = view->is_writer = false;
         return;
     }
-    view->acl = mu_acl_make(&view->arena, view->is_reader ? NULL : view->cib, view->cib,
-                            &view->user);
+    view->acl =
+        mu_acl_make(&view->arena, view->is_reader ? NULL : view->cib, view->cib, &view->user);
     view->is_open = mu_acl_can_read_all(view->acl);
     names_collect(view);
     secrets_collect(view);

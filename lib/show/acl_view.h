@@ -25,15 +25,15 @@ struct mu_acl_view {
     struct mu_arena arena;
     bool is_frugal; /* Set by the owner: a view that would be expensive is left unmade. */
     bool is_made;
-    bool is_asked; /* False: access is unrestricted. */
-    bool is_open;  /* All may be seen. */
-    bool is_all_hidden; /* Nothing may be. */
+    bool is_asked;         /* False: access is unrestricted. */
+    bool is_open;          /* All may be seen. */
+    bool is_all_hidden;    /* Nothing may be. */
     bool is_status_hidden; /* A node's state or a visible resource's history is. */
-    bool is_reader; /* Sees all and changes nothing: no list was asked. */
+    bool is_reader;        /* Sees all and changes nothing: no list was asked. */
     const struct mu_state *state;
     uint64_t position; /* Of a reader: of the configuration. */
     struct mu_acl_user user;
-    struct mu_doc *cib;          /* With its status, abridged by acl_status.h. */
+    struct mu_doc *cib; /* With its status, abridged by acl_status.h. */
     const struct mu_acl *acl;
     struct mu_index hidden;     /* Names of hidden objects. */
     struct mu_index visible;    /* Names of visible objects. */
@@ -50,9 +50,9 @@ void mu_acl_view_done(struct mu_acl_view *view);
 
 /* Makes 'view' what 'user' may see of 'state', which has a configuration, now; with
  * 'is_reader' all but secrets. Returns null when nothing limits the user. */
-struct mu_acl_view *
-mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
-                 const struct mu_acl_user *user, bool is_reader, int64_t wall_ms);
+struct mu_acl_view *mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
+                                     const struct mu_acl_user *user, bool is_reader,
+                                     int64_t wall_ms);
 
 /* Returns whether mu_acl_view_make() would only reuse 'view'. */
 bool mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_state *state,
@@ -62,8 +62,7 @@ bool mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_stat
 void mu_acl_view_include(struct mu_acl_view *view, const char *resource);
 
 /* Returns whether the user may read all of a response or an event. */
-bool mu_acl_view_is_all_visible(const struct mu_acl_view *view, const char *text,
-                          size_t size);
+bool mu_acl_view_is_all_visible(const struct mu_acl_view *view, const char *text, size_t size);
 
 /* Returns whether mu_acl_view_filter() removes 'item' from a list. */
 bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
@@ -73,19 +72,17 @@ bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
 json_t *mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event);
 
 /* Returns the readable part of a response or an event, on the heap, or null if there is none. */
-char *mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size,
-                      bool is_event);
+char *mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size, bool is_event);
 
-/* As mu_acl_view_filter(), for the results of mu_show_cib_apart() in the state of 'view', which has a
- * CIB. Edits 'rest', and returns the XML. */
+/* As mu_acl_view_filter(), for the results of mu_show_cib_apart() in the state of 'view', which has
+ * a CIB. Edits 'rest', and returns the XML. */
 struct mu_span mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena,
-                                   struct mu_span xml, json_t *rest);
+                                      struct mu_span xml, json_t *rest);
 
 /* Restores the values that are MU_NAMES_HIDDEN in the configuration of 'request', which comes from
  * a restricted user or from a report. Returns -EINVAL with a message if 'state' has no such
  * value. */
-MU_NODISCARD int mu_acl_view_restore(const struct mu_state *state,
-                                     struct mu_request *request,
+MU_NODISCARD int mu_acl_view_restore(const struct mu_state *state, struct mu_request *request,
                                      struct mu_arena *scratch, struct mu_errbuf *err);
 
 #endif /* MU_SHOW_ACL_VIEW_H */

@@ -23,13 +23,13 @@ enum { WORD_SIZE_MAX = 256 };
 static size_t
 prefix_length(const char *text, size_t length)
 {
-    static const char *const prefixes[] = {"fail-count-", "last-failure-", "master-", MU_DRAIN_MARK,
-                                           MU_DRAIN_MARK_DEMOTED, MU_DRAIN_MARK_REPLACED,
-                                           MU_UPDATE_MARK_RETURN};
+    static const char *const prefixes[] = {
+        "fail-count-",        "last-failure-",       "master-",
+        MU_DRAIN_MARK,        MU_DRAIN_MARK_DEMOTED, MU_DRAIN_MARK_REPLACED,
+        MU_UPDATE_MARK_RETURN};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
-        if (length > strlen(prefixes[i]) &&
-            strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
+        if (length > strlen(prefixes[i]) && strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
             return strlen(prefixes[i]);
         }
     }
@@ -70,8 +70,8 @@ is_hidden_attribute(const struct mu_acl_view *view, const char *name, size_t len
     size_t prefix = prefix_length(name, length);
     const char *end = memchr(name + prefix, '#', length - prefix);
 
-    return prefix > 0 && is_hidden_name(view, name + prefix,
-                                        (end ? (size_t)(end - name) : length) - prefix);
+    return prefix > 0 &&
+           is_hidden_name(view, name + prefix, (end ? (size_t)(end - name) : length) - prefix);
 }
 
 static bool
@@ -155,8 +155,8 @@ is_hidden_event(const struct mu_acl_view *view, const json_t *part)
 static bool
 refers_to_hidden(const struct mu_acl_view *view, const json_t *part)
 {
-    static const char *const keys[] = {"id",     "name",   "what",  "resource",
-                                       "target", "device", "node",  "alert"};
+    static const char *const keys[] = {"id",     "name",   "what", "resource",
+                                       "target", "device", "node", "alert"};
 
     if (json_is_string(part)) {
         return is_hidden(view, part);
@@ -222,10 +222,8 @@ xml_filter(const struct mu_acl_view *view, struct mu_arena *arena, struct mu_spa
     /* A revision has another root, and is for those who may see all. */
     seen = mu_acl_filter(
         mu_acl_make(arena,
-                    view->is_reader || !mu_doc_is(mu_doc_root(doc), "cib")
-                        ? NULL
-                        : view->cib,
-                    doc, &view->user),
+                    view->is_reader || !mu_doc_is(mu_doc_root(doc), "cib") ? NULL : view->cib, doc,
+                    &view->user),
         arena);
     mu_acl_partial_adapt_history(arena, doc, seen);
     status_clean(view, seen, arena);
@@ -270,8 +268,7 @@ attributes_clean(const struct mu_acl_view *view, json_t *attributes)
             is_hidden_attribute(view, key, strlen(key))) {
             (void)json_object_del(attributes, key);
         } else if (mu_names_is_secret(key, strlen(key))) {
-            (void)json_object_set_new(attributes, key,
-                                      json_string(MU_NAMES_HIDDEN));
+            (void)json_object_set_new(attributes, key, json_string(MU_NAMES_HIDDEN));
         }
     }
 }
@@ -292,8 +289,7 @@ message_clean(const struct mu_acl_view *view, json_t *object)
         (void)json_object_del(object, "balance");
     }
     if (message && mu_text_equal_or_null(kind, MU_NOTES_KIND_CONFIGURATION)) {
-        (void)json_object_set_new(object, "text",
-                                  json_stringn(text, (size_t)(message - text)));
+        (void)json_object_set_new(object, "text", json_stringn(text, (size_t)(message - text)));
     }
 }
 
@@ -337,8 +333,7 @@ hidden_nodes_mark(const struct mu_acl_view *view, json_t *object)
 }
 
 static void
-object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena,
-             part_vec *left)
+object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena, part_vec *left)
 {
     const char *key;
     json_t *value;
@@ -364,8 +359,7 @@ object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena,
             (void)json_object_set_new(object, key,
                                       strcmp(key, "xml") == 0
                                           ? xml_clean(view, value)
-                                          : text_clean(view, key,
-                                                       json_string_value(value)));
+                                          : text_clean(view, key, json_string_value(value)));
         } else if (json_is_object(value) || json_is_array(value)) {
             mu_vec_add(arena, left)->json = value;
         }
@@ -373,8 +367,7 @@ object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena,
 }
 
 static void
-array_clean(const struct mu_acl_view *view, json_t *array, struct mu_arena *arena,
-            part_vec *left)
+array_clean(const struct mu_acl_view *view, json_t *array, struct mu_arena *arena, part_vec *left)
 {
     for (size_t i = json_array_size(array); i > 0; i--) {
         json_t *part = json_array_get(array, i - 1);
@@ -382,8 +375,7 @@ array_clean(const struct mu_acl_view *view, json_t *array, struct mu_arena *aren
         if (refers_to_hidden(view, part)) {
             (void)json_array_remove(array, i - 1);
         } else if (json_is_string(part)) {
-            (void)json_array_set_new(array, i - 1,
-                                     text_clean(view, NULL, json_string_value(part)));
+            (void)json_array_set_new(array, i - 1, text_clean(view, NULL, json_string_value(part)));
         } else if (json_is_object(part) || json_is_array(part)) {
             mu_vec_add(arena, left)->json = part;
         }
@@ -409,7 +401,7 @@ tree_clean(struct mu_acl_view *view, json_t *top, struct mu_arena *arena)
 
 struct mu_span
 mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena, struct mu_span xml,
-                    json_t *rest)
+                       json_t *rest)
 {
     struct mu_acl_history history;
 
@@ -425,8 +417,7 @@ mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena, struct 
 }
 
 char *
-mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size,
-                bool is_event)
+mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size, bool is_event)
 {
     json_t *answer = view->cib ? json_loadb(text, size, 0, NULL) : NULL;
     struct mu_arena arena;

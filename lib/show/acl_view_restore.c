@@ -59,12 +59,11 @@ values_restore(const struct mu_doc *current, struct mu_doc_element *element,
         if (value) {
             mu_doc_set(element, name, value);
         } else if (strcmp(name, "description") != 0) {
-            mu_errbuf_set(
-                err,
-                "cannot restore the hidden value of %.80s: " MU_NAMES_HIDDEN
-                " is a placeholder, and the cluster "
-                "has no stored value for it; specify the actual value",
-                id ? id : "an attribute");
+            mu_errbuf_set(err,
+                          "cannot restore the hidden value of %.80s: " MU_NAMES_HIDDEN
+                          " is a placeholder, and the cluster "
+                          "has no stored value for it; specify the actual value",
+                          id ? id : "an attribute");
             return -EINVAL;
         }
     }
@@ -90,8 +89,7 @@ mu_acl_view_restore(const struct mu_state *state, struct mu_request *request,
     if (mu_doc_parse(request->xml, &wanted, NULL) == 0) {
         struct mu_doc_element *root = mu_doc_edit(wanted, mu_doc_root(wanted));
 
-        for (struct mu_doc_element *one = root; one && rc == 0;
-             one = mu_doc_walk(one, root)) {
+        for (struct mu_doc_element *one = root; one && rc == 0; one = mu_doc_walk(one, root)) {
             rc = values_restore(current, one, scratch, err);
         }
         mu_text_buffer_init(&text, scratch);

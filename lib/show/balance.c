@@ -12,10 +12,9 @@
 static struct mu_balance_end
 end_read(const json_t *json, struct mu_arena *arena)
 {
-    return (struct mu_balance_end){
-        mu_arena_strdup(arena, mu_field_text_or(json, "node", "")),
-        (int16_t)mu_field_number(json, "percent"),
-        (int16_t)mu_field_number(json, "expected_percent")};
+    return (struct mu_balance_end){mu_arena_strdup(arena, mu_field_text_or(json, "node", "")),
+                                   (int16_t)mu_field_number(json, "percent"),
+                                   (int16_t)mu_field_number(json, "expected_percent")};
 }
 
 struct mu_balance_change
@@ -35,9 +34,10 @@ mu_show_balance_read_change(const json_t *json, struct mu_arena *arena)
         move.members[move.members_count++] = mu_arena_strdup(arena, id ? id : "");
     }
     move.resource = move.members[0];
-    move.metric = strcmp(mu_field_text_or(json, "metric", ""), mu_balance_need_name(MU_BALANCE_CPU)) == 0
-                      ? MU_BALANCE_CPU
-                      : MU_BALANCE_MEMORY;
+    move.metric =
+        strcmp(mu_field_text_or(json, "metric", ""), mu_balance_need_name(MU_BALANCE_CPU)) == 0
+            ? MU_BALANCE_CPU
+            : MU_BALANCE_MEMORY;
     move.from = end_read(json_object_get(json, "from"), arena);
     move.to = end_read(json_object_get(json, "to"), arena);
     move.is_live = json_is_true(json_object_get(json, "live"));
@@ -57,7 +57,8 @@ mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
         struct mu_balance_revision revision = {
             .name = mu_field_text_or(one, "revision", ""),
             .user = mu_field_text_or(one, "by", ""),
-            .legacy_message = writer == MU_WRITER_UNKNOWN ? mu_field_text_or(one, "message", "") : NULL,
+            .legacy_message =
+                writer == MU_WRITER_UNKNOWN ? mu_field_text_or(one, "message", "") : NULL,
             .change = mu_show_balance_read_change(json_object_get(one, "balance"), arena)};
 
         if (mu_time_parse(mu_field_text_or(one, "at", ""), &revision.wall_ms) < 0) {
@@ -141,8 +142,8 @@ static json_t *
 obstacle_build(const struct mu_diagnostic *obstacle)
 {
     return json_pack("{s:s, s:s?, s:s?, s:s, s:s?}", "condition",
-                     mu_diagnostic_code_name(obstacle->code), "node", obstacle->node,
-                     "resource", obstacle->object, "text", obstacle->message, "remedy",
+                     mu_diagnostic_code_name(obstacle->code), "node", obstacle->node, "resource",
+                     obstacle->object, "text", obstacle->message, "remedy",
                      obstacle->remedies.advice);
 }
 

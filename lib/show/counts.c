@@ -126,9 +126,9 @@ mu_counts_build(const struct mu_counts *counts)
             (void)json_array_append_new(steps, json_integer((json_int_t)row->steps[j]));
         }
         (void)json_array_append_new(
-            rows, json_pack("{s:s, s:s, s:s, s:o, s:I, s:I}", "kind", row->kind, "task",
-                            row->task, "result", row->result, "steps", steps, "count",
-                            (json_int_t)row->count, "sum_ms", (json_int_t)row->sum_ms));
+            rows, json_pack("{s:s, s:s, s:s, s:o, s:I, s:I}", "kind", row->kind, "task", row->task,
+                            "result", row->result, "steps", steps, "count", (json_int_t)row->count,
+                            "sum_ms", (json_int_t)row->sum_ms));
     }
     return json_pack("{s:o, s:o, s:o}", "steps_ms", limits, "rows", rows, "jobs", jobs);
 }

@@ -21,7 +21,7 @@ enum {
 struct mu_counts_row {
     char kind[16]; /* operation, fencing, failover or plan. */
     char task[24];
-    char result[8];                            /* ok or failed. */
+    char result[8];                        /* ok or failed. */
     uint64_t steps[MU_COUNTS_STEPS_COUNT]; /* That took at most so long. */
     uint64_t count;
     uint64_t sum_ms;

@@ -4,7 +4,8 @@
 
 /* Renders a diagnostic as JSON.
  *
- * Invariant: every layout has "code" and "text". The other keys differ, because they are released. */
+ * Invariant: every layout has "code" and "text". The other keys differ, because they are released.
+ */
 
 #include <jansson.h>
 

@@ -33,18 +33,18 @@ static const char *
 device_failure_reason(const struct mu_state *state, const char *device, struct mu_arena *arena)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_history *failure = mu_state_find_history(
-            state, &(struct mu_state_history){.node_id = state->nodes[i].id,
-                                              .op.resource = device,
-                                              .slot = MU_SLOT_FAILURE});
+        const struct mu_state_history *failure =
+            mu_state_find_history(state, &(struct mu_state_history){.node_id = state->nodes[i].id,
+                                                                    .op.resource = device,
+                                                                    .slot = MU_SLOT_FAILURE});
 
         if (failure) {
             const char *reason = mu_names_exit_reason(
                 arena, failure->status == MU_OP_STATUS_TIMEOUT, failure->exit_reason);
 
-            return mu_show_clean(mu_arena_strdup(
-                arena, mu_text_make(arena, "fence device %s has failed%s%s", device,
-                                    *reason ? ": " : "", reason)));
+            return mu_show_clean(
+                mu_arena_strdup(arena, mu_text_make(arena, "fence device %s has failed%s%s", device,
+                                                    *reason ? ": " : "", reason)));
         }
     }
     return mu_text_make(arena, "fence device %s has not been started", device);
@@ -56,7 +56,7 @@ static const char no_device[] = "no enabled fence device can fence this node";
  * can. The lease step does not count. */
 static const char *
 unfenceable_reason(const struct mu_state *state, const struct mu_state_node *node,
-             struct mu_arena *arena)
+                   struct mu_arena *arena)
 {
     const struct mu_fence_way *ways;
     uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
@@ -106,8 +106,7 @@ fencing_fault(const json_t *results, const char *name, struct mu_arena *arena)
         json_array_foreach(json_object_get(node, "devices"), k, way)
         {
             const char *text = json_string_value(json_object_get(way, "text"));
-            const char *device =
-                json_string_value(json_object_get(way, "device"));
+            const char *device = json_string_value(json_object_get(way, "device"));
 
             if (text && device && !fault) {
                 fault = mu_text_make(arena, "%s: %s", device, text);
@@ -140,8 +139,7 @@ fault_of(const struct mu_status_context *context, const struct mu_state_node *no
     if (config && config->options.fencing_enabled) {
         fault.fencing = unfenceable_reason(context->state, node, arena);
         if (!fault.fencing) {
-            fault.fencing =
-                fencing_fault(context->readings.fencing, node->name, arena);
+            fault.fencing = fencing_fault(context->readings.fencing, node->name, arena);
         }
     }
     return fault;
@@ -150,8 +148,7 @@ fault_of(const struct mu_status_context *context, const struct mu_state_node *no
 /* ---- Votes --------------------------------------------------------------- */
 
 static void
-tie_breaker_read(const json_t *json, struct mu_votes *votes,
-                 struct mu_arena *arena)
+tie_breaker_read(const json_t *json, struct mu_votes *votes, struct mu_arena *arena)
 {
     const char *text = text_get(json, "tie_breaker", arena);
     uint32_t *ids;
@@ -167,9 +164,7 @@ tie_breaker_read(const json_t *json, struct mu_votes *votes,
         size_t length = strspn(text, "0123456789");
         int64_t id;
 
-        if (length > 0 &&
-            mu_text_parse_int64(mu_arena_strndup(arena, text, length), &id) ==
-                0) {
+        if (length > 0 && mu_text_parse_int64(mu_arena_strndup(arena, text, length), &id) == 0) {
             ids[votes->tie_ids_count++] = (uint32_t)id;
         }
         text += length > 0 ? length : 1;
@@ -184,32 +179,29 @@ votes_read(const json_t *json, struct mu_arena *arena)
     const char *algorithm = text_get(device, "algorithm", arena);
     uint32_t count = (uint32_t)json_array_size(rows);
     struct mu_votes *votes = mu_arena_new(arena, struct mu_votes, 1);
-    struct mu_votes_node *nodes =
-        mu_arena_new(arena, struct mu_votes_node, (size_t)count + 1);
+    struct mu_votes_node *nodes = mu_arena_new(arena, struct mu_votes_node, (size_t)count + 1);
 
     for (uint32_t i = 0; i < count; i++) {
         const json_t *row = json_array_get(rows, i);
         const char *name = text_get(row, "name", arena);
 
-        nodes[i] = (struct mu_votes_node){
-            .name = name ? name : "",
-            .id = number_get(row, "id"),
-            .votes = number_get(row, "votes"),
-            .is_member = json_is_true(json_object_get(row, "member")),
-            .has_device_vote =
-                json_is_true(json_object_get(row, "device_vote"))};
+        nodes[i] = (struct mu_votes_node){.name = name ? name : "",
+                                          .id = number_get(row, "id"),
+                                          .votes = number_get(row, "votes"),
+                                          .is_member = json_is_true(json_object_get(row, "member")),
+                                          .has_device_vote =
+                                              json_is_true(json_object_get(row, "device_vote"))};
     }
-    *votes = (struct mu_votes){
-        .nodes = nodes,
-        .nodes_count = count,
-        .expected = number_get(json, "expected"),
-        .is_two_node = json_is_true(json_object_get(json, "two_node")),
-        .device = {.algorithm = !algorithm ? MU_VOTES_NO_DEVICE
-                                : strcmp(algorithm, "lms") == 0
-                                    ? MU_VOTES_LMS
-                                    : MU_VOTES_FFSPLIT,
-                   .host = text_get(device, "host", arena),
-                   .votes = number_get(device, "votes")}};
+    *votes = (struct mu_votes){.nodes = nodes,
+                               .nodes_count = count,
+                               .expected = number_get(json, "expected"),
+                               .is_two_node = json_is_true(json_object_get(json, "two_node")),
+                               .device = {.algorithm = !algorithm ? MU_VOTES_NO_DEVICE
+                                                       : strcmp(algorithm, "lms") == 0
+                                                           ? MU_VOTES_LMS
+                                                           : MU_VOTES_FFSPLIT,
+                                          .host = text_get(device, "host", arena),
+                                          .votes = number_get(device, "votes")}};
     tie_breaker_read(json, votes, arena);
     return count > 0 ? votes : NULL;
 }
@@ -222,10 +214,9 @@ unvoted_names(const struct mu_votes *votes, struct mu_arena *arena)
 
     mu_text_buffer_init(&names, arena);
     for (uint32_t i = 0; i < votes->nodes_count; i++) {
-        if (votes->device.algorithm != MU_VOTES_NO_DEVICE &&
-            votes->nodes[i].is_member && !votes->nodes[i].has_device_vote) {
-            mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "",
-                               votes->nodes[i].name);
+        if (votes->device.algorithm != MU_VOTES_NO_DEVICE && votes->nodes[i].is_member &&
+            !votes->nodes[i].has_device_vote) {
+            mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", votes->nodes[i].name);
         }
     }
     return names.data;
@@ -282,8 +273,8 @@ fencing_of(const struct mu_leases *leases, const struct mu_state_node *node, con
         if (node->state == MU_NODE_STATE_ACTIVE && leases->nodes[i].is_covered &&
             strcmp(leases->snapshot->status->nodes[i].name, node->name) == 0) {
             devices = devices == no_device ? NULL : devices;
-            return (struct fencing){
-                i, mu_fenceable_explain(&means, i, devices, no_device, arena), devices};
+            return (struct fencing){i, mu_fenceable_explain(&means, i, devices, no_device, arena),
+                                    devices};
         }
     }
     return (struct fencing){MU_CONFIG_NONE, devices, NULL};
@@ -314,24 +305,25 @@ node_add(const struct mu_status_context *context, const struct mu_leases *leases
             .severity = MU_SEVERITY_WARNING,
             .object = "fencing",
             .node = fault.node,
-            .message = mu_text_make(arena, "%s cannot currently be fenced: %s", fault.node,
-                                    fault.fencing),
-            .remedies.advice = fault.fencing == no_device && !leases
-                                   ? "if the node fails, its resources will not be recovered; add a fence "
-                                     "device for it, or run: muster configure property self-fencing=true"
-                               : fault.fencing == no_device && !mu_state_is_voter(node)
-                                   ? "if the node fails, its resources will not be recovered; add a fence "
-                                     "device for it, or give it a watchdog"
-                                   : "if the node fails, its resources will not be recovered; for "
-                                     "details, run: muster fence check"};
+            .message =
+                mu_text_make(arena, "%s cannot currently be fenced: %s", fault.node, fault.fencing),
+            .remedies.advice =
+                fault.fencing == no_device && !leases
+                    ? "if the node fails, its resources will not be recovered; add a fence "
+                      "device for it, or run: muster configure property self-fencing=true"
+                : fault.fencing == no_device && !mu_state_is_voter(node)
+                    ? "if the node fails, its resources will not be recovered; add a fence "
+                      "device for it, or give it a watchdog"
+                    : "if the node fails, its resources will not be recovered; for "
+                      "details, run: muster fence check"};
     } else if (are_devices_due && fencing.device) {
         *mu_vec_add(arena, list) = (struct mu_diagnostic){
             .code = MU_CODE_FENCING,
             .severity = MU_SEVERITY_WARNING,
             .object = "fencing",
             .node = fault.node,
-            .message = mu_text_make(arena, "%s can currently be fenced only by lease: %s", fault.node,
-                                    fencing.device),
+            .message = mu_text_make(arena, "%s can currently be fenced only by lease: %s",
+                                    fault.node, fencing.device),
             .remedies.advice = "for details, run: muster fence check"};
     }
     if (fault.disk) {
@@ -376,7 +368,8 @@ drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_ar
             .node = node,
             .message = mu_text_make(arena, "%s %s take over %s", node,
                                     is_failed ? "cannot" : "might not correctly", names.data),
-            .remedies.advice = mu_text_make(arena, "for details, and after a fix, run: muster drill %s", node),
+            .remedies.advice =
+                mu_text_make(arena, "for details, and after a fix, run: muster drill %s", node),
             .severity = is_failed ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE};
     }
 }
@@ -407,9 +400,12 @@ mu_hazard_list(const struct mu_status_context *context, struct mu_arena *arena)
     for (uint32_t i = 0; i < missing.count; i++) {
         const struct mu_leases_absence *one = &missing.items[i];
 
-        *mu_vec_add(arena, &list) = (struct mu_diagnostic){
-            .code = MU_CODE_SELF_FENCING, .severity = MU_SEVERITY_WARNING, .object = one->title,
-            .node = one->node, .message = one->text, .remedies.advice = one->remedy};
+        *mu_vec_add(arena, &list) = (struct mu_diagnostic){.code = MU_CODE_SELF_FENCING,
+                                                           .severity = MU_SEVERITY_WARNING,
+                                                           .object = one->title,
+                                                           .node = one->node,
+                                                           .message = one->text,
+                                                           .remedies.advice = one->remedy};
     }
     for (uint32_t i = 0; context->state && i < context->state->nodes_count; i++) {
         const json_t *findings = json_object_get(context->readings.drill, "findings");
@@ -431,20 +427,18 @@ mu_hazard_build(const struct mu_status_context *context, struct mu_arena *arena)
     bool is_checked = context->state != NULL;
 
     if (votes && votes->device.algorithm != MU_VOTES_NO_DEVICE) {
-        device =
-            json_deep_copy(json_object_get(context->readings.votes, "device"));
-        (void)json_object_set_new(device, "voting",
-                                  json_boolean(!unvoted_names(votes, arena)));
+        device = json_deep_copy(json_object_get(context->readings.votes, "device"));
+        (void)json_object_set_new(device, "voting", json_boolean(!unvoted_names(votes, arena)));
     }
     for (uint32_t i = 0; context->state && i < context->state->nodes_count; i++) {
-        struct mu_audit_fault fault =
-            fault_of(context, &context->state->nodes[i], arena);
-        struct fencing fencing = fencing_of(leases, &context->state->nodes[i], fault.fencing, arena);
+        struct mu_audit_fault fault = fault_of(context, &context->state->nodes[i], arena);
+        struct fencing fencing =
+            fencing_of(leases, &context->state->nodes[i], fault.fencing, arena);
         const json_t *check = json_array_get(context->readings.fencing, i);
 
-        is_checked &= !needs_fence_check(&context->state->nodes[i]) ||
-                      (mu_field_is(check, "node", fault.node) &&
-                       mu_field_is_true(check, "can_be_fenced"));
+        is_checked &=
+            !needs_fence_check(&context->state->nodes[i]) ||
+            (mu_field_is(check, "node", fault.node) && mu_field_is_true(check, "can_be_fenced"));
         if (fencing.fault || fencing.device || fault.disk) {
             (void)json_array_append_new(
                 faults,
@@ -455,8 +449,8 @@ mu_hazard_build(const struct mu_status_context *context, struct mu_arena *arena)
         }
     }
     return json_pack("{s:o?, s:o?, s:o, s:b, s:o*}", "votes",
-                     json_deep_copy(context->readings.votes), "quorum_device",
-                     device, "faults", faults, "fencing_checked", is_checked, "drill",
+                     json_deep_copy(context->readings.votes), "quorum_device", device, "faults",
+                     faults, "fencing_checked", is_checked, "drill",
                      json_deep_copy(context->readings.drill));
 }
 
@@ -484,13 +478,14 @@ mu_hazard_read(const json_t *object, struct mu_arena *arena)
         const json_t *row = json_array_get(rows, i);
         const char *key = json_object_get(row, "devices") ? "devices" : "fencing";
 
-        faults[count] = (struct mu_audit_fault){text_get(row, "node", arena),
-                                                text_get(row, key, arena),
-                                                text_get(row, "disk", arena)};
+        faults[count] = (struct mu_audit_fault){
+            text_get(row, "node", arena), text_get(row, key, arena), text_get(row, "disk", arena)};
         count += faults[count].node != NULL;
     }
-    return (struct mu_audit_facts){
-        votes_read(json_object_get(object, "votes"), arena), faults, count,
-        number_get(json_object_get(object, "votes"), "links"), obstacles.items,
-        (uint32_t)obstacles.count};
+    return (struct mu_audit_facts){votes_read(json_object_get(object, "votes"), arena),
+                                   faults,
+                                   count,
+                                   number_get(json_object_get(object, "votes"), "links"),
+                                   obstacles.items,
+                                   (uint32_t)obstacles.count};
 }

@@ -33,8 +33,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
         }
         is_paused |= one->is_unknown && context->snapshot->status->is_remote_fencing_paused;
         is_placed =
-            is_placed || (one->after && one->after->role > MU_ROLE_STOPPED &&
-                          !one->is_blocked);
+            is_placed || (one->after && one->after->role > MU_ROLE_STOPPED && !one->is_blocked);
     }
     return context->is_idle || is_paused || is_fencing_stuck(context->state) ||
            (!is_placed && mu_history_index_find(histories, copies[0]->resource).has_failed);
@@ -88,16 +87,14 @@ mu_health_list_down(const struct mu_status_context *context, const struct mu_tre
             wanted = MU_ROLE_STARTED;
         }
         end = i + 1;
-        while (end < tree->instances_count &&
-               tree->instances[end]->index == index) {
+        while (end < tree->instances_count && tree->instances[end]->index == index) {
             end++;
         }
         if (wanted > MU_ROLE_STOPPED && !first->is_connection &&
             !context->snapshot->config->resources[index].is_implied &&
             is_down(context, &histories, &tree->instances[i], end - i, wanted)) {
             (void)json_array_append_new(
-                down,
-                json_string(context->snapshot->config->resources[index].id));
+                down, json_string(context->snapshot->config->resources[index].id));
         }
     }
     for (size_t i = 0; i < tree->items.count; i++) {

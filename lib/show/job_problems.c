@@ -44,9 +44,10 @@ add_jobs(struct report *report)
                                 "a new job if needed; this notice ends after a day"
                               : "the job is not retried automatically, because it might have "
                                 "partly completed; this notice ends after a day",
-                .remedies.command = job->is_once
-                                        ? NULL
-                                        : mu_text_make(report->arena, "muster job retry %" PRIu64, job->id),
+                .remedies.command =
+                    job->is_once
+                        ? NULL
+                        : mu_text_make(report->arena, "muster job retry %" PRIu64, job->id),
                 .since_ms = job->ended_ms});
     }
 }
@@ -64,10 +65,11 @@ add_schedule(struct report *report, const struct mu_schedule_health *one)
                 .object = one->resource,
                 .node = one->node,
                 .message = mu_text_make(arena, "schedule is overdue: %s", one->overdue),
-                .detail = one->job ? mu_text_make(arena, "for the cause, run: muster job show %" PRIu64,
-                                                  one->job)
-                                   : mu_text_make(arena, "for the cause, run: muster why %s",
-                                                  one->resource),
+                .detail =
+                    one->job
+                        ? mu_text_make(arena, "for the cause, run: muster job show %" PRIu64,
+                                       one->job)
+                        : mu_text_make(arena, "for the cause, run: muster why %s", one->resource),
                 .since_ms = one->since_ms});
     }
     if (one->is_enabled && (series->last_outcome == MU_JOB_OUTCOME_FAILED ||

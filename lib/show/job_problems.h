@@ -8,6 +8,7 @@
 #include "show/status_context.h"
 
 /* 'context' has a state. The result is on 'arena'. */
-struct mu_diagnostics mu_job_problems_list(const struct mu_status_context *context, struct mu_arena *arena);
+struct mu_diagnostics mu_job_problems_list(const struct mu_status_context *context,
+                                           struct mu_arena *arena);
 
 #endif /* MU_SHOW_JOB_PROBLEMS_H */

@@ -23,8 +23,8 @@ mu_job_status_count(const struct mu_status_context *context)
         lost += is_recent && job->counts.lost > 0;
     }
     return running + waiting + failed + lost > 0
-               ? json_pack("{s:I, s:I, s:I, s:I}", "running", running, "waiting", waiting,
-                           "failed", failed, "lost", lost)
+               ? json_pack("{s:I, s:I, s:I, s:I}", "running", running, "waiting", waiting, "failed",
+                           failed, "lost", lost)
                : json_null();
 }
 
@@ -42,13 +42,12 @@ mu_job_status_list_schedules(const struct mu_status_context *context, struct mu_
         const struct mu_job_series *series = one->series;
 
         (void)json_array_append_new(
-            rows, json_pack("{s:s, s:s, s:s?, s:b, s:o, s:s?, s:o, s:s?}", "name", series->name,
-                            "resource", one->resource, "node", one->node, "enabled",
-                            one->is_enabled, "next",
-                            mu_show_time(one->is_enabled ? series->next_due_ms : 0),
-                            "last_outcome", mu_job_outcome_name(series->last_outcome),
-                            "last_success", mu_show_time(series->last_success_ms), "overdue",
-                            one->overdue));
+            rows,
+            json_pack("{s:s, s:s, s:s?, s:b, s:o, s:s?, s:o, s:s?}", "name", series->name,
+                      "resource", one->resource, "node", one->node, "enabled", one->is_enabled,
+                      "next", mu_show_time(one->is_enabled ? series->next_due_ms : 0),
+                      "last_outcome", mu_job_outcome_name(series->last_outcome), "last_success",
+                      mu_show_time(series->last_success_ms), "overdue", one->overdue));
     }
     return rows;
 }

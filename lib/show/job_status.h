@@ -10,6 +10,7 @@
 json_t *mu_job_status_count(const struct mu_status_context *context);
 
 /* Returns an array with the next run, the last result and the lateness of each schedule. */
-json_t *mu_job_status_list_schedules(const struct mu_status_context *context, struct mu_arena *arena);
+json_t *mu_job_status_list_schedules(const struct mu_status_context *context,
+                                     struct mu_arena *arena);
 
 #endif /* MU_SHOW_JOB_STATUS_H */

@@ -315,12 +315,11 @@ queues_json(const struct view *view)
                 running += jobs->jobs[j].running;
             }
         }
-        (void)json_array_append_new(
-            queues, json_pack("{s:o, s:I, s:I, s:I, s:I}", "name",
-                              mu_show_job_text(queue->name, view->scratch), "at_once",
-                              (json_int_t)queue->at_once, "per_node",
-                              (json_int_t)queue->per_node, "waiting", waiting, "running",
-                              running));
+        (void)json_array_append_new(queues, json_pack("{s:o, s:I, s:I, s:I, s:I}", "name",
+                                                      mu_show_job_text(queue->name, view->scratch),
+                                                      "at_once", (json_int_t)queue->at_once,
+                                                      "per_node", (json_int_t)queue->per_node,
+                                                      "waiting", waiting, "running", running));
     }
     return queues;
 }
@@ -371,8 +370,8 @@ series_put(const struct view *view, json_t *answer)
 }
 
 json_t *
-mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
-             int64_t wall_ms, struct mu_arena *scratch)
+mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call, int64_t wall_ms,
+             struct mu_arena *scratch)
 {
     const struct view view = {.state = state,
                               .call = call,

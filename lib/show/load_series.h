@@ -46,7 +46,7 @@ void mu_load_series_add(struct mu_load_series *series, const struct mu_loads *lo
 
 /* Returns 0 and a new object, or -EINVAL with a message. */
 MU_NODISCARD int mu_load_series_build(const struct mu_load_series *series,
-                                      const struct mu_load_series_query *query,
-                                      json_t **ret_result, struct mu_errbuf *err);
+                                      const struct mu_load_series_query *query, json_t **ret_result,
+                                      struct mu_errbuf *err);
 
 #endif /* MU_SHOW_LOAD_SERIES_H */

@@ -12,8 +12,10 @@ struct field {
     bool is_duration; /* int64_t; otherwise a figure, int32_t. */
 };
 
+/* clang-format off */
 #define FIELD(type, name)                                                                          \
     {#name, offsetof(struct type, name), sizeof(((struct type *)0)->name) == sizeof(int64_t)}
+/* clang-format on */
 
 static const struct field NODE_FIELDS[] = {
     FIELD(mu_load, age_ms),           FIELD(mu_load, cpu_capacity_milli),

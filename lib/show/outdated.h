@@ -2,7 +2,8 @@
 #ifndef MU_SHOW_OUTDATED_H
 #define MU_SHOW_OUTDATED_H
 
-/* Outdated: describes daemons that are too old for this release, which cannot report that themselves.
+/* Outdated: describes daemons that are too old for this release, which cannot report that
+ * themselves.
  *
  * Invariant: an old peer is an error exactly if its node might run resources. */
 

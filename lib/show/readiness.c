@@ -70,11 +70,13 @@ problem_count(const json_t *problem, struct result *results, struct mu_arena *ar
         if (code_areas[code] != CONFIGURATION &&
             mu_field_is(problem, "code", mu_diagnostic_code_name(code)) &&
             !mu_text_equal_or_null(severity, "notice")) {
-            bool has_failed = mu_text_equal_or_null(severity, "error") || code == MU_CODE_SPLIT_BRAIN;
+            bool has_failed =
+                mu_text_equal_or_null(severity, "error") || code == MU_CODE_SPLIT_BRAIN;
 
             state_escalate(&results[code_areas[code]], has_failed ? STATE_FAILED : STATE_WARNING,
-                   mu_text_make(arena, "%s: %s", node ? node : mu_field_text(problem, "what"),
-                                mu_field_text(problem, "text")));
+                           mu_text_make(arena, "%s: %s",
+                                        node ? node : mu_field_text(problem, "what"),
+                                        mu_field_text(problem, "text")));
         }
     }
 }
@@ -92,8 +94,8 @@ fencing_assess(const json_t *cluster, struct result *result, struct mu_arena *ar
 
         if (mu_field_text(one, "fencing")) {
             state_escalate(result, STATE_FAILED,
-                   mu_text_make(arena, "%s cannot be fenced: %s", mu_field_text(one, "node"),
-                                mu_field_text(one, "fencing")));
+                           mu_text_make(arena, "%s cannot be fenced: %s",
+                                        mu_field_text(one, "node"), mu_field_text(one, "fencing")));
         }
     }
 }
@@ -127,8 +129,10 @@ rooms_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
         return (struct result){STATE_OFF, "applies to an even number of four or more nodes"};
     }
     if (input->rooms_missing) {
-        return (struct result){STATE_OFF, mu_text_make(arena, "to survive the loss of either half "
-                                                       "of the nodes, add %s", input->rooms_missing)};
+        return (struct result){STATE_OFF, mu_text_make(arena,
+                                                       "to survive the loss of either half "
+                                                       "of the nodes, add %s",
+                                                       input->rooms_missing)};
     }
     return (struct result){STATE_OK, "configured for the loss of either half of the nodes"};
 }
@@ -151,14 +155,16 @@ cluster_assess(const struct mu_readiness_input *input, struct result *results,
     results[DRILLS] = drills_assess(json_object_get(cluster, "drill"), arena);
     fencing_assess(cluster, &results[FENCING], arena);
     if (mu_field_is_true(cluster, "forced")) {
-        state_escalate(&results[QUORUM], STATE_FAILED,
-               "forced start: if the other nodes boot and cannot reach this one, resources can run twice");
+        state_escalate(
+            &results[QUORUM], STATE_FAILED,
+            "forced start: if the other nodes boot and cannot reach this one, resources can run twice");
     }
     if (input->silent_count > 0) {
         state_escalate(&results[NODES], STATE_UNKNOWN, "not every node was checked");
     }
     if (is_positive(json_object_get(cluster, "self_fencing"), "unknown")) {
-        state_escalate(&results[SELF_FENCING], STATE_UNKNOWN, "not every node has reported its lease");
+        state_escalate(&results[SELF_FENCING], STATE_UNKNOWN,
+                       "not every node has reported its lease");
     }
     for (size_t i = 0; i < json_array_size(problems); i++) {
         problem_count(json_array_get(problems, i), results, arena);
@@ -204,7 +210,7 @@ mu_readiness_build(const struct mu_readiness_input *input, struct mu_arena *aren
         const struct mu_diagnostic *one = &input->findings->items[i];
 
         state_escalate(&results[code_areas[one->code]],
-               one->severity == MU_SEVERITY_ERROR ? STATE_FAILED : STATE_WARNING, NULL);
+                       one->severity == MU_SEVERITY_ERROR ? STATE_FAILED : STATE_WARNING, NULL);
     }
     for (enum area area = CONFIGURATION; area < AREAS_COUNT; area++) {
         const struct result one = results[area];

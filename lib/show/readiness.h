@@ -22,7 +22,7 @@ struct mu_readiness_input {
     bool has_self_fencing;
     bool has_halves;           /* As mu_rooms_is_even(). */
     const char *rooms_missing; /* As mu_rooms_list_missing(). */
-    bool needs_drill; /* A drill would test at least one resource. */
+    bool needs_drill;          /* A drill would test at least one resource. */
 };
 
 /* Returns a new object: "failover" of "check" in muster(8). */

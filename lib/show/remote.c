@@ -66,12 +66,12 @@ mu_show_remote_reason(const struct mu_status_context *context, const struct mu_s
     case MU_NODE_STATE_DOWN:
         break;
     }
-    return !entry                       ? "it has no connection resource"
-           : is_disabled(context, entry)  ? "its connection is disabled"
-           : node->was_fenced           ? "fenced or confirmed off"
-           : node->remote.has_shut_down ? "shut down cleanly"
-           : failure_of(node)           ? "cannot connect"
-                                        : "not connected";
+    return !entry                        ? "it has no connection resource"
+           : is_disabled(context, entry) ? "its connection is disabled"
+           : node->was_fenced            ? "fenced or confirmed off"
+           : node->remote.has_shut_down  ? "shut down cleanly"
+           : failure_of(node)            ? "cannot connect"
+                                         : "not connected";
 }
 
 static json_t *
@@ -187,13 +187,15 @@ mu_show_remote_describe_takeover(const struct mu_status_context *context, uint32
         mu_state_count_voters(state) != 2 || mu_state_find_member(state, node_id)) {
         return NULL;
     }
-    mu_time_span(context->wall_ms > takeover->wall_ms ? context->wall_ms - takeover->wall_ms : 0, span);
+    mu_time_span(context->wall_ms > takeover->wall_ms ? context->wall_ms - takeover->wall_ms : 0,
+                 span);
     return mu_text_make(arena, "%s was running %s ago, when it took over the connection of %s",
                         node->name, span, remote->name);
 }
 
 const char *
-mu_show_remote_confirmation(const struct mu_status_context *context, uint32_t node_id, struct mu_arena *arena)
+mu_show_remote_confirmation(const struct mu_status_context *context, uint32_t node_id,
+                            struct mu_arena *arena)
 {
     bool is_running = mu_state_find_member(context->state, node_id) ||
                       mu_show_remote_describe_takeover(context, node_id, arena);
@@ -222,7 +224,7 @@ find_missing_voter(const struct mu_state *state)
 /* Describes the next step for a node that the cluster is trying to connect and has not given up. */
 static void
 add_next_step(const struct mu_status_context *context, const struct mu_state_node *node,
-            struct mu_diagnostic *problem, struct mu_arena *arena)
+              struct mu_diagnostic *problem, struct mu_arena *arena)
 {
     const struct mu_state *state = context->state;
     const struct mu_state_node *rival = find_missing_voter(state);
@@ -248,8 +250,8 @@ add_next_step(const struct mu_status_context *context, const struct mu_state_nod
 }
 
 struct mu_diagnostic
-mu_show_remote_check(const struct mu_status_context *context, const struct mu_state_node *node, bool is_paused,
-                     const char *fencing, struct mu_arena *arena)
+mu_show_remote_check(const struct mu_status_context *context, const struct mu_state_node *node,
+                     bool is_paused, const char *fencing, struct mu_arena *arena)
 {
     struct mu_diagnostic problem = {
         .severity = MU_SEVERITY_WARNING, .object = node->name, .since_ms = node->since_ms};
@@ -260,13 +262,13 @@ mu_show_remote_check(const struct mu_status_context *context, const struct mu_st
         return problem;
     case MU_NODE_STATE_UNCLEAN:
         problem.severity = MU_SEVERITY_ERROR;
-        problem.message = node->remote.is_condemned
-                              ? "unclean: the node must be fenced"
-                          : !mu_remotes_find_config(context->state, node)
-                              ? "unclean: the node has no connection resource, and might still be "
-                                "running resources"
-                              : "unclean: the node is unreachable, and its resources might still be "
-                                "running";
+        problem.message =
+            node->remote.is_condemned ? "unclean: the node must be fenced"
+            : !mu_remotes_find_config(context->state, node)
+                ? "unclean: the node has no connection resource, and might still be "
+                  "running resources"
+                : "unclean: the node is unreachable, and its resources might still be "
+                  "running";
         problem.detail = describe_unclean_next(context, node, is_paused, fencing, arena);
         problem.remedies.command = mu_show_remote_confirmation(context, node->id, arena);
         break;
@@ -281,8 +283,9 @@ mu_show_remote_check(const struct mu_status_context *context, const struct mu_st
     case MU_NODE_STATE_UNKNOWN:
     case MU_NODE_STATE_PENDING:
         problem.message = "has not been connected since the cluster started";
-        problem.detail = "the node might be running resources, so it will be fenced unless a member "
-                         "can connect to it";
+        problem.detail =
+            "the node might be running resources, so it will be fenced unless a member "
+            "can connect to it";
         add_next_step(context, node, &problem, arena);
         break;
     case MU_NODE_STATE_DOWN:
@@ -292,10 +295,10 @@ mu_show_remote_check(const struct mu_status_context *context, const struct mu_st
         problem.message = node->was_fenced             ? "offline: fenced or confirmed off"
                           : node->remote.has_shut_down ? "offline: shut down cleanly"
                                                        : "offline";
-        problem.detail = failure_of(node) || node->was_fenced
-                             ? "the cluster keeps trying to connect"
-                             : mu_text_make(arena, "if this persists, run: muster why %s",
-                                            node->name);
+        problem.detail =
+            failure_of(node) || node->was_fenced
+                ? "the cluster keeps trying to connect"
+                : mu_text_make(arena, "if this persists, run: muster why %s", node->name);
         break;
     }
     if (failure_of(node)) {

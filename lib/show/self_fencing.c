@@ -112,12 +112,14 @@ mu_self_fencing_build(const struct mu_leases *leases, const struct mu_state *sta
         }
     }
     times = mu_leases_get_times(leases, MU_CONFIG_NONE);
+    /* clang-format off */
     return remotes_add(state,
                        json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online,
                                  "armed", armed, "unknown", unknown, "fenceable", fenceable,
                                  "failover_ms", ms_build(fenceable > 0 ? times.failover_ms : 0),
                                  "outage_ms", ms_build(times.outage_ms), "witness", witness,
                                  "disks", disks));
+    /* clang-format on */
 }
 
 json_t *
@@ -138,12 +140,13 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
         (void)json_array_append_new(
             missing, json_string(text_sanitize(leases->nodes[node].missing.items[i].line, arena)));
     }
-    return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
-                     mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms),
-                     "wait_ms", ms_build(status->wait_ms), "problem", text_sanitize(status->problem, arena),
-                     "missing", missing, "watchdog", text_sanitize(status->watchdog, arena), "last_reset",
-                     text_sanitize(status->last_reset, arena), "last_test",
-                     text_sanitize(status->last_test, arena), "timing", text_sanitize(status->timing, arena));
+    return json_pack(
+        "{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
+        mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms), "wait_ms",
+        ms_build(status->wait_ms), "problem", text_sanitize(status->problem, arena), "missing",
+        missing, "watchdog", text_sanitize(status->watchdog, arena), "last_reset",
+        text_sanitize(status->last_reset, arena), "last_test",
+        text_sanitize(status->last_test, arena), "timing", text_sanitize(status->timing, arena));
 }
 
 static const char *
@@ -212,9 +215,12 @@ mu_self_fencing_check_remote(const struct mu_state_node *node, struct mu_arena *
     const struct mu_leases_advice advice =
         mu_leases_advise_on_watchdog(status.timing, status.wait_ms, arena);
 
-    return (struct mu_diagnostic){
-        .code = MU_CODE_SELF_FENCING, .severity = MU_SEVERITY_NOTICE, .object = subject,
-        .node = node->name, .message = advice.text, .remedies.advice = advice.remedy};
+    return (struct mu_diagnostic){.code = MU_CODE_SELF_FENCING,
+                                  .severity = MU_SEVERITY_NOTICE,
+                                  .object = subject,
+                                  .node = node->name,
+                                  .message = advice.text,
+                                  .remedies.advice = advice.remedy};
 }
 
 const char *

@@ -21,7 +21,7 @@ json_t *mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node
 /* Returns the hazard of member 'node', whose text is null if there is none. 'is_fenceable'
  * tells whether anything, a fence device included, can fence the node now. */
 struct mu_diagnostic mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node,
-                                            bool is_fenceable, struct mu_arena *arena);
+                                                bool is_fenceable, struct mu_arena *arena);
 
 /* Returns what a pending fencing waits for apart from fence devices, or null. */
 const char *mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target,
@@ -29,6 +29,6 @@ const char *mu_self_fencing_describe_wait(const struct mu_leases *leases, const 
 
 /* Returns the notice on the watchdog of a connected remote node; without a text if it has none. */
 struct mu_diagnostic mu_self_fencing_check_remote(const struct mu_state_node *node,
-                                              struct mu_arena *arena);
+                                                  struct mu_arena *arena);
 
 #endif /* MU_SHOW_SELF_FENCING_H */

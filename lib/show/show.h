@@ -17,13 +17,10 @@
 #include "show/tree.h"
 
 /* The answers. Each returns a new reference. */
-json_t *mu_show_status(const struct mu_status_context *context,
-                       struct mu_arena *scratch);
+json_t *mu_show_status(const struct mu_status_context *context, struct mu_arena *scratch);
 /* Nodes with their transient attributes; it needs no plan. */
-json_t *mu_show_nodes(const struct mu_status_context *context,
-                      struct mu_arena *scratch);
-json_t *mu_show_plan(const struct mu_status_context *context,
-                     struct mu_arena *scratch);
+json_t *mu_show_nodes(const struct mu_status_context *context, struct mu_arena *scratch);
+json_t *mu_show_plan(const struct mu_status_context *context, struct mu_arena *scratch);
 json_t *mu_show_cib(const struct mu_status_context *context, bool with_status,
                     struct mu_arena *scratch);
 /* The same with the member "xml", which is long, beside it on 'scratch'. */
@@ -47,8 +44,8 @@ struct mu_show_jobs_call {
     const char *user;     /* The client, who may read only its own commands; null: all. */
     bool is_paged;        /* List only a few hundred jobs, whose IDs are over 'above'. */
     uint64_t above;
-    bool is_own_only;     /* Nothing of the jobs of others. */
-    bool is_all;          /* Include finished jobs. */
+    bool is_own_only;             /* Nothing of the jobs of others. */
+    bool is_all;                  /* Include finished jobs. */
     const struct mu_loads *loads; /* For reasons for waiting and usage; may be null. */
     const struct mu_core *core;   /* Knows results that are not stored yet; may be null. */
 };
@@ -64,35 +61,32 @@ const struct mu_revision *mu_show_kept_revision(const struct mu_state *state);
 json_t *mu_show_revisions(const struct mu_state *state);
 
 /* One revision with its content. Null when there is none called 'name'; 'err' has the remedy. */
-json_t *mu_show_revision(const struct mu_state *state, const char *name,
-                         struct mu_arena *scratch, struct mu_errbuf *err);
+json_t *mu_show_revision(const struct mu_state *state, const char *name, struct mu_arena *scratch,
+                         struct mu_errbuf *err);
 
 /* How many objects 'xml' changes in the configuration of 'state'. */
 uint32_t mu_show_changes_count(const struct mu_state *state, struct mu_span xml,
                                struct mu_arena *scratch);
 
 /* Builds the array "fencing": the requests and their results. */
-json_t *mu_show_fencing(const struct mu_status_context *context,
-                        struct mu_arena *scratch);
+json_t *mu_show_fencing(const struct mu_status_context *context, struct mu_arena *scratch);
 
 /* Builds the array "problems". '*ret_is_degraded' indicates whether one of them is
  * about something that is not as wanted. */
-json_t *mu_show_problems(const struct mu_status_context *context,
-                         const struct mu_tree *tree,
+json_t *mu_show_problems(const struct mu_status_context *context, const struct mu_tree *tree,
                          bool *ret_is_degraded, struct mu_arena *arena);
 
 /* Returns the cluster's health, except 'is_busy', on 'arena'. */
 struct mu_alert_health mu_show_stand(const struct mu_status_context *context,
-                                    struct mu_arena *arena);
+                                     struct mu_arena *arena);
 
 /* Builds the array "overrides": what operators have set, with its end. */
-json_t *mu_show_overrides(const struct mu_status_context *context,
-                          struct mu_arena *scratch);
+json_t *mu_show_overrides(const struct mu_status_context *context, struct mu_arena *scratch);
 
 /* The revision of the configuration: "0.12.3" in full, "0.12" as the base of a
  * change. On 'arena'. */
-const char *mu_show_revision_name(const struct mu_state *state,
-                                  struct mu_arena *arena, bool is_full);
+const char *mu_show_revision_name(const struct mu_state *state, struct mu_arena *arena,
+                                  bool is_full);
 
 /* Returns whether a fencing was proven by the target's lease, or is at the lease step. */
 bool mu_show_is_by_lease(const struct mu_state *state, const struct mu_state_fence *fence);

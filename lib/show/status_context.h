@@ -30,13 +30,13 @@ struct mu_resilience_answer {
 
 /* What the daemon measures outside the replicated state. Null: unknown. */
 struct mu_readings {
-    const json_t *votes;   /* Corosync's; see muster-api(7). */
-    const json_t *fencing; /* For each node, which devices respond. */
-    const json_t *disks;   /* By node name: why it cannot write its state. */
+    const json_t *votes;    /* Corosync's; see muster-api(7). */
+    const json_t *fencing;  /* For each node, which devices respond. */
+    const json_t *disks;    /* By node name: why it cannot write its state. */
     const json_t *recorder; /* Why this node cannot record: "text", "next". */
-    const json_t *balance; /* The notice of load balancing: "node", "text", "next". */
-    const json_t *drill;   /* The summary of the drill results; see muster-drill(8). */
-    uint64_t version;      /* Changes when any of them does. */
+    const json_t *balance;  /* The notice of load balancing: "node", "text", "next". */
+    const json_t *drill;    /* The summary of the drill results; see muster-drill(8). */
+    uint64_t version;       /* Changes when any of them does. */
 };
 
 struct mu_status_context {
@@ -51,13 +51,13 @@ struct mu_status_context {
     bool is_lease_expired; /* This node receives no messages, not even its own. */
     bool is_idle;
     int64_t wall_ms;
-    const char *trouble;      /* A fault of the daemon, or null. */
-    uint32_t outdated_id;     /* As mu_core_find_outdated() returns it. */
-    const char *unsupported;  /* As mu_core_list_unsupported() returns it. */
-    const char *awaited;      /* As mu_core_list_awaited() returns it. */
+    const char *trouble;                 /* A fault of the daemon, or null. */
+    uint32_t outdated_id;                /* As mu_core_find_outdated() returns it. */
+    const char *unsupported;             /* As mu_core_list_unsupported() returns it. */
+    const char *awaited;                 /* As mu_core_list_awaited() returns it. */
     const struct mu_core_splits *splits; /* Or null. */
     struct mu_core_takeover takeover;
-    const char *cluster_name; /* Corosync's, or null. */
+    const char *cluster_name;                   /* Corosync's, or null. */
     const struct mu_resilience_answer *outlook; /* Or null. */
     struct mu_readings readings;
     struct mu_loads loads; /* They change all the time: no cached answer may hold them. */

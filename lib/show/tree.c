@@ -50,9 +50,8 @@ steps_make(const struct build *build)
 {
     const struct mu_plan *plan = build->plan;
     uint32_t primitives_count = build->config->resources_count;
-    struct steps steps = {
-        mu_arena_new(build->arena, uint32_t, (size_t)primitives_count + 1),
-        mu_arena_new(build->arena, uint32_t, (size_t)plan->actions_count + 1)};
+    struct steps steps = {mu_arena_new(build->arena, uint32_t, (size_t)primitives_count + 1),
+                          mu_arena_new(build->arena, uint32_t, (size_t)plan->actions_count + 1)};
 
     for (uint32_t i = 0; i <= primitives_count; i++) {
         steps.first[i] = MU_PLAN_NONE;
@@ -75,15 +74,14 @@ steps_make(const struct build *build)
 
 /* Returns the plan's next action towards the target state of 'item', or null. */
 static const char *
-next_task(const struct build *build, const struct steps *steps,
-          const struct mu_tree_item *item)
+next_task(const struct build *build, const struct steps *steps, const struct mu_tree_item *item)
 {
     const struct mu_action *actions = build->plan->actions;
     uint32_t i = steps->first ? *steps_of(build, steps, item->index) : MU_PLAN_NONE;
 
     while (i != MU_PLAN_NONE &&
-           strcmp(actions[i].instance ? actions[i].instance : actions[i].op.resource,
-                  item->name) != 0) {
+           strcmp(actions[i].instance ? actions[i].instance : actions[i].op.resource, item->name) !=
+               0) {
         i = steps->next[i];
     }
     return i == MU_PLAN_NONE ? NULL : actions[i].op.name;
@@ -117,24 +115,21 @@ reason_of(const struct build *build, const struct mu_tree_item *item)
         return after->reason;
     }
     if (is_active_twice(build, item) && !item->pending) {
-        return mu_text_make(build->arena, "active on %u nodes",
-                            item->nodes_count);
+        return mu_text_make(build->arena, "active on %u nodes", item->nodes_count);
     }
     if (after->node != MU_PLAN_NONE && after->role > MU_ROLE_STOPPED && !is_there) {
         return mu_text_make(build->arena, "scheduled to run on %s",
                             build->snapshot->status->nodes[after->node].name);
     }
     if (after->role != item->role && item->nodes_count > 0) {
-        return after->role <= MU_ROLE_STOPPED
-                   ? "scheduled to stop"
-                   : mu_text_make(build->arena, "scheduled to become %s",
-                                  mu_names_role(after->role));
+        return after->role <= MU_ROLE_STOPPED ? "scheduled to stop"
+                                              : mu_text_make(build->arena, "scheduled to become %s",
+                                                             mu_names_role(after->role));
     }
     if (item->is_disabled && item->nodes_count == 0) {
         return "disabled: target-role is Stopped";
     }
-    return item->index == MU_CONFIG_NONE ? "orphaned: no longer configured"
-                                         : NULL;
+    return item->index == MU_CONFIG_NONE ? "orphaned: no longer configured" : NULL;
 }
 
 static const char *
@@ -152,8 +147,7 @@ agent_of(const struct build *build, const struct mu_plan_placement *place)
     const struct mu_status *status = build->snapshot->status;
 
     if (place->primitive != MU_PLAN_NONE) {
-        const struct mu_config_resource *one =
-            &build->config->resources[place->primitive];
+        const struct mu_config_resource *one = &build->config->resources[place->primitive];
 
         return agent_text(build, one->class_name, one->provider, one->type);
     }
@@ -171,8 +165,7 @@ agent_of(const struct build *build, const struct mu_plan_placement *place)
 
 /* Makes an instance of its 'count' placements, one for each node. */
 static struct mu_tree_item *
-instance_make(const struct build *build, const struct mu_plan_placement *places,
-              uint32_t count)
+instance_make(const struct build *build, const struct mu_plan_placement *places, uint32_t count)
 {
     struct mu_tree_item *item = mu_arena_new(build->arena, struct mu_tree_item, 1);
     uint32_t *nodes = mu_arena_new(build->arena, uint32_t, count);
@@ -211,8 +204,8 @@ instance_make(const struct build *build, const struct mu_plan_placement *places,
         if (places[i].node != MU_PLAN_NONE) {
             item->is_stranded &= !build->plan->nodes_before[places[i].node].is_online &&
                                  !build->plan->nodes_before[places[i].node].is_unclean;
-            item->is_held &= build->snapshot->status->nodes[places[i].node].remote_state ==
-                             MU_REMOTE_STATE_HELD;
+            item->is_held &=
+                build->snapshot->status->nodes[places[i].node].remote_state == MU_REMOTE_STATE_HELD;
             nodes[item->nodes_count++] = places[i].node;
             build->tree->running_counts[places[i].node]++;
             item->is_unknown |= build->plan->nodes_before[places[i].node].is_unclean ||
@@ -249,13 +242,11 @@ instances_make(struct build *build)
     const struct steps steps = steps_make(build);
     bool has_unseen = mu_why_has_unseen_remote(build->snapshot->status);
 
-    tree->instances =
-        mu_arena_new(build->arena, struct mu_tree_item *, (size_t)before_count + 1);
+    tree->instances = mu_arena_new(build->arena, struct mu_tree_item *, (size_t)before_count + 1);
     for (uint32_t i = 0, next; i < before_count; i = next) {
         const struct mu_plan_placement *places = &plan->before[i];
 
-        for (next = i + 1;
-             next < before_count && plan->before[next].index == places->index;) {
+        for (next = i + 1; next < before_count && plan->before[next].index == places->index;) {
             next++;
         }
         known[places->index] = instance_make(build, places, next - i);
@@ -275,7 +266,7 @@ instances_make(struct build *build)
         struct mu_tree_item *item = tree->instances[i];
 
         item->reason = item->after ? reason_of(build, item) : NULL;
-        item->next = item->pending  ? item->pending
+        item->next = item->pending                       ? item->pending
                      : item->reason && !item->is_unknown ? next_task(build, &steps, item)
                                                          : NULL;
     }
@@ -291,9 +282,8 @@ meta_is(const struct mu_params_context *context, const char *name, bool otherwis
 static void
 meta_read(const struct build *build, struct mu_tree_item *item)
 {
-    const struct mu_params_context context = {.config = build->config,
-                                              .resource = item->index,
-                                              .now_ms = build->snapshot->now_ms};
+    const struct mu_params_context context = {
+        .config = build->config, .resource = item->index, .now_ms = build->snapshot->now_ms};
     const char *copies = mu_params_meta(&context, "clone-max", NULL);
 
     item->wanted = mu_params_meta(&context, "target-role", NULL);
@@ -313,8 +303,8 @@ meta_read(const struct build *build, struct mu_tree_item *item)
          !build->plan->nodes_before[item->nodes[0]].is_in_maintenance) ||
         (item->is_unknown && !item->is_managed &&
          build->snapshot->status->is_remote_fencing_paused)) {
-        item->is_managed = meta_is(&context, "is-managed", true) &&
-                           !build->config->options.maintenance_mode;
+        item->is_managed =
+            meta_is(&context, "is-managed", true) && !build->config->options.maintenance_mode;
     }
 }
 
@@ -322,8 +312,7 @@ meta_read(const struct build *build, struct mu_tree_item *item)
 
 /* Puts an item where it belongs. */
 static void
-item_put(const struct build *build, struct mu_tree_item *item,
-         struct mu_tree_item *parent)
+item_put(const struct build *build, struct mu_tree_item *item, struct mu_tree_item *parent)
 {
     item->parent = parent;
     if (parent) {
@@ -353,8 +342,7 @@ primitive_add(const struct build *build, uint32_t index, struct mu_tree_item *pa
         tree->instances[begin + parent->number]->number == parent->number) {
         begin += parent->number;
     }
-    for (uint32_t i = begin;
-         i < tree->instances_count && tree->instances[i]->index == index; i++) {
+    for (uint32_t i = begin; i < tree->instances_count && tree->instances[i]->index == index; i++) {
         struct mu_tree_item *item = tree->instances[i];
         const char *colon = strrchr(item->id, ':');
 
@@ -366,8 +354,7 @@ primitive_add(const struct build *build, uint32_t index, struct mu_tree_item *pa
         }
         /* The instance numbers of anonymous clones are not shown. */
         if (parent && !parent->is_unique && colon) {
-            item->id = mu_arena_strndup(build->arena, item->id,
-                                        (size_t)(colon - item->id));
+            item->id = mu_arena_strndup(build->arena, item->id, (size_t)(colon - item->id));
         }
         item_put(build, item, parent);
     }
@@ -540,8 +527,7 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
         uint32_t child = resource->first_child + i;
         uint32_t leaf = resources[child].first_child;
 
-        if (resource->kind != MU_RESOURCE_CLONE ||
-            resources[child].kind != MU_RESOURCE_GROUP) {
+        if (resource->kind != MU_RESOURCE_CLONE || resources[child].kind != MU_RESOURCE_GROUP) {
             resource_add(build, child, item, MU_CONFIG_NONE);
             continue;
         }
@@ -573,24 +559,19 @@ best_roles_set(const struct mu_tree *tree)
 }
 
 void
-mu_tree_make(struct mu_tree *tree, struct mu_arena *arena,
-             const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+mu_tree_make(struct mu_tree *tree, struct mu_arena *arena, const struct mu_snapshot *snapshot,
+             const struct mu_plan *plan)
 {
     const struct mu_config *config = snapshot->config;
-    struct build build = {.tree = tree,
-                          .arena = arena,
-                          .snapshot = snapshot,
-                          .config = config,
-                          .plan = plan};
+    struct build build = {
+        .tree = tree, .arena = arena, .snapshot = snapshot, .config = config, .plan = plan};
     struct mu_tree_item **removed;
     uint32_t removed_count = 0;
 
     *tree = (struct mu_tree){
-        .running_counts =
-            mu_arena_new(arena, uint32_t, (size_t)snapshot->status->nodes_count + 1)};
+        .running_counts = mu_arena_new(arena, uint32_t, (size_t)snapshot->status->nodes_count + 1)};
     instances_make(&build);
-    removed = mu_arena_new(arena, struct mu_tree_item *,
-                           (size_t)tree->instances_count + 1);
+    removed = mu_arena_new(arena, struct mu_tree_item *, (size_t)tree->instances_count + 1);
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         if (tree->instances[i]->index == MU_CONFIG_NONE) {
             removed[removed_count++] = tree->instances[i];
@@ -598,11 +579,9 @@ mu_tree_make(struct mu_tree *tree, struct mu_arena *arena,
     }
     MU_SORT(tree->instances, tree->instances_count, instance_cmp);
     best_roles_set(tree);
-    tree->first =
-        mu_arena_new(arena, uint32_t, (size_t)config->resources_count + 1);
+    tree->first = mu_arena_new(arena, uint32_t, (size_t)config->resources_count + 1);
     for (uint32_t i = tree->instances_count; i > removed_count; i--) {
-        tree->first[tree->instances[i - 1 - removed_count]->index] =
-            i - 1 - removed_count;
+        tree->first[tree->instances[i - 1 - removed_count]->index] = i - 1 - removed_count;
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (config->resources[i].parent == MU_CONFIG_NONE) {

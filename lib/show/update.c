@@ -40,26 +40,23 @@ mu_show_update(const struct mu_update *update, struct mu_arena *scratch)
         const struct mu_update_node *node = &update->nodes[i];
 
         (void)json_array_append_new(
-            nodes,
-            json_pack("{s:s, s:s, s:b, s:b, s:s?, s:s, s:o, s:o, s:o}", "name", node->name, "phase",
-                      mu_update_phase_name(node->phase), "failed", node->is_failed, "standby",
-                      mu_update_is_drained(update, node->name), "reason",
-                      line_make(scratch, node->reason), "text",
-                      line_make(scratch, mu_update_describe_node(update, node, scratch)), "job",
-                      number_or_null(node->job), "batch", number_or_null(node->batch), "since",
-                      mu_show_time(node->since_ms)));
+            nodes, json_pack("{s:s, s:s, s:b, s:b, s:s?, s:s, s:o, s:o, s:o}", "name", node->name,
+                             "phase", mu_update_phase_name(node->phase), "failed", node->is_failed,
+                             "standby", mu_update_is_drained(update, node->name), "reason",
+                             line_make(scratch, node->reason), "text",
+                             line_make(scratch, mu_update_describe_node(update, node, scratch)),
+                             "job", number_or_null(node->job), "batch", number_or_null(node->batch),
+                             "since", mu_show_time(node->since_ms)));
     }
-    return json_pack("{s:o, s:s, s:s, s:s?, s:s?, s:s?, s:b, s:o, s:o, s:o, s:o}", "id",
-                     number_or_null(update->id), "state", mu_update_state_name(update), "text",
-                     mu_update_describe(update, scratch), "waiting",
-                     line_make(scratch, update->state == MU_UPDATE_DONE ? "" : update->waiting),
-                     "next", remedy_find(update), "message",
-                     line_make(scratch, update->options.message), "reboot",
-                     update->options.reboot.size > 0, "scheduled",
-                     mu_show_time(update->options.start_ms), "started",
-                     mu_show_time(update->started_ms), "ended",
-                     mu_show_time(mu_update_is_open(update) ? 0 : update->changed_ms), "nodes",
-                     nodes);
+    return json_pack(
+        "{s:o, s:s, s:s, s:s?, s:s?, s:s?, s:b, s:o, s:o, s:o, s:o}", "id",
+        number_or_null(update->id), "state", mu_update_state_name(update), "text",
+        mu_update_describe(update, scratch), "waiting",
+        line_make(scratch, update->state == MU_UPDATE_DONE ? "" : update->waiting), "next",
+        remedy_find(update), "message", line_make(scratch, update->options.message), "reboot",
+        update->options.reboot.size > 0, "scheduled", mu_show_time(update->options.start_ms),
+        "started", mu_show_time(update->started_ms), "ended",
+        mu_show_time(mu_update_is_open(update) ? 0 : update->changed_ms), "nodes", nodes);
 }
 
 json_t *
@@ -69,11 +66,11 @@ mu_show_procedure(const struct mu_state *state, struct mu_arena *scratch)
 
     return procedure.kind == MU_PROCEDURE_NONE
                ? NULL
-               : json_pack("{s:s, s:s?, s:s, s:o, s:o}", "kind", mu_procedure_kind_name(procedure.kind),
-                           "node", line_make(scratch, procedure.node), "text",
-                           mu_procedure_describe(&procedure, scratch), "since",
-                           mu_show_time(procedure.started_ms), "until",
-                           mu_show_time(procedure.until_ms));
+               : json_pack(
+                     "{s:s, s:s?, s:s, s:o, s:o}", "kind", mu_procedure_kind_name(procedure.kind),
+                     "node", line_make(scratch, procedure.node), "text",
+                     mu_procedure_describe(&procedure, scratch), "since",
+                     mu_show_time(procedure.started_ms), "until", mu_show_time(procedure.until_ms));
 }
 
 static json_t *
@@ -87,7 +84,8 @@ command_make(struct mu_span bytes, struct mu_arena *scratch)
     }
     mu_text_buffer_init(&text, scratch);
     for (uint32_t i = 0; i < spec.words_count; i++) {
-        mu_text_buffer_add(&text, "%s%s", i ? " " : "", mu_shell_words_quote(scratch, spec.words[i]));
+        mu_text_buffer_add(&text, "%s%s", i ? " " : "",
+                           mu_shell_words_quote(scratch, spec.words[i]));
     }
     return json_string(line_make(scratch, text.data));
 }

@@ -12,9 +12,9 @@ mu_show_writers(const struct mu_state *state)
     for (uint32_t i = 0; i < writers.count; i++) {
         const struct mu_writers_row *row = &writers.rows[i];
 
-        (void)json_array_append_new(rows, json_pack(ROW_FORMAT, (json_int_t)row->key,
-                                                    (int)row->writer, row->was_on, row->was_off,
-                                                    row->was_declared));
+        (void)json_array_append_new(rows,
+                                    json_pack(ROW_FORMAT, (json_int_t)row->key, (int)row->writer,
+                                              row->was_on, row->was_off, row->was_declared));
     }
     return json_pack("{s:o}", "writers", rows);
 }

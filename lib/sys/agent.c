@@ -40,8 +40,7 @@ name_validate(const char *name, const char *what, struct mu_errbuf *err)
 
 int
 mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
-                const struct mu_agent_name *name, char **ret_path,
-                struct mu_errbuf *err)
+                const struct mu_agent_name *name, char **ret_path, struct mu_errbuf *err)
 {
     const char *directory = NULL;
     char *path;
@@ -51,7 +50,7 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
     case MU_AGENT_OCF:
         rc = rc ? rc : name_validate(name->provider, "provider", err);
         directory = mu_text_make(arena, "%s/resource.d/%s", host->ocf_root,
-                              name->provider ? name->provider : "");
+                                 name->provider ? name->provider : "");
         break;
     case MU_AGENT_LSB:
         directory = host->lsb_folder;
@@ -78,15 +77,12 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
 }
 
 int
-mu_agent_program(const struct mu_agent_context *context, char **ret_path,
-                 struct mu_errbuf *err)
+mu_agent_program(const struct mu_agent_context *context, char **ret_path, struct mu_errbuf *err)
 {
-    const struct mu_agent_name name = {context->request->agent_class,
-                                       context->request->provider,
+    const struct mu_agent_name name = {context->request->agent_class, context->request->provider,
                                        context->request->type};
 
-    return mu_agent_locate(context->arena, context->host, &name, ret_path,
-                           err);
+    return mu_agent_locate(context->arena, context->host, &name, ret_path, err);
 }
 
 int
@@ -97,9 +93,7 @@ mu_agent_check_path(const char *path, struct mu_errbuf *err)
     if (stat(path, &status) < 0) {
         int error = errno;
 
-        mu_errbuf_set(
-            err, error == ENOENT ? "%s does not exist" : "%s cannot be read",
-            path);
+        mu_errbuf_set(err, error == ENOENT ? "%s does not exist" : "%s cannot be read", path);
         return -error;
     }
     if (!S_ISREG(status.st_mode)) {
@@ -119,16 +113,14 @@ mu_agent_check_path(const char *path, struct mu_errbuf *err)
 static bool
 needs_secrets(const struct mu_exec_request *request)
 {
-    bool is_probe =
-        request->op.interval_ms == 0 && strcmp(request->op.name, "monitor") == 0;
+    bool is_probe = request->op.interval_ms == 0 && strcmp(request->op.name, "monitor") == 0;
 
     return !is_probe && strcmp(request->op.name, "stop") != 0 &&
            strcmp(request->op.name, "demote") != 0;
 }
 
 static int
-params_set(struct mu_agent_env *env, const struct mu_agent_context *context,
-           struct mu_errbuf *err)
+params_set(struct mu_agent_env *env, const struct mu_agent_context *context, struct mu_errbuf *err)
 {
     const struct mu_exec_request *request = context->request;
 
@@ -172,14 +164,13 @@ command_make(const struct mu_agent_context *context, const char *action, bool is
     argv = mu_arena_new(context->arena, char *, 3);
     argv[0] = path;
     argv[1] = mu_arena_strdup(context->arena, action);
-    *ret_command = (struct mu_agent_command){
-        .path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
+    *ret_command =
+        (struct mu_agent_command){.path = path, .argv = argv, .envp = mu_agent_env_finish(&env)};
     return 0;
 }
 
 int
-mu_agent_ocf_command(const struct mu_agent_context *context,
-                     struct mu_agent_command *ret_command,
+mu_agent_ocf_command(const struct mu_agent_context *context, struct mu_agent_command *ret_command,
                      struct mu_errbuf *err)
 {
     const char *action = context->action ? context->action : context->request->op.name;
@@ -188,12 +179,11 @@ mu_agent_ocf_command(const struct mu_agent_context *context,
 }
 
 int
-mu_agent_lsb_command(const struct mu_agent_context *context,
-                     struct mu_agent_command *ret_command,
+mu_agent_lsb_command(const struct mu_agent_context *context, struct mu_agent_command *ret_command,
                      struct mu_errbuf *err)
 {
     const char *name = context->request->op.name;
 
-    return command_make(context, strcmp(name, "monitor") == 0 ? "status" : name, false,
-                        ret_command, err);
+    return command_make(context, strcmp(name, "monitor") == 0 ? "status" : name, false, ret_command,
+                        err);
 }

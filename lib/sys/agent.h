@@ -29,18 +29,17 @@ struct mu_agent_command {
 /* Finds the executable of an agent; '*ret_path' is on 'arena'. 0, -ENOTSUP for classes that have no
  * executables, -EINVAL for a name that may not become part of a path, or negative errno when there
  * is no such program; with a message. */
-MU_NODISCARD int mu_agent_locate(struct mu_arena *arena,
-                                 const struct mu_agent_host *host,
-                                 const struct mu_agent_name *name,
-                                 char **ret_path, struct mu_errbuf *err);
+MU_NODISCARD int mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
+                                 const struct mu_agent_name *name, char **ret_path,
+                                 struct mu_errbuf *err);
 
 /* Returns whether 'path' is a program that can be run here. 0, or negative errno with a
  * sentence. */
 MU_NODISCARD int mu_agent_check_path(const char *path, struct mu_errbuf *err);
 
 /* The same for the operation in 'context'. */
-MU_NODISCARD int mu_agent_program(const struct mu_agent_context *context,
-                                  char **ret_path, struct mu_errbuf *err);
+MU_NODISCARD int mu_agent_program(const struct mu_agent_context *context, char **ret_path,
+                                  struct mu_errbuf *err);
 
 /* Returns a value that changes whenever the program at 'path' is written or replaced, even by
  * one with the same modification time; zeros if there is none. Compare it only on this machine. */
@@ -49,12 +48,10 @@ struct mu_digest mu_agent_read_stamp(const char *path);
 /* Builds the command of an OCF agent on the context's arena. Returns 0, or a negative
  * errno with a message if the agent cannot be run: -ENOENT, -EACCES, -EINVAL. */
 MU_NODISCARD int mu_agent_ocf_command(const struct mu_agent_context *context,
-                                      struct mu_agent_command *ret_command,
-                                      struct mu_errbuf *err);
+                                      struct mu_agent_command *ret_command, struct mu_errbuf *err);
 
 /* The same for a script in /etc/init.d. */
 MU_NODISCARD int mu_agent_lsb_command(const struct mu_agent_context *context,
-                                      struct mu_agent_command *ret_command,
-                                      struct mu_errbuf *err);
+                                      struct mu_agent_command *ret_command, struct mu_errbuf *err);
 
 #endif /* MU_SYS_AGENT_H */

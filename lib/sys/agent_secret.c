@@ -39,19 +39,17 @@ text_read(struct mu_arena *arena, const char *path)
 
 /* Secrets belong to the resource, or to one copy of it. */
 static char *
-secret_read(const struct mu_agent_context *context, const char *name,
-            const char **ret_path)
+secret_read(const struct mu_agent_context *context, const char *name, const char **ret_path)
 {
     const char *resource = context->request->op.resource;
     const char *directory = context->host->secrets_folder;
-    char *path =
-        mu_text_make(context->arena, "%s/%s/%s", directory, resource, name);
+    char *path = mu_text_make(context->arena, "%s/%s/%s", directory, resource, name);
     char *text = text_read(context->arena, path);
     const char *colon = strrchr(resource, ':');
 
     if (!text && errno == ENOENT && colon) {
-        path = mu_text_make(context->arena, "%s/%.*s/%s", directory,
-                            (int)(colon - resource), resource, name);
+        path = mu_text_make(context->arena, "%s/%.*s/%s", directory, (int)(colon - resource),
+                            resource, name);
         text = text_read(context->arena, path);
     }
     *ret_path = path;
@@ -59,9 +57,8 @@ secret_read(const struct mu_agent_context *context, const char *name,
 }
 
 int
-mu_agent_secret_get(const struct mu_agent_context *context,
-                    const struct mu_pair *pair, const char **ret_value,
-                    struct mu_errbuf *err)
+mu_agent_secret_get(const struct mu_agent_context *context, const struct mu_pair *pair,
+                    const char **ret_value, struct mu_errbuf *err)
 {
     const char *path;
     const char *value;
@@ -86,8 +83,7 @@ mu_agent_secret_get(const struct mu_agent_context *context,
                       pair->name, path, strerror(error));
         return -error;
     }
-    sum = text_read(context->arena, mu_text_make(context->arena, "%s.sign",
-                                                 path));
+    sum = text_read(context->arena, mu_text_make(context->arena, "%s.sign", path));
     mu_digest_md5_text(value, strlen(value), digest);
     if (!sum || strncmp(sum, digest, strlen(digest)) != 0) {
         mu_errbuf_set(err,
@@ -134,8 +130,8 @@ mu_agent_secret_hide(const struct mu_agent_context *context, char *text)
         const char *value = pair->value;
         struct mu_errbuf err;
 
-        if (!value || (strcmp(value, marker) != 0 &&
-                       !mu_names_is_secret(pair->name, strlen(pair->name)))) {
+        if (!value ||
+            (strcmp(value, marker) != 0 && !mu_names_is_secret(pair->name, strlen(pair->name)))) {
             continue;
         }
         if (mu_agent_secret_get(context, pair, &value, &err) == 0 &&

@@ -14,8 +14,7 @@
  * own, or that of the secret it stands for, on the context's arena. 0 or
  * negative errno with a sentence that does not contain the secret. */
 MU_NODISCARD int mu_agent_secret_get(const struct mu_agent_context *context,
-                                     const struct mu_pair *pair,
-                                     const char **ret_value,
+                                     const struct mu_pair *pair, const char **ret_value,
                                      struct mu_errbuf *err);
 
 /* Removes the values of secret parameters from 'text', which is output of the agent of 'context'

@@ -96,8 +96,7 @@ mu_atomic_file_replace(const struct mu_atomic_file *file, struct mu_span content
 
     if (file->temporary_name) {
         return replace_with(file, file->temporary_name,
-                            temporary_create(file->directory_fd, file->temporary_name),
-                            content);
+                            temporary_create(file->directory_fd, file->temporary_name), content);
     }
     mu_assert(file->directory_fd == AT_FDCWD);
     if (asprintf(&unique, "%s.XXXXXX", file->name) < 0) {

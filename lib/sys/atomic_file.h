@@ -30,19 +30,18 @@ struct mu_atomic_file_owner {
 struct mu_atomic_file {
     int directory_fd; /* Both names are relative to it; or AT_FDCWD. */
     const char *name;
-    const char *temporary_name; /* Default, only with AT_FDCWD: a unique one. */
-    mode_t mode;                /* The umask does not apply. */
+    const char *temporary_name;               /* Default, only with AT_FDCWD: a unique one. */
+    mode_t mode;                              /* The umask does not apply. */
     const struct mu_atomic_file_owner *owner; /* Default: the caller. */
     enum mu_atomic_file_sync sync;
-    const char *header; /* Optional text before the content. */
+    const char *header;                           /* Optional text before the content. */
     int (*write)(int fd, struct mu_span content); /* Default: mu_atomic_file_write_all(). */
 };
 
 /* Replaces or creates 'file'. Returns 0 or a negative errno. After an error the old
  * file is intact and no temporary file is left, unless only the sync of the directory
  * failed. Any failure to set a required owner is -EPERM. */
-MU_NODISCARD int mu_atomic_file_replace(const struct mu_atomic_file *file,
-                                        struct mu_span content);
+MU_NODISCARD int mu_atomic_file_replace(const struct mu_atomic_file *file, struct mu_span content);
 
 /* Writes all of 'content' to a blocking descriptor. Returns 0 or a negative errno. */
 MU_NODISCARD int mu_atomic_file_write_all(int fd, struct mu_span content);

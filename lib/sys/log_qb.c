@@ -11,13 +11,12 @@
 static int qb_target = -1; /* Of libqb's own lines; negative: none. */
 
 static void
-on_qb_line(int32_t target, struct qb_log_callsite *callsite,
-           struct timespec *time, const char *message)
+on_qb_line(int32_t target, struct qb_log_callsite *callsite, struct timespec *time,
+           const char *message)
 {
     (void)target;
     (void)time;
-    mu_log(callsite->priority <= LOG_ERR ? MU_TRACE_ERROR : MU_TRACE_WARNING,
-           "libqb: %s", message);
+    mu_log(callsite->priority <= LOG_ERR ? MU_TRACE_ERROR : MU_TRACE_WARNING, "libqb: %s", message);
 }
 
 /* Agents quote their parameters, and more users may read logs than the CIB. */
@@ -35,8 +34,7 @@ mu_log_init(const struct mu_log_config *config)
     (void)qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
     qb_target = qb_log_custom_open(on_qb_line, NULL, NULL, &qb_target);
     if (qb_target >= 0) {
-        (void)qb_log_filter_ctl(qb_target, QB_LOG_FILTER_ADD,
-                                QB_LOG_FILTER_FILE, "*", LOG_WARNING);
+        (void)qb_log_filter_ctl(qb_target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*", LOG_WARNING);
         (void)qb_log_ctl(qb_target, QB_LOG_CONF_ENABLED, QB_TRUE);
     }
 }

@@ -24,10 +24,10 @@ user_take(const struct passwd *entry, struct mu_nss_user *ret_user)
 {
     if (entry) {
         *ret_user = (struct mu_nss_user){.name = entry->pw_name,
-                                     .uid = entry->pw_uid,
-                                     .gid = entry->pw_gid,
-                                     .home = entry->pw_dir,
-                                     .shell = entry->pw_shell};
+                                         .uid = entry->pw_uid,
+                                         .gid = entry->pw_gid,
+                                         .home = entry->pw_dir,
+                                         .shell = entry->pw_shell};
     }
     return entry != NULL;
 }
@@ -130,8 +130,7 @@ mu_nss_list_members(struct mu_arena *arena, const char *group)
 int
 mu_nss_become(const struct mu_nss_user *user)
 {
-    if (initgroups(user->name, user->gid) < 0 ||
-        setresgid(user->gid, user->gid, user->gid) < 0 ||
+    if (initgroups(user->name, user->gid) < 0 || setresgid(user->gid, user->gid, user->gid) < 0 ||
         setresuid(user->uid, user->uid, user->uid) < 0) {
         return -errno;
     }

@@ -35,8 +35,7 @@ enum mu_nss_groups {
 
 /* Returns the groups of user 'name', with a newline after each name; null if the user
  * is not found. */
-const char *mu_nss_list_groups(struct mu_arena *arena, const char *name,
-                               enum mu_nss_groups which);
+const char *mu_nss_list_groups(struct mu_arena *arena, const char *name, enum mu_nss_groups which);
 
 /* Returns the members of 'group', null-terminated. Of the users whose primary group it
  * is, only local ones are found: enumerating a directory can take minutes. */

@@ -26,8 +26,7 @@ struct mu_passwd {
 
 /* Passes the entries of /etc/passwd to 'visit' until it returns true, and returns
  * whether it did. */
-bool mu_passwd_scan(bool (*visit)(void *context, const char *name,
-                                  const struct mu_passwd *user),
+bool mu_passwd_scan(bool (*visit)(void *context, const char *name, const struct mu_passwd *user),
                     void *context);
 
 /* Finds a system account. False if /etc/passwd has no such user. */
@@ -53,8 +52,8 @@ struct mu_passwd_cache;
 
 /* Returns a new cache, or null without memory. 'changed' is called from 'loop' when a
  * lookup has finished or missed its deadline. */
-struct mu_passwd_cache *mu_passwd_cache_new(struct mu_loop *loop,
-                                            mu_loop_function *changed, void *user);
+struct mu_passwd_cache *mu_passwd_cache_new(struct mu_loop *loop, mu_loop_function *changed,
+                                            void *user);
 
 /* Kills the helpers and frees the cache. Null is accepted. */
 void mu_passwd_cache_free(struct mu_passwd_cache *cache);
@@ -62,8 +61,7 @@ void mu_passwd_cache_free(struct mu_passwd_cache *cache);
 /* Returns true and the names, which are valid until the next call or the next turn of
  * the loop. Returns false while the lookup runs: call again after 'changed', which comes
  * within three seconds. */
-MU_NODISCARD bool mu_passwd_lookup(struct mu_passwd_cache *cache,
-                                   const struct mu_passwd_ids *ids,
+MU_NODISCARD bool mu_passwd_lookup(struct mu_passwd_cache *cache, const struct mu_passwd_ids *ids,
                                    struct mu_passwd_names *ret_names);
 
 #endif /* MU_SYS_PASSWD_H */

@@ -142,8 +142,7 @@ entry_start(struct entry *entry, const struct mu_passwd_ids *ids)
     mu_arena_init(&entry->arena, ARENA_SIZE_MAX);
     mu_text_buffer_init(&entry->output, &entry->arena);
     entry->ids = *ids;
-    entry->ids.gids =
-        mu_arena_copy(&entry->arena, ids->gids, ids->gids_count * sizeof(gid_t));
+    entry->ids.gids = mu_arena_copy(&entry->arena, ids->gids, ids->gids_count * sizeof(gid_t));
     entry->fd = ends[0];
     error = fcntl(entry->fd, F_SETFL, O_NONBLOCK) < 0
                 ? -errno
@@ -165,9 +164,8 @@ entry_start(struct entry *entry, const struct mu_passwd_ids *ids)
 static struct mu_passwd_names
 names_parse(const struct entry *entry)
 {
-    const char *cause = entry->state == STATE_LATE
-                            ? "the name service lookup timed out after 3 s"
-                            : "the name service lookup did not complete";
+    const char *cause = entry->state == STATE_LATE ? "the name service lookup timed out after 3 s"
+                                                   : "the name service lookup did not complete";
     const char *fields[FIELDS_COUNT] = {NULL};
     size_t at = 0;
 
@@ -178,14 +176,13 @@ names_parse(const struct entry *entry)
         fields[i] = at <= entry->output.length ? field : NULL;
     }
     if (!fields[0] || !fields[1] || !fields[3]) {
-        return (struct mu_passwd_names){.error = fields[0] && *fields[0] ? fields[0]
-                                                                         : cause};
+        return (struct mu_passwd_names){.error = fields[0] && *fields[0] ? fields[0] : cause};
     }
-    return (struct mu_passwd_names){
-        .user = *fields[1] ? fields[1] : NULL,
-        .groups = fields[2],
-        .memberships = fields[4] ? fields[4] : "",
-        .incomplete = *fields[3] ? fields[3] : (fields[4] ? NULL : cause)};
+    return (struct mu_passwd_names){.user = *fields[1] ? fields[1] : NULL,
+                                    .groups = fields[2],
+                                    .memberships = fields[4] ? fields[4] : "",
+                                    .incomplete =
+                                        *fields[3] ? fields[3] : (fields[4] ? NULL : cause)};
 }
 
 static bool
@@ -214,10 +211,9 @@ mu_passwd_lookup(struct mu_passwd_cache *cache, const struct mu_passwd_ids *ids,
     }
     error = unused ? entry_start(unused, ids) : -EAGAIN;
     if (error) {
-        (void)mu_text_format(cache->error, sizeof(cache->error),
-                             "cannot run %s: %s", MU_PASSWD_PROGRAM,
-                             unused ? strerror(-error)
-                                    : "too many concurrent lookups");
+        (void)mu_text_format(cache->error, sizeof(cache->error), "cannot run %s: %s",
+                             MU_PASSWD_PROGRAM,
+                             unused ? strerror(-error) : "too many concurrent lookups");
         *ret_names = (struct mu_passwd_names){.error = cache->error};
     }
     return error != 0;

@@ -12,8 +12,9 @@
 enum { PATH_SIZE = 512, LINE_SIZE = 1024, LINES_COUNT_MAX = 20000 };
 
 /* Those that need the cluster; Pacemaker's other commands work without it. */
-static const char commands[] = "attrd_updater cibadmin crm_attribute crm_failcount crm_master crm_mon "
-                               "crm_node crm_resource crm_standby crm_ticket crmadmin stonith_admin";
+static const char commands[] =
+    "attrd_updater cibadmin crm_attribute crm_failcount crm_master crm_mon "
+    "crm_node crm_resource crm_standby crm_ticket crmadmin stonith_admin";
 
 static bool
 command_stat(const char *directory, const char *name, struct stat *ret_status)

@@ -101,8 +101,8 @@ compressed_write(int fd, struct mu_span content)
                                    .options = {.stdin_fd = input, .stdout_fd = fd}};
 
     /* The worker that calls this has a timeout. */
-    if (!error && (lseek(input, 0, SEEK_SET) < 0 ||
-                   mu_spawn_run(&spawn, MU_SPAWN_NO_TIMEOUT) != 0)) {
+    if (!error &&
+        (lseek(input, 0, SEEK_SET) < 0 || mu_spawn_run(&spawn, MU_SPAWN_NO_TIMEOUT) != 0)) {
         error = -ENOEXEC;
     }
     if (input >= 0) {
@@ -142,10 +142,9 @@ static bool
 file_equals(int directory, const char *name, struct mu_span content)
 {
     void *buffer = malloc(content.size + 1);
-    bool is_equal =
-        buffer &&
-        file_read(directory, name, buffer, content.size + 1) == content.size &&
-        memcmp(buffer, content.data, content.size) == 0;
+    bool is_equal = buffer &&
+                    file_read(directory, name, buffer, content.size + 1) == content.size &&
+                    memcmp(buffer, content.data, content.size) == 0;
 
     free(buffer);
     return is_equal;
@@ -154,8 +153,7 @@ file_equals(int directory, const char *name, struct mu_span content)
 static bool
 has_our_signature(int directory, const char *name)
 {
-    return file_equals(directory, name_with(name, ".sig").text,
-                       span_of(signature));
+    return file_equals(directory, name_with(name, ".sig").text, span_of(signature));
 }
 
 static void
@@ -205,17 +203,13 @@ cib_back_up(int directory)
             return -errno;
         }
         (void)unlinkat(directory, found_name, 0);
-        return linkat(directory, cib_name, directory, found_name, 0) < 0
-                   ? -errno
-                   : MU_PCMK_DISK_FOUND;
+        return linkat(directory, cib_name, directory, found_name, 0) < 0 ? -errno
+                                                                         : MU_PCMK_DISK_FOUND;
     }
     if (number > CHECKPOINTS_COUNT) {
-        signed_file_remove(directory,
-                    checkpoint_name(number - CHECKPOINTS_COUNT).text);
+        signed_file_remove(directory, checkpoint_name(number - CHECKPOINTS_COUNT).text);
     }
-    return linkat(directory, cib_name, directory, checkpoint.text, 0) < 0
-               ? -errno
-               : 0;
+    return linkat(directory, cib_name, directory, checkpoint.text, 0) < 0 ? -errno : 0;
 }
 
 static int
@@ -277,8 +271,7 @@ mu_pcmk_disk_write_input(const char *top, uint32_t number, struct mu_span xml)
     }
     mu_text_format(text, sizeof(text), "pe-input-%u.bz2", number);
     error = file_replace(
-        (struct mu_atomic_file){
-            .directory_fd = directory, .name = text, .write = compressed_write},
+        (struct mu_atomic_file){.directory_fd = directory, .name = text, .write = compressed_write},
         xml);
     if (!error) {
         /* Another writer can be at it; its number is as good. */

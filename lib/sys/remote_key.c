@@ -167,8 +167,8 @@ mu_remote_key_write(const char *path, const struct mu_remote_key *key, struct mu
     int error;
 
     mu_remote_key_format(key, text);
-    error = mu_atomic_file_replace(&file,
-                                   (struct mu_span){(const unsigned char *)text, strlen(text)});
+    error =
+        mu_atomic_file_replace(&file, (struct mu_span){(const unsigned char *)text, strlen(text)});
     explicit_bzero(text, sizeof(text));
     if (error) {
         mu_errbuf_set(err, "cannot write key file \"%s\": %s", path, strerror(-error));

@@ -19,7 +19,7 @@
 #include "base/limits.h"
 #include "sys/tls.h"
 
-#define MU_REMOTE_KEY_PATH           "/etc/muster/remote.key"
+#define MU_REMOTE_KEY_PATH "/etc/muster/remote.key"
 #define MU_REMOTE_KEY_PACEMAKER_PATH "/etc/pacemaker/authkey"
 
 enum { MU_REMOTE_KEY_TEXT_SIZE = MU_NAME_SIZE_MAX + 96 };
@@ -39,8 +39,8 @@ MU_NODISCARD int mu_remote_key_read_secret(const char *path, struct mu_remote_se
                                            struct mu_errbuf *err);
 
 /* Derives the key of 'node', whose name is not case-sensitive. A null 'salt' is an empty one. */
-void mu_remote_key_derive(const struct mu_remote_secret *secret, const char *node,
-                          const char *salt, struct mu_remote_key *ret_key);
+void mu_remote_key_derive(const struct mu_remote_secret *secret, const char *node, const char *salt,
+                          struct mu_remote_key *ret_key);
 
 /* Writes the content of a key file, with its newline. */
 void mu_remote_key_format(const struct mu_remote_key *key, char text[MU_REMOTE_KEY_TEXT_SIZE]);

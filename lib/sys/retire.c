@@ -13,7 +13,7 @@
 
 #include "sys/clock.h"
 
-#define RETIRED    "retired"
+#define RETIRED "retired"
 #define INCOMPLETE "incomplete"
 
 enum { STAMP_SIZE = 32, NAME_SIZE = 48, SAME_SECOND_MAX = 1000 };
@@ -23,8 +23,8 @@ is_state(const struct dirent *entry)
 {
     const char *name = entry->d_name;
 
-    return strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
-           strcmp(name, RETIRED) != 0 && strcmp(name, "lost+found") != 0 &&
+    return strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && strcmp(name, RETIRED) != 0 &&
+           strcmp(name, "lost+found") != 0 &&
            strncmp(name, MU_RETIRE_GUARD_NOTES, strlen(MU_RETIRE_GUARD_NOTES)) != 0;
 }
 
@@ -34,8 +34,7 @@ directory_make(int parent, const char *name)
 {
     int fd;
 
-    if ((mkdirat(parent, name, 0700) < 0 && errno != EEXIST) ||
-        fsync(parent) < 0) {
+    if ((mkdirat(parent, name, 0700) < 0 && errno != EEXIST) || fsync(parent) < 0) {
         return -errno;
     }
     fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
@@ -58,8 +57,7 @@ entries_move(int state, int retired, struct dirent **entries, int count)
 
         /* An entry may have been created again since an interrupted call. */
         (void)snprintf(other, sizeof(other), "%s", name);
-        for (int n = 1;
-             fstatat(target, other, &about, AT_SYMLINK_NOFOLLOW) == 0; n++) {
+        for (int n = 1; fstatat(target, other, &about, AT_SYMLINK_NOFOLLOW) == 0; n++) {
             (void)snprintf(other, sizeof(other), "%s.%d", name, n);
         }
         rc = renameat(state, name, target, other) < 0 ? -errno : 0;
@@ -133,8 +131,7 @@ mu_retire_is_interrupted(const char *directory)
 }
 
 int
-mu_retire_state(const char *directory, char ret_path[static PATH_MAX],
-                struct mu_errbuf *err)
+mu_retire_state(const char *directory, char ret_path[static PATH_MAX], struct mu_errbuf *err)
 {
     struct dirent **entries = NULL;
     char name[NAME_SIZE];
@@ -144,8 +141,8 @@ mu_retire_state(const char *directory, char ret_path[static PATH_MAX],
     ret_path[0] = '\0';
     if (count > 0 || (count == 0 && mu_retire_is_interrupted(directory))) {
         rc = entries_retire(directory, entries, count, name);
-        if (rc == 0 && snprintf(ret_path, PATH_MAX, "%s/" RETIRED "/%s",
-                                directory, name) >= PATH_MAX) {
+        if (rc == 0 &&
+            snprintf(ret_path, PATH_MAX, "%s/" RETIRED "/%s", directory, name) >= PATH_MAX) {
             rc = -ENAMETOOLONG;
         }
     }

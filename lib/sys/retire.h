@@ -24,8 +24,7 @@
  * 0700) and returns that path; it is empty when there was nothing to move.
  * Completes an interrupted call. The caller holds the directory's flock() and
  * reopens whatever it had open in there. 0 or negative errno. */
-MU_NODISCARD int mu_retire_state(const char *directory,
-                                 char ret_path[static PATH_MAX],
+MU_NODISCARD int mu_retire_state(const char *directory, char ret_path[static PATH_MAX],
                                  struct mu_errbuf *err);
 
 /* Returns whether an earlier call did not finish. What is left in 'directory' is

@@ -57,7 +57,7 @@ mu_segment_encoder_free(struct mu_segment_encoder *encoder)
 /* Runs deflate() or inflate() over 'input'. */
 static bool
 zlib_run(z_stream *stream, int (*function)(z_stream *, int), struct mu_span input,
-        struct mu_writer *output)
+         struct mu_writer *output)
 {
     unsigned char chunk[CHUNK_SIZE];
     int rc;
@@ -176,7 +176,8 @@ decode_blocks(struct mu_span rest, z_stream *stream, struct mu_writer *entries,
             return MU_SEGMENT_TRUNCATED;
         }
         if (!is_intact(rest.data, size) ||
-            !zlib_run(stream, inflate, (struct mu_span){reader.data, head & ~LAST_BLOCK}, entries)) {
+            !zlib_run(stream, inflate, (struct mu_span){reader.data, head & ~LAST_BLOCK},
+                      entries)) {
             return MU_SEGMENT_DAMAGED;
         }
         segment->entries = mu_writer_get(entries);
@@ -232,8 +233,9 @@ read_segment(const char *path, size_t size_max, struct mu_arena *arena, struct m
     mu_assert(rc == Z_OK);
     mu_writer_init(&entries, arena);
     segment->until_ms = segment->header.start_ms - 1;
-    segment->end = decode_blocks((struct mu_span){bytes.data + HEADER_SIZE, bytes.size - HEADER_SIZE},
-                                 &stream, &entries, segment);
+    segment->end =
+        decode_blocks((struct mu_span){bytes.data + HEADER_SIZE, bytes.size - HEADER_SIZE}, &stream,
+                      &entries, segment);
     (void)inflateEnd(&stream);
     return 0;
 }

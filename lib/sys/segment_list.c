@@ -72,10 +72,11 @@ mu_segment_list_open(const char *path, struct mu_arena *arena, mu_segment_files 
         return rc;
     }
     if (ret_files->count == 0) {
-        mu_errbuf_set(err,
-                      "no recording found in \"%s\": cluster members keep one unless muster.conf "
-                      "has recording_size=none, or \"muster status\" reports that they cannot write",
-                      path);
+        mu_errbuf_set(
+            err,
+            "no recording found in \"%s\": cluster members keep one unless muster.conf "
+            "has recording_size=none, or \"muster status\" reports that they cannot write",
+            path);
         return -ENOENT;
     }
     return 0;
@@ -114,15 +115,16 @@ find_neighbors(const mu_segment_files *files, int64_t wall_ms, struct neighbors 
         } else if (header.start_ms > wall_ms) {
             found->next_ms = header.start_ms < found->next_ms ? header.start_ms : found->next_ms;
         } else if (header.start_ms >= found->start_ms) {
-            *found = (struct neighbors){files->items[i].path, header.start_ms, found->next_ms, false};
+            *found =
+                (struct neighbors){files->items[i].path, header.start_ms, found->next_ms, false};
         }
     }
     return found->path || found->next_ms != INT64_MAX ? 0 : rc;
 }
 
 static void
-explain_gap(const struct neighbors *found, const struct mu_segment *segment,
-            struct mu_arena *arena, struct mu_errbuf *err)
+explain_gap(const struct neighbors *found, const struct mu_segment *segment, struct mu_arena *arena,
+            struct mu_errbuf *err)
 {
     const char *until = time_text(arena, segment->until_ms);
 
@@ -188,7 +190,8 @@ mu_segment_list_find(const char *path, int64_t wall_ms, struct mu_arena *arena,
 
         is_recent = age_ms >= -POLL_MS && age_ms <= WRITER_LAG_MS;
         rc = mu_segment_list_open(path, arena, &files, err);
-        if (rc < 0 || read_covering(&files, wall_ms, is_recent ? 1 : TRIES_MAX, arena, ret_segment)) {
+        if (rc < 0 ||
+            read_covering(&files, wall_ms, is_recent ? 1 : TRIES_MAX, arena, ret_segment)) {
             return rc;
         }
         (void)poll(NULL, 0, is_recent ? POLL_MS : 0);

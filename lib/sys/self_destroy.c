@@ -13,9 +13,9 @@ mu_self_destroy_spawn(bool is_after_all, const char *timeout, struct mu_errbuf *
                                 "muster",      "cluster",   "destroy",
                                 "--yes",       "--force",   is_after_all ? "--after-all" : NULL,
                                 timeout,       NULL};
-    const struct mu_spawn spawn = {
-        .argv = access("/run/systemd/system", F_OK) == 0 ? argv : argv + 3,
-        .options.group = MU_SPAWN_NEW_GROUP};
+    const struct mu_spawn spawn = {.argv =
+                                       access("/run/systemd/system", F_OK) == 0 ? argv : argv + 3,
+                                   .options.group = MU_SPAWN_NEW_GROUP};
     pid_t child = mu_spawn_start(&spawn, NULL);
 
     if (child < 0) {

@@ -44,8 +44,8 @@ signals_reset(bool includes_ignored)
     struct sigaction old;
 
     for (int i = 1; i < NSIG; i++) {
-        if (includes_ignored || (sigaction(i, NULL, &old) == 0 &&
-                                 old.sa_handler != SIG_IGN && old.sa_handler != SIG_DFL)) {
+        if (includes_ignored || (sigaction(i, NULL, &old) == 0 && old.sa_handler != SIG_IGN &&
+                                 old.sa_handler != SIG_DFL)) {
             (void)sigaction(i, &by_default, NULL); /* Some cannot be changed. */
         }
     }
@@ -98,8 +98,7 @@ user_switch(const struct mu_spawn_user *user)
 SHARES_MEMORY static int
 options_apply(const struct mu_spawn_options *options)
 {
-    unsigned kept = options->kept_fd > STDERR_FILENO ? (unsigned)options->kept_fd
-                                                     : STDERR_FILENO;
+    unsigned kept = options->kept_fd > STDERR_FILENO ? (unsigned)options->kept_fd : STDERR_FILENO;
     int error;
 
     if ((options->group == MU_SPAWN_NEW_GROUP && setpgid(0, 0) < 0) ||
@@ -184,8 +183,7 @@ char **
 mu_spawn_environment(struct mu_arena *arena, char *const *variables)
 {
     size_t count = strings_count(mu_spawn_argv(environ));
-    char **envp =
-        mu_arena_new(arena, char *, count + strings_count(mu_spawn_argv(variables)) + 1);
+    char **envp = mu_arena_new(arena, char *, count + strings_count(mu_spawn_argv(variables)) + 1);
 
     for (size_t i = 0; i < count; i++) {
         envp[i] = environ[i];
@@ -208,8 +206,8 @@ mu_spawn_start(const struct mu_spawn *spawn, int *ret_pidfd)
     struct launch launch = {.spawn = spawn};
     /* execvpe() may copy the argument vector to the stack. */
     size_t size = STACK_SIZE * (2 + strings_count(spawn->argv) * sizeof(char *) / STACK_SIZE);
-    char *stack = mmap(NULL, size, PROT_READ | PROT_WRITE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+    char *stack =
+        mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
     int flags = CLONE_VM | CLONE_VFORK | SIGCHLD | (ret_pidfd ? CLONE_PIDFD : 0);
     sigset_t all;
     sigset_t before;

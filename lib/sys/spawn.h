@@ -56,9 +56,9 @@ struct mu_spawn_options {
 };
 
 /* Initializers for a process that outlives its caller. */
-#define MU_SPAWN_DETACHED                                                              \
-    .group = MU_SPAWN_NEW_SESSION, .stdin_fd = MU_SPAWN_NULL,                          \
-    .stdout_fd = MU_SPAWN_NULL, .stderr_fd = MU_SPAWN_NULL
+#define MU_SPAWN_DETACHED \
+    .group = MU_SPAWN_NEW_SESSION, .stdin_fd = MU_SPAWN_NULL, .stdout_fd = MU_SPAWN_NULL, \
+    .stderr_fd = MU_SPAWN_NULL
 
 /* A program to launch. Everything is borrowed for the call. */
 struct mu_spawn {

@@ -48,8 +48,7 @@ struct mu_tls {
 static struct addrinfo *
 address_resolve(const char *address, uint16_t port, int flags)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                                   .ai_flags = flags | AI_NUMERICSERV};
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = flags | AI_NUMERICSERV};
     struct addrinfo *found = NULL;
     char service[8];
 
@@ -254,8 +253,7 @@ single_key_find(void *user, const char *identity, struct mu_tls_key *ret_key)
 }
 
 int
-mu_tls_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
-            struct mu_tls **ret_tls)
+mu_tls_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role, struct mu_tls **ret_tls)
 {
     /* TLS 1.3 has no second handshake, so the key is not requested after this call. */
     struct mu_tls_config config = {fd, role == MU_TLS_CLIENT ? BLOCKING_IDENTITY : NULL, key,

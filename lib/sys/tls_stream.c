@@ -37,8 +37,8 @@ struct mu_tls_stream {
     int events;
     enum phase phase;
     struct mu_tls *tls;
-    struct mu_loop_timer timer; /* The deadline of the phase, or of a stall. */
-    struct mu_instant last_received;    /* Its start, or the newest sign of the peer. */
+    struct mu_loop_timer timer;      /* The deadline of the phase, or of a stall. */
+    struct mu_instant last_received; /* Its start, or the newest sign of the peer. */
     struct buffer input;
     struct buffer output;
     enum mu_tls_fault fault; /* While FAILING. */

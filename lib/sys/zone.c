@@ -59,14 +59,12 @@ mu_zone_read_local(int64_t wall_ms, struct mu_zone *zone)
     date = (struct tm){.tm_year = date.tm_year - 1, .tm_mday = 1};
     at_s = (int64_t)timegm(&date);
     zone->offset_s = offset_at(at_s);
-    for (int i = 0;
-         i < WEEKS_COUNT && zone->changes_count < MU_ZONE_CHANGES_MAX; i++) {
+    for (int i = 0; i < WEEKS_COUNT && zone->changes_count < MU_ZONE_CHANGES_MAX; i++) {
         int32_t offset_s = offset_at(at_s + WEEK_S);
 
         if (offset_s != offset_at(at_s)) {
             zone->changes[zone->changes_count++] = (struct mu_zone_change){
-                .at_s = change_find(at_s, at_s + WEEK_S),
-                .offset_s = offset_s};
+                .at_s = change_find(at_s, at_s + WEEK_S), .offset_s = offset_s};
         }
         at_s += WEEK_S;
     }

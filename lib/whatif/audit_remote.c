@@ -30,8 +30,8 @@ mu_audit_remote_state(struct mu_arena *arena, const struct mu_snapshot *snapshot
     struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
     struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
 
-    status->nodes = mu_arena_copy(arena, status->nodes,
-                                  status->nodes_count * sizeof(*status->nodes));
+    status->nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
     next->status = status;
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         struct mu_status_node *node = &status->nodes[i];

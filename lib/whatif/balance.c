@@ -57,7 +57,7 @@ struct search {
     struct mu_balance_node *nodes;
     MU_VEC(struct mu_balance_move) moves;
     MU_VEC(struct mu_diagnostic) obstacles;
-    MU_VEC(struct option) options;         /* Of the source under examination. */
+    MU_VEC(struct option) options;   /* Of the source under examination. */
     struct mu_diagnostic **refusals; /* Likewise; by lead. */
     uint32_t effort;
 };
@@ -262,7 +262,8 @@ member_add(const struct search *search, struct unit *unit, uint32_t top)
     const struct mu_balance_context *cluster = &search->cluster;
 
     if (unit->members.count == 0) {
-        *mu_vec_add(cluster->arena, &unit->members) = cluster->snapshot->config->resources[unit->lead].id;
+        *mu_vec_add(cluster->arena, &unit->members) =
+            cluster->snapshot->config->resources[unit->lead].id;
     }
     if (top != unit->lead) {
         *mu_vec_add(cluster->arena, &unit->members) = cluster->snapshot->config->resources[top].id;
@@ -291,10 +292,8 @@ unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric met
           const bool *is_member)
 {
     const struct mu_config *config = search->cluster.snapshot->config;
-    struct unit unit = {.lead = lead,
-                        .from = search->cluster.node[lead],
-                        .metric = metric,
-                        .is_live = true};
+    struct unit unit = {
+        .lead = lead, .from = search->cluster.node[lead], .metric = metric, .is_live = true};
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (is_member ? is_member[i] : search->cluster.lead[i] == lead) {
@@ -371,8 +370,9 @@ estimate_check(const struct search *search, const struct unit *unit, uint32_t to
     if (mu_balance_gain(&move) < gain_min) {
         return mu_balance_obstacle(
             search->cluster.arena, MU_CODE_GAIN,
-            mu_text_make(search->cluster.arena, "to move it anyway, run: muster resource move %s %s",
-                         move.resource, move.to.node),
+            mu_text_make(search->cluster.arena,
+                         "to move it anyway, run: muster resource move %s %s", move.resource,
+                         move.to.node),
             "a move to %s would gain %d percentage points; a %s needs %d", move.to.node,
             mu_balance_gain(&move), unit->is_live ? "live migration" : "restart", gain_min);
     }
@@ -642,8 +642,8 @@ search_init(struct search *search, struct mu_arena *arena, const struct mu_balan
 
     *search = (struct search){
         .cluster = {.arena = arena,
-                  .input = input,
-                  .policy = mu_balance_policy(snapshot->config, snapshot->now_ms)}};
+                    .input = input,
+                    .policy = mu_balance_policy(snapshot->config, snapshot->now_ms)}};
     mu_balance_context_set(&search->cluster, snapshot);
 }
 

@@ -51,10 +51,10 @@ static int64_t
 next_move_ms(const struct mu_balance_input *input, const struct mu_balance_policy *policy)
 {
     const struct mu_balance_history *history = &input->history;
-    int64_t next_ms = (history->count > 0
-                           ? mu_balance_arrived_ms(input->snapshot, &history->items[0])
-                           : history->known_since_ms) +
-                      policy->settle_ms;
+    int64_t next_ms =
+        (history->count > 0 ? mu_balance_arrived_ms(input->snapshot, &history->items[0])
+                            : history->known_since_ms) +
+        policy->settle_ms;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < history->count; i++) {
@@ -89,8 +89,7 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
     }
     if (coordinator && !mu_loads_find(&input->loads, coordinator)) {
         return mu_balance_obstacle(
-            arena, MU_CODE_UNKNOWN_LOAD,
-            "muster balance --apply",
+            arena, MU_CODE_UNKNOWN_LOAD, "muster balance --apply",
             "automatic moves need the coordinator, %s, which reports no load", coordinator);
     }
     if (left_ms > 0) {
@@ -136,7 +135,7 @@ gain_measure(const struct mu_loads *loads, const struct mu_balance_move *move)
 
 static void
 move_review(struct mu_arena *arena, const struct mu_balance_input *input,
-       const struct mu_balance_policy *policy, struct mu_balance_step *step)
+            const struct mu_balance_policy *policy, struct mu_balance_step *step)
 {
     const struct mu_balance_record *record = &input->history.items[0];
     const struct mu_balance_move *move = &record->move;
@@ -169,20 +168,19 @@ notice_overload(struct mu_arena *arena, const struct mu_balance *balance,
         const struct mu_balance_move *move = &balance->moves[0];
 
         step->node = move->from.node;
-        step->text = mu_text_make(arena, "%s is short of %s; moving %s to %s would help",
-                                  step->node, mu_balance_metric_name(move->metric),
-                                  move->resource, move->to.node);
+        step->text =
+            mu_text_make(arena, "%s is short of %s; moving %s to %s would help", step->node,
+                         mu_balance_metric_name(move->metric), move->resource, move->to.node);
         step->next = "for details, run: muster balance; to move, run: muster balance --apply";
         return;
     }
     for (uint32_t i = 0; i < balance->obstacles_count && !step->text; i++) {
         const struct mu_diagnostic *one = &balance->obstacles[i];
 
-        if (one->node && one->code != MU_CODE_HOLD &&
-            one->code != MU_CODE_SETTLING) {
+        if (one->node && one->code != MU_CODE_HOLD && one->code != MU_CODE_SETTLING) {
             step->node = one->node;
-            step->text = mu_text_make(arena, "%s is overloaded, and no resource can move away",
-                                      one->node);
+            step->text =
+                mu_text_make(arena, "%s is overloaded, and no resource can move away", one->node);
             step->next = "for the reasons, run: muster balance";
         }
     }

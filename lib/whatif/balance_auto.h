@@ -33,7 +33,7 @@ const struct mu_diagnostic *mu_balance_check_auto(struct mu_arena *arena,
                                                   const struct mu_balance_input *input);
 
 /* Returns the next step, on 'arena'. 'reviewed_ms' is that of the previous step, or 0. */
-struct mu_balance_step mu_balance_step(struct mu_arena *arena,
-                                       const struct mu_balance_input *input, int64_t reviewed_ms);
+struct mu_balance_step mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input,
+                                       int64_t reviewed_ms);
 
 #endif /* MU_WHATIF_BALANCE_AUTO_H */

@@ -12,8 +12,8 @@
 #include "whatif/balance_trial.h"
 
 struct mu_diagnostic *
-mu_balance_obstacle(struct mu_arena *arena, enum mu_code condition,
-                    const char *remedy, const char *format, ...)
+mu_balance_obstacle(struct mu_arena *arena, enum mu_code condition, const char *remedy,
+                    const char *format, ...)
 {
     struct mu_diagnostic *obstacle = mu_arena_new(arena, struct mu_diagnostic, 1);
     va_list args;
@@ -169,7 +169,8 @@ failure_check(const struct mu_balance_context *cluster, const struct mu_status_n
 static bool
 is_busy(const struct mu_balance_context *cluster)
 {
-    const struct mu_overrides overrides = mu_override_list(cluster->arena, cluster->snapshot->config);
+    const struct mu_overrides overrides =
+        mu_override_list(cluster->arena, cluster->snapshot->config);
 
     for (uint32_t i = 0; i < overrides.count; i++) {
         if (overrides.items[i].is_once && overrides.items[i].role != MU_ROLE_PROMOTED) {
@@ -194,8 +195,7 @@ mu_balance_check_cluster(const struct mu_balance_context *cluster)
                                    "load balancing is off");
     }
     if (fault) {
-        return mu_balance_obstacle(arena,
-                                   snapshot->is_quorate ? MU_CODE_FAILURE : MU_CODE_QUORUM,
+        return mu_balance_obstacle(arena, snapshot->is_quorate ? MU_CODE_FAILURE : MU_CODE_QUORUM,
                                    "muster status", "%s", fault);
     }
     if (cluster->policy.is_in_maintenance) {
@@ -239,14 +239,15 @@ mu_balance_may_stop(const struct mu_snapshot *snapshot, uint32_t primitive)
 const char *
 mu_balance_stop_remedy(struct mu_arena *arena, const struct mu_config *config, uint32_t primitive)
 {
-    return mu_text_make(arena, "if a restart is acceptable, run: muster resource meta %s set "
-                               "balance true",
+    return mu_text_make(arena,
+                        "if a restart is acceptable, run: muster resource meta %s set "
+                        "balance true",
                         config->resources[mu_config_outermost(config, primitive)].id);
 }
 
 bool
-mu_balance_is_active_in(const struct mu_balance_context *cluster, const struct mu_plan_placement *one,
-                        uint32_t top)
+mu_balance_is_active_in(const struct mu_balance_context *cluster,
+                        const struct mu_plan_placement *one, uint32_t top)
 {
     return one->primitive != MU_PLAN_NONE && one->role >= MU_ROLE_STARTED &&
            mu_config_outermost(cluster->snapshot->config, one->primitive) == top;

@@ -16,9 +16,9 @@
 struct mu_balance_need {
     const char *name;
     bool is_node;
-    int64_t observed_ms;                         /* Resources only. */
-    int32_t measured[MU_BALANCE_METRICS_COUNT];  /* Thousandths of a CPU, MiB; or unknown. */
-    int32_t proposed[MU_BALANCE_METRICS_COUNT];  /* Or MU_LOAD_UNKNOWN. */
+    int64_t observed_ms;                        /* Resources only. */
+    int32_t measured[MU_BALANCE_METRICS_COUNT]; /* Thousandths of a CPU, MiB; or unknown. */
+    int32_t proposed[MU_BALANCE_METRICS_COUNT]; /* Or MU_LOAD_UNKNOWN. */
 };
 
 struct mu_balance_needs {

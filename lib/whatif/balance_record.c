@@ -59,8 +59,8 @@ mu_balance_record_move(struct mu_arena *arena, const struct mu_balance_move *mov
                         MOVE_PREFIX "%s from %s (%s %d%%, expected %d%%) to %s (%s %d%%, "
                                     "expected %d%%) by %s",
                         strlen(members) > MEMBERS_SIZE_MAX ? move->resource : members,
-                        move->from.node, metric, move->from.before, move->from.after,
-                        move->to.node, metric, move->to.before, move->to.after,
+                        move->from.node, metric, move->from.before, move->from.after, move->to.node,
+                        metric, move->to.before, move->to.after,
                         move->is_live ? "live migration" : "stop and start");
 }
 

@@ -128,7 +128,8 @@ static struct mu_diagnostic *
 disturbance_explain(const struct run *run, const char *when, const struct mu_action *action)
 {
     struct mu_arena *scratch = run->why.arena;
-    const struct mu_rebalances rebalances = mu_rebalance_list(scratch, run->why.snapshot, run->why.plan);
+    const struct mu_rebalances rebalances =
+        mu_rebalance_list(scratch, run->why.snapshot, run->why.plan);
 
     if (rebalances.count > 0) {
         return mu_balance_obstacle(run->cluster->arena, MU_CODE_STICKINESS,
@@ -156,7 +157,8 @@ action_check(const struct run *run, const struct mu_action *action)
     const uint32_t top = mu_config_outermost(config, action->primitive);
     const uint32_t from = cluster->node[run->trial->lead];
 
-    if (cluster->kin[top] != cluster->kin[run->trial->lead] || !starts_on_target(run, action->primitive)) {
+    if (cluster->kin[top] != cluster->kin[run->trial->lead] ||
+        !starts_on_target(run, action->primitive)) {
         return disturbance_explain(
             run, mu_text_make(run->why.arena, "with a move to %s", run->target), action);
     }

@@ -34,8 +34,7 @@ struct mu_balance_trial {
 
 /* Returns an obstacle on 'arena'. */
 MU_PRINTF(4, 5)
-struct mu_diagnostic *mu_balance_obstacle(struct mu_arena *arena,
-                                          enum mu_code condition,
+struct mu_diagnostic *mu_balance_obstacle(struct mu_arena *arena, enum mu_code condition,
                                           const char *remedy, const char *format, ...);
 
 /* Returns a duration for messages. */

@@ -74,8 +74,7 @@ measured_get(struct estimate *estimate, const char *name)
     if (id != MU_INDEX_NONE) {
         return &estimate->measured.items[id];
     }
-    (void)mu_index_add(&estimate->known, name,
-                       (uint32_t)estimate->measured.count);
+    (void)mu_index_add(&estimate->known, name, (uint32_t)estimate->measured.count);
     measured = mu_vec_add(estimate->arena, &estimate->measured);
     for (unsigned i = 0; i < TASKS_COUNT; i++) {
         measured->ms[i] = -1;
@@ -84,21 +83,18 @@ measured_get(struct estimate *estimate, const char *name)
 }
 
 static void
-measure_op(struct estimate *estimate, const char *resource,
-           const struct mu_status_op *op)
+measure_op(struct estimate *estimate, const char *resource, const struct mu_status_op *op)
 {
     enum mu_task task = task_of(op->key.name);
     struct measured *measured;
 
-    if (op->key.interval_ms != 0 || op->status != MU_OP_STATUS_DONE ||
-        op->is_failure || op->exec_ms <= 0 || task == MU_TASK_PSEUDO ||
-        (op->rc != 0 && op->rc != op->expected_rc)) {
+    if (op->key.interval_ms != 0 || op->status != MU_OP_STATUS_DONE || op->is_failure ||
+        op->exec_ms <= 0 || task == MU_TASK_PSEUDO || (op->rc != 0 && op->rc != op->expected_rc)) {
         return;
     }
     measured = measured_get(estimate, resource);
     if (measured->ms[task] < 0 || op->call_id > measured->call_ids[task] ||
-        (op->call_id == measured->call_ids[task] &&
-         op->exec_ms > measured->ms[task])) {
+        (op->call_id == measured->call_ids[task] && op->exec_ms > measured->ms[task])) {
         measured->ms[task] = op->exec_ms;
         measured->call_ids[task] = op->call_id;
     }
@@ -125,8 +121,7 @@ durations_collect(struct estimate *estimate)
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         for (uint32_t k = 0; k < status->nodes[i].resources_count; k++) {
-            const struct mu_status_resource *one =
-                &status->nodes[i].resources[k];
+            const struct mu_status_resource *one = &status->nodes[i].resources[k];
 
             for (uint32_t m = 0; m < one->ops_count; m++) {
                 measure_op(estimate, one->id, &one->ops[m]);
@@ -155,8 +150,7 @@ lease_wait_of(const struct estimate *estimate, uint32_t node, int64_t measured_m
 }
 
 static int64_t
-duration_of(const struct estimate *estimate, const struct mu_action *action,
-            bool *ret_measured)
+duration_of(const struct estimate *estimate, const struct mu_action *action, bool *ret_measured)
 {
     const struct mu_status *status = estimate->snapshot->status;
     const char *name = action->op.resource;
@@ -201,8 +195,7 @@ action_time_compute(struct estimate *estimate, uint32_t at, const bool *is_done)
         if (!is_done[action->after[k]]) {
             return false;
         }
-        if (timing->previous == MU_PLAN_NONE ||
-            first->end_ms > timing->begin_ms) {
+        if (timing->previous == MU_PLAN_NONE || first->end_ms > timing->begin_ms) {
             timing->begin_ms = first->end_ms;
             timing->previous = action->after[k];
         }
@@ -237,11 +230,9 @@ action_times_compute(struct estimate *estimate)
 }
 
 static struct service *
-service_get(struct estimate *estimate, bool is_promotion, const char *name,
-            uint32_t primitive)
+service_get(struct estimate *estimate, bool is_promotion, const char *name, uint32_t primitive)
 {
-    struct mu_index *index =
-        is_promotion ? &estimate->promotions : &estimate->instances;
+    struct mu_index *index = is_promotion ? &estimate->promotions : &estimate->instances;
     uint32_t id = mu_index_find(index, name);
     struct service *service;
 
@@ -263,8 +254,8 @@ service_get(struct estimate *estimate, bool is_promotion, const char *name,
 /* The promoted role is one service across all instances: it is down between its loss on one node
  * and the promotion on another. */
 static const char *
-name_of(const struct estimate *estimate, bool is_promotion,
-        const char *resource, const char *instance)
+name_of(const struct estimate *estimate, bool is_promotion, const char *resource,
+        const char *instance)
 {
     const char *name = instance ? instance : resource;
     const char *colon = strrchr(name, ':');
@@ -290,13 +281,11 @@ collect_placements(struct estimate *estimate)
             if (one->role < least || one->node == MU_PLAN_NONE) {
                 continue;
             }
-            service = service_get(
-                estimate, k, name_of(estimate, k, one->resource, one->instance),
-                one->primitive);
-            service->was_failed =
-                (!service->was_up || service->was_failed) &&
-                (one->is_failed || plan->nodes_before[one->node].is_unclean ||
-                 !plan->nodes_before[one->node].is_online);
+            service = service_get(estimate, k, name_of(estimate, k, one->resource, one->instance),
+                                  one->primitive);
+            service->was_failed = (!service->was_up || service->was_failed) &&
+                                  (one->is_failed || plan->nodes_before[one->node].is_unclean ||
+                                   !plan->nodes_before[one->node].is_online);
             service->was_up = true;
             service->from = one->node;
         }
@@ -308,13 +297,11 @@ collect_placements(struct estimate *estimate)
             enum mu_role least = k ? MU_ROLE_PROMOTED : MU_ROLE_STARTED;
             struct service *service;
 
-            if (one->role < least || one->node == MU_PLAN_NONE ||
-                one->is_failed) {
+            if (one->role < least || one->node == MU_PLAN_NONE || one->is_failed) {
                 continue;
             }
-            service = service_get(
-                estimate, k, name_of(estimate, k, one->resource, one->instance),
-                one->primitive);
+            service = service_get(estimate, k, name_of(estimate, k, one->resource, one->instance),
+                                  one->primitive);
             service->is_up = true;
             service->to = one->node;
         }
@@ -330,8 +317,7 @@ is_of_primitive(const struct estimate *estimate, const struct mu_action *action)
     return action->op.resource &&
            (action->primitive == MU_PLAN_NONE
                 ? action->kind == MU_ACTION_RESOURCE
-                : config->resources[action->primitive].kind ==
-                      MU_RESOURCE_PRIMITIVE);
+                : config->resources[action->primitive].kind == MU_RESOURCE_PRIMITIVE);
 }
 
 /* Which actions take an instance down, and which bring it up. */
@@ -352,10 +338,9 @@ collect_actions(struct estimate *estimate)
             if (!is_down && !is_up && !is_move) {
                 continue;
             }
-            service = service_get(
-                estimate, k,
-                name_of(estimate, k, action->op.resource, action->instance),
-                action->primitive);
+            service = service_get(estimate, k,
+                                  name_of(estimate, k, action->op.resource, action->instance),
+                                  action->primitive);
             if (is_down && service->down == MU_PLAN_NONE) {
                 service->down = i;
             }
@@ -370,17 +355,14 @@ collect_actions(struct estimate *estimate)
 /* The action on the critical path to 'action', from 'begin_ms' on, that was
  * never measured and may take longest; MU_PLAN_NONE when there is none. */
 static uint32_t
-unmeasured_between(const struct estimate *estimate, uint32_t action,
-                   int64_t begin_ms)
+unmeasured_between(const struct estimate *estimate, uint32_t action, int64_t begin_ms)
 {
     const struct mu_action *actions = estimate->plan->actions;
     uint32_t found = MU_PLAN_NONE;
 
-    while (action != MU_PLAN_NONE &&
-           estimate->timings[action].begin_ms >= begin_ms) {
+    while (action != MU_PLAN_NONE && estimate->timings[action].begin_ms >= begin_ms) {
         if (!estimate->timings[action].is_measured &&
-            (found == MU_PLAN_NONE ||
-             actions[action].timeout_ms > actions[found].timeout_ms)) {
+            (found == MU_PLAN_NONE || actions[action].timeout_ms > actions[found].timeout_ms)) {
             found = action;
         }
         action = estimate->timings[action].previous;
@@ -391,7 +373,7 @@ unmeasured_between(const struct estimate *estimate, uint32_t action,
 /* False when nothing happens to it. */
 static bool
 downtime_compute(const struct estimate *estimate, const struct service *service,
-      struct mu_downtime *ret)
+                 struct mu_downtime *ret)
 {
     const struct timing *timings = estimate->timings;
     bool is_lost = service->was_failed || service->down != MU_PLAN_NONE;
@@ -403,20 +385,17 @@ downtime_compute(const struct estimate *estimate, const struct service *service,
                                 .to = service->to,
                                 .end_ms = INT64_MAX,
                                 .unmeasured = MU_PLAN_NONE};
-    if ((service->was_up ? !is_lost && !service->is_migrated
-                         : service->up == MU_PLAN_NONE) ||
+    if ((service->was_up ? !is_lost && !service->is_migrated : service->up == MU_PLAN_NONE) ||
         (service->is_up && service->up == MU_PLAN_NONE)) {
         return false;
     }
-    if (service->was_up && !service->was_failed &&
-        service->down != MU_PLAN_NONE) {
+    if (service->was_up && !service->was_failed && service->down != MU_PLAN_NONE) {
         ret->begin_ms = timings[service->down].begin_ms;
     }
     if (!service->is_up) {
         ret->kind = MU_DOWNTIME_ENDS;
         if (service->down != MU_PLAN_NONE && ret->begin_ms > 0) {
-            ret->unmeasured = unmeasured_between(
-                estimate, timings[service->down].previous, 0);
+            ret->unmeasured = unmeasured_between(estimate, timings[service->down].previous, 0);
         }
         return service->was_up;
     }
@@ -446,10 +425,8 @@ const struct mu_downtimes *
 mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                  const struct mu_plan *plan)
 {
-    struct estimate estimate = {
-        .arena = arena, .snapshot = snapshot, .plan = plan};
-    struct mu_downtimes *downtimes =
-        mu_arena_new(arena, struct mu_downtimes, 1);
+    struct estimate estimate = {.arena = arena, .snapshot = snapshot, .plan = plan};
+    struct mu_downtimes *downtimes = mu_arena_new(arena, struct mu_downtimes, 1);
     MU_VEC(struct mu_downtime) items = {0};
     uint32_t last = MU_PLAN_NONE;
 
@@ -469,8 +446,7 @@ mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     MU_SORT(items.items, items.count, downtime_cmp);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (plan->actions[i].kind != MU_ACTION_PSEUDO &&
-            plan->actions[i].op.interval_ms == 0 &&
+        if (plan->actions[i].kind != MU_ACTION_PSEUDO && plan->actions[i].op.interval_ms == 0 &&
             estimate.timings[i].end_ms > downtimes->whole_ms) {
             downtimes->whole_ms = estimate.timings[i].end_ms;
             last = i;
@@ -494,16 +470,14 @@ downtime_span(struct mu_arena *arena, int64_t span_ms)
     if (ms < 120000) {
         return ms % 1000 < 50
                    ? mu_text_make(arena, "%lld s", ms / 1000)
-                   : mu_text_make(arena, "%lld.%lld s", (ms + 50) / 1000,
-                                  (ms + 50) % 1000 / 100);
+                   : mu_text_make(arena, "%lld.%lld s", (ms + 50) / 1000, (ms + 50) % 1000 / 100);
     }
     if (ms < 3600000) {
-        return ms % 60000 < 1000 ? mu_text_make(arena, "%lld min", ms / 60000)
-                                 : mu_text_make(arena, "%lld min %lld s",
-                                                ms / 60000, ms % 60000 / 1000);
+        return ms % 60000 < 1000
+                   ? mu_text_make(arena, "%lld min", ms / 60000)
+                   : mu_text_make(arena, "%lld min %lld s", ms / 60000, ms % 60000 / 1000);
     }
-    return mu_text_make(arena, "%lld h %lld min", ms / 3600000,
-                        ms % 3600000 / 60000);
+    return mu_text_make(arena, "%lld h %lld min", ms / 3600000, ms % 3600000 / 60000);
 }
 
 const char *
@@ -519,23 +493,20 @@ mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_text_buffer_init(&text, arena);
     mu_text_buffer_add(&text, "%s: ", one->service);
     if (one->kind == MU_DOWNTIME_ENDS) {
-        mu_text_buffer_add(
-            &text, "%s %s, and %s", one->is_promotion ? "demoted" : "down",
-            one->begin_ms == 0
-                ? "immediately"
-                : mu_text_make(arena, "after %s%s", bound,
-                               downtime_span(arena, one->begin_ms)),
-            one->is_promotion ? "no instance is promoted" : "stays down");
+        mu_text_buffer_add(&text, "%s %s, and %s", one->is_promotion ? "demoted" : "down",
+                           one->begin_ms == 0 ? "immediately"
+                                              : mu_text_make(arena, "after %s%s", bound,
+                                                             downtime_span(arena, one->begin_ms)),
+                           one->is_promotion ? "no instance is promoted" : "stays down");
     } else if (one->kind == MU_DOWNTIME_MIGRATES) {
         mu_text_buffer_add(&text, "live migration takes %s%s", bound,
                            downtime_span(arena, one->end_ms));
     } else {
-        mu_text_buffer_add(
-            &text, "%s %s%s",
-            one->kind == MU_DOWNTIME_BEGINS
-                ? (one->is_promotion ? "promoted after" : "up after")
-                : (one->is_promotion ? "no promoted instance for" : "down for"),
-            bound, downtime_span(arena, one->end_ms - one->begin_ms));
+        mu_text_buffer_add(&text, "%s %s%s",
+                           one->kind == MU_DOWNTIME_BEGINS
+                               ? (one->is_promotion ? "promoted after" : "up after")
+                               : (one->is_promotion ? "no promoted instance for" : "down for"),
+                           bound, downtime_span(arena, one->end_ms - one->begin_ms));
     }
     if (*from && *to && strcmp(from, to) != 0) {
         mu_text_buffer_add(&text, " (%s to %s)", from, to);
@@ -545,14 +516,13 @@ mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     if (one->unmeasured != MU_PLAN_NONE) {
         const struct mu_action *action = &plan->actions[one->unmeasured];
 
-        mu_text_buffer_add(
-            &text,
-            "; %s%s%s has not been measured, so its timeout of %s is "
-            "assumed",
-            mu_plan_word(action->task, action->op.name),
-            action->op.resource ? " of " : "",
-            action->op.resource ? action->op.resource : "",
-            downtime_span(arena, action->timeout_ms));
+        mu_text_buffer_add(&text,
+                           "; %s%s%s has not been measured, so its timeout of %s is "
+                           "assumed",
+                           mu_plan_word(action->task, action->op.name),
+                           action->op.resource ? " of " : "",
+                           action->op.resource ? action->op.resource : "",
+                           downtime_span(arena, action->timeout_ms));
     }
     return text.data;
 }

@@ -26,7 +26,7 @@ enum mu_downtime_kind {
 struct mu_downtime {
     const char *service; /* Numbered name of the instance; of the primitive
                             when about the promoted role. */
-    bool is_promotion; /* About being promoted somewhere, not about running. */
+    bool is_promotion;   /* About being promoted somewhere, not about running. */
     enum mu_downtime_kind kind;
     uint32_t primitive;  /* Index into config->resources, or NONE. */
     uint32_t from;       /* Node where it was up; MU_PLAN_NONE: nowhere. */
@@ -54,9 +54,7 @@ const struct mu_downtimes *mu_downtime_make(struct mu_arena *arena,
                                             const struct mu_plan *plan);
 
 /* Returns a sentence on 'arena': "web: down for 2.3 s (node1 to node2)". */
-const char *mu_downtime_text(struct mu_arena *arena,
-                             const struct mu_snapshot *snapshot,
-                             const struct mu_plan *plan,
-                             const struct mu_downtime *one);
+const char *mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                             const struct mu_plan *plan, const struct mu_downtime *one);
 
 #endif /* MU_WHATIF_DOWNTIME_H */

@@ -43,8 +43,8 @@ mu_fenceable_test(const struct mu_fenceable *means, uint32_t node, struct mu_are
             return true;
         }
     }
-    for (uint32_t i = 0;
-         !topology && !means->is_every_device_broken && i < config->resources_count; i++) {
+    for (uint32_t i = 0; !topology && !means->is_every_device_broken && i < config->resources_count;
+         i++) {
         const struct mu_params_context device = {
             .config = config, .resource = i, .now_ms = snapshot->now_ms};
 

@@ -39,8 +39,8 @@ mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_diagnost
     for (uint32_t i = 0; i < missing.count; i++) {
         const struct mu_leases_absence *one = &missing.items[i];
 
-        mu_finding_add(findings, MU_SEVERITY_WARNING, one->node ? one->node : one->title, one->remedy,
-                       "%s%s", one->node ? "muster-guard " : "", one->text);
+        mu_finding_add(findings, MU_SEVERITY_WARNING, one->node ? one->node : one->title,
+                       one->remedy, "%s%s", one->node ? "muster-guard " : "", one->text);
     }
 }
 
@@ -57,7 +57,8 @@ mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_diagnosti
                                                   findings->arena);
         }
         if (advice.text) {
-            mu_finding_add(findings, MU_SEVERITY_NOTICE, node->name, advice.remedy, "%s", advice.text);
+            mu_finding_add(findings, MU_SEVERITY_NOTICE, node->name, advice.remedy, "%s",
+                           advice.text);
         }
     }
 }
@@ -87,14 +88,14 @@ mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quorum_dev
     const char *missing = mu_rooms_list_missing(findings->arena, policy, has_quorum_device);
 
     if (missing && mu_rooms_is_even(count) && (has_quorum_device || policy->witness)) {
-        mu_finding_add(findings, MU_SEVERITY_WARNING, "self-fencing",
-                       mu_text_make(findings->arena, "add %s; see TWO ROOMS in muster-setup(7)",
-                                    missing),
-                       "if %u of the %u nodes fail together, such as one of two rooms, the others "
-                       "can lose %s",
-                       count / 2, count,
-                       has_quorum_device ? "their leases and reset: a quorum device grants no lease"
-                                         : "quorum: a witness has no vote in Corosync");
+        mu_finding_add(
+            findings, MU_SEVERITY_WARNING, "self-fencing",
+            mu_text_make(findings->arena, "add %s; see TWO ROOMS in muster-setup(7)", missing),
+            "if %u of the %u nodes fail together, such as one of two rooms, the others "
+            "can lose %s",
+            count / 2, count,
+            has_quorum_device ? "their leases and reset: a quorum device grants no lease"
+                              : "quorum: a witness has no vote in Corosync");
     }
 }
 
@@ -148,8 +149,7 @@ host_check(const struct mu_machine *machine, struct mu_diagnostics *findings)
     const struct mu_machine_guard *guard = machine->guard;
 
     if (guard->is_off_at_boot) {
-        mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node,
-                       "systemctl unmask muster-guard",
+        mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node, "systemctl unmask muster-guard",
                        "the unit muster-guard is masked: after a reboot, the node is not "
                        "armed and grants no leases");
     }
@@ -184,7 +184,8 @@ sbd_check(const struct mu_machine *machine, const struct mu_machine *first,
     const char *edit = mu_text_make(findings->arena, "edit %s", path);
 
     if (guard->sbd_problem) {
-        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node, edit, "%s", guard->sbd_problem);
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node, edit, "%s",
+                       guard->sbd_problem);
     }
     for (uint32_t i = 0; i < guard->sbd_ignored_count; i++) {
         mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,

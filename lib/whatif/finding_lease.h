@@ -7,7 +7,8 @@
 #include "whatif/finding.h"
 
 /* Adds what the configuration and the reports of the guards show. */
-void mu_finding_lease_check_reports(const struct mu_leases *leases, struct mu_diagnostics *findings);
+void mu_finding_lease_check_reports(const struct mu_leases *leases,
+                                    struct mu_diagnostics *findings);
 
 /* The part of that which concerns missing grants. */
 void mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_diagnostics *findings);

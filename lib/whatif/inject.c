@@ -19,18 +19,17 @@ static struct mu_snapshot *
 nodes_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
     struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
-    struct mu_status *status =
-        mu_arena_copy(arena, snapshot->status, sizeof(*status));
+    struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
 
-    status->nodes = mu_arena_copy(arena, status->nodes,
-                                  status->nodes_count * sizeof(*status->nodes));
+    status->nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
     next->status = status;
     return next;
 }
 
 static struct mu_snapshot *
 snapshot_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
-     struct mu_status_node **ret_node)
+              struct mu_status_node **ret_node)
 {
     struct mu_snapshot *next = nodes_copy(arena, snapshot);
 
@@ -78,8 +77,7 @@ connection_drop(struct mu_arena *arena, struct mu_snapshot *next, struct mu_stat
 }
 
 struct mu_snapshot *
-mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    uint32_t node)
+mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node)
 {
     struct mu_status_node *lost;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &lost);
@@ -114,8 +112,7 @@ mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 struct mu_snapshot *
-mu_inject_node_joined(struct mu_arena *arena,
-                      const struct mu_snapshot *snapshot, uint32_t node)
+mu_inject_node_joined(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node)
 {
     struct mu_status_node *joined;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &joined);
@@ -133,8 +130,7 @@ mu_inject_node_joined(struct mu_arena *arena,
 }
 
 struct mu_snapshot *
-mu_inject_node_standby(struct mu_arena *arena,
-                       const struct mu_snapshot *snapshot, uint32_t node)
+mu_inject_node_standby(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node)
 {
     struct mu_status_node *idle;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &idle);
@@ -150,8 +146,7 @@ failure_add(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             struct mu_status_resource *resource)
 {
     uint32_t count = resource->ops_count;
-    struct mu_status_op *ops =
-        mu_arena_copy(arena, resource->ops, count * sizeof(*ops));
+    struct mu_status_op *ops = mu_arena_copy(arena, resource->ops, count * sizeof(*ops));
     uint32_t found = 0;
     int32_t call_id = 0;
     struct mu_status_op failed;
@@ -176,38 +171,34 @@ failure_add(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 struct mu_snapshot *
-mu_inject_resource_failed(struct mu_arena *arena,
-                          const struct mu_snapshot *snapshot, uint32_t node,
+mu_inject_resource_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
                           const char *resource, bool is_for_good)
 {
     struct mu_status_node *where;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
-    struct mu_status_resource *resources = mu_arena_new(
-        arena, struct mu_status_resource, (size_t)where->resources_count + 1);
+    struct mu_status_resource *resources =
+        mu_arena_new(arena, struct mu_status_resource, (size_t)where->resources_count + 1);
 
     for (uint32_t i = 0; i < where->resources_count; i++) {
         const struct mu_status_op *op;
 
         resources[i] = where->resources[i];
-        if (strcmp(resources[i].id, resource) != 0 ||
-            resources[i].ops_count == 0) {
+        if (strcmp(resources[i].id, resource) != 0 || resources[i].ops_count == 0) {
             continue;
         }
         op = failure_add(arena, snapshot, &resources[i]);
         /* A start that is blamed did work at its time. */
-        mu_inject_count_failure(arena, where,
-                                &(struct mu_failcount_failure){
-                                    .op = op->key,
-                                    .now_ms = snapshot->now_ms},
-                                is_for_good);
+        mu_inject_count_failure(
+            arena, where, &(struct mu_failcount_failure){.op = op->key, .now_ms = snapshot->now_ms},
+            is_for_good);
     }
     where->resources = resources;
     return next;
 }
 
 struct mu_snapshot *
-mu_inject_attribute(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    uint32_t node, const char *name, const char *value)
+mu_inject_attribute(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+                    const char *name, const char *value)
 {
     struct mu_status_node *where;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
@@ -234,8 +225,7 @@ mu_inject_node_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 struct mu_snapshot *
-mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    uint32_t node)
+mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node)
 {
     struct mu_status_node *down;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &down);
@@ -273,13 +263,11 @@ matches_resource(const struct cleanup *cleanup, const char *id, size_t length)
         *strrchr(name, ':') = '\0';
         at = mu_config_find_resource(cleanup->config, name);
     }
-    return at != MU_CONFIG_NONE &&
-           mu_intent_is_descendant(cleanup->config, at, cleanup->resource);
+    return at != MU_CONFIG_NONE && mu_intent_is_descendant(cleanup->config, at, cleanup->resource);
 }
 
 static void
-failcounts_clear(struct mu_arena *arena, struct mu_status_node *node,
-              const struct cleanup *cleanup)
+failcounts_clear(struct mu_arena *arena, struct mu_status_node *node, const struct cleanup *cleanup)
 {
     for (uint32_t i = node->attributes_count; i > 0; i--) {
         const char *name = node->attributes[i - 1].name;
@@ -300,20 +288,21 @@ has_failed(const struct mu_status_resource *resource)
 }
 
 struct mu_snapshot *
-mu_inject_cleanup(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    uint32_t node, uint32_t resource, bool is_all)
+mu_inject_cleanup(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+                  uint32_t resource, bool is_all)
 {
     const struct cleanup cleanup = {snapshot->config, resource};
     struct mu_status_node *where;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
-    struct mu_status_resource *resources = mu_arena_new(
-        arena, struct mu_status_resource, (size_t)where->resources_count + 1);
+    struct mu_status_resource *resources =
+        mu_arena_new(arena, struct mu_status_resource, (size_t)where->resources_count + 1);
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < where->resources_count; i++) {
         const struct mu_status_resource *one = &where->resources[i];
 
-        if (!matches_resource(&cleanup, one->id, strlen(one->id)) || (!is_all && !has_failed(one))) {
+        if (!matches_resource(&cleanup, one->id, strlen(one->id)) ||
+            (!is_all && !has_failed(one))) {
             resources[kept++] = *one;
         }
     }
@@ -324,18 +313,16 @@ mu_inject_cleanup(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 struct mu_snapshot *
-mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                 const char *id, const char *verb)
+mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot, const char *id,
+                 const char *verb)
 {
     struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
-    struct mu_status *status =
-        mu_arena_copy(arena, snapshot->status, sizeof(*status));
+    struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
 
     next->status = status;
-    return mu_status_change_ticket(mu_status_get_ticket(arena, &status->tickets,
-                                                       &status->tickets_count,
-                                                       id),
-                                  verb, snapshot->now_ms)
+    return mu_status_change_ticket(
+               mu_status_get_ticket(arena, &status->tickets, &status->tickets_count, id), verb,
+               snapshot->now_ms)
                ? next
                : NULL;
 }
@@ -348,8 +335,7 @@ op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 {
     const char *op = failure->op;
     uint32_t count = resource->ops_count;
-    struct mu_status_op *ops =
-        mu_arena_new(arena, struct mu_status_op, (size_t)count + 1);
+    struct mu_status_op *ops = mu_arena_new(arena, struct mu_status_op, (size_t)count + 1);
     int32_t call_id = 0;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -372,19 +358,18 @@ op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 struct mu_snapshot *
-mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    uint32_t node, const struct mu_inject_failure *failure)
+mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+                    const struct mu_inject_failure *failure)
 {
     const struct mu_status_resource *agent = &failure->agent;
     struct mu_status_node *where;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
-    struct mu_status_resource *resources = mu_arena_new(
-        arena, struct mu_status_resource, (size_t)where->resources_count + 1);
+    struct mu_status_resource *resources =
+        mu_arena_new(arena, struct mu_status_resource, (size_t)where->resources_count + 1);
     uint32_t at = 0;
     uint32_t rest;
 
-    while (at < where->resources_count &&
-           strcmp(where->resources[at].id, agent->id) < 0) {
+    while (at < where->resources_count && strcmp(where->resources[at].id, agent->id) < 0) {
         resources[at] = where->resources[at];
         at++;
     }
@@ -392,26 +377,23 @@ mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     resources[at] = *agent;
     resources[at].ops = NULL;
     resources[at].ops_count = 0;
-    if (at < where->resources_count &&
-        strcmp(where->resources[at].id, agent->id) == 0) {
+    if (at < where->resources_count && strcmp(where->resources[at].id, agent->id) == 0) {
         resources[at] = where->resources[at];
         rest++;
     }
     op_append(arena, snapshot, &resources[at], failure,
-              mu_params_cache_digest(
-                  mu_params_cache_new(arena, snapshot), failure->primitive,
-                  &snapshot->status->nodes[node], failure->op, 0));
+              mu_params_cache_digest(mu_params_cache_new(arena, snapshot), failure->primitive,
+                                     &snapshot->status->nodes[node], failure->op, 0));
     for (uint32_t i = rest; i < where->resources_count; i++) {
         resources[at + 1 + i - rest] = where->resources[i];
     }
     where->resources_count += rest == at ? 1 : 0;
     where->resources = resources;
-    mu_inject_count_failure(
-        arena, where,
-        &(struct mu_failcount_failure){
-            .op = {agent->id, failure->op, 0},
-            .is_start_fatal = snapshot->config->options.start_failure_is_fatal,
-            .now_ms = snapshot->now_ms},
-        false);
+    mu_inject_count_failure(arena, where,
+                            &(struct mu_failcount_failure){
+                                .op = {agent->id, failure->op, 0},
+                                .is_start_fatal = snapshot->config->options.start_failure_is_fatal,
+                                .now_ms = snapshot->now_ms},
+                            false);
     return next;
 }

@@ -11,37 +11,30 @@
 #include "sched/inject_plan.h"
 
 /* Node 'node' went silent. Another coordinator is found. */
-struct mu_snapshot *mu_inject_node_lost(struct mu_arena *arena,
-                                        const struct mu_snapshot *snapshot,
+struct mu_snapshot *mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                         uint32_t node);
 
 /* Node 'node' joined and waits for work. */
 struct mu_snapshot *mu_inject_node_joined(struct mu_arena *arena,
-                                          const struct mu_snapshot *snapshot,
-                                          uint32_t node);
+                                          const struct mu_snapshot *snapshot, uint32_t node);
 
 /* Node 'node' was put into standby. */
 struct mu_snapshot *mu_inject_node_standby(struct mu_arena *arena,
-                                           const struct mu_snapshot *snapshot,
-                                           uint32_t node);
+                                           const struct mu_snapshot *snapshot, uint32_t node);
 
 /* The resource that histories call 'resource' was found broken on 'node', once
  * more, or 'is_for_good': it need not be tried again there. */
-struct mu_snapshot *
-mu_inject_resource_failed(struct mu_arena *arena,
-                          const struct mu_snapshot *snapshot, uint32_t node,
-                          const char *resource, bool is_for_good);
+struct mu_snapshot *mu_inject_resource_failed(struct mu_arena *arena,
+                                              const struct mu_snapshot *snapshot, uint32_t node,
+                                              const char *resource, bool is_for_good);
 
 /* The transient attribute 'name' of a node was set; a null 'value' removes
  * it. */
-struct mu_snapshot *mu_inject_attribute(struct mu_arena *arena,
-                                        const struct mu_snapshot *snapshot,
-                                        uint32_t node, const char *name,
-                                        const char *value);
+struct mu_snapshot *mu_inject_attribute(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                        uint32_t node, const char *name, const char *value);
 
 /* A user has confirmed that 'node' is down. */
-struct mu_snapshot *mu_inject_node_down(struct mu_arena *arena,
-                                        const struct mu_snapshot *snapshot,
+struct mu_snapshot *mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                         uint32_t node);
 
 /* Returns a copy of 'snapshot' in which 'nodes' have the MU_UPDATE_MARK 'mark', or none. */
@@ -52,15 +45,12 @@ const struct mu_snapshot *mu_inject_node_mark(struct mu_arena *arena,
 
 /* The histories with failures (all of them if 'is_all') and the fail counts of the resource at
  * index 'resource' (MU_CONFIG_NONE: of all) were cleared on 'node'. */
-struct mu_snapshot *mu_inject_cleanup(struct mu_arena *arena,
-                                        const struct mu_snapshot *snapshot,
-                                        uint32_t node, uint32_t resource,
-                                        bool is_all);
+struct mu_snapshot *mu_inject_cleanup(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                      uint32_t node, uint32_t resource, bool is_all);
 
 /* Applies 'verb' to ticket 'id': grant, revoke, standby or activate. Returns null for any other
  * value. */
-struct mu_snapshot *mu_inject_ticket(struct mu_arena *arena,
-                                     const struct mu_snapshot *snapshot,
+struct mu_snapshot *mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                      const char *id, const char *verb);
 
 /* An operation that failed. */
@@ -72,8 +62,7 @@ struct mu_inject_failure {
 };
 
 /* An operation failed on 'node', whether the resource runs there or not. */
-struct mu_snapshot *
-mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    uint32_t node, const struct mu_inject_failure *failure);
+struct mu_snapshot *mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                        uint32_t node, const struct mu_inject_failure *failure);
 
 #endif /* MU_WHATIF_INJECT_H */

@@ -10,8 +10,8 @@
 static bool
 has_same_terms(const struct mu_leases *a, const struct mu_leases *b)
 {
-    bool is_same = a->policy.outage_ms == b->policy.outage_ms &&
-                   a->arbiters_count == b->arbiters_count;
+    bool is_same =
+        a->policy.outage_ms == b->policy.outage_ms && a->arbiters_count == b->arbiters_count;
 
     for (uint32_t i = 0; is_same && i < a->arbiters_count; i++) {
         is_same = strcmp(a->arbiters[i].address, b->arbiters[i].address) == 0;

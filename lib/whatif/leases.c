@@ -375,9 +375,9 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
         }
     }
     if (names.data) {
-        absence->text = mu_text_make(arena, "grants no lease to %s%s: %s", names.data,
-                                     absence->is_of_link ? " on one of its links" : "",
-                                     absence->cause);
+        absence->text =
+            mu_text_make(arena, "grants no lease to %s%s: %s", names.data,
+                         absence->is_of_link ? " on one of its links" : "", absence->cause);
     }
     return names.data != NULL;
 }
@@ -462,8 +462,9 @@ mu_leases_advise_on_watchdog(const char *timing, int64_t failover_ms, struct mu_
         return (struct mu_leases_advice){0};
     }
     return (struct mu_leases_advice){
-        mu_text_make(arena, "the watchdog %s, so a failover allows for twice its timeout and "
-                            "takes %s",
+        mu_text_make(arena,
+                     "the watchdog %s, so a failover allows for twice its timeout and "
+                     "takes %s",
                      is_late ? "fired late in its test" : "is untested",
                      mu_seconds_format(arena, failover_ms)),
         is_late ? "for a faster failover, set another \"watchdog\" in muster.conf, such as "

@@ -26,12 +26,12 @@ struct mu_leases_node {
     struct mu_lease_status status;
     struct mu_absences missing;      /* The voters and disks that grant it no lease. */
     struct mu_absences silent_links; /* The voters that do not answer on one link. */
-    uint32_t voter;  /* Index into terms->voters, or MU_CONFIG_NONE. */
-    bool is_covered; /* A fencing of the node includes the lease step. */
-    bool is_member;  /* The node takes part in the cluster. */
-    bool is_voting;  /* Its guard votes, unless a report misses it. */
-    bool is_bound;   /* The node may run work only under a lease. */
-    bool is_left_to_sbd; /* The SBD agent fences the node, and leases play no part. */
+    uint32_t voter;                  /* Index into terms->voters, or MU_CONFIG_NONE. */
+    bool is_covered;                 /* A fencing of the node includes the lease step. */
+    bool is_member;                  /* The node takes part in the cluster. */
+    bool is_voting;                  /* Its guard votes, unless a report misses it. */
+    bool is_bound;                   /* The node may run work only under a lease. */
+    bool is_left_to_sbd;             /* The SBD agent fences the node, and leases play no part. */
 };
 
 /* The witness or a disk. */
@@ -40,7 +40,7 @@ struct mu_leases_arbiter {
     const char *address; /* The witness's address, or the disk's path. */
     const char *title;   /* "witness 192.0.2.9" or "SBD disk /dev/sdb". */
     bool is_witness;
-    bool is_known;       /* The guard of some member reports on it. */
+    bool is_known; /* The guard of some member reports on it. */
 };
 
 struct mu_leases {

@@ -8,8 +8,7 @@
 #include "sched/plan.h"
 
 /* Returns a warning on 'arena' if a cycle follows 'plan', otherwise null. */
-const char *mu_oscillation_predict(struct mu_arena *arena,
-                                   const struct mu_snapshot *snapshot,
+const char *mu_oscillation_predict(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                    const struct mu_plan *plan);
 
 #endif /* MU_WHATIF_OSCILLATION_H */

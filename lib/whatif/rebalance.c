@@ -14,9 +14,8 @@ is_node_available(const struct mu_plan *plan, uint32_t node)
 {
     const struct mu_plan_node *one = &plan->nodes_before[node];
 
-    return one->is_online && !one->is_unclean && !one->is_standby &&
-           !one->is_standby_on_fail && !one->is_shutting_down &&
-           !one->is_in_maintenance;
+    return one->is_online && !one->is_unclean && !one->is_standby && !one->is_standby_on_fail &&
+           !one->is_shutting_down && !one->is_in_maintenance;
 }
 
 /* Returns the instance's target node, or NONE. */
@@ -39,8 +38,7 @@ next_of(const struct mu_plan *plan, const struct mu_plan_placement *place)
 
 /* Returns the stickiness that would keep it on 'from', or 0 if the move is mandatory. */
 static int32_t
-stickiness_of(const struct mu_why *why, uint32_t instance, uint32_t from,
-              uint32_t to)
+stickiness_of(const struct mu_why *why, uint32_t instance, uint32_t from, uint32_t to)
 {
     const int32_t *scores = why->plan->instances[instance].scores;
     struct mu_why_reasons reasons;
@@ -75,14 +73,12 @@ service_of(const struct mu_plan *plan, uint32_t instance)
 }
 
 static const char *
-cost_of(const struct mu_why *why, const struct mu_downtimes *downtimes,
-        const char *instance)
+cost_of(const struct mu_why *why, const struct mu_downtimes *downtimes, const char *instance)
 {
     for (uint32_t i = 0; i < downtimes->count; i++) {
         if (!downtimes->items[i].is_promotion &&
             strcmp(downtimes->items[i].service, instance) == 0) {
-            return mu_downtime_text(why->arena, why->snapshot, why->plan,
-                                    &downtimes->items[i]);
+            return mu_downtime_text(why->arena, why->snapshot, why->plan, &downtimes->items[i]);
         }
     }
     return "it is restarted";
@@ -113,8 +109,7 @@ mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         if (rebalance.to == MU_PLAN_NONE) {
             continue;
         }
-        rebalance.stickiness =
-            stickiness_of(&why, place->index, rebalance.from, rebalance.to);
+        rebalance.stickiness = stickiness_of(&why, place->index, rebalance.from, rebalance.to);
         if (rebalance.stickiness == 0) {
             continue;
         }
@@ -128,8 +123,7 @@ mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             rebalances.stickiness = rebalance.stickiness;
         }
         rebalances.services_count +=
-            list.count == 0 ||
-            strcmp(list.items[list.count - 1].service, rebalance.service) != 0;
+            list.count == 0 || strcmp(list.items[list.count - 1].service, rebalance.service) != 0;
         *mu_vec_add(arena, &list) = rebalance;
     }
     rebalances.items = list.items;
@@ -155,8 +149,7 @@ mu_rebalance_names(struct mu_arena *arena, const struct mu_rebalances *rebalance
         }
     }
     if (rebalances->services_count > named) {
-        mu_text_buffer_add(&text, " and %u more",
-                           rebalances->services_count - named);
+        mu_text_buffer_add(&text, " and %u more", rebalances->services_count - named);
     }
     return text.data;
 }
@@ -164,7 +157,5 @@ mu_rebalance_names(struct mu_arena *arena, const struct mu_rebalances *rebalance
 const char *
 mu_rebalance_remedy(struct mu_arena *arena, int32_t stickiness)
 {
-    return mu_text_make(arena,
-                        "muster configure rsc_defaults resource-stickiness=%d",
-                        stickiness);
+    return mu_text_make(arena, "muster configure rsc_defaults resource-stickiness=%d", stickiness);
 }

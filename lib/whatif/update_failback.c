@@ -80,8 +80,8 @@ demotions_count(const struct mu_plan *plan)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        count += plan->actions[i].kind == MU_ACTION_RESOURCE &&
-                 plan->actions[i].task == MU_TASK_DEMOTE;
+        count +=
+            plan->actions[i].kind == MU_ACTION_RESOURCE && plan->actions[i].task == MU_TASK_DEMOTE;
     }
     return count;
 }
@@ -97,7 +97,8 @@ demotions_predict(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     for (uint32_t i = 0; i < count; i++) {
         names[i] = snapshot->status->nodes[i].name;
     }
-    snapshot = mu_inject_node_mark(arena, mu_inject_plan(arena, snapshot, plan), names, count, NULL);
+    snapshot =
+        mu_inject_node_mark(arena, mu_inject_plan(arena, snapshot, plan), names, count, NULL);
     return demotions_count(plan) + demotions_count(mu_sched_plan(arena, snapshot, MU_SCHED_AHEAD));
 }
 
@@ -128,7 +129,7 @@ mu_update_failback_find_obstacle(struct mu_arena *arena, const struct mu_update_
 
 const char *
 mu_update_failback_describe_remaining(const struct mu_update_replicas *now, const char *name,
-                                 const struct mu_update_services *returns)
+                                      const struct mu_update_services *returns)
 {
     const uint32_t node = mu_status_find_node(now->snapshot->status, name);
     MU_VEC(const char *) ids = {0};

@@ -31,7 +31,8 @@ const char *mu_update_failback_find_obstacle(struct mu_arena *arena,
                                              const struct mu_update_services *returns);
 
 /* Describes those of 'returns' that run on another node than 'name'; empty if none does. */
-const char *mu_update_failback_describe_remaining(const struct mu_update_replicas *now, const char *name,
-                                             const struct mu_update_services *returns);
+const char *mu_update_failback_describe_remaining(const struct mu_update_replicas *now,
+                                                  const char *name,
+                                                  const struct mu_update_services *returns);
 
 #endif /* MU_WHATIF_UPDATE_FAILBACK_H */

@@ -45,8 +45,8 @@ struct mu_update_forecast_service {
 
 struct mu_update_forecast {
     MU_VEC(struct mu_update_forecast_step) steps;
-    const char *obstacle;                /* That of the last step; null if the update finishes. */
-    struct mu_update_forecast_step end;  /* What moves when the update ends; it has no nodes. */
+    const char *obstacle;               /* That of the last step; null if the update finishes. */
+    struct mu_update_forecast_step end; /* What moves when the update ends; it has no nodes. */
     MU_VEC(struct mu_update_forecast_service) services; /* All that run at the start. */
     MU_VEC(const char *) warnings;
 };

@@ -63,8 +63,9 @@ candidate_of(const struct planning *planning, uint32_t count, const struct mu_pl
 static int64_t
 weight_of(const struct mu_config *config, const struct mu_plan_placement *place)
 {
-    return place->role == MU_ROLE_PROMOTED ? PRIMARY_WEIGHT
-                                           : mu_update_failback_is_movable(config, place->primitive);
+    return place->role == MU_ROLE_PROMOTED
+               ? PRIMARY_WEIGHT
+               : mu_update_failback_is_movable(config, place->primitive);
 }
 
 /* The best replica goes after the others, so a synchronous standby is replaced only once. */
@@ -74,7 +75,8 @@ candidate_cmp(const void *a, const void *b)
     const struct candidate *left = a;
     const struct candidate *right = b;
     const int64_t keys[] = {left->has_primary - right->has_primary,
-                            left->is_remote - right->is_remote, left->weight - right->weight,
+                            left->is_remote - right->is_remote,
+                            left->weight - right->weight,
                             left->score - right->score,
                             left->is_coordinator - right->is_coordinator,
                             mu_text_natural_cmp(left->name, right->name)};
@@ -189,7 +191,8 @@ static void
 member_choose(const struct planning *planning)
 {
     struct candidate *all = planning->candidates;
-    int64_t least = all[0].weight > 0 && has_same_rank(planning, 1) ? detours_weigh(planning, all) : 0;
+    int64_t least =
+        all[0].weight > 0 && has_same_rank(planning, 1) ? detours_weigh(planning, all) : 0;
 
     for (uint32_t i = 1; least > 0 && i < TRIALS_MAX && has_same_rank(planning, i); i++) {
         int64_t weight = detours_weigh(planning, &all[i]);
@@ -235,8 +238,8 @@ batch_choose(const struct planning *planning)
         mu_arena_new(planning->arena, bool, planning->now.snapshot->config->resources_count + 1);
     uint32_t count = 0;
 
-    for (uint32_t i = 0; has_same_rank(planning, i) && (i == 0 || count < planning->input->batch_size);
-         i++) {
+    for (uint32_t i = 0;
+         has_same_rank(planning, i) && (i == 0 || count < planning->input->batch_size); i++) {
         if (replicas_take(planning, &planning->candidates[i], is_taken)) {
             candidates_swap(&planning->candidates[count++], &planning->candidates[i]);
         }
@@ -398,8 +401,9 @@ obstacle_find(const struct planning *planning, uint32_t count)
     if (text || planning->input->may_stop) {
         return text;
     }
-    outcome = mu_audit_run(planning->arena, &audit,
-                           (struct mu_audit_event){MU_AUDIT_MAINTENANCE, first->node, MU_PLAN_NONE});
+    outcome =
+        mu_audit_run(planning->arena, &audit,
+                     (struct mu_audit_event){MU_AUDIT_MAINTENANCE, first->node, MU_PLAN_NONE});
     if (outcome->level != MU_AUDIT_LOST) {
         return NULL;
     }
@@ -660,7 +664,8 @@ mu_update_plan_check_drain(struct mu_arena *arena, const struct mu_update_plan_i
     text = sync_obstacle(&planning.now);
     if (!text && planning.count > 0) {
         text = vote_obstacle(&planning, planning.audit->snapshot, planning.audit->plan);
-        check = text && check.state != MU_UPDATE_PLAN_FAILED ? outage_check(&planning, text) : check;
+        check =
+            text && check.state != MU_UPDATE_PLAN_FAILED ? outage_check(&planning, text) : check;
     }
     return text && check.state != MU_UPDATE_PLAN_FAILED
                ? (struct mu_update_plan_check){MU_UPDATE_PLAN_WAITING, text}

@@ -18,7 +18,7 @@ enum {
 
 bool
 mu_update_replica_is_replica(const struct mu_update_replicas *replicas,
-                       const struct mu_plan_placement *place)
+                             const struct mu_plan_placement *place)
 {
     return place->node != MU_PLAN_NONE && place->primitive != MU_CONFIG_NONE &&
            place->role >= MU_ROLE_STARTED &&
@@ -119,7 +119,8 @@ const char *
 mu_update_replica_describe_lag(const struct mu_update_replicas *now,
                                const struct mu_plan_placement *place)
 {
-    const char *lag = mu_update_replica_is_replica(now, place) ? mu_update_replica_lag(now, place) : NULL;
+    const char *lag =
+        mu_update_replica_is_replica(now, place) ? mu_update_replica_lag(now, place) : NULL;
 
     return lag ? mu_text_make(now->arena, "resource \"%s\" on node \"%s\" has not caught up: %s",
                               place->resource, now->snapshot->status->nodes[place->node].name, lag)
@@ -325,8 +326,8 @@ mu_update_replica_inject_drain(const struct mu_update_replicas *replicas,
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *pair[2] = {&plan->before[i]};
 
-        if (!mu_update_replica_is_replica(replicas, pair[0]) || !is_drained(replicas, drained, pair[0]) ||
-            !passes_score_on(replicas, pair[0])) {
+        if (!mu_update_replica_is_replica(replicas, pair[0]) ||
+            !is_drained(replicas, drained, pair[0]) || !passes_score_on(replicas, pair[0])) {
             continue;
         }
         for (uint32_t k = 0; k < plan->before_count; k++) {
@@ -381,8 +382,8 @@ mu_update_replica_inject_switchovers(const struct mu_update_replicas *replicas,
     const struct mu_plan *plan = replicas->plan;
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
-        const struct mu_plan_placement *pair[2] = {
-            &plan->before[i], successor_find(plan, &plan->before[i])};
+        const struct mu_plan_placement *pair[2] = {&plan->before[i],
+                                                   successor_find(plan, &plan->before[i])};
 
         if (pair[1] && mu_update_replica_score(replicas, pair[0]) >
                            mu_update_replica_score(replicas, pair[1])) {

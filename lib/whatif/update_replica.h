@@ -19,7 +19,7 @@ struct mu_update_replicas {
 
 /* Returns whether 'place' is a replica, promoted or not. */
 bool mu_update_replica_is_replica(const struct mu_update_replicas *replicas,
-                            const struct mu_plan_placement *place);
+                                  const struct mu_plan_placement *place);
 
 /* Returns the node whose machine runs 'node': the host of a guest, otherwise 'node' itself. */
 uint32_t mu_update_replica_host(const struct mu_update_replicas *replicas, uint32_t node);

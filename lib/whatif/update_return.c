@@ -221,10 +221,9 @@ blocked_find(const struct mu_update_replicas *now, const bool *is_checked)
         const struct mu_plan_placement *place = &now->plan->before[i];
 
         if (place->node != MU_PLAN_NONE && is_checked[place->node] && place->is_blocked) {
-            return mu_text_make(now->arena,
-                                "resource \"%s\" is blocked on node \"%s\"; run \"muster why %s\"",
-                                place->resource, now->snapshot->status->nodes[place->node].name,
-                                place->resource);
+            return mu_text_make(
+                now->arena, "resource \"%s\" is blocked on node \"%s\"; run \"muster why %s\"",
+                place->resource, now->snapshot->status->nodes[place->node].name, place->resource);
         }
     }
     return NULL;

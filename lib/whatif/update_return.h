@@ -24,7 +24,7 @@ mu_update_return_function mu_update_return_check;
 
 /* Describes a failure of a resource after the wall clock 'since_ms' on any node that is not
  * drained, or returns null. */
-const char *mu_update_return_find_failure(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                                          int64_t since_ms);
+const char *mu_update_return_find_failure(struct mu_arena *arena,
+                                          const struct mu_snapshot *snapshot, int64_t since_ms);
 
 #endif /* MU_WHATIF_UPDATE_RETURN_H */

@@ -9,8 +9,7 @@ enum { SETS_MAX = 130 }; /* Of one size above 2: enough for 9 nodes. */
 static const size_t scratch_size_max = (size_t)1 << 32;
 
 const char *
-mu_verdict_present_fault(struct mu_arena *arena,
-                         const struct mu_snapshot *snapshot,
+mu_verdict_present_fault(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                          const struct mu_plan *plan)
 {
     if (!snapshot->is_quorate) {
@@ -25,16 +24,14 @@ mu_verdict_present_fault(struct mu_arena *arena,
             !(snapshot->status->nodes[i].is_remote &&
               plan->nodes_before[i].unclean_kind == MU_UNCLEAN_UNSEEN &&
               plan->nodes_after[i].is_online)) {
-            return mu_text_make(arena, "%s is unclean",
-                                snapshot->status->nodes[i].name);
+            return mu_text_make(arena, "%s is unclean", snapshot->status->nodes[i].name);
         }
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *one = &plan->before[i];
 
         if (i > 0 && one->index == one[-1].index && !one->is_pending) {
-            return mu_text_make(arena, "%s is active on several nodes",
-                                one->resource);
+            return mu_text_make(arena, "%s is active on several nodes", one->resource);
         }
         if (one->is_blocked && one->is_failed) {
             return mu_text_make(arena, "%s is blocked", one->resource);
@@ -47,8 +44,7 @@ static const char *
 service_fault(struct mu_arena *arena, const struct mu_audit *audit)
 {
     const struct mu_config *config = audit->snapshot->config;
-    const enum mu_role *roles =
-        mu_wanted_roles(arena, audit->snapshot, audit->plan);
+    const enum mu_role *roles = mu_wanted_roles(arena, audit->snapshot, audit->plan);
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         uint32_t bundle = mu_audit_bundle_of_container(config, i);
@@ -59,12 +55,10 @@ service_fault(struct mu_arena *arena, const struct mu_audit *audit)
             continue;
         }
         if (roles[i] > MU_ROLE_STOPPED && audit->tally.running[counted] == 0) {
-            return mu_text_make(arena, "%s is already down",
-                                config->resources[counted].id);
+            return mu_text_make(arena, "%s is already down", config->resources[counted].id);
         }
         if (roles[i] == MU_ROLE_PROMOTED && audit->tally.promoted[i] == 0) {
-            return mu_text_make(arena, "%s has no promoted instance",
-                                config->resources[i].id);
+            return mu_text_make(arena, "%s has no promoted instance", config->resources[i].id);
         }
     }
     return NULL;
@@ -87,9 +81,7 @@ event_cause(struct search *search, uint32_t event)
         return NULL;
     }
     mu_arena_reset(&search->scratch);
-    return mu_audit_run(&search->scratch, search->audit,
-                        search->audit->events[event])
-        ->cause;
+    return mu_audit_run(&search->scratch, search->audit, search->audit->events[event])->cause;
 }
 
 static bool
@@ -146,8 +138,7 @@ tolerates_sets(struct mu_arena *arena, struct search *search, uint32_t size)
             nodes[i] = search->online[picks[i]];
         }
         mu_arena_reset(&search->scratch);
-        if (mu_audit_lose(&search->scratch, search->audit, nodes, size)
-                ->cause) {
+        if (mu_audit_lose(&search->scratch, search->audit, nodes, size)->cause) {
             return false;
         }
     } while (set_advance(picks, size, search->online_count));
@@ -159,8 +150,7 @@ static const char *
 nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
 {
     const struct mu_audit *audit = search->audit;
-    const char *fault =
-        mu_verdict_present_fault(arena, audit->snapshot, audit->first_plan);
+    const char *fault = mu_verdict_present_fault(arena, audit->snapshot, audit->first_plan);
     const char *first;
 
     fault = fault ? fault : service_fault(arena, audit);
@@ -187,9 +177,8 @@ caveat_text(const struct mu_audit *audit)
     if (!audit->snapshot->config->options.fencing_enabled) {
         return ", but not a network split";
     }
-    return audit->leases && audit->leases->is_assumed
-               ? " if the nodes are armed, which is unknown"
-               : "";
+    return audit->leases && audit->leases->is_assumed ? " if the nodes are armed, which is unknown"
+                                                      : "";
 }
 
 const char *
@@ -199,15 +188,13 @@ mu_verdict_text_none(struct mu_arena *arena, const char *cause)
 }
 
 const struct mu_verdict *
-mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
-                const bool *known)
+mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool *known)
 {
     size_t count = (size_t)audit->snapshot->status->nodes_count + 1;
     struct mu_verdict *verdict = mu_arena_new(arena, struct mu_verdict, 1);
     const char **causes = mu_arena_new(arena, const char *, count);
-    struct search search = {.audit = audit,
-                            .known = known,
-                            .online = mu_arena_new(arena, uint32_t, count)};
+    struct search search = {
+        .audit = audit, .known = known, .online = mu_arena_new(arena, uint32_t, count)};
     const char *cause;
 
     mu_arena_init(&search.scratch, scratch_size_max);
@@ -215,39 +202,32 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit,
     verdict->causes = causes;
     verdict->has_fault = search.has_fault;
     verdict->tolerates = cause ? 0 : tolerates_pairs(&search) ? 2 : 1;
-    while (verdict->tolerates >= 2 &&
-           tolerates_sets(arena, &search, verdict->tolerates + 1)) {
+    while (verdict->tolerates >= 2 && tolerates_sets(arena, &search, verdict->tolerates + 1)) {
         verdict->tolerates++;
     }
     mu_arena_done(&search.scratch);
-    verdict->text =
-        cause ? mu_verdict_text_none(arena, cause)
-              : mu_text_make(arena, "tolerates %u node failure%s%s",
-                             verdict->tolerates,
-                             verdict->tolerates == 1 ? "" : "s",
-                             caveat_text(audit));
+    verdict->text = cause ? mu_verdict_text_none(arena, cause)
+                          : mu_text_make(arena, "tolerates %u node failure%s%s", verdict->tolerates,
+                                         verdict->tolerates == 1 ? "" : "s", caveat_text(audit));
     if (!cause && audit->remotes.skipped > 0) {
-        verdict->text = mu_text_make(arena, "%s (simulated for %u of %u busy remote nodes)",
-                                     verdict->text, audit->remotes.tried,
-                                     audit->remotes.tried + audit->remotes.skipped);
+        verdict->text =
+            mu_text_make(arena, "%s (simulated for %u of %u busy remote nodes)", verdict->text,
+                         audit->remotes.tried, audit->remotes.tried + audit->remotes.skipped);
     }
     return verdict;
 }
 
 struct mu_verdict_summary
-mu_verdict_summarize(struct mu_arena *arena, const struct mu_audit *audit,
-                     const bool *known)
+mu_verdict_summarize(struct mu_arena *arena, const struct mu_audit *audit, const bool *known)
 {
-    struct mu_verdict_summary summary = {
-        .verdict = mu_verdict_make(arena, audit, known)};
-    enum mu_audit_level *levels = mu_arena_new(arena, enum mu_audit_level,
-                                               (size_t)audit->events_count + 1);
+    struct mu_verdict_summary summary = {.verdict = mu_verdict_make(arena, audit, known)};
+    enum mu_audit_level *levels =
+        mu_arena_new(arena, enum mu_audit_level, (size_t)audit->events_count + 1);
 
     for (uint32_t i = 0; i < audit->events_count; i++) {
         struct mu_audit_event event = audit->events[i];
 
-        if (event.kind == MU_AUDIT_NODE &&
-            summary.verdict->causes[event.first]) {
+        if (event.kind == MU_AUDIT_NODE && summary.verdict->causes[event.first]) {
             levels[i] = MU_AUDIT_LOST;
             summary.lost_nodes++;
         } else if (event.kind == MU_AUDIT_PAIR && !known[i]) {

@@ -28,8 +28,7 @@ static void
 /* NOLINTNEXTLINE(misc-no-recursion): a clone of a group is the deepest. */
 withdraw(struct wanted *wanted, struct side side)
 {
-    const struct mu_config_resource *one =
-        &wanted->config->resources[side.resource];
+    const struct mu_config_resource *one = &wanted->config->resources[side.resource];
     enum mu_role most = side.is_promoted ? MU_ROLE_STARTED : MU_ROLE_STOPPED;
 
     if (wanted->roles[side.resource] > most) {
@@ -45,8 +44,7 @@ static bool
 /* NOLINTNEXTLINE(misc-no-recursion): as above. */
 is_withdrawn(const struct wanted *wanted, struct side side)
 {
-    const struct mu_config_resource *one =
-        &wanted->config->resources[side.resource];
+    const struct mu_config_resource *one = &wanted->config->resources[side.resource];
     uint32_t clone = one->bundle && side.is_promoted
                          ? mu_config_bundle_clone(wanted->config, side.resource)
                          : MU_CONFIG_NONE;
@@ -55,21 +53,19 @@ is_withdrawn(const struct wanted *wanted, struct side side)
         return is_withdrawn(wanted, (struct side){clone, true});
     }
     for (uint32_t i = 0; i < one->children_count; i++) {
-        if (is_withdrawn(wanted, (struct side){one->first_child + i,
-                                               side.is_promoted})) {
+        if (is_withdrawn(wanted, (struct side){one->first_child + i, side.is_promoted})) {
             return true;
         }
     }
     return one->kind == MU_RESOURCE_PRIMITIVE &&
-           wanted->roles[side.resource] <
-               (side.is_promoted ? MU_ROLE_PROMOTED : MU_ROLE_STARTED);
+           wanted->roles[side.resource] < (side.is_promoted ? MU_ROLE_PROMOTED : MU_ROLE_STARTED);
 }
 
 static void
 dependency_propagate(struct wanted *wanted, struct side dependent, struct side primary)
 {
-    if (dependent.resource != MU_CONFIG_NONE &&
-        primary.resource != MU_CONFIG_NONE && is_withdrawn(wanted, primary)) {
+    if (dependent.resource != MU_CONFIG_NONE && primary.resource != MU_CONFIG_NONE &&
+        is_withdrawn(wanted, primary)) {
         withdraw(wanted, dependent);
     }
 }
@@ -90,8 +86,7 @@ static struct side
 set_side(const struct mu_config_set *set, uint32_t member)
 {
     return (struct side){set->resources[member],
-                         set->role == MU_ROLE_PROMOTED ||
-                             is_promote(set->action)};
+                         set->role == MU_ROLE_PROMOTED || is_promote(set->action)};
 }
 
 static void
@@ -103,8 +98,7 @@ set_depend(struct wanted *wanted, const struct mu_config_set *dependent,
     for (uint32_t i = 0; i < primary->resources_count; i++) {
         count += is_withdrawn(wanted, set_side(primary, i));
     }
-    if (count == 0 ||
-        (!primary->requires_all && count < primary->resources_count)) {
+    if (count == 0 || (!primary->requires_all && count < primary->resources_count)) {
         return;
     }
     for (uint32_t i = 0; i < dependent->resources_count; i++) {
@@ -115,17 +109,14 @@ set_depend(struct wanted *wanted, const struct mu_config_set *dependent,
 /* In an ordering a set depends on the one before it, in a colocation on the one
  * after it. */
 static void
-sets_follow(struct wanted *wanted, const struct mu_config_set *sets,
-            uint32_t count, bool is_order)
+sets_follow(struct wanted *wanted, const struct mu_config_set *sets, uint32_t count, bool is_order)
 {
     for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t k = 1;
-             sets[i].is_sequential && k < sets[i].resources_count; k++) {
+        for (uint32_t k = 1; sets[i].is_sequential && k < sets[i].resources_count; k++) {
             dependency_propagate(wanted, set_side(&sets[i], k), set_side(&sets[i], k - 1));
         }
         if (i > 0) {
-            set_depend(wanted, &sets[is_order ? i : i - 1],
-                       &sets[is_order ? i - 1 : i]);
+            set_depend(wanted, &sets[is_order ? i : i - 1], &sets[is_order ? i - 1 : i]);
         }
     }
 }
@@ -140,30 +131,27 @@ dependencies_follow(struct wanted *wanted)
 
         for (uint32_t k = 1; k < one->children_count; k++) {
             dependency_propagate(wanted, (struct side){one->first_child + k, false},
-                   (struct side){one->first_child + k - 1, false});
+                                 (struct side){one->first_child + k - 1, false});
         }
     }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
         const struct mu_config_colocation *one = &config->colocations[i];
 
         if (one->score >= MU_SCORE_INFINITY) {
-            dependency_propagate(wanted,
-                   (struct side){one->dependent,
-                                 one->dependent_role == MU_ROLE_PROMOTED},
-                   (struct side){one->primary,
-                                 one->primary_role == MU_ROLE_PROMOTED});
+            dependency_propagate(
+                wanted, (struct side){one->dependent, one->dependent_role == MU_ROLE_PROMOTED},
+                (struct side){one->primary, one->primary_role == MU_ROLE_PROMOTED});
             sets_follow(wanted, one->sets, one->sets_count, false);
         }
     }
     for (uint32_t i = 0; i < config->orders_count; i++) {
         const struct mu_config_order *one = &config->orders[i];
-        const char *then =
-            one->then_action ? one->then_action : one->first_action;
+        const char *then = one->then_action ? one->then_action : one->first_action;
 
         if (one->kind == MU_ORDER_MANDATORY && is_start_or_promote(one->first_action) &&
             is_start_or_promote(then)) {
             dependency_propagate(wanted, (struct side){one->then, is_promote(then)},
-                   (struct side){one->first, is_promote(one->first_action)});
+                                 (struct side){one->first, is_promote(one->first_action)});
             sets_follow(wanted, one->sets, one->sets_count, true);
         }
     }
@@ -187,8 +175,7 @@ tickets_follow(struct wanted *wanted)
             continue;
         }
         if (one->resource != MU_CONFIG_NONE) {
-            withdraw(wanted, (struct side){one->resource,
-                                           one->role == MU_ROLE_PROMOTED});
+            withdraw(wanted, (struct side){one->resource, one->role == MU_ROLE_PROMOTED});
         }
         for (uint32_t j = 0; j < one->sets_count; j++) {
             for (uint32_t k = 0; k < one->sets[j].resources_count; k++) {
@@ -208,8 +195,7 @@ configured_role(const struct wanted *wanted, uint32_t primitive)
                         ? wanted->config->resources[primitive].parent
                         : mu_config_outermost(wanted->config, primitive),
         .now_ms = wanted->snapshot->now_ms};
-    const struct mu_config_resource *outer =
-        &wanted->config->resources[clone.resource];
+    const struct mu_config_resource *outer = &wanted->config->resources[clone.resource];
     const char *promotable = mu_params_meta(&clone, "promotable", NULL);
     const char *target = mu_params_meta(&clone, "target-role", NULL);
     const char *most = mu_params_meta(&clone, "promoted-max", NULL);
@@ -223,10 +209,9 @@ configured_role(const struct wanted *wanted, uint32_t primitive)
     if (copies && strcmp(copies, "0") == 0) {
         return MU_ROLE_STOPPED;
     }
-    if ((promotable && mu_text_parse_bool(promotable, &is_promotable) != 0) ||
-        !is_promotable || (most && strcmp(most, "0") == 0) ||
-        (target && mu_names_parse_role(target, &role) &&
-         role == MU_ROLE_UNPROMOTED)) {
+    if ((promotable && mu_text_parse_bool(promotable, &is_promotable) != 0) || !is_promotable ||
+        (most && strcmp(most, "0") == 0) ||
+        (target && mu_names_parse_role(target, &role) && role == MU_ROLE_UNPROMOTED)) {
         return MU_ROLE_STARTED;
     }
     return MU_ROLE_PROMOTED;
@@ -240,8 +225,7 @@ mu_wanted_roles(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     struct wanted wanted = {
         .snapshot = snapshot,
         .config = config,
-        .roles = mu_arena_new(arena, enum mu_role,
-                              (size_t)config->resources_count + 1)};
+        .roles = mu_arena_new(arena, enum mu_role, (size_t)config->resources_count + 1)};
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         wanted.roles[i] = MU_ROLE_STOPPED;
@@ -253,8 +237,7 @@ mu_wanted_roles(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         if (one->primitive != MU_PLAN_NONE && !one->is_disabled &&
             !config->options.stop_all_resources &&
             (one->is_managed || (one->is_failed && one->is_blocked))) {
-            wanted.roles[one->primitive] =
-                configured_role(&wanted, one->primitive);
+            wanted.roles[one->primitive] = configured_role(&wanted, one->primitive);
         }
     }
     tickets_follow(&wanted);

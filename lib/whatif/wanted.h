@@ -12,8 +12,7 @@
 
 /* Returns, indexed like config->resources, the role that at least one instance
  * of each primitive should have: STOPPED, STARTED or PROMOTED. */
-const enum mu_role *mu_wanted_roles(struct mu_arena *arena,
-                                    const struct mu_snapshot *snapshot,
+const enum mu_role *mu_wanted_roles(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                     const struct mu_plan *plan);
 
 #endif /* MU_WHATIF_WANTED_H */

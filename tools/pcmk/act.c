@@ -16,8 +16,7 @@ enum { WAIT_MS = 3600000 };
 static int64_t
 wait_limit_ms(const struct mu_pcmk_context *ctx)
 {
-    return ctx->call->timeout_ms > 0 ? ctx->call->timeout_ms
-                                      : (int64_t)WAIT_MS;
+    return ctx->call->timeout_ms > 0 ? ctx->call->timeout_ms : (int64_t)WAIT_MS;
 }
 
 /* Lists the actions that remain. Returns an exit code: a timeout if there are
@@ -40,10 +39,9 @@ pending_print(const struct mu_pcmk_context *ctx)
             mu_pcmk_context_info(ctx, "Pending actions:");
         }
         is_busy = true;
-        mu_pcmk_context_info(
-            ctx, "\tAction %" PRIu32 ": %s_%s_%" PRId64 "\ton %s", i,
-            action->op.resource, mu_plan_task_name(action->task),
-            action->op.interval_ms, snapshot->status->nodes[action->node].name);
+        mu_pcmk_context_info(ctx, "\tAction %" PRIu32 ": %s_%s_%" PRId64 "\ton %s", i,
+                             action->op.resource, mu_plan_task_name(action->task),
+                             action->op.interval_ms, snapshot->status->nodes[action->node].name);
     }
     return is_busy ? MU_PCMK_TIMEOUT : code;
 }
@@ -70,9 +68,8 @@ idle_await(const struct mu_pcmk_context *ctx, int64_t end_ms)
 int
 mu_pcmk_act_wait(struct mu_pcmk_context *ctx)
 {
-    return ctx->tool->file
-               ? pending_print(ctx)
-               : idle_await(ctx, mu_tool_now_ms() + wait_limit_ms(ctx));
+    return ctx->tool->file ? pending_print(ctx)
+                           : idle_await(ctx, mu_tool_now_ms() + wait_limit_ms(ctx));
 }
 
 static int
@@ -81,8 +78,7 @@ running_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
     struct mu_pcmk_context now = *ctx;
     const struct mu_tree_item *item;
     json_t *answer = NULL;
-    int code =
-        mu_pcmk_exit_of(mu_classic_run_read(ctx->tool, &now.classic, &answer));
+    int code = mu_pcmk_exit_of(mu_classic_run_read(ctx->tool, &now.classic, &answer));
 
     if (code) {
         return code;
@@ -91,11 +87,10 @@ running_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
     now.node = mu_pcmk_context_find_node(&now, ctx->call->node);
     item = mu_pcmk_context_find(&now, clone->name, true);
     if (!item || !mu_pcmk_is_active_on(item, now.node)) {
-        code =
-            mu_pcmk_context_fail(ctx, MU_PCMK_ERROR,
-                              "%s did not start again on %s; run \"muster why "
-                              "%s\"",
-                              clone->name, ctx->call->node, clone->name);
+        code = mu_pcmk_context_fail(ctx, MU_PCMK_ERROR,
+                                    "%s did not start again on %s; run \"muster why "
+                                    "%s\"",
+                                    clone->name, ctx->call->node, clone->name);
     }
     json_decref(answer);
     return code;
@@ -103,11 +98,9 @@ running_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
 
 /* The ban expires by itself in case this process is killed. */
 static int
-instance_restart(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone,
-                 int64_t end_ms)
+instance_restart(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone, int64_t end_ms)
 {
-    int code =
-        mu_pcmk_move_suspend(ctx, clone->name, wait_limit_ms(ctx) + 1000);
+    int code = mu_pcmk_move_suspend(ctx, clone->name, wait_limit_ms(ctx) + 1000);
     int stopped;
 
     if (code) {
@@ -131,27 +124,24 @@ mu_pcmk_act_restart(struct mu_pcmk_context *ctx)
     int code;
 
     if (!mu_pcmk_is_active_on(is_cloned ? top : ctx->item, ctx->node)) {
-        mu_pcmk_result_complain(
-            ctx->tool, "%s is not running %s%s and so cannot be restarted",
-            ctx->item->name, has_node ? "on " : "anywhere",
-            has_node ? mu_pcmk_context_node_name(ctx, ctx->node) : "");
+        mu_pcmk_result_complain(ctx->tool, "%s is not running %s%s and so cannot be restarted",
+                                ctx->item->name, has_node ? "on " : "anywhere",
+                                has_node ? mu_pcmk_context_node_name(ctx, ctx->node) : "");
         return MU_PCMK_NOT_THERE;
     }
     if (ctx->tool->file) {
         return mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
-                                 "--restart requires a cluster; unset CIB_file "
-                                 "and CIB_shadow");
+                                    "--restart requires a cluster; unset CIB_file "
+                                    "and CIB_shadow");
     }
     if (is_cloned && has_node) {
         return top->is_managed ? instance_restart(ctx, top, end_ms)
-                               : mu_pcmk_context_fail(
-                                     ctx, MU_PCMK_ERROR,
-                                     "%s is not managed; run \"muster resource "
-                                     "manage %s\" first",
-                                     top->name, top->name);
+                               : mu_pcmk_context_fail(ctx, MU_PCMK_ERROR,
+                                                      "%s is not managed; run \"muster resource "
+                                                      "manage %s\" first",
+                                                      top->name, top->name);
     }
     ctx->tool->timeout_ms = wait_limit_ms(ctx);
     code = mu_pcmk_exit_of(mu_muster_restart_run(ctx->tool, 1, ids));
-    return code == MU_PCMK_ERROR && mu_tool_now_ms() >= end_ms ? MU_PCMK_TIMEOUT
-                                                               : code;
+    return code == MU_PCMK_ERROR && mu_tool_now_ms() >= end_ms ? MU_PCMK_TIMEOUT : code;
 }

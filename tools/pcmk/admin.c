@@ -52,8 +52,7 @@ struct call {
 
 /* Prints an answer as the element 'tag', or as 'text'. */
 static void
-answer_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
-             const char *text)
+answer_print(struct mu_tool *tool, const char *tag, const char *const *pairs, const char *text)
 {
     if (mu_pcmk_result_wants_xml()) {
         mu_pcmk_result_print(tool, tag, pairs, NULL);
@@ -70,15 +69,12 @@ print_coordinator(struct mu_tool *tool, const struct call *call)
     const char *name = mu_field_text(nodes, "coordinator");
 
     if (!code && name) {
-        answer_print(
-            tool, "dc", (const char *[]){"node_name", name, NULL},
-            mu_text_make(
-                &tool->arena, "%s%s",
-                call->is_quiet ? "" : "Designated Controller is: ", name));
+        answer_print(tool, "dc", (const char *[]){"node_name", name, NULL},
+                     mu_text_make(&tool->arena, "%s%s",
+                                  call->is_quiet ? "" : "Designated Controller is: ", name));
     } else if (!code) {
-        code = mu_pcmk_result_error(
-            tool, MU_PCMK_ERROR,
-            "there is no DC: the cluster has no quorum, or is starting");
+        code = mu_pcmk_result_error(tool, MU_PCMK_ERROR,
+                                    "there is no DC: the cluster has no quorum, or is starting");
     }
     return code;
 }
@@ -92,24 +88,24 @@ print_daemon(struct mu_tool *tool, const struct call *call)
 
     if (!code) {
         answer_print(tool, "pacemakerd",
-                     (const char *[]){"sys_from", "pacemakerd", "state",
-                                      "running", "last_updated", now, NULL},
-                     call->is_quiet
-                         ? "running"
-                         : mu_text_make(&tool->arena,
-                                        "Status of pacemakerd: 'Pacemaker is "
-                                        "running' (last updated %s)",
-                                        now));
+                     (const char *[]){"sys_from", "pacemakerd", "state", "running", "last_updated",
+                                      now, NULL},
+                     call->is_quiet ? "running"
+                                    : mu_text_make(&tool->arena,
+                                                   "Status of pacemakerd: 'Pacemaker is "
+                                                   "running' (last updated %s)",
+                                                   now));
         json_decref(nodes);
     }
     return code;
 }
 
 static void
-nodes_add(struct mu_text_buffer *text, const struct call *call,
-          const struct mu_doc_element *top, const char *type)
+nodes_add(struct mu_text_buffer *text, const struct call *call, const struct mu_doc_element *top,
+          const char *type)
 {
-    mu_xml_walk(one, top) {
+    mu_xml_walk(one, top)
+    {
         const char *own_type;
         const char *name = mu_pcmk_pairs_node_name(one, &own_type);
         const char *id = mu_doc_is(one, "node") ? mu_doc_get(one, "id") : NULL;
@@ -119,10 +115,8 @@ nodes_add(struct mu_text_buffer *text, const struct call *call,
         }
         id = id ? id : name;
         if (mu_pcmk_result_wants_xml()) {
-            mu_pcmk_result_add(
-                text, 2, "node",
-                (const char *[]){"type", type, "name", name, "id", id, NULL},
-                NULL);
+            mu_pcmk_result_add(text, 2, "node",
+                               (const char *[]){"type", type, "name", name, "id", id, NULL}, NULL);
         } else if (call->is_quiet) {
             mu_text_buffer_add(text, "%s\n", name);
         } else if (call->is_bash) {
@@ -152,15 +146,12 @@ print_nodes(struct mu_tool *tool, const struct call *call)
         }
     }
     if (mu_pcmk_result_wants_xml()) {
-        mu_output_xml(text.data
-                          ? mu_text_make(&tool->arena,
-                                         "  <nodes>\n%s  </nodes>\n", text.data)
-                          : "  <nodes/>\n");
+        mu_output_xml(text.data ? mu_text_make(&tool->arena, "  <nodes>\n%s  </nodes>\n", text.data)
+                                : "  <nodes/>\n");
         return MU_PCMK_OK;
     }
     mu_output_print(mu_pcmk_result_is_fancy() ? "nodes:\n" : NULL);
-    mu_output_print(text.data || call->is_quiet ? text.data
-                                                : "No nodes configured\n");
+    mu_output_print(text.data || call->is_quiet ? text.data : "No nodes configured\n");
     return MU_PCMK_OK;
 }
 
@@ -200,21 +191,17 @@ print_state(struct mu_tool *tool, const struct call *call)
     if (code) {
         code = mu_pcmk_exit_of(code);
     } else if (!json_is_object(json_object_get(machine, "facts"))) {
-        code = mu_pcmk_result_error(
-            tool, machine ? MU_PCMK_TIMEOUT : MU_PCMK_NOT_THERE, "%s",
-            machine ? "the node is not responding" : "node not found");
+        code = mu_pcmk_result_error(tool, machine ? MU_PCMK_TIMEOUT : MU_PCMK_NOT_THERE, "%s",
+                                    machine ? "the node is not responding" : "node not found");
     } else {
         code = state_find(tool, node, &state);
     }
     if (!code) {
         answer_print(tool, "crmd",
-                     (const char *[]){"node_name", node, "state", state,
-                                      "result", "ok", NULL},
-                     call->is_quiet
-                         ? state
-                         : mu_text_make(&tool->arena,
-                                        "Controller on %s in state %s: ok",
-                                        node, state));
+                     (const char *[]){"node_name", node, "state", state, "result", "ok", NULL},
+                     call->is_quiet ? state
+                                    : mu_text_make(&tool->arena, "Controller on %s in state %s: ok",
+                                                   node, state));
     }
     json_decref(machines);
     return code;
@@ -239,15 +226,13 @@ mu_pcmk_admin_run(struct mu_tool *tool, int argc, char **argv)
     struct call call = {0};
     int option;
 
-    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_admin_options)) != -1) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_admin_options)) != -1) {
         if (option == '?') {
             return MU_PCMK_USAGE;
         }
         if (option == 't' && !timeout_set(optarg)) {
             mu_pcmk_result_select("text", false);
-            return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
-                                        "Error parsing option -t");
+            return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "Error parsing option -t");
         }
         if (strchr("DNPS", option)) {
             call.command = option;

@@ -32,8 +32,8 @@ has_systemd(void)
 /* Prints 'names' as the list 'title'; in XML, as children of 'tags[0]' that are
  * called 'tags[1]'. */
 static void
-names_print(struct mu_tool *tool, const struct mu_agents_list *names,
-            const char *title, const char *const *tags, const char *const *pairs)
+names_print(struct mu_tool *tool, const struct mu_agents_list *names, const char *title,
+            const char *const *tags, const char *const *pairs)
 {
     struct mu_pcmk_list list = {.title = title};
     struct mu_text_buffer items;
@@ -53,8 +53,7 @@ names_print(struct mu_tool *tool, const struct mu_agents_list *names,
 int
 mu_pcmk_agents_standards(struct mu_tool *tool)
 {
-    static const char *const names[] = {"ocf", "lsb", "service", "systemd",
-                                        "stonith"};
+    static const char *const names[] = {"ocf", "lsb", "service", "systemd", "stonith"};
     struct mu_pcmk_list list = {.title = "Standards"};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -74,8 +73,7 @@ ocf_list(struct mu_arena *arena)
     MU_VEC(const char *) names = {0};
 
     for (size_t i = 0; i < providers.count; i++) {
-        const struct mu_agents_list types =
-            mu_agents_types(arena, "ocf", providers.names[i]);
+        const struct mu_agents_list types = mu_agents_types(arena, "ocf", providers.names[i]);
 
         for (size_t j = 0; j < types.count; j++) {
             *mu_vec_add(arena, &names) = types.names[j];
@@ -85,46 +83,39 @@ ocf_list(struct mu_arena *arena)
 }
 
 int
-mu_pcmk_agents_list(struct mu_tool *tool, const char *standard,
-                    const char **ret_problem)
+mu_pcmk_agents_list(struct mu_tool *tool, const char *standard, const char **ret_problem)
 {
     const char *colon = strchr(standard, ':');
-    const char *name =
-        mu_arena_strndup(&tool->arena, standard, strcspn(standard, ":"));
+    const char *name = mu_arena_strndup(&tool->arena, standard, strcspn(standard, ":"));
     const char *provider = colon && colon[1] ? colon + 1 : NULL;
     struct mu_agents_list list = strcmp(name, "ocf") == 0 && !provider
                                      ? ocf_list(&tool->arena)
                                      : mu_agents_types(&tool->arena, name, provider);
 
     if (list.count == 0 || (strcmp(name, "systemd") == 0 && !has_systemd())) {
-        *ret_problem = mu_text_make(
-            &tool->arena, "No agents found for standard '%s%s%s'", name,
-            colon ? "' and provider '" : "", colon ? colon + 1 : "");
+        *ret_problem = mu_text_make(&tool->arena, "No agents found for standard '%s%s%s'", name,
+                                    colon ? "' and provider '" : "", colon ? colon + 1 : "");
         return MU_PCMK_ERROR;
     }
-    names_print(tool, &list,
-                mu_text_make(&tool->arena, "%s agents", provider ? provider : name),
+    names_print(tool, &list, mu_text_make(&tool->arena, "%s agents", provider ? provider : name),
                 (const char *[]){"agents", "agent"},
                 (const char *[]){"standard", name, "provider", provider, NULL});
     return MU_PCMK_OK;
 }
 
 int
-mu_pcmk_agents_providers(struct mu_tool *tool, const char *type,
-                         const char **ret_problem)
+mu_pcmk_agents_providers(struct mu_tool *tool, const char *type, const char **ret_problem)
 {
     struct mu_agents_list list =
-        type ? mu_agents_providers_of(&tool->arena, type)
-             : mu_agents_providers(&tool->arena);
+        type ? mu_agents_providers_of(&tool->arena, type) : mu_agents_providers(&tool->arena);
 
     if (list.count == 0) {
-        *ret_problem = mu_text_make(&tool->arena, "No OCF providers found%s%s",
-                                    type ? " for " : "", type ? type : "");
+        *ret_problem = mu_text_make(&tool->arena, "No OCF providers found%s%s", type ? " for " : "",
+                                    type ? type : "");
         return MU_PCMK_NOT_THERE;
     }
-    names_print(
-        tool, &list, "Providers", (const char *[]){"providers", "provider"},
-        (const char *[]){type ? "for" : "standard", type ? type : "ocf", NULL});
+    names_print(tool, &list, "Providers", (const char *[]){"providers", "provider"},
+                (const char *[]){type ? "for" : "standard", type ? type : "ocf", NULL});
     return MU_PCMK_OK;
 }
 
@@ -132,35 +123,32 @@ mu_pcmk_agents_providers(struct mu_tool *tool, const char *type,
 static const char *
 plain_describe(struct mu_tool *tool, const struct mu_agents_name *name)
 {
-    struct mu_agents_list list =
-        mu_agents_types(&tool->arena, name->class_name, NULL);
+    struct mu_agents_list list = mu_agents_types(&tool->arena, name->class_name, NULL);
     struct mu_text_buffer text;
     size_t i = 0;
 
     while (i < list.count && strcmp(list.names[i], name->type) != 0) {
         i++;
     }
-    if (i == list.count ||
-        (strcmp(name->class_name, "systemd") == 0 && !has_systemd())) {
+    if (i == list.count || (strcmp(name->class_name, "systemd") == 0 && !has_systemd())) {
         return NULL;
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_value(name->type, &text);
-    return mu_text_make(
-        &tool->arena,
-        "<?xml version=\"1.0\"?>\n<resource-agent name=\"%s\" "
-        "version=\"1.0\">\n"
-        "  <version>1.1</version>\n"
-        "  <longdesc lang=\"en\">%s service %s</longdesc>\n"
-        "  <shortdesc lang=\"en\">%s service %s</shortdesc>\n"
-        "  <parameters/>\n  <actions>\n"
-        "    <action name=\"start\" timeout=\"100s\"/>\n"
-        "    <action name=\"stop\" timeout=\"100s\"/>\n"
-        "    <action name=\"status\" timeout=\"100s\"/>\n"
-        "    <action name=\"monitor\" timeout=\"100s\" interval=\"60s\"/>\n"
-        "    <action name=\"meta-data\" timeout=\"5s\"/>\n"
-        "  </actions>\n</resource-agent>\n",
-        text.data, name->class_name, text.data, name->class_name, text.data);
+    return mu_text_make(&tool->arena,
+                        "<?xml version=\"1.0\"?>\n<resource-agent name=\"%s\" "
+                        "version=\"1.0\">\n"
+                        "  <version>1.1</version>\n"
+                        "  <longdesc lang=\"en\">%s service %s</longdesc>\n"
+                        "  <shortdesc lang=\"en\">%s service %s</shortdesc>\n"
+                        "  <parameters/>\n  <actions>\n"
+                        "    <action name=\"start\" timeout=\"100s\"/>\n"
+                        "    <action name=\"stop\" timeout=\"100s\"/>\n"
+                        "    <action name=\"status\" timeout=\"100s\"/>\n"
+                        "    <action name=\"monitor\" timeout=\"100s\" interval=\"60s\"/>\n"
+                        "    <action name=\"meta-data\" timeout=\"5s\"/>\n"
+                        "  </actions>\n</resource-agent>\n",
+                        text.data, name->class_name, text.data, name->class_name, text.data);
 }
 
 /* Adapts a fence agent's metadata to a cluster device: the cluster supplies the action and the
@@ -176,11 +164,11 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
     if (mu_doc_parse(mu_tool_span(xml, size), &doc, NULL)) {
         return xml;
     }
-    mu_xml_walk(one, mu_doc_root(doc)) {
+    mu_xml_walk(one, mu_doc_root(doc))
+    {
         const char *name = mu_doc_get(one, "name");
 
-        if (name && mu_doc_is(one, "parameter") &&
-            mu_names_is_among(name, "action plug port")) {
+        if (name && mu_doc_is(one, "parameter") && mu_names_is_among(name, "action plug port")) {
             mu_doc_set(mu_doc_edit(doc, one), "required", "0");
         }
     }
@@ -195,8 +183,7 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
 }
 
 int
-mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
-                        const char **ret_problem)
+mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name, const char **ret_problem)
 {
     struct mu_errbuf err = {.text = ""};
     struct mu_agents_name agent;
@@ -210,16 +197,15 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name,
 
     if (is_name && !is_ocf && strcmp(agent.class_name, "stonith") != 0) {
         agent_output = plain_describe(tool, &agent);
-    } else if (is_name && mu_agents_metadata(&tool->arena, &agent, &xml, &size,
-                                             &err) == 0) {
+    } else if (is_name && mu_agents_metadata(&tool->arena, &agent, &xml, &size, &err) == 0) {
         agent_output = is_ocf ? xml : device_describe(tool, xml, size);
     }
     if (!agent_output) {
-        *ret_problem = mu_text_make(
-            &tool->arena,
-            is_name ? "Metadata query for %s failed: No such device or address"
-                    : "'%s' is not a valid agent specification",
-            name);
+        *ret_problem =
+            mu_text_make(&tool->arena,
+                         is_name ? "Metadata query for %s failed: No such device or address"
+                                 : "'%s' is not a valid agent specification",
+                         name);
         return MU_PCMK_NOT_THERE;
     }
     if (!mu_pcmk_result_wants_xml()) {
@@ -238,13 +224,10 @@ plug_of(struct mu_tool *tool, const char *agent, const char *options)
     struct mu_errbuf err = {.text = ""};
     size_t size;
     char *xml;
-    bool is_named = strncmp(options, "port=", 5) == 0 ||
-                    strncmp(options, "plug=", 5) == 0 ||
+    bool is_named = strncmp(options, "port=", 5) == 0 || strncmp(options, "plug=", 5) == 0 ||
                     strstr(options, "\nport=") || strstr(options, "\nplug=");
 
-    return !is_named &&
-                   mu_agents_metadata(&tool->arena, &name, &xml, &size, &err) ==
-                       0 &&
+    return !is_named && mu_agents_metadata(&tool->arena, &name, &xml, &size, &err) == 0 &&
                    strstr(xml, "<parameter name=\"port\"")
                ? "port=node1\n"
                : "";
@@ -252,19 +235,17 @@ plug_of(struct mu_tool *tool, const char *agent, const char *options)
 
 /* 'rc' is a code of Pacemaker's fencer; the texts may be null. */
 static void
-validity_print(struct mu_tool *tool, const char *agent, int rc,
-               const char *output, const char *errors)
+validity_print(struct mu_tool *tool, const char *agent, int rc, const char *output,
+               const char *errors)
 {
     if (mu_pcmk_result_wants_xml()) {
         mu_output_xml(mu_pcmk_xml_wrap(
             &tool->arena, 1, "validate",
-            (const char *[]){"agent", agent, "valid", rc == 0 ? "true" : "false",
-                             NULL},
+            (const char *[]){"agent", agent, "valid", rc == 0 ? "true" : "false", NULL},
             mu_pcmk_xml_command(&tool->arena, rc, output, errors)));
         return;
     }
-    mu_output_format("Validation of %s %s\n", agent,
-                     rc == 0 ? "succeeded" : "failed");
+    mu_output_format("Validation of %s %s\n", agent, rc == 0 ? "succeeded" : "failed");
     if (output) {
         mu_output_line(output);
     }
@@ -274,8 +255,8 @@ validity_print(struct mu_tool *tool, const char *agent, int rc,
 }
 
 int
-mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
-                        const char *options, int64_t timeout_ms)
+mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent, const char *options,
+                        int64_t timeout_ms)
 {
     const char *path = mu_text_make(&tool->arena, "/usr/sbin/%s", agent);
     char *errors = NULL;
@@ -285,8 +266,7 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
     int input;
     int error;
 
-    if (strncmp(agent, "fence_", 6) != 0 || strchr(agent, '/') ||
-        access(path, X_OK)) {
+    if (strncmp(agent, "fence_", 6) != 0 || strchr(agent, '/') || access(path, X_OK)) {
         validity_print(tool, agent, -ENOENT, NULL,
                        mu_text_make(&tool->arena, "Agent %s not found", agent));
         return MU_PCMK_NOT_THERE;
@@ -307,7 +287,10 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent,
                                                 .ret_rc = &rc},
                            (const char *[]){path, NULL}, &output, &size);
     (void)close(input);
-    validity_print(tool, agent, rc == 0 ? 0 : error == -ETIMEDOUT ? -ETIME : FENCER_ERROR,
+    validity_print(tool, agent,
+                   rc == 0               ? 0
+                   : error == -ETIMEDOUT ? -ETIME
+                                         : FENCER_ERROR,
                    size > 0 ? output : NULL, errors);
     return rc == 0 ? MU_PCMK_OK : error == -ETIMEDOUT ? MU_PCMK_TIMEOUT : MU_PCMK_ERROR;
 }

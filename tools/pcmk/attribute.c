@@ -96,8 +96,7 @@ static int
 fail_unknown_node(const struct call *call)
 {
     return fail(call, MU_PCMK_NOT_THERE,
-                mu_text_make(&call->tool->arena,
-                             "Could not map name=%s to a UUID", call->node));
+                mu_text_make(&call->tool->arena, "Could not map name=%s to a UUID", call->node));
 }
 
 static int
@@ -111,10 +110,8 @@ needs_node(const struct call *call)
 {
     enum mu_pcmk_section section = call->pairs.section;
 
-    return section == MU_PCMK_SECTION_NODES ||
-           section == MU_PCMK_SECTION_STATUS ||
-           (call->node && section != MU_PCMK_SECTION_CLUSTER &&
-            section != MU_PCMK_SECTION_TICKETS);
+    return section == MU_PCMK_SECTION_NODES || section == MU_PCMK_SECTION_STATUS ||
+           (call->node && section != MU_PCMK_SECTION_CLUSTER && section != MU_PCMK_SECTION_TICKETS);
 }
 
 static bool
@@ -122,27 +119,23 @@ is_matching(const struct call *call, const struct mu_doc_element *pair)
 {
     const char *name = mu_doc_get(pair, "name");
 
-    return !call->pattern ||
-           (name && regexec(&call->regex, name, 0, NULL, 0) == 0);
+    return !call->pattern || (name && regexec(&call->regex, name, 0, NULL, 0) == 0);
 }
 
 static void
-value_print(const struct call *call, const char *name, const char *value,
-            const char *host)
+value_print(const struct call *call, const char *name, const char *value, const char *host)
 {
     const char *scope = mu_pcmk_pairs_section_name(call->pairs.section);
     const char *id = call->pairs.id;
 
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(
-            call->tool, "attribute",
-            (const char *[]){"name", name, "value", value ? value : "", "scope",
-                             scope, "id", id, "host", host, NULL},
-            NULL);
+        mu_pcmk_result_print(call->tool, "attribute",
+                             (const char *[]){"name", name, "value", value ? value : "", "scope",
+                                              scope, "id", id, "host", host, NULL},
+                             NULL);
     } else if (!call->is_quiet) {
-        (void)printf("scope=%s %s%s %s%s value=%s\n", scope, id ? "id=" : "",
-                     id ? id : "", name ? "name=" : "", name ? name : "",
-                     value ? value : "(null)");
+        (void)printf("scope=%s %s%s %s%s value=%s\n", scope, id ? "id=" : "", id ? id : "",
+                     name ? "name=" : "", name ? name : "", value ? value : "(null)");
     } else if (value) {
         (void)puts(value);
     }
@@ -159,14 +152,13 @@ query(const struct work *work)
     while ((pair = mu_pcmk_pairs_next(&work->pairs, work->edit->doc, pair))) {
         count++;
         if (is_matching(call, pair)) {
-            value_print(call, mu_doc_get(pair, "name"),
-                        mu_doc_get(pair, "value"), NULL);
+            value_print(call, mu_doc_get(pair, "name"), mu_doc_get(pair, "value"), NULL);
             is_found = true;
         }
     }
     if (count == 0 && call->fallback) {
-        value_print(call, call->pattern ? call->pattern : call->pairs.name,
-                    call->fallback, call->node);
+        value_print(call, call->pattern ? call->pattern : call->pairs.name, call->fallback,
+                    call->node);
         return MU_PCMK_OK;
     }
     return is_found || count == 1 ? MU_PCMK_OK : fail_not_found(call);
@@ -185,14 +177,13 @@ is_ambiguous(const struct work *work, const struct mu_doc_element *first)
     if (work->call->is_quiet) {
         return true;
     }
-    mu_pcmk_result_info(tool, "Multiple attributes match name=%s",
-                        mu_doc_get(first, "name"));
+    mu_pcmk_result_info(tool, "Multiple attributes match name=%s", mu_doc_get(first, "name"));
     for (const struct mu_doc_element *pair = first; pair;
          pair = mu_pcmk_pairs_next(&work->pairs, doc, pair)) {
         const char *value = mu_doc_get(pair, "value");
 
-        mu_pcmk_result_info(tool, "  Value: %s \t(id=%s)",
-                            value ? value : "(null)", mu_doc_get(pair, "id"));
+        mu_pcmk_result_info(tool, "  Value: %s \t(id=%s)", value ? value : "(null)",
+                            mu_doc_get(pair, "id"));
     }
     return true;
 }
@@ -208,14 +199,12 @@ change_fail(const struct work *work, int code)
         return mu_pcmk_exit_of(code);
     }
     if (call->command == 'v') {
-        mu_pcmk_result_complain(
-            call->tool, "Error setting %s=%s (section=%s, set=%s): %s",
-            work->pairs.name ? work->pairs.name : work->pairs.id, call->value,
-            mu_pcmk_pairs_section_name(work->pairs.section),
-            work->set ? work->set : "<null>", text);
+        mu_pcmk_result_complain(call->tool, "Error setting %s=%s (section=%s, set=%s): %s",
+                                work->pairs.name ? work->pairs.name : work->pairs.id, call->value,
+                                mu_pcmk_pairs_section_name(work->pairs.section),
+                                work->set ? work->set : "<null>", text);
     }
-    return fail(call, mu_pcmk_exit_of(code),
-                mu_text_make(&call->tool->arena, FAILED "%s", text));
+    return fail(call, mu_pcmk_exit_of(code), mu_text_make(&call->tool->arena, FAILED "%s", text));
 }
 
 static int
@@ -223,8 +212,7 @@ update(struct work *work)
 {
     const struct call *call = work->call;
     struct mu_doc *doc = work->edit->doc;
-    struct mu_doc_element *pair =
-        mu_doc_edit(doc, mu_pcmk_pairs_next(&work->pairs, doc, NULL));
+    struct mu_doc_element *pair = mu_doc_edit(doc, mu_pcmk_pairs_next(&work->pairs, doc, NULL));
 
     if (is_ambiguous(work, pair)) {
         return fail(call, MU_PCMK_MULTIPLE,
@@ -251,19 +239,17 @@ erase(struct work *work)
     const struct mu_pcmk_pairs *pairs = &work->pairs;
     struct mu_doc *doc = work->edit->doc;
     const struct mu_doc_element *pair =
-        pairs->id ? mu_pcmk_pairs_by_id(pairs, doc)
-                  : mu_pcmk_pairs_next(pairs, doc, NULL);
+        pairs->id ? mu_pcmk_pairs_by_id(pairs, doc) : mu_pcmk_pairs_next(pairs, doc, NULL);
     const char *id = pair && !pairs->id ? mu_doc_get(pair, "id") : NULL;
 
     if (!pairs->id && (!pair || is_ambiguous(work, pair))) {
         return MU_PCMK_OK;
     }
-    work->deleted = mu_text_make(
-        &work->call->tool->arena, "Deleted %s %s: id=%s%s%s name=%s",
-        mu_pcmk_pairs_section_name(pairs->section),
-        pairs->section <= MU_PCMK_SECTION_TICKETS ? "option" : "attribute",
-        id ? id : "(null)", pairs->set ? " set=" : "",
-        pairs->set ? pairs->set : "", pairs->name);
+    work->deleted = mu_text_make(&work->call->tool->arena, "Deleted %s %s: id=%s%s%s name=%s",
+                                 mu_pcmk_pairs_section_name(pairs->section),
+                                 pairs->section <= MU_PCMK_SECTION_TICKETS ? "option" : "attribute",
+                                 id ? id : "(null)", pairs->set ? " set=" : "",
+                                 pairs->set ? pairs->set : "", pairs->name);
     if (pair) {
         mu_doc_remove(mu_doc_edit(doc, pair));
     }
@@ -288,9 +274,8 @@ change_one(struct work *work)
     const struct mu_pcmk_pairs *pairs = &work->pairs;
 
     if (work->nodes) {
-        return mu_pcmk_transient_set(
-            call->tool, mu_pcmk_find_node(work->nodes, pairs->node_id),
-            pairs->name, call->value, NULL);
+        return mu_pcmk_transient_set(call->tool, mu_pcmk_find_node(work->nodes, pairs->node_id),
+                                     pairs->name, call->value, NULL);
     }
     return call->command == 'v' ? update(work) : erase(work);
 }
@@ -303,13 +288,11 @@ change_matching(struct work *work)
     const struct mu_pcmk_pairs all = work->pairs;
     MU_XML_AUTO struct mu_doc *doc = mu_doc_copy(work->edit->doc);
     const struct mu_doc_element *pair = mu_pcmk_pairs_next(&all, doc, NULL);
-    int code = pair || work->nodes || call->command == 'D' ? MU_PCMK_OK
-                                                           : fail_not_found(call);
+    int code = pair || work->nodes || call->command == 'D' ? MU_PCMK_OK : fail_not_found(call);
 
     for (; pair && !code; pair = mu_pcmk_pairs_next(&all, doc, pair)) {
         if (is_matching(call, pair)) {
-            work->pairs.name =
-                mu_arena_strdup(&call->tool->arena, mu_doc_get(pair, "name"));
+            work->pairs.name = mu_arena_strdup(&call->tool->arena, mu_doc_get(pair, "name"));
             code = change_one(work);
             if (!code && !work->nodes) {
                 code = change_finish(work, mu_cib_edit_commit(work->edit));
@@ -327,8 +310,7 @@ call_check(const struct call *call)
     bool is_transient = pairs->section == MU_PCMK_SECTION_STATUS;
 
     if (call->command == 'D' && !pairs->name && !call->pattern) {
-        return fail(call, MU_PCMK_USAGE,
-                    "Error: must specify attribute name or pattern to delete");
+        return fail(call, MU_PCMK_USAGE, "Error: must specify attribute name or pattern to delete");
     }
     if (call->pattern && call->command != 'G' && !is_transient) {
         return fail(call, MU_PCMK_USAGE,
@@ -344,8 +326,7 @@ call_check(const struct call *call)
         return fail(call, MU_PCMK_NO_CIB, FAILED "No message of desired type");
     }
     if (pairs->section == MU_PCMK_SECTION_TICKETS && !call->tool->file) {
-        return fail(call, MU_PCMK_USAGE,
-                    "--type=tickets works only on a file; use crm_ticket");
+        return fail(call, MU_PCMK_USAGE, "--type=tickets works only on a file; use crm_ticket");
     }
     return MU_PCMK_OK;
 }
@@ -356,8 +337,7 @@ command_execute(struct work *work)
     const struct call *call = work->call;
     int code;
 
-    if (needs_node(call) &&
-        !mu_pcmk_pairs_select_node(&work->pairs, work->edit->doc, call->node)) {
+    if (needs_node(call) && !mu_pcmk_pairs_select_node(&work->pairs, work->edit->doc, call->node)) {
         return fail_unknown_node(call);
     }
     code = call_check(call);
@@ -380,10 +360,7 @@ attempt(struct mu_cib_edit *edit, void *context)
     struct work *work = context;
     const struct call *call = work->call;
 
-    *work = (struct work){.call = call,
-                          .pairs = call->pairs,
-                          .edit = edit,
-                          .set = call->pairs.set};
+    *work = (struct work){.call = call, .pairs = call->pairs, .edit = edit, .set = call->pairs.set};
     work->code = command_execute(work);
     return work->code ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
@@ -399,12 +376,10 @@ open_fail(const struct call *call, int code)
     if (code == MU_CIB_FILE_DENIED && needs_node(call)) {
         return fail_unknown_node(call);
     }
-    return fail(call, mu_pcmk_exit_of(code),
-                mu_text_make(&call->tool->arena, "%s%s",
-                             code == MU_CIB_FILE_DENIED
-                                 ? FAILED
-                                 : "Could not connect to the CIB: ",
-                             text));
+    return fail(
+        call, mu_pcmk_exit_of(code),
+        mu_text_make(&call->tool->arena, "%s%s",
+                     code == MU_CIB_FILE_DENIED ? FAILED : "Could not connect to the CIB: ", text));
 }
 
 static int
@@ -443,8 +418,7 @@ run_on_daemon(struct call *call)
         return code;
     }
     if (!call->node) {
-        call->node =
-            mu_arena_strdup(&call->tool->arena, mu_field_text(nodes, "local"));
+        call->node = mu_arena_strdup(&call->tool->arena, mu_field_text(nodes, "local"));
     }
     edit.doc = mu_pcmk_transient_cib(&call->tool->arena, nodes);
     work.nodes = nodes;
@@ -465,16 +439,14 @@ run_in_section(struct call *call)
     if (code) {
         return code;
     }
-    if (section != MU_PCMK_SECTION_CLUSTER &&
-        section != MU_PCMK_SECTION_TICKETS) {
+    if (section != MU_PCMK_SECTION_CLUSTER && section != MU_PCMK_SECTION_TICKETS) {
         call->node = mu_pcmk_transient_target(call->node);
     }
     if (section == MU_PCMK_SECTION_STATUS && !tool->file) {
         return run_on_daemon(call);
     }
     if (!call->node && needs_node(call) && tool->file) {
-        call->node = mu_arena_strdup(&tool->arena,
-                                     uname(&host) == 0 ? host.nodename : "");
+        call->node = mu_arena_strdup(&tool->arena, uname(&host) == 0 ? host.nodename : "");
     } else if (!call->node && needs_node(call)) {
         code = mu_pcmk_transient_local(tool, &call->node);
     }
@@ -488,10 +460,8 @@ run(struct call call, const char *type)
     int code;
 
     call.pairs.section = mu_pcmk_pairs_section(call.type ? call.type : type);
-    if (call.pattern &&
-        regcomp(&call.regex, call.pattern, REG_EXTENDED | REG_NOSUB) != 0) {
-        return fail(&call, MU_PCMK_USAGE,
-                    "--pattern is not a valid regular expression");
+    if (call.pattern && regcomp(&call.regex, call.pattern, REG_EXTENDED | REG_NOSUB) != 0) {
+        return fail(&call, MU_PCMK_USAGE, "--pattern is not a valid regular expression");
     }
     code = run_in_section(&call);
     if (call.pattern) {
@@ -507,9 +477,7 @@ score_name(struct mu_tool *tool, const char *resource)
     if (!resource || !*resource) {
         resource = getenv("OCF_RESOURCE_INSTANCE");
     }
-    return resource && *resource
-               ? mu_text_make(&tool->arena, "master-%s", resource)
-               : NULL;
+    return resource && *resource ? mu_text_make(&tool->arena, "master-%s", resource) : NULL;
 }
 
 static void
@@ -519,12 +487,10 @@ option_take(struct call *call, int option)
         int option;
         const char **value;
     } values[] = {
-        {'n', &call->pairs.name},    {'i', &call->pairs.id},
-        {'s', &call->pairs.set},     {'P', &call->pattern},
-        {'d', &call->fallback},      {'l', &call->type},
-        {'t', &call->type},          {'N', &call->node},
-        {'U', &call->node},          {'r', &call->resource},
-        {LIST_OPTIONS, &call->list},
+        {'n', &call->pairs.name}, {'i', &call->pairs.id},      {'s', &call->pairs.set},
+        {'P', &call->pattern},    {'d', &call->fallback},      {'l', &call->type},
+        {'t', &call->type},       {'N', &call->node},          {'U', &call->node},
+        {'r', &call->resource},   {LIST_OPTIONS, &call->list},
     };
 
     for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
@@ -552,8 +518,7 @@ call_parse(struct mu_tool *tool, int argc, char **argv, struct call *ret_call)
     int option;
 
     *ret_call = (struct call){.tool = tool, .command = 'G'};
-    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_attribute_options)) != -1) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_attribute_options)) != -1) {
         if (option == '?') {
             return false;
         }
@@ -581,9 +546,7 @@ mu_pcmk_attribute_run(struct mu_tool *tool, int argc, char **argv)
                     "-p/--promotion must be called from an OCF resource agent "
                     "or with a resource ID specified");
     }
-    return run(call, call.is_promotion ? "status"
-                     : call.node       ? "nodes"
-                                       : "crm_config");
+    return run(call, call.is_promotion ? "status" : call.node ? "nodes" : "crm_config");
 }
 
 /* A remote node cannot change the configuration, where permanent attributes are. */
@@ -645,8 +608,7 @@ mu_pcmk_attribute_standby(struct mu_tool *tool, int argc, char **argv)
         return MU_PCMK_ERROR;
     }
     if (call.pairs.name && strcmp(call.pairs.name, "standby") != 0) {
-        return mu_pcmk_result_error(tool, MU_PCMK_ERROR,
-                                    "for other attributes use crm_attribute");
+        return mu_pcmk_result_error(tool, MU_PCMK_ERROR, "for other attributes use crm_attribute");
     }
     call.pairs.name = "standby";
     if (call.type || call.command == 'v') {
@@ -662,6 +624,5 @@ mu_pcmk_attribute_standby(struct mu_tool *tool, int argc, char **argv)
     call.node = mu_pcmk_transient_target(call.node);
     code = call.node ? MU_PCMK_OK : mu_pcmk_transient_local(tool, &call.node);
     call.fallback = call.fallback ? call.fallback : "off";
-    return code ? code
-                : run(call, is_standby_permanent(&call) ? "forever" : "reboot");
+    return code ? code : run(call, is_standby_permanent(&call) ? "forever" : "reboot");
 }

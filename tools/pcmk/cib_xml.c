@@ -15,9 +15,8 @@
 enum { EXIT_SOFTWARE = 70 };
 
 /* Attributes that are left out of a versioned digest. */
-static const char *const unsummed[] = {"crm-debug-origin", "cib-last-written",
-                                       "update-origin", "update-client",
-                                       "update-user"};
+static const char *const unsummed[] = {"crm-debug-origin", "cib-last-written", "update-origin",
+                                       "update-client", "update-user"};
 
 struct mu_doc *
 mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const char *path)
@@ -27,13 +26,11 @@ mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const char *path)
     struct mu_doc *doc = NULL;
     char *content = NULL;
 
-    if (!text &&
-        (!path || (strcmp(path, "-") != 0 && access(path, F_OK) != 0) ||
-         mu_tool_read_text(tool, path, &content, &size))) {
+    if (!text && (!path || (strcmp(path, "-") != 0 && access(path, F_OK) != 0) ||
+                  mu_tool_read_text(tool, path, &content, &size))) {
         return NULL;
     }
-    if (size > 0 &&
-        mu_doc_parse(mu_tool_span((text ? text : content), size), &doc, &err)) {
+    if (size > 0 && mu_doc_parse(mu_tool_span((text ? text : content), size), &doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, text ? "the XML" : path, &err);
         return NULL;
     }
@@ -47,18 +44,15 @@ mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top)
 }
 
 const char *
-mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
-                   const char *feature_set)
+mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc, const char *feature_set)
 {
-    bool is_versioned =
-        feature_set && mu_text_natural_cmp(feature_set, "3.0.5") >= 0;
+    bool is_versioned = feature_set && mu_text_natural_cmp(feature_set, "3.0.5") >= 0;
     char *digest = mu_arena_new(&tool->arena, char, MU_DIGEST_TEXT_SIZE);
     MU_XML_AUTO struct mu_doc *copy = mu_doc_copy(doc);
     struct mu_doc_element *root = mu_doc_edit(copy, mu_doc_root(copy));
     const char *text;
 
-    for (struct mu_doc_element *one = root; one && is_versioned;
-         one = mu_doc_walk(one, root)) {
+    for (struct mu_doc_element *one = root; one && is_versioned; one = mu_doc_walk(one, root)) {
         for (size_t i = 0; i < sizeof(unsummed) / sizeof(unsummed[0]); i++) {
             mu_doc_unset(one, unsummed[i]);
         }
@@ -70,15 +64,12 @@ mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
 }
 
 bool
-mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc,
-                        const struct mu_doc *patch)
+mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc, const struct mu_doc *patch)
 {
     const char *expected = mu_doc_get(mu_doc_root(patch), "digest");
     const char *feature_set = mu_doc_get(mu_doc_root(doc), "crm_feature_set");
 
-    return !expected ||
-           mu_text_casecmp(expected,
-                           mu_pcmk_xml_digest(tool, doc, feature_set)) == 0;
+    return !expected || mu_text_casecmp(expected, mu_pcmk_xml_digest(tool, doc, feature_set)) == 0;
 }
 
 struct mu_pcmk_outcome
@@ -99,16 +90,12 @@ mu_pcmk_xml_refusal(int error)
     case -EEXIST:
         return (struct mu_pcmk_outcome){MU_PCMK_EXISTS, "File exists", false};
     case -EINVAL:
-        return (struct mu_pcmk_outcome){EXIT_SOFTWARE, "Invalid argument",
-                                        false};
+        return (struct mu_pcmk_outcome){EXIT_SOFTWARE, "Invalid argument", false};
     case -EAGAIN:
         return (struct mu_pcmk_outcome){
-            MU_PCMK_ERROR,
-            "Application of update diff failed, requesting full refresh",
-            false};
+            MU_PCMK_ERROR, "Application of update diff failed, requesting full refresh", false};
     default:
-        return (struct mu_pcmk_outcome){
-            MU_PCMK_ERROR, "Application of update diff failed", false};
+        return (struct mu_pcmk_outcome){MU_PCMK_ERROR, "Application of update diff failed", false};
     }
 }
 
@@ -125,8 +112,7 @@ static struct mu_pcmk_outcome
 file_request(struct mu_tool *tool, struct mu_cib_request *request)
 {
     struct mu_cib_edit edit = {.tool = tool};
-    struct mu_pcmk_outcome outcome =
-        mu_pcmk_xml_outcome(mu_cib_file_open(&edit, true));
+    struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome(mu_cib_file_open(&edit, true));
     bool is_patch = request->kind == MU_CIB_REQUEST_PATCH;
     int error;
 
@@ -135,8 +121,7 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
         return outcome;
     }
     error = mu_cib_request_apply(&tool->arena, edit.doc, request);
-    if (!error && is_patch &&
-        !mu_pcmk_xml_fits_digest(tool, edit.doc, request->input)) {
+    if (!error && is_patch && !mu_pcmk_xml_fits_digest(tool, edit.doc, request->input)) {
         error = -EBADMSG;
     }
     /* Pacemaker keeps the epoch when --allow-create appends its input. */
@@ -144,12 +129,10 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
                        ? MU_CIB_EDIT_MINOR
                        : changed_section(request->touched);
     edit.is_replacement = is_patch || request->kind == MU_CIB_REQUEST_REPLACE;
-    outcome = error ? mu_pcmk_xml_refusal(error)
-                    : mu_pcmk_xml_outcome(mu_cib_file_commit(&edit));
+    outcome = error ? mu_pcmk_xml_refusal(error) : mu_pcmk_xml_outcome(mu_cib_file_commit(&edit));
     /* Pacemaker names the element only to a user without any permission. */
     if (!error && (outcome.code != MU_PCMK_NO_RIGHT ||
-                   mu_cib_access_has_permissions(
-                       mu_cib_file_access(tool, edit.stored)))) {
+                   mu_cib_access_has_permissions(mu_cib_file_access(tool, edit.stored)))) {
         request->subject = NULL;
     }
     mu_cib_edit_close(&edit);
@@ -164,10 +147,9 @@ struct live {
 static bool
 changes_status(const struct mu_cib_request *request)
 {
-    const struct mu_doc_element *change =
-        request->kind == MU_CIB_REQUEST_PATCH && request->input
-            ? mu_doc_first(mu_doc_root(request->input))
-            : NULL;
+    const struct mu_doc_element *change = request->kind == MU_CIB_REQUEST_PATCH && request->input
+                                              ? mu_doc_first(mu_doc_root(request->input))
+                                              : NULL;
 
     for (; change; change = mu_doc_next(change)) {
         const char *path = mu_doc_get(change, "path");
@@ -186,8 +168,7 @@ live_change(struct mu_cib_edit *edit, void *context)
     struct mu_doc *before = mu_doc_copy(edit->doc);
     struct mu_doc_element *root = mu_doc_edit(before, mu_doc_root(before));
     const struct mu_doc_element *after;
-    int error =
-        mu_cib_request_apply(&edit->tool->arena, edit->doc, live->request);
+    int error = mu_cib_request_apply(&edit->tool->arena, edit->doc, live->request);
 
     /* The cluster writes the attributes of <cib>, regardless of the request. */
     after = mu_doc_first(mu_doc_root(edit->doc));
@@ -229,8 +210,7 @@ mu_pcmk_xml_request(struct mu_tool *tool, struct mu_cib_request *request)
     code = mu_cib_edit_run(tool, live_change, &live);
     if (!live.outcome.code) {
         request->subject = NULL;
-        live.outcome.code =
-            code == MU_TOOL_FAILED ? MU_PCMK_INVALID : mu_pcmk_exit_of(code);
+        live.outcome.code = code == MU_TOOL_FAILED ? MU_PCMK_INVALID : mu_pcmk_exit_of(code);
     }
     return live.outcome;
 }

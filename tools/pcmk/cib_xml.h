@@ -10,8 +10,7 @@
 
 /* Parses 'text', or else the file 'path' ("-": standard input). Returns null if
  * that fails, with the cause on standard error unless the file is missing. */
-struct mu_doc *mu_pcmk_xml_read(struct mu_tool *tool, const char *text,
-                                const char *path);
+struct mu_doc *mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const char *path);
 
 void mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top);
 
@@ -38,13 +37,12 @@ struct mu_pcmk_outcome mu_pcmk_xml_refusal(int error);
 struct mu_pcmk_outcome mu_pcmk_xml_outcome(int code);
 
 /* Performs and commits 'request' in the tool's file or the cluster. */
-struct mu_pcmk_outcome mu_pcmk_xml_request(struct mu_tool *tool,
-                                           struct mu_cib_request *request);
+struct mu_pcmk_outcome mu_pcmk_xml_request(struct mu_tool *tool, struct mu_cib_request *request);
 
 /* Prints 'doc' with the access that its ACLs give 'user'. 'form' is a value of
  * cibadmin --show-access. Returns an exit code. */
-int mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc,
-                            const char *user, const char *form);
+int mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc, const char *user,
+                            const char *form);
 
 /* Prints what differs between two CIBs. Returns 1 if anything does, else 0. */
 int mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,

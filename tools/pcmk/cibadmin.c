@@ -21,9 +21,9 @@
 
 /* In the order of enum mu_cib_request_kind. */
 static const char request_letters[] = "CMRDPEBu";
-static const char *const request_names[] = {
-    "cib_create",     "cib_modify", "cib_replace", "cib_delete",
-    "cib_apply_diff", "cib_erase",  "cib_bump",    "cib_upgrade"};
+static const char *const request_names[] = {"cib_create", "cib_modify",     "cib_replace",
+                                            "cib_delete", "cib_apply_diff", "cib_erase",
+                                            "cib_bump",   "cib_upgrade"};
 
 struct call {
     int what; /* The letter of the command; 0: none given. */
@@ -77,20 +77,17 @@ const struct option mu_pcmk_cibadmin_options[] = {
 
 /* The elements that are to be deleted. */
 static int
-deletion_targets_find(const struct mu_cib_edit *edit,
-             const struct mu_cib_request *request,
-             struct mu_doc_path *ret_found)
+deletion_targets_find(const struct mu_cib_edit *edit, const struct mu_cib_request *request,
+                      struct mu_doc_path *ret_found)
 {
     const struct mu_doc_element *top = NULL;
 
     if (request->is_xpath) {
-        int error = mu_doc_path_find(edit->doc, request->scope,
-                                     &edit->tool->arena, ret_found, NULL);
+        int error =
+            mu_doc_path_find(edit->doc, request->scope, &edit->tool->arena, ret_found, NULL);
 
         ret_found->count =
-            !error && ret_found->count > 0 && !request->is_multiple
-                ? 1
-                : ret_found->count;
+            !error && ret_found->count > 0 && !request->is_multiple ? 1 : ret_found->count;
         return error;
     }
     if (request->input) {
@@ -99,8 +96,7 @@ deletion_targets_find(const struct mu_cib_edit *edit,
                   ? top
                   : mu_cib_request_find_to_delete(top, mu_doc_root(request->input));
     }
-    ret_found->items =
-        mu_arena_new(&edit->tool->arena, const struct mu_doc_element *, 1);
+    ret_found->items = mu_arena_new(&edit->tool->arena, const struct mu_doc_element *, 1);
     ret_found->items[0] = top;
     ret_found->count = top ? 1 : 0;
     return 0;
@@ -109,8 +105,7 @@ deletion_targets_find(const struct mu_cib_edit *edit,
 /* Deletes from the status of the cluster. False when the request is about the
  * configuration. */
 static bool
-status_delete(struct mu_tool *tool, const struct mu_cib_request *request,
-       int *ret_code)
+status_delete(struct mu_tool *tool, const struct mu_cib_request *request, int *ret_code)
 {
     struct mu_doc_path found = {.count = 0};
     const struct mu_doc_element *status;
@@ -205,8 +200,7 @@ option_take(struct mu_tool *tool, struct call *call, int letter)
         call->is_bare |= letter == 'n';
         call->is_path |= letter == 'e';
         call->is_forced |= letter == 'f';
-        call->is_dangerous |=
-            strchr("dEu", letter) || (letter == 'b' && tool->file);
+        call->is_dangerous |= strchr("dEu", letter) || (letter == 'b' && tool->file);
         call->request.allows_create |= letter == 'c';
         call->request.is_multiple |= letter == 'd';
         if (strchr("QCMRDdEPuB56", letter)) {
@@ -221,8 +215,7 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
     int letter;
 
-    while ((letter = getopt_long(argc, argv,
-                                 "QCMRDdEPuBa56S::eo:X:x:pA:nclfsbVt:N:h:U:",
+    while ((letter = getopt_long(argc, argv, "QCMRDdEPuBa56S::eo:X:x:pA:nclfsbVt:N:h:U:",
                                  mu_pcmk_cibadmin_options, NULL)) != -1) {
         if (letter == '?') {
             return usage("unknown option or missing option value");
@@ -235,31 +228,27 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
         option_take(tool, call, letter);
     }
     if (optind < argc) {
-        return usage(mu_text_make(&tool->arena, "unexpected argument \"%s\"",
-                                  argv[optind]));
+        return usage(mu_text_make(&tool->arena, "unexpected argument \"%s\"", argv[optind]));
     }
     if (call->what == 0) {
         return usage("a command is required, such as --query or --modify");
     }
-    if (call->access_form &&
-        !mu_names_is_among(call->access_form, "auto namespace text color")) {
+    if (call->access_form && !mu_names_is_among(call->access_form, "auto namespace text color")) {
         return usage("invalid value for --show-access: expected auto, color, "
                      "text or namespace");
     }
     if (call->is_dangerous && !call->is_forced) {
-        (void)fputs(
-            "The supplied command is considered dangerous.  To prevent "
-            "accidental destruction of the cluster, the --force flag is "
-            "required in order to proceed.\n",
-            stderr);
+        (void)fputs("The supplied command is considered dangerous.  To prevent "
+                    "accidental destruction of the cluster, the --force flag is "
+                    "required in order to proceed.\n",
+                    stderr);
         return MU_PCMK_UNSAFE;
     }
     return MU_PCMK_OK;
 }
 
 static int
-report(const struct mu_tool *tool, const char *operation,
-       struct mu_pcmk_outcome outcome)
+report(const struct mu_tool *tool, const char *operation, struct mu_pcmk_outcome outcome)
 {
     if (outcome.reason && outcome.is_unopened) {
         (void)fprintf(stderr,
@@ -267,9 +256,8 @@ report(const struct mu_tool *tool, const char *operation,
                       "Init failed, could not perform requested operations\n",
                       outcome.reason);
     } else if (outcome.reason) {
-        (void)fprintf(stderr, "Call %s%sfailed: %s\n",
-                      tool->file ? "" : operation, tool->file ? "" : " ",
-                      outcome.reason);
+        (void)fprintf(stderr, "Call %s%sfailed: %s\n", tool->file ? "" : operation,
+                      tool->file ? "" : " ", outcome.reason);
     }
     return outcome.code;
 }
@@ -298,18 +286,16 @@ answer_make(const struct mu_doc_path *found, bool is_bare)
 }
 
 static int
-answer_print(struct mu_tool *tool, const struct call *call,
-             const struct mu_doc_path *found)
+answer_print(struct mu_tool *tool, const struct call *call, const struct mu_doc_path *found)
 {
     MU_XML_AUTO struct mu_doc *answer = NULL;
     int code = MU_PCMK_OK;
 
     if (call->is_path) {
         for (size_t i = 0; i < found->count; i++) {
-            const char *line =
-                call->request.is_xpath && !call->is_bare
-                    ? mu_doc_patch_path(&tool->arena, found->items[i])
-                    : mu_doc_get(found->items[i], "id");
+            const char *line = call->request.is_xpath && !call->is_bare
+                                   ? mu_doc_patch_path(&tool->arena, found->items[i])
+                                   : mu_doc_get(found->items[i], "id");
 
             if (line) {
                 mu_output_line(line);
@@ -319,8 +305,7 @@ answer_print(struct mu_tool *tool, const struct call *call,
     }
     answer = answer_make(found, call->is_bare);
     if (call->access_form) {
-        code = mu_pcmk_xml_show_access(tool, answer, call->user,
-                                       call->access_form);
+        code = mu_pcmk_xml_show_access(tool, answer, call->user, call->access_form);
     } else {
         mu_pcmk_xml_print(tool, mu_doc_root(answer));
     }
@@ -345,29 +330,25 @@ query(struct mu_tool *tool, const struct call *call)
     if (!call->request.is_xpath) {
         section = mu_cib_request_section(edit.doc, call->request.scope);
         found.count = section ? 1 : 0;
-    } else if (mu_doc_path_find(edit.doc, call->request.scope, &tool->arena,
-                                &found, &err) &&
+    } else if (mu_doc_path_find(edit.doc, call->request.scope, &tool->arena, &found, &err) &&
                !tool->file) {
         code = usage(err.text);
     }
     if (!code) {
-        code = found.count > 0
-                   ? answer_print(tool, call, &found)
-                   : report(tool, "cib_query", mu_pcmk_xml_refusal(-ENXIO));
+        code = found.count > 0 ? answer_print(tool, call, &found)
+                               : report(tool, "cib_query", mu_pcmk_xml_refusal(-ENXIO));
     }
     return code;
 }
 
 static void
-failed_print(struct mu_tool *tool, const struct mu_doc_element *failed,
-             const char *reason)
+failed_print(struct mu_tool *tool, const struct mu_doc_element *failed, const char *reason)
 {
     MU_XML_AUTO struct mu_doc *doc = mu_doc_new("failed");
     struct mu_doc_element *update =
         mu_xml_add(mu_doc_edit(doc, mu_doc_root(doc)), "failed_update",
-                   MU_XML_PAIRS("id", mu_doc_get(failed, "id"), "object_type",
-                                mu_doc_name(failed), "operation", "cib_create",
-                                "reason", reason));
+                   MU_XML_PAIRS("id", mu_doc_get(failed, "id"), "object_type", mu_doc_name(failed),
+                                "operation", "cib_create", "reason", reason));
 
     mu_doc_append(update, mu_doc_make_copy(doc, failed));
     mu_pcmk_xml_print(tool, mu_doc_root(doc));
@@ -380,20 +361,18 @@ change(struct mu_tool *tool, struct call *call)
     struct mu_pcmk_outcome outcome;
     int code = MU_PCMK_OK;
 
-    request->kind = (enum mu_cib_request_kind)(
-        strchr(request_letters, call->what) - request_letters);
+    request->kind =
+        (enum mu_cib_request_kind)(strchr(request_letters, call->what) - request_letters);
     if (!tool->file && call->is_local) {
-        return usage(
-            "--local cannot be used for a change, because all nodes have "
-            "the same configuration");
+        return usage("--local cannot be used for a change, because all nodes have "
+                     "the same configuration");
     }
     if (!tool->file && call->what == 'u') {
-        (void)puts(
-            "Upgrade unnecessary: Schema is already the latest available");
+        (void)puts("Upgrade unnecessary: Schema is already the latest available");
     }
     /* No node can have an older configuration, so there is nothing to bump. */
-    if (!tool->file && (strchr("uB", call->what) ||
-                        (call->what == 'D' && status_delete(tool, request, &code)))) {
+    if (!tool->file &&
+        (strchr("uB", call->what) || (call->what == 'D' && status_delete(tool, request, &code)))) {
         return code;
     }
     outcome = mu_pcmk_xml_request(tool, request);
@@ -416,10 +395,9 @@ digest_print(struct mu_tool *tool, const struct call *call)
     }
     if (call->what == '6') {
         feature_set = mu_doc_get(mu_doc_root(input), "crm_feature_set");
-        (void)fprintf(stderr, "Versioned (%s) digest: ",
-                      mu_text_clean(&tool->arena,
-                                    feature_set ? feature_set : "(null)",
-                                    MU_TEXT_LINE));
+        (void)fprintf(
+            stderr, "Versioned (%s) digest: ",
+            mu_text_clean(&tool->arena, feature_set ? feature_set : "(null)", MU_TEXT_LINE));
     } else {
         (void)fputs("Digest: ", stderr);
     }
@@ -444,8 +422,7 @@ static int
 user_apply(const struct mu_tool *tool, const struct call *call)
 {
     if (call->access_form && !call->user) {
-        (void)fputs("The supplied command requires -U user specified.\n",
-                    stderr);
+        (void)fputs("The supplied command requires -U user specified.\n", stderr);
         return MU_PCMK_USAGE;
     }
     if (call->access_form && !tool->file) {

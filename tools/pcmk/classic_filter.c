@@ -6,8 +6,7 @@
 #include "tools/pcmk/classic_writer.h"
 
 const char *
-mu_classic_filter_id(const struct mu_classic *classic,
-                     const struct mu_tree_item *item)
+mu_classic_filter_id(const struct mu_classic *classic, const struct mu_tree_item *item)
 {
     return item->kind == MU_RESOURCE_GROUP && !item->is_unique
                ? classic->snapshot->config->resources[item->index].id
@@ -22,8 +21,7 @@ nodes_resolve(struct mu_classic_writer *writer, const char *name)
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         if (mu_text_casecmp(status->nodes[i].name, name) == 0) {
-            *mu_vec_add(writer->arena, &writer->nodes.names) =
-                status->nodes[i].name;
+            *mu_vec_add(writer->arena, &writer->nodes.names) = status->nodes[i].name;
             return;
         }
     }
@@ -33,8 +31,7 @@ nodes_resolve(struct mu_classic_writer *writer, const char *name)
         for (uint32_t j = 0; j < status->nodes_count; j++) {
             if (strcmp(tag->name, name) == 0 &&
                 mu_text_equal_or_null(status->nodes[j].id, tag->value)) {
-                *mu_vec_add(writer->arena, &writer->nodes.names) =
-                    status->nodes[j].name;
+                *mu_vec_add(writer->arena, &writer->nodes.names) = status->nodes[j].name;
             }
         }
     }
@@ -55,8 +52,7 @@ item_add(struct mu_classic_writer *writer, const char *id)
             return true;
         }
         if (item->index != MU_CONFIG_NONE &&
-            strcmp(writer->classic->snapshot->config->resources[item->index].id,
-                   id) == 0) {
+            strcmp(writer->classic->snapshot->config->resources[item->index].id, id) == 0) {
             /* The id of a unique resource stands for its first instance. */
             *mu_vec_add(writer->arena, &writer->items.names) = item->name;
             return true;
@@ -81,9 +77,8 @@ items_resolve(struct mu_classic_writer *writer, const char *id)
 }
 
 struct mu_classic_writer
-mu_classic_filter_init(const struct mu_classic *classic,
-                        const struct mu_classic_view *view,
-                        struct mu_classic_page *page)
+mu_classic_filter_init(const struct mu_classic *classic, const struct mu_classic_view *view,
+                       struct mu_classic_page *page)
 {
     struct mu_classic_writer writer = {
         .classic = classic,
@@ -116,8 +111,7 @@ filter_matches(const struct mu_classic_filter *filter, const char *name)
 }
 
 bool
-mu_classic_filter_has_node(const struct mu_classic_writer *writer,
-                           uint32_t node)
+mu_classic_filter_has_node(const struct mu_classic_writer *writer, uint32_t node)
 {
     return mu_classic_has_node(writer->classic, node) &&
            filter_matches(&writer->nodes, mu_classic_node_name(writer->classic, node));
@@ -130,19 +124,16 @@ mu_classic_filter_has_id(const struct mu_classic_writer *writer, const char *id)
 }
 
 bool
-mu_classic_filter_names(const struct mu_classic_writer *writer,
-                        const struct mu_tree_item *item)
+mu_classic_filter_names(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
-    return filter_matches(&writer->items,
-                  mu_classic_filter_id(writer->classic, item)) ||
+    return filter_matches(&writer->items, mu_classic_filter_id(writer->classic, item)) ||
            filter_matches(&writer->items, item->name);
 }
 
 /* NOLINTBEGIN(misc-no-recursion): at most a clone of a group of primitives. */
 
 bool
-mu_classic_filter_is_within(const struct mu_classic_writer *writer,
-                            const struct mu_tree_item *item)
+mu_classic_filter_is_within(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     for (size_t i = 0; i < item->children.count; i++) {
         if (mu_classic_filter_is_within(writer, item->children.items[i])) {
@@ -153,8 +144,7 @@ mu_classic_filter_is_within(const struct mu_classic_writer *writer,
 }
 
 static bool
-is_on_wanted_node(const struct mu_classic_writer *writer,
-                  const struct mu_tree_item *item)
+is_on_wanted_node(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     for (uint32_t i = 0; i < item->nodes_count; i++) {
         if (mu_classic_filter_has_node(writer, item->nodes[i])) {
@@ -183,8 +173,7 @@ mu_classic_filter_is_related(const struct mu_classic_writer *writer,
     if (item->kind == MU_RESOURCE_PRIMITIVE) {
         return mu_classic_filter_is_within(writer, top);
     }
-    return mu_classic_filter_names(writer, top) ||
-           mu_classic_filter_is_within(writer, item);
+    return mu_classic_filter_names(writer, top) || mu_classic_filter_is_within(writer, item);
 }
 
 bool

@@ -18,8 +18,7 @@ enum {
 static const char *
 task_of(const struct mu_status_op *op)
 {
-    return op->task == MU_OP_TASK_MONITOR && op->key.interval_ms == 0 ? "probe"
-                                                                  : op->key.name;
+    return op->task == MU_OP_TASK_MONITOR && op->key.interval_ms == 0 ? "probe" : op->key.name;
 }
 
 /* Notifications, and probes that found nothing, are not listed. */
@@ -48,8 +47,7 @@ milliseconds(struct mu_arena *arena, int64_t ms)
 }
 
 static void
-operation_write(const struct mu_classic_writer *writer,
-                const struct mu_status_op *op)
+operation_write(const struct mu_classic_writer *writer, const struct mu_status_op *op)
 {
     struct mu_arena *arena = writer->arena;
     bool has_timing = writer->view.has_timing;
@@ -74,8 +72,7 @@ operation_write(const struct mu_classic_writer *writer,
         }
     }
     if (has_timing) {
-        mu_text_buffer_add(&line, " rc=%" PRId32 " (%s)", op->rc,
-                           mu_pcmk_names_rc(op->rc));
+        mu_text_buffer_add(&line, " rc=%" PRId32 " (%s)", op->rc, mu_pcmk_names_rc(op->rc));
     }
     mu_classic_page_add(writer->page, line.data, "operation_history", pairs);
 }
@@ -86,20 +83,17 @@ resource_write(const struct mu_classic_writer *writer, uint32_t node,
 {
     struct mu_arena *arena = writer->arena;
     int64_t last_ms;
-    int32_t count =
-        mu_classic_fail_count(writer->classic, node, history->id, &last_ms);
-    const char *threshold = mu_classic_number(
-        arena, mu_classic_threshold(writer->classic, history->id));
+    int32_t count = mu_classic_fail_count(writer->classic, node, history->id, &last_ms);
+    const char *threshold =
+        mu_classic_number(arena, mu_classic_threshold(writer->classic, history->id));
     const char *failures = count > 0 ? mu_classic_number(arena, count) : NULL;
-    const char *last =
-        last_ms > 0 ? mu_classic_words_time(arena, last_ms) : NULL;
+    const char *last = last_ms > 0 ? mu_classic_words_time(arena, last_ms) : NULL;
     const char *const *pairs =
         MU_XML_PAIRS("id", id, "orphan", "false", "migration-threshold", threshold, "fail-count",
                      failures, "last-failure", last);
-    const char *line = mu_text_make(
-        arena, "%s: migration-threshold=%s%s%s%s", id, threshold,
-        failures ? " fail-count=" : "", failures ? failures : "",
-        last ? mu_text_make(arena, " last-failure='%s'", last) : "");
+    const char *line = mu_text_make(arena, "%s: migration-threshold=%s%s%s%s", id, threshold,
+                                    failures ? " fail-count=" : "", failures ? failures : "",
+                                    last ? mu_text_make(arena, " last-failure='%s'", last) : "");
 
     if (!(writer->view.parts & MU_CLASSIC_OPERATIONS)) {
         if (failures) {
@@ -118,14 +112,12 @@ resource_write(const struct mu_classic_writer *writer, uint32_t node,
 
 /* Returns whether --resource admits the history of an item. */
 static bool
-is_resource_selected(const struct mu_classic_writer *writer,
-          const struct mu_tree_item *item)
+is_resource_selected(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     const struct mu_tree_item *parent = item->parent;
 
     if (parent && parent->kind == MU_RESOURCE_GROUP && !parent->parent) {
-        return mu_classic_filter_names(writer, item) ||
-               mu_classic_filter_names(writer, parent);
+        return mu_classic_filter_names(writer, item) || mu_classic_filter_names(writer, parent);
     }
     return mu_classic_filter_is_related(writer, item);
 }
@@ -134,17 +126,14 @@ static void
 node_write(const struct mu_classic_writer *writer, uint32_t node)
 {
     const struct mu_classic *classic = writer->classic;
-    const struct mu_status_resource *const *histories =
-        mu_classic_histories(classic, node);
+    const struct mu_status_resource *const *histories = mu_classic_histories(classic, node);
 
     mu_classic_nodes_open(writer, node);
     for (; *histories; histories++) {
-        const struct mu_tree_item *item =
-            mu_classic_find(classic, (*histories)->id);
+        const struct mu_tree_item *item = mu_classic_find(classic, (*histories)->id);
 
         if (item ? is_resource_selected(writer, item) : !writer->items.is_set) {
-            resource_write(writer, node, *histories,
-                           item ? item->id : (*histories)->id);
+            resource_write(writer, node, *histories, item ? item->id : (*histories)->id);
         }
     }
     (void)mu_classic_page_close(writer->page);
@@ -156,9 +145,8 @@ mu_classic_history_write(const struct mu_classic_writer *writer)
     const struct mu_classic *classic = writer->classic;
 
     mu_classic_page_section(writer->page,
-                            writer->view.parts & MU_CLASSIC_OPERATIONS
-                                ? "Operations"
-                                : "Migration Summary",
+                            writer->view.parts & MU_CLASSIC_OPERATIONS ? "Operations"
+                                                                       : "Migration Summary",
                             "node_history");
     for (uint32_t i = 0; i < classic->online_count; i++) {
         if (mu_classic_filter_has_node(writer, classic->online[i])) {
@@ -183,14 +171,12 @@ duration_text(struct mu_arena *arena, int64_t ms)
     mu_text_buffer_init(&text, arena);
     for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
         if (ms > units[i].unit_ms) {
-            mu_text_buffer_add(&text, "%" PRId64 "%c", ms / units[i].unit_ms,
-                               units[i].letter);
+            mu_text_buffer_add(&text, "%" PRId64 "%c", ms / units[i].unit_ms, units[i].letter);
             ms %= units[i].unit_ms;
         }
     }
     if (ms > SECOND_MS && ms % SECOND_MS > 0) {
-        mu_text_buffer_add(&text, "%" PRId64 ".%03" PRId64 "s", ms / SECOND_MS,
-                           ms % SECOND_MS);
+        mu_text_buffer_add(&text, "%" PRId64 ".%03" PRId64 "s", ms / SECOND_MS, ms % SECOND_MS);
     } else if (ms >= SECOND_MS) {
         mu_text_buffer_add(&text, "%" PRId64 "s", ms / SECOND_MS);
     } else if (ms > 0) {
@@ -202,8 +188,8 @@ duration_text(struct mu_arena *arena, int64_t ms)
 static const char *
 key_of(struct mu_arena *arena, const struct mu_classic_failure *failure)
 {
-    return mu_text_make(arena, "%s_%s_%" PRId64, failure->resource,
-                        failure->op->key.name, failure->op->key.interval_ms);
+    return mu_text_make(arena, "%s_%s_%" PRId64, failure->resource, failure->op->key.name,
+                        failure->op->key.interval_ms);
 }
 
 static void
@@ -212,21 +198,19 @@ detail_write(const struct mu_classic_failure *failure, const char *node,
 {
     const struct mu_status_op *op = failure->op;
 
-    mu_text_buffer_add(
-        line, "%s on %s '%s' (%" PRId32 "): call=%" PRId32 ", status='%s'",
-        key_of(line->arena, failure), node, mu_pcmk_names_rc(op->rc), op->rc,
-        op->call_id, mu_pcmk_names_status(op->status));
+    mu_text_buffer_add(line, "%s on %s '%s' (%" PRId32 "): call=%" PRId32 ", status='%s'",
+                       key_of(line->arena, failure), node, mu_pcmk_names_rc(op->rc), op->rc,
+                       op->call_id, mu_pcmk_names_status(op->status));
     if (op->exit_reason && *op->exit_reason) {
         mu_text_buffer_add(line, ", exitreason='%s'", op->exit_reason);
     }
     if (op->last_change_ms > 0) {
-        mu_text_buffer_add(
-            line, ", last-rc-change='%s'",
-            mu_classic_words_time(line->arena, op->last_change_ms));
+        mu_text_buffer_add(line, ", last-rc-change='%s'",
+                           mu_classic_words_time(line->arena, op->last_change_ms));
     }
     if (!op->lacks_durations) {
-        mu_text_buffer_add(line, ", queued=%" PRId64 "ms, exec=%" PRId64 "ms",
-                           op->queue_ms, op->exec_ms);
+        mu_text_buffer_add(line, ", queued=%" PRId64 "ms, exec=%" PRId64 "ms", op->queue_ms,
+                           op->exec_ms);
     }
 }
 
@@ -239,23 +223,18 @@ sentence_write(const struct mu_classic_failure *failure, const char *node,
 
     mu_text_buffer_add(line, "%s ", failure->resource);
     if (op->key.interval_ms > 0) {
-        mu_text_buffer_add(line, "%s-interval ",
-                           duration_text(line->arena, op->key.interval_ms));
+        mu_text_buffer_add(line, "%s-interval ", duration_text(line->arena, op->key.interval_ms));
     }
     mu_text_buffer_add(line, "%s on %s ", task_of(op), node);
     if (op->status == MU_OP_STATUS_DONE) {
-        mu_text_buffer_add(line, "returned '%s'%s%s%s",
-                           mu_pcmk_names_rc(op->rc), *reason ? " (" : "",
-                           reason, *reason ? ")" : "");
+        mu_text_buffer_add(line, "returned '%s'%s%s%s", mu_pcmk_names_rc(op->rc),
+                           *reason ? " (" : "", reason, *reason ? ")" : "");
     } else {
-        mu_text_buffer_add(line, "could not be executed (%s%s%s)",
-                           mu_pcmk_names_status(op->status),
+        mu_text_buffer_add(line, "could not be executed (%s%s%s)", mu_pcmk_names_status(op->status),
                            *reason ? ": " : "", reason);
     }
     if (op->last_change_ms > 0) {
-        mu_text_buffer_add(
-            line, " at %s",
-            mu_classic_words_time(line->arena, op->last_change_ms));
+        mu_text_buffer_add(line, " at %s", mu_classic_words_time(line->arena, op->last_change_ms));
     }
     if (op->exec_ms > 0) {
         mu_text_buffer_add(line, " after %s", duration_text(line->arena, op->exec_ms));
@@ -263,8 +242,7 @@ sentence_write(const struct mu_classic_failure *failure, const char *node,
 }
 
 static void
-failure_write(const struct mu_classic_writer *writer,
-              const struct mu_classic_failure *failure)
+failure_write(const struct mu_classic_writer *writer, const struct mu_classic_failure *failure)
 {
     struct mu_arena *arena = writer->arena;
     const struct mu_status_op *op = failure->op;
@@ -274,8 +252,7 @@ failure_write(const struct mu_classic_writer *writer,
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, arena);
-    (writer->view.has_failure_details ? detail_write
-                                      : sentence_write)(failure, node, &line);
+    (writer->view.has_failure_details ? detail_write : sentence_write)(failure, node, &line);
     mu_classic_page_add(
         writer->page, line.data, "failure",
         MU_XML_PAIRS(
@@ -295,13 +272,11 @@ mu_classic_history_write_failures(const struct mu_classic_writer *writer)
 {
     const struct mu_classic *classic = writer->classic;
 
-    mu_classic_page_section(writer->page, "Failed Resource Actions",
-                            "failures");
+    mu_classic_page_section(writer->page, "Failed Resource Actions", "failures");
     for (size_t i = 0; i < classic->failures.count; i++) {
         const struct mu_classic_failure *failure = &classic->failures.items[i];
 
-        if (!failure->is_masked &&
-            mu_classic_filter_has_node(writer, failure->node) &&
+        if (!failure->is_masked && mu_classic_filter_has_node(writer, failure->node) &&
             mu_classic_filter_has_id(writer, failure->resource)) {
             failure_write(writer, failure);
         }

@@ -25,30 +25,26 @@ tag_make(struct mu_arena *arena, const char *tag, const char *const *pairs)
 static void
 line_begin(struct mu_classic_page *page, unsigned depth, const char *words)
 {
-    int width =
-        page->form == MU_CLASSIC_PLAIN ? 0 : 2 * (int)(page->indent + depth);
+    int width = page->form == MU_CLASSIC_PLAIN ? 0 : 2 * (int)(page->indent + depth);
 
-    mu_text_buffer_add(
-        page->text, "%s%*s%s%s", page->is_tag_open ? ">\n" : "", width, "",
-        page->form == MU_CLASSIC_FANCY && width > 0 ? "* " : "", words);
+    mu_text_buffer_add(page->text, "%s%*s%s%s", page->is_tag_open ? ">\n" : "", width, "",
+                       page->form == MU_CLASSIC_FANCY && width > 0 ? "* " : "", words);
     page->is_tag_open = false;
 }
 
 void
-mu_classic_page_open(struct mu_classic_page *page, const char *heading,
-                     const char *tag, const char *const *pairs)
+mu_classic_page_open(struct mu_classic_page *page, const char *heading, const char *tag,
+                     const char *const *pairs)
 {
     mu_assert(page->depth < MU_CLASSIC_DEPTH_MAX);
     page->lists[page->depth].head =
-        page->form == MU_CLASSIC_XML ? tag_make(page->text->arena, tag, pairs)
-                                     : heading;
+        page->form == MU_CLASSIC_XML ? tag_make(page->text->arena, tag, pairs) : heading;
     page->lists[page->depth].tag = tag;
     page->lists[page->depth++].is_section = false;
 }
 
 void
-mu_classic_page_section(struct mu_classic_page *page, const char *heading,
-                        const char *tag)
+mu_classic_page_section(struct mu_classic_page *page, const char *heading, const char *tag)
 {
     mu_classic_page_open(page, heading, tag, NULL);
     page->lists[page->depth - 1].is_section = true;
@@ -94,8 +90,8 @@ mu_classic_page_close(struct mu_classic_page *page)
 }
 
 void
-mu_classic_page_add(struct mu_classic_page *page, const char *line,
-                    const char *tag, const char *const *pairs)
+mu_classic_page_add(struct mu_classic_page *page, const char *line, const char *tag,
+                    const char *const *pairs)
 {
     if (page->form == MU_CLASSIC_XML && tag) {
         mu_classic_page_open(page, NULL, tag, pairs);
@@ -109,28 +105,24 @@ mu_classic_page_add(struct mu_classic_page *page, const char *line,
 }
 
 void
-mu_classic_page_content(struct mu_classic_page *page, const char *tag,
-                        const char *content)
+mu_classic_page_content(struct mu_classic_page *page, const char *tag, const char *content)
 {
     if (page->form == MU_CLASSIC_XML && mu_text_is_id(tag)) {
         mu_classic_page_show(page);
-        line_begin(page, page->depth,
-                   mu_text_make(page->text->arena, "<%s>", tag));
+        line_begin(page, page->depth, mu_text_make(page->text->arena, "<%s>", tag));
         mu_doc_write_value(content, page->text);
         mu_text_buffer_add(page->text, "</%s>\n", tag);
     }
 }
 
 void
-mu_classic_page_label(struct mu_classic_page *page, const char *label,
-                      const char *line)
+mu_classic_page_label(struct mu_classic_page *page, const char *label, const char *line)
 {
-    mu_classic_page_add(
-        page,
-        page->form == MU_CLASSIC_FANCY
-            ? mu_text_make(page->text->arena, "%s: %s", label, line)
-            : line,
-        NULL, NULL);
+    mu_classic_page_add(page,
+                        page->form == MU_CLASSIC_FANCY
+                            ? mu_text_make(page->text->arena, "%s: %s", label, line)
+                            : line,
+                        NULL, NULL);
 }
 
 void

@@ -11,8 +11,7 @@
 
 /* Returns the word for the operation in flight, or null. */
 static const char *
-pending_op_label(const struct mu_classic_writer *writer,
-             const struct mu_tree_item *item)
+pending_op_label(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     const char *word = mu_classic_words_pending(item->pending);
 
@@ -20,31 +19,26 @@ pending_op_label(const struct mu_classic_writer *writer,
 }
 
 static bool
-is_monitoring(const struct mu_classic_writer *writer,
-              const struct mu_tree_item *item)
+is_monitoring(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     return mu_text_equal_or_null(pending_op_label(writer, item), "Monitoring");
 }
 
 /* Returns the role, or the operation that is changing it. */
 static const char *
-state_of(const struct mu_classic_writer *writer,
-         const struct mu_tree_item *item)
+state_of(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     const char *word = pending_op_label(writer, item);
 
-    return word && !is_monitoring(writer, item) ? word
-                                                : mu_names_role(item->role);
+    return word && !is_monitoring(writer, item) ? word : mu_names_role(item->role);
 }
 
 static void
-flags_write(const struct mu_classic_writer *writer,
-            const struct mu_tree_item *item, uint32_t node,
+flags_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item, uint32_t node,
             struct mu_text_buffer *text)
 {
     const struct mu_plan_node *host =
-        node == MU_CONFIG_NONE ? NULL
-                               : &writer->classic->plan->nodes_before[node];
+        node == MU_CONFIG_NONE ? NULL : &writer->classic->plan->nodes_before[node];
     const char *flags[] = {
         host && !host->is_online && host->is_unclean ? "UNCLEAN" : NULL,
         host && node == item->locked_to ? "LOCKED" : NULL,
@@ -60,33 +54,25 @@ flags_write(const struct mu_classic_writer *writer,
     };
 
     mu_text_buffer_add(
-        text, "%s",
-        mu_classic_words_flags(writer->arena, flags,
-                               sizeof(flags) / sizeof(flags[0])));
+        text, "%s", mu_classic_words_flags(writer->arena, flags, sizeof(flags) / sizeof(flags[0])));
 }
 
 const char *
-mu_classic_primitive_line(const struct mu_classic_writer *writer,
-                          const struct mu_tree_item *item, const char *name,
-                          uint32_t node)
+mu_classic_primitive_line(const struct mu_classic_writer *writer, const struct mu_tree_item *item,
+                          const char *name, uint32_t node)
 {
     const struct mu_classic *classic = writer->classic;
     bool has_one_place = !writer->view.is_placeless && item->nodes_count <= 1;
     const struct mu_status_op *probe;
     struct mu_text_buffer text;
 
-    node = !has_one_place           ? MU_CONFIG_NONE
-           : node == MU_CONFIG_NONE ? item->locked_to
-                                    : node;
-    probe = item->role == MU_ROLE_STOPPED
-                ? mu_classic_failed_probe(classic, item->id, node)
-                : NULL;
+    node = !has_one_place ? MU_CONFIG_NONE : node == MU_CONFIG_NONE ? item->locked_to : node;
+    probe = item->role == MU_ROLE_STOPPED ? mu_classic_failed_probe(classic, item->id, node) : NULL;
     mu_text_buffer_init(&text, writer->arena);
-    mu_text_buffer_add(
-        &text, "%s\t(%s):\t%s %s%s", name, item->agent,
-        item->is_removed ? " ORPHANED" : "",
-        item->is_failed ? "FAILED" : state_of(writer, item),
-        item->is_failed && item->role == MU_ROLE_PROMOTED ? " Promoted" : "");
+    mu_text_buffer_add(&text, "%s\t(%s):\t%s %s%s", name, item->agent,
+                       item->is_removed ? " ORPHANED" : "",
+                       item->is_failed ? "FAILED" : state_of(writer, item),
+                       item->is_failed && item->role == MU_ROLE_PROMOTED ? " Promoted" : "");
     if (node != MU_CONFIG_NONE) {
         mu_text_buffer_add(&text, " %s", mu_classic_node_name(classic, node));
     }
@@ -94,12 +80,10 @@ mu_classic_primitive_line(const struct mu_classic_writer *writer,
         mu_text_buffer_add(&text, " (%s) ", mu_pcmk_names_rc(probe->rc));
     }
     flags_write(writer, item, node, &text);
-    if (!has_one_place && item->index != MU_CONFIG_NONE &&
-        classic->descriptions[item->index]) {
+    if (!has_one_place && item->index != MU_CONFIG_NONE && classic->descriptions[item->index]) {
         mu_text_buffer_add(&text, " %s", classic->descriptions[item->index]);
     }
-    for (uint32_t i = 0;
-         !has_one_place && !writer->view.is_placeless && i < item->nodes_count;
+    for (uint32_t i = 0; !has_one_place && !writer->view.is_placeless && i < item->nodes_count;
          i++) {
         mu_text_buffer_add(&text, "%s %s%s", i == 0 ? " [" : "",
                            mu_classic_node_name(classic, item->nodes[i]),
@@ -109,46 +93,39 @@ mu_classic_primitive_line(const struct mu_classic_writer *writer,
 }
 
 static void
-element_write(const struct mu_classic_writer *writer,
-              const struct mu_tree_item *item)
+element_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     const struct mu_classic *classic = writer->classic;
 
     mu_classic_page_open(
         writer->page, NULL, "resource",
         MU_XML_PAIRS(
-            "id", item->id, "resource_agent", item->agent, "role",
-            state_of(writer, item), "target_role", item->wanted, "active",
+            "id", item->id, "resource_agent", item->agent, "role", state_of(writer, item),
+            "target_role", item->wanted, "active",
             mu_classic_bool_text(mu_classic_is_active(item, false)), "orphaned",
             mu_classic_bool_text(item->is_removed), "blocked",
             mu_classic_bool_text(item->is_blocked), "managed",
-            mu_classic_bool_text(item->is_managed), "failed",
-            mu_classic_bool_text(item->is_failed), "failure_ignored",
-            mu_classic_bool_text(item->is_failure_ignored), "nodes_running_on",
+            mu_classic_bool_text(item->is_managed), "failed", mu_classic_bool_text(item->is_failed),
+            "failure_ignored", mu_classic_bool_text(item->is_failure_ignored), "nodes_running_on",
             mu_classic_number(writer->arena, item->nodes_count), "pending",
             is_monitoring(writer, item) ? "Monitoring" : NULL, "locked_to",
-            item->locked_to == MU_CONFIG_NONE
-                ? NULL
-                : mu_classic_node_name(classic, item->locked_to)));
+            item->locked_to == MU_CONFIG_NONE ? NULL
+                                              : mu_classic_node_name(classic, item->locked_to)));
     mu_classic_page_show(writer->page);
     for (uint32_t i = 0; i < item->nodes_count; i++) {
-        const struct mu_status_node *node =
-            &classic->snapshot->status->nodes[item->nodes[i]];
+        const struct mu_status_node *node = &classic->snapshot->status->nodes[item->nodes[i]];
 
         mu_classic_page_add(
             writer->page, NULL, "node",
             MU_XML_PAIRS(
-                "name", node->name, "id", node->id ? node->id : node->name,
-                "cached",
-                mu_classic_bool_text(
-                    classic->plan->nodes_before[item->nodes[i]].is_online)));
+                "name", node->name, "id", node->id ? node->id : node->name, "cached",
+                mu_classic_bool_text(classic->plan->nodes_before[item->nodes[i]].is_online)));
     }
     (void)mu_classic_page_close(writer->page);
 }
 
 static const char *
-item_line(const struct mu_classic_writer *writer,
-         const struct mu_tree_item *item)
+item_line(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     return mu_classic_primitive_line(writer, item, item->id,
                                      item->nodes_count > 0 ? item->nodes[0]
@@ -157,23 +134,20 @@ item_line(const struct mu_classic_writer *writer,
 }
 
 void
-mu_classic_primitive_write(const struct mu_classic_writer *writer,
-                           const struct mu_tree_item *item)
+mu_classic_primitive_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     if (!mu_classic_filter_is_related(writer, item)) {
         return;
     }
     if (writer->is_xml) {
         element_write(writer, item);
-    } else if (writer->view.has_implicit ||
-               !mu_classic_remote_container(writer->classic, item)) {
+    } else if (writer->view.has_implicit || !mu_classic_remote_container(writer->classic, item)) {
         mu_classic_page_add(writer->page, item_line(writer, item), NULL, NULL);
     }
 }
 
 void
-mu_classic_resources_write_state(const struct mu_classic *classic,
-                                 const struct mu_tree_item *item,
+mu_classic_resources_write_state(const struct mu_classic *classic, const struct mu_tree_item *item,
                                  bool has_places, struct mu_text_buffer *text)
 {
     const struct mu_classic_writer writer = mu_classic_filter_init(
@@ -184,15 +158,12 @@ mu_classic_resources_write_state(const struct mu_classic *classic,
 
 /* Writes the lines for 'count' primitives of one agent. */
 static void
-agent_write(const struct mu_classic_writer *writer,
-            const struct mu_tree_item *const *items, size_t count,
-            bool has_totals)
+agent_write(const struct mu_classic_writer *writer, const struct mu_tree_item *const *items,
+            size_t count, bool has_totals)
 {
     uint32_t nodes_count = writer->classic->snapshot->status->nodes_count;
-    unsigned *active =
-        mu_arena_new(writer->arena, unsigned, (size_t)nodes_count + 1);
-    const char *total =
-        has_totals ? mu_text_make(writer->arena, "/%zu", count) : "";
+    unsigned *active = mu_arena_new(writer->arena, unsigned, (size_t)nodes_count + 1);
+    const char *total = has_totals ? mu_text_make(writer->arena, "/%zu", count) : "";
     bool is_active = false;
 
     for (size_t i = 0; i < count; i++) {
@@ -205,19 +176,16 @@ agent_write(const struct mu_classic_writer *writer,
         if (active[i] > 0) {
             mu_classic_page_add(
                 writer->page,
-                mu_text_make(writer->arena, "%u%s\t(%s):\tActive %s", active[i],
-                             total, items[0]->agent,
-                             writer->view.is_placeless
-                                 ? ""
-                                 : mu_classic_node_name(writer->classic, i)),
+                mu_text_make(
+                    writer->arena, "%u%s\t(%s):\tActive %s", active[i], total, items[0]->agent,
+                    writer->view.is_placeless ? "" : mu_classic_node_name(writer->classic, i)),
                 NULL, NULL);
         }
     }
     if (!is_active && has_totals) {
-        mu_classic_page_add(writer->page,
-                            mu_text_make(writer->arena, "0%s\t(%s):\tActive",
-                                         total, items[0]->agent),
-                            NULL, NULL);
+        mu_classic_page_add(
+            writer->page, mu_text_make(writer->arena, "0%s\t(%s):\tActive", total, items[0]->agent),
+            NULL, NULL);
     }
 }
 
@@ -230,8 +198,8 @@ agent_cmp(const void *a, const void *b)
 
 void
 mu_classic_primitive_write_counts(const struct mu_classic_writer *writer,
-                                  const struct mu_tree_item *const *items,
-                                  size_t count, bool has_totals)
+                                  const struct mu_tree_item *const *items, size_t count,
+                                  bool has_totals)
 {
     const struct mu_tree_item **sorted =
         mu_arena_new(writer->arena, const struct mu_tree_item *, count + 1);
@@ -242,10 +210,8 @@ mu_classic_primitive_write_counts(const struct mu_classic_writer *writer,
 
         if (item->kind == MU_RESOURCE_PRIMITIVE &&
             (mu_classic_filter_has_id(writer, item->id) ||
-             (item->parent &&
-              mu_classic_filter_has_id(
-                  writer,
-                  mu_classic_filter_id(writer->classic, item->parent))))) {
+             (item->parent && mu_classic_filter_has_id(
+                                  writer, mu_classic_filter_id(writer->classic, item->parent))))) {
             sorted[kept++] = item;
         }
     }

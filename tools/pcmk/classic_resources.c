@@ -29,8 +29,7 @@ children_of(const struct mu_tree_item *item)
 }
 
 static void
-group_open(const struct mu_classic_writer *writer,
-           const struct mu_tree_item *group)
+group_open(const struct mu_classic_writer *writer, const struct mu_tree_item *group)
 {
     const char *flags[] = {NULL, is_managed(group) ? NULL : "unmanaged",
                            is_disabled(group) ? "disabled" : NULL};
@@ -39,41 +38,35 @@ group_open(const struct mu_classic_writer *writer,
     for (size_t i = 0; i < group->children.count; i++) {
         inactive += group->children.items[i]->nodes_count == 0;
     }
-    if (!writer->view.has_inactive && inactive > 0 &&
-        inactive < group->children.count) {
-        flags[0] = mu_text_make(writer->arena, "%zu member%s inactive",
-                                inactive, inactive == 1 ? "" : "s");
+    if (!writer->view.has_inactive && inactive > 0 && inactive < group->children.count) {
+        flags[0] = mu_text_make(writer->arena, "%zu member%s inactive", inactive,
+                                inactive == 1 ? "" : "s");
     }
     mu_classic_page_open(
         writer->page,
         mu_text_make(writer->arena, "Resource Group: %s%s", group->id,
                      mu_classic_words_flags(writer->arena, flags, 3)),
         "group",
-        MU_XML_PAIRS(
-            "id", group->id, "number_resources",
-            mu_classic_number(writer->arena, (int64_t)group->children.count),
-            "managed", mu_classic_bool_text(is_managed(group)), "disabled",
-            mu_classic_bool_text(is_disabled(group))));
+        MU_XML_PAIRS("id", group->id, "number_resources",
+                     mu_classic_number(writer->arena, (int64_t)group->children.count), "managed",
+                     mu_classic_bool_text(is_managed(group)), "disabled",
+                     mu_classic_bool_text(is_disabled(group))));
 }
 
 static void
-group_write(const struct mu_classic_writer *writer,
-            const struct mu_tree_item *group)
+group_write(const struct mu_classic_writer *writer, const struct mu_tree_item *group)
 {
     bool is_whole = mu_classic_filter_names(writer, group);
 
     group_open(writer, group);
     if (writer->view.is_brief && !writer->is_xml) {
-        mu_classic_primitive_write_counts(writer, children_of(group),
-                                          group->children.count, true);
+        mu_classic_primitive_write_counts(writer, children_of(group), group->children.count, true);
     } else {
         for (size_t i = 0; i < group->children.count; i++) {
             const struct mu_tree_item *member = group->children.items[i];
 
-            if ((writer->items.is_set &&
-                 mu_classic_filter_names(writer, member)) ||
-                (is_whole &&
-                 (member->nodes_count > 0 || writer->view.has_inactive))) {
+            if ((writer->items.is_set && mu_classic_filter_names(writer, member)) ||
+                (is_whole && (member->nodes_count > 0 || writer->view.has_inactive))) {
                 mu_classic_primitive_write(writer, member);
             }
         }
@@ -84,37 +77,31 @@ group_write(const struct mu_classic_writer *writer,
 /* Returns the one node on which all of an instance is active and healthy, or
  * NONE: then the instance needs lines of its own. */
 static uint32_t
-healthy_node(const struct mu_classic *classic,
-              const struct mu_tree_item *instance)
+healthy_node(const struct mu_classic *classic, const struct mu_tree_item *instance)
 {
     bool is_group = instance->kind == MU_RESOURCE_GROUP;
-    const struct mu_tree_item *const *parts =
-        is_group ? children_of(instance) : &instance;
+    const struct mu_tree_item *const *parts = is_group ? children_of(instance) : &instance;
     uint32_t place = MU_CONFIG_NONE;
 
     for (size_t i = 0; i < (is_group ? instance->children.count : 1); i++) {
         const struct mu_tree_item *part = parts[i];
 
-        if (part->nodes_count != 1 || part->is_removed || part->is_failed ||
-            !part->is_managed || (i > 0 && part->nodes[0] != place)) {
+        if (part->nodes_count != 1 || part->is_removed || part->is_failed || !part->is_managed ||
+            (i > 0 && part->nodes[0] != place)) {
             return MU_CONFIG_NONE;
         }
         place = part->nodes[0];
     }
-    return place != MU_CONFIG_NONE &&
-                   !classic->plan->nodes_before[place].is_online
-               ? MU_CONFIG_NONE
-               : place;
+    return place != MU_CONFIG_NONE && !classic->plan->nodes_before[place].is_online ? MU_CONFIG_NONE
+                                                                                    : place;
 }
 
 /* Returns whether an instance is written out, and not only counted under its
  * role. */
 static bool
-is_listed_separately(const struct mu_classic_writer *writer,
-         const struct mu_tree_item *instance)
+is_listed_separately(const struct mu_classic_writer *writer, const struct mu_tree_item *instance)
 {
-    if (writer->is_xml || writer->view.is_detailed ||
-        instance->parent->is_unique ||
+    if (writer->is_xml || writer->view.is_detailed || instance->parent->is_unique ||
         (instance->pending && !writer->view.hides_pending &&
          strcmp(instance->pending, "probe") != 0)) {
         return true;
@@ -127,16 +114,13 @@ is_listed_separately(const struct mu_classic_writer *writer,
 static const struct mu_tree_item *
 target_holder(const struct mu_tree_item *clone)
 {
-    return clone->wanted || clone->children.count == 0
-               ? clone
-               : clone->children.items[0];
+    return clone->wanted || clone->children.count == 0 ? clone : clone->children.items[0];
 }
 
 static const char *
 child_id(const struct mu_classic *classic, const struct mu_tree_item *clone)
 {
-    const struct mu_config_resource *resources =
-        classic->snapshot->config->resources;
+    const struct mu_config_resource *resources = classic->snapshot->config->resources;
     uint32_t child = resources[clone->index].first_child;
 
     return child == MU_CONFIG_NONE ? "" : resources[child].id;
@@ -155,28 +139,23 @@ has_history(const struct mu_status_node *node, const char *id)
 
 /* Returns how a node without an instance is listed; null if it is not. */
 static const char *
-stopped_label(const struct mu_classic_writer *writer,
-              const struct mu_tree_item *clone, uint32_t node)
+stopped_label(const struct mu_classic_writer *writer, const struct mu_tree_item *clone,
+              uint32_t node)
 {
     const struct mu_classic *classic = writer->classic;
     const char *child = child_id(classic, clone);
-    const struct mu_status_op *probe =
-        mu_classic_failed_probe(classic, child, node);
+    const struct mu_status_op *probe = mu_classic_failed_probe(classic, child, node);
 
-    if (!mu_classic_filter_has_node(writer, node) ||
-        mu_classic_runs_on(clone, node) ||
+    if (!mu_classic_filter_has_node(writer, node) || mu_classic_runs_on(clone, node) ||
         mu_classic_remote_is_replica(classic, node) ||
         (!classic->snapshot->config->options.symmetric_cluster &&
          !has_history(&classic->snapshot->status->nodes[node], child))) {
         return NULL;
     }
     if (probe) {
-        return mu_text_make(writer->arena, "Stopped (%s)",
-                            mu_pcmk_names_rc(probe->rc));
+        return mu_text_make(writer->arena, "Stopped (%s)", mu_pcmk_names_rc(probe->rc));
     }
-    return target_holder(clone)->target == MU_ROLE_STOPPED
-               ? "Stopped (disabled)"
-               : "Stopped";
+    return target_holder(clone)->target == MU_ROLE_STOPPED ? "Stopped (disabled)" : "Stopped";
 }
 
 /* Lists the nodes that have a label, one line for each label, in ascending
@@ -201,37 +180,30 @@ labels_write(const struct mu_classic_writer *writer, const char **labels)
         mu_text_buffer_init(&names, writer->arena);
         for (uint32_t i = 0; i < count; i++) {
             if (mu_text_equal_or_null(labels[i], least)) {
-                mu_text_buffer_add(&names, " %s",
-                                   mu_classic_node_name(writer->classic, i));
+                mu_text_buffer_add(&names, " %s", mu_classic_node_name(writer->classic, i));
                 labels[i] = NULL;
             }
         }
         mu_classic_page_add(
-            writer->page,
-            mu_text_make(writer->arena, "%s: [%s ]", least, names.data), NULL,
-            NULL);
+            writer->page, mu_text_make(writer->arena, "%s: [%s ]", least, names.data), NULL, NULL);
     }
 }
 
 static const char *
-role_label(const struct mu_tree_item *clone,
-           const struct mu_tree_item *instance)
+role_label(const struct mu_tree_item *clone, const struct mu_tree_item *instance)
 {
-    return instance->role == MU_ROLE_PROMOTED ? "Promoted"
-           : !clone->is_promotable            ? "Started"
-           : target_holder(clone)->target == MU_ROLE_UNPROMOTED
-               ? "Unpromoted (target-role)"
-               : "Unpromoted";
+    return instance->role == MU_ROLE_PROMOTED                   ? "Promoted"
+           : !clone->is_promotable                              ? "Started"
+           : target_holder(clone)->target == MU_ROLE_UNPROMOTED ? "Unpromoted (target-role)"
+                                                                : "Unpromoted";
 }
 
 static void
-clone_open(const struct mu_classic_writer *writer,
-           const struct mu_tree_item *clone)
+clone_open(const struct mu_classic_writer *writer, const struct mu_tree_item *clone)
 {
-    const char *flags[] = {clone->is_promotable ? "promotable" : NULL,
-                           clone->is_unique ? "unique" : NULL,
-                           is_managed(clone) ? NULL : "unmanaged",
-                           is_disabled(clone) ? "disabled" : NULL};
+    const char *flags[] = {
+        clone->is_promotable ? "promotable" : NULL, clone->is_unique ? "unique" : NULL,
+        is_managed(clone) ? NULL : "unmanaged", is_disabled(clone) ? "disabled" : NULL};
 
     /* Only instances have failures in this format. */
     mu_classic_page_open(
@@ -240,22 +212,18 @@ clone_open(const struct mu_classic_writer *writer,
                      child_id(writer->classic, clone),
                      mu_classic_words_flags(writer->arena, flags, 4)),
         "clone",
-        MU_XML_PAIRS("id", clone->id, "multi_state",
-                     mu_classic_bool_text(clone->is_promotable), "unique",
-                     mu_classic_bool_text(clone->is_unique), "managed",
+        MU_XML_PAIRS("id", clone->id, "multi_state", mu_classic_bool_text(clone->is_promotable),
+                     "unique", mu_classic_bool_text(clone->is_unique), "managed",
                      mu_classic_bool_text(is_managed(clone)), "disabled",
-                     mu_classic_bool_text(is_disabled(clone)), "failed", "false",
-                     "failure_ignored", "false", "target_role",
-                     target_holder(clone)->wanted));
+                     mu_classic_bool_text(is_disabled(clone)), "failed", "false", "failure_ignored",
+                     "false", "target_role", target_holder(clone)->wanted));
 }
 
 static void
-clone_write(const struct mu_classic_writer *writer,
-            const struct mu_tree_item *clone)
+clone_write(const struct mu_classic_writer *writer, const struct mu_tree_item *clone)
 {
     uint32_t nodes_count = writer->classic->snapshot->status->nodes_count;
-    const char **labels =
-        mu_arena_new(writer->arena, const char *, (size_t)nodes_count + 1);
+    const char **labels = mu_arena_new(writer->arena, const char *, (size_t)nodes_count + 1);
     bool is_whole = mu_classic_filter_names(writer, clone);
     struct mu_classic_writer unfiltered = *writer;
     int64_t listed = 0;
@@ -271,20 +239,16 @@ clone_write(const struct mu_classic_writer *writer,
         }
         if (is_listed_separately(writer, instance)) {
             mu_classic_page_show(writer->page);
-            (instance->kind == MU_RESOURCE_GROUP
-                 ? group_write
-                 : mu_classic_primitive_write)(&unfiltered, instance);
+            (instance->kind == MU_RESOURCE_GROUP ? group_write : mu_classic_primitive_write)(
+                &unfiltered, instance);
         } else if (mu_classic_is_active(instance, false)) {
-            labels[healthy_node(writer->classic, instance)] =
-                role_label(clone, instance);
+            labels[healthy_node(writer->classic, instance)] = role_label(clone, instance);
             listed++;
         }
     }
     labels_write(writer, labels);
-    if (writer->view.has_inactive && !writer->is_xml &&
-        !writer->view.is_detailed) {
-        for (uint32_t i = 0;
-             !clone->is_unique && clone->copies_max > listed && i < nodes_count;
+    if (writer->view.has_inactive && !writer->is_xml && !writer->view.is_detailed) {
+        for (uint32_t i = 0; !clone->is_unique && clone->copies_max > listed && i < nodes_count;
              i++) {
             labels[i] = stopped_label(writer, clone, i);
         }
@@ -296,26 +260,22 @@ clone_write(const struct mu_classic_writer *writer,
 
 /* The one line that stands for all parts of a replica. */
 static const char *
-replica_line(const struct mu_classic_writer *writer,
-             const struct mu_classic_replica *replica)
+replica_line(const struct mu_classic_writer *writer, const struct mu_classic_replica *replica)
 {
     const struct mu_tree_item *container = replica->parts[MU_CLASSIC_CONTAINER];
     const struct mu_tree_item *child = replica->parts[MU_CLASSIC_CHILD];
-    const struct mu_tree_item *connection =
-        replica->parts[MU_CLASSIC_CONNECTION];
+    const struct mu_tree_item *connection = replica->parts[MU_CLASSIC_CONNECTION];
     const char *name = connection ? connection->id : container->id;
 
     return mu_classic_primitive_line(
         writer, child ? child : container,
-        replica->address
-            ? mu_text_make(writer->arena, "%s (%s)", name, replica->address)
-            : name,
+        replica->address ? mu_text_make(writer->arena, "%s (%s)", name, replica->address) : name,
         container->nodes_count > 0 ? container->nodes[0] : MU_CONFIG_NONE);
 }
 
 static void
-replica_write(const struct mu_classic_writer *writer,
-              const struct mu_classic_replica *replica, bool is_one_of_many)
+replica_write(const struct mu_classic_writer *writer, const struct mu_classic_replica *replica,
+              bool is_one_of_many)
 {
     bool is_whole = mu_classic_filter_names(writer, replica->bundle);
     struct mu_classic_writer inner = *writer;
@@ -323,26 +283,21 @@ replica_write(const struct mu_classic_writer *writer,
     size_t count = 0;
 
     for (size_t i = 0; i < MU_CLASSIC_PARTS_COUNT; i++) {
-        if (replica->parts[i] &&
-            (is_whole || mu_classic_filter_names(writer, replica->parts[i]))) {
+        if (replica->parts[i] && (is_whole || mu_classic_filter_names(writer, replica->parts[i]))) {
             parts[count++] = replica->parts[i];
         }
     }
     if (is_whole && !writer->is_xml && !writer->view.has_implicit) {
-        mu_classic_page_add(writer->page, replica_line(writer, replica), NULL,
-                            NULL);
+        mu_classic_page_add(writer->page, replica_line(writer, replica), NULL, NULL);
         return;
     }
     if (is_one_of_many && (count > 0 || writer->view.has_implicit)) {
         mu_classic_page_add(
-            writer->page,
-            mu_text_make(writer->arena, "Replica[%u]", replica->number), NULL,
-            NULL);
+            writer->page, mu_text_make(writer->arena, "Replica[%u]", replica->number), NULL, NULL);
     }
     inner.view.has_implicit = true;
-    mu_classic_page_open(
-        writer->page, NULL, "replica",
-        MU_XML_PAIRS("id", mu_classic_number(writer->arena, replica->number)));
+    mu_classic_page_open(writer->page, NULL, "replica",
+                         MU_XML_PAIRS("id", mu_classic_number(writer->arena, replica->number)));
     for (size_t i = 0; i < count; i++) {
         mu_classic_primitive_write(&inner, parts[i]);
     }
@@ -350,8 +305,7 @@ replica_write(const struct mu_classic_writer *writer,
 }
 
 static void
-bundle_write(const struct mu_classic_writer *writer,
-             const struct mu_tree_item *item)
+bundle_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     const struct mu_classic *classic = writer->classic;
     const struct mu_config_bundle *bundle =
@@ -359,22 +313,20 @@ bundle_write(const struct mu_classic_writer *writer,
     const char *image = bundle->image ? bundle->image : "";
     bool is_unique = bundle->replicas_per_host > 1;
 
-    mu_classic_page_open(
-        writer->page,
-        mu_text_make(writer->arena, "Container bundle%s: %s [%s]%s%s",
-                     bundle->replicas > 1 ? " set" : "", item->id, image,
-                     is_unique ? " (unique)" : "",
-                     is_managed(item) ? "" : " (unmanaged)"),
-        "bundle",
-        MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image,
-                     "unique", mu_classic_bool_text(is_unique), "managed",
-                     mu_classic_bool_text(is_managed(item)), "failed", "false"));
+    mu_classic_page_open(writer->page,
+                         mu_text_make(writer->arena, "Container bundle%s: %s [%s]%s%s",
+                                      bundle->replicas > 1 ? " set" : "", item->id, image,
+                                      is_unique ? " (unique)" : "",
+                                      is_managed(item) ? "" : " (unmanaged)"),
+                         "bundle",
+                         MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image,
+                                      "unique", mu_classic_bool_text(is_unique), "managed",
+                                      mu_classic_bool_text(is_managed(item)), "failed", "false"));
     for (size_t i = 0; i < classic->replicas.count; i++) {
         const struct mu_classic_replica *replica = &classic->replicas.items[i];
 
         if (replica->bundle == item &&
-            !mu_classic_filter_is_elsewhere(
-                writer, replica->parts[MU_CLASSIC_CONTAINER])) {
+            !mu_classic_filter_is_elsewhere(writer, replica->parts[MU_CLASSIC_CONTAINER])) {
             replica_write(writer, replica, bundle->replicas > 1);
         }
     }
@@ -382,8 +334,7 @@ bundle_write(const struct mu_classic_writer *writer,
 }
 
 static void
-item_write(const struct mu_classic_writer *writer,
-           const struct mu_tree_item *item)
+item_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     static void (*const writers[])(const struct mu_classic_writer *,
                                    const struct mu_tree_item *) = {
@@ -400,8 +351,7 @@ item_write(const struct mu_classic_writer *writer,
 
 /* Returns whether a top-level resource belongs in the list, --resource aside. */
 static bool
-is_listed(const struct mu_classic_writer *writer,
-          const struct mu_tree_item *item)
+is_listed(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     if (item->index == MU_CONFIG_NONE && item->nodes_count == 0) {
         return false;
@@ -409,13 +359,11 @@ is_listed(const struct mu_classic_writer *writer,
     if (writer->view.is_by_node) {
         return !mu_classic_is_active(item, true);
     }
-    if (writer->view.is_brief && !writer->is_xml &&
-        item->kind == MU_RESOURCE_PRIMITIVE) {
+    if (writer->view.is_brief && !writer->is_xml && item->kind == MU_RESOURCE_PRIMITIVE) {
         return false;
     }
-    return mu_classic_is_active(item, false)
-               ? !mu_classic_filter_is_elsewhere(writer, item)
-               : writer->view.has_inactive;
+    return mu_classic_is_active(item, false) ? !mu_classic_filter_is_elsewhere(writer, item)
+                                             : writer->view.has_inactive;
 }
 
 /* Fills the open list; returns whether any resource was written. */
@@ -431,9 +379,9 @@ list_write(const struct mu_classic_writer *writer)
     }
     length = writer->page->text->length;
     if (view->is_brief && !view->is_by_node && !writer->is_xml) {
-        mu_classic_primitive_write_counts(
-            writer, (const struct mu_tree_item *const *)tree->items.items,
-            tree->items.count, view->has_inactive);
+        mu_classic_primitive_write_counts(writer,
+                                          (const struct mu_tree_item *const *)tree->items.items,
+                                          tree->items.count, view->has_inactive);
     }
     for (size_t i = 0; i < tree->items.count; i++) {
         if (is_listed(writer, tree->items.items[i])) {
@@ -471,26 +419,22 @@ mu_classic_resources_write_section(const struct mu_classic_writer *writer)
 }
 
 void
-mu_classic_resources_write(const struct mu_classic *classic,
-                           const struct mu_classic_view *view,
+mu_classic_resources_write(const struct mu_classic *classic, const struct mu_classic_view *view,
                            struct mu_text_buffer *text)
 {
     struct mu_classic_page page = {.text = text, .indent = 1};
-    const struct mu_classic_writer writer =
-        mu_classic_filter_init(classic, view, &page);
+    const struct mu_classic_writer writer = mu_classic_filter_init(classic, view, &page);
 
     (void)list_write(&writer);
 }
 
 void
-mu_classic_xml_write_item(const struct mu_classic *classic,
-                          const struct mu_tree_item *item, unsigned depth,
-                          struct mu_text_buffer *text)
+mu_classic_xml_write_item(const struct mu_classic *classic, const struct mu_tree_item *item,
+                          unsigned depth, struct mu_text_buffer *text)
 {
-    struct mu_classic_page page = {
-        .text = text, .form = MU_CLASSIC_XML, .indent = depth};
-    const struct mu_classic_writer writer = mu_classic_filter_init(
-        classic, &(struct mu_classic_view){.has_inactive = true}, &page);
+    struct mu_classic_page page = {.text = text, .form = MU_CLASSIC_XML, .indent = depth};
+    const struct mu_classic_writer writer =
+        mu_classic_filter_init(classic, &(struct mu_classic_view){.has_inactive = true}, &page);
 
     if (item->index != MU_CONFIG_NONE || item->nodes_count > 0) {
         item_write(&writer, item);
@@ -509,18 +453,15 @@ running_cmp(const void *a, const void *b)
     const struct running *x = a;
     const struct running *y = b;
 
-    return x->listed != y->listed
-               ? (x->listed > y->listed) - (x->listed < y->listed)
-               : mu_text_natural_cmp(x->item->name, y->item->name);
+    return x->listed != y->listed ? (x->listed > y->listed) - (x->listed < y->listed)
+                                  : mu_text_natural_cmp(x->item->name, y->item->name);
 }
 
 void
-mu_classic_resources_write_node(const struct mu_classic_writer *writer,
-                                uint32_t node)
+mu_classic_resources_write_node(const struct mu_classic_writer *writer, uint32_t node)
 {
     const struct mu_tree *tree = &writer->classic->tree;
-    const struct mu_status_node *host =
-        &writer->classic->snapshot->status->nodes[node];
+    const struct mu_status_node *host = &writer->classic->snapshot->status->nodes[node];
     size_t max = (size_t)tree->running_counts[node] + 1;
     struct running *running = mu_arena_new(writer->arena, struct running, max);
     const struct mu_tree_item **items =

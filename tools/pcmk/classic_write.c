@@ -54,21 +54,18 @@ dc_write(const struct mu_classic_writer *writer)
         return;
     }
     node = &snapshot->status->nodes[snapshot->coordinator];
-    version = !version && classic->origin.is_live ? "muster-" PACKAGE_VERSION
-                                                  : version;
+    version = !version && classic->origin.is_live ? "muster-" PACKAGE_VERSION : version;
     mu_classic_page_add(
         writer->page,
-        mu_text_make(writer->arena,
-                     "Current DC: %s (version %s) - %spartition %s quorum",
+        mu_text_make(writer->arena, "Current DC: %s (version %s) - %spartition %s quorum",
                      mu_classic_nodes_label(writer, snapshot->coordinator),
                      version ? version : "unknown",
                      is_mixed_version(classic) ? "MIXED-VERSION " : "",
                      snapshot->is_quorate ? "with" : "WITHOUT"),
         "current_dc",
-        MU_XML_PAIRS("present", "true", "version", or_empty(version), "name",
-                     node->name, "id", or_empty(node->id), "with_quorum",
-                     mu_classic_bool_text(snapshot->is_quorate), "mixed_version",
-                     mu_classic_bool_text(is_mixed_version(classic))));
+        MU_XML_PAIRS("present", "true", "version", or_empty(version), "name", node->name, "id",
+                     or_empty(node->id), "with_quorum", mu_classic_bool_text(snapshot->is_quorate),
+                     "mixed_version", mu_classic_bool_text(is_mixed_version(classic))));
 }
 
 static void
@@ -76,24 +73,20 @@ times_write(const struct mu_classic_writer *writer)
 {
     const struct mu_classic_origin *origin = &writer->classic->origin;
     const char *now = mu_classic_words_time(writer->arena, origin->now_ms);
-    const char *changed =
-        origin->changed_ms != 0
-            ? mu_classic_words_time(writer->arena, origin->changed_ms)
-            : or_empty(origin->changed);
+    const char *changed = origin->changed_ms != 0
+                              ? mu_classic_words_time(writer->arena, origin->changed_ms)
+                              : or_empty(origin->changed);
 
-    mu_classic_page_add(writer->page,
-                        mu_text_make(writer->arena, "Last updated: %s", now),
+    mu_classic_page_add(writer->page, mu_text_make(writer->arena, "Last updated: %s", now),
                         "last_update", MU_XML_PAIRS("time", now));
-    mu_classic_page_add(
-        writer->page,
-        mu_text_make(writer->arena, "Last change:  %s%s%s%s%s%s%s", changed,
-                     origin->user ? " by " : "", or_empty(origin->user),
-                     origin->client ? " via " : "", or_empty(origin->client),
-                     origin->node ? " on " : "", or_empty(origin->node)),
-        "last_change",
-        MU_XML_PAIRS("time", changed, "user", or_empty(origin->user), "client",
-                     or_empty(origin->client), "origin",
-                     or_empty(origin->node)));
+    mu_classic_page_add(writer->page,
+                        mu_text_make(writer->arena, "Last change:  %s%s%s%s%s%s%s", changed,
+                                     origin->user ? " by " : "", or_empty(origin->user),
+                                     origin->client ? " via " : "", or_empty(origin->client),
+                                     origin->node ? " on " : "", or_empty(origin->node)),
+                        "last_change",
+                        MU_XML_PAIRS("time", changed, "user", or_empty(origin->user), "client",
+                                     or_empty(origin->client), "origin", or_empty(origin->node)));
 }
 
 static void
@@ -105,31 +98,22 @@ counts_write(const struct mu_classic_writer *writer)
     const char *disabled = mu_classic_number(arena, classic->disabled_count);
     const char *blocked = mu_classic_number(arena, classic->blocked_count);
     const char *flags[] = {
-        classic->disabled_count > 0
-            ? mu_text_make(arena, "%s DISABLED", disabled)
-            : NULL,
+        classic->disabled_count > 0 ? mu_text_make(arena, "%s DISABLED", disabled) : NULL,
         classic->blocked_count > 0
-            ? mu_text_make(arena,
-                           "%s BLOCKED from further action due to failure",
-                           blocked)
+            ? mu_text_make(arena, "%s BLOCKED from further action due to failure", blocked)
             : NULL};
 
     mu_classic_page_add(
-        writer->page,
-        mu_text_make(arena, "%u node%s configured", nodes,
-                     nodes == 1 ? "" : "s"),
-        "nodes_configured",
-        MU_XML_PAIRS("number", mu_classic_number(arena, nodes)));
-    mu_classic_page_add(
-        writer->page,
-        mu_text_make(arena, "%" PRIu32 " resource instance%s configured%s",
-                     classic->instances_count,
-                     classic->instances_count == 1 ? "" : "s",
-                     mu_classic_words_flags(arena, flags, 2)),
-        "resources_configured",
-        MU_XML_PAIRS("number",
-                     mu_classic_number(arena, classic->instances_count),
-                     "disabled", disabled, "blocked", blocked));
+        writer->page, mu_text_make(arena, "%u node%s configured", nodes, nodes == 1 ? "" : "s"),
+        "nodes_configured", MU_XML_PAIRS("number", mu_classic_number(arena, nodes)));
+    mu_classic_page_add(writer->page,
+                        mu_text_make(arena, "%" PRIu32 " resource instance%s configured%s",
+                                     classic->instances_count,
+                                     classic->instances_count == 1 ? "" : "s",
+                                     mu_classic_words_flags(arena, flags, 2)),
+                        "resources_configured",
+                        MU_XML_PAIRS("number", mu_classic_number(arena, classic->instances_count),
+                                     "disabled", disabled, "blocked", blocked));
 }
 
 static void
@@ -139,61 +123,48 @@ options_write(const struct mu_classic_writer *writer)
         [MU_QUORUM_STOP] = "Stop ALL resources",
         [MU_QUORUM_FREEZE] = "Freeze resources",
         [MU_QUORUM_IGNORE] = "Ignore",
-        [MU_QUORUM_DEMOTE] =
-            "Demote promotable resources and stop all other resources",
+        [MU_QUORUM_DEMOTE] = "Demote promotable resources and stop all other resources",
         [MU_QUORUM_FENCE] = "Suicide"};
-    const struct mu_config_options *options =
-        &writer->classic->snapshot->config->options;
+    const struct mu_config_options *options = &writer->classic->snapshot->config->options;
 
     mu_classic_page_add(writer->page,
-                        options->fencing_enabled
-                            ? "STONITH of failed nodes enabled"
-                            : "STONITH of failed nodes disabled",
-                        NULL, NULL);
-    mu_classic_page_add(writer->page,
-                        options->symmetric_cluster ? "Cluster is symmetric"
-                                                   : "Cluster is asymmetric",
+                        options->fencing_enabled ? "STONITH of failed nodes enabled"
+                                                 : "STONITH of failed nodes disabled",
                         NULL, NULL);
     mu_classic_page_add(
+        writer->page, options->symmetric_cluster ? "Cluster is symmetric" : "Cluster is asymmetric",
+        NULL, NULL);
+    mu_classic_page_add(
         writer->page,
-        mu_text_make(writer->arena, "No quorum policy: %s",
-                     policies[options->quorum_policy]),
+        mu_text_make(writer->arena, "No quorum policy: %s", policies[options->quorum_policy]),
         "cluster_options",
         MU_XML_PAIRS(
-            "stonith-enabled", mu_classic_bool_text(options->fencing_enabled),
-            "symmetric-cluster", mu_classic_bool_text(options->symmetric_cluster),
-            "no-quorum-policy",
+            "stonith-enabled", mu_classic_bool_text(options->fencing_enabled), "symmetric-cluster",
+            mu_classic_bool_text(options->symmetric_cluster), "no-quorum-policy",
             options->quorum_policy == MU_QUORUM_FENCE
                 ? "suicide"
                 : mu_names_quorum_policy(options->quorum_policy),
             "maintenance-mode", mu_classic_bool_text(options->maintenance_mode),
             "stop-all-resources", mu_classic_bool_text(options->stop_all_resources),
-            "stonith-timeout-ms",
-            mu_classic_number(writer->arena, options->fencing_timeout_ms),
+            "stonith-timeout-ms", mu_classic_number(writer->arena, options->fencing_timeout_ms),
             "priority-fencing-delay-ms",
-            mu_classic_number(writer->arena,
-                              options->priority_fencing_delay_ms)));
+            mu_classic_number(writer->arena, options->priority_fencing_delay_ms)));
 }
 
 void
-mu_classic_write_maintenance(const struct mu_classic *classic,
-                             struct mu_classic_page *page)
+mu_classic_write_maintenance(const struct mu_classic *classic, struct mu_classic_page *page)
 {
-    const struct mu_config_options *options =
-        &classic->snapshot->config->options;
+    const struct mu_config_options *options = &classic->snapshot->config->options;
 
     if (options->maintenance_mode) {
-        mu_classic_page_note(
-            page, "\n              *** Resource management is DISABLED ***\n"
-                  "  The cluster will not attempt to start, stop or "
-                  "recover services");
+        mu_classic_page_note(page, "\n              *** Resource management is DISABLED ***\n"
+                                   "  The cluster will not attempt to start, stop or "
+                                   "recover services");
     } else if (options->stop_all_resources) {
-        mu_classic_page_note(page,
-                             "\n    *** Resource management is DISABLED ***\n"
-                             "  The cluster will keep all resources stopped");
+        mu_classic_page_note(page, "\n    *** Resource management is DISABLED ***\n"
+                                   "  The cluster will keep all resources stopped");
     }
-    page->has_section |=
-        options->maintenance_mode || options->stop_all_resources;
+    page->has_section |= options->maintenance_mode || options->stop_all_resources;
 }
 
 static void
@@ -205,9 +176,8 @@ summary_write(const struct mu_classic_writer *writer)
     stack = stack ? stack : classic->origin.is_live ? "corosync" : "unknown";
     mu_classic_page_section(writer->page, "Cluster Summary", "summary");
     if (has_section(writer, MU_CLASSIC_STACK)) {
-        mu_classic_page_add(writer->page,
-                            mu_text_make(writer->arena, "Stack: %s", stack),
-                            "stack", MU_XML_PAIRS("type", stack));
+        mu_classic_page_add(writer->page, mu_text_make(writer->arena, "Stack: %s", stack), "stack",
+                            MU_XML_PAIRS("type", stack));
     }
     if (has_section(writer, MU_CLASSIC_DC)) {
         dc_write(writer);
@@ -229,8 +199,7 @@ summary_write(const struct mu_classic_writer *writer)
 
 /* 'is_latest' is for the sections that list only the fencings in one state. */
 static void
-fence_write(const struct mu_classic_writer *writer, const json_t *fence,
-            bool is_latest)
+fence_write(const struct mu_classic_writer *writer, const json_t *fence, bool is_latest)
 {
     const char *state = mu_classic_facts_fence_state(fence);
     const char *target = mu_field_text(fence, "target");
@@ -239,8 +208,7 @@ fence_write(const struct mu_classic_writer *writer, const json_t *fence,
     const char *end =
         strcmp(state, "pending") == 0
             ? NULL
-            : mu_classic_words_time(writer->arena,
-                                    mu_classic_facts_fence_time(fence));
+            : mu_classic_words_time(writer->arena, mu_classic_facts_fence_time(fence));
 
     if (!target || !action) {
         return;
@@ -248,25 +216,22 @@ fence_write(const struct mu_classic_writer *writer, const json_t *fence,
     mu_classic_page_add(
         writer->page,
         mu_text_make(writer->arena, "%s%s of %s%s%s for musterd@%s%s %s%s%s",
-                     mu_names_is_among(action, "on off") ? "turning " : "",
-                     action, target, end && *by ? " by " : "", end ? by : "",
-                     by, is_latest ? " last" : "", state, end ? " at " : "",
-                     or_empty(end)),
+                     mu_names_is_among(action, "on off") ? "turning " : "", action, target,
+                     end && *by ? " by " : "", end ? by : "", by, is_latest ? " last" : "", state,
+                     end ? " at " : "", or_empty(end)),
         "fence_event",
-        MU_XML_PAIRS(
-            "target", target, "action", action, "client", "musterd", "origin",
-            by, "status", strcmp(state, "successful") == 0 ? "success" : state,
-            "exit-reason",
-            strcmp(state, "failed") == 0 ? mu_field_text(fence, "reason")
-                                         : NULL,
-            "delegate", end ? by : NULL, "completed", end));
+        MU_XML_PAIRS("target", target, "action", action, "client", "musterd", "origin", by,
+                     "status", strcmp(state, "successful") == 0 ? "success" : state, "exit-reason",
+                     strcmp(state, "failed") == 0 ? mu_field_text(fence, "reason") : NULL,
+                     "delegate", end ? by : NULL, "completed", end));
 }
 
 /* Writes the fencings in 'state', or all for null, and closes their list. */
 static void
 fences_write(const struct mu_classic_writer *writer, const char *state)
 {
-    mu_field_foreach_in(fence, writer->classic->origin.fencing) {
+    mu_field_foreach_in(fence, writer->classic->origin.fencing)
+    {
         const char *its = mu_classic_facts_fence_state(fence);
 
         if (its && (!state || strcmp(its, state) == 0)) {
@@ -280,8 +245,7 @@ static void
 fencing_write(const struct mu_classic_writer *writer)
 {
     if (writer->is_xml) {
-        mu_classic_page_open(writer->page, NULL, "fence_history",
-                             MU_XML_PAIRS("status", "0"));
+        mu_classic_page_open(writer->page, NULL, "fence_history", MU_XML_PAIRS("status", "0"));
         mu_classic_page_show(writer->page);
         fences_write(writer, NULL);
         return;
@@ -302,26 +266,21 @@ fencing_write(const struct mu_classic_writer *writer)
 }
 
 static void
-ticket_write(const struct mu_classic_writer *writer,
-             const struct mu_status_ticket *ticket)
+ticket_write(const struct mu_classic_writer *writer, const struct mu_status_ticket *ticket)
 {
     const char *state = ticket->is_granted ? "granted" : "revoked";
     const char *last = ticket->last_granted_s < 0
                            ? NULL
-                           : mu_classic_words_time(
-                                 writer->arena, ticket->last_granted_s * 1000);
+                           : mu_classic_words_time(writer->arena, ticket->last_granted_s * 1000);
 
     mu_classic_page_add(
         writer->page,
-        mu_text_make(
-            writer->arena, "%s: %s%s%s", ticket->id, state,
-            ticket->is_standby ? " [standby]" : "",
-            last ? mu_text_make(writer->arena, " last-granted=\"%s\"", last)
-                 : ""),
+        mu_text_make(writer->arena, "%s: %s%s%s", ticket->id, state,
+                     ticket->is_standby ? " [standby]" : "",
+                     last ? mu_text_make(writer->arena, " last-granted=\"%s\"", last) : ""),
         "ticket",
         MU_XML_PAIRS("id", ticket->id, "status", state, "standby",
-                     mu_classic_bool_text(ticket->is_standby), "last-granted",
-                     last));
+                     mu_classic_bool_text(ticket->is_standby), "last-granted", last));
 }
 
 /* A ticket that only a constraint names counts as revoked. */
@@ -337,22 +296,18 @@ tickets_write(const struct mu_classic_writer *writer)
 
     mu_index_init(&places, writer->arena);
     for (uint32_t i = 0; i < max; i++) {
-        ids[count].name =
-            i < status->tickets_count
-                ? status->tickets[i].id
-                : config->tickets[i - status->tickets_count].ticket;
+        ids[count].name = i < status->tickets_count
+                              ? status->tickets[i].id
+                              : config->tickets[i - status->tickets_count].ticket;
         count += mu_index_add(&places, ids[count].name, i);
     }
     mu_pcmk_hash_order(writer->arena, ids, count);
     mu_classic_page_section(writer->page, "Tickets", "tickets");
     for (size_t i = 0; i < count; i++) {
-        const struct mu_status_ticket revoked = {.id = ids[i].name,
-                                                 .last_granted_s = -1};
+        const struct mu_status_ticket revoked = {.id = ids[i].name, .last_granted_s = -1};
         uint32_t place = mu_index_find(&places, ids[i].name);
 
-        ticket_write(writer, place < status->tickets_count
-                                 ? &status->tickets[place]
-                                 : &revoked);
+        ticket_write(writer, place < status->tickets_count ? &status->tickets[place] : &revoked);
     }
     (void)mu_classic_page_close(writer->page);
 }
@@ -364,13 +319,11 @@ bans_write(const struct mu_classic_writer *writer)
     const struct mu_config *config = writer->classic->snapshot->config;
     const char *prefix = or_empty(writer->view.ban_prefix);
 
-    mu_classic_page_section(writer->page, "Negative Location Constraints",
-                            "bans");
+    mu_classic_page_section(writer->page, "Negative Location Constraints", "bans");
     for (uint32_t i = 0; i < plan->bans_count; i++) {
         const struct mu_plan_ban *ban = &plan->bans[i];
         const char *resource = config->resources[ban->resource].id;
-        const char *top =
-            config->resources[mu_config_outermost(config, ban->resource)].id;
+        const char *top = config->resources[mu_config_outermost(config, ban->resource)].id;
 
         if (strncmp(ban->id, prefix, strlen(prefix)) != 0 ||
             !(mu_classic_filter_has_id(writer, resource) ||
@@ -379,15 +332,13 @@ bans_write(const struct mu_classic_writer *writer)
         }
         mu_classic_page_add(
             writer->page,
-            mu_text_make(writer->arena, "%s\tprevents %s from running %son %s",
-                         ban->id, resource,
+            mu_text_make(writer->arena, "%s\tprevents %s from running %son %s", ban->id, resource,
                          ban->is_promoted_only ? "in Promoted role " : "",
                          mu_classic_nodes_label(writer, ban->node)),
             "ban",
             MU_XML_PAIRS("id", ban->id, "resource", resource, "node",
-                         mu_classic_node_name(writer->classic, ban->node),
-                         "weight", mu_classic_number(writer->arena, ban->score),
-                         "promoted-only",
+                         mu_classic_node_name(writer->classic, ban->node), "weight",
+                         mu_classic_number(writer->arena, ban->score), "promoted-only",
                          mu_classic_bool_text(ban->is_promoted_only), "master_only",
                          mu_classic_bool_text(ban->is_promoted_only)));
     }
@@ -395,8 +346,7 @@ bans_write(const struct mu_classic_writer *writer)
 }
 
 void
-mu_classic_write(const struct mu_classic *classic,
-                 const struct mu_classic_view *view,
+mu_classic_write(const struct mu_classic *classic, const struct mu_classic_view *view,
                  struct mu_classic_page *page)
 {
     static const struct {
@@ -407,15 +357,13 @@ mu_classic_write(const struct mu_classic *classic,
         {MU_CLASSIC_NODES, mu_classic_nodes_write},
         {MU_CLASSIC_RESOURCES, mu_classic_resources_write_section},
         {MU_CLASSIC_ATTRIBUTES, mu_classic_nodes_write_attributes},
-        {MU_CLASSIC_OPERATIONS | MU_CLASSIC_FAILCOUNTS,
-         mu_classic_history_write},
+        {MU_CLASSIC_OPERATIONS | MU_CLASSIC_FAILCOUNTS, mu_classic_history_write},
         {MU_CLASSIC_FAILURES, mu_classic_history_write_failures},
         {MU_CLASSIC_FENCING, fencing_write},
         {MU_CLASSIC_TICKETS, tickets_write},
         {MU_CLASSIC_BANS, bans_write},
     };
-    struct mu_classic_writer writer =
-        mu_classic_filter_init(classic, view, page);
+    struct mu_classic_writer writer = mu_classic_filter_init(classic, view, page);
 
     if (!classic->origin.is_live) {
         writer.view.parts &= ~(unsigned)MU_CLASSIC_FENCING;
@@ -429,35 +377,30 @@ mu_classic_write(const struct mu_classic *classic,
 
 /* The lack of a DC is shown whatever sections were chosen. */
 static void
-monitor_write(const struct mu_classic *classic,
-              const struct mu_classic_view *view, struct mu_classic_page *page)
+monitor_write(const struct mu_classic *classic, const struct mu_classic_view *view,
+              struct mu_classic_page *page)
 {
     struct mu_classic_view shown = *view;
 
-    shown.parts |=
-        classic->snapshot->coordinator == MU_CONFIG_NONE ? MU_CLASSIC_DC : 0;
+    shown.parts |= classic->snapshot->coordinator == MU_CONFIG_NONE ? MU_CLASSIC_DC : 0;
     mu_classic_write(classic, &shown, page);
 }
 
 void
-mu_classic_text_write(const struct mu_classic *classic,
-                      const struct mu_classic_view *view,
+mu_classic_text_write(const struct mu_classic *classic, const struct mu_classic_view *view,
                       struct mu_text_buffer *text)
 {
     struct mu_classic_page page = {.text = text};
 
     if (classic->origin.is_live && (view->parts & MU_CLASSIC_SUMMARY)) {
-        mu_text_buffer_add(
-            text,
-            "Status of pacemakerd: 'Pacemaker is running' (last updated %s)\n",
-            mu_classic_words_time(classic->arena, classic->origin.now_ms));
+        mu_text_buffer_add(text, "Status of pacemakerd: 'Pacemaker is running' (last updated %s)\n",
+                           mu_classic_words_time(classic->arena, classic->origin.now_ms));
     }
     monitor_write(classic, view, &page);
 }
 
 void
-mu_classic_xml_write(const struct mu_classic *classic,
-                     const struct mu_classic_view *view,
+mu_classic_xml_write(const struct mu_classic *classic, const struct mu_classic_view *view,
                      struct mu_text_buffer *text)
 {
     struct mu_classic_page page = {.text = text, .form = MU_CLASSIC_XML};
@@ -466,33 +409,28 @@ mu_classic_xml_write(const struct mu_classic *classic,
     shown.has_inactive = true;
     shown.has_timing = true;
     if (view->is_legacy_xml) {
-        mu_classic_page_open(&page, NULL, "crm_mon",
-                             MU_XML_PAIRS("version", "2.1.5"));
+        mu_classic_page_open(&page, NULL, "crm_mon", MU_XML_PAIRS("version", "2.1.5"));
     } else {
-        mu_classic_page_open(
-            &page, NULL, "pacemaker-result",
-            MU_XML_PAIRS("api-version", "2.25", "request",
-                         view->request ? view->request : "crm_mon"));
+        mu_classic_page_open(&page, NULL, "pacemaker-result",
+                             MU_XML_PAIRS("api-version", "2.25", "request",
+                                          view->request ? view->request : "crm_mon"));
     }
     mu_classic_page_show(&page);
     if (classic->origin.is_live) {
         mu_classic_page_add(
             &page, NULL, "pacemakerd",
-            MU_XML_PAIRS(
-                "sys_from", "pacemakerd", "state", "running", "last_updated",
-                mu_classic_words_utc(classic->arena, classic->origin.now_ms)));
+            MU_XML_PAIRS("sys_from", "pacemakerd", "state", "running", "last_updated",
+                         mu_classic_words_utc(classic->arena, classic->origin.now_ms)));
     }
     monitor_write(classic, &shown, &page);
     if (!view->is_legacy_xml) {
-        mu_classic_page_add(&page, NULL, "status",
-                            MU_XML_PAIRS("code", "0", "message", "OK"));
+        mu_classic_page_add(&page, NULL, "status", MU_XML_PAIRS("code", "0", "message", "OK"));
     }
     (void)mu_classic_page_close(&page);
 }
 
 int
-mu_classic_text_write_line(const struct mu_classic *classic,
-                           struct mu_text_buffer *text)
+mu_classic_text_write_line(const struct mu_classic *classic, struct mu_text_buffer *text)
 {
     const struct mu_snapshot *snapshot = classic->snapshot;
     unsigned online = 0;
@@ -515,10 +453,9 @@ mu_classic_text_write_line(const struct mu_classic *classic,
         } else if (node->is_online) {
             online++;
         } else {
-            mu_text_buffer_add(
-                &bad, "%s offline node: %s",
-                strcmp(bad.data ? bad.data : "", " No DC") == 0 ? "," : "",
-                snapshot->status->nodes[i].name);
+            mu_text_buffer_add(&bad, "%s offline node: %s",
+                               strcmp(bad.data ? bad.data : "", " No DC") == 0 ? "," : "",
+                               snapshot->status->nodes[i].name);
             is_bad = true;
         }
     }
@@ -526,18 +463,14 @@ mu_classic_text_write_line(const struct mu_classic *classic,
         mu_text_buffer_add(text, "CLUSTER WARN:%s\n", bad.data);
         return 1;
     }
-    mu_text_buffer_add(text, "CLUSTER OK: %u node%s online", online,
-                       online == 1 ? "" : "s");
+    mu_text_buffer_add(text, "CLUSTER OK: %u node%s online", online, online == 1 ? "" : "s");
     if (standby > 0) {
-        mu_text_buffer_add(text, ", %u standby node%s", standby,
-                           standby == 1 ? "" : "s");
+        mu_text_buffer_add(text, ", %u standby node%s", standby, standby == 1 ? "" : "s");
     }
     if (maintained > 0) {
-        mu_text_buffer_add(text, ", %u maintenance node%s", maintained,
-                           maintained == 1 ? "" : "s");
+        mu_text_buffer_add(text, ", %u maintenance node%s", maintained, maintained == 1 ? "" : "s");
     }
     mu_text_buffer_add(text, ", %" PRIu32 " resource instance%s configured\n",
-                       classic->instances_count,
-                       classic->instances_count == 1 ? "" : "s");
+                       classic->instances_count, classic->instances_count == 1 ? "" : "s");
     return 0;
 }

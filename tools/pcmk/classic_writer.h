@@ -23,17 +23,14 @@ struct mu_classic_writer {
 };
 
 /* Resolves the names and tags in the filters of 'view'. */
-struct mu_classic_writer
-mu_classic_filter_init(const struct mu_classic *classic,
-                        const struct mu_classic_view *view,
-                        struct mu_classic_page *page);
+struct mu_classic_writer mu_classic_filter_init(const struct mu_classic *classic,
+                                                const struct mu_classic_view *view,
+                                                struct mu_classic_page *page);
 
-bool mu_classic_filter_has_node(const struct mu_classic_writer *writer,
-                                uint32_t node);
+bool mu_classic_filter_has_node(const struct mu_classic_writer *writer, uint32_t node);
 
 /* Returns whether --resource admits the id. */
-bool mu_classic_filter_has_id(const struct mu_classic_writer *writer,
-                              const char *id);
+bool mu_classic_filter_has_id(const struct mu_classic_writer *writer, const char *id);
 
 /* Returns whether --resource names the item, with or without its instance number.
  */
@@ -54,16 +51,13 @@ bool mu_classic_filter_is_elsewhere(const struct mu_classic_writer *writer,
                                     const struct mu_tree_item *item);
 
 /* Returns the id of an item without the number of an anonymous instance. */
-const char *mu_classic_filter_id(const struct mu_classic *classic,
-                                 const struct mu_tree_item *item);
+const char *mu_classic_filter_id(const struct mu_classic *classic, const struct mu_tree_item *item);
 
 /* Returns the name of a node; with details, its host and id follow. */
-const char *mu_classic_nodes_label(const struct mu_classic_writer *writer,
-                                   uint32_t node);
+const char *mu_classic_nodes_label(const struct mu_classic_writer *writer, uint32_t node);
 
 /* Opens the list of what belongs to one node. */
-void mu_classic_nodes_open(const struct mu_classic_writer *writer,
-                           uint32_t node);
+void mu_classic_nodes_open(const struct mu_classic_writer *writer, uint32_t node);
 
 /* The sections. */
 void mu_classic_nodes_write(const struct mu_classic_writer *writer);
@@ -73,8 +67,7 @@ void mu_classic_history_write(const struct mu_classic_writer *writer);
 void mu_classic_history_write_failures(const struct mu_classic_writer *writer);
 
 /* Writes what is active on a node into the list that is open for it. */
-void mu_classic_resources_write_node(const struct mu_classic_writer *writer,
-                                     uint32_t node);
+void mu_classic_resources_write_node(const struct mu_classic_writer *writer, uint32_t node);
 
 /* Writes a primitive if the filter admits it. */
 void mu_classic_primitive_write(const struct mu_classic_writer *writer,
@@ -83,13 +76,13 @@ void mu_classic_primitive_write(const struct mu_classic_writer *writer,
 /* Returns the line of a primitive, shown under 'name' and on 'node' (or NONE).
  */
 const char *mu_classic_primitive_line(const struct mu_classic_writer *writer,
-                                      const struct mu_tree_item *item,
-                                      const char *name, uint32_t node);
+                                      const struct mu_tree_item *item, const char *name,
+                                      uint32_t node);
 
 /* Counts the primitives among 'items' by agent and node, a line for each. */
 void mu_classic_primitive_write_counts(const struct mu_classic_writer *writer,
-                                       const struct mu_tree_item *const *items,
-                                       size_t count, bool has_totals);
+                                       const struct mu_tree_item *const *items, size_t count,
+                                       bool has_totals);
 
 static inline const char *
 mu_classic_bool_text(bool value)

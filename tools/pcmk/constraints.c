@@ -40,8 +40,7 @@ subject_of(const struct mu_config *config, uint32_t index)
 static int32_t
 priority_of(const struct mu_pcmk_context *ctx, uint32_t index)
 {
-    const struct mu_params_context context =
-        mu_pcmk_context_for_params(ctx, index, MU_CONFIG_NONE);
+    const struct mu_params_context context = mu_pcmk_context_for_params(ctx, index, MU_CONFIG_NONE);
     struct mu_instant next = MU_INSTANT_NEVER;
     const char *text = mu_params_meta(&context, "priority", &next);
 
@@ -83,8 +82,7 @@ pair_add(struct collector *collector, struct mu_pcmk_colocation pair)
 
     pair.dependent = subject_of(ctx->config, pair.dependent);
     pair.primary = subject_of(ctx->config, pair.primary);
-    if (pair.score == 0 ||
-        partner_of(&pair, !of_dependents) != collector->index) {
+    if (pair.score == 0 || partner_of(&pair, !of_dependents) != collector->index) {
         return;
     }
     (void)mu_vec_add(ctx->arena, &collector->found.all);
@@ -99,8 +97,7 @@ pair_add(struct collector *collector, struct mu_pcmk_colocation pair)
 
 /* Members follow their predecessor, or avoid all before them. */
 static void
-set_add(struct collector *collector, const struct mu_config_set *set,
-        int32_t score)
+set_add(struct collector *collector, const struct mu_config_set *set, int32_t score)
 {
     score = set->has_score ? set->score : score;
     for (uint32_t i = 1; i < set->resources_count && set->is_sequential; i++) {
@@ -108,10 +105,9 @@ set_add(struct collector *collector, const struct mu_config_set *set,
 
         for (uint32_t j = score > 0 ? i - 1 : 0; j < i; j++) {
             pair_add(collector,
-                     (struct mu_pcmk_colocation){
-                         set->id, set->resources[is_reversed ? j : i],
-                         set->resources[is_reversed ? i : j], set->role,
-                         set->role, score, NULL});
+                     (struct mu_pcmk_colocation){set->id, set->resources[is_reversed ? j : i],
+                                                 set->resources[is_reversed ? i : j], set->role,
+                                                 set->role, score, NULL});
         }
     }
 }
@@ -127,13 +123,10 @@ sets_link(struct collector *collector, const struct mu_config_colocation *one,
     for (uint32_t i = 0; i < dependents->resources_count; i++) {
         for (uint32_t j = 0; j < primaries->resources_count; j++) {
             if ((!dependents->is_sequential || i == 0) &&
-                (!primaries->is_sequential ||
-                 j + 1 == primaries->resources_count)) {
-                pair_add(collector,
-                         (struct mu_pcmk_colocation){
-                             one->id, dependents->resources[i],
-                             primaries->resources[j], dependents->role,
-                             primaries->role, one->score, NULL});
+                (!primaries->is_sequential || j + 1 == primaries->resources_count)) {
+                pair_add(collector, (struct mu_pcmk_colocation){
+                                        one->id, dependents->resources[i], primaries->resources[j],
+                                        dependents->role, primaries->role, one->score, NULL});
             }
         }
     }
@@ -143,18 +136,15 @@ struct mu_pcmk_colocations
 mu_pcmk_constraints_colocations(const struct mu_pcmk_context *ctx, uint32_t index,
                                 bool of_dependents)
 {
-    struct collector collector = {
-        .ctx = ctx, .index = index, .of_dependents = of_dependents};
+    struct collector collector = {.ctx = ctx, .index = index, .of_dependents = of_dependents};
 
     for (uint32_t i = 0; i < ctx->config->colocations_count; i++) {
         const struct mu_config_colocation *one = &ctx->config->colocations[i];
 
-        if (one->dependent != MU_CONFIG_NONE &&
-            one->primary != MU_CONFIG_NONE) {
-            pair_add(&collector, (struct mu_pcmk_colocation){
-                                     one->id, one->dependent, one->primary,
-                                     one->dependent_role, one->primary_role,
-                                     one->score, one->node_attribute});
+        if (one->dependent != MU_CONFIG_NONE && one->primary != MU_CONFIG_NONE) {
+            pair_add(&collector, (struct mu_pcmk_colocation){one->id, one->dependent, one->primary,
+                                                             one->dependent_role, one->primary_role,
+                                                             one->score, one->node_attribute});
         }
         for (uint32_t j = 0; j < one->sets_count; j++) {
             set_add(&collector, &one->sets[j], one->score);
@@ -169,10 +159,9 @@ mu_pcmk_constraints_colocations(const struct mu_pcmk_context *ctx, uint32_t inde
 static const char *
 score_text(const struct mu_pcmk_context *ctx, int32_t score)
 {
-    return score >= MU_SCORE_INFINITY ? "INFINITY"
-           : score <= -MU_SCORE_INFINITY
-               ? "-INFINITY"
-               : mu_text_make(ctx->arena, "%" PRId32, score);
+    return score >= MU_SCORE_INFINITY    ? "INFINITY"
+           : score <= -MU_SCORE_INFINITY ? "-INFINITY"
+                                         : mu_text_make(ctx->arena, "%" PRId32, score);
 }
 
 static const char *
@@ -188,8 +177,7 @@ role_text(enum mu_role role)
 static void
 bullet_write(struct page *page, unsigned depth)
 {
-    mu_text_buffer_add(&page->text, "%*s%s", (int)depth * 2, "",
-                       depth > 0 ? "* " : "");
+    mu_text_buffer_add(&page->text, "%*s%s", (int)depth * 2, "", depth > 0 ? "* " : "");
 }
 
 /* The score that one constraint or rule gives a resource on a node. */
@@ -204,8 +192,7 @@ struct preferences {
 };
 
 static void
-rule_add(const struct mu_pcmk_context *ctx,
-         const struct mu_config_location_rule *rule,
+rule_add(const struct mu_pcmk_context *ctx, const struct mu_config_location_rule *rule,
          const struct mu_config_match *match, struct preferences *found)
 {
     uint32_t count = ctx->status->nodes_count;
@@ -214,20 +201,18 @@ rule_add(const struct mu_pcmk_context *ctx,
         uint32_t i = mu_rule_is_or(rule->rule) ? at : count - 1 - at;
         const struct mu_params_context context =
             mu_pcmk_context_for_params(ctx, match->resource, i);
-        const struct mu_rule_input input = {
-            .now_ms = context.now_ms,
-            .node_lookup = mu_params_lookup_node,
-            .node_context = &context,
-            .params_lookup = mu_params_lookup_param,
-            .meta_lookup = mu_params_lookup_meta,
-            .resource_context = &context,
-            .matches = match->submatches,
-            .matches_count = match->submatches[0] ? 10 : 0};
+        const struct mu_rule_input input = {.now_ms = context.now_ms,
+                                            .node_lookup = mu_params_lookup_node,
+                                            .node_context = &context,
+                                            .params_lookup = mu_params_lookup_param,
+                                            .meta_lookup = mu_params_lookup_meta,
+                                            .resource_context = &context,
+                                            .matches = match->submatches,
+                                            .matches_count = match->submatches[0] ? 10 : 0};
         int32_t score = rule->score;
 
         if (rule->score_attribute) {
-            const char *text =
-                mu_params_lookup_node(&context, rule->score_attribute);
+            const char *text = mu_params_lookup_node(&context, rule->score_attribute);
 
             if (!text || mu_text_parse_score(text, &score)) {
                 score = text ? 0 : -MU_SCORE_INFINITY;
@@ -241,8 +226,7 @@ rule_add(const struct mu_pcmk_context *ctx,
 }
 
 static bool
-location_names(const struct mu_config *config,
-               const struct mu_config_location *location,
+location_names(const struct mu_config *config, const struct mu_config_location *location,
                struct mu_config_match *match)
 {
     for (uint32_t i = 0; i < location->matches_count; i++) {
@@ -253,8 +237,7 @@ location_names(const struct mu_config *config,
     }
     for (uint32_t i = 0; i < location->sets_count; i++) {
         for (uint32_t j = 0; j < location->sets[i].resources_count; j++) {
-            if (subject_of(config, location->sets[i].resources[j]) ==
-                match->resource) {
+            if (subject_of(config, location->sets[i].resources[j]) == match->resource) {
                 return true;
             }
         }
@@ -272,15 +255,13 @@ preferences_of(const struct mu_pcmk_context *ctx, uint32_t index)
     for (uint32_t i = ctx->config->locations_count; i-- > 0;) {
         const struct mu_config_location *one = &ctx->config->locations[i];
         struct mu_config_match match = {.resource = index};
-        uint32_t node = one->node ? mu_pcmk_context_find_node(ctx, one->node)
-                                  : MU_CONFIG_NONE;
+        uint32_t node = one->node ? mu_pcmk_context_find_node(ctx, one->node) : MU_CONFIG_NONE;
 
         if (!location_names(ctx->config, one, &match)) {
             continue;
         }
         if (node != MU_CONFIG_NONE) {
-            *mu_vec_add(ctx->arena, &found.all) =
-                (struct preference){one->id, node, one->score};
+            *mu_vec_add(ctx->arena, &found.all) = (struct preference){one->id, node, one->score};
         }
         for (uint32_t j = one->rules_count; j-- > 0;) {
             rule_add(ctx, &one->rules[j], &match, &found);
@@ -306,37 +287,33 @@ locations_write(struct page *page, uint32_t index, unsigned depth)
         const char *score = score_text(ctx, one->score);
 
         if (ctx->is_xml) {
-            mu_pcmk_result_add(&page->text, 2, "rsc_location",
-                               (const char *[]){"node", node, "rsc", rsc, "id",
-                                                one->id, "score", score, NULL},
-                               NULL);
+            mu_pcmk_result_add(
+                &page->text, 2, "rsc_location",
+                (const char *[]){"node", node, "rsc", rsc, "id", one->id, "score", score, NULL},
+                NULL);
         } else {
             bullet_write(page, depth + 1);
-            mu_text_buffer_add(&page->text,
-                               "Node %s (score=%s, id=%s, rsc=%s)\n", node,
-                               score, one->id, rsc);
+            mu_text_buffer_add(&page->text, "Node %s (score=%s, id=%s, rsc=%s)\n", node, score,
+                               one->id, rsc);
         }
     }
 }
 
 static void
-pair_write(struct page *page, const struct mu_pcmk_colocation *pair,
-           unsigned depth)
+pair_write(struct page *page, const struct mu_pcmk_colocation *pair, unsigned depth)
 {
     const struct mu_config_resource *resources = page->ctx->config->resources;
     uint32_t partner = partner_of(pair, page->of_dependents);
     const char *score = score_text(page->ctx, pair->score);
 
     if (page->ctx->is_xml) {
-        mu_pcmk_result_add(
-            &page->text, 2, "rsc_colocation",
-            (const char *[]){"id", pair->id, "rsc",
-                             resources[pair->dependent].id, "with-rsc",
-                             resources[pair->primary].id, "score", score,
-                             "node-attribute", pair->node_attribute, "rsc-role",
-                             role_text(pair->dependent_role), "with-rsc-role",
-                             role_text(pair->primary_role), NULL},
-            NULL);
+        mu_pcmk_result_add(&page->text, 2, "rsc_colocation",
+                           (const char *[]){"id", pair->id, "rsc", resources[pair->dependent].id,
+                                            "with-rsc", resources[pair->primary].id, "score", score,
+                                            "node-attribute", pair->node_attribute, "rsc-role",
+                                            role_text(pair->dependent_role), "with-rsc-role",
+                                            role_text(pair->primary_role), NULL},
+                           NULL);
         return;
     }
     bullet_write(page, depth);
@@ -347,8 +324,7 @@ pair_write(struct page *page, const struct mu_pcmk_colocation *pair,
     }
     mu_text_buffer_add(&page->text, "score=%s, ", score);
     if (pair->primary_role > MU_ROLE_STARTED) {
-        mu_text_buffer_add(&page->text, "%s role=%s, ",
-                           page->of_dependents ? "needs" : "with",
+        mu_text_buffer_add(&page->text, "%s role=%s, ", page->of_dependents ? "needs" : "with",
                            role_text(pair->primary_role));
     }
     mu_text_buffer_add(&page->text, "id=%s)\n", pair->id);
@@ -364,16 +340,15 @@ static struct level
 level_begin(struct page *page, uint32_t index, unsigned depth)
 {
     const struct mu_pcmk_context *ctx = page->ctx;
-    const struct level level = {.pairs = mu_pcmk_constraints_colocations(
-                                    ctx, index, page->of_dependents)};
+    const struct level level = {
+        .pairs = mu_pcmk_constraints_colocations(ctx, index, page->of_dependents)};
 
     page->is_seen[index] = true;
     if (level.pairs.all.count > 0 && !ctx->is_xml) {
         bullet_write(page, depth);
         mu_text_buffer_add(&page->text,
-                           page->of_dependents
-                               ? "Resources colocated with %s:\n"
-                               : "Resources %s is colocated with:\n",
+                           page->of_dependents ? "Resources colocated with %s:\n"
+                                               : "Resources %s is colocated with:\n",
                            ctx->config->resources[index].id);
     }
     return level;
@@ -384,8 +359,7 @@ static void
 partners_write(struct page *page, uint32_t index)
 {
     const struct mu_pcmk_context *ctx = page->ctx;
-    struct level *levels =
-        mu_arena_new(ctx->arena, struct level, ctx->config->resources_count);
+    struct level *levels = mu_arena_new(ctx->arena, struct level, ctx->config->resources_count);
     unsigned count = 1;
 
     levels[0] = level_begin(page, index, 0);
@@ -415,9 +389,7 @@ partners_write(struct page *page, uint32_t index)
 int
 mu_pcmk_constraints_run(struct mu_pcmk_context *ctx)
 {
-    uint32_t index =
-        (ctx->call->is_forced ? ctx->item : mu_pcmk_context_top(ctx->item))
-            ->index;
+    uint32_t index = (ctx->call->is_forced ? ctx->item : mu_pcmk_context_top(ctx->item))->index;
     struct page page = {.ctx = ctx};
 
     mu_text_buffer_init(&page.text, ctx->arena);
@@ -425,14 +397,12 @@ mu_pcmk_constraints_run(struct mu_pcmk_context *ctx)
         locations_write(&page, index, 0);
         for (int pass = 0; pass < 2; pass++) {
             page.of_dependents = pass == 0;
-            page.is_seen =
-                mu_arena_new(ctx->arena, bool, ctx->config->resources_count);
+            page.is_seen = mu_arena_new(ctx->arena, bool, ctx->config->resources_count);
             partners_write(&page, index);
         }
     }
     if (ctx->is_xml) {
-        mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "constraints", NULL,
-                                       page.text.data));
+        mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "constraints", NULL, page.text.data));
     } else {
         mu_output_print(page.text.data);
     }

@@ -13,8 +13,7 @@ mu_pcmk_pairs_get(const struct mu_pcmk_pairs *pairs, const char *name)
 }
 
 void
-mu_pcmk_pairs_put(struct mu_arena *arena, struct mu_pcmk_pairs *pairs,
-                  struct mu_pair pair)
+mu_pcmk_pairs_put(struct mu_arena *arena, struct mu_pcmk_pairs *pairs, struct mu_pair pair)
 {
     for (size_t i = 0; i < pairs->all.count; i++) {
         if (strcmp(pairs->all.items[i].name, pair.name) == 0) {
@@ -39,8 +38,7 @@ mu_pcmk_context_fail(struct mu_pcmk_context *ctx, int code, const char *format, 
 const struct mu_doc_element *
 mu_pcmk_context_cib(struct mu_pcmk_context *ctx)
 {
-    if (!ctx->doc &&
-        mu_doc_parse(ctx->classic.origin.xml, &ctx->doc, NULL)) {
+    if (!ctx->doc && mu_doc_parse(ctx->classic.origin.xml, &ctx->doc, NULL)) {
         ctx->doc = mu_doc_new("cib");
     }
     return mu_doc_root(ctx->doc);
@@ -55,8 +53,7 @@ mu_pcmk_context_element(const struct mu_doc_element *cib, const char *id)
 }
 
 const struct mu_tree_item *
-mu_pcmk_context_walk(const struct mu_tree_item *item,
-                  const struct mu_tree_item *top)
+mu_pcmk_context_walk(const struct mu_tree_item *item, const struct mu_tree_item *top)
 {
     if (item->children.count > 0) {
         return item->children.items[0];
@@ -72,8 +69,7 @@ mu_pcmk_context_walk(const struct mu_tree_item *item,
 }
 
 const struct mu_tree_item *
-mu_pcmk_context_next(const struct mu_pcmk_context *ctx,
-                  const struct mu_tree_item *item, size_t *at)
+mu_pcmk_context_next(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, size_t *at)
 {
     const struct mu_tree *tree = &ctx->classic.tree;
 
@@ -91,8 +87,7 @@ mu_pcmk_context_find(const struct mu_pcmk_context *ctx, const char *id, bool is_
     while ((one = mu_pcmk_context_next(ctx, one, &at))) {
         if (strncmp(one->name, id, length) == 0 &&
             (one->name[length] == '\0' ||
-             (one->name[length] == ':' &&
-              (is_any || !mu_pcmk_context_top(one)->is_unique)))) {
+             (one->name[length] == ':' && (is_any || !mu_pcmk_context_top(one)->is_unique)))) {
             return one;
         }
     }
@@ -100,8 +95,7 @@ mu_pcmk_context_find(const struct mu_pcmk_context *ctx, const char *id, bool is_
 }
 
 const char *
-mu_pcmk_context_base(const struct mu_pcmk_context *ctx,
-                  const struct mu_tree_item *item)
+mu_pcmk_context_base(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     return mu_arena_strndup(ctx->arena, item->name, strcspn(item->name, ":"));
 }
@@ -133,15 +127,12 @@ mu_pcmk_context_node_name(const struct mu_pcmk_context *ctx, uint32_t node)
 }
 
 struct mu_pcmk_nodes
-mu_pcmk_context_active_nodes(const struct mu_pcmk_context *ctx,
-                    const struct mu_tree_item *item)
+mu_pcmk_context_active_nodes(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
-    bool *is_listed =
-        mu_arena_new(ctx->arena, bool, ctx->status->nodes_count + 1);
+    bool *is_listed = mu_arena_new(ctx->arena, bool, ctx->status->nodes_count + 1);
     struct mu_pcmk_nodes nodes = {0};
 
-    for (const struct mu_tree_item *one = item; one;
-         one = mu_pcmk_context_walk(one, item)) {
+    for (const struct mu_tree_item *one = item; one; one = mu_pcmk_context_walk(one, item)) {
         for (uint32_t i = 0; i < one->nodes_count; i++) {
             if (!is_listed[one->nodes[i]]) {
                 is_listed[one->nodes[i]] = true;
@@ -155,8 +146,7 @@ mu_pcmk_context_active_nodes(const struct mu_pcmk_context *ctx,
 bool
 mu_pcmk_is_active_on(const struct mu_tree_item *item, uint32_t node)
 {
-    for (const struct mu_tree_item *one = item; one;
-         one = mu_pcmk_context_walk(one, item)) {
+    for (const struct mu_tree_item *one = item; one; one = mu_pcmk_context_walk(one, item)) {
         for (uint32_t i = 0; i < one->nodes_count; i++) {
             if (node == MU_CONFIG_NONE || one->nodes[i] == node) {
                 return true;
@@ -167,31 +157,27 @@ mu_pcmk_is_active_on(const struct mu_tree_item *item, uint32_t node)
 }
 
 struct mu_params_context
-mu_pcmk_context_for_params(const struct mu_pcmk_context *ctx, uint32_t index,
-                     uint32_t node)
+mu_pcmk_context_for_params(const struct mu_pcmk_context *ctx, uint32_t index, uint32_t node)
 {
     const struct mu_snapshot *snapshot = ctx->classic.snapshot;
     bool has_node = node != MU_CONFIG_NONE;
 
-    return (struct mu_params_context){
-        .config = ctx->config,
-        .resource = index,
-        .node = has_node ? &ctx->status->nodes[node] : NULL,
-        .is_coordinator = has_node && node == snapshot->coordinator,
-        .now_ms = snapshot->now_ms};
+    return (struct mu_params_context){.config = ctx->config,
+                                      .resource = index,
+                                      .node = has_node ? &ctx->status->nodes[node] : NULL,
+                                      .is_coordinator = has_node && node == snapshot->coordinator,
+                                      .now_ms = snapshot->now_ms};
 }
 
 const char *
-mu_pcmk_context_meta(const struct mu_pcmk_context *ctx,
-                  const struct mu_tree_item *item, const char *name)
+mu_pcmk_context_meta(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
+                     const char *name)
 {
     const struct mu_params_context context =
         mu_pcmk_context_for_params(ctx, item->index, MU_CONFIG_NONE);
     struct mu_instant next = MU_INSTANT_NEVER;
 
-    return item->index == MU_CONFIG_NONE
-               ? NULL
-               : mu_params_meta(&context, name, &next);
+    return item->index == MU_CONFIG_NONE ? NULL : mu_params_meta(&context, name, &next);
 }
 
 void
@@ -201,8 +187,7 @@ mu_pcmk_context_info(const struct mu_pcmk_context *ctx, const char *format, ...)
 
     if (!ctx->call->is_quiet) {
         va_start(args, format);
-        mu_pcmk_result_info(ctx->tool, "%s",
-                            mu_text_vmake(ctx->arena, format, args));
+        mu_pcmk_result_info(ctx->tool, "%s", mu_text_vmake(ctx->arena, format, args));
         va_end(args);
     }
 }
@@ -218,15 +203,14 @@ list_print_xml(struct mu_arena *arena, const struct mu_pcmk_list *list)
     }
     mu_text_buffer_init(&items, arena);
     for (size_t i = 0; i < list->items.count; i++) {
-        mu_pcmk_result_add(&items, 2, "item",
-                           (const char *[]){"name", list->label, NULL},
+        mu_pcmk_result_add(&items, 2, "item", (const char *[]){"name", list->label, NULL},
                            list->items.items[i]);
     }
-    mu_output_xml(mu_pcmk_xml_wrap(
-        arena, 1, "list",
-        (const char *[]){"name", name, "count",
-                         mu_text_make(arena, "%zu", list->items.count), NULL},
-        items.data));
+    mu_output_xml(
+        mu_pcmk_xml_wrap(arena, 1, "list",
+                         (const char *[]){"name", name, "count",
+                                          mu_text_make(arena, "%zu", list->items.count), NULL},
+                         items.data));
 }
 
 void
@@ -240,13 +224,11 @@ mu_pcmk_list_print(struct mu_tool *tool, const struct mu_pcmk_list *list)
         return;
     }
     if (is_fancy && list->title) {
-        mu_output_format("%*s%s%s:\n", indent, "", indent > 0 ? "* " : "",
-                         list->title);
+        mu_output_format("%*s%s%s:\n", indent, "", indent > 0 ? "* " : "", list->title);
     }
     for (size_t i = 0; i < list->items.count; i++) {
         if (is_fancy) {
-            mu_output_format("%*s  * %s%s", indent, "",
-                             list->label ? list->label : "",
+            mu_output_format("%*s  * %s%s", indent, "", list->label ? list->label : "",
                              list->label ? ": " : "");
         }
         mu_output_line(list->items.items[i]);
@@ -254,16 +236,15 @@ mu_pcmk_list_print(struct mu_tool *tool, const struct mu_pcmk_list *list)
 }
 
 const char *
-mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth, const char *tag,
-                 const char *const *pairs, const char *inner)
+mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth, const char *tag, const char *const *pairs,
+                 const char *inner)
 {
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, arena);
     if (inner && *inner) {
         mu_pcmk_result_open(&text, depth, tag, pairs);
-        mu_text_buffer_add(&text, "\n%s%*s</%s>\n", inner, (int)depth * 2, "",
-                           tag);
+        mu_text_buffer_add(&text, "\n%s%*s</%s>\n", inner, (int)depth * 2, "", tag);
     } else {
         mu_pcmk_result_add(&text, depth, tag, pairs, NULL);
     }
@@ -271,8 +252,7 @@ mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth, const char *tag,
 }
 
 const char *
-mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char *tag,
-                  const char *text)
+mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char *tag, const char *text)
 {
     struct mu_text_buffer xml;
     const char *end;
@@ -287,8 +267,7 @@ mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char *tag,
 }
 
 const char *
-mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output,
-                    const char *errors)
+mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output, const char *errors)
 {
     const char *const streams[][2] = {{"stdout", output}, {"stderr", errors}};
     struct mu_text_buffer items;
@@ -296,13 +275,11 @@ mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output,
     mu_text_buffer_init(&items, arena);
     for (size_t i = 0; i < 2; i++) {
         if (streams[i][1]) {
-            mu_pcmk_result_add(&items, 3, "output",
-                               (const char *[]){"source", streams[i][0], NULL},
+            mu_pcmk_result_add(&items, 3, "output", (const char *[]){"source", streams[i][0], NULL},
                                streams[i][1]);
         }
     }
-    return mu_pcmk_xml_wrap(
-        arena, 2, "command",
-        (const char *[]){"code", mu_text_make(arena, "%d", code), NULL},
-        items.data);
+    return mu_pcmk_xml_wrap(arena, 2, "command",
+                            (const char *[]){"code", mu_text_make(arena, "%d", code), NULL},
+                            items.data);
 }

@@ -29,17 +29,17 @@ struct mu_pcmk_context {
 
 typedef int mu_pcmk_context_command(struct mu_pcmk_context *ctx);
 
-mu_pcmk_context_command mu_pcmk_query_list;      /* --list */
-mu_pcmk_context_command mu_pcmk_query_names;     /* --list-raw */
-mu_pcmk_context_command mu_pcmk_query_locate;    /* --locate */
-mu_pcmk_context_command mu_pcmk_query_xml;       /* --query-xml, --query-xml-raw */
-mu_pcmk_context_command mu_pcmk_query_parameter; /* --get-parameter */
-mu_pcmk_context_command mu_pcmk_query_property;  /* --get-property */
-mu_pcmk_context_command mu_pcmk_why_run;         /* --why */
-mu_pcmk_context_command mu_pcmk_operations_run;  /* --list-operations, ... */
-mu_pcmk_context_command mu_pcmk_constraints_run; /* --constraints, --stack */
-mu_pcmk_context_command mu_pcmk_digest_run;      /* --digests */
-mu_pcmk_context_command mu_pcmk_parameter_set;   /* --set-parameter */
+mu_pcmk_context_command mu_pcmk_query_list;       /* --list */
+mu_pcmk_context_command mu_pcmk_query_names;      /* --list-raw */
+mu_pcmk_context_command mu_pcmk_query_locate;     /* --locate */
+mu_pcmk_context_command mu_pcmk_query_xml;        /* --query-xml, --query-xml-raw */
+mu_pcmk_context_command mu_pcmk_query_parameter;  /* --get-parameter */
+mu_pcmk_context_command mu_pcmk_query_property;   /* --get-property */
+mu_pcmk_context_command mu_pcmk_why_run;          /* --why */
+mu_pcmk_context_command mu_pcmk_operations_run;   /* --list-operations, ... */
+mu_pcmk_context_command mu_pcmk_constraints_run;  /* --constraints, --stack */
+mu_pcmk_context_command mu_pcmk_digest_run;       /* --digests */
+mu_pcmk_context_command mu_pcmk_parameter_set;    /* --set-parameter */
 mu_pcmk_context_command mu_pcmk_parameter_delete; /* --delete-parameter */
 mu_pcmk_context_command mu_pcmk_element_set;      /* --set-property */
 mu_pcmk_context_command mu_pcmk_element_delete;   /* --delete */
@@ -53,42 +53,39 @@ mu_pcmk_context_command mu_pcmk_execute_run;      /* --validate, --force-* */
 
 /* Sets 'problem'. Returns 'code'. */
 MU_PRINTF(3, 4)
-int mu_pcmk_context_fail(struct mu_pcmk_context *ctx, int code, const char *format,
-                      ...);
+int mu_pcmk_context_fail(struct mu_pcmk_context *ctx, int code, const char *format, ...);
 
 /* Returns the root of the CIB, which is parsed on the first call. */
 const struct mu_doc_element *mu_pcmk_context_cib(struct mu_pcmk_context *ctx);
 
 /* Returns the element of a configured resource or template, or null. */
-const struct mu_doc_element *
-mu_pcmk_context_element(const struct mu_doc_element *cib, const char *id);
+const struct mu_doc_element *mu_pcmk_context_element(const struct mu_doc_element *cib,
+                                                     const char *id);
 
 /* Returns the item after 'item' within 'top', parents first, or null at the
  * end. Start with 'top'. */
 const struct mu_tree_item *mu_pcmk_context_walk(const struct mu_tree_item *item,
-                                             const struct mu_tree_item *top);
+                                                const struct mu_tree_item *top);
 
 /* The same for all items, in the order of crm_mon. Start with null and 0. */
 const struct mu_tree_item *mu_pcmk_context_next(const struct mu_pcmk_context *ctx,
-                                             const struct mu_tree_item *item,
-                                             size_t *at);
+                                                const struct mu_tree_item *item, size_t *at);
 
 /* Returns the first item called 'id', or null. The name without a number finds
  * an instance of an anonymous clone, and with 'is_any' that of a unique one. */
-const struct mu_tree_item *mu_pcmk_context_find(const struct mu_pcmk_context *ctx,
-                                             const char *id, bool is_any);
+const struct mu_tree_item *mu_pcmk_context_find(const struct mu_pcmk_context *ctx, const char *id,
+                                                bool is_any);
 
 /* Returns the name of an item without its instance number. */
 const char *mu_pcmk_context_base(const struct mu_pcmk_context *ctx,
-                              const struct mu_tree_item *item);
+                                 const struct mu_tree_item *item);
 
 /* Returns the outermost item around 'item'; a bundle does not count. */
 const struct mu_tree_item *mu_pcmk_context_top(const struct mu_tree_item *item);
 
 /* Returns the node of a name in any case, or MU_CONFIG_NONE; and the reverse.
  */
-uint32_t mu_pcmk_context_find_node(const struct mu_pcmk_context *ctx,
-                                const char *name);
+uint32_t mu_pcmk_context_find_node(const struct mu_pcmk_context *ctx, const char *name);
 const char *mu_pcmk_context_node_name(const struct mu_pcmk_context *ctx, uint32_t node);
 
 struct mu_pcmk_nodes {
@@ -97,7 +94,7 @@ struct mu_pcmk_nodes {
 
 /* Returns the nodes on which an item, or a part of it, is active. */
 struct mu_pcmk_nodes mu_pcmk_context_active_nodes(const struct mu_pcmk_context *ctx,
-                                         const struct mu_tree_item *item);
+                                                  const struct mu_tree_item *item);
 
 /* Returns whether it is active on 'node'; MU_CONFIG_NONE means on any. */
 bool mu_pcmk_is_active_on(const struct mu_tree_item *item, uint32_t node);
@@ -105,17 +102,15 @@ bool mu_pcmk_is_active_on(const struct mu_tree_item *item, uint32_t node);
 /* Returns the context for the values of the configured resource 'index' on
  * 'node', which may be MU_CONFIG_NONE. */
 struct mu_params_context mu_pcmk_context_for_params(const struct mu_pcmk_context *ctx,
-                                              uint32_t index, uint32_t node);
+                                                    uint32_t index, uint32_t node);
 
 /* Returns a meta attribute of an item, or null. */
-const char *mu_pcmk_context_meta(const struct mu_pcmk_context *ctx,
-                              const struct mu_tree_item *item,
-                              const char *name);
+const char *mu_pcmk_context_meta(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
+                                 const char *name);
 
 /* Prints a line, unless the output is XML or --quiet is given. */
 MU_PRINTF(2, 3)
-void mu_pcmk_context_info(const struct mu_pcmk_context *ctx, const char *format,
-                       ...);
+void mu_pcmk_context_info(const struct mu_pcmk_context *ctx, const char *format, ...);
 
 /* A titled list whose items are printed in the form that the options select. */
 struct mu_pcmk_list {
@@ -129,23 +124,21 @@ void mu_pcmk_list_print(struct mu_tool *tool, const struct mu_pcmk_list *list);
 
 /* Returns an element of 'depth' around 'inner', which are lines of XML or null;
  * 'pairs' as for mu_pcmk_result_open(). */
-const char *mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth,
-                             const char *tag, const char *const *pairs,
-                             const char *inner);
+const char *mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth, const char *tag,
+                             const char *const *pairs, const char *inner);
 
 /* Returns an element of 'depth' with 'text' as character data. */
-const char *mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth,
-                              const char *tag, const char *text);
+const char *mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char *tag,
+                              const char *text);
 
 /* Returns an element of depth 2 with what a program wrote; each text may be
  * null. */
-const char *mu_pcmk_xml_command(struct mu_arena *arena, int code,
-                                const char *output, const char *errors);
+const char *mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output,
+                                const char *errors);
 
 /* Prints why 'item' might stay stopped on the node of the call, if there is a
  * reason. */
-void mu_pcmk_why_check(struct mu_pcmk_context *ctx,
-                       const struct mu_tree_item *item);
+void mu_pcmk_why_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *item);
 
 /* One pair of resources that a colocation constraint links. */
 struct mu_pcmk_colocation {
@@ -164,9 +157,8 @@ struct mu_pcmk_colocations {
 
 /* Returns the colocations of other resources with the resource 'index', or else
  * those of 'index' with others, in the order of the others' priority. */
-struct mu_pcmk_colocations
-mu_pcmk_constraints_colocations(const struct mu_pcmk_context *ctx, uint32_t index,
-                                bool of_dependents);
+struct mu_pcmk_colocations mu_pcmk_constraints_colocations(const struct mu_pcmk_context *ctx,
+                                                           uint32_t index, bool of_dependents);
 
 /* Bans the resource 'id' from the node of the call for 'ms', or with 0 removes
  * that ban. Returns an exit code. */

@@ -32,8 +32,7 @@ static const char unlisted_names[] =
 static const char generated_names[] =
     " cluster-infrastructure dc-version have-watchdog last-lrm-refresh ";
 
-static const char *const actions[] = {"reboot",  "off",    "on",
-                                      "monitor", "status", "list"};
+static const char *const actions[] = {"reboot", "off", "on", "monitor", "status", "list"};
 
 static const struct {
     const char *program;
@@ -41,13 +40,10 @@ static const struct {
     const char *names; /* Null: what no other has. */
     const char *about;
 } daemons[] = {
-    {"pacemaker-based", MU_SCOPE_CLUSTER, based_names,
-     "Cluster Information Base options"},
-    {"pacemaker-controld", MU_SCOPE_CLUSTER, controld_names,
-     "Controller options"},
+    {"pacemaker-based", MU_SCOPE_CLUSTER, based_names, "Cluster Information Base options"},
+    {"pacemaker-controld", MU_SCOPE_CLUSTER, controld_names, "Controller options"},
     {"pacemaker-schedulerd", MU_SCOPE_CLUSTER, NULL, "Scheduler options"},
-    {"pacemaker-fenced", MU_SCOPE_DEVICE, NULL,
-     "Parameters common to all fence devices"},
+    {"pacemaker-fenced", MU_SCOPE_DEVICE, NULL, "Parameters common to all fence devices"},
 };
 
 static const struct {
@@ -57,8 +53,7 @@ static const struct {
     const char *name;
     const char *about;
 } lists[] = {
-    {"crm_attribute", "cluster", MU_SCOPE_CLUSTER, "cluster-options",
-     "Cluster options"},
+    {"crm_attribute", "cluster", MU_SCOPE_CLUSTER, "cluster-options", "Cluster options"},
     {"crm_resource", "primitive", MU_SCOPE_RESOURCE, "primitive-meta",
      "Meta attributes of primitive resources"},
     {"crm_resource", "fencing", MU_SCOPE_DEVICE, "fence-attributes",
@@ -132,8 +127,7 @@ descriptions_add(struct listing *listing, unsigned depth, const char *text)
 }
 
 static void
-content_add(struct listing *listing, const struct mu_option *option,
-            const char *fallback)
+content_add(struct listing *listing, const struct mu_option *option, const char *fallback)
 {
     struct mu_text_buffer *text = &listing->text;
     const char *pairs[] = {"type", type_of(option), "default", fallback, NULL};
@@ -148,8 +142,8 @@ content_add(struct listing *listing, const struct mu_option *option,
     for (const char *word = option->words; *word;) {
         int length = (int)strcspn(word, " ");
 
-        mu_text_buffer_add(text, "%*s<option value=\"%.*s\"/>\n",
-                           (int)depth * 2 + 2, "", length, word);
+        mu_text_buffer_add(text, "%*s<option value=\"%.*s\"/>\n", (int)depth * 2 + 2, "", length,
+                           word);
         word += length;
         word += strspn(word, " ");
     }
@@ -157,31 +151,27 @@ content_add(struct listing *listing, const struct mu_option *option,
 }
 
 static void
-option_add(struct listing *listing, const struct mu_option *option,
-           const char *name, const char *fallback)
+option_add(struct listing *listing, const struct mu_option *option, const char *name,
+           const char *fallback)
 {
     struct mu_text_buffer *text = &listing->text;
     unsigned depth = listing->depth + 2;
 
     fallback = option->default_value ? option->default_value : fallback;
     if (!listing->is_xml) {
-        mu_text_buffer_add(
-            text, "\n  * %s: %s\n    * Possible values: %s%s%s%s\n", name,
-            option->help, option->words ? option->words : type_of(option),
-            fallback ? " (default: " : " (no default)",
-            fallback ? fallback : "", fallback ? ")" : "");
+        mu_text_buffer_add(text, "\n  * %s: %s\n    * Possible values: %s%s%s%s\n", name,
+                           option->help, option->words ? option->words : type_of(option),
+                           fallback ? " (default: " : " (no default)", fallback ? fallback : "",
+                           fallback ? ")" : "");
         return;
     }
-    mu_pcmk_result_open(
-        text, depth, "parameter",
-        (const char *[]){"name", name,
-                         listing->has_all_names ? "advanced" : NULL,
-                         is_advanced(option) ? "1" : "0", "generated",
-                         is_generated(option) ? "1" : "0", NULL});
+    mu_pcmk_result_open(text, depth, "parameter",
+                        (const char *[]){"name", name, listing->has_all_names ? "advanced" : NULL,
+                                         is_advanced(option) ? "1" : "0", "generated",
+                                         is_generated(option) ? "1" : "0", NULL});
     mu_text_buffer_add(text, "\n");
     descriptions_add(listing, depth + 1, option->help);
-    content_add(listing, option,
-                fallback || listing->has_all_names ? fallback : "");
+    content_add(listing, option, fallback || listing->has_all_names ? fallback : "");
     mu_text_buffer_add(text, "%*s</parameter>\n", (int)depth * 2, "");
 }
 
@@ -204,9 +194,8 @@ options_add(struct listing *listing, const struct mu_option *option)
     }
     for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
         option_add(listing, option,
-                   mu_text_make(listing->text.arena, "%.*s%s%s",
-                                (int)(hole - option->name), option->name,
-                                actions[i], hole + 2),
+                   mu_text_make(listing->text.arena, "%.*s%s%s", (int)(hole - option->name),
+                                option->name, actions[i], hole + 2),
                    strcmp(hole + 2, "_action") == 0 ? actions[i] : NULL);
     }
 }
@@ -221,9 +210,8 @@ listing_start(struct listing *listing, const char *name, const char *about)
         mu_text_buffer_add(text, "%s\n", about);
         return;
     }
-    mu_pcmk_result_open(
-        text, depth, "resource-agent",
-        (const char *[]){"name", name, "version", PACKAGE_VERSION, NULL});
+    mu_pcmk_result_open(text, depth, "resource-agent",
+                        (const char *[]){"name", name, "version", PACKAGE_VERSION, NULL});
     mu_text_buffer_add(text, "\n");
     mu_pcmk_result_add(text, depth + 1, "version", NULL, "1.1");
     descriptions_add(listing, depth + 1, about);
@@ -236,9 +224,8 @@ listing_print(struct listing *listing)
     int indent = (int)listing->depth * 2;
 
     if (listing->is_xml) {
-        mu_text_buffer_add(&listing->text,
-                           "%*s  </parameters>\n%*s</resource-agent>\n", indent,
-                           "", indent, "");
+        mu_text_buffer_add(&listing->text, "%*s  </parameters>\n%*s</resource-agent>\n", indent, "",
+                           indent, "");
     }
     mu_output_xml(listing->text.data);
     return MU_PCMK_OK;
@@ -247,22 +234,19 @@ listing_print(struct listing *listing)
 int
 mu_pcmk_daemon_list_options(struct mu_tool *tool, const char *type, bool is_all)
 {
-    struct listing listing = {.depth = 1,
-                              .is_xml = mu_pcmk_result_wants_xml(),
-                              .has_all_names = true};
+    struct listing listing = {
+        .depth = 1, .is_xml = mu_pcmk_result_wants_xml(), .has_all_names = true};
     const struct mu_option *option = NULL;
     size_t i = 0;
 
-    while (i < LISTS_COUNT && (strcmp(lists[i].type, type) != 0 ||
-                               strcmp(lists[i].program, tool->program) != 0)) {
+    while (i < LISTS_COUNT &&
+           (strcmp(lists[i].type, type) != 0 || strcmp(lists[i].program, tool->program) != 0)) {
         i++;
     }
     if (i == LISTS_COUNT) {
         return mu_pcmk_result_error(
-            tool, MU_PCMK_USAGE,
-            "Invalid --list-options value '%s'. Allowed values: %s", type,
-            strcmp(tool->program, "crm_resource") == 0 ? "fencing, primitive"
-                                                       : "cluster");
+            tool, MU_PCMK_USAGE, "Invalid --list-options value '%s'. Allowed values: %s", type,
+            strcmp(tool->program, "crm_resource") == 0 ? "fencing, primitive" : "cluster");
     }
     mu_text_buffer_init(&listing.text, &tool->arena);
     listing_start(&listing, lists[i].name, lists[i].about);
@@ -280,16 +264,16 @@ static bool
 is_listed_by(const struct mu_option *option, const char *names)
 {
     const char *old = option->old_name ? option->old_name : option->name;
-    bool is_quorum = strcmp(option->name, "no-quorum-policy") == 0 ||
-                     strcmp(option->name, "shutdown-lock") == 0;
+    bool is_quorum =
+        strcmp(option->name, "no-quorum-policy") == 0 || strcmp(option->name, "shutdown-lock") == 0;
 
     if (names) {
         return is_in_list(names, option->name) || is_in_list(names, old);
     }
     return !is_in_list(unlisted_names, option->name) &&
-           (is_quorum || (!is_in_list(based_names, option->name) &&
-                          !is_in_list(controld_names, option->name) &&
-                          !is_in_list(controld_names, old)));
+           (is_quorum ||
+            (!is_in_list(based_names, option->name) && !is_in_list(controld_names, option->name) &&
+             !is_in_list(controld_names, old)));
 }
 
 int
@@ -300,8 +284,7 @@ mu_pcmk_daemon_run(struct mu_tool *tool, int argc, char **argv)
     size_t i = 0;
 
     if (argc == 2 && strcmp(argv[1], "version") == 0) {
-        (void)puts("CRM Version: " MU_PCMK_PEER_VERSION
-                   " (Muster " PACKAGE_VERSION ")");
+        (void)puts("CRM Version: " MU_PCMK_PEER_VERSION " (Muster " PACKAGE_VERSION ")");
         return MU_PCMK_OK;
     }
     if (argc != 2 || strcmp(argv[1], "metadata") != 0) {
@@ -318,8 +301,7 @@ mu_pcmk_daemon_run(struct mu_tool *tool, int argc, char **argv)
     mu_text_buffer_add(&listing.text, "<?xml version=\"1.0\"?>\n");
     listing_start(&listing, daemons[i].program, daemons[i].about);
     while ((option = mu_option_next(daemons[i].scope, option))) {
-        if (daemons[i].scope != MU_SCOPE_CLUSTER ||
-            is_listed_by(option, daemons[i].names)) {
+        if (daemons[i].scope != MU_SCOPE_CLUSTER || is_listed_by(option, daemons[i].names)) {
             options_add(&listing, option);
         }
     }

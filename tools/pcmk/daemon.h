@@ -12,7 +12,6 @@
 /* Answers --list-options=TYPE in the selected output format: "cluster" for
  * crm_attribute, "primitive" or "fencing" for crm_resource. Text omits options
  * without effect unless 'is_all'. Returns an exit code. */
-int mu_pcmk_daemon_list_options(struct mu_tool *tool, const char *type,
-                                bool is_all);
+int mu_pcmk_daemon_list_options(struct mu_tool *tool, const char *type, bool is_all);
 
 #endif /* MU_TOOLS_PCMK_DAEMON_H */

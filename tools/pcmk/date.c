@@ -46,8 +46,7 @@ mu_pcmk_date_now(void)
     time_t now_s = (time_t)(mu_tool_now_ms() / 1000);
     struct tm parts;
 
-    return (struct mu_pcmk_date){
-        now_s, localtime_r(&now_s, &parts) ? parts.tm_gmtoff : 0};
+    return (struct mu_pcmk_date){now_s, localtime_r(&now_s, &parts) ? parts.tm_gmtoff : 0};
 }
 
 /* Completes "epoch", a time without a date, and a month, day or hour of one
@@ -66,13 +65,12 @@ date_complete(struct mu_arena *arena, const char *text)
         struct mu_rule_date today;
 
         mu_rule_date_from(now.at_s + now.offset_s, &today);
-        mu_text_buffer_add(&full, "%" PRId64 "-%03d ", today.year,
-                           today.year_day);
+        mu_text_buffer_add(&full, "%" PRId64 "-%03d ", today.year, today.year_day);
     }
     for (const char *at = text; *at; at++) {
         bool is_week_day = at == text + strlen("2020-W01-") && text[5] == 'W';
-        bool is_lone = at > text && strchr("- T:+", at[-1]) &&
-                       strspn(at, "0123456789") == 1 && !is_week_day;
+        bool is_lone =
+            at > text && strchr("- T:+", at[-1]) && strspn(at, "0123456789") == 1 && !is_week_day;
 
         mu_text_buffer_add(&full, "%s%c", is_lone ? "0" : "", *at);
     }
@@ -80,15 +78,14 @@ date_complete(struct mu_arena *arena, const char *text)
 }
 
 bool
-mu_pcmk_date_parse(struct mu_arena *arena, const char *text,
-                   struct mu_pcmk_date *ret_date)
+mu_pcmk_date_parse(struct mu_arena *arena, const char *text, struct mu_pcmk_date *ret_date)
 {
     struct tm parts;
     time_t wall_s;
     bool is_wall;
 
-    if (mu_rule_date_parse_offset(date_complete(arena, text), &ret_date->at_s,
-                                  &is_wall, &ret_date->offset_s)) {
+    if (mu_rule_date_parse_offset(date_complete(arena, text), &ret_date->at_s, &is_wall,
+                                  &ret_date->offset_s)) {
         return false;
     }
     wall_s = (time_t)ret_date->at_s;
@@ -101,14 +98,12 @@ mu_pcmk_date_parse(struct mu_arena *arena, const char *text,
 }
 
 bool
-mu_pcmk_date_parse_duration(const char *text,
-                            struct mu_rule_duration *ret_duration)
+mu_pcmk_date_parse_duration(const char *text, struct mu_rule_duration *ret_duration)
 {
     static const char units[] = "YMWDHmS"; /* m: M after T. */
     struct mu_rule_duration *duration = ret_duration;
-    int64_t *const parts[] = {&duration->years,  &duration->months,
-                              &duration->weeks,  &duration->days,
-                              &duration->hours,  &duration->minutes,
+    int64_t *const parts[] = {&duration->years,  &duration->months, &duration->weeks,
+                              &duration->days,   &duration->hours,  &duration->minutes,
                               &duration->seconds};
     bool is_time = false;
 
@@ -127,8 +122,8 @@ mu_pcmk_date_parse_duration(const char *text,
         }
         number = strtoll(text, &end, 10);
         unit = strchr(units, *end == 'M' && is_time ? 'm' : *end);
-        if (end == text || !*end || *end == 'm' || !unit ||
-            number > INT32_MAX || number < -INT32_MAX) {
+        if (end == text || !*end || *end == 'm' || !unit || number > INT32_MAX ||
+            number < -INT32_MAX) {
             return false;
         }
         *parts[unit - units] += number;
@@ -138,11 +133,9 @@ mu_pcmk_date_parse_duration(const char *text,
 }
 
 struct mu_pcmk_date
-mu_pcmk_date_add(struct mu_pcmk_date date,
-                 const struct mu_rule_duration *duration)
+mu_pcmk_date_add(struct mu_pcmk_date date, const struct mu_rule_duration *duration)
 {
-    date.at_s =
-        mu_rule_date_add(date.at_s + date.offset_s, duration) - date.offset_s;
+    date.at_s = mu_rule_date_add(date.at_s + date.offset_s, duration) - date.offset_s;
     return date;
 }
 
@@ -161,19 +154,16 @@ date_format(struct mu_arena *arena, struct mu_pcmk_date date, unsigned form)
     }
     mu_rule_date_from(date.at_s + offset_s, &parts);
     if (form & WEEK) {
-        day = mu_text_make(arena, "%" PRId64 "-W%02d-%d", parts.week_year,
-                           parts.week, parts.week_day);
+        day = mu_text_make(arena, "%" PRId64 "-W%02d-%d", parts.week_year, parts.week,
+                           parts.week_day);
     } else if (form & ORDINAL) {
-        day =
-            mu_text_make(arena, "%" PRId64 "-%03d", parts.year, parts.year_day);
+        day = mu_text_make(arena, "%" PRId64 "-%03d", parts.year, parts.year_day);
     } else {
-        day = mu_text_make(arena, "%04" PRId64 "-%02d-%02d", parts.year,
-                           parts.month, parts.month_day);
+        day = mu_text_make(arena, "%04" PRId64 "-%02d-%02d", parts.year, parts.month,
+                           parts.month_day);
     }
-    return mu_text_make(arena, "%s %02d:%02d:%02d%s", day, parts.hour,
-                        parts.minute, parts.second,
-                        offset_s ? mu_text_make(arena, " %c%02d:%02d",
-                                                offset_s < 0 ? '-' : '+',
+    return mu_text_make(arena, "%s %02d:%02d:%02d%s", day, parts.hour, parts.minute, parts.second,
+                        offset_s ? mu_text_make(arena, " %c%02d:%02d", offset_s < 0 ? '-' : '+',
                                                 minutes / 60, minutes % 60)
                                  : "Z");
 }
@@ -183,8 +173,7 @@ static void
 amount_print(int width, int64_t number, const char *unit, const char *after)
 {
     if (number != 0) {
-        (void)printf("%*" PRId64 " %s%s%s", width, number, unit,
-                     number == 1 ? "" : "s", after);
+        (void)printf("%*" PRId64 " %s%s%s", width, number, unit, number == 1 ? "" : "s", after);
     }
 }
 
@@ -192,8 +181,7 @@ static void
 duration_print(const struct mu_rule_duration *duration)
 {
     int64_t days = duration->weeks * 7 + duration->days;
-    int64_t seconds = duration->hours * HOUR_S + duration->minutes * MINUTE_S +
-                      duration->seconds;
+    int64_t seconds = duration->hours * HOUR_S + duration->minutes * MINUTE_S + duration->seconds;
     int64_t size_s = imaxabs(seconds);
 
     (void)printf("Duration: ");
@@ -204,34 +192,29 @@ duration_print(const struct mu_rule_duration *duration)
     if (size_s >= MINUTE_S) {
         (void)printf(" (");
         amount_print(0, size_s / HOUR_S, "hour", size_s % HOUR_S ? " " : "");
-        amount_print(0, size_s % HOUR_S / MINUTE_S, "minute",
-                     size_s % MINUTE_S ? " " : "");
+        amount_print(0, size_s % HOUR_S / MINUTE_S, "minute", size_s % MINUTE_S ? " " : "");
         amount_print(0, size_s % MINUTE_S, "second", "");
         (void)printf(")");
     }
-    (void)puts(duration->years || duration->months || days || seconds
-                   ? ""
-                   : "0 seconds");
+    (void)puts(duration->years || duration->months || days || seconds ? "" : "0 seconds");
 }
 
 /* Reads START/END, START/DURATION, DURATION/END, or a duration from now on. */
 static bool
-period_parse(struct mu_arena *arena, const char *text,
-             struct mu_pcmk_date *ret_start, struct mu_pcmk_date *ret_end)
+period_parse(struct mu_arena *arena, const char *text, struct mu_pcmk_date *ret_start,
+             struct mu_pcmk_date *ret_end)
 {
     const char *slash = strchr(text, '/');
     const char *last = slash ? slash + 1 : text;
-    const char *first =
-        slash ? mu_text_make(arena, "%.*s", (int)(slash - text), text) : NULL;
+    const char *first = slash ? mu_text_make(arena, "%.*s", (int)(slash - text), text) : NULL;
     struct mu_rule_duration span;
 
     if (first && mu_pcmk_date_parse_duration(first, &span)) {
         if (!mu_pcmk_date_parse(arena, last, ret_end)) {
             return false;
         }
-        span = (struct mu_rule_duration){
-            -span.years, -span.months,  -span.weeks,  -span.days,
-            -span.hours, -span.minutes, -span.seconds};
+        span = (struct mu_rule_duration){-span.years, -span.months,  -span.weeks,  -span.days,
+                                         -span.hours, -span.minutes, -span.seconds};
         *ret_start = mu_pcmk_date_add(*ret_end, &span);
         return true;
     }
@@ -259,8 +242,7 @@ is_in_calendar(struct mu_pcmk_date date)
 static int
 fail_invalid(struct mu_tool *tool, const char *what, const char *text)
 {
-    return mu_pcmk_result_error(tool, INVALID_PARAMETER,
-                                "Invalid %s specified: %s", what, text);
+    return mu_pcmk_result_error(tool, INVALID_PARAMETER, "Invalid %s specified: %s", what, text);
 }
 
 static int
@@ -290,12 +272,10 @@ call_run(struct mu_tool *tool, const struct call *call)
         struct mu_pcmk_date end;
 
         if (!period_parse(arena, call->period, &start, &end) ||
-            (strchr(call->period, 'P') &&
-             !(is_in_calendar(start) && is_in_calendar(end)))) {
+            (strchr(call->period, 'P') && !(is_in_calendar(start) && is_in_calendar(end)))) {
             return fail_invalid(tool, "interval", call->period);
         }
-        (void)printf("Period: %s to %s\n",
-                     date_format(arena, start, call->form),
+        (void)printf("Period: %s to %s\n", date_format(arena, start, call->form),
                      date_format(arena, end, call->form));
     }
     if (call->date && call->duration) {
@@ -303,12 +283,10 @@ call_run(struct mu_tool *tool, const struct call *call)
         if (!is_in_calendar(date)) {
             return fail_invalid(tool, "duration", call->duration);
         }
-        (void)printf("Duration ends at: %s\n",
-                     date_format(arena, date, call->form | LOCAL));
+        (void)printf("Duration ends at: %s\n", date_format(arena, date, call->form | LOCAL));
     }
     return call->date && call->expected &&
-                   mu_text_casecmp(call->expected,
-                                   date_format(arena, date, call->form)) != 0
+                   mu_text_casecmp(call->expected, date_format(arena, date, call->form)) != 0
                ? MU_PCMK_ERROR
                : MU_PCMK_OK;
 }
@@ -320,8 +298,7 @@ mu_pcmk_date_run(struct mu_tool *tool, int argc, char **argv)
     struct call call = {0};
     int option;
 
-    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_date_options)) != -1) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_date_options)) != -1) {
         switch (option) {
         case '?':
             return MU_PCMK_USAGE;

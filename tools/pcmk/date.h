@@ -23,12 +23,10 @@ struct mu_pcmk_date mu_pcmk_date_now(void);
 
 /* Reads a date, "epoch", or a time of today. A time without an offset is in
  * this host's zone. */
-bool mu_pcmk_date_parse(struct mu_arena *arena, const char *text,
-                        struct mu_pcmk_date *ret_date);
+bool mu_pcmk_date_parse(struct mu_arena *arena, const char *text, struct mu_pcmk_date *ret_date);
 
 /* Reads a duration such as P1Y2M3W4DT5H6M7S; each number may have a sign. */
-bool mu_pcmk_date_parse_duration(const char *text,
-                                 struct mu_rule_duration *ret_duration);
+bool mu_pcmk_date_parse_duration(const char *text, struct mu_rule_duration *ret_duration);
 
 struct mu_pcmk_date mu_pcmk_date_add(struct mu_pcmk_date date,
                                      const struct mu_rule_duration *duration);

@@ -9,8 +9,7 @@
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"
 
-static const char *const counters[] = {"admin_epoch", "epoch", "num_updates",
-                                       NULL};
+static const char *const counters[] = {"admin_epoch", "epoch", "num_updates", NULL};
 
 struct source {
     const char *value;
@@ -45,8 +44,7 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
     int c;
 
-    while ((c = mu_pcmk_result_getopt(tool, argc, argv,
-                                      mu_pcmk_diff_options)) != -1) {
+    while ((c = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_diff_options)) != -1) {
         if (c == '?') {
             return MU_PCMK_USAGE;
         }
@@ -63,26 +61,22 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
         call->has_stdin |= c == 's';
     }
     if (call->is_patching && call->has_no_version) {
-        (void)fputs("warning: -u/--no-version ignored with -p/--patch\n",
-                    stderr);
+        (void)fputs("warning: -u/--no-version ignored with -p/--patch\n", stderr);
     } else if (call->is_cib && call->has_no_version) {
-        (void)fputs("error: -u/--no-version incompatible with -c/--cib\n",
-                    stderr);
+        (void)fputs("error: -u/--no-version incompatible with -c/--cib\n", stderr);
         return MU_PCMK_USAGE;
     }
     return MU_PCMK_OK;
 }
 
 static void
-source_read(struct mu_tool *tool, struct source *source, const char *ordinal,
-            bool has_stdin)
+source_read(struct mu_tool *tool, struct source *source, const char *ordinal, bool has_stdin)
 {
     if (has_stdin && !source->is_text) {
         (void)fprintf(stderr, "Input %s XML fragment:", ordinal);
         source->value = "-";
     }
-    source->doc = mu_pcmk_xml_read(tool, source->is_text ? source->value : NULL,
-                                   source->value);
+    source->doc = mu_pcmk_xml_read(tool, source->is_text ? source->value : NULL, source->value);
 }
 
 static int
@@ -90,8 +84,7 @@ patch_apply(struct mu_tool *tool, const struct call *call)
 {
     struct mu_doc *doc = call->first.doc;
     const struct mu_doc *patch = call->second.doc;
-    int error =
-        call->is_cib ? mu_cib_request_patch_check(doc, patch, false) : 0;
+    int error = call->is_cib ? mu_cib_request_patch_check(doc, patch, false) : 0;
 
     if (!error && (mu_doc_patch_apply_exact(&tool->arena, doc, patch, NULL) ||
                    !mu_pcmk_xml_fits_digest(tool, doc, patch))) {
@@ -108,8 +101,7 @@ patch_apply(struct mu_tool *tool, const struct call *call)
 }
 
 static void
-version_add(struct mu_doc_element *version, const char *name,
-            const struct mu_doc *cib)
+version_add(struct mu_doc_element *version, const char *name, const struct mu_doc *cib)
 {
     struct mu_doc_element *one = mu_doc_add(version, name);
 
@@ -129,15 +121,12 @@ patch_print(struct mu_tool *tool, const struct call *call)
     struct mu_doc_element *root;
     struct mu_doc *patch;
 
-    for (const char *const *name = counters; call->has_no_version && *name;
-         name++) {
+    for (const char *const *name = counters; call->has_no_version && *name; name++) {
         if (mu_doc_get(from, *name)) {
-            mu_doc_set(mu_doc_edit(to, mu_doc_root(to)), *name,
-                       mu_doc_get(from, *name));
+            mu_doc_set(mu_doc_edit(to, mu_doc_root(to)), *name, mu_doc_get(from, *name));
         }
     }
-    patch = mu_doc_patch_make_exact(&tool->arena, call->first.doc, to,
-                                    !call->is_cib);
+    patch = mu_doc_patch_make_exact(&tool->arena, call->first.doc, to, !call->is_cib);
     if (!patch) {
         return MU_PCMK_OK;
     }
@@ -150,9 +139,8 @@ patch_print(struct mu_tool *tool, const struct call *call)
         mu_doc_insert_before(mu_doc_first(root), version);
     }
     if (call->is_cib) {
-        mu_doc_set(
-            root, "digest",
-            mu_pcmk_xml_digest(tool, to, mu_doc_get(from, "crm_feature_set")));
+        mu_doc_set(root, "digest",
+                   mu_pcmk_xml_digest(tool, to, mu_doc_get(from, "crm_feature_set")));
     }
     mu_pcmk_xml_print(tool, root);
     mu_doc_free(patch);
@@ -175,8 +163,7 @@ mu_pcmk_diff_run(struct mu_tool *tool, int argc, char **argv)
                       call.first.doc ? "second" : "first");
         code = MU_PCMK_NOT_XML;
     } else {
-        code = call.is_patching ? patch_apply(tool, &call)
-                                : patch_print(tool, &call);
+        code = call.is_patching ? patch_apply(tool, &call) : patch_print(tool, &call);
     }
     mu_doc_free(call.first.doc);
     mu_doc_free(call.second.doc);

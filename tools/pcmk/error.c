@@ -31,8 +31,7 @@ static const struct {
 } returns[] = {
     {-1033, 0, "duplicate_id", "Two or more XML elements have the same ID"},
     {-1032, 0, "unpack_error", "Unable to parse CIB XML"},
-    {-1031, 0, "invalid_transition",
-     "Cluster simulation produced invalid transition"},
+    {-1031, 0, "invalid_transition", "Cluster simulation produced invalid transition"},
     {-1030, 0, "graph_error", "Error writing graph file"},
     {-1029, 0, "dot_error", "Error writing dot(1) file"},
     {-1028, 0, "underflow", "Value too small to be stored in data type"},
@@ -43,20 +42,16 @@ static const struct {
     {-1023, 0, "before_range", "Result occurs before given range"},
     {-1022, 0, "undetermined", "Result undetermined"},
     {-1021, 0, "op_unsatisfied", "Not applicable under current conditions"},
-    {-1020, 0, "ipc_pid_only",
-     "IPC server process is active but not accepting connections"},
+    {-1020, 0, "ipc_pid_only", "IPC server process is active but not accepting connections"},
     {-1019, 0, "ipc_unresponsive", "IPC server is unresponsive"},
-    {-1018, 0, "ipc_unauthorized",
-     "IPC server is blocked by unauthorized process"},
+    {-1018, 0, "ipc_unauthorized", "IPC server is blocked by unauthorized process"},
     {-1017, 202, "no_quorum", "Operation requires quorum"},
-    {-1016, 203, "schema_validation",
-     "Update does not conform to the configured schema"},
+    {-1016, 203, "schema_validation", "Update does not conform to the configured schema"},
     {-1015, 0, "schema_unchanged", "Schema is already the latest available"},
     {-1014, 204, "transform_failed", "Schema transform failed"},
     {-1013, 205, "old_data", "Update was older than existing configuration"},
     {-1012, 206, "diff_failed", "Application of update diff failed"},
-    {-1011, 207, "diff_resync",
-     "Application of update diff failed, requesting full refresh"},
+    {-1011, 207, "diff_resync", "Application of update diff failed, requesting full refresh"},
     {-1010, 208, "cib_modified", "On-disk configuration was manually modified"},
     {-1009, 209, "cib_backup", "Could not archive previous configuration"},
     {-1008, 210, "cib_save", "Could not save new configuration to disk"},
@@ -121,8 +116,7 @@ static const struct {
     {113, "CRM_EX_UNSATISFIED", "Not applicable under current conditions"},
     {124, "CRM_EX_TIMEOUT", "Timeout occurred"},
     {190, "CRM_EX_DEGRADED", "Service is active but might fail soon"},
-    {191, "CRM_EX_DEGRADED_PROMOTED",
-     "Service is promoted but might fail soon"},
+    {191, "CRM_EX_DEGRADED_PROMOTED", "Service is promoted but might fail soon"},
     {193, "CRM_EX_NONE", "No exit status available"},
 };
 
@@ -136,8 +130,7 @@ mu_pcmk_exit_words(int code)
             return exits[i].words;
         }
     }
-    return code > SIGNALLED && code < CODE_MAX ? "Interrupted by signal"
-                                               : "Unknown exit status";
+    return code > SIGNALLED && code < CODE_MAX ? "Interrupted by signal" : "Unknown exit status";
 }
 
 struct meaning {
@@ -164,27 +157,23 @@ meaning_find(struct mu_arena *arena, enum family family, int code)
     for (size_t i = 0; i < sizeof(returns) / sizeof(returns[0]); i++) {
         name = returns[i].name;
         if (family == RETURN && returns[i].code == code) {
-            return (struct meaning){mu_text_make(arena, "pcmk_rc_%s", name),
-                                    returns[i].words};
+            return (struct meaning){mu_text_make(arena, "pcmk_rc_%s", name), returns[i].words};
         }
         if (family == LEGACY && returns[i].legacy_code == code) {
             name = strcmp(name, "error") == 0 ? "generic" : name;
-            return (struct meaning){mu_text_make(arena, "pcmk_err_%s", name),
-                                    returns[i].words};
+            return (struct meaning){mu_text_make(arena, "pcmk_err_%s", name), returns[i].words};
         }
     }
     if (code < 0) {
         return (struct meaning){NULL, "Error"};
     }
     name = code == EDEADLK ? "EDEADLOCK" : strerrorname_np(code);
-    return (struct meaning){
-        name && !mu_names_is_among(name, unlisted_names) ? name : NULL,
-        strerror(code)};
+    return (struct meaning){name && !mu_names_is_among(name, unlisted_names) ? name : NULL,
+                            strerror(code)};
 }
 
 static void
-code_print(struct mu_tool *tool, enum family family, int code, bool has_name,
-           bool is_list)
+code_print(struct mu_tool *tool, enum family family, int code, bool has_name, bool is_list)
 {
     struct meaning meaning = meaning_find(&tool->arena, family, code);
     const char *unknown = family == EXIT ? "CRM_EX_UNKNOWN" : "Unknown";
@@ -195,12 +184,11 @@ code_print(struct mu_tool *tool, enum family family, int code, bool has_name,
         return;
     }
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(
-            tool, "result-code",
-            (const char *[]){"code", mu_text_make(&tool->arena, "%d", code),
-                             "name", has_name ? name : NULL, "description",
-                             meaning.words, NULL},
-            NULL);
+        mu_pcmk_result_print(tool, "result-code",
+                             (const char *[]){"code", mu_text_make(&tool->arena, "%d", code),
+                                              "name", has_name ? name : NULL, "description",
+                                              meaning.words, NULL},
+                             NULL);
         return;
     }
     if (is_long) {
@@ -220,8 +208,7 @@ mu_pcmk_error_run(struct mu_tool *tool, int argc, char **argv)
     bool is_list = false;
     int option;
 
-    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_error_options)) != -1) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_error_options)) != -1) {
         if (option == '?') {
             return MU_PCMK_USAGE;
         }
@@ -232,8 +219,7 @@ mu_pcmk_error_run(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (is_list || optind == argc) {
-        for (int code = family == RETURN ? returns[0].code : 0;
-             code <= CODE_MAX; code++) {
+        for (int code = family == RETURN ? returns[0].code : 0; code <= CODE_MAX; code++) {
             code_print(tool, family, code, has_name, true);
         }
         return MU_PCMK_OK;
@@ -243,10 +229,9 @@ mu_pcmk_error_run(struct mu_tool *tool, int argc, char **argv)
         long code = strtol(argv[optind], &end, 10);
 
         if (end == argv[optind] || code < -INT_MAX || code > INT_MAX) {
-            return mu_pcmk_result_error(
-                tool, MU_PCMK_USAGE,
-                "'%s' is not a result code; see: crm_error --list",
-                argv[optind]);
+            return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                        "'%s' is not a result code; see: crm_error --list",
+                                        argv[optind]);
         }
         code_print(tool, family, (int)code, has_name, false);
     }

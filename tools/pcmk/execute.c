@@ -30,8 +30,8 @@ struct execution {
 static const char *
 name_of(const struct execution *execution, const struct mu_action *action)
 {
-    return action->instance && mu_index_find(&execution->histories,
-                                             action->op.resource) == MU_INDEX_NONE
+    return action->instance &&
+                   mu_index_find(&execution->histories, action->op.resource) == MU_INDEX_NONE
                ? action->instance
                : action->op.resource;
 }
@@ -46,12 +46,11 @@ digest_of(const struct execution *execution, const struct mu_action *action)
     if (action->primitive != MU_PLAN_NONE) {
         mu_params_resolve_values(
             execution->arena,
-            &(struct mu_params_context){
-                .config = snapshot->config,
-                .resource = action->primitive,
-                .node = &snapshot->status->nodes[action->node],
-                .is_coordinator = action->node == snapshot->coordinator,
-                .now_ms = snapshot->now_ms},
+            &(struct mu_params_context){.config = snapshot->config,
+                                        .resource = action->primitive,
+                                        .node = &snapshot->status->nodes[action->node],
+                                        .is_coordinator = action->node == snapshot->coordinator,
+                                        .now_ms = snapshot->now_ms},
             action->op.name, action->op.interval_ms, &params);
     }
     mu_params_digest(&params, digest);
@@ -59,15 +58,13 @@ digest_of(const struct execution *execution, const struct mu_action *action)
 }
 
 static const struct mu_pcmk_operation *
-failure_find(const struct execution *execution,
-             const struct mu_pcmk_operation *operation)
+failure_find(const struct execution *execution, const struct mu_pcmk_operation *operation)
 {
     for (size_t i = 0; i < execution->failures_count; i++) {
         const struct mu_pcmk_operation *failure = &execution->failures[i];
 
         if ((strcmp(failure->resource, operation->resource) == 0 ||
-             mu_text_equal_or_null(failure->resource,
-                                   operation->action->instance)) &&
+             mu_text_equal_or_null(failure->resource, operation->action->instance)) &&
             strcmp(failure->task, operation->task) == 0 &&
             failure->interval_ms == operation->interval_ms &&
             mu_text_casecmp(failure->node, operation->node) == 0) {
@@ -82,10 +79,9 @@ operation_run(struct execution *execution, const struct mu_action *action)
 {
     struct mu_classic_page *page = execution->simulation->page;
     const char *name = name_of(execution, action);
-    const char *interval =
-        action->op.interval_ms > 0
-            ? mu_text_make(execution->arena, "%" PRId64, action->op.interval_ms)
-            : NULL;
+    const char *interval = action->op.interval_ms > 0
+                               ? mu_text_make(execution->arena, "%" PRId64, action->op.interval_ms)
+                               : NULL;
     struct mu_pcmk_operation operation = {
         .resource = action->op.resource,
         .task = action->task == MU_TASK_CANCEL ? "cancel" : action->op.name,
@@ -97,8 +93,7 @@ operation_run(struct execution *execution, const struct mu_action *action)
         .type = action->agent.type,
         .reason = "User-injected result",
         .action = action};
-    const struct mu_pcmk_operation *failure =
-        failure_find(execution, &operation);
+    const struct mu_pcmk_operation *failure = failure_find(execution, &operation);
 
     mu_classic_page_add(page,
                         mu_text_make(execution->arena, "Resource action: %-15s %s%s%s on %s", name,
@@ -114,14 +109,11 @@ operation_run(struct execution *execution, const struct mu_action *action)
     operation.digest = digest_of(execution, action);
     if (failure) {
         mu_classic_page_note(
-            page, mu_text_make(execution->arena,
-                               "Pretending action %d failed with rc=%d",
-                               (int)(action - execution->plan->actions) + 1,
-                               (int)failure->rc));
+            page, mu_text_make(execution->arena, "Pretending action %d failed with rc=%d",
+                               (int)(action - execution->plan->actions) + 1, (int)failure->rc));
         execution->is_aborted = true;
     }
-    (void)mu_pcmk_inject_result(execution->simulation, &operation,
-                                failure != NULL);
+    (void)mu_pcmk_inject_result(execution->simulation, &operation, failure != NULL);
     return failure ? FAILED : DONE;
 }
 
@@ -140,8 +132,7 @@ action_run(struct execution *execution, const struct mu_action *action)
         mu_classic_page_add(page, mu_text_make(arena, "Fencing %s (%s)", node, task),
                             "fencing_action", MU_XML_PAIRS("target", node, "op", task));
         if (action->task != MU_TASK_FENCE_ON) {
-            (void)mu_pcmk_inject_node(execution->simulation, node,
-                                      MU_PCMK_NODE_FENCED);
+            (void)mu_pcmk_inject_node(execution->simulation, node, MU_PCMK_NODE_FENCED);
         }
         break;
     case MU_ACTION_NODE:
@@ -155,10 +146,9 @@ action_run(struct execution *execution, const struct mu_action *action)
         break;
     case MU_ACTION_PSEUDO:
         task = action->instance && action->primitive != MU_PLAN_NONE &&
-                       execution->snapshot->config->resources[action->primitive]
-                               .kind == MU_RESOURCE_PRIMITIVE
-                   ? mu_text_make(arena, "%s_%s_0", name_of(execution, action),
-                                  task)
+                       execution->snapshot->config->resources[action->primitive].kind ==
+                           MU_RESOURCE_PRIMITIVE
+                   ? mu_text_make(arena, "%s_%s_0", name_of(execution, action), task)
                : action->name ? action->name
                               : task;
         mu_classic_page_add(page, mu_text_make(arena, "Pseudo action:   %s", task), "pseudo_action",
@@ -183,8 +173,7 @@ is_ready(const struct execution *execution, const struct mu_action *action)
             return false;
         }
     }
-    return !execution->is_aborted || is_urgent ||
-           action->kind == MU_ACTION_PSEUDO;
+    return !execution->is_aborted || is_urgent || action->kind == MU_ACTION_PSEUDO;
 }
 
 /* The pending operations of a live cluster finish with the plan. */
@@ -201,20 +190,19 @@ pending_ops_remove(struct mu_doc *doc)
 }
 
 void
-mu_pcmk_execute(struct mu_pcmk_simulation *simulation,
-                const struct mu_snapshot *snapshot, const struct mu_plan *plan,
-                const struct mu_pcmk_operation *failures, size_t failures_count)
+mu_pcmk_execute(struct mu_pcmk_simulation *simulation, const struct mu_snapshot *snapshot,
+                const struct mu_plan *plan, const struct mu_pcmk_operation *failures,
+                size_t failures_count)
 {
     struct mu_arena *arena = simulation->arena;
     size_t count = plan->actions_count;
-    struct execution execution = {
-        .simulation = simulation,
-        .arena = arena,
-        .snapshot = snapshot,
-        .plan = plan,
-        .failures = failures,
-        .failures_count = failures_count,
-        .progress = mu_arena_new(arena, enum progress, count + 1)};
+    struct execution execution = {.simulation = simulation,
+                                  .arena = arena,
+                                  .snapshot = snapshot,
+                                  .plan = plan,
+                                  .failures = failures,
+                                  .failures_count = failures_count,
+                                  .progress = mu_arena_new(arena, enum progress, count + 1)};
     uint32_t *order = mu_arena_new(arena, uint32_t, count + 1);
 
     mu_index_init(&execution.histories, arena);
@@ -234,8 +222,7 @@ mu_pcmk_execute(struct mu_pcmk_simulation *simulation,
         for (size_t i = 0; i < count; i++) {
             const struct mu_action *action = &plan->actions[order[i]];
 
-            if (execution.progress[order[i]] == WAITING &&
-                is_ready(&execution, action)) {
+            if (execution.progress[order[i]] == WAITING && is_ready(&execution, action)) {
                 execution.progress[order[i]] = action_run(&execution, action);
                 has_run = true;
             }

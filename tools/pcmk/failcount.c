@@ -40,30 +40,26 @@ option_text(struct mu_tool *tool, char **argv)
 {
     const char *word = argv[optind - (optarg == argv[optind - 1] ? 2 : 1)];
 
-    return mu_arena_strndup(&tool->arena, word,
-                            word[1] == '-' ? strcspn(word, "=") : 2);
+    return mu_arena_strndup(&tool->arena, word, word[1] == '-' ? strcspn(word, "=") : 2);
 }
 
 /* Reads the options as those of "crm_resource --cleanup"; 'what' stays 0 for a
  * query. */
 static int
-options_read(struct mu_tool *tool, int argc, char **argv,
-             struct mu_pcmk_resource *call)
+options_read(struct mu_tool *tool, int argc, char **argv, struct mu_pcmk_resource *call)
 {
     static const char letters[] = "rNUnI";
-    const char **texts[] = {&call->resource, &call->node, &call->node,
-                            &call->operation, &call->interval};
+    const char **texts[] = {&call->resource, &call->node, &call->node, &call->operation,
+                            &call->interval};
     int option;
 
-    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_failures_options)) != -1) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_failures_options)) != -1) {
         if (option == '?') {
             return MU_PCMK_USAGE;
         }
         if (strchr(letters, option)) {
             *texts[strchr(letters, option) - letters] = optarg;
-        } else if (option == 'G' || option == 'D' ||
-                   (option == 'v' && strcmp(optarg, "0") == 0)) {
+        } else if (option == 'G' || option == 'D' || (option == 'v' && strcmp(optarg, "0") == 0)) {
             call->what = option == 'G' ? 0 : 'C';
         } else if (option == 'v') {
             return mu_pcmk_result_error(
@@ -71,8 +67,7 @@ options_read(struct mu_tool *tool, int argc, char **argv,
                 "cannot set a fail count other than 0; run \"muster resource "
                 "failcount RESOURCE set NODE COUNT\"");
         } else if (option == 'i' || option == 'l') {
-            mu_pcmk_result_complain(tool,
-                                    "warning: ignoring deprecated option '%s'",
+            mu_pcmk_result_complain(tool, "warning: ignoring deprecated option '%s'",
                                     option_text(tool, argv));
         } else {
             call->is_quiet = true;
@@ -98,9 +93,8 @@ count_sum(json_t *attributes, const struct mu_op *op)
         struct mu_failcount_key key;
         int32_t count;
 
-        if (strchr(name, '#') && mu_failcount_read(name, &key) &&
-            !key.is_time && mu_failcount_is_of(&key, op) &&
-            json_is_string(value) &&
+        if (strchr(name, '#') && mu_failcount_read(name, &key) && !key.is_time &&
+            mu_failcount_is_of(&key, op) && json_is_string(value) &&
             mu_text_parse_score(json_string_value(value), &count) == 0) {
             sum += count;
         }
@@ -109,24 +103,20 @@ count_sum(json_t *attributes, const struct mu_op *op)
 }
 
 static void
-count_print(struct mu_tool *tool, const struct mu_pcmk_resource *call,
-            json_t *attributes, int64_t interval_ms)
+count_print(struct mu_tool *tool, const struct mu_pcmk_resource *call, json_t *attributes,
+            int64_t interval_ms)
 {
-    const struct mu_op op = {call->resource, call->operation,
-                                       interval_ms};
-    const char *name =
-        mu_text_make(&tool->arena, "fail-count-%s", call->resource);
+    const struct mu_op op = {call->resource, call->operation, interval_ms};
+    const char *name = mu_text_make(&tool->arena, "fail-count-%s", call->resource);
     const char *legacy = mu_field_text(attributes, name);
     int64_t sum = count_sum(attributes, &op);
-    const char *value = sum >= MU_SCORE_INFINITY
-                            ? "INFINITY"
-                            : mu_text_make(&tool->arena, "%" PRId64, sum);
+    const char *value =
+        sum >= MU_SCORE_INFINITY ? "INFINITY" : mu_text_make(&tool->arena, "%" PRId64, sum);
 
     if (sum == 0 && legacy && strcmp(legacy, "0") != 0) {
         value = legacy;
     } else if (call->operation) {
-        name = mu_text_make(&tool->arena, "%s#%s_%" PRId64, name,
-                            call->operation, interval_ms);
+        name = mu_text_make(&tool->arena, "%s#%s_%" PRId64, name, call->operation, interval_ms);
     }
     if (call->is_quiet) {
         mu_output_line(value);
@@ -144,10 +134,8 @@ mu_pcmk_attribute_failcount(struct mu_tool *tool, int argc, char **argv)
     const json_t *node;
     json_auto_t *nodes = NULL;
 
-    if (!code && call.interval &&
-        mu_text_parse_user_duration(call.interval, &interval_ms)) {
-        mu_pcmk_result_complain(tool,
-                                "warning: Unrecognized interval, using 0");
+    if (!code && call.interval && mu_text_parse_user_duration(call.interval, &interval_ms)) {
+        mu_pcmk_result_complain(tool, "warning: Unrecognized interval, using 0");
         call.interval = "0";
         interval_ms = 0;
     }
@@ -155,15 +143,13 @@ mu_pcmk_attribute_failcount(struct mu_tool *tool, int argc, char **argv)
         code = mu_pcmk_nodes_seen(tool, &nodes);
         node = mu_pcmk_find_node(nodes, call.node);
         if (!code && !node) {
-            code =
-                mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
-                                     "node %s not found; specify one with -N",
-                                     call.node ? call.node : "of this host");
+            code = mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
+                                        "node %s not found; specify one with -N",
+                                        call.node ? call.node : "of this host");
         } else if (!code && call.what == 'C') {
             call.node = mu_field_text(node, "name");
         } else if (!code) {
-            count_print(tool, &call, json_object_get(node, "attributes"),
-                        interval_ms);
+            count_print(tool, &call, json_object_get(node, "attributes"), interval_ms);
         }
     }
     if (!code && call.what == 'C') {

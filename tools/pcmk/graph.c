@@ -18,31 +18,28 @@ key_of(struct mu_arena *arena, const struct mu_action *action)
         return action->name ? action->name : mu_plan_task_name(action->task);
     }
     return mu_text_make(arena, "%s_%s_%" PRId64, action->op.resource,
-                        action->op.name ? action->op.name
-                                        : mu_plan_task_name(action->task),
+                        action->op.name ? action->op.name : mu_plan_task_name(action->task),
                         action->op.interval_ms);
 }
 
 static bool
 is_fencing(const struct mu_action *action)
 {
-    return action->task == MU_TASK_FENCE_REBOOT ||
-           action->task == MU_TASK_FENCE_OFF ||
+    return action->task == MU_TASK_FENCE_REBOOT || action->task == MU_TASK_FENCE_OFF ||
            action->task == MU_TASK_FENCE_ON;
 }
 
 /* The element of an action; readers sort by the ids. */
 static struct mu_doc_element *
 action_add(struct mu_arena *arena, struct mu_doc_element *parent,
-           const struct mu_snapshot *snapshot, const struct mu_plan *plan,
-           uint32_t index)
+           const struct mu_snapshot *snapshot, const struct mu_plan *plan, uint32_t index)
 {
     const struct mu_action *action = &plan->actions[index];
     bool is_pseudo = action->kind == MU_ACTION_PSEUDO;
-    struct mu_doc_element *one = mu_doc_add(
-        parent, is_pseudo                                 ? "pseudo_event"
-                : action->op.resource && !is_fencing(action) ? "rsc_op"
-                                                          : "crm_event");
+    struct mu_doc_element *one =
+        mu_doc_add(parent, is_pseudo                                    ? "pseudo_event"
+                           : action->op.resource && !is_fencing(action) ? "rsc_op"
+                                                                        : "crm_event");
 
     mu_doc_set(one, "id", mu_classic_number(arena, index + 1));
     mu_doc_set(one, "operation",
@@ -51,8 +48,7 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
                                   : mu_plan_task_name(action->task));
     mu_doc_set(one, "operation_key", key_of(arena, action));
     if (action->node != MU_PLAN_NONE) {
-        const struct mu_status_node *node =
-            &snapshot->status->nodes[action->node];
+        const struct mu_status_node *node = &snapshot->status->nodes[action->node];
 
         mu_doc_set(one, "on_node", node->name);
         mu_doc_set(one, "on_node_uuid", node->id ? node->id : node->name);
@@ -63,18 +59,16 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
 /* Adds the meta attributes that are passed to the agent. */
 static void
 meta_attributes_add(struct mu_arena *arena, struct mu_doc_element *parent,
-         const struct mu_action *action)
+                    const struct mu_action *action)
 {
     struct mu_doc_element *attributes = mu_doc_add(parent, "attributes");
 
-    mu_doc_set(
-        attributes, "CRM_meta_timeout",
-        mu_classic_number(arena, action->timeout_ms - action->extension_ms));
+    mu_doc_set(attributes, "CRM_meta_timeout",
+               mu_classic_number(arena, action->timeout_ms - action->extension_ms));
     for (uint32_t i = 0; i < action->meta_count; i++) {
         const struct mu_pair *pair = &action->meta[i];
 
-        mu_doc_set(attributes, mu_text_make(arena, "CRM_meta_%s", pair->name),
-                   pair->value);
+        mu_doc_set(attributes, mu_text_make(arena, "CRM_meta_%s", pair->name), pair->value);
     }
 }
 
@@ -93,21 +87,18 @@ mu_pcmk_graph_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         struct mu_doc_element *inputs;
 
         mu_doc_set(synapse, "id", mu_classic_number(arena, i));
-        one = action_add(arena, mu_doc_add(synapse, "action_set"), snapshot,
-                         plan, i);
+        one = action_add(arena, mu_doc_add(synapse, "action_set"), snapshot, plan, i);
         if (mu_doc_is(one, "rsc_op")) {
             mu_xml_add(one, "primitive",
-                       MU_XML_PAIRS("id", action->op.resource, "long-id",
-                                    action->instance, "class",
-                                    action->agent.class_name, "provider",
-                                    action->agent.provider, "type",
-                                    action->agent.type));
+                       MU_XML_PAIRS("id", action->op.resource, "long-id", action->instance, "class",
+                                    action->agent.class_name, "provider", action->agent.provider,
+                                    "type", action->agent.type));
             meta_attributes_add(arena, one, action);
         }
         inputs = mu_doc_add(synapse, "inputs");
         for (uint32_t j = 0; j < action->after_count; j++) {
-            (void)action_add(arena, mu_doc_add(inputs, "trigger"), snapshot,
-                             plan, action->after[j]);
+            (void)action_add(arena, mu_doc_add(inputs, "trigger"), snapshot, plan,
+                             action->after[j]);
         }
     }
     return doc;
@@ -119,8 +110,7 @@ quoted_add(struct mu_text_buffer *text, const char *word)
 {
     mu_text_buffer_append(text, "\"", 1);
     for (; *word; word++) {
-        mu_text_buffer_add(text, "%s%c",
-                           *word == '"' || *word == '\\' ? "\\" : "", *word);
+        mu_text_buffer_add(text, "%s%c", *word == '"' || *word == '\\' ? "\\" : "", *word);
     }
     mu_text_buffer_append(text, "\"", 1);
 }
@@ -129,17 +119,16 @@ static void
 vertex_add(struct mu_text_buffer *text, const struct mu_snapshot *snapshot,
            const struct mu_action *action)
 {
-    quoted_add(text,
-               mu_text_make(text->arena, "%s%s%s", key_of(text->arena, action),
-                            action->node == MU_PLAN_NONE ? "" : " ",
-                            action->node == MU_PLAN_NONE
-                                ? ""
-                                : snapshot->status->nodes[action->node].name));
+    quoted_add(text, mu_text_make(text->arena, "%s%s%s", key_of(text->arena, action),
+                                  action->node == MU_PLAN_NONE ? "" : " ",
+                                  action->node == MU_PLAN_NONE
+                                      ? ""
+                                      : snapshot->status->nodes[action->node].name));
 }
 
 void
-mu_pcmk_graph_draw(const struct mu_snapshot *snapshot,
-                   const struct mu_plan *plan, struct mu_text_buffer *text)
+mu_pcmk_graph_draw(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                   struct mu_text_buffer *text)
 {
     mu_text_buffer_add(text, " digraph \"g\" {\n");
     for (uint32_t i = 0; i < plan->actions_count; i++) {
@@ -155,8 +144,7 @@ mu_pcmk_graph_draw(const struct mu_snapshot *snapshot,
         mu_text_buffer_add(text,
                            " [ style=bold color=\"green\" "
                            "fontcolor=\"%s\"]\n",
-                           action->kind == MU_ACTION_PSEUDO ? "orange"
-                                                            : "black");
+                           action->kind == MU_ACTION_PSEUDO ? "orange" : "black");
     }
     mu_text_buffer_add(text, "}\n");
 }

@@ -24,8 +24,7 @@ is_prime(size_t number)
 static struct table
 table_make(struct mu_arena *arena, size_t size)
 {
-    struct table table = {mu_arena_new(arena, struct mu_pair, size), size,
-                          size};
+    struct table table = {mu_arena_new(arena, struct mu_pair, size), size, size};
 
     while (!is_prime(table.modulus)) {
         table.modulus--;

@@ -15,7 +15,6 @@
 
 /* Reorders 'pairs', which are in the order of insertion and have distinct
  * names. */
-void mu_pcmk_hash_order(struct mu_arena *arena, struct mu_pair *pairs,
-                        size_t count);
+void mu_pcmk_hash_order(struct mu_arena *arena, struct mu_pair *pairs, size_t count);
 
 #endif /* MU_TOOLS_PCMK_HASH_ORDER_H */

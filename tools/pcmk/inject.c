@@ -20,7 +20,7 @@ root_of(struct mu_pcmk_simulation *simulation)
 /* Sets attributes; null values are left out. */
 static void
 attributes_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *element,
-    const char *const *pairs)
+               const char *const *pairs)
 {
     for (; pairs[0]; pairs += 2) {
         if (pairs[1] && !mu_xml_has(element, pairs[0], pairs[1])) {
@@ -50,8 +50,7 @@ commit(struct mu_pcmk_simulation *simulation, bool is_configuration)
     if (!simulation->is_touched) {
         return;
     }
-    mu_cib_update_counter_set(cib, counter,
-                              mu_cib_update_counter(cib, counter, 0) + 1);
+    mu_cib_update_counter_set(cib, counter, mu_cib_update_counter(cib, counter, 0) + 1);
     if (is_configuration) {
         mu_cib_update_counter_set(cib, "num_updates", 0);
     }
@@ -74,8 +73,8 @@ mu_pcmk_inject_parse(struct mu_arena *arena, const char *text,
         }
         *parts[i]++ = '\0';
     }
-    *ret_operation = (struct mu_pcmk_operation){
-        .resource = words, .task = parts[3], .node = parts[1]};
+    *ret_operation =
+        (struct mu_pcmk_operation){.resource = words, .task = parts[3], .node = parts[1]};
     if (mu_names_is_among(parts[3], "to from") && strrchr(words, '_') &&
         strcmp(strrchr(words, '_'), "_migrate") == 0) {
         ret_operation->task = mu_text_make(arena, "migrate_%s", parts[3]);
@@ -97,12 +96,10 @@ mu_pcmk_inject_quorum(struct mu_pcmk_simulation *simulation, const char *value)
 }
 
 void
-mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation,
-                        const char *value)
+mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation, const char *value)
 {
     struct mu_doc_element *options =
-        part_get(part_get(root_of(simulation), "configuration", NULL),
-                 "crm_config", NULL);
+        part_get(part_get(root_of(simulation), "configuration", NULL), "crm_config", NULL);
     struct mu_doc_element *pair =
         mu_doc_edit(simulation->doc, mu_xml_search(options, NULL, "name", "have-watchdog"));
 
@@ -116,14 +113,14 @@ mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation,
 }
 
 void
-mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ticket,
-                      const char *name, bool value)
+mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ticket, const char *name,
+                      bool value)
 {
-    struct mu_doc_element *tickets = part_get(
-        part_get(root_of(simulation), "status", NULL), "tickets", NULL);
+    struct mu_doc_element *tickets =
+        part_get(part_get(root_of(simulation), "status", NULL), "tickets", NULL);
 
     attributes_set(simulation, mu_doc_ensure_child(tickets, "ticket_state", ticket),
-        MU_XML_PAIRS(name, value ? "true" : "false"));
+                   MU_XML_PAIRS(name, value ? "true" : "false"));
     commit(simulation, false);
 }
 
@@ -162,10 +159,9 @@ is_implied(const struct mu_pcmk_simulation *simulation, const char *name)
 static struct mu_doc_element *
 state_get(struct mu_pcmk_simulation *simulation, const char *name)
 {
-    struct mu_doc_element *status =
-        part_get(root_of(simulation), "status", NULL);
-    struct mu_doc_element *nodes = part_get(
-        part_get(root_of(simulation), "configuration", NULL), "nodes", NULL);
+    struct mu_doc_element *status = part_get(root_of(simulation), "status", NULL);
+    struct mu_doc_element *nodes =
+        part_get(part_get(root_of(simulation), "configuration", NULL), "nodes", NULL);
     struct mu_doc_element *node = named_find(nodes, "node", name);
     struct mu_doc_element *state = named_find(status, "node_state", name);
 
@@ -192,8 +188,7 @@ state_get(struct mu_pcmk_simulation *simulation, const char *name)
 }
 
 static void
-part_remove(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state,
-            const char *name)
+part_remove(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state, const char *name)
 {
     struct mu_doc_element *part = mu_doc_first_named(state, name);
 
@@ -215,7 +210,8 @@ mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
     if (!state) {
         return false;
     }
-    attributes_set(simulation, state,
+    attributes_set(
+        simulation, state,
         MU_XML_PAIRS("in_ccm", event == MU_PCMK_NODE_UP ? "true" : "false", "crmd",
                      is_gone ? "offline" : "online", "join", join, "expected", join,
                      "crm-debug-origin",
@@ -230,22 +226,17 @@ mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
 
 /* Sets the transient attribute PREFIX-RESOURCE#TASK_INTERVAL. */
 static void
-attribute_set(struct mu_pcmk_simulation *simulation,
-              struct mu_doc_element *state,
-              const struct mu_pcmk_operation *operation, const char *prefix,
-              const char *value)
+attribute_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state,
+              const struct mu_pcmk_operation *operation, const char *prefix, const char *value)
 {
     struct mu_arena *arena = simulation->arena;
     const char *node = mu_doc_get(state, "id");
     struct mu_doc_element *block =
-        part_get(part_get(state, "transient_attributes", node),
-                 "instance_attributes", node);
-    const char *name =
-        mu_text_make(arena, "%s-%s#%s_%" PRId64, prefix, operation->resource,
-                     operation->task, operation->interval_ms);
-    char *id = mu_text_make(
-        arena, "%s-%s",
-        mu_doc_get(block, "id") ? mu_doc_get(block, "id") : node, name);
+        part_get(part_get(state, "transient_attributes", node), "instance_attributes", node);
+    const char *name = mu_text_make(arena, "%s-%s#%s_%" PRId64, prefix, operation->resource,
+                                    operation->task, operation->interval_ms);
+    char *id = mu_text_make(arena, "%s-%s",
+                            mu_doc_get(block, "id") ? mu_doc_get(block, "id") : node, name);
     struct mu_doc_element *pair;
 
     mu_classic_page_add(
@@ -277,7 +268,8 @@ next_call_id(const struct mu_doc_element *history)
 {
     int64_t last = 0;
 
-    mu_xml_foreach(op, history) {
+    mu_xml_foreach(op, history)
+    {
         int64_t id = mu_cib_update_counter(op, "call-id", 0);
 
         last = id > last && id < INT32_MAX ? id : last;
@@ -287,17 +279,16 @@ next_call_id(const struct mu_doc_element *history)
 
 static void
 entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
-          const struct mu_pcmk_operation *operation, const char *suffix,
-          int64_t call_id)
+          const struct mu_pcmk_operation *operation, const char *suffix, int64_t call_id)
 {
     struct mu_arena *arena = simulation->arena;
-    const char *key = mu_text_make(arena,
-                                   "%" PRId64 ":-1:%" PRId32
-                                   ":xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx",
-                                   call_id, operation->expected_rc);
+    const char *key =
+        mu_text_make(arena, "%" PRId64 ":-1:%" PRId32 ":xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx",
+                     call_id, operation->expected_rc);
     bool is_migration = strncmp(operation->task, "migrate_", 8) == 0;
 
-    attributes_set(simulation,
+    attributes_set(
+        simulation,
         mu_doc_ensure_child(history, "lrm_rsc_op",
                             mu_text_make(arena, "%s_%s", operation->resource, suffix)),
         MU_XML_PAIRS(
@@ -320,8 +311,8 @@ entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
 /* A history keeps the last operation, the last failure, and one entry for each
  * recurring operation, notification and step of a migration. */
 static void
-entries_set(struct mu_pcmk_simulation *simulation,
-            struct mu_doc_element *history, struct mu_pcmk_operation operation)
+entries_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
+            struct mu_pcmk_operation operation)
 {
     int64_t call_id = next_call_id(history);
     const char *suffix = "last_0";
@@ -329,17 +320,15 @@ entries_set(struct mu_pcmk_simulation *simulation,
     if (mu_names_is_among(operation.task, "reload reload-agent")) {
         operation.task = "start";
     }
-    if (strcmp(operation.task, "notify") == 0 &&
-        meta_of(&operation, "notify_type")) {
-        suffix = mu_text_make(simulation->arena, "%s_notify_%s_0",
-                              meta_of(&operation, "notify_type"),
-                              meta_of(&operation, "notify_operation"));
+    if (strcmp(operation.task, "notify") == 0 && meta_of(&operation, "notify_type")) {
+        suffix =
+            mu_text_make(simulation->arena, "%s_notify_%s_0", meta_of(&operation, "notify_type"),
+                         meta_of(&operation, "notify_operation"));
         operation.rc = 0;
     } else if (strncmp(operation.task, "migrate_", 8) == 0 ||
-               (operation.interval_ms > 0 &&
-                operation.rc == operation.expected_rc)) {
-        suffix = mu_text_make(simulation->arena, "%s_%" PRId64, operation.task,
-                              operation.interval_ms);
+               (operation.interval_ms > 0 && operation.rc == operation.expected_rc)) {
+        suffix =
+            mu_text_make(simulation->arena, "%s_%" PRId64, operation.task, operation.interval_ms);
     } else if (operation.rc != operation.expected_rc) {
         entry_set(simulation, history, &operation, "last_failure_0", call_id);
         if (operation.interval_ms > 0) {
@@ -351,18 +340,13 @@ entries_set(struct mu_pcmk_simulation *simulation,
 
 /* An anonymous instance continues a history that has its number. */
 static struct mu_doc_element *
-history_get(struct mu_doc_element *state,
-            const struct mu_pcmk_operation *operation)
+history_get(struct mu_doc_element *state, const struct mu_pcmk_operation *operation)
 {
-    struct mu_doc_element *histories = part_get(
-        part_get(state, "lrm", mu_doc_get(state, "id")), "lrm_resources", NULL);
-    const char *instance =
-        operation->action ? operation->action->instance : NULL;
-    bool is_numbered =
-        instance &&
-        mu_doc_first_with(histories, "lrm_resource", "id", instance) &&
-        !mu_doc_first_with(histories, "lrm_resource", "id",
-                           operation->resource);
+    struct mu_doc_element *histories =
+        part_get(part_get(state, "lrm", mu_doc_get(state, "id")), "lrm_resources", NULL);
+    const char *instance = operation->action ? operation->action->instance : NULL;
+    bool is_numbered = instance && mu_doc_first_with(histories, "lrm_resource", "id", instance) &&
+                       !mu_doc_first_with(histories, "lrm_resource", "id", operation->resource);
 
     return mu_doc_ensure_child(histories, "lrm_resource",
                                is_numbered ? instance : operation->resource);
@@ -370,13 +354,11 @@ history_get(struct mu_doc_element *state,
 
 bool
 mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
-                      const struct mu_pcmk_operation *operation,
-                      bool is_counted)
+                      const struct mu_pcmk_operation *operation, bool is_counted)
 {
     struct mu_doc_element *state = state_get(simulation, operation->node);
     bool is_failure =
-        operation->rc != 0 &&
-        (operation->rc != MU_RC_NOT_RUNNING || operation->interval_ms > 0);
+        operation->rc != 0 && (operation->rc != MU_RC_NOT_RUNNING || operation->interval_ms > 0);
     struct mu_doc_element *history;
 
     if (!state) {
@@ -389,8 +371,8 @@ mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
     }
     history = history_get(state, operation);
     attributes_set(simulation, history,
-        MU_XML_PAIRS("class", operation->class_name, "provider", operation->provider, "type",
-                     operation->type));
+                   MU_XML_PAIRS("class", operation->class_name, "provider", operation->provider,
+                                "type", operation->type));
     entries_set(simulation, history, *operation);
     commit(simulation, false);
     return true;

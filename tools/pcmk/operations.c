@@ -70,9 +70,7 @@ last_start_find(const struct history *history)
         }
     }
     start = start >= 0 ? start : role_change >= 0 ? role_change : monitor;
-    return start < stop ? history->entries.count
-           : start < 0  ? 0
-                        : (size_t)start;
+    return start < stop ? history->entries.count : start < 0 ? 0 : (size_t)start;
 }
 
 /* Of an anonymous clone, the history names no instance: the first one stands
@@ -92,18 +90,15 @@ entry_xml(const struct mu_pcmk_context *ctx, const struct history *history,
     const char *colon = agent ? strchr(agent, ':') : NULL;
 
     if (colon && strncmp(agent, "ocf:", 4) != 0) {
-        agent = mu_text_make(ctx->arena, "%.*s:%s", (int)(colon - agent),
-                             agent, colon);
+        agent = mu_text_make(ctx->arena, "%.*s:%s", (int)(colon - agent), agent, colon);
     }
     return mu_pcmk_xml_wrap(
         ctx->arena, 2, "operation",
         (const char *[]){"op", words[0], "node", history->node, "call",
-                         mu_doc_get(entry->op, "call-id"), "rc",
-                         mu_doc_get(entry->op, "rc-code"), "status", words[1],
-                         "rsc", item ? item->id : NULL, "agent", agent,
+                         mu_doc_get(entry->op, "call-id"), "rc", mu_doc_get(entry->op, "rc-code"),
+                         "status", words[1], "rsc", item ? item->id : NULL, "agent", agent,
                          "last-rc-change", words[2], "exec-time",
-                         words[2] ? mu_doc_get(entry->op, "exec-time") : NULL,
-                         NULL},
+                         words[2] ? mu_doc_get(entry->op, "exec-time") : NULL, NULL},
         NULL);
 }
 
@@ -128,9 +123,8 @@ entry_text(const struct mu_pcmk_context *ctx, const struct history *history,
     } else {
         mu_text_buffer_add(&text, "Unknown resource %s", history->resource);
     }
-    mu_text_buffer_add(&text, ": %s (node=%s, call=%s, rc=%s", words[0],
-                       history->node, text_of(op, "call-id"),
-                       text_of(op, "rc-code"));
+    mu_text_buffer_add(&text, ": %s (node=%s, call=%s, rc=%s", words[0], history->node,
+                       text_of(op, "call-id"), text_of(op, "rc-code"));
     if (words[2]) {
         mu_text_buffer_add(&text, ", last-rc-change='%s', exec=%sms", words[2],
                            text_of(op, "exec-time"));
@@ -143,13 +137,11 @@ static void
 history_add(const struct mu_pcmk_context *ctx, const char *node,
             const struct mu_doc_element *resource, struct mu_pcmk_list *list)
 {
-    struct history history = {.node = node,
-                              .resource = text_of(resource, "id")};
-    const struct mu_doc_element *op =
-        mu_doc_first_named(resource, "lrm_rsc_op");
+    struct history history = {.node = node, .resource = text_of(resource, "id")};
+    const struct mu_doc_element *op = mu_doc_first_named(resource, "lrm_rsc_op");
 
-    if (!op || (ctx->call->resource &&
-                mu_text_casecmp(ctx->call->resource, history.resource) != 0)) {
+    if (!op ||
+        (ctx->call->resource && mu_text_casecmp(ctx->call->resource, history.resource) != 0)) {
         return;
     }
     for (size_t i = 0; op; op = mu_doc_next_named(op, "lrm_rsc_op")) {
@@ -159,8 +151,7 @@ history_add(const struct mu_pcmk_context *ctx, const char *node,
             (struct entry){op, call < 0 ? INT64_MAX : call,
                            mu_value_number(mu_doc_get(op, "last-rc-change"), -1), i++};
     }
-    qsort(history.entries.items, history.entries.count, sizeof(struct entry),
-          entry_cmp);
+    qsort(history.entries.items, history.entries.count, sizeof(struct entry), entry_cmp);
     for (size_t i = ctx->call->what == 'O' ? last_start_find(&history) : 0;
          i < history.entries.count; i++) {
         *mu_vec_add(ctx->arena, &list->items) =
@@ -174,8 +165,7 @@ is_node_selected(const struct mu_pcmk_context *ctx, const char *name)
 {
     uint32_t node = name ? mu_pcmk_context_find_node(ctx, name) : MU_CONFIG_NONE;
 
-    return node != MU_CONFIG_NONE &&
-           (ctx->node == MU_CONFIG_NONE || ctx->node == node) &&
+    return node != MU_CONFIG_NONE && (ctx->node == MU_CONFIG_NONE || ctx->node == node) &&
            (ctx->config->options.fencing_enabled ||
             ctx->classic.plan->nodes_before[node].is_online);
 }
@@ -183,12 +173,12 @@ is_node_selected(const struct mu_pcmk_context *ctx, const char *name)
 int
 mu_pcmk_operations_run(struct mu_pcmk_context *ctx)
 {
-    const struct mu_doc_element *status =
-        mu_doc_first_named(mu_pcmk_context_cib(ctx), "status");
+    const struct mu_doc_element *status = mu_doc_first_named(mu_pcmk_context_cib(ctx), "status");
     struct mu_pcmk_list list = {.title = "Resource Operations"};
     const char *node = NULL;
 
-    mu_xml_walk(one, status) {
+    mu_xml_walk(one, status)
+    {
         if (mu_doc_is(one, "node_state")) {
             node = mu_doc_get(one, "uname");
             node = is_node_selected(ctx, node) ? node : NULL;

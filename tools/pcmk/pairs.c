@@ -15,21 +15,17 @@ static const struct {
     const char *set_id; /* Null: made from the node's id. */
     enum mu_option_scope scope;
 } sections[] = {
-    [MU_PCMK_SECTION_CLUSTER] = {"crm_config", "configuration",
-                                 "cluster_property_set",
+    [MU_PCMK_SECTION_CLUSTER] = {"crm_config", "configuration", "cluster_property_set",
                                  "cib-bootstrap-options", MU_SCOPE_CLUSTER},
-    [MU_PCMK_SECTION_TICKETS] = {"tickets", "status", "instance_attributes",
-                                 "status-tickets", MU_SCOPE_NODE},
-    [MU_PCMK_SECTION_RSC_DEFAULTS] = {"rsc_defaults", "configuration",
-                                      "meta_attributes", "rsc_defaults-options",
-                                      MU_SCOPE_RESOURCE},
-    [MU_PCMK_SECTION_OP_DEFAULTS] = {"op_defaults", "configuration",
-                                     "meta_attributes", "op_defaults-options",
-                                     MU_SCOPE_OPERATION},
-    [MU_PCMK_SECTION_NODES] = {"nodes", "configuration", "instance_attributes",
-                               NULL, MU_SCOPE_NODE},
-    [MU_PCMK_SECTION_STATUS] = {"status", NULL, "instance_attributes", NULL,
-                                MU_SCOPE_NODE},
+    [MU_PCMK_SECTION_TICKETS] = {"tickets", "status", "instance_attributes", "status-tickets",
+                                 MU_SCOPE_NODE},
+    [MU_PCMK_SECTION_RSC_DEFAULTS] = {"rsc_defaults", "configuration", "meta_attributes",
+                                      "rsc_defaults-options", MU_SCOPE_RESOURCE},
+    [MU_PCMK_SECTION_OP_DEFAULTS] = {"op_defaults", "configuration", "meta_attributes",
+                                     "op_defaults-options", MU_SCOPE_OPERATION},
+    [MU_PCMK_SECTION_NODES] = {"nodes", "configuration", "instance_attributes", NULL,
+                               MU_SCOPE_NODE},
+    [MU_PCMK_SECTION_STATUS] = {"status", NULL, "instance_attributes", NULL, MU_SCOPE_NODE},
 };
 
 enum mu_pcmk_section
@@ -43,8 +39,7 @@ mu_pcmk_pairs_section(const char *type)
     if (mu_text_casecmp(type, "forever") == 0) {
         return MU_PCMK_SECTION_NODES;
     }
-    while (section < MU_PCMK_SECTION_UNKNOWN &&
-           strcmp(sections[section].name, type) != 0) {
+    while (section < MU_PCMK_SECTION_UNKNOWN && strcmp(sections[section].name, type) != 0) {
         section++;
     }
     return section;
@@ -57,8 +52,7 @@ mu_pcmk_pairs_section_name(enum mu_pcmk_section section)
 }
 
 const char *
-mu_pcmk_pairs_node_name(const struct mu_doc_element *element,
-                        const char **ret_type)
+mu_pcmk_pairs_node_name(const struct mu_doc_element *element, const char **ret_type)
 {
     *ret_type = NULL;
     if (mu_doc_is(element, "node")) {
@@ -83,14 +77,14 @@ mu_pcmk_pairs_node_name(const struct mu_doc_element *element,
 }
 
 bool
-mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
-                          const char *name)
+mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc, const char *name)
 {
     const struct mu_doc_element *found = NULL;
     const char *type;
 
     /* Of names that differ only in case, the exact one wins. */
-    mu_xml_walk(one, mu_doc_root(doc)) {
+    mu_xml_walk(one, mu_doc_root(doc))
+    {
         const char *own = mu_pcmk_pairs_node_name(one, &type);
 
         if (own && strcmp(own, name) == 0) {
@@ -105,8 +99,8 @@ mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
         return false;
     }
     pairs->is_remote = !mu_doc_is(found, "node") || mu_xml_has(found, "type", "remote");
-    pairs->node_id = pairs->is_remote ? mu_pcmk_pairs_node_name(found, &type)
-                                      : mu_doc_get(found, "id");
+    pairs->node_id =
+        pairs->is_remote ? mu_pcmk_pairs_node_name(found, &type) : mu_doc_get(found, "id");
     return pairs->node_id != NULL;
 }
 
@@ -117,8 +111,7 @@ section_parent(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
     const struct mu_doc_element *root = mu_doc_root(doc);
     const char *parent = sections[pairs->section].parent;
 
-    return parent && !mu_doc_is(root, parent) ? mu_doc_first_named(root, parent)
-                                              : root;
+    return parent && !mu_doc_is(root, parent) ? mu_doc_first_named(root, parent) : root;
 }
 
 static const struct mu_doc_element *
@@ -144,23 +137,20 @@ owner_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
     if (!section || !is_node_section(pairs)) {
         return section;
     }
-    return mu_doc_first_with(
-        section,
-        pairs->section == MU_PCMK_SECTION_NODES ? "node" : "node_state", "id",
-        pairs->node_id);
+    return mu_doc_first_with(section,
+                             pairs->section == MU_PCMK_SECTION_NODES ? "node" : "node_state", "id",
+                             pairs->node_id);
 }
 
 static const char *
 set_name(const struct mu_pcmk_pairs *pairs)
 {
-    return pairs->is_utilization && is_node_section(pairs)
-               ? "utilization"
-               : sections[pairs->section].set;
+    return pairs->is_utilization && is_node_section(pairs) ? "utilization"
+                                                           : sections[pairs->section].set;
 }
 
 static bool
-is_selected(const struct mu_pcmk_pairs *pairs,
-            const struct mu_doc_element *pair)
+is_selected(const struct mu_pcmk_pairs *pairs, const struct mu_doc_element *pair)
 {
     const char *name = mu_doc_get(pair, "name");
 
@@ -175,8 +165,7 @@ mu_pcmk_pairs_next(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
 {
     const struct mu_doc_element *top = owner_find(pairs, doc);
 
-    for (pair = pair ? mu_doc_walk(pair, top) : top; pair;
-         pair = mu_doc_walk(pair, top)) {
+    for (pair = pair ? mu_doc_walk(pair, top) : top; pair; pair = mu_doc_walk(pair, top)) {
         const struct mu_doc_element *set = mu_doc_parent(pair);
 
         if (is_selected(pairs, pair) &&
@@ -206,8 +195,7 @@ mu_pcmk_pairs_set_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena)
     if (pairs->set || !is_node_section(pairs)) {
         return pairs->set ? pairs->set : sections[pairs->section].set_id;
     }
-    return mu_text_make(arena, "%s-%s%s", sections[pairs->section].name,
-                        pairs->node_id,
+    return mu_text_make(arena, "%s-%s%s", sections[pairs->section].name, pairs->node_id,
                         pairs->is_utilization ? "-utilization" : "");
 }
 
@@ -216,8 +204,7 @@ static struct mu_doc_element *
 holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
 {
     struct mu_doc_element *owner = mu_doc_edit(doc, owner_find(pairs, doc));
-    struct mu_doc_element *parent =
-        mu_doc_edit(doc, section_parent(pairs, doc));
+    struct mu_doc_element *parent = mu_doc_edit(doc, section_parent(pairs, doc));
 
     if (pairs->section == MU_PCMK_SECTION_STATUS) {
         return owner ? mu_doc_ensure_child(owner, "transient_attributes", pairs->node_id) : NULL;
@@ -235,8 +222,7 @@ holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
 }
 
 struct mu_doc_element *
-mu_pcmk_pairs_add(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc,
-                  struct mu_arena *arena)
+mu_pcmk_pairs_add(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc, struct mu_arena *arena)
 {
     struct mu_doc_element *holder = holder_get(pairs, doc);
     const char *set_id = mu_pcmk_pairs_set_id(pairs, arena);

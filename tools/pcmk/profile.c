@@ -36,8 +36,8 @@ measure(struct mu_span xml, int64_t repeats)
         struct mu_arena arena;
 
         mu_arena_init(&arena, ARENA_SIZE_MAX);
-        is_read = mu_read_cib(&arena, xml, mu_tool_now_ms(), MU_CONFIG_LENIENT,
-                              &snapshot, &err) == 0;
+        is_read =
+            mu_read_cib(&arena, xml, mu_tool_now_ms(), MU_CONFIG_LENIENT, &snapshot, &err) == 0;
         if (is_read) {
             (void)mu_sched_plan(&arena, snapshot, MU_SCHED_BARE);
         }
@@ -53,14 +53,12 @@ mu_pcmk_profile_run(struct mu_tool *tool, const char *directory, int64_t repeats
     int count = scandir(directory, &entries, is_xml_file, alphasort);
 
     if (count < 0) {
-        (void)fprintf(
-            stderr, "crm_simulate: cannot read \"%s\" for --profile\n", directory);
+        (void)fprintf(stderr, "crm_simulate: cannot read \"%s\" for --profile\n", directory);
         return MU_PCMK_NOT_THERE;
     }
     (void)puts("Timings:");
     for (int i = 0; i < count; i++) {
-        const char *path =
-            mu_text_make(&tool->arena, "%s/%s", directory, entries[i]->d_name);
+        const char *path = mu_text_make(&tool->arena, "%s/%s", directory, entries[i]->d_name);
         double seconds = -1;
         size_t size = 0;
         char *text;

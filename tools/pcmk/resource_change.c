@@ -22,8 +22,7 @@ int
 mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *function,
                    const void *context)
 {
-    struct attempt attempt = {.change = {.ctx = ctx, .context = context},
-                              .function = function};
+    struct attempt attempt = {.change = {.ctx = ctx, .context = context}, .function = function};
     int code = mu_cib_edit_run(ctx->tool, attempt_make, &attempt);
 
     if (attempt.change.messages.data && (!code || attempt.code)) {
@@ -37,9 +36,7 @@ mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *functio
 int
 mu_pcmk_change_step(struct mu_pcmk_change *change)
 {
-    return change->ctx->tool->file
-               ? mu_pcmk_exit_of(mu_cib_edit_commit(change->edit))
-               : MU_PCMK_OK;
+    return change->ctx->tool->file ? mu_pcmk_exit_of(mu_cib_edit_commit(change->edit)) : MU_PCMK_OK;
 }
 
 void
@@ -48,8 +45,7 @@ mu_pcmk_change_add_message(struct mu_pcmk_change *change, const char *format, ..
     va_list args;
 
     va_start(args, format);
-    mu_text_buffer_add(&change->messages, "\n%s",
-                       mu_text_vmake(change->ctx->arena, format, args));
+    mu_text_buffer_add(&change->messages, "\n%s", mu_text_vmake(change->ctx->arena, format, args));
     va_end(args);
 }
 

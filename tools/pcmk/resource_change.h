@@ -24,8 +24,8 @@ typedef int mu_pcmk_change_function(struct mu_pcmk_change *change);
 
 /* Makes a change and prints what it reported. Returns an exit code of
  * Pacemaker. */
-int mu_pcmk_change_run(struct mu_pcmk_context *ctx,
-                       mu_pcmk_change_function *function, const void *context);
+int mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *function,
+                       const void *context);
 
 /* Ends a step. Returns an exit code of Pacemaker. */
 MU_NODISCARD int mu_pcmk_change_step(struct mu_pcmk_change *change);
@@ -35,7 +35,6 @@ MU_PRINTF(2, 3)
 void mu_pcmk_change_add_message(struct mu_pcmk_change *change, const char *format, ...);
 
 /* Returns the element of a resource for editing, or null. */
-struct mu_doc_element *mu_pcmk_change_element(struct mu_pcmk_change *change,
-                                              const char *id);
+struct mu_doc_element *mu_pcmk_change_element(struct mu_pcmk_change *change, const char *id);
 
 #endif /* MU_TOOLS_PCMK_RESOURCE_CHANGE_H */

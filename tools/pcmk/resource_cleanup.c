@@ -6,30 +6,26 @@
 
 #include "model/failcount.h"
 #include "tools/common/client/request.h"
-#include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/context.h"
+#include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/result.h"
 
 enum { REPLY_MS = 60000 };
 
 static int
-request_send(struct mu_pcmk_context *ctx, const char *request,
-             const char *resource, uint32_t node)
+request_send(struct mu_pcmk_context *ctx, const char *request, const char *resource, uint32_t node)
 {
-    ctx->tool->timeout_ms =
-        ctx->call->timeout_ms > 0 ? ctx->call->timeout_ms : REPLY_MS;
+    ctx->tool->timeout_ms = ctx->call->timeout_ms > 0 ? ctx->call->timeout_ms : REPLY_MS;
     return mu_pcmk_exit_of(mu_request_send(
         ctx->tool, request,
         (const char *[]){"resource", resource, "node",
-                         node == MU_CONFIG_NONE ? NULL
-                                                   : mu_pcmk_context_node_name(ctx, node),
+                         node == MU_CONFIG_NONE ? NULL : mu_pcmk_context_node_name(ctx, node),
                          NULL}));
 }
 
 /* Returns whether the history on 'node' is that of 'item'. */
 static bool
-is_known_on(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
-            uint32_t node)
+is_known_on(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, uint32_t node)
 {
     const struct mu_status_node *one = &ctx->status->nodes[node];
 
@@ -63,8 +59,7 @@ nodes_of(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
                 : ctx->classic.plan->nodes_before[i].is_online &&
                       (has_history
                            ? is_known_on(ctx, item, i)
-                           : ctx->call->is_forced ||
-                                 ctx->config->options.symmetric_cluster)) {
+                           : ctx->call->is_forced || ctx->config->options.symmetric_cluster)) {
             *mu_vec_add(ctx->arena, &nodes.all) =
                 (struct mu_pair){node->id ? node->id : node->name, node->name};
         }
@@ -81,14 +76,12 @@ cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *ite
     const struct mu_pcmk_pairs nodes = nodes_of(ctx, item);
 
     for (size_t i = nodes.all.count; i-- > 0;) {
-        const char *node =
-            ctx->call->node ? ctx->call->node : nodes.all.items[i].value;
+        const char *node = ctx->call->node ? ctx->call->node : nodes.all.items[i].value;
 
         if (ctx->tool->file) {
-            mu_pcmk_result_complain(
-                ctx->tool,
-                "Dry run: skipping clean-up of %s on %s due to CIB_file",
-                item->name, node);
+            mu_pcmk_result_complain(ctx->tool,
+                                    "Dry run: skipping clean-up of %s on %s due to CIB_file",
+                                    item->name, node);
         } else {
             mu_pcmk_context_info(ctx, "Cleaned up %s on %s", item->name, node);
         }
@@ -98,13 +91,12 @@ cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *ite
 /* Clears the failures of the call's operation of one resource on a node. The
  * daemon clears all of that resource there, so nothing else may have failed. */
 static int
-operation_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
-                uint32_t node, int64_t interval_ms)
+operation_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *item, uint32_t node,
+                int64_t interval_ms)
 {
     const struct mu_status_node *one = &ctx->status->nodes[node];
     const struct mu_op any = {item->resource, NULL, -1};
-    const struct mu_op meant = {item->resource, ctx->call->operation,
-                                          interval_ms};
+    const struct mu_op meant = {item->resource, ctx->call->operation, interval_ms};
     const char *other = NULL;
     bool has_failed = false;
 
@@ -122,12 +114,11 @@ operation_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
     }
     if (has_failed && other) {
         return mu_pcmk_context_fail(ctx, MU_PCMK_ERROR,
-                                 "%s on node %s would be cleared as well; omit "
-                                 "--operation to clear all failures",
-                                 other, one->name);
+                                    "%s on node %s would be cleared as well; omit "
+                                    "--operation to clear all failures",
+                                    other, one->name);
     }
-    return has_failed ? request_send(ctx, "cleanup", item->id, node)
-                      : MU_PCMK_OK;
+    return has_failed ? request_send(ctx, "cleanup", item->id, node) : MU_PCMK_OK;
 }
 
 static int
@@ -137,12 +128,11 @@ operations_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *top)
     int64_t interval_ms = 0;
     int code = MU_PCMK_OK;
 
-    if (ctx->call->interval &&
-        mu_text_parse_user_duration(ctx->call->interval, &interval_ms)) {
+    if (ctx->call->interval && mu_text_parse_user_duration(ctx->call->interval, &interval_ms)) {
         return mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
-                                 "Invalid interval '%s'; expected a duration "
-                                 "such as 10s",
-                                 ctx->call->interval);
+                                    "Invalid interval '%s'; expected a duration "
+                                    "such as 10s",
+                                    ctx->call->interval);
     }
     for (size_t i = 0; i < tree->rows.count; i++) {
         const struct mu_tree_item *item = tree->rows.items[i];
@@ -167,29 +157,26 @@ int
 mu_pcmk_cleanup_run(struct mu_pcmk_context *ctx)
 {
     const struct mu_pcmk_resource *call = ctx->call;
-    const struct mu_tree_item *item = ctx->item && !call->is_forced
-                                          ? mu_pcmk_context_top(ctx->item)
-                                          : ctx->item;
+    const struct mu_tree_item *item =
+        ctx->item && !call->is_forced ? mu_pcmk_context_top(ctx->item) : ctx->item;
     const char *nodes = call->node ? call->node : "all nodes";
     int code = MU_PCMK_OK;
 
     if (!ctx->tool->file) {
-        code =
-            call->what == 'C' && call->operation && (item || !call->resource)
-                ? operations_clean(ctx, item)
-                : request_send(ctx, call->what == 'C' ? "cleanup" : "refresh",
-                               item ? item->id : call->resource, ctx->node);
+        code = call->what == 'C' && call->operation && (item || !call->resource)
+                   ? operations_clean(ctx, item)
+                   : request_send(ctx, call->what == 'C' ? "cleanup" : "refresh",
+                                  item ? item->id : call->resource, ctx->node);
     }
     if (code == MU_PCMK_ERROR && call->resource && !item) {
         return mu_pcmk_context_fail(ctx, MU_PCMK_NOT_THERE, "Resource '%s' not found",
-                                 call->resource);
+                                    call->resource);
     }
     if (code) {
         return code;
     }
     if (item) {
-        for (const struct mu_tree_item *one = item; one;
-             one = mu_pcmk_context_walk(one, item)) {
+        for (const struct mu_tree_item *one = item; one; one = mu_pcmk_context_walk(one, item)) {
             if (one->kind == MU_RESOURCE_PRIMITIVE) {
                 cleaned_report(ctx, one);
             }
@@ -198,12 +185,10 @@ mu_pcmk_cleanup_run(struct mu_pcmk_context *ctx)
             mu_pcmk_why_check(ctx, item);
         }
     } else if (ctx->tool->file) {
-        mu_pcmk_context_info(
-            ctx, "Dry run: skipping clean-up of %s due to CIB_file", nodes);
+        mu_pcmk_context_info(ctx, "Dry run: skipping clean-up of %s due to CIB_file", nodes);
     } else {
         mu_pcmk_context_info(ctx, "Cleaned up %s on %s",
-                          call->resource ? call->resource : "all resources",
-                          nodes);
+                             call->resource ? call->resource : "all resources", nodes);
     }
     return MU_PCMK_OK;
 }
@@ -211,9 +196,8 @@ mu_pcmk_cleanup_run(struct mu_pcmk_context *ctx)
 int
 mu_pcmk_cleanup_fail(struct mu_pcmk_context *ctx)
 {
-    return ctx->tool->file
-               ? mu_pcmk_context_fail(ctx, MU_PCMK_NOT_CONNECTED,
-                                   "--fail requires a cluster; unset CIB_file "
-                                   "and CIB_shadow")
-               : request_send(ctx, "fail", ctx->call->resource, ctx->node);
+    return ctx->tool->file ? mu_pcmk_context_fail(ctx, MU_PCMK_NOT_CONNECTED,
+                                                  "--fail requires a cluster; unset CIB_file "
+                                                  "and CIB_shadow")
+                           : request_send(ctx, "fail", ctx->call->resource, ctx->node);
 }

@@ -34,9 +34,8 @@ value_matches(const char *wanted, const char *value)
 }
 
 static bool
-is_selected(const struct mu_doc_element *pair,
-            const struct mu_doc_element *owner, const struct selector *selector,
-            const char *name)
+is_selected(const struct mu_doc_element *pair, const struct mu_doc_element *owner,
+            const struct selector *selector, const char *name)
 {
     const struct mu_doc_element *set = mu_doc_parent(pair);
 
@@ -59,12 +58,11 @@ pair_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     MU_VEC(struct mu_pair) found = {0}; /* IDs and values. */
 
     *ret_pair = NULL;
-    for (struct mu_doc_element *one = owner; one;
-         one = mu_doc_walk(one, owner)) {
+    for (struct mu_doc_element *one = owner; one; one = mu_doc_walk(one, owner)) {
         if (is_selected(one, owner, selector, name)) {
             *ret_pair = one;
-            *mu_vec_add(change->ctx->arena, &found) = (struct mu_pair){
-                mu_doc_get(one, "id"), mu_doc_get(one, "value")};
+            *mu_vec_add(change->ctx->arena, &found) =
+                (struct mu_pair){mu_doc_get(one, "id"), mu_doc_get(one, "value")};
         }
     }
     if (found.count <= 1) {
@@ -73,9 +71,8 @@ pair_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     mu_pcmk_change_add_message(change, "Multiple attributes match name=%s", name);
     for (size_t i = 0; i < found.count; i++) {
         mu_pcmk_change_add_message(change, "  Value: %s \t(id=%s)",
-                           found.items[i].value ? found.items[i].value
-                                                : "(null)",
-                           found.items[i].name);
+                                   found.items[i].value ? found.items[i].value : "(null)",
+                                   found.items[i].name);
     }
     mu_pcmk_change_add_message(change, "%s", "");
     return MU_PCMK_MULTIPLE;
@@ -108,8 +105,8 @@ members_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 {
     for (size_t i = 0; i < item->children.count; i++) {
         const struct mu_tree_item *member = item->children.items[i];
-        bool is_copy = item->kind == MU_RESOURCE_BUNDLE &&
-                       member->number != MU_CONFIG_NONE && member->number > 0;
+        bool is_copy = item->kind == MU_RESOURCE_BUNDLE && member->number != MU_CONFIG_NONE &&
+                       member->number > 0;
 
         if (!is_copy && has_pair(change, member, selector)) {
             mu_vec_add(change->ctx->arena, &targets->all)->item = member;
@@ -126,8 +123,7 @@ targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     const struct mu_pcmk_context *ctx = change->ctx;
     const char *name = ctx->call->argument;
     const char *asked = item == ctx->item ? ctx->call->resource : item->name;
-    const struct mu_tree_item *child =
-        item->children.count > 0 ? item->children.items[0] : NULL;
+    const struct mu_tree_item *child = item->children.count > 0 ? item->children.items[0] : NULL;
     struct targets targets = {0};
 
     if (ctx->call->is_forced) {
@@ -137,19 +133,16 @@ targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     if (item->parent && item->parent->kind == MU_RESOURCE_CLONE) {
         if (strchr(asked, ':') || !has_pair(change, item, selector)) {
             item = item->parent;
-            mu_pcmk_change_add_message(
-                change, "Performing %s of '%s' on '%s', the parent of '%s'",
-                verb, name, item->name, asked);
+            mu_pcmk_change_add_message(change, "Performing %s of '%s' on '%s', the parent of '%s'",
+                                       verb, name, item->name, asked);
         }
     } else if (item->kind == MU_RESOURCE_CLONE && child) {
-        if (child->kind == MU_RESOURCE_PRIMITIVE &&
-            has_pair(change, child, selector)) {
+        if (child->kind == MU_RESOURCE_PRIMITIVE && has_pair(change, child, selector)) {
             item = child;
             mu_pcmk_change_add_message(change,
-                               "A value for '%s' already exists in child '%s', "
-                               "performing %s on that instead of '%s'",
-                               name, mu_pcmk_context_base(ctx, child), verb,
-                               asked);
+                                       "A value for '%s' already exists in child '%s', "
+                                       "performing %s on that instead of '%s'",
+                                       name, mu_pcmk_context_base(ctx, child), verb, asked);
         }
     } else {
         members_add(change, item, selector, &targets);
@@ -175,8 +168,7 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
         return code ? code : MU_PCMK_NOT_THERE;
     }
     if (!pair) {
-        set_id = set_id ? set_id
-                        : mu_text_make(arena, "%s-%s", id, selector->set_tag);
+        set_id = set_id ? set_id : mu_text_make(arena, "%s-%s", id, selector->set_tag);
         pair = mu_doc_ensure_child(mu_doc_ensure_child(owner, selector->set_tag, set_id), "nvpair",
                                    selector->pair_id
                                        ? selector->pair_id
@@ -186,13 +178,11 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     mu_cib_update_set(pair, "value", call->value);
     /* Pacemaker does not repeat the ID that was given for a new nvpair. */
     id = mu_text_make(arena, "'%s' option: id=%s", id,
-                      code && selector->pair_id ? "(null)"
-                                                : mu_doc_get(pair, "id"));
+                      code && selector->pair_id ? "(null)" : mu_doc_get(pair, "id"));
     code = mu_pcmk_change_step(change);
     if (!code) {
-        mu_pcmk_change_add_message(change, "Set %s%s%s name=%s value=%s", id,
-                           set_id ? " set=" : "", set_id ? set_id : "",
-                           call->argument, call->value);
+        mu_pcmk_change_add_message(change, "Set %s%s%s name=%s value=%s", id, set_id ? " set=" : "",
+                                   set_id ? set_id : "", call->argument, call->value);
     }
     return code;
 }
@@ -203,23 +193,20 @@ meta_clash_check(struct mu_pcmk_change *change, const struct selector *selector)
 {
     const struct mu_pcmk_context *ctx = change->ctx;
     const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
-    const struct selector meta = {"meta_attributes", selector->set_id,
-                                  selector->pair_id};
+    const struct selector meta = {"meta_attributes", selector->set_id, selector->pair_id};
     struct mu_doc_element *pair;
 
     if (ctx->call->is_forced || pair_find(change, top, &meta, &pair)) {
         return MU_PCMK_OK;
     }
     if (!ctx->call->is_quiet) {
-        mu_pcmk_result_complain(
-            ctx->tool,
-            "WARNING: There is already a meta attribute for "
-            "'%s' called '%s' (id=%s)",
-            top->name, ctx->call->argument, mu_doc_get(pair, "id"));
-        mu_pcmk_result_complain(
-            ctx->tool,
-            "         Delete '%s' first or use the force option to override",
-            mu_doc_get(pair, "id"));
+        mu_pcmk_result_complain(ctx->tool,
+                                "WARNING: There is already a meta attribute for "
+                                "'%s' called '%s' (id=%s)",
+                                top->name, ctx->call->argument, mu_doc_get(pair, "id"));
+        mu_pcmk_result_complain(ctx->tool,
+                                "         Delete '%s' first or use the force option to override",
+                                mu_doc_get(pair, "id"));
     }
     return MU_PCMK_MULTIPLE;
 }
@@ -244,20 +231,18 @@ targets_push(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 
 /* Likewise what is colocated with 'item'. */
 static void
-dependents_push(const struct mu_pcmk_context *ctx,
-                const struct mu_tree_item *item, struct targets *stack)
+dependents_push(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
+                struct targets *stack)
 {
     const struct mu_pcmk_colocations pairs =
         mu_pcmk_constraints_colocations(ctx, item->index, true);
 
     for (size_t i = pairs.all.count; i-- > 0;) {
         const struct mu_tree_item *dependent = mu_pcmk_context_find(
-            ctx, ctx->config->resources[pairs.all.items[i].dependent].id,
-            true);
+            ctx, ctx->config->resources[pairs.all.items[i].dependent].id, true);
 
         if (dependent && pairs.all.items[i].score > 0) {
-            *mu_vec_add(ctx->arena, &stack->all) =
-                (struct target){dependent, true};
+            *mu_vec_add(ctx->arena, &stack->all) = (struct target){dependent, true};
         }
     }
 }
@@ -268,8 +253,7 @@ parameter_set(struct mu_pcmk_change *change)
     const struct mu_pcmk_context *ctx = change->ctx;
     const struct mu_pcmk_resource *call = ctx->call;
     struct selector selector = {call->set_tag, call->set_id, call->pair_id};
-    bool *is_done =
-        mu_arena_new(ctx->arena, bool, ctx->config->resources_count + 1);
+    bool *is_done = mu_arena_new(ctx->arena, bool, ctx->config->resources_count + 1);
     struct targets stack = {0};
     int code = MU_PCMK_OK;
 
@@ -285,8 +269,7 @@ parameter_set(struct mu_pcmk_change *change)
         if (!target.is_dependent) {
             code = pair_set(change, target.item, &selector);
             selector = (struct selector){.set_tag = call->set_tag};
-            if (!code && call->is_recursive &&
-                strcmp(call->set_tag, "meta_attributes") == 0) {
+            if (!code && call->is_recursive && strcmp(call->set_tag, "meta_attributes") == 0) {
                 is_done[target.item->index] = true;
                 dependents_push(ctx, target.item, &stack);
             }
@@ -303,9 +286,8 @@ mu_pcmk_parameter_set(struct mu_pcmk_context *ctx)
 {
     return ctx->call->value && *ctx->call->value
                ? mu_pcmk_change_run(ctx, parameter_set, NULL)
-               : mu_pcmk_context_fail(
-                     ctx, MU_PCMK_USAGE,
-                     "You need to supply a value with the -v option");
+               : mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
+                                      "You need to supply a value with the -v option");
 }
 
 static int
@@ -323,11 +305,10 @@ pair_delete(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     mu_doc_remove(pair);
     code = mu_pcmk_change_step(change);
     if (!code) {
-        mu_pcmk_change_add_message(change, "Deleted '%s' option: id=%s%s%s name=%s",
-                           mu_pcmk_context_base(change->ctx, item), id,
-                           selector->set_id ? " set=" : "",
-                           selector->set_id ? selector->set_id : "",
-                           change->ctx->call->argument);
+        mu_pcmk_change_add_message(
+            change, "Deleted '%s' option: id=%s%s%s name=%s",
+            mu_pcmk_context_base(change->ctx, item), id, selector->set_id ? " set=" : "",
+            selector->set_id ? selector->set_id : "", change->ctx->call->argument);
     }
     return code;
 }
@@ -336,8 +317,7 @@ static int
 parameter_delete(struct mu_pcmk_change *change)
 {
     const struct mu_pcmk_context *ctx = change->ctx;
-    const struct selector selector = {ctx->call->set_tag, ctx->call->set_id,
-                                      ctx->call->pair_id};
+    const struct selector selector = {ctx->call->set_tag, ctx->call->set_id, ctx->call->pair_id};
     struct targets targets;
     int code = MU_PCMK_OK;
 
@@ -362,8 +342,7 @@ static int
 element_change(struct mu_pcmk_change *change)
 {
     const struct mu_pcmk_resource *call = change->ctx->call;
-    struct mu_doc_element *element =
-        mu_pcmk_change_element(change, call->resource);
+    struct mu_doc_element *element = mu_pcmk_change_element(change, call->resource);
 
     if (!element || mu_text_casecmp(mu_doc_name(element), call->element) != 0) {
         return call->what == 'D' ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
@@ -383,21 +362,17 @@ mu_pcmk_element_set(struct mu_pcmk_context *ctx)
 
     if (!call->element || !call->value || !*call->value) {
         return mu_pcmk_context_fail(ctx, MU_PCMK_NOT_THERE, "%s",
-                                 call->element
-                                     ? "Must supply -v with new value"
-                                     : "Must specify -t with resource type");
+                                    call->element ? "Must supply -v with new value"
+                                                  : "Must specify -t with resource type");
     }
-    return mu_text_is_id(call->argument)
-               ? mu_pcmk_change_run(ctx, element_change, NULL)
-               : MU_PCMK_INVALID;
+    return mu_text_is_id(call->argument) ? mu_pcmk_change_run(ctx, element_change, NULL)
+                                         : MU_PCMK_INVALID;
 }
 
 int
 mu_pcmk_element_delete(struct mu_pcmk_context *ctx)
 {
-    return ctx->call->element
-               ? mu_pcmk_change_run(ctx, element_change, NULL)
-               : mu_pcmk_context_fail(
-                     ctx, MU_PCMK_NOT_THERE,
-                     "You need to specify a resource type with -t");
+    return ctx->call->element ? mu_pcmk_change_run(ctx, element_change, NULL)
+                              : mu_pcmk_context_fail(ctx, MU_PCMK_NOT_THERE,
+                                                     "You need to specify a resource type with -t");
 }

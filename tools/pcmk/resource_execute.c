@@ -5,15 +5,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "sys/agent.h"
 #include "model/names.h"
 #include "model/pcmk_names.h"
+#include "sys/agent.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/capture.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
-#include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/context.h"
+#include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/result.h"
 
 enum { AGENT_MS = 20000, OUTPUT_SIZE_MAX = 1 << 20 };
@@ -49,12 +49,11 @@ static char *const *
 variables_make(const struct mu_pcmk_context *ctx, char *const *usual)
 {
     unsigned verbosity = mu_pcmk_result_verbosity();
-    const char *const extra[][2] = {
-        {"OCF_CHECK_LEVEL", ctx->call->argument},
-        {"HA_debug", verbosity > 0 ? "1" : "0"},
-        {"OCF_TRACE_RA", verbosity > 1 ? "1" : NULL},
-        {"OCF_TRACE_FILE", "/dev/stderr"},
-        {"CIB_file", ctx->tool->file}};
+    const char *const extra[][2] = {{"OCF_CHECK_LEVEL", ctx->call->argument},
+                                    {"HA_debug", verbosity > 0 ? "1" : "0"},
+                                    {"OCF_TRACE_RA", verbosity > 1 ? "1" : NULL},
+                                    {"OCF_TRACE_FILE", "/dev/stderr"},
+                                    {"CIB_file", ctx->tool->file}};
     MU_VEC(char *) all = {0};
 
     for (; *usual; usual++) {
@@ -84,29 +83,26 @@ reason_of(struct mu_arena *arena, const char *errors)
 }
 
 static void
-command_run(const struct mu_pcmk_context *ctx,
-            const struct mu_agent_command *command, struct work *work)
+command_run(const struct mu_pcmk_context *ctx, const struct mu_agent_command *command,
+            struct work *work)
 {
     size_t size = 0;
-    int error = mu_capture_run(
-        ctx->arena,
-        &(struct mu_capture){.timeout_ms = work->request.timeout_ms,
-                             .size_max = OUTPUT_SIZE_MAX,
-                             .is_truncated = true,
-                             .variables = variables_make(ctx, command->envp),
-                             .ret_errors = &work->errors,
-                             .ret_rc = &work->rc},
-        (const char *const *)command->argv, &work->output, &size);
+    int error = mu_capture_run(ctx->arena,
+                               &(struct mu_capture){.timeout_ms = work->request.timeout_ms,
+                                                    .size_max = OUTPUT_SIZE_MAX,
+                                                    .is_truncated = true,
+                                                    .variables = variables_make(ctx, command->envp),
+                                                    .ret_errors = &work->errors,
+                                                    .ret_rc = &work->rc},
+                               (const char *const *)command->argv, &work->output, &size);
 
     work->output = size > 0 ? work->output : NULL;
     work->reason = reason_of(ctx->arena, work->errors);
     if (work->rc < 0) {
         work->rc = MU_PCMK_ERROR;
-        work->status =
-            error == -ETIMEDOUT ? MU_OP_STATUS_TIMEOUT : MU_OP_STATUS_ERROR;
-        work->reason = error == -ETIMEDOUT
-                           ? "Process did not exit within specified timeout"
-                           : strerror(-error);
+        work->status = error == -ETIMEDOUT ? MU_OP_STATUS_TIMEOUT : MU_OP_STATUS_ERROR;
+        work->reason = error == -ETIMEDOUT ? "Process did not exit within specified timeout"
+                                           : strerror(-error);
     } else if (work->request.agent_class == MU_AGENT_LSB) {
         work->rc = mu_agent_lsb_rc(work->request.op.name, work->rc);
     }
@@ -131,19 +127,15 @@ agent_run(const struct mu_pcmk_context *ctx, struct work *work)
         work->rc = MU_RC_UNIMPLEMENTED;
         work->status = MU_OP_STATUS_ERROR;
         work->reason = mu_text_make(
-            ctx->arena, "Manual execution of the %s standard is unsupported",
-            work->class_name);
+            ctx->arena, "Manual execution of the %s standard is unsupported", work->class_name);
         return;
     }
-    error = class == MU_AGENT_LSB
-                ? mu_agent_lsb_command(&context, &command, &err)
-                : mu_agent_ocf_command(&context, &command, &err);
+    error = class == MU_AGENT_LSB ? mu_agent_lsb_command(&context, &command, &err)
+                                  : mu_agent_ocf_command(&context, &command, &err);
     if (error) {
         work->rc = MU_RC_NOT_INSTALLED;
         work->status = MU_OP_STATUS_NOT_INSTALLED;
-        work->reason = error == -ENOENT
-                           ? strerror(ENOENT)
-                           : mu_arena_strdup(ctx->arena, err.text);
+        work->reason = error == -ENOENT ? strerror(ENOENT) : mu_arena_strdup(ctx->arena, err.text);
         return;
     }
     work->rc = -1;
@@ -162,34 +154,29 @@ result_print_xml(const struct mu_pcmk_context *ctx, const struct work *work,
     mu_text_buffer_init(&items, arena);
     mu_text_buffer_init(&inner, arena);
     for (size_t i = 0; i < overrides->all.count; i++) {
-        mu_pcmk_result_add(
-            &items, 3, "override",
-            (const char *[]){"name", overrides->all.items[i].name, "value",
-                             overrides->all.items[i].value, "rsc",
-                             work->resource, NULL},
-            NULL);
+        mu_pcmk_result_add(&items, 3, "override",
+                           (const char *[]){"name", overrides->all.items[i].name, "value",
+                                            overrides->all.items[i].value, "rsc", work->resource,
+                                            NULL},
+                           NULL);
     }
-    mu_text_buffer_add(
-        &inner, "%s",
-        mu_pcmk_xml_wrap(arena, 2, "overrides", NULL, items.data));
-    mu_pcmk_result_add(
-        &inner, 2, "agent-status",
-        (const char *[]){
-            "code", rc, "message", mu_pcmk_names_rc(work->rc), "execution_code",
-            mu_text_make(arena, "%d", work->status), "execution_message",
-            mu_pcmk_names_status(work->status), "reason", work->reason, NULL},
-        NULL);
+    mu_text_buffer_add(&inner, "%s", mu_pcmk_xml_wrap(arena, 2, "overrides", NULL, items.data));
+    mu_pcmk_result_add(&inner, 2, "agent-status",
+                       (const char *[]){"code", rc, "message", mu_pcmk_names_rc(work->rc),
+                                        "execution_code", mu_text_make(arena, "%d", work->status),
+                                        "execution_message", mu_pcmk_names_status(work->status),
+                                        "reason", work->reason, NULL},
+                       NULL);
     if (work->output || work->errors) {
-        mu_text_buffer_add(
-            &inner, "%s",
-            mu_pcmk_xml_command(arena, work->rc, work->output, work->errors));
+        mu_text_buffer_add(&inner, "%s",
+                           mu_pcmk_xml_command(arena, work->rc, work->output, work->errors));
     }
-    mu_output_xml(mu_pcmk_xml_wrap(
-        arena, 1, "resource-agent-action",
-        (const char *[]){"action", work->name, "class", work->class_name,
-                         "type", work->request.type, "rsc", work->resource,
-                         "provider", work->request.provider, NULL},
-        inner.data));
+    mu_output_xml(
+        mu_pcmk_xml_wrap(arena, 1, "resource-agent-action",
+                         (const char *[]){"action", work->name, "class", work->class_name, "type",
+                                          work->request.type, "rsc", work->resource, "provider",
+                                          work->request.provider, NULL},
+                         inner.data));
 }
 
 static void
@@ -200,27 +187,24 @@ result_print(const struct mu_pcmk_context *ctx, const struct work *work,
     const char *id = work->resource;
     const char *provider = work->request.provider;
     const char *operation = mu_text_make(
-        arena, "Operation %s%s%s (%s%s%s:%s)", work->name, id ? " for " : "",
-        id ? id : "", work->class_name, provider ? ":" : "",
-        provider ? provider : "", work->request.type);
-    const char *reason =
-        work->reason ? mu_text_make(arena, ": %s", work->reason) : "";
+        arena, "Operation %s%s%s (%s%s%s:%s)", work->name, id ? " for " : "", id ? id : "",
+        work->class_name, provider ? ":" : "", provider ? provider : "", work->request.type);
+    const char *reason = work->reason ? mu_text_make(arena, ": %s", work->reason) : "";
     struct mu_pcmk_list list = {.title = "overrides"};
 
     for (size_t i = 0; i < overrides->all.count; i++) {
-        *mu_vec_add(arena, &list.items) = mu_text_make(
-            arena, "Overriding the cluster configuration %swith '%s' = '%s'",
-            id ? mu_text_make(arena, "for '%s' ", id) : "",
-            overrides->all.items[i].name, overrides->all.items[i].value);
+        *mu_vec_add(arena, &list.items) =
+            mu_text_make(arena, "Overriding the cluster configuration %swith '%s' = '%s'",
+                         id ? mu_text_make(arena, "for '%s' ", id) : "",
+                         overrides->all.items[i].name, overrides->all.items[i].value);
     }
     mu_pcmk_list_print(ctx->tool, &list);
     if (work->status == MU_OP_STATUS_DONE) {
         mu_pcmk_context_info(ctx, "%s returned %d (%s%s)", operation, work->rc,
-                          mu_pcmk_names_rc(work->rc), reason);
+                             mu_pcmk_names_rc(work->rc), reason);
     } else {
-        mu_pcmk_result_complain(ctx->tool, "%s could not be executed (%s%s)",
-                                operation, mu_pcmk_names_status(work->status),
-                                reason);
+        mu_pcmk_result_complain(ctx->tool, "%s could not be executed (%s%s)", operation,
+                                mu_pcmk_names_status(work->status), reason);
     }
     if (work->output) {
         mu_output_line(work->output);
@@ -255,18 +239,15 @@ agent_read(struct mu_pcmk_context *ctx, struct work *work)
     bool is_fencing = mu_text_equal_or_null(call->class_name, "stonith");
 
     if (is_fencing && call->provider) {
-        return mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
-                                 "stonith does not support providers");
+        return mu_pcmk_context_fail(ctx, MU_PCMK_USAGE, "stonith does not support providers");
     }
     if (!is_installed(ctx->arena, call)) {
         return is_fencing
-                   ? mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
-                                       "%s is not a known stonith agent", type)
-                   : mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
-                                       "%s:%s:%s is not a known resource",
-                                       call->class_name ? call->class_name : "",
-                                       call->provider ? call->provider : "",
-                                       type);
+                   ? mu_pcmk_context_fail(ctx, MU_PCMK_USAGE, "%s is not a known stonith agent",
+                                          type)
+                   : mu_pcmk_context_fail(ctx, MU_PCMK_USAGE, "%s:%s:%s is not a known resource",
+                                          call->class_name ? call->class_name : "",
+                                          call->provider ? call->provider : "", type);
     }
     work->class_name = call->class_name;
     work->params = call->options;
@@ -285,10 +266,8 @@ primitive_find(const struct mu_pcmk_context *ctx, const struct work *work,
     const struct mu_tree_item *item = ctx->item;
     const struct mu_tree_item *top = mu_pcmk_context_top(item);
     uint32_t here = mu_pcmk_context_find_node(ctx, work->node);
-    bool is_active =
-        top->kind == MU_RESOURCE_CLONE &&
-        (item == top || here != MU_CONFIG_NONE) &&
-        mu_pcmk_is_active_on(top, item == top ? MU_CONFIG_NONE : here);
+    bool is_active = top->kind == MU_RESOURCE_CLONE && (item == top || here != MU_CONFIG_NONE) &&
+                     mu_pcmk_is_active_on(top, item == top ? MU_CONFIG_NONE : here);
 
     if (is_active && !ctx->call->is_forced &&
         mu_names_is_among(work->request.op.name, "start promote demote")) {
@@ -296,18 +275,16 @@ primitive_find(const struct mu_pcmk_context *ctx, const struct work *work,
                                 "It is not safe to %s %s here: the cluster "
                                 "claims it is already active",
                                 work->name, item->name);
-        mu_pcmk_result_complain(ctx->tool,
-                                "Try setting target-role=Stopped first "
-                                "or specifying the force option");
+        mu_pcmk_result_complain(ctx->tool, "Try setting target-role=Stopped first "
+                                           "or specifying the force option");
         return MU_PCMK_UNSAFE;
     }
     if (item->kind == MU_RESOURCE_CLONE && item->children.count > 0) {
         item = item->children.items[0];
     }
     if (item->kind != MU_RESOURCE_PRIMITIVE || top->parent) {
-        mu_pcmk_result_complain(
-            ctx->tool, "Sorry, the %s option doesn't support %s resources",
-            work->name, item->kind == MU_RESOURCE_GROUP ? "group" : "bundled");
+        mu_pcmk_result_complain(ctx->tool, "Sorry, the %s option doesn't support %s resources",
+                                work->name, item->kind == MU_RESOURCE_GROUP ? "group" : "bundled");
         return MU_PCMK_UNIMPLEMENTED;
     }
     *ret_item = item;
@@ -323,29 +300,27 @@ resource_read(struct mu_pcmk_context *ctx, struct work *work)
     struct mu_params_context context;
     struct mu_params params;
     json_t *nodes = NULL;
-    int code =
-        ctx->tool->file ? MU_PCMK_OK : mu_pcmk_nodes(ctx->tool, &nodes);
+    int code = ctx->tool->file ? MU_PCMK_OK : mu_pcmk_nodes(ctx->tool, &nodes);
 
     if (mu_field_text(nodes, "local")) {
-        work->node =
-            mu_arena_strdup(ctx->arena, mu_field_text(nodes, "local"));
+        work->node = mu_arena_strdup(ctx->arena, mu_field_text(nodes, "local"));
     }
     json_decref(nodes);
     code = code ? code : primitive_find(ctx, work, &item);
     if (code) {
         return code;
     }
-    context = mu_pcmk_context_for_params(ctx, item->index,
-                                   mu_pcmk_context_find_node(ctx, work->node));
+    context =
+        mu_pcmk_context_for_params(ctx, item->index, mu_pcmk_context_find_node(ctx, work->node));
     one = &ctx->config->resources[item->index];
     mu_params_resolve(ctx->arena, &context, work->request.op.name, 0, &params);
     for (uint32_t i = 0; i < params.params_count; i++) {
         *mu_vec_add(ctx->arena, &work->params.all) = params.params[i];
     }
-    work->resource = item->parent && item->parent->kind == MU_RESOURCE_CLONE &&
-                             !item->parent->is_unique
-                         ? ctx->call->resource
-                         : item->name;
+    work->resource =
+        item->parent && item->parent->kind == MU_RESOURCE_CLONE && !item->parent->is_unique
+            ? ctx->call->resource
+            : item->name;
     work->class_name = one->class_name;
     work->request.provider = one->provider;
     work->request.type = one->type;
@@ -360,17 +335,14 @@ int
 mu_pcmk_execute_run(struct mu_pcmk_context *ctx)
 {
     static const char *const names[][2] = {
-        {"validate", "validate-all"}, {"force-check", "monitor"},
-        {"force-start", "start"},     {"force-stop", "stop"},
-        {"force-promote", "promote"}, {"force-demote", "demote"}};
+        {"validate", "validate-all"}, {"force-check", "monitor"},   {"force-start", "start"},
+        {"force-stop", "stop"},       {"force-promote", "promote"}, {"force-demote", "demote"}};
     const struct mu_pcmk_resource *call = ctx->call;
     struct work work = {.name = names[call->what - MU_PCMK_VALIDATE][0],
                         .node = "",
-                        .request.op.name =
-                            names[call->what - MU_PCMK_VALIDATE][1]};
+                        .request.op.name = names[call->what - MU_PCMK_VALIDATE][1]};
     struct mu_pcmk_pairs overrides = call->overrides;
-    int code =
-        ctx->item ? resource_read(ctx, &work) : agent_read(ctx, &work);
+    int code = ctx->item ? resource_read(ctx, &work) : agent_read(ctx, &work);
 
     if (code) {
         return code;

@@ -30,8 +30,7 @@ static struct mu_doc_element *
 constraints_of(struct mu_pcmk_change *change)
 {
     struct mu_doc *doc = change->edit->doc;
-    struct mu_doc_element *section =
-        mu_doc_edit(doc, mu_cib_request_section(doc, "constraints"));
+    struct mu_doc_element *section = mu_doc_edit(doc, mu_cib_request_section(doc, "constraints"));
 
     /* A user may be denied the section; the commit then refuses the change. */
     return section ? section : mu_doc_make(doc, "constraints");
@@ -45,16 +44,15 @@ id_make(struct mu_arena *arena, const char *resource, const char *banned)
 }
 
 static struct mu_doc_element *
-location_find(struct mu_pcmk_change *change, const char *resource,
-              const char *banned)
+location_find(struct mu_pcmk_change *change, const char *resource, const char *banned)
 {
     return mu_doc_first_with(constraints_of(change), "rsc_location", "id",
                              id_make(change->ctx->arena, resource, banned));
 }
 
 static void
-rule_add(struct mu_arena *arena, struct mu_doc_element *location,
-         const struct placement *placement, bool is_ban)
+rule_add(struct mu_arena *arena, struct mu_doc_element *location, const struct placement *placement,
+         bool is_ban)
 {
     static const char *const parts[][2] = {
         {"rule", "rule"}, {"expr", "expr"}, {"lifetime", "lifetime-end"}};
@@ -62,40 +60,32 @@ rule_add(struct mu_arena *arena, struct mu_doc_element *location,
     const char *ids[3];
 
     for (size_t i = 0; i < 3; i++) {
-        ids[i] = is_ban ? mu_text_make(arena, "%s-%s",
-                                       mu_doc_get(location, "id"), parts[i][0])
-                        : mu_text_make(arena, "cli-prefer-%s-%s", parts[i][1],
-                                       placement->resource);
+        ids[i] = is_ban ? mu_text_make(arena, "%s-%s", mu_doc_get(location, "id"), parts[i][0])
+                        : mu_text_make(arena, "cli-prefer-%s-%s", parts[i][1], placement->resource);
     }
     rule = mu_xml_add(location, "rule",
-                      (const char *[]){"id", ids[0], "score",
-                                       is_ban ? "-INFINITY" : "INFINITY",
+                      (const char *[]){"id", ids[0], "score", is_ban ? "-INFINITY" : "INFINITY",
                                        "boolean-op", "and", NULL});
     mu_xml_add(rule, "expression",
-               (const char *[]){"id", ids[1], "attribute", "#uname",
-                                "operation", "eq", "value",
-                                is_ban ? placement->ban : placement->prefer,
-                                "type", "string", NULL});
+               (const char *[]){"id", ids[1], "attribute", "#uname", "operation", "eq", "value",
+                                is_ban ? placement->ban : placement->prefer, "type", "string",
+                                NULL});
     mu_xml_add(rule, "date_expression",
-               (const char *[]){"id", ids[2], "operation", "lt", "end",
-                                placement->until, NULL});
+               (const char *[]){"id", ids[2], "operation", "lt", "end", placement->until, NULL});
 }
 
 /* Creates a constraint, in the place of one with its ID. */
 static int
-location_put(struct mu_pcmk_change *change, const struct placement *placement,
-             bool is_ban)
+location_put(struct mu_pcmk_change *change, const struct placement *placement, bool is_ban)
 {
     struct mu_arena *arena = change->ctx->arena;
     const char *banned = is_ban ? placement->ban : NULL;
-    struct mu_doc_element *old =
-        location_find(change, placement->resource, banned);
+    struct mu_doc_element *old = location_find(change, placement->resource, banned);
     struct mu_doc_element *location =
         mu_xml_add(constraints_of(change), "rsc_location",
-                   (const char *[]){
-                       "id", id_make(arena, placement->resource, banned), "rsc",
-                       placement->resource, "role",
-                       placement->is_promoted ? "Promoted" : "Started", NULL});
+                   (const char *[]){"id", id_make(arena, placement->resource, banned), "rsc",
+                                    placement->resource, "role",
+                                    placement->is_promoted ? "Promoted" : "Started", NULL});
 
     if (!mu_doc_parent(constraints_of(change))) {
         return MU_PCMK_NO_RIGHT;
@@ -117,10 +107,10 @@ location_put(struct mu_pcmk_change *change, const struct placement *placement,
 static bool
 names_node(const struct mu_doc_element *location, const char *node)
 {
-    mu_xml_walk(one, location) {
-        const char *name = mu_xml_has(one, "attribute", "#uname")
-                               ? mu_doc_get(one, "value")
-                               : mu_doc_get(one, "node");
+    mu_xml_walk(one, location)
+    {
+        const char *name = mu_xml_has(one, "attribute", "#uname") ? mu_doc_get(one, "value")
+                                                                  : mu_doc_get(one, "node");
 
         if (name && mu_text_casecmp(name, node) == 0) {
             return true;
@@ -132,8 +122,7 @@ names_node(const struct mu_doc_element *location, const char *node)
 /* Removes the preference of 'resource' for 'node' (with --force: for any), and
  * its ban from there if 'with_ban'. */
 static int
-node_clear(struct mu_pcmk_change *change, const char *resource,
-           const char *node, bool with_ban)
+node_clear(struct mu_pcmk_change *change, const char *resource, const char *node, bool with_ban)
 {
     struct mu_doc_element *prefer = location_find(change, resource, NULL);
     struct mu_doc_element *ban;
@@ -166,8 +155,7 @@ nodes_clear(struct mu_pcmk_change *change, const char *resource, bool with_bans)
     int code = MU_PCMK_OK;
 
     for (uint32_t i = 0; i < change->ctx->status->nodes_count && !code; i++) {
-        code = node_clear(change, resource, mu_pcmk_context_node_name(change->ctx, i),
-                          with_bans);
+        code = node_clear(change, resource, mu_pcmk_context_node_name(change->ctx, i), with_bans);
     }
     return code;
 }
@@ -177,7 +165,7 @@ lifetime_print(struct mu_pcmk_change *change, const struct placement *placement)
 {
     if (placement->until) {
         mu_pcmk_change_add_message(change, "Migration will take effect until: %s",
-                           placement->until);
+                                   placement->until);
     }
 }
 
@@ -191,8 +179,7 @@ placement_make(struct mu_pcmk_change *change)
 
     if (placement->prefer) {
         code = nodes_clear(change, resource, false);
-        code =
-            code ? code : node_clear(change, resource, placement->prefer, true);
+        code = code ? code : node_clear(change, resource, placement->prefer, true);
         lifetime_print(change, placement);
         code = code ? code : location_put(change, placement, false);
     }
@@ -225,8 +212,7 @@ date_text(struct mu_tool *tool, struct mu_pcmk_date date)
     return date.offset_s == 0
                ? text
                : mu_text_make(&tool->arena, "%.19s %c%02lld:%02lld", text,
-                              date.offset_s < 0 ? '-' : '+', minutes / 60,
-                              minutes % 60);
+                              date.offset_s < 0 ? '-' : '+', minutes / 60, minutes % 60);
 }
 
 static int
@@ -236,17 +222,14 @@ placement_run(struct mu_pcmk_context *ctx, struct placement *placement)
     struct mu_rule_duration duration;
 
     if (lifetime && mu_pcmk_date_parse_duration(lifetime, &duration)) {
-        placement->until = date_text(
-            ctx->tool, mu_pcmk_date_add(mu_pcmk_date_now(), &duration));
+        placement->until = date_text(ctx->tool, mu_pcmk_date_add(mu_pcmk_date_now(), &duration));
     } else if (lifetime &&
-               (mu_timespec_read(ctx->tool, lifetime, &placement->until) ||
-                !placement->until)) {
-        mu_pcmk_result_complain(
-            ctx->tool,
-            "Invalid duration specified: %s\nPlease refer to "
-            "https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of "
-            "valid durations",
-            lifetime);
+               (mu_timespec_read(ctx->tool, lifetime, &placement->until) || !placement->until)) {
+        mu_pcmk_result_complain(ctx->tool,
+                                "Invalid duration specified: %s\nPlease refer to "
+                                "https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of "
+                                "valid durations",
+                                lifetime);
         return MU_PCMK_USAGE;
     }
     return mu_pcmk_change_run(ctx, placement_make, placement);
@@ -257,8 +240,7 @@ active_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     const struct mu_pcmk_nodes nodes = mu_pcmk_context_active_nodes(ctx, item);
 
-    return (struct presence){nodes.all.count > 0 ? nodes.all.items[0]
-                                                 : MU_CONFIG_NONE,
+    return (struct presence){nodes.all.count > 0 ? nodes.all.items[0] : MU_CONFIG_NONE,
                              nodes.all.count};
 }
 
@@ -291,10 +273,9 @@ ban_from_current_node(struct mu_pcmk_context *ctx, struct placement *placement)
     const struct presence promoted = promoted_find(ctx, ctx->item);
     bool has_roles = is_promotable(ctx->item);
 
-    if (active.count == 1 ||
-        (promoted.count == 1 && promoted.node != MU_CONFIG_NONE)) {
-        placement->ban = mu_pcmk_context_node_name(
-            ctx, active.count == 1 ? active.node : promoted.node);
+    if (active.count == 1 || (promoted.count == 1 && promoted.node != MU_CONFIG_NONE)) {
+        placement->ban =
+            mu_pcmk_context_node_name(ctx, active.count == 1 ? active.node : promoted.node);
         return placement_run(ctx, placement);
     }
     return mu_pcmk_context_fail(
@@ -302,10 +283,7 @@ ban_from_current_node(struct mu_pcmk_context *ctx, struct placement *placement)
         "Resource '%s' not moved: active in %zu locations%s.\nTo prevent '%s' "
         "from running on a specific location, specify a node.%s",
         id, active.count,
-        has_roles
-            ? mu_text_make(ctx->arena, " (promoted in %zu)", promoted.count)
-            : "",
-        id,
+        has_roles ? mu_text_make(ctx->arena, " (promoted in %zu)", promoted.count) : "", id,
         has_roles ? mu_text_make(ctx->arena,
                                  "To prevent '%s' from being promoted at a "
                                  "specific location, specify a node and the "
@@ -324,13 +302,13 @@ subject_find(const struct mu_pcmk_context *ctx, struct placement *placement)
         return ctx->item;
     }
     if (is_promotable(top)) {
-        mu_pcmk_context_info(ctx, "Using parent '%s' for move instead of '%s'.",
-                          ctx->item->name, placement->resource);
+        mu_pcmk_context_info(ctx, "Using parent '%s' for move instead of '%s'.", ctx->item->name,
+                             placement->resource);
         placement->resource = top->name;
         return top;
     }
     mu_pcmk_context_info(ctx, "Ignoring --promoted option: %s is not promotable",
-                      placement->resource);
+                         placement->resource);
     placement->is_promoted = false;
     return ctx->item;
 }
@@ -340,34 +318,30 @@ move(struct mu_pcmk_context *ctx, struct placement *placement)
 {
     const struct mu_tree_item *item = subject_find(ctx, placement);
     const struct presence promoted = promoted_find(ctx, item);
-    const struct presence now = placement->is_promoted || promoted.count > 0
-                                    ? promoted
-                                    : active_find(ctx, item);
+    const struct presence now =
+        placement->is_promoted || promoted.count > 0 ? promoted : active_find(ctx, item);
     const char *state = placement->is_promoted ? "promoted" : "active";
     bool is_forced = ctx->call->is_forced;
     int code;
 
-    if (now.count > 1 &&
-        (item->kind != MU_RESOURCE_CLONE || promoted.count > 0)) {
+    if (now.count > 1 && (item->kind != MU_RESOURCE_CLONE || promoted.count > 0)) {
         return MU_PCMK_MULTIPLE;
     }
     if (now.count == 1 && now.node == ctx->node && !is_forced) {
         return MU_PCMK_EXISTS;
     }
     placement->prefer = mu_pcmk_context_node_name(ctx, ctx->node);
-    if (is_forced && now.count == 1 && now.node != ctx->node &&
-        now.node != MU_CONFIG_NONE) {
+    if (is_forced && now.count == 1 && now.node != ctx->node && now.node != MU_CONFIG_NONE) {
         placement->ban = mu_pcmk_context_node_name(ctx, now.node);
     }
     code = placement_run(ctx, placement);
     if (is_forced && now.count > 1) {
-        mu_pcmk_context_info(
-            ctx,
-            "Resource '%s' is currently %s in %zu locations. One "
-            "may now move to %s\nTo prevent '%s' from being %s at a "
-            "specific location, specify a node.",
-            placement->resource, state, now.count, placement->prefer,
-            placement->resource, state);
+        mu_pcmk_context_info(ctx,
+                             "Resource '%s' is currently %s in %zu locations. One "
+                             "may now move to %s\nTo prevent '%s' from being %s at a "
+                             "specific location, specify a node.",
+                             placement->resource, state, now.count, placement->prefer,
+                             placement->resource, state);
     }
     return code;
 }
@@ -390,8 +364,7 @@ mu_pcmk_move_run(struct mu_pcmk_context *ctx)
 
 /* Returns whether a move or ban has ended, and is among those of the call. */
 static bool
-is_expired(const struct mu_pcmk_context *ctx,
-           const struct mu_doc_element *location)
+is_expired(const struct mu_pcmk_context *ctx, const struct mu_doc_element *location)
 {
     const struct mu_pcmk_resource *call = ctx->call;
     const char *id = mu_doc_get(location, "id");
@@ -400,9 +373,7 @@ is_expired(const struct mu_pcmk_context *ctx,
     const struct mu_doc_element *date;
     struct mu_pcmk_date end;
 
-    if (!id || !rsc ||
-        (strncmp(id, "cli-ban-", 8) != 0 &&
-         strncmp(id, "cli-prefer-", 11) != 0) ||
+    if (!id || !rsc || (strncmp(id, "cli-ban-", 8) != 0 && strncmp(id, "cli-prefer-", 11) != 0) ||
         (call->resource && strcmp(call->resource, rsc) != 0) ||
         (call->node && !names_node(location, call->node)) ||
         (call->is_promoted && !mu_text_equal_or_null(role, "Promoted") &&
@@ -419,8 +390,7 @@ is_expired(const struct mu_pcmk_context *ctx,
 static int
 expired_clear(struct mu_pcmk_change *change)
 {
-    struct mu_doc_element *one =
-        mu_doc_first_named(constraints_of(change), "rsc_location");
+    struct mu_doc_element *one = mu_doc_first_named(constraints_of(change), "rsc_location");
     int code = MU_PCMK_OK;
 
     while (one && !code) {
@@ -449,7 +419,8 @@ constraints_clear(struct mu_pcmk_change *change)
     MU_VEC(const char *) ids = {0};
     int code;
 
-    mu_xml_foreach(one, constraints_of(change)) {
+    mu_xml_foreach(one, constraints_of(change))
+    {
         const char *id = mu_doc_get(one, "id");
 
         if (id && strncmp(id, "cli-", 4) == 0) {
@@ -459,8 +430,7 @@ constraints_clear(struct mu_pcmk_change *change)
     code = ctx->call->is_expired ? expired_clear(change)
            : ctx->node == MU_CONFIG_NONE
                ? nodes_clear(change, resource, true)
-               : node_clear(change, resource,
-                            mu_pcmk_context_node_name(ctx, ctx->node), true);
+               : node_clear(change, resource, mu_pcmk_context_node_name(ctx, ctx->node), true);
     if (ids.count > 1) {
         qsort(ids.items, ids.count, sizeof(*ids.items), id_cmp);
     }
@@ -482,8 +452,7 @@ static int
 suspension_change(struct mu_pcmk_change *change)
 {
     const struct placement *placement = change->context;
-    struct mu_doc_element *ban =
-        location_find(change, placement->resource, placement->ban);
+    struct mu_doc_element *ban = location_find(change, placement->resource, placement->ban);
 
     if (placement->until) {
         return location_put(change, placement, true);
@@ -500,8 +469,7 @@ mu_pcmk_move_suspend(struct mu_pcmk_context *ctx, const char *id, int64_t ms)
     const struct placement placement = {
         .resource = id,
         .ban = mu_pcmk_context_node_name(ctx, ctx->node),
-        .until =
-            ms > 0 ? mu_moment_text(ctx->tool, mu_tool_now_ms() + ms) : NULL};
+        .until = ms > 0 ? mu_moment_text(ctx->tool, mu_tool_now_ms() + ms) : NULL};
 
     return mu_pcmk_change_run(ctx, suspension_change, &placement);
 }

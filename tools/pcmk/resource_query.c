@@ -19,8 +19,7 @@ is_listed(const struct mu_tree_item *item)
 int
 mu_pcmk_query_list(struct mu_pcmk_context *ctx)
 {
-    const struct mu_classic_view view = {.has_inactive = true,
-                                         .is_placeless = true};
+    const struct mu_classic_view view = {.has_inactive = true, .is_placeless = true};
     const struct mu_tree *tree = &ctx->classic.tree;
     struct mu_text_buffer text;
     size_t count = 0;
@@ -30,8 +29,7 @@ mu_pcmk_query_list(struct mu_pcmk_context *ctx)
         if (is_listed(tree->items.items[i])) {
             count++;
             if (ctx->is_xml) {
-                mu_classic_xml_write_item(&ctx->classic, tree->items.items[i],
-                                          2, &text);
+                mu_classic_xml_write_item(&ctx->classic, tree->items.items[i], 2, &text);
             }
         }
     }
@@ -39,8 +37,7 @@ mu_pcmk_query_list(struct mu_pcmk_context *ctx)
         if (count == 0) {
             mu_pcmk_result_add(&text, 2, "item", NULL, "No resources");
         }
-        mu_output_xml(
-            mu_pcmk_xml_wrap(ctx->arena, 1, "resources", NULL, text.data));
+        mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "resources", NULL, text.data));
     } else {
         mu_classic_resources_write(&ctx->classic, &view, &text);
         mu_output_line("Full List of Resources:");
@@ -95,7 +92,7 @@ mu_pcmk_query_names(struct mu_pcmk_context *ctx)
 /* Adds the nodes of 'item', the last one first. */
 static void
 locations_add(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
-           struct mu_pcmk_list *list, struct mu_text_buffer *xml)
+              struct mu_pcmk_list *list, struct mu_text_buffer *xml)
 {
     struct mu_pcmk_nodes nodes = mu_pcmk_context_active_nodes(ctx, item);
     bool is_promoted = item->role == MU_ROLE_PROMOTED;
@@ -103,16 +100,13 @@ locations_add(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item
     for (size_t i = nodes.all.count; i-- > 0;) {
         const char *node = mu_pcmk_context_node_name(ctx, nodes.all.items[i]);
 
-        mu_pcmk_result_add(
-            xml, 2, "node",
-            (const char *[]){"state", is_promoted ? "promoted" : NULL, NULL},
-            node);
+        mu_pcmk_result_add(xml, 2, "node",
+                           (const char *[]){"state", is_promoted ? "promoted" : NULL, NULL}, node);
         *mu_vec_add(ctx->arena, &list->items) =
             ctx->call->is_quiet
                 ? node
-                : mu_text_make(ctx->arena, "resource %s is running on: %s%s",
-                               ctx->call->resource, node,
-                               is_promoted ? " Promoted" : "");
+                : mu_text_make(ctx->arena, "resource %s is running on: %s%s", ctx->call->resource,
+                               node, is_promoted ? " Promoted" : "");
     }
 }
 
@@ -125,8 +119,7 @@ mu_pcmk_query_locate(struct mu_pcmk_context *ctx)
     struct mu_text_buffer xml;
 
     mu_text_buffer_init(&xml, ctx->arena);
-    if (top->kind == MU_RESOURCE_CLONE &&
-        (top == ctx->item || strcmp(ctx->item->name, id) != 0)) {
+    if (top->kind == MU_RESOURCE_CLONE && (top == ctx->item || strcmp(ctx->item->name, id) != 0)) {
         for (size_t i = top->children.count; i-- > 0;) {
             locations_add(ctx, top->children.items[i], &list, &xml);
         }
@@ -135,8 +128,7 @@ mu_pcmk_query_locate(struct mu_pcmk_context *ctx)
     }
     if (ctx->is_xml) {
         mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "nodes",
-                                       (const char *[]){"resource", id, NULL},
-                                       xml.data));
+                                       (const char *[]){"resource", id, NULL}, xml.data));
     } else if (list.items.count > 0) {
         mu_pcmk_list_print(ctx->tool, &list);
     } else if (!ctx->call->is_quiet) {
@@ -148,13 +140,13 @@ mu_pcmk_query_locate(struct mu_pcmk_context *ctx)
 /* Operations of a template and of a resource are the same if name and role
  * are. */
 static bool
-has_matching_op(const struct mu_doc_element *operations,
-            const struct mu_doc_element *op)
+has_matching_op(const struct mu_doc_element *operations, const struct mu_doc_element *op)
 {
     static const char promoted[] = "Promoted Master";
     const char *role = mu_doc_get(op, "role");
 
-    mu_xml_foreach(one, operations) {
+    mu_xml_foreach(one, operations)
+    {
         const char *own = mu_doc_get(one, "role");
 
         if (mu_xml_has(one, "name", mu_doc_get(op, "name")) &&
@@ -171,10 +163,9 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
                 const struct mu_doc_element *template)
 {
     struct mu_doc_element *whole = mu_doc_make(doc, mu_doc_name(resource));
-    const struct mu_doc_element *inherited =
-        mu_doc_first_named(resource, "operations")
-            ? mu_doc_first_named(template, "operations")
-            : NULL;
+    const struct mu_doc_element *inherited = mu_doc_first_named(resource, "operations")
+                                                 ? mu_doc_first_named(template, "operations")
+                                                 : NULL;
     const struct mu_doc_element *one;
 
     mu_xml_copy_attributes(whole, template);
@@ -187,8 +178,7 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
     for (one = mu_doc_first(resource); one; one = mu_doc_next(one)) {
         struct mu_doc_element *copy = mu_doc_make_copy(doc, one);
         const struct mu_doc_element *op =
-            inherited && mu_doc_is(one, "operations") ? mu_doc_first(inherited)
-                                                      : NULL;
+            inherited && mu_doc_is(one, "operations") ? mu_doc_first(inherited) : NULL;
 
         mu_doc_append(whole, copy);
         for (; op; op = mu_doc_next(op)) {
@@ -204,8 +194,7 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
 static const struct mu_doc_element *
 orphan_make(struct mu_pcmk_context *ctx)
 {
-    const struct mu_doc_element *status =
-        mu_doc_first_named(mu_pcmk_context_cib(ctx), "status");
+    const struct mu_doc_element *status = mu_doc_first_named(mu_pcmk_context_cib(ctx), "status");
     const struct mu_doc_element *history = mu_doc_find(status, ctx->item->name);
     struct mu_doc_element *element = mu_doc_make(ctx->doc, "primitive");
 
@@ -223,18 +212,15 @@ element_make(struct mu_pcmk_context *ctx, bool is_raw)
     const struct mu_doc_element *own =
         mu_pcmk_context_element(cib, mu_pcmk_context_base(ctx, ctx->item));
     const char *name = own && !is_raw ? mu_doc_get(own, "template") : NULL;
-    const struct mu_doc_element *template =
-        name ? mu_pcmk_context_element(cib, name) : NULL;
+    const struct mu_doc_element *template = name ? mu_pcmk_context_element(cib, name) : NULL;
     const char *number = strchr(ctx->item->name, ':');
     struct mu_doc_element *copy;
 
     if (!own) {
         return orphan_make(ctx);
     }
-    copy = template ? template_expand(ctx->doc, own, template)
-                    : mu_doc_make_copy(ctx->doc, own);
-    for (struct mu_doc_element *one = copy; one && number;
-         one = mu_doc_walk(one, copy)) {
+    copy = template ? template_expand(ctx->doc, own, template) : mu_doc_make_copy(ctx->doc, own);
+    for (struct mu_doc_element *one = copy; one && number; one = mu_doc_walk(one, copy)) {
         if (one == copy || mu_doc_is(one, "primitive")) {
             mu_doc_set(one, "clone", number + 1);
         }
@@ -278,28 +264,23 @@ mu_pcmk_query_xml(struct mu_pcmk_context *ctx)
 
     mu_text_buffer_init(&element, ctx->arena);
     mu_text_buffer_init(&inner, ctx->arena);
-    mu_doc_write_pretty(element_make(ctx, ctx->call->what == 'w'), 0,
-                        &element);
+    mu_doc_write_pretty(element_make(ctx, ctx->call->what == 'w'), 0, &element);
     if (!ctx->is_xml) {
         state_print(ctx);
         mu_output_line("Resource XML:");
         mu_output_xml(element.data);
         return MU_PCMK_OK;
     }
-    if (ctx->item->kind != MU_RESOURCE_GROUP ||
-        mu_pcmk_is_active_on(ctx->item, MU_CONFIG_NONE)) {
+    if (ctx->item->kind != MU_RESOURCE_GROUP || mu_pcmk_is_active_on(ctx->item, MU_CONFIG_NONE)) {
         mu_classic_xml_write_item(&ctx->classic, ctx->item, 2, &inner);
     }
-    mu_text_buffer_add(&inner, "%s",
-                       mu_pcmk_xml_cdata(ctx->arena, 2, "xml", element.data));
-    mu_output_xml(
-        mu_pcmk_xml_wrap(ctx->arena, 1, "resource_config", NULL, inner.data));
+    mu_text_buffer_add(&inner, "%s", mu_pcmk_xml_cdata(ctx->arena, 2, "xml", element.data));
+    mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "resource_config", NULL, inner.data));
     return MU_PCMK_OK;
 }
 
 static void
-value_print(const struct mu_pcmk_context *ctx, const char *title,
-            const char *value)
+value_print(const struct mu_pcmk_context *ctx, const char *title, const char *value)
 {
     struct mu_pcmk_list list = {.title = title, .label = ctx->call->argument};
 
@@ -314,8 +295,7 @@ value_print(const struct mu_pcmk_context *ctx, const char *title,
 /* The attributes of the element count as meta attributes, and a clone hands
  * some defaults down. */
 static const char *
-meta_get(struct mu_pcmk_context *ctx, const struct mu_params_context *context,
-         const char *name)
+meta_get(struct mu_pcmk_context *ctx, const struct mu_params_context *context, const char *name)
 {
     const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
     const char *value = mu_doc_get(element_make(ctx, false), name);
@@ -335,12 +315,10 @@ value_get(struct mu_pcmk_context *ctx, uint32_t node)
 {
     const struct mu_config_resource *resources = ctx->config->resources;
     const char *name = ctx->call->argument;
-    struct mu_params_context context =
-        mu_pcmk_context_for_params(ctx, ctx->item->index, node);
-    const struct mu_rule_input input = {
-        .now_ms = context.now_ms,
-        .node_lookup = context.node ? mu_params_lookup_node : NULL,
-        .node_context = &context};
+    struct mu_params_context context = mu_pcmk_context_for_params(ctx, ctx->item->index, node);
+    const struct mu_rule_input input = {.now_ms = context.now_ms,
+                                        .node_lookup = context.node ? mu_params_lookup_node : NULL,
+                                        .node_context = &context};
     struct mu_instant next = MU_INSTANT_NEVER;
     const char *value = NULL;
 
@@ -348,11 +326,9 @@ value_get(struct mu_pcmk_context *ctx, uint32_t node)
         return meta_get(ctx, &context, name);
     }
     if (strcmp(ctx->call->set_tag, "utilization") == 0) {
-        return mu_config_lookup(&resources[context.resource].utilization, name,
-                                &input, &next);
+        return mu_config_lookup(&resources[context.resource].utilization, name, &input, &next);
     }
-    for (uint32_t i = context.resource; i != MU_CONFIG_NONE && !value;
-         i = resources[i].parent) {
+    for (uint32_t i = context.resource; i != MU_CONFIG_NONE && !value; i = resources[i].parent) {
         value = mu_config_lookup(&resources[i].params, name, &input, &next);
     }
     return value;
@@ -372,14 +348,13 @@ mu_pcmk_query_parameter(struct mu_pcmk_context *ctx)
                                 ctx->item->name, name);
     }
     if (ctx->item->index != MU_CONFIG_NONE) {
-        value = value_get(ctx, nodes.all.count == 1 ? nodes.all.items[0]
-                                                     : MU_CONFIG_NONE);
+        value = value_get(ctx, nodes.all.count == 1 ? nodes.all.items[0] : MU_CONFIG_NONE);
     }
     if (value) {
         value_print(ctx, "Attributes", value);
     } else {
-        mu_pcmk_result_complain(ctx->tool, "Attribute '%s' not found for '%s'",
-                                name, ctx->item->name);
+        mu_pcmk_result_complain(ctx->tool, "Attribute '%s' not found for '%s'", name,
+                                ctx->item->name);
     }
     return MU_PCMK_OK;
 }
@@ -387,8 +362,7 @@ mu_pcmk_query_parameter(struct mu_pcmk_context *ctx)
 int
 mu_pcmk_query_property(struct mu_pcmk_context *ctx)
 {
-    const char *value =
-        mu_doc_get(element_make(ctx, false), ctx->call->argument);
+    const char *value = mu_doc_get(element_make(ctx, false), ctx->call->argument);
 
     if (value) {
         value_print(ctx, "Properties", value);

@@ -24,10 +24,8 @@ is_unhealthy(const struct mu_pcmk_context *ctx, uint32_t node)
     const char *strategy = ctx->config->options.node_health_strategy;
     const char *health = mu_classic_health(&ctx->classic, node);
 
-    return strategy && ((strcmp(strategy, "migrate-on-red") == 0 &&
-                         strcmp(health, "red") == 0) ||
-                        (strcmp(strategy, "only-green") == 0 &&
-                         strcmp(health, "green") != 0));
+    return strategy && ((strcmp(strategy, "migrate-on-red") == 0 && strcmp(health, "red") == 0) ||
+                        (strcmp(strategy, "only-green") == 0 && strcmp(health, "green") != 0));
 }
 
 static struct checks
@@ -37,16 +35,14 @@ checks_make(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
     const char *role = mu_pcmk_context_meta(ctx, item, "target-role");
     struct checks checks = {
         .remains_stopped = role && mu_text_casecmp(role, "Stopped") == 0,
-        .is_unpromotable = role && mu_pcmk_context_top(item)->is_promotable &&
-                           (mu_text_casecmp(role, "Unpromoted") == 0 ||
-                            mu_text_casecmp(role, "Slave") == 0),
+        .is_unpromotable =
+            role && mu_pcmk_context_top(item)->is_promotable &&
+            (mu_text_casecmp(role, "Unpromoted") == 0 || mu_text_casecmp(role, "Slave") == 0),
         .is_unhealthy = ctx->node != MU_CONFIG_NONE ||
-                        (ctx->config->options.symmetric_cluster &&
-                         ctx->status->nodes_count > 0)};
+                        (ctx->config->options.symmetric_cluster && ctx->status->nodes_count > 0)};
 
     checks.is_unmanaged = managed && !mu_value_bool(managed, false);
-    if (item->kind == MU_RESOURCE_PRIMITIVE &&
-        item->locked_to != MU_CONFIG_NONE) {
+    if (item->kind == MU_RESOURCE_PRIMITIVE && item->locked_to != MU_CONFIG_NONE) {
         checks.locked_to = mu_pcmk_context_node_name(ctx, item->locked_to);
     }
     for (uint32_t i = 0; i < ctx->status->nodes_count; i++) {
@@ -58,8 +54,7 @@ checks_make(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 }
 
 static const char *
-checks_xml(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
-           unsigned depth)
+checks_xml(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, unsigned depth)
 {
     const struct checks checks = checks_make(ctx, item);
 
@@ -68,29 +63,26 @@ checks_xml(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
         (const char *[]){"id", mu_pcmk_context_top(item)->name, "remain_stopped",
                          checks.remains_stopped ? "true" : NULL, "promotable",
                          checks.is_unpromotable ? "false" : NULL, "unmanaged",
-                         checks.is_unmanaged ? "true" : NULL, "locked-to",
-                         checks.locked_to, "unhealthy",
-                         checks.is_unhealthy ? "true" : NULL, NULL},
+                         checks.is_unmanaged ? "true" : NULL, "locked-to", checks.locked_to,
+                         "unhealthy", checks.is_unhealthy ? "true" : NULL, NULL},
         NULL);
 }
 
 static void
-checks_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
-             unsigned depth)
+checks_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, unsigned depth)
 {
     const struct checks checks = checks_make(ctx, item);
     const char *id = mu_pcmk_context_top(item)->name;
     struct mu_arena *arena = ctx->arena;
-    struct mu_pcmk_list list = {
-        .title = "Resource Checks", .label = "check", .depth = depth};
+    struct mu_pcmk_list list = {.title = "Resource Checks", .label = "check", .depth = depth};
 
     if (checks.remains_stopped) {
-        *mu_vec_add(arena, &list.items) = mu_text_make(
-            arena, "Configuration specifies '%s' should remain stopped", id);
+        *mu_vec_add(arena, &list.items) =
+            mu_text_make(arena, "Configuration specifies '%s' should remain stopped", id);
     }
     if (checks.is_unpromotable) {
-        *mu_vec_add(arena, &list.items) = mu_text_make(
-            arena, "Configuration specifies '%s' should not be promoted", id);
+        *mu_vec_add(arena, &list.items) =
+            mu_text_make(arena, "Configuration specifies '%s' should not be promoted", id);
     }
     if (checks.is_unmanaged) {
         *mu_vec_add(arena, &list.items) =
@@ -101,8 +93,7 @@ checks_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
     }
     if (checks.locked_to) {
         *mu_vec_add(arena, &list.items) =
-            mu_text_make(arena, "'%s' is locked to node %s due to shutdown", id,
-                         checks.locked_to);
+            mu_text_make(arena, "'%s' is locked to node %s due to shutdown", id, checks.locked_to);
     }
     if (checks.is_unhealthy) {
         *mu_vec_add(arena, &list.items) =
@@ -137,16 +128,14 @@ struct subjects {
 /* Adds the instances with the history 'id' that are active on the call's node.
  */
 static void
-running_add(const struct mu_pcmk_context *ctx, const char *id,
-            struct subjects *subjects)
+running_add(const struct mu_pcmk_context *ctx, const char *id, struct subjects *subjects)
 {
     const struct mu_tree *tree = &ctx->classic.tree;
 
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         const struct mu_tree_item *one = tree->instances[i];
 
-        if (mu_text_equal_or_null(one->resource, id) &&
-            mu_pcmk_is_active_on(one, ctx->node)) {
+        if (mu_text_equal_or_null(one->resource, id) && mu_pcmk_is_active_on(one, ctx->node)) {
             mu_vec_add(ctx->arena, &subjects->all)->item = one;
         }
     }
@@ -170,7 +159,8 @@ subjects_find(struct mu_pcmk_context *ctx, const char *node)
     }
     state = node ? mu_doc_first_named(mu_pcmk_context_cib(ctx), "status") : NULL;
     state = mu_doc_first_with(state, "node_state", "uname", node);
-    mu_xml_walk(one, state) {
+    mu_xml_walk(one, state)
+    {
         if (mu_doc_is(one, "lrm_resource")) {
             running_add(ctx, mu_doc_get(one, "id"), &subjects);
         }
@@ -188,44 +178,38 @@ reasons_print_xml(const struct mu_pcmk_context *ctx, const char *node,
         bool is_on = mu_pcmk_is_active_on(ctx->item, ctx->node);
         const char *running = is_on ? "true" : "false";
 
-        mu_output_xml(mu_pcmk_xml_wrap(
-            ctx->arena, 1, "reason",
-            (const char *[]){"running", node ? NULL : running, "running_on",
-                             is_on ? node : NULL, NULL},
-            checks_xml(ctx, ctx->item, 2)));
+        mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "reason",
+                                       (const char *[]){"running", node ? NULL : running,
+                                                        "running_on", is_on ? node : NULL, NULL},
+                                       checks_xml(ctx, ctx->item, 2)));
         return;
     }
     mu_text_buffer_init(&items, ctx->arena);
     for (size_t i = 0; i < subjects->all.count; i++) {
         const struct mu_tree_item *one = subjects->all.items[i].item;
-        const char *running =
-            mu_pcmk_is_active_on(one, ctx->node) ? "true" : "false";
+        const char *running = mu_pcmk_is_active_on(one, ctx->node) ? "true" : "false";
 
-        mu_text_buffer_add(
-            &items, "%s",
-            mu_pcmk_xml_wrap(ctx->arena, 3, "resource",
-                             (const char *[]){"id", one->name, "running",
-                                              running, "host", node, NULL},
-                             checks_xml(ctx, one, 4)));
+        mu_text_buffer_add(&items, "%s",
+                           mu_pcmk_xml_wrap(ctx->arena, 3, "resource",
+                                            (const char *[]){"id", one->name, "running", running,
+                                                             "host", node, NULL},
+                                            checks_xml(ctx, one, 4)));
     }
-    mu_output_xml(mu_pcmk_xml_wrap(
-        ctx->arena, 1, "reason", NULL,
-        mu_pcmk_xml_wrap(ctx->arena, 2, "resources", NULL, items.data)));
+    mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "reason", NULL,
+                                   mu_pcmk_xml_wrap(ctx->arena, 2, "resources", NULL, items.data)));
 }
 
 int
 mu_pcmk_why_run(struct mu_pcmk_context *ctx)
 {
-    const char *node =
-        ctx->call->node ? mu_pcmk_context_node_name(ctx, ctx->node) : NULL;
+    const char *node = ctx->call->node ? mu_pcmk_context_node_name(ctx, ctx->node) : NULL;
     const struct subjects subjects = subjects_find(ctx, node);
 
     if (ctx->is_xml) {
         reasons_print_xml(ctx, node, &subjects);
         return MU_PCMK_OK;
     }
-    mu_pcmk_list_print(ctx->tool,
-                       &(struct mu_pcmk_list){.title = "Resource Reasons"});
+    mu_pcmk_list_print(ctx->tool, &(struct mu_pcmk_list){.title = "Resource Reasons"});
     for (size_t i = 0; i < subjects.all.count; i++) {
         const struct mu_tree_item *one = subjects.all.items[i].item;
         struct mu_pcmk_list list = {.label = "reason"};

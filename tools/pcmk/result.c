@@ -28,8 +28,7 @@ static struct {
 
 /* Appends <TAG and its attributes. */
 static void
-head_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
-         const char *const *pairs)
+head_add(struct mu_text_buffer *text, unsigned depth, const char *tag, const char *const *pairs)
 {
     mu_text_buffer_add(text, "%*s<%s", (int)depth * 2, "", tag);
     for (; pairs && pairs[0]; pairs += 2) {
@@ -42,8 +41,8 @@ head_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
 }
 
 void
-mu_pcmk_result_open(struct mu_text_buffer *text, unsigned depth,
-                    const char *tag, const char *const *pairs)
+mu_pcmk_result_open(struct mu_text_buffer *text, unsigned depth, const char *tag,
+                    const char *const *pairs)
 {
     head_add(text, depth, tag, pairs);
     mu_text_buffer_append(text, ">", 1);
@@ -77,8 +76,8 @@ mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
 }
 
 void
-mu_pcmk_result_print(struct mu_tool *tool, const char *tag,
-                     const char *const *pairs, const char *content)
+mu_pcmk_result_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
+                     const char *content)
 {
     struct mu_text_buffer text;
 
@@ -98,13 +97,12 @@ mu_pcmk_result_begin(struct mu_tool *tool)
     result.is_framed = true;
     mu_text_buffer_init(&text, &tool->arena);
     if (result.is_legacy) {
-        mu_pcmk_result_open(
-            &text, 0, "crm_mon",
-            (const char *[]){"version", MU_PCMK_PEER_VERSION, NULL});
+        mu_pcmk_result_open(&text, 0, "crm_mon",
+                            (const char *[]){"version", MU_PCMK_PEER_VERSION, NULL});
     } else {
-        mu_pcmk_result_open(&text, 0, "pacemaker-result",
-                            (const char *[]){"api-version", MU_PCMK_API_VERSION,
-                                             "request", result.request, NULL});
+        mu_pcmk_result_open(
+            &text, 0, "pacemaker-result",
+            (const char *[]){"api-version", MU_PCMK_API_VERSION, "request", result.request, NULL});
     }
     mu_output_xml(text.data);
     (void)puts("");
@@ -113,8 +111,8 @@ mu_pcmk_result_begin(struct mu_tool *tool)
 static int
 frame_close(struct mu_tool *tool, int code)
 {
-    const char *status[] = {"code", mu_text_make(&tool->arena, "%d", code),
-                            "message", mu_pcmk_exit_words(code), NULL};
+    const char *status[] = {"code", mu_text_make(&tool->arena, "%d", code), "message",
+                            mu_pcmk_exit_words(code), NULL};
     struct mu_text_buffer text;
 
     if (!result.is_framed) {
@@ -131,8 +129,7 @@ frame_close(struct mu_tool *tool, int code)
     mu_text_buffer_init(&text, &tool->arena);
     if (result.errors.data) {
         mu_pcmk_result_open(&text, 1, "status", status);
-        mu_text_buffer_add(&text,
-                           "\n    <errors>\n%s    </errors>\n  </status>\n",
+        mu_text_buffer_add(&text, "\n    <errors>\n%s    </errors>\n  </status>\n",
                            result.errors.data);
     } else {
         mu_pcmk_result_add(&text, 1, "status", status, NULL);
@@ -233,10 +230,9 @@ static const char *
 output_redirect(const struct mu_tool *tool)
 {
     const char *path = result.destination;
-    const char *formats =
-        strcmp(tool->program, "crm_mon") == 0 ? "text xml none html console"
-        : strcmp(tool->program, "stonith_admin") == 0 ? "text xml none html"
-                                                      : "text xml none";
+    const char *formats = strcmp(tool->program, "crm_mon") == 0 ? "text xml none html console"
+                          : strcmp(tool->program, "stonith_admin") == 0 ? "text xml none html"
+                                                                        : "text xml none";
     int file;
 
     if (!mu_names_is_among(result.format, formats)) {
@@ -262,8 +258,7 @@ output_open(struct mu_tool *tool, int argc, char **argv)
     const char *problem = output_redirect(tool);
 
     if (problem) {
-        return stop(mu_pcmk_result_error(tool, MU_PCMK_ERROR,
-                                         "Error creating output format %s: %s",
+        return stop(mu_pcmk_result_error(tool, MU_PCMK_ERROR, "Error creating output format %s: %s",
                                          result.format, problem));
     }
     if (mu_pcmk_result_wants_xml()) {
@@ -280,41 +275,36 @@ option_refuse(struct mu_tool *tool, int found, char **argv, const char *letters)
     const char *next = argv[optind];
     const char *name = mu_text_make(&tool->arena, "-%c", optopt);
 
-    if (strncmp(last, "--", 2) == 0 &&
-        (optopt == 0 || optopt > '~' || strchr(letters, optopt))) {
+    if (strncmp(last, "--", 2) == 0 && (optopt == 0 || optopt > '~' || strchr(letters, optopt))) {
         name = last;
-    } else if (optopt >= '1' && optopt <= '9' && next &&
-               strncmp(next, name, 2) == 0) {
+    } else if (optopt >= '1' && optopt <= '9' && next && strncmp(next, name, 2) == 0) {
         name = next; /* A negative number. */
     }
     result.format = "text";
-    return stop(mu_pcmk_result_error(
-        tool, MU_PCMK_USAGE, "%s %s",
-        found == ':' ? "Missing argument for" : "Unknown option", name));
+    return stop(mu_pcmk_result_error(tool, MU_PCMK_USAGE, "%s %s",
+                                     found == ':' ? "Missing argument for" : "Unknown option",
+                                     name));
 }
 
 static const char *
 letters_make(struct mu_arena *arena, const struct option *options)
 {
-    static const char *const marks[] = {[no_argument] = "",
-                                        [required_argument] = ":",
-                                        [optional_argument] = "::"};
+    static const char *const marks[] = {
+        [no_argument] = "", [required_argument] = ":", [optional_argument] = "::"};
     struct mu_text_buffer letters;
 
     mu_text_buffer_init(&letters, arena);
     mu_text_buffer_add(&letters, ":");
     for (; options->name; options++) {
         if (options->val > ' ' && options->val <= '~') {
-            mu_text_buffer_add(&letters, "%c%s", options->val,
-                               marks[options->has_arg]);
+            mu_text_buffer_add(&letters, "%c%s", options->val, marks[options->has_arg]);
         }
     }
     return letters.data;
 }
 
 int
-mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv,
-                      const struct option *options)
+mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv, const struct option *options)
 {
     const char *letters = letters_make(&tool->arena, options);
 
@@ -371,8 +361,7 @@ mu_pcmk_result_start(struct mu_tool *tool, int argc, char **argv)
 
         mu_text_buffer_add(&request, "%s%s", i > 0 ? " " : "", quote);
         for (const char *at = argv[i]; *at; at++) {
-            mu_text_buffer_add(&request, "%s%c",
-                               *quote && *at == '\'' ? "\\" : "", *at);
+            mu_text_buffer_add(&request, "%s%c", *quote && *at == '\'' ? "\\" : "", *at);
         }
         mu_text_buffer_add(&request, "%s", quote);
     }
@@ -382,8 +371,7 @@ mu_pcmk_result_start(struct mu_tool *tool, int argc, char **argv)
 int
 mu_pcmk_result_finish(struct mu_tool *tool, int code)
 {
-    if (result.is_stopped &&
-        (code == MU_PCMK_USAGE || result.stop_code != MU_PCMK_USAGE)) {
+    if (result.is_stopped && (code == MU_PCMK_USAGE || result.stop_code != MU_PCMK_USAGE)) {
         code = result.stop_code;
     }
     return frame_close(tool, code);

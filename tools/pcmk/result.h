@@ -38,8 +38,7 @@ enum {
         {"text-fancy", no_argument, NULL, MU_PCMK_RESULT_FANCY}, \
         {"xml-legacy", no_argument, NULL, MU_PCMK_RESULT_LEGACY}, \
         {"xml-simple-list", no_argument, NULL, MU_PCMK_RESULT_IGNORED}, \
-        {"xml-substitute", no_argument, NULL, MU_PCMK_RESULT_IGNORED}, \
-        MU_PCMK_COMMON_OPTIONS
+        {"xml-substitute", no_argument, NULL, MU_PCMK_RESULT_IGNORED}, MU_PCMK_COMMON_OPTIONS
 
 /* Returns the next option as getopt_long() does, with the short options taken
  * from 'options'. An optional value may be the next argument. The rows above
@@ -64,8 +63,7 @@ unsigned mu_pcmk_result_verbosity(void);
 /* Reports "PROGRAM: MESSAGE", on standard error or in <errors>. Returns 'code'.
  */
 MU_PRINTF(3, 4)
-int mu_pcmk_result_error(struct mu_tool *tool, int code, const char *format,
-                         ...);
+int mu_pcmk_result_error(struct mu_tool *tool, int code, const char *format, ...);
 
 /* The same without the program's name. */
 MU_PRINTF(2, 3)
@@ -76,8 +74,8 @@ MU_PRINTF(2, 3)
 void mu_pcmk_result_info(struct mu_tool *tool, const char *format, ...);
 
 /* Prints one element of depth 1; arguments as for mu_pcmk_result_add(). */
-void mu_pcmk_result_print(struct mu_tool *tool, const char *tag,
-                          const char *const *pairs, const char *content);
+void mu_pcmk_result_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
+                          const char *content);
 
 /* For main(): notes the command line before the command runs, and completes the
  * output afterwards. Returns the exit code of the process. */
@@ -89,13 +87,12 @@ void mu_pcmk_result_begin(struct mu_tool *tool);
 
 /* Appends <TAG NAME="VALUE">, without a newline: 'pairs' are names and values,
  * ended by a null name; null values are left out. */
-void mu_pcmk_result_open(struct mu_text_buffer *text, unsigned depth,
-                         const char *tag, const char *const *pairs);
+void mu_pcmk_result_open(struct mu_text_buffer *text, unsigned depth, const char *tag,
+                         const char *const *pairs);
 
 /* Likewise, a whole element in a line of its own with 'content', or empty when
  * that is null. */
-void mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth,
-                        const char *tag, const char *const *pairs,
-                        const char *content);
+void mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
+                        const char *const *pairs, const char *content);
 
 #endif /* MU_TOOLS_PCMK_RESULT_H */

@@ -28,10 +28,8 @@ struct verdict {
 
 static const struct verdict in_effect = {MU_PCMK_OK, "is still in effect"};
 static const struct verdict expired = {MU_PCMK_EXPIRED, "is expired"};
-static const struct verdict not_yet = {MU_PCMK_NOT_YET,
-                                       "has not yet taken effect"};
-static const struct verdict malformed = {MU_PCMK_UNDETERMINED,
-                                         "Error parsing rule"};
+static const struct verdict not_yet = {MU_PCMK_NOT_YET, "has not yet taken effect"};
+static const struct verdict malformed = {MU_PCMK_UNDETERMINED, "Error parsing rule"};
 
 /* The first field that does not match decides. */
 static struct verdict
@@ -41,11 +39,10 @@ fields_check(const struct mu_doc_element *spec, const struct mu_rule_date *now)
         const char *name;
         int64_t value;
     } fields[] = {
-        {"years", now->year},          {"months", now->month},
-        {"monthdays", now->month_day}, {"hours", now->hour},
-        {"minutes", now->minute},      {"seconds", now->second},
-        {"yeardays", now->year_day},   {"weekyears", now->week_year},
-        {"weeks", now->week},          {"weekdays", now->week_day},
+        {"years", now->year},        {"months", now->month},        {"monthdays", now->month_day},
+        {"hours", now->hour},        {"minutes", now->minute},      {"seconds", now->second},
+        {"yeardays", now->year_day}, {"weekyears", now->week_year}, {"weeks", now->week},
+        {"weekdays", now->week_day},
     };
 
     for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
@@ -72,9 +69,8 @@ spec_check(const struct mu_doc_element *spec, struct mu_pcmk_date now)
     struct mu_rule_date parts;
 
     if (!spec || !mu_doc_get(spec, "years") || mu_doc_get(spec, "moon")) {
-        return (struct verdict){UNIMPLEMENTED,
-                                "Rule must either not use date_spec, or use "
-                                "date_spec with years= but not moon="};
+        return (struct verdict){UNIMPLEMENTED, "Rule must either not use date_spec, or use "
+                                               "date_spec with years= but not moon="};
     }
     mu_rule_date_from(now.at_s + now.offset_s, &parts);
     return fields_check(spec, &parts);
@@ -91,21 +87,19 @@ span_add(const struct mu_doc_element *span, struct mu_pcmk_date *date)
     for (size_t i = 0; i < 7; i++) {
         const char *text = mu_doc_get(span, names[i]);
 
-        if (text && (mu_text_parse_int64(text, &numbers[i]) ||
-                     numbers[i] > INT32_MAX || numbers[i] < -INT32_MAX)) {
+        if (text && (mu_text_parse_int64(text, &numbers[i]) || numbers[i] > INT32_MAX ||
+                     numbers[i] < -INT32_MAX)) {
             return false;
         }
     }
-    *date = mu_pcmk_date_add(
-        *date, &(struct mu_rule_duration){numbers[0], numbers[1], numbers[2],
-                                          numbers[3], numbers[4], numbers[5],
-                                          numbers[6]});
+    *date = mu_pcmk_date_add(*date, &(struct mu_rule_duration){numbers[0], numbers[1], numbers[2],
+                                                               numbers[3], numbers[4], numbers[5],
+                                                               numbers[6]});
     return true;
 }
 
 static struct verdict
-expression_check(struct mu_arena *arena, const struct mu_doc_element *date,
-                 struct mu_pcmk_date now)
+expression_check(struct mu_arena *arena, const struct mu_doc_element *date, struct mu_pcmk_date now)
 {
     const char *operation = mu_doc_get(date, "operation");
     bool is_gt = mu_text_equal_or_null(operation, "gt");
@@ -119,8 +113,7 @@ expression_check(struct mu_arena *arena, const struct mu_doc_element *date,
     if (mu_text_equal_or_null(operation, "date_spec")) {
         return spec_check(mu_doc_first_named(date, "date_spec"), now);
     }
-    if ((!first && !last) ||
-        (first && !mu_pcmk_date_parse(arena, first, &start)) ||
+    if ((!first && !last) || (first && !mu_pcmk_date_parse(arena, first, &start)) ||
         (last && !mu_pcmk_date_parse(arena, last, &end))) {
         return malformed;
     }
@@ -138,8 +131,8 @@ expression_check(struct mu_arena *arena, const struct mu_doc_element *date,
 }
 
 static struct verdict
-rule_check(struct mu_arena *arena, const struct mu_doc_element *top,
-           const char *id, struct mu_pcmk_date now)
+rule_check(struct mu_arena *arena, const struct mu_doc_element *top, const char *id,
+           struct mu_pcmk_date now)
 {
     const struct mu_doc_element *rule = mu_doc_find(top, id);
     const struct mu_doc_element *date = NULL;
@@ -147,36 +140,32 @@ rule_check(struct mu_arena *arena, const struct mu_doc_element *top,
     if (!mu_doc_is(rule, "rule")) {
         return (struct verdict){MU_PCMK_NOT_THERE, "Rule not found"};
     }
-    mu_xml_walk(one, rule) {
+    mu_xml_walk(one, rule)
+    {
         if (mu_doc_is(one, "date_expression") && date) {
-            return (struct verdict){UNIMPLEMENTED,
-                                    "Rule has more than one date expression"};
+            return (struct verdict){UNIMPLEMENTED, "Rule has more than one date expression"};
         }
         date = mu_doc_is(one, "date_expression") ? one : date;
     }
     return date ? expression_check(arena, date, now)
-                : (struct verdict){UNIMPLEMENTED,
-                                   "Rule does not have a date expression"};
+                : (struct verdict){UNIMPLEMENTED, "Rule does not have a date expression"};
 }
 
 static void
 verdict_print(struct mu_tool *tool, const char *id, struct verdict verdict)
 {
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(
-            tool, "rule-check",
-            (const char *[]){"rule-id", id, "rc",
-                             mu_text_make(&tool->arena, "%d", verdict.code),
-                             NULL},
-            NULL);
+        mu_pcmk_result_print(tool, "rule-check",
+                             (const char *[]){"rule-id", id, "rc",
+                                              mu_text_make(&tool->arena, "%d", verdict.code), NULL},
+                             NULL);
     }
     if (verdict.code == MU_PCMK_OK || verdict.code == MU_PCMK_EXPIRED ||
         verdict.code == MU_PCMK_NOT_YET) {
         mu_pcmk_result_info(tool, "Rule %s %s", id, verdict.text);
     } else {
-        mu_pcmk_result_complain(
-            tool, "Could not determine whether rule %s is in effect: %s", id,
-            verdict.text);
+        mu_pcmk_result_complain(tool, "Could not determine whether rule %s is in effect: %s", id,
+                                verdict.text);
     }
 }
 
@@ -196,15 +185,13 @@ input_open(struct mu_tool *tool, const char *xml, struct mu_cib_edit *ret_edit)
     if (is_stdin && mu_tool_read_text(tool, "-", &piped, &size)) {
         return MU_PCMK_NOT_XML;
     }
-    if (!mu_doc_parse(mu_tool_span((piped ? piped : xml), size), &ret_edit->doc,
-                      &err)) {
+    if (!mu_doc_parse(mu_tool_span((piped ? piped : xml), size), &ret_edit->doc, &err)) {
         return MU_PCMK_OK;
     }
     return is_stdin
-               ? mu_pcmk_result_error(tool, MU_PCMK_NOT_XML,
-                                      "Couldn't parse input from STDIN\n")
-               : mu_pcmk_result_error(tool, MU_PCMK_NOT_XML,
-                                      "Couldn't parse input string: %s\n", xml);
+               ? mu_pcmk_result_error(tool, MU_PCMK_NOT_XML, "Couldn't parse input from STDIN\n")
+               : mu_pcmk_result_error(tool, MU_PCMK_NOT_XML, "Couldn't parse input string: %s\n",
+                                      xml);
 }
 
 int
@@ -220,8 +207,7 @@ mu_pcmk_rule_run(struct mu_tool *tool, int argc, char **argv)
     int option;
     int code;
 
-    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_rule_options)) != -1) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_rule_options)) != -1) {
         if (option == '?') {
             return MU_PCMK_USAGE;
         }
@@ -238,16 +224,14 @@ mu_pcmk_rule_run(struct mu_tool *tool, int argc, char **argv)
                                              : "No mode operation given");
     }
     if (date && !mu_pcmk_date_parse(&tool->arena, date, &now)) {
-        return mu_pcmk_result_error(tool, MU_PCMK_NOT_XML,
-                                    "Invalid date specified: '%s'", date);
+        return mu_pcmk_result_error(tool, MU_PCMK_NOT_XML, "Invalid date specified: '%s'", date);
     }
     code = input_open(tool, xml, &edit);
     if (code) {
         return code;
     }
     for (unsigned i = 0; i < count; i++) {
-        struct verdict verdict =
-            rule_check(&tool->arena, mu_doc_root(edit.doc), ids[i], now);
+        struct verdict verdict = rule_check(&tool->arena, mu_doc_root(edit.doc), ids[i], now);
 
         verdict_print(tool, ids[i], verdict);
         code = verdict.code; /* The last rule decides, as in Pacemaker. */

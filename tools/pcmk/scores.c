@@ -26,10 +26,9 @@ score_write(const struct scores *scores, const struct mu_plan_score *one)
 {
     const char *node = mu_plan_names_node(scores->snapshot, one->node);
     const char *score = mu_plan_names_score(scores->arena, one->score);
-    const char *function = one->kind == MU_SCORE_GROUP ? "pcmk__group_assign"
-                           : one->kind == MU_SCORE_CLONE
-                               ? "pcmk__clone_allocate"
-                               : "pcmk__primitive_assign";
+    const char *function = one->kind == MU_SCORE_GROUP   ? "pcmk__group_assign"
+                           : one->kind == MU_SCORE_CLONE ? "pcmk__clone_allocate"
+                                                         : "pcmk__primitive_assign";
 
     if (one->kind == MU_SCORE_PROMOTION) {
         mu_classic_page_add(scores->page,
@@ -48,8 +47,7 @@ score_write(const struct scores *scores, const struct mu_plan_score *one)
 }
 
 static const char *
-amount_of(const struct scores *scores, const struct mu_config_blocks *blocks,
-          const char *name)
+amount_of(const struct scores *scores, const struct mu_config_blocks *blocks, const char *name)
 {
     const struct mu_rule_input input = {.now_ms = scores->snapshot->now_ms};
 
@@ -71,8 +69,7 @@ amounts_read(const struct scores *scores, const struct mu_config_blocks *blocks)
             const char *value = amount_of(scores, blocks, name);
 
             if (value && mu_index_add(&known, name, 0)) {
-                *mu_vec_add(scores->arena, &amounts.list) =
-                    (struct mu_pair){name, value};
+                *mu_vec_add(scores->arena, &amounts.list) = (struct mu_pair){name, value};
             }
         }
     }
@@ -83,14 +80,12 @@ amounts_read(const struct scores *scores, const struct mu_config_blocks *blocks)
 /* Writes 'amounts' behind 'line', or into the element that is open, and closes
  * it. */
 static void
-amounts_write(const struct scores *scores, const char *line,
-              const struct amounts *amounts)
+amounts_write(const struct scores *scores, const char *line, const struct amounts *amounts)
 {
     for (size_t i = 0; i < amounts->list.count; i++) {
         const struct mu_pair *pair = &amounts->list.items[i];
 
-        line = mu_text_make(scores->arena, "%s %s=%s", line, pair->name,
-                            pair->value);
+        line = mu_text_make(scores->arena, "%s %s=%s", line, pair->name, pair->value);
         mu_classic_page_content(scores->page, pair->name, pair->value);
     }
     if (scores->page->form == MU_CLASSIC_XML) {
@@ -105,8 +100,7 @@ needs_of(const struct scores *scores, const struct mu_plan_score *assigned)
 {
     return assigned->primitive == MU_PLAN_NONE
                ? NULL
-               : &scores->snapshot->config->resources[assigned->primitive]
-                      .utilization;
+               : &scores->snapshot->config->resources[assigned->primitive].utilization;
 }
 
 static void
@@ -119,24 +113,22 @@ assignment_write(const struct scores *scores, const struct mu_plan_score *one)
     mu_classic_page_open(
         scores->page, NULL, "utilization",
         MU_XML_PAIRS("resource", one->instance, "node", node, "function", function));
-    amounts_write(scores,
-                  mu_text_make(scores->arena, "%s: %s utilization on %s:",
-                               function, one->instance, node),
-                  &amounts);
+    amounts_write(
+        scores,
+        mu_text_make(scores->arena, "%s: %s utilization on %s:", function, one->instance, node),
+        &amounts);
 }
 
 /* Returns what is left of 'capacity' after the assignments to a node. */
 static const char *
-remaining_capacity(const struct scores *scores, uint32_t node,
-        const struct mu_pair *capacity)
+remaining_capacity(const struct scores *scores, uint32_t node, const struct mu_pair *capacity)
 {
     int64_t rest = mu_value_score(capacity->value, 0);
 
     for (uint32_t i = 0; i < scores->plan->scores_count; i++) {
         const struct mu_plan_score *one = &scores->plan->scores[i];
 
-        if (one->kind == MU_SCORE_ASSIGNED && one->node == node &&
-            needs_of(scores, one)) {
+        if (one->kind == MU_SCORE_ASSIGNED && one->node == node && needs_of(scores, one)) {
             rest -= mu_value_score(amount_of(scores, needs_of(scores, one), capacity->name), 0);
         }
     }
@@ -156,9 +148,8 @@ lacking_add(const struct scores *scores, uint32_t node, struct amounts *amounts)
     for (uint32_t i = 0; i < scores->plan->scores_count; i++) {
         const struct mu_plan_score *one = &scores->plan->scores[i];
         const struct amounts needs = amounts_read(
-            scores, one->kind == MU_SCORE_ASSIGNED && one->node == node
-                        ? needs_of(scores, one)
-                        : NULL);
+            scores,
+            one->kind == MU_SCORE_ASSIGNED && one->node == node ? needs_of(scores, one) : NULL);
 
         for (size_t j = 0; j < needs.list.count; j++) {
             if (mu_index_add(&known, needs.list.items[j].name, 0)) {
@@ -177,32 +168,27 @@ capacities_write(const struct scores *scores, bool is_remaining)
 
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const struct mu_status_node *node = &snapshot->status->nodes[i];
-        struct amounts amounts = amounts_read(
-            scores,
-            node->config_node == MU_CONFIG_NONE
-                ? NULL
-                : &snapshot->config->nodes[node->config_node].utilization);
+        struct amounts amounts =
+            amounts_read(scores, node->config_node == MU_CONFIG_NONE
+                                     ? NULL
+                                     : &snapshot->config->nodes[node->config_node].utilization);
 
         for (size_t j = 0; is_remaining && j < amounts.list.count; j++) {
-            amounts.list.items[j].value =
-                remaining_capacity(scores, i, &amounts.list.items[j]);
+            amounts.list.items[j].value = remaining_capacity(scores, i, &amounts.list.items[j]);
         }
         if (is_remaining) {
             lacking_add(scores, i, &amounts);
         }
         mu_classic_page_open(scores->page, NULL, "capacity",
                              MU_XML_PAIRS("node", node->name, "comment", comment));
-        amounts_write(scores,
-                      mu_text_make(scores->arena, "%s: %s capacity:", comment,
-                                   node->name),
+        amounts_write(scores, mu_text_make(scores->arena, "%s: %s capacity:", comment, node->name),
                       &amounts);
     }
 }
 
 void
-mu_pcmk_scores_write(const struct mu_snapshot *snapshot,
-                     const struct mu_plan *plan, bool has_scores,
-                     bool has_utilization, struct mu_classic_page *page)
+mu_pcmk_scores_write(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                     bool has_scores, bool has_utilization, struct mu_classic_page *page)
 {
     const struct scores scores = {page->text->arena, snapshot, plan, page};
 
@@ -213,8 +199,7 @@ mu_pcmk_scores_write(const struct mu_snapshot *snapshot,
         const struct mu_plan_score *one = &plan->scores[i];
 
         if (one->kind == MU_SCORE_ASSIGNED ? has_utilization : has_scores) {
-            (one->kind == MU_SCORE_ASSIGNED ? assignment_write
-                                            : score_write)(&scores, one);
+            (one->kind == MU_SCORE_ASSIGNED ? assignment_write : score_write)(&scores, one);
         }
     }
     if (has_utilization) {

@@ -63,8 +63,7 @@ mu_pcmk_shadow_path(struct mu_tool *tool, const char *name)
     return *name == '\0' || strchr(name, '/')
                ? NULL
                : mu_text_make(&tool->arena, "%s/shadow.%s",
-                              directory && *directory ? directory : DIRECTORY,
-                              name);
+                              directory && *directory ? directory : DIRECTORY, name);
 }
 
 MU_PRINTF(2, 3)
@@ -95,15 +94,13 @@ shell_start(const struct call *call)
         (void)setenv("CIB_shadow", call->name, 1);
         (void)puts("Type Ctrl-D to exit the crm_shadow shell");
         /* A terminal has shown these lines; no other output gets them. */
-        (void)execl(shell, shell, strstr(shell, "bash") ? "--norc" : NULL,
-                    "--noprofile", (char *)NULL);
+        (void)execl(shell, shell, strstr(shell, "bash") ? "--norc" : NULL, "--noprofile",
+                    (char *)NULL);
     } else {
-        (void)puts(
-            call->what == 's'
-                ? "To switch to the named shadow instance, paste the "
-                  "following into your shell:"
-                : "A new shadow instance was created.  To begin using it "
-                  "paste the following into your shell:");
+        (void)puts(call->what == 's' ? "To switch to the named shadow instance, paste the "
+                                       "following into your shell:"
+                                     : "A new shadow instance was created.  To begin using it "
+                                       "paste the following into your shell:");
     }
     mu_output_format("  CIB_shadow=%s ; export CIB_shadow\n", call->name);
     return MU_PCMK_OK;
@@ -114,31 +111,26 @@ exit_hint_print(const struct call *call, int code)
 {
     const char *prompt = getenv("PS1");
 
-    (void)puts(
-        prompt && strstr(prompt, call->prompt)
-            ? "Now type Ctrl-D to exit the crm_shadow shell"
-            : "Please remember to unset the CIB_shadow variable by pasting "
-              "the following into your shell:\n  unset CIB_shadow");
+    (void)puts(prompt && strstr(prompt, call->prompt)
+                   ? "Now type Ctrl-D to exit the crm_shadow shell"
+                   : "Please remember to unset the CIB_shadow variable by pasting "
+                     "the following into your shell:\n  unset CIB_shadow");
     return code;
 }
 
 static int
-copy_write(struct mu_tool *tool, const struct call *call,
-           const struct mu_doc *doc)
+copy_write(struct mu_tool *tool, const struct call *call, const struct mu_doc *doc)
 {
     const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
     const char *directory =
-        mu_arena_strndup(&tool->arena, call->path,
-                         (size_t)(strrchr(call->path, '/') - call->path));
+        mu_arena_strndup(&tool->arena, call->path, (size_t)(strrchr(call->path, '/') - call->path));
     int error = mkdir(directory, 0750) && errno != EEXIST
                     ? -errno
                     : mu_tool_write_file(call->path, text, strlen(text));
 
     if (error) {
-        return fail(MU_PCMK_CANNOT_CREATE,
-                    "Could not %s the shadow instance '%s': %s",
-                    call->what == 'r' ? "reset" : "create", call->name,
-                    strerror(-error));
+        return fail(MU_PCMK_CANNOT_CREATE, "Could not %s the shadow instance '%s': %s",
+                    call->what == 'r' ? "reset" : "create", call->name, strerror(-error));
     }
     return shell_start(call);
 }
@@ -152,8 +144,7 @@ create_empty(struct mu_tool *tool, const struct call *call)
     if (call->schema) {
         mu_doc_set(root, "validate-with", call->schema);
     }
-    mu_output_format("Created new %s configuration\n",
-                     mu_doc_get(root, "validate-with"));
+    mu_output_format("Created new %s configuration\n", mu_doc_get(root, "validate-with"));
     return copy_write(tool, call, doc);
 }
 
@@ -161,8 +152,7 @@ create_empty(struct mu_tool *tool, const struct call *call)
 static void
 live_parts_take(struct mu_doc *copy, const struct mu_doc *live)
 {
-    const struct mu_doc_element *configuration =
-        mu_cib_request_section(copy, "configuration");
+    const struct mu_doc_element *configuration = mu_cib_request_section(copy, "configuration");
     struct mu_doc_element *root = mu_doc_make_copy(copy, mu_doc_root(live));
 
     if (configuration && mu_doc_first(root)) {
@@ -180,20 +170,18 @@ active_use(struct mu_tool *tool, const struct call *call, struct mu_doc *copy)
 
     if (code == MU_CIB_FILE_DENIED) {
         return fail(MU_PCMK_NO_RIGHT, "Could not %s: %s",
-                    copy ? "query the CIB" : "connect to the CIB manager",
-                    mu_cib_file_text(code));
+                    copy ? "query the CIB" : "connect to the CIB manager", mu_cib_file_text(code));
     }
     if (code) {
-        return mu_cib_file_text(code)
-                   ? fail(mu_pcmk_exit_of(code), "Could not connect to CIB: %s",
-                          mu_cib_file_text(code))
-                   : mu_pcmk_exit_of(code);
+        return mu_cib_file_text(code) ? fail(mu_pcmk_exit_of(code), "Could not connect to CIB: %s",
+                                             mu_cib_file_text(code))
+                                      : mu_pcmk_exit_of(code);
     }
     if (copy && !tool->file) {
         live_parts_take(copy, edit.doc);
     }
-    code = copy ? mu_pcmk_xml_print_changes(tool, edit.doc, copy)
-                : copy_write(tool, call, edit.doc);
+    code =
+        copy ? mu_pcmk_xml_print_changes(tool, edit.doc, copy) : copy_write(tool, call, edit.doc);
     mu_cib_edit_close(&edit);
     return code;
 }
@@ -202,25 +190,21 @@ static int
 commit(struct mu_tool *tool, const struct call *call, const struct mu_doc *copy)
 {
     struct mu_cib_request request = {.kind = MU_CIB_REQUEST_REPLACE,
-                                     .scope =
-                                         call->is_all ? NULL : "configuration",
+                                     .scope = call->is_all ? NULL : "configuration",
                                      .input = copy};
     struct mu_pcmk_outcome outcome;
 
     if (call->is_all && !tool->file) {
-        return fail(MU_PCMK_USAGE,
-                    "crm_shadow: the status of a cluster cannot be "
-                    "replaced; commit without --all");
+        return fail(MU_PCMK_USAGE, "crm_shadow: the status of a cluster cannot be "
+                                   "replaced; commit without --all");
     }
     outcome = mu_pcmk_xml_request(tool, &request);
     if (outcome.is_unopened) {
-        return fail(outcome.code, "Could not connect to CIB: %s",
-                    outcome.reason);
+        return fail(outcome.code, "Could not connect to CIB: %s", outcome.reason);
     }
     if (outcome.reason) {
-        (void)fail(outcome.code,
-                   "Could not commit shadow instance '%s' to the CIB: %s",
-                   call->name, outcome.reason);
+        (void)fail(outcome.code, "Could not commit shadow instance '%s' to the CIB: %s", call->name,
+                   outcome.reason);
     }
     return exit_hint_print(call, outcome.code);
 }
@@ -232,14 +216,12 @@ copy_use(struct mu_tool *tool, const struct call *call)
     int code = MU_PCMK_OK;
 
     if (!copy) {
-        return fail(MU_PCMK_NOT_XML, "Could not parse shadow instance '%s'",
-                    call->name);
+        return fail(MU_PCMK_NOT_XML, "Could not parse shadow instance '%s'", call->name);
     }
     if (call->what == 'p') {
         mu_pcmk_xml_print(tool, mu_doc_root(copy));
     } else {
-        code = call->what == 'C' ? commit(tool, call, copy)
-                                 : active_use(tool, call, copy);
+        code = call->what == 'C' ? commit(tool, call, copy) : active_use(tool, call, copy);
     }
     mu_doc_free(copy);
     return code;
@@ -254,8 +236,8 @@ editor_run(const struct call *call)
         return fail(EXIT_NOT_CONFIGURED, "No value for EDITOR defined");
     }
     (void)execlp(editor, editor, call->path, (char *)NULL);
-    return fail(EXIT_OSFILE, "Could not invoke EDITOR (%s %s): %s", editor,
-                call->path, strerror(errno));
+    return fail(EXIT_OSFILE, "Could not invoke EDITOR (%s %s): %s", editor, call->path,
+                strerror(errno));
 }
 
 static int
@@ -264,13 +246,11 @@ run(struct mu_tool *tool, const struct call *call)
     bool exists = access(call->path, F_OK) == 0;
 
     if (strchr("ce", call->what) && exists && !call->is_forced) {
-        return fail(MU_PCMK_CANNOT_CREATE,
-                    "A shadow instance '%s' already exists.\n" NEEDS_FORCE,
+        return fail(MU_PCMK_CANNOT_CREATE, "A shadow instance '%s' already exists.\n" NEEDS_FORCE,
                     call->name);
     }
     if (!strchr("ceDFw", call->what) && !exists) {
-        return fail(MU_PCMK_NOT_THERE,
-                    "Could not access shadow instance '%s': %s", call->name,
+        return fail(MU_PCMK_NOT_THERE, "Could not access shadow instance '%s': %s", call->name,
                     strerror(errno));
     }
     switch (call->what) {
@@ -286,12 +266,11 @@ run(struct mu_tool *tool, const struct call *call)
     case 's':
         return shell_start(call);
     case 'D':
-        return exit_hint_print(call,
-                     unlink(call->path) && errno != ENOENT
-                         ? fail(MU_PCMK_ERROR,
-                                "Could not remove shadow instance '%s': %s",
-                                call->name, strerror(errno))
-                         : MU_PCMK_OK);
+        return exit_hint_print(call, unlink(call->path) && errno != ENOENT
+                                         ? fail(MU_PCMK_ERROR,
+                                                "Could not remove shadow instance '%s': %s",
+                                                call->name, strerror(errno))
+                                         : MU_PCMK_OK);
     case 'E':
         return editor_run(call);
     default:
@@ -305,8 +284,8 @@ options_parse(int argc, char **argv, struct call *call)
     const char *active = getenv("CIB_shadow");
     int c;
 
-    while ((c = getopt_long(argc, argv, "wpEdFc:e:C:D:r:s:fbav:V",
-                            mu_pcmk_shadow_options, NULL)) != -1 &&
+    while ((c = getopt_long(argc, argv, "wpEdFc:e:C:D:r:s:fbav:V", mu_pcmk_shadow_options, NULL)) !=
+               -1 &&
            c != '?') {
         call->is_forced |= c == 'f';
         call->is_batch |= c == 'b';
@@ -317,30 +296,25 @@ options_parse(int argc, char **argv, struct call *call)
             call->name = strchr("wpEdF", c) ? active : optarg;
         }
         if (call->what && !call->name) {
-            return fail(MU_PCMK_NOT_THERE,
-                        "No active shadow configuration defined");
+            return fail(MU_PCMK_NOT_THERE, "No active shadow configuration defined");
         }
     }
     if (c == '?' || argc < 2 || optind < argc) {
-        return fail(MU_PCMK_USAGE,
-                    "crm_shadow: expected a command such as --create "
-                    "NAME; see: crm_shadow --help");
+        return fail(MU_PCMK_USAGE, "crm_shadow: expected a command such as --create "
+                                   "NAME; see: crm_shadow --help");
     }
     if (!call->name) {
         return fail(MU_PCMK_NOT_THERE, "No shadow instance provided");
     }
     if (!call->is_forced && !strchr("sc", call->what) && active && *active &&
         mu_text_casecmp(active, call->name) != 0) {
-        return fail(
-            MU_PCMK_USAGE,
-            "The supplied shadow instance (%s) is not the same as the active "
-            "one (%s).\n" NEEDS_FORCE,
-            call->name, active);
+        return fail(MU_PCMK_USAGE,
+                    "The supplied shadow instance (%s) is not the same as the active "
+                    "one (%s).\n" NEEDS_FORCE,
+                    call->name, active);
     }
     if (!call->is_forced && strchr("CD", call->what)) {
-        return fail(
-            MU_PCMK_USAGE,
-            "The supplied command is considered dangerous." NEEDS_FORCE);
+        return fail(MU_PCMK_USAGE, "The supplied command is considered dangerous." NEEDS_FORCE);
     }
     return MU_PCMK_OK;
 }

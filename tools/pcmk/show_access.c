@@ -45,13 +45,11 @@ attributes_print(const struct page *page, const struct mu_doc_element *element)
         mu_output_xml(value.data);
         (void)putchar('"');
     }
-    for (int i = MU_ACL_WRITE;
-         page->form == 'n' && !mu_doc_parent(element) && i >= 0; i--) {
+    for (int i = MU_ACL_WRITE; page->form == 'n' && !mu_doc_parent(element) && i >= 0; i--) {
         if (page->is_used[i]) {
-            (void)printf(
-                " xmlns:pcmk-access-%s=\"http://clusterlabs.org/ns/pacemaker/"
-                "access/%s\"",
-                levels[i].name, levels[i].name);
+            (void)printf(" xmlns:pcmk-access-%s=\"http://clusterlabs.org/ns/pacemaker/"
+                         "access/%s\"",
+                         levels[i].name, levels[i].name);
         }
     }
 }
@@ -59,8 +57,7 @@ attributes_print(const struct page *page, const struct mu_doc_element *element)
 /* Depth is bounded by the parser. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
-element_print(const struct page *page, const struct mu_doc_element *element,
-              int indent)
+element_print(const struct page *page, const struct mu_doc_element *element, int indent)
 {
     const struct mu_doc_element *parent = mu_doc_parent(element);
     enum mu_acl_access level = mu_cib_access_get(page->access, element);
@@ -70,11 +67,10 @@ element_print(const struct page *page, const struct mu_doc_element *element,
     const char *name = mu_doc_name(element);
 
     if (is_new && page->form == 'n') {
-        name = mu_text_make(page->arena, "pcmk-access-%s:%s",
-                            levels[level].name, name);
+        name = mu_text_make(page->arena, "pcmk-access-%s:%s", levels[level].name, name);
     } else if (is_new && page->form == 't') {
-        (void)printf("%*s%s%*svvv---[ %s ]---vvv\n", indent, "",
-                     parent ? "\n" : "", indent, "", levels[level].heading);
+        (void)printf("%*s%s%*svvv---[ %s ]---vvv\n", indent, "", parent ? "\n" : "", indent, "",
+                     levels[level].heading);
     }
     (void)printf("%*s%s<%s", indent, "", color, name);
     attributes_print(page, element);
@@ -88,16 +84,15 @@ element_print(const struct page *page, const struct mu_doc_element *element,
         if (mu_doc_kind(node) == MU_DOC_ELEMENT) {
             element_print(page, node, indent + 2);
         } else if (mu_doc_kind(node) == MU_DOC_COMMENT) {
-            mu_output_format("%*s<!--%s-->\n", indent + 2, "",
-                             mu_doc_text(node));
+            mu_output_format("%*s<!--%s-->\n", indent + 2, "", mu_doc_text(node));
         }
     }
     (void)printf("%*s%s</%s>%s\n", indent, "", color, name, reset);
 }
 
 int
-mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc,
-                        const char *user, const char *form)
+mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc, const char *user,
+                        const char *form)
 {
     const struct mu_doc_element *root = mu_doc_root(doc);
     struct mu_acl_user account = mu_cib_file_user(tool, user);
@@ -112,16 +107,16 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc,
         reason = mu_cib_file_text(MU_CIB_FILE_INVALID);
     }
     if (reason) {
-        (void)fprintf(stderr,
-                      "Could not evaluate access per request (%s, error: %s)\n",
-                      user, reason);
+        (void)fprintf(stderr, "Could not evaluate access per request (%s, error: %s)\n", user,
+                      reason);
         return MU_PCMK_INVALID;
     }
     if (strcmp(form, "auto") == 0) {
         page.form = isatty(STDOUT_FILENO) ? 'c' : 't';
     }
     page.access = mu_cib_access_make(&tool->arena, doc, &account);
-    mu_xml_walk(one, root) {
+    mu_xml_walk(one, root)
+    {
         page.is_used[mu_cib_access_get(page.access, one)] = true;
     }
     mu_output_format("<!-- ACLs as evaluated for user %s -->\n", user);

@@ -15,17 +15,15 @@ version_text(struct mu_arena *arena, const struct mu_doc *doc)
 {
     const struct mu_doc_element *cib = mu_doc_root(doc);
 
-    return mu_text_make(
-        arena, "%lld.%lld.%lld",
-        (long long)mu_cib_update_counter(cib, "admin_epoch", 1),
-        (long long)mu_cib_update_counter(cib, "epoch", 1),
-        (long long)mu_cib_update_counter(cib, "num_updates", 1));
+    return mu_text_make(arena, "%lld.%lld.%lld",
+                        (long long)mu_cib_update_counter(cib, "admin_epoch", 1),
+                        (long long)mu_cib_update_counter(cib, "epoch", 1),
+                        (long long)mu_cib_update_counter(cib, "num_updates", 1));
 }
 
 /* The path stands before the first line; the others are aligned with it. */
 static void
-creation_print(struct mu_arena *arena, const char *path,
-               const struct mu_doc_element *created)
+creation_print(struct mu_arena *arena, const char *path, const struct mu_doc_element *created)
 {
     struct mu_text_buffer text;
 
@@ -37,26 +35,25 @@ creation_print(struct mu_arena *arena, const char *path,
         /* Pacemaker closes the first tag even if children follow. */
         bool is_closed = is_first && mu_doc_first_node(created);
 
-        mu_output_format("++ %*s%c  %.*s%s\n", (int)strlen(path),
-                         is_first ? path : "", is_first ? ':' : ' ',
-                         length - is_closed, line, is_closed ? "/>" : "");
+        mu_output_format("++ %*s%c  %.*s%s\n", (int)strlen(path), is_first ? path : "",
+                         is_first ? ':' : ' ', length - is_closed, line, is_closed ? "/>" : "");
     }
 }
 
 static void
-attributes_print(struct mu_arena *arena, const char *path,
-                 const struct mu_doc_element *list, bool is_set)
+attributes_print(struct mu_arena *arena, const char *path, const struct mu_doc_element *list,
+                 bool is_set)
 {
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, arena);
-    mu_xml_foreach(one, list) {
+    mu_xml_foreach(one, list)
+    {
         const char *value = mu_doc_get(one, "value");
 
         if ((value != NULL) == is_set) {
             mu_text_buffer_add(&text, "%s@%s%s%s", text.length > 0 ? ", " : "",
-                               mu_doc_get(one, "name"), value ? "=" : "",
-                               value ? value : "");
+                               mu_doc_get(one, "name"), value ? "=" : "", value ? value : "");
         }
     }
     if (text.length > 0) {
@@ -86,11 +83,9 @@ change_print(struct mu_arena *arena, const struct mu_doc_element *change)
 }
 
 int
-mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,
-                          const struct mu_doc *to)
+mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from, const struct mu_doc *to)
 {
-    struct mu_doc *patch =
-        mu_doc_patch_make_exact(&tool->arena, from, to, tool->file != NULL);
+    struct mu_doc *patch = mu_doc_patch_make_exact(&tool->arena, from, to, tool->file != NULL);
     const char *old_version = version_text(&tool->arena, from);
     const char *version = version_text(&tool->arena, to);
 
@@ -98,12 +93,12 @@ mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from,
         return MU_PCMK_OK;
     }
     if (strcmp(old_version, version) != 0) {
-        mu_output_format("Diff: --- %s 2\nDiff: +++ %s (null)\n", old_version,
-                         version);
+        mu_output_format("Diff: --- %s 2\nDiff: +++ %s (null)\n", old_version, version);
     } else if (strcmp(version, "0.0.0") != 0) {
         mu_output_format("  : Local-only Change: %s\n", version);
     }
-    mu_xml_foreach(change, mu_doc_root(patch)) {
+    mu_xml_foreach(change, mu_doc_root(patch))
+    {
         change_print(&tool->arena, change);
     }
     mu_doc_free(patch);

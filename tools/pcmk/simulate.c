@@ -67,7 +67,7 @@ const struct option mu_pcmk_simulate_options[] = {
 /* The events, in the order in which they are applied. */
 static const struct event {
     char letter;
-    int value; /* Of the attribute, or an enum mu_pcmk_node_event. */
+    int value;          /* Of the attribute, or an enum mu_pcmk_node_event. */
     const char *before; /* Its line, around the name. */
     const char *after;
     const char *action;    /* Its name in XML. */
@@ -87,8 +87,7 @@ struct run {
     MU_VEC(const char *)
     values[LETTERS_COUNT]; /* By option; "" without a value. */
     MU_VEC(struct mu_pcmk_operation) failures;
-    const char
-        *source; /* -x, or "-"; null: the cluster, CIB_file or a shadow copy. */
+    const char *source; /* -x, or "-"; null: the cluster, CIB_file or a shadow copy. */
     bool is_quiet;
     bool is_filtered;  /* ACLs hide a part of the CIB. */
     bool is_separated; /* The next part needs an empty line first. */
@@ -119,8 +118,7 @@ value_of(const struct run *run, char letter)
 
 /* Opens a part of the output, after an empty line unless it is the first. */
 static void
-part_open(struct run *run, const char *heading, const char *tag,
-          const char *const *pairs)
+part_open(struct run *run, const char *heading, const char *tag, const char *const *pairs)
 {
     if (run->is_separated) {
         mu_classic_page_note(&run->page, "");
@@ -147,15 +145,12 @@ time_write(struct run *run)
     const char *utc = mu_classic_words_utc(arena, run->now_ms);
 
     if (has_option(run, "t")) {
-        mu_classic_page_note(run->simulation.page,
-                             mu_text_make(arena,
-                                          "Setting effective cluster time: %s",
-                                          value_of(run, 't')));
-    } else if (mu_doc_get(mu_doc_root(run->simulation.doc), "execution-date")) {
         mu_classic_page_note(
             run->simulation.page,
-            mu_text_make(arena, "Using the original execution date of: %s",
-                         utc));
+            mu_text_make(arena, "Setting effective cluster time: %s", value_of(run, 't')));
+    } else if (mu_doc_get(mu_doc_root(run->simulation.doc), "execution-date")) {
+        mu_classic_page_note(run->simulation.page,
+                             mu_text_make(arena, "Using the original execution date of: %s", utc));
     }
 }
 
@@ -167,14 +162,13 @@ notices_write(struct run *run, const struct mu_classic *classic)
         run->is_separated = true;
     }
     if (classic->disabled_count + classic->blocked_count > 0) {
-        mu_classic_page_note(
-            &run->page,
-            mu_text_make(&run->tool->arena,
-                         "%s%" PRIu32 " of %" PRIu32
-                         " resource instances DISABLED and %" PRIu32
-                         " BLOCKED from further action due to failure",
-                         run->is_separated ? "\n" : "", classic->disabled_count,
-                         classic->instances_count, classic->blocked_count));
+        mu_classic_page_note(&run->page,
+                             mu_text_make(&run->tool->arena,
+                                          "%s%" PRIu32 " of %" PRIu32
+                                          " resource instances DISABLED and %" PRIu32
+                                          " BLOCKED from further action due to failure",
+                                          run->is_separated ? "\n" : "", classic->disabled_count,
+                                          classic->instances_count, classic->blocked_count));
         run->is_separated = true;
     }
 }
@@ -182,13 +176,11 @@ notices_write(struct run *run, const struct mu_classic *classic)
 static int
 status_write(struct run *run, bool is_first)
 {
-    struct mu_classic_origin origin = {.now_ms = run->now_ms,
-                                       .xml = xml_of(run)};
+    struct mu_classic_origin origin = {.now_ms = run->now_ms, .xml = xml_of(run)};
     const struct mu_classic_view view = {
-        .parts =
-            MU_CLASSIC_NODES | MU_CLASSIC_RESOURCES |
-            (has_option(run, "A") ? MU_CLASSIC_ATTRIBUTES : 0) |
-            (has_option(run, "c") ? MU_CLASSIC_FAILCOUNTS | MU_CLASSIC_FAILURES : 0),
+        .parts = MU_CLASSIC_NODES | MU_CLASSIC_RESOURCES |
+                 (has_option(run, "A") ? MU_CLASSIC_ATTRIBUTES : 0) |
+                 (has_option(run, "c") ? MU_CLASSIC_FAILCOUNTS | MU_CLASSIC_FAILURES : 0),
         .has_inactive = true,
         .has_failure_details = true,
         .hides_pending = !is_first};
@@ -205,8 +197,7 @@ status_write(struct run *run, bool is_first)
     if (is_first) {
         notices_write(run, &classic);
     }
-    part_open(run,
-              is_first ? "Current cluster status" : "Revised Cluster Status",
+    part_open(run, is_first ? "Current cluster status" : "Revised Cluster Status",
               is_first ? "cluster_status" : "revised_cluster_status", NULL);
     run->page.has_section = false;
     mu_classic_write(&classic, &view, &run->page);
@@ -220,8 +211,8 @@ snapshot_read(struct run *run, struct mu_snapshot **ret_snapshot)
 {
     struct mu_errbuf err = {.text = ""};
 
-    if (mu_read_cib(&run->tool->arena, xml_of(run), run->now_ms,
-                    MU_CONFIG_LENIENT, ret_snapshot, &err)) {
+    if (mu_read_cib(&run->tool->arena, xml_of(run), run->now_ms, MU_CONFIG_LENIENT, ret_snapshot,
+                    &err)) {
         return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID, "%s", err.text);
     }
     (*ret_snapshot)->now_ms = run->now_ms;
@@ -232,36 +223,31 @@ static int
 node_refuse(struct run *run, const char *node)
 {
     return mu_pcmk_result_error(run->tool, MU_PCMK_NOT_THERE,
-                                "node \"%s\" not found; --node-up adds a node",
-                                node);
+                                "node \"%s\" not found; --node-up adds a node", node);
 }
 
 static int
-spec_parse(struct run *run, const char *spec,
-           struct mu_pcmk_operation *ret_operation)
+spec_parse(struct run *run, const char *spec, struct mu_pcmk_operation *ret_operation)
 {
     if (mu_pcmk_inject_parse(&run->tool->arena, spec, ret_operation)) {
         return MU_PCMK_OK;
     }
-    mu_pcmk_result_complain(
-        run->tool,
-        "Invalid operation spec: %s. Use RESOURCE_TASK_INTERVAL@NODE=RC", spec);
+    mu_pcmk_result_complain(run->tool,
+                            "Invalid operation spec: %s. Use RESOURCE_TASK_INTERVAL@NODE=RC", spec);
     return MU_PCMK_NOT_THERE;
 }
 
 static bool
 is_in_unique_clone(const struct mu_config *config, uint32_t index)
 {
-    const struct mu_params_context top = {
-        .config = config, .resource = mu_config_outermost(config, index)};
+    const struct mu_params_context top = {.config = config,
+                                          .resource = mu_config_outermost(config, index)};
 
-    return config->resources[top.resource].kind == MU_RESOURCE_CLONE &&
-           mu_params_is_unique(&top);
+    return config->resources[top.resource].kind == MU_RESOURCE_CLONE && mu_params_is_unique(&top);
 }
 
 static int
-operation_inject(struct run *run, const struct mu_config *config,
-                 const char *spec)
+operation_inject(struct run *run, const struct mu_config *config, const char *spec)
 {
     struct mu_arena *arena = &run->tool->arena;
     struct mu_pcmk_operation operation;
@@ -271,19 +257,14 @@ operation_inject(struct run *run, const struct mu_config *config,
     if (code) {
         return code;
     }
-    mu_classic_page_add(
-        run->simulation.page,
-        mu_text_make(arena, "Injecting %s into the configuration", spec),
-        "inject_spec", MU_XML_PAIRS("spec", spec));
+    mu_classic_page_add(run->simulation.page,
+                        mu_text_make(arena, "Injecting %s into the configuration", spec),
+                        "inject_spec", MU_XML_PAIRS("spec", spec));
     index = mu_config_find_resource(
-        config, mu_arena_strndup(arena, operation.resource,
-                                 strcspn(operation.resource, ":")));
-    if (index == MU_CONFIG_NONE ||
-        config->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
-        (!strchr(operation.resource, ':') &&
-         is_in_unique_clone(config, index))) {
-        mu_pcmk_result_complain(run->tool, "Invalid resource name: %s",
-                                operation.resource);
+        config, mu_arena_strndup(arena, operation.resource, strcspn(operation.resource, ":")));
+    if (index == MU_CONFIG_NONE || config->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
+        (!strchr(operation.resource, ':') && is_in_unique_clone(config, index))) {
+        mu_pcmk_result_complain(run->tool, "Invalid resource name: %s", operation.resource);
         return MU_PCMK_NOT_THERE;
     }
     operation.class_name = config->resources[index].class_name;
@@ -298,20 +279,16 @@ operation_inject(struct run *run, const struct mu_config *config,
 static int
 event_inject(struct run *run, const struct event *event, const char *name)
 {
-    mu_classic_page_add(run->simulation.page,
-                        mu_text_make(&run->tool->arena, "%s%s%s", event->before,
-                                     name, event->after),
-                        event->attribute ? "modify_ticket" : "modify_node",
-                        MU_XML_PAIRS("action", event->action,
-                                     event->attribute ? "ticket" : "node",
-                                     name));
+    mu_classic_page_add(
+        run->simulation.page,
+        mu_text_make(&run->tool->arena, "%s%s%s", event->before, name, event->after),
+        event->attribute ? "modify_ticket" : "modify_node",
+        MU_XML_PAIRS("action", event->action, event->attribute ? "ticket" : "node", name));
     if (event->attribute) {
-        mu_pcmk_inject_ticket(&run->simulation, name, event->attribute,
-                              event->value);
+        mu_pcmk_inject_ticket(&run->simulation, name, event->attribute, event->value);
         return MU_PCMK_OK;
     }
-    return mu_pcmk_inject_node(&run->simulation, name,
-                               (enum mu_pcmk_node_event)event->value)
+    return mu_pcmk_inject_node(&run->simulation, name, (enum mu_pcmk_node_event)event->value)
                ? MU_PCMK_OK
                : node_refuse(run, name);
 }
@@ -326,17 +303,15 @@ settings_inject(struct run *run)
     part_open(run, "Performing Requested Modifications", "modifications",
               MU_XML_PAIRS("quorum", quorum, "watchdog", watchdog));
     if (quorum) {
-        mu_classic_page_add(
-            simulation->page,
-            mu_text_make(simulation->arena, "Setting quorum: %s", quorum), NULL,
-            NULL);
+        mu_classic_page_add(simulation->page,
+                            mu_text_make(simulation->arena, "Setting quorum: %s", quorum), NULL,
+                            NULL);
         mu_pcmk_inject_quorum(simulation, quorum);
     }
     if (watchdog) {
-        mu_classic_page_add(
-            simulation->page,
-            mu_text_make(simulation->arena, "Setting watchdog: %s", watchdog),
-            NULL, NULL);
+        mu_classic_page_add(simulation->page,
+                            mu_text_make(simulation->arena, "Setting watchdog: %s", watchdog), NULL,
+                            NULL);
         mu_pcmk_inject_watchdog(simulation, watchdog);
     }
 }
@@ -359,8 +334,7 @@ events_inject(struct run *run)
         }
     }
     for (size_t i = 0; i < run->values['i'].count && !code; i++) {
-        code =
-            operation_inject(run, snapshot->config, run->values['i'].items[i]);
+        code = operation_inject(run, snapshot->config, run->values['i'].items[i]);
     }
     (void)mu_classic_page_close(run->simulation.page);
     time_write(run);
@@ -370,13 +344,11 @@ events_inject(struct run *run)
 
 /* 'code' is the exit code of a failure. */
 static int
-file_write(struct run *run, const char *path, const struct mu_text_buffer *text,
-           int code)
+file_write(struct run *run, const char *path, const struct mu_text_buffer *text, int code)
 {
     int error = mu_tool_write_over(path, text->data, text->length);
 
-    return error ? mu_pcmk_result_error(run->tool, code,
-                                        "Could not create '%s': %s", path,
+    return error ? mu_pcmk_result_error(run->tool, code, "Could not create '%s': %s", path,
                                         strerror(-error))
                  : MU_PCMK_OK;
 }
@@ -396,8 +368,7 @@ cib_write(struct run *run, const char *path)
 }
 
 static int
-graphs_write(struct run *run, const struct mu_snapshot *snapshot,
-             const struct mu_plan *plan)
+graphs_write(struct run *run, const struct mu_snapshot *snapshot, const struct mu_plan *plan)
 {
     struct mu_arena *arena = &run->tool->arena;
     struct mu_text_buffer text;
@@ -420,14 +391,12 @@ graphs_write(struct run *run, const struct mu_snapshot *snapshot,
 }
 
 static void
-scores_write(struct run *run, const struct mu_snapshot *snapshot,
-             const struct mu_plan *plan)
+scores_write(struct run *run, const struct mu_snapshot *snapshot, const struct mu_plan *plan)
 {
     static const char *const names[][2] = {
         {"Allocation Scores", "allocations"},
         {"Utilization Information", "utilizations"},
-        {"Allocation Scores and Utilization Information",
-         "allocations_utilizations"}};
+        {"Allocation Scores and Utilization Information", "allocations_utilizations"}};
     const char *const *name =
         names[has_option(run, "U") + (has_option(run, "U") && has_option(run, "s"))];
     struct mu_classic_page *page = run->simulation.page;
@@ -435,8 +404,7 @@ scores_write(struct run *run, const struct mu_snapshot *snapshot,
     /* They are wanted with --quiet, too. */
     run->simulation.page = &run->page;
     part_open(run, name[0], name[1], NULL);
-    mu_pcmk_scores_write(snapshot, plan, has_option(run, "s"), has_option(run, "U"),
-                         &run->page);
+    mu_pcmk_scores_write(snapshot, plan, has_option(run, "s"), has_option(run, "U"), &run->page);
     (void)mu_classic_page_close(&run->page);
     run->simulation.page = page;
     run->is_separated = true;
@@ -468,8 +436,7 @@ plan_run(struct run *run)
         return code;
     }
     part_open(run, "Executing Cluster Transition", "transition", NULL);
-    mu_pcmk_execute(&run->simulation, snapshot, plan, run->failures.items,
-                    run->failures.count);
+    mu_pcmk_execute(&run->simulation, snapshot, plan, run->failures.items, run->failures.count);
     (void)mu_classic_page_close(page);
     return status_write(run, false);
 }
@@ -486,10 +453,9 @@ results_write(struct run *run)
         return code;
     }
     if (run->is_filtered) {
-        return mu_pcmk_result_error(
-            run->tool, MU_PCMK_NO_RIGHT,
-            "cannot store the result: %s; use --save-output",
-            mu_cib_file_text(MU_CIB_FILE_DENIED));
+        return mu_pcmk_result_error(run->tool, MU_PCMK_NO_RIGHT,
+                                    "cannot store the result: %s; use --save-output",
+                                    mu_cib_file_text(MU_CIB_FILE_DENIED));
     }
     return cib_write(run, run->source ? run->source : run->tool->file);
 }
@@ -497,8 +463,7 @@ results_write(struct run *run)
 static int
 simulate(struct run *run)
 {
-    struct mu_doc_element *cib =
-        mu_doc_edit(run->simulation.doc, mu_doc_root(run->simulation.doc));
+    struct mu_doc_element *cib = mu_doc_edit(run->simulation.doc, mu_doc_root(run->simulation.doc));
     int64_t date_s = mu_cib_update_counter(cib, "execution-date", 0);
     int code;
 
@@ -530,14 +495,12 @@ cluster_read(struct run *run)
     int code = mu_cib_edit_open(run->tool, true, &edit);
 
     if (code == MU_CIB_FILE_MISSING || code == MU_CIB_FILE_INVALID) {
-        return mu_pcmk_result_error(
-            run->tool, MU_PCMK_NO_INPUT,
-            "CIB query failed: Input file not available");
+        return mu_pcmk_result_error(run->tool, MU_PCMK_NO_INPUT,
+                                    "CIB query failed: Input file not available");
     }
     if (code) {
         return mu_cib_file_text(code)
-                   ? mu_pcmk_result_error(run->tool, mu_pcmk_exit_of(code),
-                                          "CIB query failed: %s",
+                   ? mu_pcmk_result_error(run->tool, mu_pcmk_exit_of(code), "CIB query failed: %s",
                                           mu_cib_file_text(code))
                    : mu_pcmk_exit_of(code);
     }
@@ -553,9 +516,9 @@ cluster_read(struct run *run)
 static int
 input_read(struct run *run)
 {
-    const char *path = run->source                             ? run->source
+    const char *path = run->source                                    ? run->source
                        : has_option(run, "L") || isatty(STDIN_FILENO) ? NULL
-                                                               : "-";
+                                                                      : "-";
     struct mu_errbuf err = {.text = ""};
     size_t size = 0;
     char *text = NULL;
@@ -568,8 +531,8 @@ input_read(struct run *run)
     }
     run->source = path;
     if (mu_doc_parse(mu_tool_span(text, size), &run->simulation.doc, &err)) {
-        return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID,
-                                    "cannot read \"%s\": %s", path, err.text);
+        return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID, "cannot read \"%s\": %s", path,
+                                    err.text);
     }
     return MU_PCMK_OK;
 }
@@ -583,25 +546,20 @@ options_check(struct run *run)
     int code = MU_PCMK_OK;
 
     for (const char *letter = "qw"; *letter; letter++) {
-        if (value_of(run, *letter) &&
-            mu_text_parse_bool(value_of(run, *letter), &flag)) {
-            return mu_pcmk_result_error(
-                tool, MU_PCMK_NOT_THERE,
-                "invalid value \"%s\" for -%c; use true or false",
-                value_of(run, *letter), *letter);
+        if (value_of(run, *letter) && mu_text_parse_bool(value_of(run, *letter), &flag)) {
+            return mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
+                                        "invalid value \"%s\" for -%c; use true or false",
+                                        value_of(run, *letter), *letter);
         }
     }
-    if (has_option(run, "t") &&
-        !mu_pcmk_date_parse(&tool->arena, value_of(run, 't'), &date)) {
-        return mu_pcmk_result_error(
-            tool, MU_PCMK_NOT_THERE,
-            "invalid value \"%s\" for --set-datetime; use ISO 8601",
-            value_of(run, 't'));
+    if (has_option(run, "t") && !mu_pcmk_date_parse(&tool->arena, value_of(run, 't'), &date)) {
+        return mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
+                                    "invalid value \"%s\" for --set-datetime; use ISO 8601",
+                                    value_of(run, 't'));
     }
     run->now_ms = has_option(run, "t") ? date.at_s * 1000 : mu_tool_now_ms();
     for (size_t i = 0; i < run->values['F'].count && !code; i++) {
-        code = spec_parse(run, run->values['F'].items[i],
-                          mu_vec_add(&tool->arena, &run->failures));
+        code = spec_parse(run, run->values['F'].items[i], mu_vec_add(&tool->arena, &run->failures));
     }
     return code;
 }
@@ -612,8 +570,7 @@ options_read(struct run *run, int argc, char **argv)
     struct mu_tool *tool = run->tool;
     int letter;
 
-    while ((letter = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_simulate_options)) != -1) {
+    while ((letter = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_simulate_options)) != -1) {
         if (letter == '?') {
             return MU_PCMK_USAGE;
         }
@@ -623,12 +580,11 @@ options_read(struct run *run, int argc, char **argv)
         }
     }
     if (optind < argc) {
-        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
-                                    "unexpected argument \"%s\"", argv[optind]);
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "unexpected argument \"%s\"",
+                                    argv[optind]);
     }
     if (has_option(run, "N") && !has_option(run, "P")) {
-        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
-                                    "--repeat requires --profile");
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "--repeat requires --profile");
     }
     return options_check(run);
 }
@@ -640,15 +596,13 @@ profile(struct run *run)
 
     if (has_option(run, "N") &&
         (mu_text_parse_int64(value_of(run, 'N'), &repeats) || repeats < 1)) {
-        return mu_pcmk_result_error(
-            run->tool, MU_PCMK_USAGE,
-            "invalid value \"%s\" for --repeat; use a number above 0",
-            value_of(run, 'N'));
+        return mu_pcmk_result_error(run->tool, MU_PCMK_USAGE,
+                                    "invalid value \"%s\" for --repeat; use a number above 0",
+                                    value_of(run, 'N'));
     }
     if (mu_pcmk_result_wants_xml()) {
-        return mu_pcmk_result_error(
-            run->tool, MU_PCMK_USAGE,
-            "--profile has no XML output; use --output-as=text");
+        return mu_pcmk_result_error(run->tool, MU_PCMK_USAGE,
+                                    "--profile has no XML output; use --output-as=text");
     }
     return mu_pcmk_profile_run(run->tool, value_of(run, 'P'), repeats);
 }
@@ -660,10 +614,9 @@ form_of(const struct run *run)
 {
     bool is_live = !run->source && !run->tool->file;
 
-    return mu_pcmk_result_wants_xml() ? MU_CLASSIC_XML
-           : has_option(run, "sU") && !is_live && !mu_pcmk_result_is_fancy()
-               ? MU_CLASSIC_PLAIN
-               : MU_CLASSIC_FANCY;
+    return mu_pcmk_result_wants_xml()                                        ? MU_CLASSIC_XML
+           : has_option(run, "sU") && !is_live && !mu_pcmk_result_is_fancy() ? MU_CLASSIC_PLAIN
+                                                                             : MU_CLASSIC_FANCY;
 }
 
 int
@@ -680,26 +633,22 @@ mu_pcmk_simulate_run(struct mu_tool *tool, int argc, char **argv)
         return code ? code : profile(run);
     }
     run->is_quiet = has_option(run, "Q") && !mu_pcmk_result_wants_xml();
-    run->simulation =
-        (struct mu_pcmk_simulation){.arena = &tool->arena,
-                                    .page = run->is_quiet ? &muted : &run->page,
-                                    .now_s = mu_tool_now_ms() / 1000,
-                                    .adds_nodes = has_option(run, "u")};
+    run->simulation = (struct mu_pcmk_simulation){.arena = &tool->arena,
+                                                  .page = run->is_quiet ? &muted : &run->page,
+                                                  .now_s = mu_tool_now_ms() / 1000,
+                                                  .adds_nodes = has_option(run, "u")};
     code = input_read(run);
     if (!code && has_option(run, "X") &&
         (run->source ? strcmp(run->source, "-") == 0 : !tool->file)) {
-        code = mu_pcmk_result_error(tool, MU_PCMK_USAGE,
-                                    "--in-place requires --xml-file");
+        code = mu_pcmk_result_error(tool, MU_PCMK_USAGE, "--in-place requires --xml-file");
     }
     mu_text_buffer_init(&unseen, &tool->arena);
     mu_text_buffer_init(&run->text, &tool->arena);
-    run->page = (struct mu_classic_page){.text = &run->text,
-                                         .form = form_of(run),
-                                         .indent = mu_pcmk_result_wants_xml()};
+    run->page = (struct mu_classic_page){
+        .text = &run->text, .form = form_of(run), .indent = mu_pcmk_result_wants_xml()};
     code = code ? code : simulate(run);
     if (run->text.data) {
-        (mu_pcmk_result_wants_xml() ? mu_output_xml
-                                    : mu_output_print)(run->text.data);
+        (mu_pcmk_result_wants_xml() ? mu_output_xml : mu_output_print)(run->text.data);
     }
     mu_doc_free(run->simulation.doc);
     return code;

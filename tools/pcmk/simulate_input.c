@@ -13,8 +13,7 @@
 static void
 upgrade(struct mu_arena *arena, struct mu_doc *doc, int version)
 {
-    while (version < MU_CIB_SCHEMA_LATEST &&
-           mu_cib_schema_check(arena, doc, version, NULL)) {
+    while (version < MU_CIB_SCHEMA_LATEST && mu_cib_schema_check(arena, doc, version, NULL)) {
         version = mu_cib_schema_next(version);
     }
     mu_doc_set(mu_doc_edit(doc, mu_doc_root(doc)), "validate-with",
@@ -29,12 +28,11 @@ mu_pcmk_simulate_input_check(struct mu_tool *tool, struct mu_doc *doc)
     struct mu_errbuf err = {0};
 
     if (version == MU_CIB_SCHEMA_UNKNOWN) {
-        mu_pcmk_result_complain(
-            tool,
-            "Cannot upgrade configuration (claiming schema %s) to at least "
-            "pacemaker-3.0 because it does not validate with any schema from "
-            "unknown to " MU_CIB_SCHEMA_LATEST_NAME,
-            mu_doc_get(mu_doc_root(doc), "validate-with"));
+        mu_pcmk_result_complain(tool,
+                                "Cannot upgrade configuration (claiming schema %s) to at least "
+                                "pacemaker-3.0 because it does not validate with any schema from "
+                                "unknown to " MU_CIB_SCHEMA_LATEST_NAME,
+                                mu_doc_get(mu_doc_root(doc), "validate-with"));
         return MU_PCMK_INVALID;
     }
     if (version < MU_CIB_SCHEMA_SUPPORTED) {

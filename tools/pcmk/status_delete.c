@@ -19,25 +19,24 @@ element_delete(struct mu_tool *tool, const struct mu_doc_element *one)
     const char *node = mu_doc_get(state, "uname");
 
     if (mu_doc_is(one, "ticket_state")) {
-        return mu_request_send(tool, "ticket",
-                               (const char *[]){"name", mu_doc_get(one, "id"),
-                                                "value", "forget", NULL});
+        return mu_request_send(
+            tool, "ticket",
+            (const char *[]){"name", mu_doc_get(one, "id"), "value", "forget", NULL});
     }
     if (mu_doc_is(one, "nvpair")) {
-        return mu_request_send(tool, "attribute",
-                               (const char *[]){"node", node, "name",
-                                                mu_doc_get(one, "name"), NULL});
+        return mu_request_send(
+            tool, "attribute",
+            (const char *[]){"node", node, "name", mu_doc_get(one, "name"), NULL});
     }
     if (mu_doc_is(one, "lrm_resource")) {
-        return mu_request_send(tool, "refresh",
-                               (const char *[]){"resource", mu_doc_get(one, "id"),
-                                                "node", node, NULL});
+        return mu_request_send(
+            tool, "refresh",
+            (const char *[]){"resource", mu_doc_get(one, "id"), "node", node, NULL});
     }
     return history && strstr(mu_doc_get(one, "id"), "_last_failure_")
-               ? mu_request_send(tool, "cleanup",
-                                 (const char *[]){"resource",
-                                                  mu_doc_get(history, "id"),
-                                                  "node", node, NULL})
+               ? mu_request_send(
+                     tool, "cleanup",
+                     (const char *[]){"resource", mu_doc_get(history, "id"), "node", node, NULL})
                : mu_tool_fail(tool, "cannot delete a single operation result; "
                                     "delete its <lrm_resource>, or run "
                                     "\"crm_resource --refresh\"");

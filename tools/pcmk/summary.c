@@ -32,37 +32,31 @@ detail_make(const struct summary *summary, const struct mu_plan_change *change)
     const char *to = mu_plan_names_node(summary->snapshot, change->to);
     const char *role = mu_names_role(change->role);
     const char *next = mu_names_role(change->next_role);
-    bool has_roles =
-        change->role > MU_ROLE_STARTED || change->next_role == MU_ROLE_PROMOTED;
+    bool has_roles = change->role > MU_ROLE_STARTED || change->next_role == MU_ROLE_PROMOTED;
     bool stays = change->from == change->to;
 
     if (!from && has_roles) {
-        return (struct detail){
-            mu_text_make(arena, "%s -> %s %s", role, next, to),
-            {"role", role, "next-role", next, "dest", to}};
+        return (struct detail){mu_text_make(arena, "%s -> %s %s", role, next, to),
+                               {"role", role, "next-role", next, "dest", to}};
     }
     if (!from) {
         return (struct detail){to, {"node", to}};
     }
     if (!to || (stays && change->role == change->next_role)) {
-        return (struct detail){
-            has_roles ? mu_text_make(arena, "%s %s", role, from) : from,
-            {"role", has_roles ? role : NULL, to ? "source" : "node", from}};
+        return (struct detail){has_roles ? mu_text_make(arena, "%s %s", role, from) : from,
+                               {"role", has_roles ? role : NULL, to ? "source" : "node", from}};
     }
     if (change->role == change->next_role) {
-        return (struct detail){
-            mu_text_make(arena, "%s -> %s%s%s", from, to, has_roles ? " " : "",
-                         has_roles ? role : ""),
-            {"source", from, "dest", to, "role", has_roles ? role : NULL}};
+        return (struct detail){mu_text_make(arena, "%s -> %s%s%s", from, to, has_roles ? " " : "",
+                                            has_roles ? role : ""),
+                               {"source", from, "dest", to, "role", has_roles ? role : NULL}};
     }
     if (stays) {
-        return (struct detail){
-            mu_text_make(arena, "%s -> %s %s", role, next, from),
-            {"role", role, "next-role", next, "source", from}};
+        return (struct detail){mu_text_make(arena, "%s -> %s %s", role, next, from),
+                               {"role", role, "next-role", next, "source", from}};
     }
-    return (struct detail){
-        mu_text_make(arena, "%s %s -> %s %s", role, from, next, to),
-        {"role", role, "source", from, "next-role", next, "dest", to}};
+    return (struct detail){mu_text_make(arena, "%s %s -> %s %s", role, from, next, to),
+                           {"role", role, "source", from, "next-role", next, "dest", to}};
 }
 
 static const char *
@@ -80,11 +74,9 @@ reason_of(struct mu_arena *arena, const struct mu_plan_change *change)
     case MU_CAUSE_DEFINITION:
         return "resource definition change";
     case MU_CAUSE_REQUIRED:
-        return mu_text_make(arena, "required %s %s", change->other,
-                            change->other_task);
+        return mu_text_make(arena, "required %s %s", change->other, change->other_task);
     case MU_CAUSE_UNRUNNABLE:
-        return mu_text_make(arena, "unrunnable %s %s", change->other,
-                            change->other_task);
+        return mu_text_make(arena, "unrunnable %s %s", change->other, change->other_task);
     case MU_CAUSE_COLOCATION:
         return mu_text_make(arena, "colocation with %s", change->other);
     }
@@ -108,13 +100,11 @@ change_write(struct summary *summary, const struct mu_plan_change *change)
     };
     const struct detail detail = detail_make(summary, change);
     const char *reason = reason_of(summary->arena, change);
-    const char *pairs[17] = {"action", words[change->kind][1], "resource",
-                             change->instance};
-    const char *remark =
-        reason ? mu_text_make(summary->arena, "  due to %s%s", reason,
-                              change->is_blocked ? " (blocked)" : "")
-        : change->is_blocked ? "  blocked"
-                             : "";
+    const char *pairs[17] = {"action", words[change->kind][1], "resource", change->instance};
+    const char *remark = reason ? mu_text_make(summary->arena, "  due to %s%s", reason,
+                                               change->is_blocked ? " (blocked)" : "")
+                         : change->is_blocked ? "  blocked"
+                                              : "";
     size_t count = 4;
 
     for (size_t i = 0; i < 8 && detail.pairs[i]; i += 2) {
@@ -127,10 +117,8 @@ change_write(struct summary *summary, const struct mu_plan_change *change)
     pairs[count] = change->is_blocked ? "true" : NULL;
     mu_classic_page_add(summary->page,
                         mu_text_make(summary->arena, "%-8s   %-*s   ( %*s )%s",
-                                     words[change->kind][0],
-                                     summary->name_width, change->instance,
-                                     summary->detail_width, detail.text,
-                                     remark),
+                                     words[change->kind][0], summary->name_width, change->instance,
+                                     summary->detail_width, detail.text, remark),
                         "rsc_action", pairs);
 }
 
@@ -160,11 +148,10 @@ fence_reason(struct mu_arena *arena, const struct mu_plan_node *node)
 }
 
 void
-mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
-                      const struct mu_plan *plan, struct mu_classic_page *page)
+mu_pcmk_summary_write(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                      struct mu_classic_page *page)
 {
-    struct summary summary = {page->text->arena, snapshot, page, WIDTH_MIN,
-                              WIDTH_MIN};
+    struct summary summary = {page->text->arena, snapshot, page, WIDTH_MIN, WIDTH_MIN};
 
     for (uint32_t i = plan->actions_count; i > 0; i--) {
         const struct mu_action *action = &plan->actions[i - 1];
@@ -175,8 +162,7 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
         if (action->kind != MU_ACTION_FENCE) {
             continue;
         }
-        task = mu_text_make(summary.arena, "Fence (%s)",
-                            mu_plan_task_name(action->task));
+        task = mu_text_make(summary.arena, "Fence (%s)", mu_plan_task_name(action->task));
         reason = action->task == MU_TASK_FENCE_ON
                      ? action->cause
                      : fence_reason(summary.arena, &plan->nodes_before[action->node]);
@@ -190,10 +176,8 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot,
         const char *text = detail_make(&summary, &plan->changes[i]).text;
         int detail = text ? (int)strlen(text) : 0;
 
-        summary.name_width =
-            name > summary.name_width ? name + 2 : summary.name_width;
-        summary.detail_width =
-            detail > summary.detail_width ? detail : summary.detail_width;
+        summary.name_width = name > summary.name_width ? name + 2 : summary.name_width;
+        summary.detail_width = detail > summary.detail_width ? detail : summary.detail_width;
     }
     for (uint32_t i = 0; i < plan->changes_count; i++) {
         change_write(&summary, &plan->changes[i]);

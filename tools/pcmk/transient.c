@@ -82,8 +82,7 @@ mu_pcmk_transient_cib(struct mu_arena *arena, json_t *nodes)
 {
     struct mu_doc *doc = mu_doc_new("cib");
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
-    struct mu_doc_element *list =
-        mu_doc_add(mu_doc_add(root, "configuration"), "nodes");
+    struct mu_doc_element *list = mu_doc_add(mu_doc_add(root, "configuration"), "nodes");
     struct mu_doc_element *status = mu_doc_add(root, "status");
     json_t *one;
     size_t i;
@@ -113,15 +112,13 @@ latest_value(const json_t *node, const char *name)
 {
     const json_t *waiting = json_object_get(node, "waiting");
 
-    return mu_field_text(json_object_get(waiting, name)
-                             ? waiting
-                             : json_object_get(node, "attributes"),
-                         name);
+    return mu_field_text(
+        json_object_get(waiting, name) ? waiting : json_object_get(node, "attributes"), name);
 }
 
 int
-mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node,
-                      const char *name, const char *value, const char *delay)
+mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node, const char *name, const char *value,
+                      const char *delay)
 {
     int64_t delay_ms;
 
@@ -141,9 +138,8 @@ mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node,
     }
     return mu_pcmk_exit_of(mu_request_send(
         tool, "attribute",
-        (const char *[]){"node", mu_field_text(node, "name"), "name", name,
-                         "delay", delay ? delay : "0", value ? "value" : NULL,
-                         value, NULL}));
+        (const char *[]){"node", mu_field_text(node, "name"), "name", name, "delay",
+                         delay ? delay : "0", value ? "value" : NULL, value, NULL}));
 }
 
 static int
@@ -152,7 +148,8 @@ query(struct mu_tool *tool, const struct call *call, const json_t *nodes)
     const json_t *wanted = mu_pcmk_find_node(nodes, call->node);
     bool is_found = false;
 
-    mu_field_foreach(one, nodes, "nodes") {
+    mu_field_foreach(one, nodes, "nodes")
+    {
         const char *host = mu_field_text(one, "name");
         const char *value = latest_value(one, call->name);
 
@@ -160,21 +157,17 @@ query(struct mu_tool *tool, const struct call *call, const json_t *nodes)
             continue;
         }
         is_found = true;
-        mu_pcmk_result_info(tool, "name=\"%s\" host=\"%s\" value=\"%s\"",
-                            call->name, host, value);
+        mu_pcmk_result_info(tool, "name=\"%s\" host=\"%s\" value=\"%s\"", call->name, host, value);
         if (mu_pcmk_result_wants_xml()) {
-            mu_pcmk_result_print(tool, "attribute",
-                                 (const char *[]){"name", call->name, "value",
-                                                  value, "host", host, NULL},
-                                 NULL);
+            mu_pcmk_result_print(
+                tool, "attribute",
+                (const char *[]){"name", call->name, "value", value, "host", host, NULL}, NULL);
         }
     }
-    return is_found
-               ? MU_PCMK_OK
-               : mu_pcmk_result_error(
-                     tool, MU_PCMK_NOT_THERE,
-                     "Could not query value of %s: attribute does not exist",
-                     call->name);
+    return is_found ? MU_PCMK_OK
+                    : mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
+                                           "Could not query value of %s: attribute does not exist",
+                                           call->name);
 }
 
 static int
@@ -184,9 +177,8 @@ change(struct mu_tool *tool, const struct call *call, const json_t *nodes)
     const char *value = call->value;
 
     if (!node) {
-        return mu_pcmk_result_error(
-            tool, MU_PCMK_ERROR, "Could not update %s: there is no node %s",
-            call->name, call->node ? call->node : "on this host yet");
+        return mu_pcmk_result_error(tool, MU_PCMK_ERROR, "Could not update %s: there is no node %s",
+                                    call->name, call->node ? call->node : "on this host yet");
     }
     if (call->command == 'Y') {
         value = latest_value(node, call->name);
@@ -205,8 +197,7 @@ mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
     int option;
     int code;
 
-    while ((option = mu_pcmk_result_getopt(tool, argc, argv,
-                                           mu_pcmk_updater_options)) != -1) {
+    while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_updater_options)) != -1) {
         if (option == '?') {
             return MU_PCMK_USAGE;
         }
@@ -223,19 +214,16 @@ mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
         return MU_PCMK_OK; /* All nodes have all attributes. */
     }
     if (!call.name) {
-        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
-                                    "Command requires --name argument");
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "Command requires --name argument");
     }
     if (strchr("BY", call.command) && !call.delay) {
-        mu_pcmk_result_info(
-            tool, "Warning: '%c' command given without required --delay",
-            call.command);
+        mu_pcmk_result_info(tool, "Warning: '%c' command given without required --delay",
+                            call.command);
     }
     call.node = mu_pcmk_transient_target(call.node);
     code = mu_pcmk_nodes(tool, &nodes);
     if (!code) {
-        code = call.command == 'Q' ? query(tool, &call, nodes)
-                                   : change(tool, &call, nodes);
+        code = call.command == 'Q' ? query(tool, &call, nodes) : change(tool, &call, nodes);
     }
     return code;
 }

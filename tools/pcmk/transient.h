@@ -15,8 +15,7 @@
 const char *mu_pcmk_transient_target(const char *name);
 
 /* Sets '*ret_name' to the name of the local node. Returns an exit code. */
-MU_NODISCARD int mu_pcmk_transient_local(struct mu_tool *tool,
-                                         const char **ret_name);
+MU_NODISCARD int mu_pcmk_transient_local(struct mu_tool *tool, const char **ret_name);
 
 /* Returns a CIB with only the nodes and transient attributes of 'nodes', an
  * answer of mu_pcmk_nodes(). The id of a node is its name. The caller frees it.
@@ -26,8 +25,7 @@ struct mu_doc *mu_pcmk_transient_cib(struct mu_arena *arena, json_t *nodes);
 /* Sets an attribute of 'node', an entry of that answer, or deletes it if
  * 'value' is null. "value++" and "value+=N" add to it. 'delay' (may be null)
  * dampens the change. Returns an exit code. */
-MU_NODISCARD int mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node,
-                                       const char *name, const char *value,
-                                       const char *delay);
+MU_NODISCARD int mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node, const char *name,
+                                       const char *value, const char *delay);
 
 #endif /* MU_TOOLS_PCMK_TRANSIENT_H */

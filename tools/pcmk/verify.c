@@ -51,8 +51,7 @@ fail(int code, const char *problem, const char *detail)
 }
 
 static int
-source_read(struct mu_tool *tool, const struct call *call,
-            struct mu_doc **ret_doc)
+source_read(struct mu_tool *tool, const struct call *call, struct mu_doc **ret_doc)
 {
     struct mu_cib_edit edit;
     int code;
@@ -60,46 +59,39 @@ source_read(struct mu_tool *tool, const struct call *call,
     if (call->is_live) {
         code = mu_cib_edit_open(tool, false, &edit);
         if (mu_cib_file_text(code)) {
-            return fail(MU_PCMK_NO_INPUT,
-                        "CIB query failed: ", "Input file not available");
+            return fail(MU_PCMK_NO_INPUT, "CIB query failed: ", "Input file not available");
         }
         *ret_doc = code ? NULL : mu_doc_copy(edit.doc);
         mu_cib_edit_close(&edit);
-        return code == MU_TOOL_NO_DAEMON ? MU_PCMK_NO_INPUT
-                                         : mu_pcmk_exit_of(code);
+        return code == MU_TOOL_NO_DAEMON ? MU_PCMK_NO_INPUT : mu_pcmk_exit_of(code);
     }
     if (!call->file && !call->text && !call->has_stdin) {
         return fail(MU_PCMK_ERROR, "No configuration source specified.",
                     "  Use --help for usage information.");
     }
-    *ret_doc = mu_pcmk_xml_read(tool, call->file ? NULL : call->text,
-                                call->file ? call->file : "-");
+    *ret_doc =
+        mu_pcmk_xml_read(tool, call->file ? NULL : call->text, call->file ? call->file : "-");
     if (*ret_doc) {
         return MU_PCMK_OK;
     }
     if (call->file) {
         return fail(MU_PCMK_ERROR, "Couldn't parse input file: ", call->file);
     }
-    return call->text
-               ? fail(MU_PCMK_ERROR,
-                      "Couldn't parse input string: ", call->text)
-               : fail(MU_PCMK_ERROR, "Couldn't parse input from STDIN.", "");
+    return call->text ? fail(MU_PCMK_ERROR, "Couldn't parse input string: ", call->text)
+                      : fail(MU_PCMK_ERROR, "Couldn't parse input from STDIN.", "");
 }
 
 /* Prints the warnings about valid but suspicious settings. */
 static void
-remarks_print(struct mu_tool *tool, const struct mu_doc *doc,
-              unsigned verbosity)
+remarks_print(struct mu_tool *tool, const struct mu_doc *doc, unsigned verbosity)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_validate_options options = {.may_lack_agents = true};
     struct mu_report report;
 
-    (void)(mu_validate(&rules, doc, &options, &report) !=
-           0); /* It is in the report. */
+    (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is in the report. */
     for (size_t i = 0; i < report.count; i++) {
-        if (report.items[i].severity == MU_SEVERITY_ERROR ||
-            verbosity >= VERBOSE_ALL) {
+        if (report.items[i].severity == MU_SEVERITY_ERROR || verbosity >= VERBOSE_ALL) {
             (void)fputs("(crm_verify) \twarning: ", stderr);
             mu_output_write(stderr, report.items[i].message);
             (void)fputc('\n', stderr);
@@ -108,8 +100,7 @@ remarks_print(struct mu_tool *tool, const struct mu_doc *doc,
 }
 
 static void
-check(struct mu_tool *tool, struct mu_doc *doc,
-      struct mu_pcmk_findings *findings)
+check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *findings)
 {
     int schema = mu_cib_schema_of(doc);
     struct mu_errbuf err = {0};
@@ -119,14 +110,12 @@ check(struct mu_tool *tool, struct mu_doc *doc,
     if (schema < MU_CIB_SCHEMA_SUPPORTED) {
         (void)mu_cib_upgrade(&tool->arena, doc);
     }
-    is_refused =
-        mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, &err) != 0;
+    is_refused = mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, &err) != 0;
     if (!mu_cib_file_conforms(tool, doc, is_refused ? NULL : &err)) {
         if (schema != MU_CIB_SCHEMA_UNKNOWN) {
             (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
         }
-        mu_pcmk_verify_note(findings, true, "main",
-                            "CIB did not pass schema validation");
+        mu_pcmk_verify_note(findings, true, "main", "CIB did not pass schema validation");
         return;
     }
     mu_cib_file_warn_unvalidated(doc);
@@ -142,22 +131,19 @@ check(struct mu_tool *tool, struct mu_doc *doc,
 static int
 verify(struct mu_tool *tool, const struct call *call, struct mu_doc *doc)
 {
-    struct mu_pcmk_findings findings = {
-        .arena = &tool->arena, .verbosity = mu_pcmk_result_verbosity()};
+    struct mu_pcmk_findings findings = {.arena = &tool->arena,
+                                        .verbosity = mu_pcmk_result_verbosity()};
 
     if (!mu_doc_is(mu_doc_root(doc), "cib")) {
-        return fail(MU_PCMK_NO_CIB,
-                    "This tool can only check complete configurations",
+        return fail(MU_PCMK_NO_CIB, "This tool can only check complete configurations",
                     " (i.e. those starting with <cib>).");
     }
     if (call->saved) {
-        const char *text =
-            mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
+        const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
         int error = mu_tool_write_file(call->saved, text, strlen(text));
 
         if (error) {
-            return fail(MU_PCMK_CANNOT_CREATE,
-                        "Could not save the XML: ", strerror(-error));
+            return fail(MU_PCMK_CANNOT_CREATE, "Could not save the XML: ", strerror(-error));
         }
     }
     check(tool, doc, &findings);
@@ -165,9 +151,8 @@ verify(struct mu_tool *tool, const struct call *call, struct mu_doc *doc)
         return MU_PCMK_OK;
     }
     return fail(MU_PCMK_INVALID,
-                findings.has_error
-                    ? "Errors found during check: config not valid"
-                    : "Warnings found during check: config may not be valid",
+                findings.has_error ? "Errors found during check: config not valid"
+                                   : "Warnings found during check: config may not be valid",
                 findings.verbosity == 0 ? "\n-V may provide more details" : "");
 }
 
@@ -179,8 +164,7 @@ mu_pcmk_verify_run(struct mu_tool *tool, int argc, char **argv)
     int code;
     int c;
 
-    while ((c = mu_pcmk_result_getopt(tool, argc, argv,
-                                      mu_pcmk_verify_options)) != -1) {
+    while ((c = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_verify_options)) != -1) {
         if (c == '?') {
             return MU_PCMK_USAGE;
         }

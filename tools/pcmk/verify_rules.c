@@ -11,10 +11,8 @@
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/verify.h"
 
-#define ERROR(check, ...) \
-    mu_pcmk_verify_note((check)->findings, true, __VA_ARGS__)
-#define WARNING(check, ...) \
-    mu_pcmk_verify_note((check)->findings, false, __VA_ARGS__)
+#define ERROR(check, ...) mu_pcmk_verify_note((check)->findings, true, __VA_ARGS__)
+#define WARNING(check, ...) mu_pcmk_verify_note((check)->findings, false, __VA_ARGS__)
 #define DEPRECATED "deprecated and will be removed in a future release"
 
 struct check {
@@ -26,8 +24,8 @@ struct check {
 };
 
 void
-mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error,
-                    const char *origin, const char *format, ...)
+mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error, const char *origin,
+                    const char *format, ...)
 {
     va_list args;
 
@@ -37,8 +35,7 @@ mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error,
         return;
     }
     va_start(args, format);
-    (void)fprintf(stderr, "(%s) \t%s: ", origin,
-                  is_error ? "error" : "warning");
+    (void)fprintf(stderr, "(%s) \t%s: ", origin, is_error ? "error" : "warning");
     mu_output_write(stderr, mu_text_vmake(findings->arena, format, args));
     (void)fputc('\n', stderr);
     va_end(args);
@@ -47,8 +44,7 @@ mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error,
 /* Returns the first value of 'name' in the sets of 'owner' that have no rule.
  */
 static const char *
-value_of(const struct mu_doc_element *owner, const char *set_name,
-         const char *name)
+value_of(const struct mu_doc_element *owner, const char *set_name, const char *name)
 {
     return mu_doc_get(mu_xml_find_pair(owner, set_name, name), "value");
 }
@@ -56,8 +52,7 @@ value_of(const struct mu_doc_element *owner, const char *set_name,
 static const char *
 property_get(const struct check *check, const char *name)
 {
-    return value_of(mu_cib_request_section(check->cib, "crm_config"),
-                    "cluster_property_set", name);
+    return value_of(mu_cib_request_section(check->cib, "crm_config"), "cluster_property_set", name);
 }
 
 static bool
@@ -69,9 +64,8 @@ equals_ignoring_case(const char *text, const char *word)
 static void
 properties_check(struct check *check)
 {
-    for (const struct mu_option *option =
-             mu_option_next(MU_SCOPE_CLUSTER, NULL);
-         option; option = mu_option_next(MU_SCOPE_CLUSTER, option)) {
+    for (const struct mu_option *option = mu_option_next(MU_SCOPE_CLUSTER, NULL); option;
+         option = mu_option_next(MU_SCOPE_CLUSTER, option)) {
         const char *name = option->old_name && property_get(check, option->old_name)
                                ? option->old_name
                                : option->name;
@@ -90,8 +84,7 @@ properties_check(struct check *check)
                         mu_value_bool(property_get(check, "self-fencing"), false);
     if (equals_ignoring_case(property_get(check, "stonith-action"), "poweroff")) {
         WARNING(check, "unpack_config",
-                "Support for stonith-action of 'poweroff' is " DEPRECATED
-                " (use 'off' instead)");
+                "Support for stonith-action of 'poweroff' is " DEPRECATED " (use 'off' instead)");
     }
     if (mu_value_bool(property_get(check, "remove-after-stop"), false)) {
         WARNING(check, "unpack_config",
@@ -105,15 +98,12 @@ node_check(struct check *check, const struct mu_doc_element *node)
 {
     const char *name = mu_doc_get(node, "uname");
 
-    if (name &&
-        mu_doc_first_with(mu_doc_parent(node), "node", "uname", name) != node) {
-        WARNING(check, "pe_create_node",
-                "More than one node entry has name '%s'", name);
+    if (name && mu_doc_first_with(mu_doc_parent(node), "node", "uname", name) != node) {
+        WARNING(check, "pe_create_node", "More than one node entry has name '%s'", name);
     }
     if (name && equals_ignoring_case(mu_doc_get(node, "type"), "ping")) {
         WARNING(check, "pe_create_node",
-                "Support for nodes of type 'ping' (such as %s) is " DEPRECATED,
-                name);
+                "Support for nodes of type 'ping' (such as %s) is " DEPRECATED, name);
     }
 }
 
@@ -130,8 +120,7 @@ is_promotable(const struct mu_doc_element *resource)
 }
 
 static void
-resource_check(struct check *check, const struct mu_doc_element *resource,
-               const char *id)
+resource_check(struct check *check, const struct mu_doc_element *resource, const char *id)
 {
     const char *role = value_of(resource, "meta_attributes", "target-role");
     const char *requires = value_of(resource, "meta_attributes", "requires");
@@ -140,32 +129,26 @@ resource_check(struct check *check, const struct mu_doc_element *resource,
         template ? mu_doc_find(mu_doc_root(check->cib), template) : resource;
     enum mu_role parsed;
 
-    check->has_device |=
-        agent && equals_ignoring_case(mu_doc_get(agent, "class"), "stonith");
+    check->has_device |= agent && equals_ignoring_case(mu_doc_get(agent, "class"), "stonith");
     if (value_of(resource, "meta_attributes", "restart-type")) {
-        WARNING(check, "pe__unpack_resource",
-                "Support for restart-type is " DEPRECATED);
+        WARNING(check, "pe__unpack_resource", "Support for restart-type is " DEPRECATED);
     }
     if (equals_ignoring_case(requires, "fencing") && !check->is_fencing) {
-        WARNING(check, "unpack_requires",
-                "%s requires fencing but fencing is disabled", id);
+        WARNING(check, "unpack_requires", "%s requires fencing but fencing is disabled", id);
     } else if (equals_ignoring_case(requires, "unfencing") && !check->is_fencing) {
         WARNING(check, "unpack_requires",
                 "Resetting \"requires\" for %s to \"quorum\" because fencing "
                 "is disabled",
                 id);
-    } else if (requires && !mu_names_is_among(
-                               requires, "nothing quorum fencing unfencing")) {
+    } else if (requires && !mu_names_is_among(requires, "nothing quorum fencing unfencing")) {
         ERROR(check, "unpack_requires",
-              "Resetting 'requires' for %s to '%s' because '%s' is not valid",
-              id, check->is_fencing ? "fencing" : "quorum", requires);
+              "Resetting 'requires' for %s to '%s' because '%s' is not valid", id,
+              check->is_fencing ? "fencing" : "quorum", requires);
     }
-    if (role && !equals_ignoring_case(role, "default") &&
-        !mu_names_parse_role(role, &parsed)) {
+    if (role && !equals_ignoring_case(role, "default") && !mu_names_parse_role(role, &parsed)) {
         ERROR(check, "text2role", "Unknown role: %s", role);
-        ERROR(check, "get_target_role",
-              "Ignoring 'target-role' for %s because '%s' is not valid", id,
-              role);
+        ERROR(check, "get_target_role", "Ignoring 'target-role' for %s because '%s' is not valid",
+              id, role);
     }
     if (role && mu_names_is_among(role, "Master Slave Promoted Unpromoted") &&
         !is_promotable(resource)) {
@@ -177,8 +160,7 @@ resource_check(struct check *check, const struct mu_doc_element *resource,
 }
 
 static void
-constraint_check(struct check *check, const struct mu_doc_element *constraint,
-                 const char *id)
+constraint_check(struct check *check, const struct mu_doc_element *constraint, const char *id)
 {
     const char *ticket = mu_doc_get(constraint, "ticket");
 
@@ -194,8 +176,7 @@ constraint_check(struct check *check, const struct mu_doc_element *constraint,
         !check->has_order_score) {
         check->has_order_score = true;
         WARNING(check, "get_ordering_type",
-                "Support for 'score' in rsc_order is " DEPRECATED
-                " (use 'kind' instead)");
+                "Support for 'score' in rsc_order is " DEPRECATED " (use 'kind' instead)");
     }
     if (equals_ignoring_case(mu_doc_get(constraint, "kind"), "Serialize") &&
         mu_value_bool(mu_doc_get(constraint, "symmetrical"), false)) {
@@ -223,8 +204,8 @@ op_check(struct check *check, const struct mu_doc_element *op, const char *id)
     if (!name || interval == 0) {
         return;
     }
-    for (const struct mu_doc_element *one = mu_doc_first(mu_doc_parent(op));
-         one != op; one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_doc_first(mu_doc_parent(op)); one != op;
+         one = mu_doc_next(one)) {
         if (equals_ignoring_case(mu_doc_get(one, "name"), name) && mu_doc_get(one, "id") &&
             mu_value_duration_ms(mu_doc_get(one, "interval"), 0) == interval) {
             ERROR(check, "is_op_dup",
@@ -235,20 +216,17 @@ op_check(struct check *check, const struct mu_doc_element *op, const char *id)
             return;
         }
     }
-    if (mu_names_is_among(name,
-                          "start stop promote demote reload-agent migrate_to "
-                          "migrate_from")) {
-        ERROR(check, "is_recurring_history",
-              "Ignoring %s because %s action cannot be recurring", id, name);
+    if (mu_names_is_among(name, "start stop promote demote reload-agent migrate_to "
+                                "migrate_from")) {
+        ERROR(check, "is_recurring_history", "Ignoring %s because %s action cannot be recurring",
+              id, name);
     }
 }
 
 static void
-node_state_check(struct check *check, const struct mu_doc_element *state,
-                 const char *id)
+node_state_check(struct check *check, const struct mu_doc_element *state, const char *id)
 {
-    const struct mu_doc_element *nodes =
-        mu_cib_request_section(check->cib, "nodes");
+    const struct mu_doc_element *nodes = mu_cib_request_section(check->cib, "nodes");
     const char *name = mu_doc_get(state, "uname");
 
     if (nodes && name && !mu_doc_get(state, "remote_node") &&
@@ -264,28 +242,27 @@ node_state_check(struct check *check, const struct mu_doc_element *state,
 
 static void
 elements_visit(struct check *check, const char *section, const char *names,
-     void (*visit)(struct check *, const struct mu_doc_element *, const char *))
+               void (*visit)(struct check *, const struct mu_doc_element *, const char *))
 {
-    const struct mu_doc_element *top =
-        mu_cib_request_section(check->cib, section);
+    const struct mu_doc_element *top = mu_cib_request_section(check->cib, section);
 
-    mu_xml_walk(one, top) {
-        if (mu_doc_get(one, "id") &&
-            mu_names_is_among(mu_doc_name(one), names)) {
+    mu_xml_walk(one, top)
+    {
+        if (mu_doc_get(one, "id") && mu_names_is_among(mu_doc_name(one), names)) {
             visit(check, one, mu_doc_get(one, "id"));
         }
     }
 }
 
 void
-mu_pcmk_verify_rules(struct mu_pcmk_findings *findings,
-                     const struct mu_doc *cib)
+mu_pcmk_verify_rules(struct mu_pcmk_findings *findings, const struct mu_doc *cib)
 {
     const struct mu_doc_element *nodes = mu_cib_request_section(cib, "nodes");
     struct check check = {.findings = findings, .cib = cib};
 
     properties_check(&check);
-    mu_xml_foreach(node, nodes) {
+    mu_xml_foreach(node, nodes)
+    {
         node_check(&check, node);
     }
     elements_visit(&check, "resources", "primitive group clone master", resource_check);
@@ -301,7 +278,7 @@ mu_pcmk_verify_rules(struct mu_pcmk_findings *findings,
               "integrity");
     }
     elements_visit(&check, "status", "node_state", node_state_check);
-    elements_visit(&check, "constraints",
-         "rsc_location rsc_colocation rsc_order rsc_ticket", constraint_check);
+    elements_visit(&check, "constraints", "rsc_location rsc_colocation rsc_order rsc_ticket",
+                   constraint_check);
     elements_visit(&check, "resources", "op", op_check);
 }

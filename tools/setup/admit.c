@@ -76,8 +76,8 @@ code_generate(struct admit *admit)
 static const char *
 command_of(const struct admit *admit)
 {
-    return mu_text_make(&admit->tool->arena, "muster cluster join %s %s%s",
-                        admit->address, admit->code, admit->is_remote ? " --remote" : "");
+    return mu_text_make(&admit->tool->arena, "muster cluster join %s %s%s", admit->address,
+                        admit->code, admit->is_remote ? " --remote" : "");
 }
 
 /* How long a message and its answer take, the shortest of a few: what the network
@@ -120,13 +120,11 @@ candidate_read(const json_t *hello, const struct mu_ringconf *conf,
 
     *ret_node = (struct mu_ringconf_node){.name = mu_field_text(hello, "name")};
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
-        ret_node->id = conf->nodes[i].id > ret_node->id ? conf->nodes[i].id
-                                                        : ret_node->id;
+        ret_node->id = conf->nodes[i].id > ret_node->id ? conf->nodes[i].id : ret_node->id;
     }
     ret_node->id++;
     for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
-        ret_node->addresses[i] =
-            json_string_value(json_array_get(addresses, i));
+        ret_node->addresses[i] = json_string_value(json_array_get(addresses, i));
     }
     if (cluster && strcmp(cluster, conf->cluster_name) != 0) {
         mu_errbuf_set(err,
@@ -168,9 +166,8 @@ is_remote_node(struct mu_tool *tool, const char *name)
 /* Adds the node to the nodelist, unless an interrupted attempt has left it there. Sets
  * '*ret_is_new' if this call added it. */
 static int
-node_add(struct admit *admit, const struct mu_ringconf *conf,
-         const struct mu_ringconf_node *node, uint32_t round_trip_us,
-         struct mu_errbuf *err)
+node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
+         uint32_t round_trip_us, struct mu_errbuf *err)
 {
     const struct mu_ringconf_node *known = mu_ringconf_find(conf, node->name);
 
@@ -184,9 +181,8 @@ node_add(struct admit *admit, const struct mu_ringconf *conf,
     if (!known) {
         return mu_setup_members_change(
             admit->tool,
-            &(struct mu_setup_members_change){
-                .change = mu_setup_members_add(node, round_trip_us),
-                .undo = mu_setup_members_remove(node->name)},
+            &(struct mu_setup_members_change){.change = mu_setup_members_add(node, round_trip_us),
+                                              .undo = mu_setup_members_remove(node->name)},
             err);
     }
     if (is_member(admit->tool, node->name)) {
@@ -219,8 +215,7 @@ key_read(struct mu_tool *tool, const char *path)
     }
     bytes = json_array();
     for (size_t i = 0; i < size; i++) {
-        (void)json_array_append_new(bytes,
-                                    json_integer((unsigned char)key[i]));
+        (void)json_array_append_new(bytes, json_integer((unsigned char)key[i]));
     }
     explicit_bzero(key, size);
     return bytes;
@@ -246,8 +241,7 @@ package_make(struct mu_tool *tool, const char *key_path)
 
 /* Sees one machine through. Once it has the key, the code is another one. */
 static void
-candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
-                const json_t *hello)
+candidate_serve(struct admit *admit, struct mu_setup_channel *channel, const json_t *hello)
 {
     struct mu_tool *tool = admit->tool;
     struct mu_ringconf_node node;
@@ -263,15 +257,13 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
         return;
     }
     (void)mu_local_settings_read_corosync(tool, &conf);
-    if (mu_field_is_true(hello, "no_self_fencing") &&
-        mu_setup_self_fencing_is_on(tool)) {
+    if (mu_field_is_true(hello, "no_self_fencing") && mu_setup_self_fencing_is_on(tool)) {
         mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
         text = NULL;
     }
     if (!text || !candidate_read(hello, &conf, &node, &err) ||
         node_add(admit, &conf, &node, round_trip_us, &err)) {
-        (void)mu_setup_channel_send(channel,
-                                    json_pack("{s:s}", "refused", err.text));
+        (void)mu_setup_channel_send(channel, json_pack("{s:s}", "refused", err.text));
         return;
     }
     syslog(LOG_NOTICE, "node \"%s\" is joining the cluster", node.name);
@@ -286,18 +278,16 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel,
                node.name);
         (void)mu_setup_members_change(
             tool,
-            &(struct mu_setup_members_change){
-                .change = mu_setup_members_remove(node.name),
-                .undo = mu_setup_members_add(&node, round_trip_us),
-                .absent = node.name},
+            &(struct mu_setup_members_change){.change = mu_setup_members_remove(node.name),
+                                              .undo = mu_setup_members_add(&node, round_trip_us),
+                                              .absent = node.name},
             &err);
     }
     if (code_generate(admit)) {
         admit->end_ms = 0; /* A code is valid only once. */
         return;
     }
-    (void)mu_setup_channel_send(channel,
-                                json_pack("{s:s}", "next", command_of(admit)));
+    (void)mu_setup_channel_send(channel, json_pack("{s:s}", "next", command_of(admit)));
 }
 
 /* Takes the next connection. Returns whether it has proven the code and sent hello. */
@@ -374,8 +364,7 @@ lock_holder_stop(int fd)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
-    if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
-        lock.l_pid > 0) {
+    if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK && lock.l_pid > 0) {
         (void)kill(lock.l_pid, SIGTERM);
     }
 }
@@ -413,15 +402,15 @@ static void
 serve(struct admit *admit)
 {
     openlog("muster-setup", LOG_PID, LOG_DAEMON);
-    while (!mu_setup_machine_is_interrupted() &&
-           admit->attempts < ATTEMPTS_MAX && mu_clock_now().ms < admit->end_ms) {
+    while (!mu_setup_machine_is_interrupted() && admit->attempts < ATTEMPTS_MAX &&
+           mu_clock_now().ms < admit->end_ms) {
         struct pollfd ready = {.fd = admit->socket, .events = POLLIN};
         int64_t left_ms = admit->end_ms - mu_clock_now().ms;
 
         if (poll(&ready, 1,
-                 left_ms < 0         ? 0
+                 left_ms < 0               ? 0
                  : left_ms > CLOCK_POLL_MS ? CLOCK_POLL_MS
-                                     : (int)left_ms) <= 0) {
+                                           : (int)left_ms) <= 0) {
             continue;
         }
         connections_serve(admit);
@@ -444,8 +433,7 @@ background_start(struct admit *admit)
     child = mu_spawn_fork(&(struct mu_spawn_worker){.options = {MU_SPAWN_DETACHED}});
     if (child == 0) {
         (void)close(pipes[0]);
-        admit->socket = lock_take() ? -EBUSY
-                                    : mu_setup_channel_listen(admit->address);
+        admit->socket = lock_take() ? -EBUSY : mu_setup_channel_listen(admit->address);
         word = (char)(admit->socket < 0 ? -admit->socket : 0);
         (void)!write(pipes[1], &word, 1);
         (void)close(pipes[1]);
@@ -461,10 +449,8 @@ background_start(struct admit *admit)
             return mu_tool_fail(tool, "another machine is joining the cluster; "
                                       "try again when it has finished");
         }
-        return mu_tool_fail(tool,
-                            "cannot listen on address %s, TCP port %d: %s",
-                            admit->address, MU_SETUP_CHANNEL_PORT,
-                            strerror(word ? word : EAGAIN));
+        return mu_tool_fail(tool, "cannot listen on address %s, TCP port %d: %s", admit->address,
+                            MU_SETUP_CHANNEL_PORT, strerror(word ? word : EAGAIN));
     }
     (void)close(pipes[0]);
     return MU_TOOL_OK;
@@ -501,36 +487,31 @@ admit_start(struct admit admit, int64_t open_ms)
         return code;
     }
     if (mu_local_settings_read_corosync(tool, &conf)) {
-        const char *local =
-            mu_field_text(json_object_get(status, "cluster"), "local");
+        const char *local = mu_field_text(json_object_get(status, "cluster"), "local");
 
         node = local ? mu_ringconf_find(&conf, local) : NULL;
     }
     json_decref(status);
     if (!node || !node->addresses[0]) {
-        return mu_tool_fail(tool,
-                            MU_SETUP_CONF " has no nodelist entry with the "
-                                          "name and address of this node");
+        return mu_tool_fail(tool, MU_SETUP_CONF " has no nodelist entry with the "
+                                                "name and address of this node");
     }
-    if (admit.is_remote &&
-        mu_setup_remote_offer_prepare(tool, conf.key_path ? conf.key_path : MU_SETUP_KEY,
-                                      &admit.offer)) {
+    if (admit.is_remote && mu_setup_remote_offer_prepare(
+                               tool, conf.key_path ? conf.key_path : MU_SETUP_KEY, &admit.offer)) {
         return MU_TOOL_FAILED;
     }
     if (!admit.is_remote && access(conf.key_path ? conf.key_path : MU_SETUP_KEY, R_OK) < 0) {
-        return mu_tool_fail(tool,
-                            MU_SETUP_KEY " not found or not readable; "
-                                         "create the key with "
-                                         "corosync-keygen, copy it to all "
-                                         "nodes, and set crypto_cipher and "
-                                         "crypto_hash in corosync.conf");
+        return mu_tool_fail(tool, MU_SETUP_KEY " not found or not readable; "
+                                               "create the key with "
+                                               "corosync-keygen, copy it to all "
+                                               "nodes, and set crypto_cipher and "
+                                               "crypto_hash in corosync.conf");
     }
     admit.address = node->addresses[0];
     open_ms = open_ms > 0 ? open_ms : OPEN_MS;
     admit.end_ms = mu_clock_now().ms + open_ms;
     if (code_generate(&admit)) {
-        return mu_tool_fail(tool,
-                            "cannot generate random numbers for the join code");
+        return mu_tool_fail(tool, "cannot generate random numbers for the join code");
     }
     code = background_start(&admit);
     if (!code) {

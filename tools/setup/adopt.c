@@ -9,8 +9,8 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
-#include "tools/setup/adopt.h"
 #include "tools/common/config/xml.h"
+#include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
@@ -18,8 +18,7 @@
 #include "tools/setup/state.h"
 
 static int
-node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
-            const char **ret_left)
+node_switch(struct mu_adopt *adopt, const struct mu_doc *before, const char **ret_left)
 {
     struct mu_tool *tool = adopt->tool;
     MU_XML_AUTO struct mu_doc *cib = NULL;
@@ -41,8 +40,7 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
     code = code ? code : mu_adopt_sbd_record(adopt, cib);
     if (code || mu_adopt_save_enabled(adopt, &adopt->from) ||
         mu_adopt_save_enabled(adopt, &adopt->to) ||
-        mu_setup_state_retire_in(tool, adopt->to.manager.state,
-                                 &adopt->retired)) {
+        mu_setup_state_retire_in(tool, adopt->to.manager.state, &adopt->retired)) {
         return MU_TOOL_FAILED;
     }
     adopt->is_retired = true;
@@ -61,8 +59,8 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before,
 static void
 plan_print(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    mu_output_format("%s will take over from %s on this node:\n",
-                     adopt->to.manager.name, adopt->from.manager.name);
+    mu_output_format("%s will take over from %s on this node:\n", adopt->to.manager.name,
+                     adopt->from.manager.name);
     if (adopt->is_first) {
         mu_output_line("  enable maintenance mode: resources keep running, but "
                        "are not monitored until all nodes have switched");
@@ -149,9 +147,8 @@ cancel(struct mu_adopt *adopt, const struct mu_doc *cib)
         return mu_adopt_print_remedy(adopt);
     }
     mu_adopt_start_return(&adopt->from, &adopt->to);
-    return mu_adopt_arrive(adopt, left && *left ? left : NULL)
-               ? mu_adopt_print_remedy(adopt)
-               : MU_TOOL_OK;
+    return mu_adopt_arrive(adopt, left && *left ? left : NULL) ? mu_adopt_print_remedy(adopt)
+                                                               : MU_TOOL_OK;
 }
 
 /* Continues on a node where the old manager has stopped. */
@@ -161,8 +158,7 @@ resume(struct mu_adopt *adopt)
     const struct mu_setup_manager *to = &adopt->to.manager;
     bool is_active = mu_setup_manager_is_active(to);
     bool is_saved = access(adopt->to.saved_cib, F_OK) == 0;
-    struct mu_doc *cib =
-        is_active ? mu_setup_manager_try_cib(adopt->tool, to) : NULL;
+    struct mu_doc *cib = is_active ? mu_setup_manager_try_cib(adopt->tool, to) : NULL;
     bool is_marked = cib && mu_handover_is_marked(cib);
     bool is_silent = is_active && !cib;
     const char *absent;
@@ -177,8 +173,7 @@ resume(struct mu_adopt *adopt)
                             "%s is not running on this node, so there is "
                             "nothing to take over; run \"systemctl start %s\" "
                             "first",
-                            adopt->from.manager.name,
-                            adopt->from.manager.service);
+                            adopt->from.manager.name, adopt->from.manager.service);
     }
     if (!is_saved && !is_marked) {
         mu_output_format("%s already manages this node.\n", to->name);
@@ -203,8 +198,7 @@ run(struct mu_adopt *adopt)
 {
     const struct mu_setup_manager *from = &adopt->from.manager;
     bool is_active = mu_setup_manager_is_active(from);
-    MU_XML_AUTO struct mu_doc *cib =
-        is_active ? mu_setup_manager_try_cib(adopt->tool, from) : NULL;
+    MU_XML_AUTO struct mu_doc *cib = is_active ? mu_setup_manager_try_cib(adopt->tool, from) : NULL;
     int code = MU_TOOL_OK;
 
     if (access(adopt->from.saved_cib, F_OK) == 0 &&
@@ -226,15 +220,13 @@ int
 mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
 {
     bool is_back = mu_arguments_has(tool, "--back");
-    const struct mu_adopt_side muster = {mu_setup_manager_get(tool, true),
-                                         "muster cluster adopt",
+    const struct mu_adopt_side muster = {mu_setup_manager_get(tool, true), "muster cluster adopt",
                                          MU_ADOPTION_CIB};
-    const struct mu_adopt_side pacemaker = {
-        mu_setup_manager_get(tool, false), "muster cluster adopt --back",
-        MU_HANDOVER_DIRECTORY "/cib-back.xml"};
-    struct mu_adopt adopt = {.tool = tool,
-                             .from = is_back ? muster : pacemaker,
-                             .to = is_back ? pacemaker : muster};
+    const struct mu_adopt_side pacemaker = {mu_setup_manager_get(tool, false),
+                                            "muster cluster adopt --back",
+                                            MU_HANDOVER_DIRECTORY "/cib-back.xml"};
+    struct mu_adopt adopt = {
+        .tool = tool, .from = is_back ? muster : pacemaker, .to = is_back ? pacemaker : muster};
     int code;
 
     if (argc > 0) {
@@ -245,10 +237,9 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (!mu_setup_machine_conf(&adopt.machine)) {
-        return mu_tool_fail(tool, MU_SETUP_CONF
-                            " not found, so this machine "
-                            "is not a cluster node; to create a cluster, "
-                            "run \"muster cluster init\"");
+        return mu_tool_fail(tool, MU_SETUP_CONF " not found, so this machine "
+                                                "is not a cluster node; to create a cluster, "
+                                                "run \"muster cluster init\"");
     }
     code = mu_setup_machine_check_ours(&adopt.machine, &adopt.machine.conf);
     if (code) {
@@ -257,7 +248,6 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
     if (!mu_arguments_has(tool, "--follower")) {
         return run(&adopt);
     }
-    return tool->is_dry_run
-               ? mu_tool_usage(tool, "--follower does not support --dry-run")
-               : mu_adopt_follow(&adopt);
+    return tool->is_dry_run ? mu_tool_usage(tool, "--follower does not support --dry-run")
+                            : mu_adopt_follow(&adopt);
 }

@@ -51,19 +51,17 @@ struct mu_adopt {
 /* adopt_check.c */
 
 /* Returns whether the manager of 'cib' runs on this node. */
-bool mu_adopt_has_started(const struct mu_adopt *adopt,
-                          const struct mu_doc *cib);
+bool mu_adopt_has_started(const struct mu_adopt *adopt, const struct mu_doc *cib);
 
 /* Returns on how many nodes the manager of 'cib' does not run. */
-size_t mu_adopt_count_absent(const struct mu_adopt *adopt,
-                             const struct mu_doc *cib);
+size_t mu_adopt_count_absent(const struct mu_adopt *adopt, const struct mu_doc *cib);
 
 /* Returns the other nodes of corosync.conf that take part, or those that do
  * not, separated by commas. A return does not wait for nodes that are down:
  * their manager has the mark or no configuration, and the old one fences them.
  */
-const char *mu_adopt_find_others(const struct mu_adopt *adopt,
-                                 const struct mu_doc *cib, bool are_there);
+const char *mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib,
+                                 bool are_there);
 
 /* Checks that this node can change from the manager whose CIB is 'cib'. */
 int mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib);
@@ -75,16 +73,15 @@ void mu_adopt_warn_of_hooks(const struct mu_adopt *adopt, const struct mu_doc *c
 /* adopt_unit.c */
 
 /* 'verb' is that of systemctl; enable and disable also start and stop. */
-int mu_adopt_change_unit(const struct mu_adopt *adopt,
-                         const struct mu_adopt_side *side, const char *verb);
+int mu_adopt_change_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
+                         const char *verb);
 
 /* Records whether the unit is enabled, for mu_adopt_restore_unit(). */
-int mu_adopt_save_enabled(const struct mu_adopt *adopt,
-                          const struct mu_adopt_side *side);
+int mu_adopt_save_enabled(const struct mu_adopt *adopt, const struct mu_adopt_side *side);
 
 /* Starts or stops a unit, and enables it only if it was enabled before. */
-int mu_adopt_restore_unit(const struct mu_adopt *adopt,
-                          const struct mu_adopt_side *side, bool is_active);
+int mu_adopt_restore_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
+                          bool is_active);
 
 /* adopt_finish.c */
 

@@ -18,15 +18,15 @@
 static bool
 is_yes(const char *value)
 {
-    return value &&
-           (strcmp(value, "true") == 0 || strcmp(value, "online") == 0 ||
-            (*value > '0' && *value <= '9'));
+    return value && (strcmp(value, "true") == 0 || strcmp(value, "online") == 0 ||
+                     (*value > '0' && *value <= '9'));
 }
 
 static const struct mu_doc_element *
 state_find(const struct mu_doc *cib, const char *node)
 {
-    mu_xml_walk(one, mu_doc_root(cib)) {
+    mu_xml_walk(one, mu_doc_root(cib))
+    {
         if (mu_doc_is(one, "node_state") && mu_xml_has(one, "uname", node)) {
             return one;
         }
@@ -39,8 +39,7 @@ is_member(const struct mu_doc *cib, const char *node)
 {
     const struct mu_doc_element *state = state_find(cib, node);
 
-    return state && is_yes(mu_doc_get(state, "in_ccm")) &&
-           is_yes(mu_doc_get(state, "crmd"));
+    return state && is_yes(mu_doc_get(state, "in_ccm")) && is_yes(mu_doc_get(state, "crmd"));
 }
 
 bool
@@ -69,8 +68,7 @@ mu_adopt_count_absent(const struct mu_adopt *adopt, const struct mu_doc *cib)
 }
 
 const char *
-mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib,
-                     bool are_there)
+mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib, bool are_there)
 {
     struct mu_text_buffer text;
 
@@ -80,11 +78,9 @@ mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib,
         const struct mu_ringconf_node *node = &adopt->machine.conf.nodes[i];
         const char *name = node->name;
 
-        if (is_member(cib, name) == are_there &&
-            strcmp(name, adopt->machine.name) != 0 &&
+        if (is_member(cib, name) == are_there && strcmp(name, adopt->machine.name) != 0 &&
             !(adopt->is_returning && is_down(node))) {
-            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
-                               name);
+            mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "", name);
         }
     }
     return text.data;
@@ -94,7 +90,8 @@ mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib,
 static int
 nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    mu_xml_walk(one, mu_doc_root(cib)) {
+    mu_xml_walk(one, mu_doc_root(cib))
+    {
         const char *name = mu_doc_get(one, "uname");
         const char *type = mu_doc_get(one, "type");
 
@@ -112,8 +109,7 @@ nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
         }
         if (!mu_ringconf_find(&adopt->machine.conf, name)) {
             return mu_tool_fail(adopt->tool,
-                                "node \"%s\" not found in " MU_SETUP_CONF
-                                "; add "
+                                "node \"%s\" not found in " MU_SETUP_CONF "; add "
                                 "\"name: %s\" to its nodelist entry on all "
                                 "nodes, then run \"corosync-cfgtool -R\"",
                                 name, name);
@@ -132,7 +128,8 @@ mu_adopt_warn_of_hooks(const struct mu_adopt *adopt, const struct mu_doc *cib)
     }
     mu_output_line("Hooks and scripts that call Pacemaker's commands in /usr/sbin will fail "
                    "until you install muster-pacemaker-compat after the handover.");
-    mu_xml_walk(one, mu_doc_root(cib)) {
+    mu_xml_walk(one, mu_doc_root(cib))
+    {
         const char *provider = mu_doc_get(one, "provider");
         const char *type = mu_doc_get(one, "type");
         const char *lack =
@@ -177,18 +174,16 @@ mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
                             "%s is still starting on this node; try again when "
                             "\"%s\" shows this node as online",
                             adopt->from.manager.name,
-                            adopt->from.manager.is_ours ? "muster status"
-                                                        : "crm_mon -1");
+                            adopt->from.manager.is_ours ? "muster status" : "crm_mon -1");
     }
     code = mu_adopt_sbd_check(adopt, cib);
     if (code || mu_handover_is_marked(cib)) {
         return code;
     }
-    return *absent
-               ? mu_tool_fail(tool,
-                              "%s is not running on %s; start it on those "
-                              "nodes, or remove those nodes from the cluster "
-                              "first",
-                              adopt->from.manager.name, absent)
-               : mu_handover_check(tool, &adopt->to.manager, cib);
+    return *absent ? mu_tool_fail(tool,
+                                  "%s is not running on %s; start it on those "
+                                  "nodes, or remove those nodes from the cluster "
+                                  "first",
+                                  adopt->from.manager.name, absent)
+                   : mu_handover_check(tool, &adopt->to.manager, cib);
 }

@@ -28,8 +28,7 @@ enum progress {
 static enum progress
 progress_get(const struct mu_adopt *adopt, const char **ret_absent)
 {
-    struct mu_doc *cib =
-        mu_setup_manager_try_cib(adopt->tool, &adopt->to.manager);
+    struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, &adopt->to.manager);
     enum progress progress;
 
     if (!cib) {
@@ -50,8 +49,8 @@ progress_get(const struct mu_adopt *adopt, const char **ret_absent)
 /* Waits until the new manager runs on all nodes, or for 'wait_ms'. Returns an
  * exit code. */
 static int
-progress_wait(const struct mu_adopt *adopt, int64_t wait_ms,
-              enum progress *ret_progress, const char **ret_absent)
+progress_wait(const struct mu_adopt *adopt, int64_t wait_ms, enum progress *ret_progress,
+              const char **ret_absent)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
@@ -63,9 +62,8 @@ progress_wait(const struct mu_adopt *adopt, int64_t wait_ms,
             return mu_tool_fail(adopt->tool, "interrupted");
         }
         if (!mu_setup_manager_is_active(to)) {
-            return mu_tool_fail(adopt->tool,
-                                "%s has exited; see \"journalctl -u %s\"",
-                                to->name, to->service);
+            return mu_tool_fail(adopt->tool, "%s has exited; see \"journalctl -u %s\"", to->name,
+                                to->service);
         }
     } while (*ret_progress < PROGRESS_COMPLETE && mu_tool_now_ms() < end_ms);
     return MU_TOOL_OK;
@@ -135,8 +133,7 @@ timeout_fail(const struct mu_adopt *adopt, const char *absent)
     return mu_tool_fail(adopt->tool,
                         "timed out waiting for %s on %s; run \"journalctl -u "
                         "%s\" on each of those nodes",
-                        adopt->to.manager.name,
-                        *absent ? absent : adopt->machine.name,
+                        adopt->to.manager.name, *absent ? absent : adopt->machine.name,
                         adopt->to.manager.service);
 }
 
@@ -180,9 +177,8 @@ mu_adopt_arrive(struct mu_adopt *adopt, const char *left)
             mu_output_format("%s manages this cluster as before.\n", name);
         } else if (!code) {
             mu_output_format("%s manages this cluster now; %s.\n", name,
-                             adopt->tool->is_forced
-                                 ? "maintenance mode has ended"
-                                 : "no resource was affected");
+                             adopt->tool->is_forced ? "maintenance mode has ended"
+                                                    : "no resource was affected");
         }
     } else if (left && !*left) {
         code = timeout_fail(adopt, absent);

@@ -106,8 +106,8 @@ is_nowayout(struct mu_tool *tool, const struct mu_sbd_settings *settings)
 static bool
 is_two_node(struct mu_tool *tool)
 {
-    return strstr(line_capture(tool, (const char *[]){"corosync-cmapctl", "-g", "quorum.two_node",
-                                                      NULL}),
+    return strstr(line_capture(tool,
+                               (const char *[]){"corosync-cmapctl", "-g", "quorum.two_node", NULL}),
                   "= 1") != NULL;
 }
 
@@ -136,8 +136,8 @@ disks_check(struct mu_tool *tool, const struct facts *facts, bool is_for_sbd)
     uint32_t count = is_own ? facts->policy.disks_count : facts->settings->disks_count;
 
     for (uint32_t i = 0; i < count; i++) {
-        struct mu_sbd_task task = {.path = is_own ? facts->policy.disks[i]
-                                                  : facts->settings->disks[i]};
+        struct mu_sbd_task task = {.path =
+                                       is_own ? facts->policy.disks[i] : facts->settings->disks[i]};
         const struct mu_sbd_task_result *result = mu_sbd_task_run(tool, &task);
 
         if (result->fault.text[0] != '\0') {
@@ -320,8 +320,10 @@ stop_wait(struct mu_tool *tool, const char *unit, const struct mu_setup_manager 
 
     while (!is_stopped(tool, unit)) {
         if (mu_clock_now().ms > end_ms) {
-            return mu_tool_fail(tool, "timed out after %d s waiting for %s to stop; see "
-                                      "\"journalctl -u %s\"", STOP_MS / 1000, unit, unit);
+            return mu_tool_fail(tool,
+                                "timed out after %d s waiting for %s to stop; see "
+                                "\"journalctl -u %s\"",
+                                STOP_MS / 1000, unit, unit);
         }
         /* With SBD_SYNC_RESOURCE_STARTUP, pacemakerd exits only after a ping from sbd. */
         if (pinged) {
@@ -370,8 +372,8 @@ mu_adopt_sbd_enable(const struct mu_adopt *adopt)
         return MU_TOOL_OK;
     }
     return sbd_query("enable") ? record_set(adopt->tool, enabled_file)
-                             : mu_tool_fail(adopt->tool, "cannot enable sbd; for the cause, run "
-                                                         "\"systemctl enable sbd\"");
+                               : mu_tool_fail(adopt->tool, "cannot enable sbd; for the cause, run "
+                                                           "\"systemctl enable sbd\"");
 }
 
 /* Returns a node that is not armed although it should be, with the cause; or null. */

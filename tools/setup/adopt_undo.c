@@ -14,8 +14,7 @@
 enum { FOLLOW_MS = 24 * 3600 * 1000 };
 
 void
-mu_adopt_start_return(const struct mu_adopt_side *abandoned,
-                      const struct mu_adopt_side *origin)
+mu_adopt_start_return(const struct mu_adopt_side *abandoned, const struct mu_adopt_side *origin)
 {
     (void)rename(abandoned->saved_cib, origin->saved_cib);
     /* Without the file, the return only makes the checks of a new change. */
@@ -32,8 +31,8 @@ mu_adopt_print_remedy(const struct mu_adopt *adopt)
                  "resources are not recovered; to continue with %s, run \"%s\" "
                  "on this node again and then on each node that its output "
                  "lists; to return to %s, run \"%s\" in the same way",
-                 adopt->to.manager.name, adopt->to.command,
-                 adopt->from.manager.name, adopt->from.command);
+                 adopt->to.manager.name, adopt->to.command, adopt->from.manager.name,
+                 adopt->from.command);
     return MU_TOOL_FAILED;
 }
 
@@ -56,8 +55,7 @@ cluster_restore(const struct mu_adopt *adopt)
 
     mu_adopt_start_return(&adopt->to, &adopt->from);
     if (adopt->changed_count > 0) {
-        mu_output_format("The other nodes are returning to %s.\n",
-                         adopt->from.manager.name);
+        mu_output_format("The other nodes are returning to %s.\n", adopt->from.manager.name);
         mu_followers_send(&adopt->to.manager, MU_FOLLOWERS_RETURN);
     }
     return mu_adopt_finish_return(&back, is_restarted);
@@ -72,8 +70,7 @@ undo(const struct mu_adopt *adopt, bool is_whole)
         code = mu_adopt_restore_unit(adopt, &adopt->to, false);
     }
     if (!code && adopt->is_retired) {
-        mu_setup_state_reinstate_in(adopt->tool, adopt->to.manager.state,
-                                    adopt->retired);
+        mu_setup_state_reinstate_in(adopt->tool, adopt->to.manager.state, adopt->retired);
     }
     if (!code && adopt->is_switching) {
         code = mu_adopt_restore_unit(adopt, &adopt->from, true);
@@ -85,8 +82,8 @@ undo(const struct mu_adopt *adopt, bool is_whole)
         return mu_adopt_print_remedy(adopt);
     }
     (void)unlink(adopt->to.saved_cib);
-    mu_output_format("%s manages this %s as before.\n",
-                     adopt->from.manager.name, is_whole ? "cluster" : "node");
+    mu_output_format("%s manages this %s as before.\n", adopt->from.manager.name,
+                     is_whole ? "cluster" : "node");
     return is_whole ? MU_TOOL_FAILED : mu_adopt_print_remedy(adopt);
 }
 
@@ -102,9 +99,8 @@ mu_adopt_handle_failure(const struct mu_adopt *adopt, bool is_last)
         return undo(adopt, true);
     }
     /* The last of several nodes would gain nothing by returning alone. */
-    return is_last && mu_setup_manager_is_active(&adopt->to.manager)
-               ? mu_adopt_print_remedy(adopt)
-               : undo(adopt, false);
+    return is_last && mu_setup_manager_is_active(&adopt->to.manager) ? mu_adopt_print_remedy(adopt)
+                                                                     : undo(adopt, false);
 }
 
 /* Stopping a manager that is out of maintenance would stop services, so one
@@ -116,21 +112,19 @@ can_stop(const struct mu_adopt *adopt)
     MU_XML_AUTO struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, to);
 
     return cib ? mu_handover_is_unconfigured(cib) || mu_handover_is_in_maintenance(cib)
-               : !mu_setup_manager_is_active(to) ||
-                     !mu_setup_manager_has_config(adopt->tool, to);
+               : !mu_setup_manager_is_active(to) || !mu_setup_manager_has_config(adopt->tool, to);
 }
 
 int
 mu_adopt_follow(const struct mu_adopt *adopt)
 {
-    enum mu_followers_order order =
-        mu_followers_receive(&adopt->to.manager, FOLLOW_MS);
+    enum mu_followers_order order = mu_followers_receive(&adopt->to.manager, FOLLOW_MS);
 
     if (order == MU_FOLLOWERS_EXIT) {
         (void)unlink(adopt->to.saved_cib);
     }
-    if (order != MU_FOLLOWERS_RETURN ||
-        access(adopt->to.saved_cib, F_OK) != 0 || !can_stop(adopt)) {
+    if (order != MU_FOLLOWERS_RETURN || access(adopt->to.saved_cib, F_OK) != 0 ||
+        !can_stop(adopt)) {
         return MU_TOOL_OK;
     }
     mu_setup_machine_ignore_signals();

@@ -12,15 +12,12 @@
 #include "tools/setup/handover.h"
 
 static int
-unit_change(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
-            const char *verb)
+unit_change(const struct mu_adopt *adopt, const struct mu_adopt_side *side, const char *verb)
 {
     const char *unit = side->manager.service;
     bool is_lasting = strstr(verb, "able") != NULL;
     int rc = mu_setup_machine_run(
-        (const char *[]){"systemctl", "-q", verb, unit,
-                         is_lasting ? "--now" : NULL, NULL},
-        false);
+        (const char *[]){"systemctl", "-q", verb, unit, is_lasting ? "--now" : NULL, NULL}, false);
 
     if (mu_setup_machine_is_interrupted()) {
         return mu_tool_fail(adopt->tool, "interrupted");
@@ -35,14 +32,13 @@ unit_change(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
 /* The watchdog has one user: sbd beside Pacemaker, or the guard, which musterd's
  * unit starts. */
 int
-mu_adopt_change_unit(const struct mu_adopt *adopt,
-                     const struct mu_adopt_side *side, const char *verb)
+mu_adopt_change_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
+                     const char *verb)
 {
     bool is_start = mu_text_equal(verb, "start") || mu_text_equal(verb, "enable");
 
     if (side->manager.is_ours) {
-        return unit_change(adopt, side, verb) ||
-                       (!is_start && mu_setup_guard_stop(adopt->tool))
+        return unit_change(adopt, side, verb) || (!is_start && mu_setup_guard_stop(adopt->tool))
                    ? MU_TOOL_FAILED
                    : MU_TOOL_OK;
     }
@@ -57,14 +53,12 @@ mu_adopt_change_unit(const struct mu_adopt *adopt,
 static const char *
 enabled_path(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
 {
-    return mu_text_make(&adopt->tool->arena,
-                        MU_HANDOVER_DIRECTORY "/%s.enabled",
+    return mu_text_make(&adopt->tool->arena, MU_HANDOVER_DIRECTORY "/%s.enabled",
                         side->manager.service);
 }
 
 int
-mu_adopt_save_enabled(const struct mu_adopt *adopt,
-                      const struct mu_adopt_side *side)
+mu_adopt_save_enabled(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
 {
     const char *path = enabled_path(adopt, side);
     int error = 0;
@@ -78,8 +72,8 @@ mu_adopt_save_enabled(const struct mu_adopt *adopt,
 }
 
 int
-mu_adopt_restore_unit(const struct mu_adopt *adopt,
-                      const struct mu_adopt_side *side, bool is_active)
+mu_adopt_restore_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
+                      bool is_active)
 {
     bool was_enabled = access(enabled_path(adopt, side), F_OK) == 0;
 

@@ -39,14 +39,14 @@ static bool
 leftovers_report(struct mu_tool *tool, const json_t *status)
 {
     const char *unmanaged = mu_setup_resources_on(tool, status, NULL, true);
-    bool is_quorate =
-        mu_field_is_true(json_object_get(status, "cluster"), "quorate");
+    bool is_quorate = mu_field_is_true(json_object_get(status, "cluster"), "quorate");
     bool is_known = true;
 
     if (*unmanaged) {
         mu_tool_warn(tool, "unmanaged resources keep running: %s", unmanaged);
     }
-    mu_field_foreach(node, status, "nodes") {
+    mu_field_foreach(node, status, "nodes")
+    {
         if (mu_field_is_true(node, "unclean") ||
             (!is_quorate && !mu_field_is_true(node, "online"))) {
             mu_tool_warn(tool,
@@ -70,17 +70,15 @@ is_in_list(struct mu_tool *tool, const char *list, const char *name)
 /* Reports the state after a stop that has not finished. 'is_accepted': all
  * daemons have received the request. */
 static int
-progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
-                bool is_accepted)
+progress_report(struct mu_tool *tool, const struct mu_ringconf *conf, bool is_accepted)
 {
     const char *running = mu_setup_peers_running(tool, conf, true);
     struct mu_text_buffer others;
 
     if (!running) {
-        return mu_tool_fail(tool,
-                            "cannot determine the state of the nodes: Corosync "
-                            "is not responding; run \"muster cluster stop\" on "
-                            "each node");
+        return mu_tool_fail(tool, "cannot determine the state of the nodes: Corosync "
+                                  "is not responding; run \"muster cluster stop\" on "
+                                  "each node");
     }
     if (!*running) {
         return MU_TOOL_OK;
@@ -88,25 +86,23 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf,
     mu_text_buffer_init(&others, &tool->arena);
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         if (!is_in_list(tool, running, conf->nodes[i].name)) {
-            mu_text_buffer_add(
-                &others, "%s%s",
-                others.length ? ", " : ", and is down or unreachable on ",
-                conf->nodes[i].name);
+            mu_text_buffer_add(&others, "%s%s",
+                               others.length ? ", " : ", and is down or unreachable on ",
+                               conf->nodes[i].name);
         }
     }
-    return mu_tool_fail(
-        tool,
-        "the cluster has not stopped: musterd is %s on %s%s; %s; to undo the "
-        "stop, run \"muster cluster start --all\" after the shutdown has "
-        "finished",
-        is_accepted ? "still stopping resources" : "running", running,
-        others.length ? others.data : "",
-        is_accepted ? "the shutdown continues in the background and cannot be "
-                      "cancelled; run \"muster status\" on those nodes to see "
-                      "what is pending"
-                    : "check \"muster status\" on those nodes; if no stop is "
-                      "in progress, run \"muster cluster stop --all\" on one "
-                      "of them");
+    return mu_tool_fail(tool,
+                        "the cluster has not stopped: musterd is %s on %s%s; %s; to undo the "
+                        "stop, run \"muster cluster start --all\" after the shutdown has "
+                        "finished",
+                        is_accepted ? "still stopping resources" : "running", running,
+                        others.length ? others.data : "",
+                        is_accepted ? "the shutdown continues in the background and cannot be "
+                                      "cancelled; run \"muster status\" on those nodes to see "
+                                      "what is pending"
+                                    : "check \"muster status\" on those nodes; if no stop is "
+                                      "in progress, run \"muster cluster stop --all\" on one "
+                                      "of them");
 }
 
 /* One message asks all daemons to stop, so either all receive it or none. */
@@ -119,9 +115,7 @@ stop_run(struct mu_tool *tool, const struct mu_ringconf *conf)
     if (mu_setup_members_stop(tool, NULL)) {
         return progress_report(tool, conf, false);
     }
-    return mu_setup_peers_wait_stopped(tool, conf)
-               ? MU_TOOL_OK
-               : progress_report(tool, conf, true);
+    return mu_setup_peers_wait_stopped(tool, conf) ? MU_TOOL_OK : progress_report(tool, conf, true);
 }
 
 int
@@ -132,8 +126,7 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     const char *running;
     json_t *status = NULL;
     bool is_known;
-    int code = argc > 0 ? mu_error_unexpected(tool, argv[0])
-                        : cluster_read(tool, &machine);
+    int code = argc > 0 ? mu_error_unexpected(tool, argv[0]) : cluster_read(tool, &machine);
 
     if (code) {
         return code;
@@ -158,8 +151,7 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     }
     running = running ? running : "all nodes";
     if (tool->is_dry_run) {
-        mu_output_format("All resources would stop, then musterd on %s.\n",
-                         running);
+        mu_output_format("All resources would stop, then musterd on %s.\n", running);
         return MU_TOOL_OK;
     }
     code = stop_run(tool, &machine.conf);
@@ -174,8 +166,8 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
 /* Runs 'command' on the other nodes whose daemon is down, except those marked
  * in 'has_failed'. Returns false if it has failed on one. */
 static bool
-run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf,
-           const char *command, bool *has_failed)
+run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf, const char *command,
+                   bool *has_failed)
 {
     const struct mu_ringconf_node *local = mu_setup_peers_local(conf);
     const char *running = mu_setup_peers_running(tool, conf, false);
@@ -185,8 +177,7 @@ run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf,
         const struct mu_ringconf_node *node = &conf->nodes[i];
         const char *cause = NULL;
 
-        if (node != local && !has_failed[i] &&
-            !is_in_list(tool, running, node->name)) {
+        if (node != local && !has_failed[i] && !is_in_list(tool, running, node->name)) {
             cause = mu_setup_peers_run(tool, node, command);
         }
         if (cause) {
@@ -209,39 +200,33 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     const char *missing;
     bool *has_failed;
     bool is_good;
-    int code = argc > 0 ? mu_error_unexpected(tool, argv[0])
-                        : cluster_read(tool, &machine);
+    int code = argc > 0 ? mu_error_unexpected(tool, argv[0]) : cluster_read(tool, &machine);
 
     if (code) {
         return code;
     }
-    command = machine.conf.has_device
-                  ? "systemctl start --no-block musterd corosync-qdevice"
-                  : "systemctl start --no-block musterd";
+    command = machine.conf.has_device ? "systemctl start --no-block musterd corosync-qdevice"
+                                      : "systemctl start --no-block musterd";
     has_failed = mu_arena_new(&tool->arena, bool, machine.conf.nodes_count);
-    if (!run_on_other_nodes(tool, &machine.conf, "true", has_failed) &&
-        !tool->is_forced) {
-        return mu_tool_fail(tool,
-                            "no node was started: some nodes are unreachable, "
-                            "and the others might gain quorum and fence the "
-                            "unreachable nodes; use --force to start only the "
-                            "reachable nodes");
+    if (!run_on_other_nodes(tool, &machine.conf, "true", has_failed) && !tool->is_forced) {
+        return mu_tool_fail(tool, "no node was started: some nodes are unreachable, "
+                                  "and the others might gain quorum and fence the "
+                                  "unreachable nodes; use --force to start only the "
+                                  "reachable nodes");
     }
     if (tool->is_dry_run) {
         mu_output_format("On each node: %s\n", command);
         return MU_TOOL_OK;
     }
     is_good = run_on_other_nodes(tool, &machine.conf, command, has_failed);
-    if (mu_setup_machine_run((const char *[]){"sh", "-c", command, NULL},
-                             false)) {
+    if (mu_setup_machine_run((const char *[]){"sh", "-c", command, NULL}, false)) {
         return mu_tool_fail(tool, "cannot start musterd on this node; see "
                                   "\"systemctl status musterd\"");
     }
     if (!is_good) {
         return mu_tool_fail(tool, "only the reachable nodes were started");
     }
-    missing = mu_setup_machine_wait_nodes(&machine,
-                                          mu_tool_timeout_ms(tool, START_MS));
+    missing = mu_setup_machine_wait_nodes(&machine, mu_tool_timeout_ms(tool, START_MS));
     if (*missing) {
         return mu_tool_fail(tool,
                             "timed out waiting for these nodes to come online: "

@@ -52,8 +52,7 @@ checksum_of(struct header header)
 }
 
 static void
-sum_line_add(const struct mu_setup_archive_file *file,
-             struct mu_text_buffer *text)
+sum_line_add(const struct mu_setup_archive_file *file, struct mu_text_buffer *text)
 {
     unsigned char digest[SHA256_SIZE] = {0};
 
@@ -76,8 +75,8 @@ mu_setup_archive_find(const struct mu_setup_archive *archive, const char *name)
 }
 
 static int
-file_pack(const struct mu_setup_archive_file *file,
-          struct mu_text_buffer *bytes, struct mu_errbuf *err)
+file_pack(const struct mu_setup_archive_file *file, struct mu_text_buffer *bytes,
+          struct mu_errbuf *err)
 {
     const char *slash = strrchr(file->name, '/');
     struct header header = {.mode = "0000600",
@@ -87,8 +86,7 @@ file_pack(const struct mu_setup_archive_file *file,
                             .magic = TMAGIC,
                             .version = {'0', '0'}};
 
-    if (!mu_text_format(header.name, sizeof(header.name), "%s",
-                        slash ? slash + 1 : file->name) ||
+    if (!mu_text_format(header.name, sizeof(header.name), "%s", slash ? slash + 1 : file->name) ||
         !mu_text_format(header.prefix, sizeof(header.prefix), "%.*s",
                         slash ? (int)(slash - file->name) : 0, file->name)) {
         mu_errbuf_set(err, "the name \"%s\" is too long for tar", file->name);
@@ -97,8 +95,7 @@ file_pack(const struct mu_setup_archive_file *file,
     mu_text_format(header.size, sizeof(header.size), "%011zo", file->size);
     mu_text_format(header.mtime, sizeof(header.mtime), "%011llo",
                    (unsigned long long)mu_clock_wall_ms() / 1000);
-    mu_text_format(header.checksum, sizeof(header.checksum), "%07o",
-                   checksum_of(header));
+    mu_text_format(header.checksum, sizeof(header.checksum), "%07o", checksum_of(header));
     mu_text_buffer_append(bytes, (const char *)&header, sizeof(header));
     mu_text_buffer_append(bytes, file->data, file->size);
     mu_text_buffer_append(bytes, zeros, padding_of(file->size));
@@ -106,8 +103,8 @@ file_pack(const struct mu_setup_archive_file *file,
 }
 
 int
-mu_setup_archive_pack(const struct mu_setup_archive *archive,
-                      struct mu_text_buffer *bytes, struct mu_errbuf *err)
+mu_setup_archive_pack(const struct mu_setup_archive *archive, struct mu_text_buffer *bytes,
+                      struct mu_errbuf *err)
 {
     struct mu_text_buffer sums;
     int error = 0;
@@ -118,9 +115,8 @@ mu_setup_archive_pack(const struct mu_setup_archive *archive,
         error = file_pack(&archive->files.items[i], bytes, err);
     }
     if (!error) {
-        error = file_pack(
-            &(struct mu_setup_archive_file){SUMS, sums.data, sums.length},
-            bytes, err);
+        error =
+            file_pack(&(struct mu_setup_archive_file){SUMS, sums.data, sums.length}, bytes, err);
     }
     mu_text_buffer_append(bytes, zeros, BLOCK_SIZE);
     mu_text_buffer_append(bytes, zeros, BLOCK_SIZE);
@@ -136,22 +132,18 @@ octal_of(struct mu_arena *arena, const char *field, size_t size)
 static const char *
 name_of(struct mu_arena *arena, const struct header *header)
 {
-    bool has_prefix =
-        header->prefix[0] && memcmp(header->magic, TMAGIC, TMAGLEN) == 0;
-    const char *name = mu_text_make(
-        arena, "%.*s%s%.*s", has_prefix ? (int)sizeof(header->prefix) : 0,
-        header->prefix, has_prefix ? "/" : "", (int)sizeof(header->name),
-        header->name);
+    bool has_prefix = header->prefix[0] && memcmp(header->magic, TMAGIC, TMAGLEN) == 0;
+    const char *name = mu_text_make(arena, "%.*s%s%.*s",
+                                    has_prefix ? (int)sizeof(header->prefix) : 0, header->prefix,
+                                    has_prefix ? "/" : "", (int)sizeof(header->name), header->name);
 
     return strncmp(name, "./", 2) == 0 ? name + 2 : name;
 }
 
 static int
-sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive,
-           struct mu_errbuf *err)
+sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive, struct mu_errbuf *err)
 {
-    const struct mu_setup_archive_file *sums =
-        mu_setup_archive_find(archive, SUMS);
+    const struct mu_setup_archive_file *sums = mu_setup_archive_find(archive, SUMS);
     size_t lines = 0;
 
     for (size_t i = 0; sums && i < archive->files.count; i++) {
@@ -165,8 +157,7 @@ sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive,
             return -EBADMSG;
         }
         if (file != sums && !strstr(sums->data, line.data)) {
-            mu_errbuf_set(err, "the checksum of \"%s\" does not match " SUMS,
-                          file->name);
+            mu_errbuf_set(err, "the checksum of \"%s\" does not match " SUMS, file->name);
             return -EBADMSG;
         }
     }
@@ -174,8 +165,7 @@ sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive,
         lines += sums->data[i] == '\n';
     }
     if (!sums || lines + 1 != archive->files.count) {
-        mu_errbuf_set(err, sums ? "a file that " SUMS " lists is missing"
-                                : SUMS " is missing");
+        mu_errbuf_set(err, sums ? "a file that " SUMS " lists is missing" : SUMS " is missing");
         return -EBADMSG;
     }
     return 0;
@@ -183,8 +173,7 @@ sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive,
 
 int
 mu_setup_archive_unpack(struct mu_arena *arena, const char *bytes, size_t size,
-                        struct mu_setup_archive *ret_archive,
-                        struct mu_errbuf *err)
+                        struct mu_setup_archive *ret_archive, struct mu_errbuf *err)
 {
     *ret_archive = (struct mu_setup_archive){0};
     for (size_t at = 0; at + BLOCK_SIZE <= size;) {
@@ -197,8 +186,7 @@ mu_setup_archive_unpack(struct mu_arena *arena, const char *bytes, size_t size,
         memcpy(&header, bytes + at, sizeof(header));
         at += BLOCK_SIZE;
         length = octal_of(arena, header.size, sizeof(header.size));
-        if (octal_of(arena, header.checksum, sizeof(header.checksum)) !=
-                checksum_of(header) ||
+        if (octal_of(arena, header.checksum, sizeof(header.checksum)) != checksum_of(header) ||
             length > size - at) {
             break;
         }
@@ -207,12 +195,10 @@ mu_setup_archive_unpack(struct mu_arena *arena, const char *bytes, size_t size,
 
             memcpy(data, bytes + at, length);
             *mu_vec_add(arena, &ret_archive->files) =
-                (struct mu_setup_archive_file){name_of(arena, &header), data,
-                                               length};
+                (struct mu_setup_archive_file){name_of(arena, &header), data, length};
         }
         at += length + padding_of(length);
     }
-    mu_errbuf_set(err,
-                  "the file is truncated, compressed or not a tar archive");
+    mu_errbuf_set(err, "the file is truncated, compressed or not a tar archive");
     return -EBADMSG;
 }

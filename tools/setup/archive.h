@@ -27,17 +27,15 @@ struct mu_setup_archive {
 };
 
 /* Returns the member 'name', or null. */
-const struct mu_setup_archive_file *
-mu_setup_archive_find(const struct mu_setup_archive *archive, const char *name);
+const struct mu_setup_archive_file *mu_setup_archive_find(const struct mu_setup_archive *archive,
+                                                          const char *name);
 
 /* Appends the archive to 'bytes'. 0, or -ENAMETOOLONG. */
 MU_NODISCARD int mu_setup_archive_pack(const struct mu_setup_archive *archive,
-                                       struct mu_text_buffer *bytes,
-                                       struct mu_errbuf *err);
+                                       struct mu_text_buffer *bytes, struct mu_errbuf *err);
 
 /* Reads 'size' bytes into '*ret_archive', on 'arena'. 0, or -EBADMSG. */
-MU_NODISCARD int mu_setup_archive_unpack(struct mu_arena *arena,
-                                         const char *bytes, size_t size,
+MU_NODISCARD int mu_setup_archive_unpack(struct mu_arena *arena, const char *bytes, size_t size,
                                          struct mu_setup_archive *ret_archive,
                                          struct mu_errbuf *err);
 

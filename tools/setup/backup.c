@@ -21,11 +21,10 @@ const struct mu_setup_backup_directory mu_setup_backup_directories[] = {
 };
 
 static void
-member_add(struct mu_tool *tool, struct mu_setup_archive *archive,
-           const char *name, const char *data, size_t size)
+member_add(struct mu_tool *tool, struct mu_setup_archive *archive, const char *name,
+           const char *data, size_t size)
 {
-    *mu_vec_add(&tool->arena, &archive->files) =
-        (struct mu_setup_archive_file){name, data, size};
+    *mu_vec_add(&tool->arena, &archive->files) = (struct mu_setup_archive_file){name, data, size};
 }
 
 static int
@@ -35,9 +34,8 @@ directory_add(struct mu_tool *tool, struct mu_setup_archive *archive,
     glob_t found = {0};
     int code = MU_TOOL_OK;
 
-    (void)glob(
-        mu_text_make(&tool->arena, "%s%s", directory->path, directory->pattern),
-        0, NULL, &found);
+    (void)glob(mu_text_make(&tool->arena, "%s%s", directory->path, directory->pattern), 0, NULL,
+               &found);
     for (size_t i = 0; i < found.gl_pathc && !code; i++) {
         const char *path = found.gl_pathv[i];
         char *data;
@@ -50,8 +48,7 @@ directory_add(struct mu_tool *tool, struct mu_setup_archive *archive,
                                     path + strlen(directory->path)),
                        data, size);
         } else if (error != -EISDIR) {
-            code = mu_tool_fail(tool, "cannot read \"%s\": %s", path,
-                                strerror(-error));
+            code = mu_tool_fail(tool, "cannot read \"%s\": %s", path, strerror(-error));
         }
     }
     globfree(&found);
@@ -67,9 +64,8 @@ collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
     struct mu_text_buffer xml;
     MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = conf->before ? mu_cib_edit_open(tool, false, &edit)
-                            : mu_tool_fail(tool, MU_SETUP_CONF
-                                           " not found; run the command on a "
-                                           "node of the cluster");
+                            : mu_tool_fail(tool, MU_SETUP_CONF " not found; run the command on a "
+                                                               "node of the cluster");
 
     if (code) {
         return code;
@@ -88,8 +84,7 @@ collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
 }
 
 static int
-archive_write(struct mu_tool *tool, const struct mu_setup_archive *archive,
-              const char *path)
+archive_write(struct mu_tool *tool, const struct mu_setup_archive *archive, const char *path)
 {
     struct mu_text_buffer bytes;
     struct mu_errbuf err;
@@ -120,8 +115,7 @@ mu_setup_backup_run(struct mu_tool *tool, int argc, char **argv)
     }
     exists = stat(argv[0], &about) == 0;
     if (exists && !S_ISREG(about.st_mode)) {
-        return mu_tool_fail(tool, "cannot write \"%s\": not a regular file",
-                            argv[0]);
+        return mu_tool_fail(tool, "cannot write \"%s\": not a regular file", argv[0]);
     }
     /* An empty file is what mktemp(1) leaves. */
     if (exists && about.st_size > 0 && !tool->is_forced) {

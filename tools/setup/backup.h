@@ -7,9 +7,9 @@
  * A backup holds what the administrator has configured, and nothing of a node's
  * state directory, which is valid only on that node at that time. */
 
-#define MU_SETUP_BACKUP_CIB  "cib.xml"
+#define MU_SETUP_BACKUP_CIB "cib.xml"
 #define MU_SETUP_BACKUP_CONF "corosync.conf"
-#define MU_SETUP_BACKUP_KEY  "authkey"
+#define MU_SETUP_BACKUP_KEY "authkey"
 
 /* A directory whose files are members, if it exists. */
 struct mu_setup_backup_directory {

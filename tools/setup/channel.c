@@ -31,21 +31,19 @@ struct mu_setup_channel {
 };
 
 int
-mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
-                        struct mu_tls_key *ret_key)
+mu_setup_channel_derive(const char code[MU_INVITE_SIZE], struct mu_tls_key *ret_key)
 {
     char secret[MU_INVITE_SIZE];
     char public[sizeof(salt)];
     gnutls_datum_t from = {.data = (unsigned char *)secret};
-    gnutls_datum_t with = {.data = (unsigned char *)public,
-                           .size = sizeof(salt) - 1};
+    gnutls_datum_t with = {.data = (unsigned char *)public, .size = sizeof(salt) - 1};
     int error;
 
     mu_text_format(secret, sizeof(secret), "%s", code);
     mu_text_format(public, sizeof(public), "%s", salt);
     from.size = (unsigned)strlen(secret);
-    error = gnutls_pbkdf2(GNUTLS_MAC_SHA256, &from, &with, ITERATIONS,
-                          ret_key->bytes, sizeof(ret_key->bytes));
+    error = gnutls_pbkdf2(GNUTLS_MAC_SHA256, &from, &with, ITERATIONS, ret_key->bytes,
+                          sizeof(ret_key->bytes));
     explicit_bzero(secret, sizeof(secret));
     return error < 0 ? -EIO : 0;
 }
@@ -83,16 +81,14 @@ channel_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
 }
 
 int
-mu_setup_channel_accept(int fd, const struct mu_tls_key *key,
-                        struct mu_setup_channel **ret_channel)
+mu_setup_channel_accept(int fd, const struct mu_tls_key *key, struct mu_setup_channel **ret_channel)
 {
     return channel_open(fd, key, MU_TLS_SERVER, ret_channel);
 }
 
 int
 mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
-                         struct mu_setup_channel **ret_channel,
-                         struct mu_errbuf *err)
+                         struct mu_setup_channel **ret_channel, struct mu_errbuf *err)
 {
     int fd = mu_tls_connect(address, MU_SETUP_CHANNEL_PORT, CONNECT_MS);
     int error;
@@ -130,17 +126,15 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
 }
 
 void
-mu_setup_channel_address(const struct mu_setup_channel *channel, char *buffer,
-                         size_t size)
+mu_setup_channel_address(const struct mu_setup_channel *channel, char *buffer, size_t size)
 {
     struct sockaddr_storage address = {0};
     socklen_t length = sizeof(address);
 
     buffer[0] = '\0';
-    if (getsockname(mu_tls_get_fd(channel->tls), (struct sockaddr *)&address,
-                    &length) == 0) {
-        (void)getnameinfo((struct sockaddr *)&address, length, buffer,
-                          (socklen_t)size, NULL, 0, NI_NUMERICHOST);
+    if (getsockname(mu_tls_get_fd(channel->tls), (struct sockaddr *)&address, &length) == 0) {
+        (void)getnameinfo((struct sockaddr *)&address, length, buffer, (socklen_t)size, NULL, 0,
+                          NI_NUMERICHOST);
     }
 }
 
@@ -163,8 +157,7 @@ mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message)
 static json_t *
 message_take(struct mu_setup_channel *channel)
 {
-    const char *end =
-        channel->length ? memchr(channel->input, 0, channel->length) : NULL;
+    const char *end = channel->length ? memchr(channel->input, 0, channel->length) : NULL;
     size_t size = end ? (size_t)(end - channel->input) + 1 : 0;
     json_t *message;
 
@@ -180,8 +173,7 @@ message_take(struct mu_setup_channel *channel)
 }
 
 int
-mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms,
-                         json_t **ret_message)
+mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms, json_t **ret_message)
 {
     int64_t end_ms = mu_clock_now().ms + timeout_ms;
 

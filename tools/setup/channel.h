@@ -22,37 +22,32 @@ enum {
 struct mu_setup_channel;
 
 /* Makes the key for 'code', which takes a moment. 0 or -EIO. */
-MU_NODISCARD int
-mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
-                        struct mu_tls_key *ret_key);
+MU_NODISCARD int mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
+                                         struct mu_tls_key *ret_key);
 
 /* Returns a socket that listens at 'address', or negative errno. */
 MU_NODISCARD int mu_setup_channel_listen(const char *address);
 
 /* Performs the handshake on 'fd', which it takes over. Returns 0, -EACCES if the peer has the wrong
  * code, or -EPIPE if it sends nothing valid. */
-MU_NODISCARD int mu_setup_channel_accept(int fd,
-                                         const struct mu_tls_key *key,
+MU_NODISCARD int mu_setup_channel_accept(int fd, const struct mu_tls_key *key,
                                          struct mu_setup_channel **ret_channel);
 
 /* Connects to 'address'. 0, -EACCES when the code is rejected, or another negative errno; 'err' has
  * the remedy. */
-MU_NODISCARD int mu_setup_channel_connect(const char *address,
-                                          const struct mu_tls_key *key,
+MU_NODISCARD int mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
                                           struct mu_setup_channel **ret_channel,
                                           struct mu_errbuf *err);
 
 /* Our own address in 'channel', as text into 'buffer'. */
-void mu_setup_channel_address(const struct mu_setup_channel *channel,
-                              char *buffer, size_t size);
+void mu_setup_channel_address(const struct mu_setup_channel *channel, char *buffer, size_t size);
 
 /* Sends 'message', whose reference is taken. 0 or -EPIPE. */
 int mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message);
 
 /* Waits for the next message, a new reference. 0, -ETIMEDOUT, or -EPIPE when
  * the other one is gone. */
-MU_NODISCARD int mu_setup_channel_receive(struct mu_setup_channel *channel,
-                                          int64_t timeout_ms,
+MU_NODISCARD int mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms,
                                           json_t **ret_message);
 
 /* Ends it; null is accepted. */

@@ -11,9 +11,9 @@
 #include <dlfcn.h>
 #include <string.h>
 
-#define CFG        "libcfg.so.7"
-#define COMMON     "libcorosync_common.so.4"
-#define CPG        "libcpg.so.4"
+#define CFG "libcfg.so.7"
+#define COMMON "libcorosync_common.so.4"
+#define CPG "libcpg.so.4"
 #define VOTEQUORUM "libvotequorum.so.8"
 
 /* Stores the address of the function 'name', or null, in the function pointer at 'ret_function'. */
@@ -35,15 +35,15 @@ function_find(const char *library, const char *name, void *ret_function)
     }
 
 FORWARD(CFG, corosync_cfg_initialize,
-        (corosync_cfg_handle_t *cfg_handle, const corosync_cfg_callbacks_t *cfg_callbacks),
+        (corosync_cfg_handle_t * cfg_handle, const corosync_cfg_callbacks_t *cfg_callbacks),
         (cfg_handle, cfg_callbacks))
 FORWARD(CFG, corosync_cfg_reload_config, (corosync_cfg_handle_t handle), (handle))
 FORWARD(CFG, corosync_cfg_finalize, (corosync_cfg_handle_t cfg_handle), (cfg_handle))
 
-FORWARD(CPG, cpg_initialize, (cpg_handle_t *handle, cpg_callbacks_t *callbacks),
+FORWARD(CPG, cpg_initialize, (cpg_handle_t * handle, cpg_callbacks_t *callbacks),
         (handle, callbacks))
 FORWARD(CPG, cpg_model_initialize,
-        (cpg_handle_t *handle, cpg_model_t model, cpg_model_data_t *model_data, void *context),
+        (cpg_handle_t * handle, cpg_model_t model, cpg_model_data_t *model_data, void *context),
         (handle, model, model_data, context))
 FORWARD(CPG, cpg_context_get, (cpg_handle_t handle, void **context), (handle, context))
 FORWARD(CPG, cpg_fd_get, (cpg_handle_t handle, int *fd), (handle, fd))
@@ -63,7 +63,7 @@ FORWARD(CPG, cpg_membership_get,
 FORWARD(CPG, cpg_finalize, (cpg_handle_t handle), (handle))
 
 FORWARD(VOTEQUORUM, votequorum_initialize,
-        (votequorum_handle_t *handle, votequorum_callbacks_t *callbacks), (handle, callbacks))
+        (votequorum_handle_t * handle, votequorum_callbacks_t *callbacks), (handle, callbacks))
 FORWARD(VOTEQUORUM, votequorum_getinfo,
         (votequorum_handle_t handle, unsigned int nodeid, struct votequorum_info *info),
         (handle, nodeid, info))

@@ -39,11 +39,9 @@ refusal_check(struct mu_tool *tool, const struct destroy *destroy)
 {
     const struct mu_ringconf *conf = &destroy->machine.conf;
 
-    if (destroy->is_all && conf->nodes_count > 0 &&
-        !mu_setup_peers_local(conf)) {
-        return mu_tool_fail(tool,
-                            "cannot use --all: this machine is not in the "
-                            "nodelist of " MU_SETUP_CONF);
+    if (destroy->is_all && conf->nodes_count > 0 && !mu_setup_peers_local(conf)) {
+        return mu_tool_fail(tool, "cannot use --all: this machine is not in the "
+                                  "nodelist of " MU_SETUP_CONF);
     }
     if (destroy->is_all || tool->is_forced || !*destroy->others) {
         return MU_TOOL_OK;
@@ -53,19 +51,15 @@ refusal_check(struct mu_tool *tool, const struct destroy *destroy)
                         "toward the quorum of %s; run \"muster cluster remove "
                         "%s\" on another node, use --all to destroy the whole "
                         "cluster, or use --force",
-                        destroy->others,
-                        destroy->local ? destroy->local
-                                       : destroy->machine.name);
+                        destroy->others, destroy->local ? destroy->local : destroy->machine.name);
 }
 
 static void
 plan_print(struct mu_tool *tool, const struct destroy *destroy)
 {
     const char *node = destroy->is_all ? NULL : destroy->local;
-    const char *running =
-        mu_setup_resources_on(tool, destroy->status, node, false);
-    const char *unmanaged =
-        mu_setup_resources_on(tool, destroy->status, node, true);
+    const char *running = mu_setup_resources_on(tool, destroy->status, node, false);
+    const char *unmanaged = mu_setup_resources_on(tool, destroy->status, node, true);
     const char *remotes = mu_setup_remote_names(tool, destroy->status, true);
 
     mu_output_format("On %s:\n", destroy->is_all ? "all nodes" : "this node");
@@ -77,19 +71,16 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
         mu_output_format("  stop the resources %s\n", running);
     }
     if (*unmanaged) {
-        mu_output_format("  leave unmanaged resources running: %s\n",
-                         unmanaged);
+        mu_output_format("  leave unmanaged resources running: %s\n", unmanaged);
     }
-    mu_output_line(destroy->keeps_corosync
-                       ? "  stop and disable musterd; keep Corosync and its "
-                         "files, because Proxmox VE or Pacemaker uses them"
-                       : "  stop and disable musterd and Corosync");
+    mu_output_line(destroy->keeps_corosync ? "  stop and disable musterd; keep Corosync and its "
+                                             "files, because Proxmox VE or Pacemaker uses them"
+                                           : "  stop and disable musterd and Corosync");
     if (mu_setup_self_fencing_is_on(tool)) {
         mu_output_line("  disarm self-fencing, and stop muster-guard");
     }
     mu_output_format("  move the state%s to %s/retired\n",
-                     destroy->keeps_corosync ? ""
-                                             : ", corosync.conf and the key",
+                     destroy->keeps_corosync ? "" : ", corosync.conf and the key",
                      mu_setup_state_directory(tool));
     if (*remotes && destroy->is_all) {
         mu_output_format("On the remote nodes %s:\n"
@@ -108,15 +99,12 @@ corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
     static const char *const services[] = {"corosync-qdevice", "corosync"};
 
     for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
-        (void)mu_setup_machine_run((const char *[]){"systemctl", "disable",
-                                                    "--now", services[i], NULL},
-                                   true);
+        (void)mu_setup_machine_run(
+            (const char *[]){"systemctl", "disable", "--now", services[i], NULL}, true);
     }
     /* It may have been started without systemd. */
     if (mu_setup_peers_running(tool, conf, true) &&
-        mu_setup_machine_run(
-            (const char *[]){"corosync-cfgtool", "-H", "--force", NULL},
-            true) &&
+        mu_setup_machine_run((const char *[]){"corosync-cfgtool", "-H", "--force", NULL}, true) &&
         mu_setup_peers_running(tool, conf, true)) {
         return mu_tool_fail(tool, "cannot stop Corosync; stop it, and run the "
                                   "command again");
@@ -128,12 +116,10 @@ corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
  * there is no such directory or no space in it, the file is renamed where it
  * is. */
 static int
-file_retire(struct mu_tool *tool, const struct mu_setup_file *file,
-            const char *directory)
+file_retire(struct mu_tool *tool, const struct mu_setup_file *file, const char *directory)
 {
-    const char *path = directory ? mu_text_make(&tool->arena, "%s/%s",
-                                                directory, basename(file->path))
-                                 : NULL;
+    const char *path =
+        directory ? mu_text_make(&tool->arena, "%s/%s", directory, basename(file->path)) : NULL;
     int rc;
 
     if (!file->before) {
@@ -149,8 +135,8 @@ file_retire(struct mu_tool *tool, const struct mu_setup_file *file,
         rc = rename(file->path, path);
     }
     if (rc < 0) {
-        return mu_tool_fail(tool, "cannot move \"%s\" out of the way: %s",
-                            file->path, strerror(errno));
+        return mu_tool_fail(tool, "cannot move \"%s\" out of the way: %s", file->path,
+                            strerror(errno));
     }
     mu_output_format("Moved %s to %s\n", file->path, path);
     return MU_TOOL_OK;
@@ -167,13 +153,11 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     (void)mu_setup_machine_systemctl("disable", "musterd");
     code = mu_setup_state_stop_daemon(tool);
     /* The other nodes need our vote until their resources have stopped. */
-    if (!code && destroy->is_after_all &&
-        !mu_setup_peers_wait_stopped(tool, &machine->conf)) {
-        code =
-            mu_tool_fail(tool, "musterd has stopped on this node, but might "
-                               "still be running on other nodes; no files were "
-                               "moved; check \"muster status\" on those nodes, "
-                               "then run this command again");
+    if (!code && destroy->is_after_all && !mu_setup_peers_wait_stopped(tool, &machine->conf)) {
+        code = mu_tool_fail(tool, "musterd has stopped on this node, but might "
+                                  "still be running on other nodes; no files were "
+                                  "moved; check \"muster status\" on those nodes, "
+                                  "then run this command again");
     }
     /* Without Corosync, the other nodes would fence a node that is still armed. */
     if (!code) {
@@ -191,8 +175,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     if (retired) {
         mu_output_format("Moved the state to %s\n", retired);
     }
-    for (size_t i = 0;
-         i < MU_SETUP_FILES_COUNT && !code && !destroy->keeps_corosync; i++) {
+    for (size_t i = 0; i < MU_SETUP_FILES_COUNT && !code && !destroy->keeps_corosync; i++) {
         code = file_retire(tool, &machine->files[i], retired);
     }
     if (!code) {
@@ -217,16 +200,14 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
             continue;
         }
         if (destroy->is_after_all &&
-            mu_field_is_true(mu_live_node(destroy->status, node->name),
-                             "online")) {
+            mu_field_is_true(mu_live_node(destroy->status, node->name), "online")) {
             mu_output_format("Node \"%s\" has stopped and is archiving its "
                              "cluster files; see \"journalctl -u "
                              "muster-destroy\" on that node.\n",
                              node->name);
             continue;
         }
-        cause = mu_setup_peers_run(tool, node,
-                                   "muster cluster destroy --yes --force");
+        cause = mu_setup_peers_run(tool, node, "muster cluster destroy --yes --force");
         if (cause) {
             code = mu_tool_fail(tool,
                                 "cannot destroy the cluster on node \"%s\" by "
@@ -234,8 +215,7 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
                                 "that node",
                                 node->name, cause);
         } else {
-            mu_output_format("Destroyed the cluster on node \"%s\".\n",
-                             node->name);
+            mu_output_format("Destroyed the cluster on node \"%s\".\n", node->name);
         }
     }
     return code;
@@ -263,8 +243,7 @@ is_empty(struct mu_tool *tool, const struct destroy *destroy)
     const struct mu_setup_machine *machine = &destroy->machine;
 
     for (size_t i = 0; i < MU_SETUP_SERVICES_COUNT; i++) {
-        if (machine->services[i].was_enabled ||
-            machine->services[i].was_active) {
+        if (machine->services[i].was_enabled || machine->services[i].was_active) {
             return false;
         }
     }
@@ -283,8 +262,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
         return code;
     }
     if (is_empty(tool, destroy)) {
-        mu_output_line(
-            "This machine is not a cluster node; nothing was changed.");
+        mu_output_line("This machine is not a cluster node; nothing was changed.");
         return MU_TOOL_OK;
     }
     plan_print(tool, destroy);
@@ -310,8 +288,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
     } else if (!code && *destroy->others && !destroy->is_after_all) {
         mu_output_format("If you have not done so already, run on another "
                          "node: muster cluster remove %s\n",
-                         destroy->local ? destroy->local
-                                        : destroy->machine.name);
+                         destroy->local ? destroy->local : destroy->machine.name);
     }
     return code;
 }
@@ -339,13 +316,12 @@ mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
         return mu_setup_remote_destroy(tool);
     }
     destroy.status = mu_setup_machine_status(tool);
-    destroy.local =
-        mu_field_text(json_object_get(destroy.status, "cluster"), "local");
+    destroy.local = mu_field_text(json_object_get(destroy.status, "cluster"), "local");
     destroy.others = mu_setup_peers_running(tool, &destroy.machine.conf, false);
     destroy.others = destroy.others ? destroy.others : "";
-    destroy.keeps_corosync = access(MU_NODELIST_PROXMOX, F_OK) == 0 ||
-                             (!destroy.status && !*destroy.others &&
-                              mu_setup_manager_is_active(&pacemaker));
+    destroy.keeps_corosync =
+        access(MU_NODELIST_PROXMOX, F_OK) == 0 ||
+        (!destroy.status && !*destroy.others && mu_setup_manager_is_active(&pacemaker));
     code = run(tool, &destroy);
     json_decref(destroy.status);
     return code;

@@ -34,8 +34,8 @@ group_of(cpg_handle_t handle)
 
 /* NOLINTBEGIN(readability-function-size): libcpg defines the parameters. */
 static void
-on_message(cpg_handle_t handle, const struct cpg_name *name, uint32_t node_id,
-           uint32_t pid, void *message, size_t size)
+on_message(cpg_handle_t handle, const struct cpg_name *name, uint32_t node_id, uint32_t pid,
+           void *message, size_t size)
 {
     unsigned char order = size == 1 ? *(unsigned char *)message : 0;
 
@@ -46,9 +46,8 @@ on_message(cpg_handle_t handle, const struct cpg_name *name, uint32_t node_id,
 }
 
 static void
-on_change(cpg_handle_t handle, const struct cpg_name *name,
-          const struct cpg_address *members, size_t members_count,
-          const struct cpg_address *left, size_t left_count,
+on_change(cpg_handle_t handle, const struct cpg_name *name, const struct cpg_address *members,
+          size_t members_count, const struct cpg_address *left, size_t left_count,
           const struct cpg_address *joined, size_t joined_count)
 {
     struct group *group = group_of(handle);
@@ -71,25 +70,24 @@ group_dispatch(struct group *group, int64_t end_ms)
 
     (void)poll(&wanted, 1, POLL_MS);
     rc = cpg_dispatch(group->handle, CS_DISPATCH_ALL);
-    return (rc == CS_OK || rc == CS_ERR_TRY_AGAIN) &&
-           !mu_setup_machine_is_interrupted() && mu_tool_now_ms() < end_ms;
+    return (rc == CS_OK || rc == CS_ERR_TRY_AGAIN) && !mu_setup_machine_is_interrupted() &&
+           mu_tool_now_ms() < end_ms;
 }
 
 /* After success, the caller calls cpg_finalize(). */
 static bool
 group_join(struct group *group, const struct mu_setup_manager *to)
 {
-    cpg_model_v1_data_t model = {.model = CPG_MODEL_V1,
-                                 .cpg_deliver_fn = on_message,
-                                 .cpg_confchg_fn = on_change};
+    cpg_model_v1_data_t model = {
+        .model = CPG_MODEL_V1, .cpg_deliver_fn = on_message, .cpg_confchg_fn = on_change};
     int64_t end_ms = mu_tool_now_ms() + COROSYNC_MS;
     struct cpg_name name = {0};
     cs_error_t rc = CS_ERR_TRY_AGAIN;
 
     (void)snprintf(name.value, sizeof(name.value), "adopt-%s", to->service);
     name.length = (uint32_t)strlen(name.value);
-    if (cpg_model_initialize(&group->handle, CPG_MODEL_V1,
-                             (cpg_model_data_t *)&model, group) != CS_OK) {
+    if (cpg_model_initialize(&group->handle, CPG_MODEL_V1, (cpg_model_data_t *)&model, group) !=
+        CS_OK) {
         return false;
     }
     if (cpg_fd_get(group->handle, &group->fd) == CS_OK) {
@@ -112,11 +110,10 @@ mu_followers_start(struct mu_tool *tool, const struct mu_setup_manager *to)
     char *program = mu_arena_new(&tool->arena, char, PATH_MAX);
 
     if (readlink("/proc/self/exe", program, PATH_MAX - 1) < 0 ||
-        mu_setup_machine_run(
-            (const char *[]){"systemd-run", "-q", "--collect", "--unit", UNIT,
-                             "--description=Muster handover", program, "adopt",
-                             "--follower", to->is_ours ? NULL : "--back", NULL},
-            false)) {
+        mu_setup_machine_run((const char *[]){"systemd-run", "-q", "--collect", "--unit", UNIT,
+                                              "--description=Muster handover", program, "adopt",
+                                              "--follower", to->is_ours ? NULL : "--back", NULL},
+                             false)) {
         mu_tool_warn(tool, "cannot start systemd unit {UNIT}; if the handover "
                            "fails on another node, you must switch this node "
                            "back manually");
@@ -142,8 +139,7 @@ mu_followers_count(const struct mu_setup_manager *to)
 }
 
 void
-mu_followers_send(const struct mu_setup_manager *to,
-                  enum mu_followers_order order)
+mu_followers_send(const struct mu_setup_manager *to, enum mu_followers_order order)
 {
     unsigned char byte = (unsigned char)order;
     struct iovec message = {&byte, sizeof(byte)};
@@ -170,8 +166,7 @@ mu_followers_receive(const struct mu_setup_manager *to, int64_t wait_ms)
     struct group group = {0};
 
     if (group_join(&group, to)) {
-        while (group.order == MU_FOLLOWERS_NONE &&
-               group_dispatch(&group, end_ms)) {
+        while (group.order == MU_FOLLOWERS_NONE && group_dispatch(&group, end_ms)) {
         }
         (void)cpg_finalize(group.handle);
     }

@@ -150,9 +150,10 @@ mu_setup_guard_stop(struct mu_tool *tool)
     }
     (void)mu_setup_machine_systemctl("stop", UNIT);
     if (fd >= 0) {
-        code = guard_signal(fd) ? MU_TOOL_OK
-                                : mu_tool_fail(tool, UNIT " has not stopped; see \"journalctl -u "
-                                                     UNIT "\", then run this command again");
+        code = guard_signal(fd)
+                   ? MU_TOOL_OK
+                   : mu_tool_fail(tool, UNIT " has not stopped; see \"journalctl -u " UNIT
+                                             "\", then run this command again");
         (void)close(fd);
     }
     return code;

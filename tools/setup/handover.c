@@ -103,8 +103,7 @@ mu_handover_is_in_maintenance(const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = mu_cib_request_section(cib, "crm_config");
 
-    return match_find(top, top, is_mark_property) &&
-           !match_find(top, top, is_maintenance_off);
+    return match_find(top, top, is_mark_property) && !match_find(top, top, is_maintenance_off);
 }
 
 bool
@@ -118,16 +117,14 @@ mu_handover_is_unconfigured(const struct mu_doc *cib)
 }
 
 static int
-file_save(struct mu_tool *tool, const struct mu_text_buffer *text,
-          const char *path)
+file_save(struct mu_tool *tool, const struct mu_text_buffer *text, const char *path)
 {
     (void)mkdir(MU_HANDOVER_DIRECTORY, 0700);
     return mu_tool_save(tool, path, text->data, text->length);
 }
 
 int
-mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib,
-                 const char *path)
+mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib, const char *path)
 {
     struct mu_text_buffer text;
 
@@ -137,8 +134,7 @@ mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib,
 }
 
 size_t
-mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to,
-                    struct mu_doc *cib)
+mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to, struct mu_doc *cib)
 {
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
@@ -152,8 +148,8 @@ mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to,
 
 /* Runs a program of 'manager'; 'purpose' completes "cannot ...". */
 static int
-step_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
-         const char *purpose, const char *const *arguments)
+step_run(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *purpose,
+         const char *const *arguments)
 {
     const char *text = "";
     size_t length;
@@ -167,16 +163,14 @@ step_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
     }
     length = strlen(text);
     length -= length > 0 && text[length - 1] == '\n';
-    return mu_tool_fail(tool, "cannot %s in %s: %s failed: %.*s", purpose,
-                        manager->name, arguments[0], (int)length, text);
+    return mu_tool_fail(tool, "cannot %s in %s: %s failed: %.*s", purpose, manager->name,
+                        arguments[0], (int)length, text);
 }
 
-static const char *const wait_arguments[] = {"crm_resource", "--wait",
-                                             "--timeout=120", NULL};
+static const char *const wait_arguments[] = {"crm_resource", "--wait", "--timeout=120", NULL};
 
 static int
-idle_wait(struct mu_tool *tool, const struct mu_setup_manager *manager,
-          const char *purpose)
+idle_wait(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *purpose)
 {
     int code = step_run(tool, manager, purpose, wait_arguments);
 
@@ -213,15 +207,13 @@ is_harmless(struct mu_arena *arena, const struct mu_doc *cib, const char *line)
     id += strspn(id, " ");
     return !*verb || strstr(line, "(blocked)") ||
            (strncmp(verb, "Fence ", strlen("Fence ")) != 0 &&
-            is_fence_device(cib,
-                            mu_arena_strndup(arena, id, strcspn(id, ": "))));
+            is_fence_device(cib, mu_arena_strndup(arena, id, strcspn(id, ": "))));
 }
 
 /* Prints what 'manager' would do to services, given 'cib', which is in the
  * scratch file. Returns an exit code. */
 static int
-plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager,
-           const struct mu_doc *cib)
+plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager, const struct mu_doc *cib)
 {
     const char *plan = mu_setup_manager_plan(tool, manager, scratch_file);
     char *rest = plan ? mu_arena_strdup(&tool->arena, plan) : NULL;
@@ -267,8 +259,7 @@ static bool
 is_lost_status(const struct mu_doc_element *element)
 {
     if (mu_doc_is(element, "nvpair")) {
-        const struct mu_doc_element *owner =
-            mu_doc_parent(mu_doc_parent(element));
+        const struct mu_doc_element *owner = mu_doc_parent(mu_doc_parent(element));
 
         return owner && mu_doc_is(owner, "transient_attributes") &&
                !is_attribute_copied(mu_doc_get(element, "name"));
@@ -277,8 +268,7 @@ is_lost_status(const struct mu_doc_element *element)
 }
 
 int
-mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
-                  const struct mu_doc *cib)
+mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to, const struct mu_doc *cib)
 {
     MU_XML_AUTO struct mu_doc *expected = mu_doc_copy(cib);
     size_t count = mu_handover_convert(tool, to, expected);
@@ -295,8 +285,7 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
     if (code) {
         return code;
     }
-    if (mu_setup_manager_verify(tool, to, scratch_file) &&
-        !mu_setup_machine_is_interrupted()) {
+    if (mu_setup_manager_verify(tool, to, scratch_file) && !mu_setup_machine_is_interrupted()) {
         (void)unlink(scratch_file);
         return mu_tool_fail(tool,
                             "%s does not accept the configuration; correct the "
@@ -330,8 +319,7 @@ mu_handover_wait_probes(struct mu_tool *tool, const struct mu_setup_manager *to)
 {
     /* In maintenance, Pacemaker never counts as idle while a resource is failed. */
     (void)mu_setup_manager_run(
-        tool, to, (const char *[]){"crm_resource", "--wait", "--timeout=15", NULL},
-        NULL);
+        tool, to, (const char *[]){"crm_resource", "--wait", "--timeout=15", NULL}, NULL);
 }
 
 /* ---- Maintenance --------------------------------------------------------- */
@@ -339,20 +327,17 @@ mu_handover_wait_probes(struct mu_tool *tool, const struct mu_setup_manager *to)
 /* Writes what is known of a node for as long as it runs as a set of the node.
  */
 static void
-attributes_write(const struct mu_doc_element *state,
-                 struct mu_text_buffer *text)
+attributes_write(const struct mu_doc_element *state, struct mu_text_buffer *text)
 {
     const char *id = mu_doc_get(state, "id");
     unsigned count = 0;
 
-    mu_text_buffer_add(
-        text, "<node id=\"%s\"><instance_attributes id=\"" MARK_ID "-%s\">", id,
-        id);
-    mu_xml_walk(one, state) {
+    mu_text_buffer_add(text, "<node id=\"%s\"><instance_attributes id=\"" MARK_ID "-%s\">", id, id);
+    mu_xml_walk(one, state)
+    {
         if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") &&
             is_attribute_copied(mu_doc_get(one, "name"))) {
-            mu_text_buffer_add(text, "<nvpair id=\"" MARK_ID "-%s-%u\" name=\"",
-                               id, count++);
+            mu_text_buffer_add(text, "<nvpair id=\"" MARK_ID "-%s-%u\" name=\"", id, count++);
             mu_doc_write_value(mu_doc_get(one, "name"), text);
             mu_text_buffer_add(text, "\" value=\"");
             mu_doc_write_value(mu_doc_get(one, "value"), text);
@@ -363,16 +348,15 @@ attributes_write(const struct mu_doc_element *state,
 }
 
 static int
-attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from,
-                const struct mu_doc *cib)
+attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from, const struct mu_doc *cib)
 {
-    const struct mu_doc_element *status =
-        mu_doc_first_named(mu_doc_root(cib), "status");
+    const struct mu_doc_element *status = mu_doc_first_named(mu_doc_root(cib), "status");
     struct mu_text_buffer nodes;
 
     mu_text_buffer_init(&nodes, &tool->arena);
     mu_text_buffer_add(&nodes, "<nodes>");
-    mu_xml_foreach_named(state, status, "node_state") {
+    mu_xml_foreach_named(state, status, "node_state")
+    {
         /* A remote node is offline during a handover, and need not be listed. */
         if (mu_doc_get(state, "id") && !mu_xml_has(state, "remote_node", "true")) {
             attributes_write(state, &nodes);
@@ -382,19 +366,18 @@ attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from,
     return file_save(tool, &nodes, scratch_file)
                ? MU_TOOL_FAILED
                : step_run(tool, from, "save the transient attributes",
-                          (const char *[]){"cibadmin", "--modify", "-o",
-                                           "nodes", "-x", scratch_file, NULL});
+                          (const char *[]){"cibadmin", "--modify", "-o", "nodes", "-x",
+                                           scratch_file, NULL});
 }
 
 static int
-property_delete(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                const char *element, const char *id)
+property_delete(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *element,
+                const char *id)
 {
-    return step_run(
-        tool, manager, "change maintenance-mode",
-        (const char *[]){
-            "cibadmin", "--delete", "-o", "crm_config", "-X",
-            mu_text_make(&tool->arena, "<%s id=\"%s\"/>", element, id), NULL});
+    return step_run(tool, manager, "change maintenance-mode",
+                    (const char *[]){"cibadmin", "--delete", "-o", "crm_config", "-X",
+                                     mu_text_make(&tool->arena, "<%s id=\"%s\"/>", element, id),
+                                     NULL});
 }
 
 int
@@ -404,24 +387,22 @@ mu_handover_start(struct mu_tool *tool, const struct mu_setup_manager *from,
     const struct mu_doc_element *top = mu_cib_request_section(cib, "crm_config");
     const struct mu_doc_element *off = match_find(top, top, is_conflicting_property);
     const struct mu_doc_element *own = match_find(top, top, is_mark_property);
-    const char *mark = mu_text_make(
-        &tool->arena,
-        "<cluster_property_set id=\"" MARK_ID "\"><nvpair id=\"%s\" "
-        "name=\"maintenance-mode\" value=\"true\"/></cluster_property_set>",
-        own   ? mu_doc_get(own, "id")
-        : off ? REPLACING_ID
-              : MARK_ID "-on");
+    const char *mark =
+        mu_text_make(&tool->arena,
+                     "<cluster_property_set id=\"" MARK_ID "\"><nvpair id=\"%s\" "
+                     "name=\"maintenance-mode\" value=\"true\"/></cluster_property_set>",
+                     own   ? mu_doc_get(own, "id")
+                     : off ? REPLACING_ID
+                           : MARK_ID "-on");
     int code = MU_TOOL_OK;
 
     if (!own || is_maintenance_off(own)) {
-        code =
-            step_run(tool, from, "enable maintenance mode",
-                     (const char *[]){"cibadmin", "--modify", "--allow-create",
-                                      "-o", "crm_config", "-X", mark, NULL});
+        code = step_run(tool, from, "enable maintenance mode",
+                        (const char *[]){"cibadmin", "--modify", "--allow-create", "-o",
+                                         "crm_config", "-X", mark, NULL});
     }
     /* These could take precedence over the mark. */
-    for (; off && !code;
-         off = match_find(mu_doc_walk(off, top), top, is_conflicting_property)) {
+    for (; off && !code; off = match_find(mu_doc_walk(off, top), top, is_conflicting_property)) {
         code = property_delete(tool, from, "nvpair", mu_doc_get(off, "id"));
     }
     top = mu_cib_request_section(cib, "nodes");
@@ -441,11 +422,10 @@ mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
         code = property_delete(tool, to, "cluster_property_set", MARK_ID);
         /* The rest has no bearing on the result: false is the default. */
         if (!code && mu_doc_find(mu_doc_root(cib), REPLACING_ID)) {
-            (void)mu_setup_manager_run(tool, to,
-                                       (const char *[]){"crm_attribute", "-n",
-                                                        "maintenance-mode",
-                                                        "-v", "false", NULL},
-                                       NULL);
+            (void)mu_setup_manager_run(
+                tool, to,
+                (const char *[]){"crm_attribute", "-n", "maintenance-mode", "-v", "false", NULL},
+                NULL);
         }
         if (!code) {
             (void)mu_setup_manager_run(tool, to, wait_arguments, NULL);
@@ -458,23 +438,20 @@ mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
 /* ---- Carrying ------------------------------------------------------------ */
 
 static int
-attributes_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
-                 const struct mu_doc *cib)
+attributes_copy(struct mu_tool *tool, const struct mu_setup_manager *to, const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = mu_cib_request_section(cib, "nodes");
     int code = MU_TOOL_OK;
 
-    for (const struct mu_doc_element *one = top; one && !code;
-         one = mu_doc_walk(one, top)) {
+    for (const struct mu_doc_element *one = top; one && !code; one = mu_doc_walk(one, top)) {
         const struct mu_doc_element *set = mu_doc_parent(one);
 
         if (mu_doc_is(one, "nvpair") && is_saved_set(set)) {
-            code = step_run(
-                tool, to, "set a transient attribute",
-                (const char *[]){"crm_attribute", "-l", "reboot", "-N",
-                                 mu_doc_get(mu_doc_parent(set), "uname"), "-n",
-                                 mu_doc_get(one, "name"), "-v",
-                                 mu_doc_get(one, "value"), NULL});
+            code = step_run(tool, to, "set a transient attribute",
+                            (const char *[]){"crm_attribute", "-l", "reboot", "-N",
+                                             mu_doc_get(mu_doc_parent(set), "uname"), "-n",
+                                             mu_doc_get(one, "name"), "-v",
+                                             mu_doc_get(one, "value"), NULL});
         }
     }
     return code;
@@ -485,8 +462,7 @@ static const char *const *
 ticket_arguments(struct mu_tool *tool, const struct mu_doc_element *state)
 {
     unsigned count = mu_doc_attributes_count(state);
-    const char **words =
-        mu_arena_new(&tool->arena, const char *, 4 * (size_t)count + 8);
+    const char **words = mu_arena_new(&tool->arena, const char *, 4 * (size_t)count + 8);
     size_t at = 0;
 
     words[at++] = "crm_ticket";
@@ -513,14 +489,12 @@ is_ticket(const struct mu_doc_element *element)
 }
 
 static int
-tickets_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
-              const struct mu_doc *cib)
+tickets_copy(struct mu_tool *tool, const struct mu_setup_manager *to, const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = mu_doc_root(cib);
     int code = MU_TOOL_OK;
 
-    for (const struct mu_doc_element *one = top; one && !code;
-         one = mu_doc_walk(one, top)) {
+    for (const struct mu_doc_element *one = top; one && !code; one = mu_doc_walk(one, top)) {
         if (is_ticket(one)) {
             code = step_run(tool, to, "set a ticket", ticket_arguments(tool, one));
         }
@@ -530,7 +504,7 @@ tickets_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
 
 static int
 configuration_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
-                    const struct mu_doc *cib)
+                   const struct mu_doc *cib)
 {
     MU_XML_AUTO struct mu_doc *bare = mu_doc_copy(cib);
     struct mu_text_buffer text;
@@ -538,14 +512,12 @@ configuration_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
     mu_text_buffer_init(&text, &tool->arena);
     matches_remove(bare, is_saved_set);
     (void)mu_handover_convert(tool, to, bare);
-    mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"),
-                        0, &text);
+    mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"), 0, &text);
     return file_save(tool, &text, scratch_file)
                ? MU_TOOL_FAILED
                : step_run(tool, to, "load the configuration",
-                          (const char *[]){"cibadmin", "--replace", "--force",
-                                           "-o", "configuration", "-x",
-                                           scratch_file, NULL});
+                          (const char *[]){"cibadmin", "--replace", "--force", "-o",
+                                           "configuration", "-x", scratch_file, NULL});
 }
 
 int
@@ -567,8 +539,7 @@ mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
     nodes = mu_cib_request_section(source, "nodes");
     if (source == saved || match_find(nodes, nodes, is_saved_set)) {
         code = attributes_copy(tool, to, source);
-        if (!code && saved &&
-            (source == saved || !match_find(top, top, is_ticket))) {
+        if (!code && saved && (source == saved || !match_find(top, top, is_ticket))) {
             code = tickets_copy(tool, to, saved);
         }
         if (!code) {

@@ -31,8 +31,7 @@ struct init {
 };
 
 int
-mu_setup_addresses(struct mu_tool *tool, const char *text,
-                   struct mu_ringconf_node *node)
+mu_setup_addresses(struct mu_tool *tool, const char *text, struct mu_ringconf_node *node)
 {
     char *rest = mu_arena_strdup(&tool->arena, text);
     struct mu_errbuf err;
@@ -59,9 +58,7 @@ mu_setup_addresses(struct mu_tool *tool, const char *text,
                              "expected at most %d addresses",
                              text, MU_RINGCONF_LINKS_COUNT_MAX);
     }
-    return mu_ringconf_check(node, &err)
-               ? mu_tool_usage(tool, "%s", err.text)
-               : MU_TOOL_OK;
+    return mu_ringconf_check(node, &err) ? mu_tool_usage(tool, "%s", err.text) : MU_TOOL_OK;
 }
 
 /* Checks the existing configuration: none, an example, this cluster, or a foreign one that must not
@@ -87,29 +84,23 @@ existing_config_check(struct mu_tool *tool, struct init *init)
     }
     if ((init->name && strcmp(init->name, found.cluster_name) != 0) ||
         (init->address &&
-         strcmp(init->address,
-                mu_ringconf_find(&found, init->machine.name)->addresses[0]) !=
-             0) ||
-        (init->failover && found.pace.name &&
-         strcmp(init->failover, found.pace.name) != 0) ||
-        (init->device && (!found.device_host ||
-                          strcmp(init->device, found.device_host) != 0))) {
-        return mu_tool_fail(
-            tool,
-            "this machine is already a node of cluster \"%s\", "
-            "whose settings differ from those that you "
-            "specified; to change the settings, edit " MU_SETUP_CONF
-            " on all nodes and run "
-            "\"corosync-cfgtool -R\"; to create a new cluster, "
-            "run \"muster cluster destroy\" first",
-            found.cluster_name);
+         strcmp(init->address, mu_ringconf_find(&found, init->machine.name)->addresses[0]) != 0) ||
+        (init->failover && found.pace.name && strcmp(init->failover, found.pace.name) != 0) ||
+        (init->device && (!found.device_host || strcmp(init->device, found.device_host) != 0))) {
+        return mu_tool_fail(tool,
+                            "this machine is already a node of cluster \"%s\", "
+                            "whose settings differ from those that you "
+                            "specified; to change the settings, edit " MU_SETUP_CONF
+                            " on all nodes and run "
+                            "\"corosync-cfgtool -R\"; to create a new cluster, "
+                            "run \"muster cluster destroy\" first",
+                            found.cluster_name);
     }
     if (!init->machine.files[1].before) {
         return mu_tool_fail(tool,
-                            MU_SETUP_KEY
-                            " not found; copy it from another node of cluster "
-                            "\"%s\", or run \"muster cluster destroy\" before "
-                            "you create a new cluster",
+                            MU_SETUP_KEY " not found; copy it from another node of cluster "
+                                         "\"%s\", or run \"muster cluster destroy\" before "
+                                         "you create a new cluster",
                             found.cluster_name);
     }
     init->conf = found;
@@ -120,13 +111,11 @@ existing_config_check(struct mu_tool *tool, struct init *init)
 static int
 device_check(struct mu_tool *tool, const char *host)
 {
-    const struct mu_ringconf_node node = {
-        .name = "device", .id = 1, .addresses = {host}};
+    const struct mu_ringconf_node node = {.name = "device", .id = 1, .addresses = {host}};
     struct mu_errbuf err;
 
     return mu_ringconf_check(&node, &err)
-               ? mu_tool_usage(tool, "invalid value for --quorum-device: %s",
-                               err.text)
+               ? mu_tool_usage(tool, "invalid value for --quorum-device: %s", err.text)
                : mu_setup_machine_check_device(tool);
 }
 
@@ -143,8 +132,7 @@ name_prompt(struct mu_tool *tool, const char *uuid)
                           "names; use --name to choose one.");
         return name;
     }
-    mu_output_format(
-        "Cluster name (must be unique on the quorum device) [%s]: ", name);
+    mu_output_format("Cluster name (must be unique on the quorum device) [%s]: ", name);
     (void)fflush(stdout);
     if (!fgets(line, sizeof(line), stdin)) {
         return name;
@@ -161,11 +149,9 @@ identity_make(struct mu_tool *tool, struct init *init)
     unsigned long long random[2];
 
     if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
-        return mu_tool_fail(tool,
-                            "cannot generate random numbers for the UUID");
+        return mu_tool_fail(tool, "cannot generate random numbers for the UUID");
     }
-    conf->cluster_uuid =
-        mu_text_make(&tool->arena, "%016llx%016llx", random[0], random[1]);
+    conf->cluster_uuid = mu_text_make(&tool->arena, "%016llx%016llx", random[0], random[1]);
     conf->cluster_name = init->name     ? init->name
                          : init->device ? name_prompt(tool, conf->cluster_uuid)
                                         : "muster";
@@ -225,8 +211,7 @@ print_token_profile(const struct mu_ringconf *conf)
     if (conf->device_host) {
         mu_output_format("  failover %s: a node failure is detected after up "
                          "to %u ms, including the quorum device's timeout\n",
-                         conf->pace.name,
-                         mu_token_profile_device_lost_ms(&conf->pace, nodes));
+                         conf->pace.name, mu_token_profile_device_lost_ms(&conf->pace, nodes));
         return;
     }
     mu_output_format("  failover %s: a node failure is detected after %u ms "
@@ -240,8 +225,8 @@ static void
 print_plan(const struct init *init)
 {
     if (init->is_again) {
-        mu_output_format("This machine is already node %s of cluster \"%s\".\n",
-                         init->machine.name, init->conf.cluster_name);
+        mu_output_format("This machine is already node %s of cluster \"%s\".\n", init->machine.name,
+                         init->conf.cluster_name);
         mu_setup_self_fencing_preview(init->machine.tool, &init->self_fencing, NULL);
         return;
     }
@@ -251,13 +236,11 @@ print_plan(const struct init *init)
                      init->conf.cluster_name, init->node.name, init->address);
     print_token_profile(&init->conf);
     if (init->conf.device_host) {
-        mu_output_format(
-            "  use the quorum device on %s (the connection is not encrypted)\n",
-            init->conf.device_host);
+        mu_output_format("  use the quorum device on %s (the connection is not encrypted)\n",
+                         init->conf.device_host);
     }
     mu_output_format("  %s %s, and write a new key to %s\n",
-                     init->is_example ? "replace the example configuration in"
-                                      : "write",
+                     init->is_example ? "replace the example configuration in" : "write",
                      MU_SETUP_CONF, MU_SETUP_KEY);
     if (mu_setup_state_has_config(init->machine.tool)) {
         mu_output_format("  move the configuration and state of a previous "
@@ -265,8 +248,7 @@ print_plan(const struct init *init)
                          mu_setup_state_directory(init->machine.tool));
     }
     mu_output_line("  enable and start corosync and musterd");
-    mu_setup_self_fencing_preview(init->machine.tool, &init->self_fencing,
-                                  &init->conf);
+    mu_setup_self_fencing_preview(init->machine.tool, &init->self_fencing, &init->conf);
 }
 
 static int
@@ -282,25 +264,20 @@ set_up(struct mu_tool *tool, struct init *init)
         }
         code = mu_setup_machine_write(
             &init->machine,
-            mu_ringconf_write(&tool->arena, &init->conf,
-                              mu_setup_machine_is_container()),
-            key, sizeof(key));
+            mu_ringconf_write(&tool->arena, &init->conf, mu_setup_machine_is_container()), key,
+            sizeof(key));
         explicit_bzero(key, sizeof(key));
     }
     init->machine.retires_state = !init->is_again;
-    if (!code && (!init->is_again ||
-                  !mu_setup_machine_is_quorate(tool, init->machine.name))) {
+    if (!code && (!init->is_again || !mu_setup_machine_is_quorate(tool, init->machine.name))) {
         code = mu_setup_machine_start(&init->machine, init->machine.name);
     }
     /* From the first configuration on a node can leave in order. */
     if (!code && !init->is_again &&
         mu_setup_machine_run(
-            (const char *[]){"muster",
-                             mu_setup_message(tool, "muster cluster init"),
-                             "configure", "property",
-                             mu_text_make(&tool->arena, "cluster-name=%s",
-                                          init->conf.cluster_name),
-                             NULL},
+            (const char *[]){
+                "muster", mu_setup_message(tool, "muster cluster init"), "configure", "property",
+                mu_text_make(&tool->arena, "cluster-name=%s", init->conf.cluster_name), NULL},
             true)) {
         code = mu_tool_fail(tool, "cannot store the initial configuration; see "
                                   "\"journalctl -u musterd\"");
@@ -344,8 +321,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = set_up(tool, &init);
     if (!code) {
-        mu_output_format("Cluster \"%s\" is running and has quorum.\n",
-                         init.conf.cluster_name);
+        mu_output_format("Cluster \"%s\" is running and has quorum.\n", init.conf.cluster_name);
         code = mu_setup_self_fencing_apply(tool, &init.self_fencing);
     }
     return code ? code : mu_setup_admit_start(tool, 0);

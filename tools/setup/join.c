@@ -46,12 +46,11 @@ existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done
     mu_ringconf_read(&tool->arena, text, &conf);
     if (mu_ringconf_is_example(&conf)) {
         return !tool->is_forced && mu_setup_machine_has_services(tool)
-                   ? mu_tool_fail(tool,
-                                  "this machine already has its own cluster, "
-                                  "whose resource configuration would be "
-                                  "discarded; save that configuration with "
-                                  "\"muster configure save FILE\", then use "
-                                  "--force")
+                   ? mu_tool_fail(tool, "this machine already has its own cluster, "
+                                        "whose resource configuration would be "
+                                        "discarded; save that configuration with "
+                                        "\"muster configure save FILE\", then use "
+                                        "--force")
                    : MU_TOOL_OK;
     }
     code = mu_setup_machine_check_ours(&join->machine, &conf);
@@ -60,8 +59,8 @@ existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done
     }
     join->cluster = conf.cluster_name;
     if (mu_setup_machine_is_quorate(tool, join->machine.name)) {
-        mu_output_format("This machine is already node %s of cluster \"%s\".\n",
-                         join->machine.name, conf.cluster_name);
+        mu_output_format("This machine is already node %s of cluster \"%s\".\n", join->machine.name,
+                         conf.cluster_name);
         *ret_is_done = true;
     }
     return MU_TOOL_OK;
@@ -72,16 +71,13 @@ hello_send(struct join *join)
 {
     json_t *addresses = json_array();
 
-    for (size_t i = 0;
-         i < MU_RINGCONF_LINKS_COUNT_MAX && join->node.addresses[i]; i++) {
-        (void)json_array_append_new(addresses,
-                                    json_string(join->node.addresses[i]));
+    for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX && join->node.addresses[i]; i++) {
+        (void)json_array_append_new(addresses, json_string(join->node.addresses[i]));
     }
-    return mu_setup_channel_send(
-        join->channel,
-        json_pack("{s:s, s:o, s:s?, s:b}", "name", join->machine.name,
-                  "addresses", addresses, "cluster", join->cluster,
-                  "no_self_fencing", join->self_fencing.is_declined));
+    return mu_setup_channel_send(join->channel,
+                                 json_pack("{s:s, s:o, s:s?, s:b}", "name", join->machine.name,
+                                           "addresses", addresses, "cluster", join->cluster,
+                                           "no_self_fencing", join->self_fencing.is_declined));
 }
 
 /* Identifies this machine, and responds until the member sends the join package. */
@@ -98,8 +94,7 @@ package_get(struct mu_tool *tool, struct join *join)
         }
         json_decref(message);
         message = NULL;
-        error = mu_setup_channel_send(join->channel,
-                                      json_pack("{s:b}", "pong", 1));
+        error = mu_setup_channel_send(join->channel, json_pack("{s:b}", "pong", 1));
     }
     if (error) {
         json_decref(message);
@@ -108,8 +103,7 @@ package_get(struct mu_tool *tool, struct join *join)
                                   "get a new join code");
     }
     if (mu_field_text(message, "refused")) {
-        int code =
-            mu_tool_fail(tool, "%s", mu_field_text(message, "refused"));
+        int code = mu_tool_fail(tool, "%s", mu_field_text(message, "refused"));
 
         json_decref(message);
         return code;
@@ -120,16 +114,15 @@ package_get(struct mu_tool *tool, struct join *join)
 
 /* A node that only returns keeps its state: the others rely on what it stored. */
 static bool
-is_same_node(const struct mu_setup_machine *machine,
-             const struct mu_ringconf *conf, const void *key, size_t key_size)
+is_same_node(const struct mu_setup_machine *machine, const struct mu_ringconf *conf,
+             const void *key, size_t key_size)
 {
     const struct mu_setup_file *own = &machine->files[1];
-    const struct mu_ringconf_node *before =
-        mu_ringconf_find(&machine->conf, machine->name);
+    const struct mu_ringconf_node *before = mu_ringconf_find(&machine->conf, machine->name);
     const struct mu_ringconf_node *now = mu_ringconf_find(conf, machine->name);
 
-    return before && now && before->id == now->id && own->before &&
-           own->size == key_size && memcmp(own->before, key, key_size) == 0;
+    return before && now && before->id == now->id && own->before && own->size == key_size &&
+           memcmp(own->before, key, key_size) == 0;
 }
 
 static unsigned char *
@@ -156,8 +149,10 @@ shared_key_store(struct mu_tool *tool, const json_t *bytes)
     error = mu_tool_write_file(MU_REMOTE_KEY_PACEMAKER_PATH, (const char *)bytes_read(tool, bytes),
                                json_array_size(bytes));
     if (error) {
-        mu_tool_warn(tool, "cannot write \"" MU_REMOTE_KEY_PACEMAKER_PATH "\": %s; copy it from "
-                     "another node", strerror(-error));
+        mu_tool_warn(tool,
+                     "cannot write \"" MU_REMOTE_KEY_PACEMAKER_PATH "\": %s; copy it from "
+                     "another node",
+                     strerror(-error));
     }
 }
 
@@ -177,13 +172,11 @@ set_up(struct mu_tool *tool, struct join *join)
     if (mu_setup_machine_use_key(&join->machine, &parsed)) {
         return MU_TOOL_FAILED;
     }
-    join->machine.retires_state =
-        !is_same_node(&join->machine, &parsed, key, size);
-    code = conf && size > 0
-               ? mu_setup_machine_write(&join->machine, conf, key, size)
-               : mu_tool_fail(tool, "the cluster node runs an incompatible "
-                                    "version of Muster; upgrade the older of "
-                                    "the two machines");
+    join->machine.retires_state = !is_same_node(&join->machine, &parsed, key, size);
+    code = conf && size > 0 ? mu_setup_machine_write(&join->machine, conf, key, size)
+                            : mu_tool_fail(tool, "the cluster node runs an incompatible "
+                                                 "version of Muster; upgrade the older of "
+                                                 "the two machines");
     explicit_bzero(key, size);
     if (!code) {
         code = mu_setup_machine_start(&join->machine, join->machine.name);
@@ -207,8 +200,7 @@ finish(struct mu_tool *tool, struct join *join, int code)
     const char *next;
     int result;
 
-    if (mu_setup_channel_send(join->channel,
-                              json_pack("{s:b}", "joined", code == 0)) ||
+    if (mu_setup_channel_send(join->channel, json_pack("{s:b}", "joined", code == 0)) ||
         mu_setup_channel_receive(join->channel, NEXT_MS, &message)) {
         message = NULL;
     }
@@ -226,8 +218,7 @@ finish(struct mu_tool *tool, struct join *join, int code)
 }
 
 static int
-run(struct mu_tool *tool, struct join *join, const char *address,
-    const char *code_text)
+run(struct mu_tool *tool, struct join *join, const char *address, const char *code_text)
 {
     struct mu_tls_key key;
     char ours[64];
@@ -249,8 +240,8 @@ run(struct mu_tool *tool, struct join *join, const char *address,
         mu_setup_channel_address(join->channel, ours, sizeof(ours));
         join->node.addresses[0] = mu_arena_strdup(&tool->arena, ours);
     }
-    mu_output_format("Joining the cluster as node %s, address %s.\n",
-                     join->machine.name, join->node.addresses[0]);
+    mu_output_format("Joining the cluster as node %s, address %s.\n", join->machine.name,
+                     join->node.addresses[0]);
     code = package_get(tool, join);
     if (!code) {
         code = set_up(tool, join);
@@ -284,10 +275,8 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
     code = mu_setup_machine_inspect(tool, &join.machine);
     code = code ? code : mu_setup_remote_check_none(tool);
     if (!code) {
-        join.node = (struct mu_ringconf_node){.name = join.machine.name,
-                                              .id = 1};
-        code = address ? mu_setup_addresses(tool, address, &join.node)
-                       : MU_TOOL_OK;
+        join.node = (struct mu_ringconf_node){.name = join.machine.name, .id = 1};
+        code = address ? mu_setup_addresses(tool, address, &join.node) : MU_TOOL_OK;
     }
     if (!code) {
         code = mu_setup_self_fencing_read(tool, &join.self_fencing);
@@ -299,11 +288,10 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (tool->is_dry_run && !is_done) {
-        mu_output_format(
-            "This machine would join as node %s: it would fetch " MU_SETUP_CONF
-            " and the key from %s, then enable and "
-            "start corosync and musterd.\n",
-            join.machine.name, argv[0]);
+        mu_output_format("This machine would join as node %s: it would fetch " MU_SETUP_CONF
+                         " and the key from %s, then enable and "
+                         "start corosync and musterd.\n",
+                         join.machine.name, argv[0]);
     }
     if (tool->is_dry_run) {
         mu_setup_self_fencing_preview(tool, &join.self_fencing, NULL);

@@ -84,26 +84,22 @@ file_read(struct mu_tool *tool, const char *path, struct mu_setup_file *file)
     *file = (struct mu_setup_file){.path = path};
     error = mu_tool_read_file(tool, path, &file->before, &file->size);
     return error && error != -ENOENT
-               ? mu_tool_fail(tool, "cannot read \"%s\": %s", path,
-                              strerror(-error))
+               ? mu_tool_fail(tool, "cannot read \"%s\": %s", path, strerror(-error))
                : MU_TOOL_OK;
 }
 
 int
-mu_setup_machine_use_key(struct mu_setup_machine *machine,
-                         const struct mu_ringconf *conf)
+mu_setup_machine_use_key(struct mu_setup_machine *machine, const struct mu_ringconf *conf)
 {
-    return file_read(machine->tool,
-                     conf->key_path ? conf->key_path : MU_SETUP_KEY,
+    return file_read(machine->tool, conf->key_path ? conf->key_path : MU_SETUP_KEY,
                      &machine->files[1]);
 }
 
 int
-mu_setup_machine_inspect(struct mu_tool *tool,
-                       struct mu_setup_machine *ret_machine)
+mu_setup_machine_inspect(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
 {
-    static const char *const services[MU_SETUP_SERVICES_COUNT] = {
-        "corosync", "corosync-qdevice", "musterd"};
+    static const char *const services[MU_SETUP_SERVICES_COUNT] = {"corosync", "corosync-qdevice",
+                                                                  "musterd"};
     const struct sigaction action = {.sa_handler = on_signal};
     struct mu_setup_machine machine = {.tool = tool};
     char host[HOST_NAME_SIZE];
@@ -122,8 +118,7 @@ mu_setup_machine_inspect(struct mu_tool *tool,
     if (file_read(tool, MU_SETUP_CONF, &machine.files[0])) {
         return MU_TOOL_FAILED;
     }
-    mu_ringconf_read(&tool->arena,
-                     machine.files[0].before ? machine.files[0].before : "",
+    mu_ringconf_read(&tool->arena, machine.files[0].before ? machine.files[0].before : "",
                      &machine.conf);
     if (mu_setup_machine_use_key(&machine, &machine.conf)) {
         return MU_TOOL_FAILED;
@@ -149,16 +144,14 @@ mu_setup_machine_conf(const struct mu_setup_machine *machine)
 }
 
 int
-mu_setup_machine_check_ours(const struct mu_setup_machine *machine,
-                            const struct mu_ringconf *conf)
+mu_setup_machine_check_ours(const struct mu_setup_machine *machine, const struct mu_ringconf *conf)
 {
     return mu_ringconf_find(conf, machine->name)
                ? MU_TOOL_OK
                : mu_tool_fail(machine->tool,
-                              MU_SETUP_CONF
-                              " defines cluster \"%s\", which does not include "
-                              "this machine (%s); if that cluster is no longer "
-                              "needed, run \"muster cluster destroy\" first",
+                              MU_SETUP_CONF " defines cluster \"%s\", which does not include "
+                                            "this machine (%s); if that cluster is no longer "
+                                            "needed, run \"muster cluster destroy\" first",
                               conf->cluster_name, machine->name);
 }
 
@@ -186,23 +179,20 @@ main_interface(char name[IF_NAMESIZE])
 
 /* How good an address is for others: 0 is of no use. */
 static int
-address_read(const struct ifaddrs *one, const char *interface,
-             char text[INET6_ADDRSTRLEN])
+address_read(const struct ifaddrs *one, const char *interface, char text[INET6_ADDRSTRLEN])
 {
     const struct sockaddr_in *four = (const void *)one->ifa_addr;
     const struct sockaddr_in6 *six = (const void *)one->ifa_addr;
     int more = strcmp(one->ifa_name, interface) == 0 ? 2 : 0;
 
-    if (!one->ifa_addr || (one->ifa_flags & IFF_LOOPBACK) ||
-        !(one->ifa_flags & IFF_UP)) {
+    if (!one->ifa_addr || (one->ifa_flags & IFF_LOOPBACK) || !(one->ifa_flags & IFF_UP)) {
         return 0;
     }
     if (four->sin_family == AF_INET &&
         inet_ntop(AF_INET, &four->sin_addr, text, INET6_ADDRSTRLEN)) {
         return 2 + more;
     }
-    return four->sin_family == AF_INET6 &&
-                   !IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr) &&
+    return four->sin_family == AF_INET6 && !IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr) &&
                    inet_ntop(AF_INET6, &six->sin6_addr, text, INET6_ADDRSTRLEN)
                ? 1 + more
                : 0;
@@ -243,15 +233,13 @@ mu_setup_machine_has_address(const char *address)
     struct ifaddrs *all = NULL;
     bool is_found = family == AF_UNSPEC || getifaddrs(&all) < 0;
 
-    for (const struct ifaddrs *one = all; one && !is_found;
-         one = one->ifa_next) {
+    for (const struct ifaddrs *one = all; one && !is_found; one = one->ifa_next) {
         const struct sockaddr_in *four = (const void *)one->ifa_addr;
         const struct sockaddr_in6 *six = (const void *)one->ifa_addr;
 
         if (one->ifa_addr && one->ifa_addr->sa_family == family) {
-            is_found = family == AF_INET
-                           ? memcmp(&four->sin_addr, wanted, 4) == 0
-                           : memcmp(&six->sin6_addr, wanted, 16) == 0;
+            is_found = family == AF_INET ? memcmp(&four->sin_addr, wanted, 4) == 0
+                                         : memcmp(&six->sin6_addr, wanted, 16) == 0;
         }
     }
     freeifaddrs(all);
@@ -265,35 +253,32 @@ mu_setup_machine_is_container(void)
 }
 
 static int
-file_write(struct mu_setup_machine *machine, struct mu_setup_file *file,
-           const char *data, size_t size)
+file_write(struct mu_setup_machine *machine, struct mu_setup_file *file, const char *data,
+           size_t size)
 {
     mode_t mode = file == &machine->files[1] ? 0400 : 0644;
     int error;
 
-    if (file->before && file->size == size &&
-        memcmp(file->before, data, size) == 0) {
+    if (file->before && file->size == size && memcmp(file->before, data, size) == 0) {
         return MU_TOOL_OK;
     }
     (void)mkdir("/etc/corosync", 0755);
     file->is_written = true;
     error = mu_tool_write_file(file->path, data, size);
     if (error || chmod(file->path, mode) < 0) {
-        return mu_tool_fail(machine->tool, "cannot write \"%s\": %s",
-                            file->path, strerror(error ? -error : errno));
+        return mu_tool_fail(machine->tool, "cannot write \"%s\": %s", file->path,
+                            strerror(error ? -error : errno));
     }
     return MU_TOOL_OK;
 }
 
 int
-mu_setup_machine_write(struct mu_setup_machine *machine, const char *conf,
-                       const void *key, size_t key_size)
+mu_setup_machine_write(struct mu_setup_machine *machine, const char *conf, const void *key,
+                       size_t key_size)
 {
-    int code = key ? file_write(machine, &machine->files[1], key, key_size)
-                   : MU_TOOL_OK;
+    int code = key ? file_write(machine, &machine->files[1], key, key_size) : MU_TOOL_OK;
 
-    return code ? code
-                : file_write(machine, &machine->files[0], conf, strlen(conf));
+    return code ? code : file_write(machine, &machine->files[0], conf, strlen(conf));
 }
 
 json_t *
@@ -306,8 +291,7 @@ mu_setup_machine_status(struct mu_tool *tool)
     if (mu_connection_open(NULL, ASK_MS, &ipc, NULL)) {
         return NULL;
     }
-    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "status"),
-                            ASK_MS, &answer);
+    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "status"), ASK_MS, &answer);
     mu_connection_close(ipc);
     return code ? NULL : answer.result;
 }
@@ -354,14 +338,12 @@ services_start(bool is_with_device)
 {
     const char *device = is_with_device ? "corosync-qdevice" : NULL;
 
-    return !mu_setup_machine_run((const char *[]){"systemctl", "-q", "enable",
-                                                  "corosync", "musterd", device,
-                                                  NULL},
-                                 true) &&
-           !mu_setup_machine_run((const char *[]){"systemctl", "restart",
-                                                  "corosync", "musterd", device,
-                                                  NULL},
-                                 false);
+    return !mu_setup_machine_run(
+               (const char *[]){"systemctl", "-q", "enable", "corosync", "musterd", device, NULL},
+               true) &&
+           !mu_setup_machine_run(
+               (const char *[]){"systemctl", "restart", "corosync", "musterd", device, NULL},
+               false);
 }
 
 static int
@@ -371,18 +353,16 @@ state_retire(struct mu_setup_machine *machine)
     bool has_config = mu_setup_state_has_config(tool);
 
     mu_setup_admit_end();
-    machine->is_retired = !mu_setup_state_stop_daemon(tool) &&
-                          !mu_setup_state_retire(tool, &machine->retired);
+    machine->is_retired =
+        !mu_setup_state_stop_daemon(tool) && !mu_setup_state_retire(tool, &machine->retired);
     if (machine->retired && has_config) {
-        mu_output_format("Moved the state of a previous cluster to %s\n",
-                         machine->retired);
+        mu_output_format("Moved the state of a previous cluster to %s\n", machine->retired);
     }
     return machine->is_retired ? MU_TOOL_OK : MU_TOOL_FAILED;
 }
 
 const char *
-mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine,
-                            int64_t wait_ms)
+mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine, int64_t wait_ms)
 {
     struct mu_tool *tool = machine->tool;
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
@@ -397,8 +377,7 @@ mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine,
             const char *name = conf.nodes[i].name;
 
             if (!mu_field_is_true(mu_live_node(status, name), "online")) {
-                mu_text_buffer_add(&missing, "%s%s", missing.length ? ", " : "",
-                                   name);
+                mu_text_buffer_add(&missing, "%s%s", missing.length ? ", " : "", name);
             }
         }
         json_decref(status);
@@ -424,11 +403,10 @@ mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
         return MU_TOOL_FAILED;
     }
     if (!services_start(is_with_device)) {
-        return mu_tool_fail(tool, is_interrupted
-                                      ? "interrupted"
-                                      : "cannot start the cluster services; "
-                                        "see \"journalctl -u corosync -u "
-                                        "musterd\"");
+        return mu_tool_fail(tool, is_interrupted ? "interrupted"
+                                                 : "cannot start the cluster services; "
+                                                   "see \"journalctl -u corosync -u "
+                                                   "musterd\"");
     }
     while (name && !mu_setup_machine_is_quorate(tool, name)) {
         if (is_interrupted) {
@@ -438,8 +416,7 @@ mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
             return mu_tool_fail(tool,
                                 "timed out waiting for quorum on node \"%s\"; "
                                 "see \"journalctl -u corosync -u musterd%s\"",
-                                name,
-                                is_with_device ? " -u corosync-qdevice" : "");
+                                name, is_with_device ? " -u corosync-qdevice" : "");
         }
         (void)usleep(PAUSE_US);
     }
@@ -463,8 +440,7 @@ mu_setup_machine_undo(struct mu_setup_machine *machine)
         const struct mu_setup_file *file = &machine->files[i];
 
         if (file->is_written &&
-            (file->before
-                 ? mu_tool_write_file(file->path, file->before, file->size)
+            (file->before             ? mu_tool_write_file(file->path, file->before, file->size)
              : unlink(file->path) < 0 ? -errno
                                       : 0)) {
             mu_tool_warn(machine->tool,

@@ -40,7 +40,7 @@ struct mu_setup_service {
 
 struct mu_setup_machine {
     struct mu_tool *tool;
-    const char *name; /* The host's, without its domain. */
+    const char *name;                                 /* The host's, without its domain. */
     struct mu_setup_file files[MU_SETUP_FILES_COUNT]; /* Configuration, key. */
     struct mu_setup_service services[MU_SETUP_SERVICES_COUNT];
     struct mu_ringconf conf; /* Of corosync.conf; empty without one. */
@@ -48,12 +48,12 @@ struct mu_setup_machine {
                                 node, so a leftover state must go. */
     bool is_retired;         /* The start has retired the state, */
     const char *retired;     /* to this directory; null: there was none. */
-    bool is_started; /* mu_setup_machine_start() has touched the services. */
+    bool is_started;         /* mu_setup_machine_start() has touched the services. */
 };
 
 /* Records the current files and services. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_inspect(struct mu_tool *tool,
-                                        struct mu_setup_machine *ret_machine);
+                                          struct mu_setup_machine *ret_machine);
 
 /* Takes the key to be the file that 'conf' names. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_use_key(struct mu_setup_machine *machine,
@@ -63,8 +63,8 @@ MU_NODISCARD int mu_setup_machine_use_key(struct mu_setup_machine *machine,
 const char *mu_setup_machine_conf(const struct mu_setup_machine *machine);
 
 /* Fails with a message unless this machine is a node in 'conf'. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_check_ours(
-    const struct mu_setup_machine *machine, const struct mu_ringconf *conf);
+MU_NODISCARD int mu_setup_machine_check_ours(const struct mu_setup_machine *machine,
+                                             const struct mu_ringconf *conf);
 
 /* The address by which others reach this machine, or null. */
 const char *mu_setup_machine_address(struct mu_tool *tool);
@@ -76,9 +76,8 @@ bool mu_setup_machine_has_address(const char *address);
 bool mu_setup_machine_is_container(void);
 
 /* Writes both files; 'key' may be null. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_write(struct mu_setup_machine *machine,
-                                        const char *conf, const void *key,
-                                        size_t key_size);
+MU_NODISCARD int mu_setup_machine_write(struct mu_setup_machine *machine, const char *conf,
+                                        const void *key, size_t key_size);
 
 /* Returns the status of the local daemon, a new reference; null when there is
  * none, or it has no status yet. Prints nothing. */
@@ -86,8 +85,7 @@ json_t *mu_setup_machine_status(struct mu_tool *tool);
 
 /* Waits until all nodes of corosync.conf are online. Returns those that are not
  * after 'wait_ms', with commas between them; "" for none. */
-const char *mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine,
-                                        int64_t wait_ms);
+const char *mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine, int64_t wait_ms);
 
 /* Whether the daemon here is the node 'name' of a cluster that has quorum. */
 bool mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name);
@@ -100,8 +98,7 @@ MU_NODISCARD int mu_setup_machine_check_device(struct mu_tool *tool);
 
 /* Enables the services, restarts them and waits until this machine is the node 'name' of a cluster
  * that has quorum; with a null name it does not wait. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_start(struct mu_setup_machine *machine,
-                                        const char *name);
+MU_NODISCARD int mu_setup_machine_start(struct mu_setup_machine *machine, const char *name);
 
 /* Puts back what was there before. */
 void mu_setup_machine_undo(struct mu_setup_machine *machine);

@@ -83,8 +83,7 @@ run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
 int
 main(int argc, char **argv)
 {
-    struct mu_tool tool = {.program = "muster", .timeout_ms = -1,
-                           .started_ms = mu_tool_now_ms()};
+    struct mu_tool tool = {.program = "muster", .timeout_ms = -1, .started_ms = mu_tool_now_ms()};
     int code = MU_TOOL_USAGE;
 
     (void)signal(SIGPIPE, SIG_IGN);

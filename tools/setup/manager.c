@@ -28,17 +28,16 @@ mu_setup_manager_get(struct mu_tool *tool, bool is_ours)
     length = readlink("/proc/self/exe", directory, sizeof(directory) - 1);
     directory[length > 0 ? length : 0] = '\0';
     directory[strrchr(directory, '/') ? strrchr(directory, '/') - directory : 0] = '\0';
-    return (struct mu_setup_manager){
-        "Muster", "musterd", mu_text_make(&tool->arena, "%s/pcmk", directory),
-        mu_setup_state_directory(tool), true};
+    return (struct mu_setup_manager){"Muster", "musterd",
+                                     mu_text_make(&tool->arena, "%s/pcmk", directory),
+                                     mu_setup_state_directory(tool), true};
 }
 
 /* With muster-pacemaker-compat, Pacemaker's programs and unit are Muster's. */
 static bool
 is_alias(const struct mu_setup_manager *manager)
 {
-    char *target =
-        manager->is_ours ? NULL : realpath("/usr/sbin/cibadmin", NULL);
+    char *target = manager->is_ours ? NULL : realpath("/usr/sbin/cibadmin", NULL);
     bool is_ours = target && strstr(target, "/pcmk/");
 
     free(target);
@@ -46,8 +45,7 @@ is_alias(const struct mu_setup_manager *manager)
 }
 
 bool
-mu_setup_manager_is_installed(struct mu_tool *tool,
-                              const struct mu_setup_manager *manager)
+mu_setup_manager_is_installed(struct mu_tool *tool, const struct mu_setup_manager *manager)
 {
     return !is_alias(manager) &&
            access(mu_text_make(&tool->arena, "%s/cibadmin", manager->programs), X_OK) == 0 &&
@@ -61,8 +59,8 @@ mu_setup_manager_is_active(const struct mu_setup_manager *manager)
 }
 
 static int
-run(struct mu_tool *tool, const struct mu_setup_manager *manager,
-    const char *const *words, bool with_errors, const char **ret_text)
+run(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *const *words,
+    bool with_errors, const char **ret_text)
 {
     int rc = -1;
     struct mu_capture capture = {.timeout_ms = PROGRAM_MS,
@@ -90,16 +88,14 @@ run(struct mu_tool *tool, const struct mu_setup_manager *manager,
 }
 
 int
-mu_setup_manager_run(struct mu_tool *tool,
-                     const struct mu_setup_manager *manager,
+mu_setup_manager_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
                      const char *const *words, const char **ret_text)
 {
     return run(tool, manager, words, true, ret_text);
 }
 
 struct mu_doc *
-mu_setup_manager_try_cib(struct mu_tool *tool,
-                         const struct mu_setup_manager *manager)
+mu_setup_manager_try_cib(struct mu_tool *tool, const struct mu_setup_manager *manager)
 {
     struct mu_errbuf err = {0};
     struct mu_doc *cib = NULL;
@@ -115,8 +111,7 @@ mu_setup_manager_try_cib(struct mu_tool *tool,
 }
 
 int
-mu_setup_manager_cib(struct mu_tool *tool,
-                     const struct mu_setup_manager *manager,
+mu_setup_manager_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
                      struct mu_doc **ret_cib)
 {
     *ret_cib = mu_setup_manager_try_cib(tool, manager);
@@ -124,56 +119,48 @@ mu_setup_manager_cib(struct mu_tool *tool,
                     : mu_tool_fail(tool,
                                    "cannot read the CIB of %s; run \"%s/cibadmin "
                                    "-Q\" and \"systemctl status %s\"",
-                                   manager->name, manager->programs,
-                                   manager->service);
+                                   manager->name, manager->programs, manager->service);
 }
 
 bool
-mu_setup_manager_has_config(struct mu_tool *tool,
-                            const struct mu_setup_manager *manager)
+mu_setup_manager_has_config(struct mu_tool *tool, const struct mu_setup_manager *manager)
 {
-    return manager->is_ours ? mu_setup_state_has_config(tool)
-                            : access(mu_text_make(&tool->arena, "%s/cib.xml",
-                                                  manager->state),
-                                     F_OK) == 0;
+    return manager->is_ours
+               ? mu_setup_state_has_config(tool)
+               : access(mu_text_make(&tool->arena, "%s/cib.xml", manager->state), F_OK) == 0;
 }
 
 int
-mu_setup_manager_verify(struct mu_tool *tool,
-                        const struct mu_setup_manager *manager,
+mu_setup_manager_verify(struct mu_tool *tool, const struct mu_setup_manager *manager,
                         const char *path)
 {
     const char *text;
     int rc;
 
     if (manager->is_ours) {
-        rc = mu_setup_machine_run(
-            (const char *[]){"muster", "--file", path, "verify", NULL}, false);
-        return rc == MU_TOOL_OK || rc == MU_TOOL_WARNED ? MU_TOOL_OK
-                                                        : MU_TOOL_FAILED;
+        rc =
+            mu_setup_machine_run((const char *[]){"muster", "--file", path, "verify", NULL}, false);
+        return rc == MU_TOOL_OK || rc == MU_TOOL_WARNED ? MU_TOOL_OK : MU_TOOL_FAILED;
     }
     /* crm_verify also fails for what Pacemaker accepts; a plan needs no more
      * than a CIB that conforms to the schema. */
     if (mu_setup_manager_plan(tool, manager, path)) {
         return MU_TOOL_OK;
     }
-    (void)run(tool, manager,
-              (const char *[]){"crm_verify", "-V", "-x", path, NULL}, true,
-              &text);
+    (void)run(tool, manager, (const char *[]){"crm_verify", "-V", "-x", path, NULL}, true, &text);
     mu_output_write(stderr, text);
     return MU_TOOL_FAILED;
 }
 
 const char *
-mu_setup_manager_plan(struct mu_tool *tool,
-                      const struct mu_setup_manager *manager, const char *path)
+mu_setup_manager_plan(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                      const char *path)
 {
     static const char title[] = "Transition Summary:\n";
     const char *text;
     const char *end;
-    int rc = run(tool, manager,
-                 (const char *[]){"crm_simulate", "-S", "-x", path, NULL},
-                 false, &text);
+    int rc =
+        run(tool, manager, (const char *[]){"crm_simulate", "-S", "-x", path, NULL}, false, &text);
 
     text = strstr(text, title);
     if (rc || !text) {
@@ -181,6 +168,5 @@ mu_setup_manager_plan(struct mu_tool *tool,
     }
     text += sizeof(title) - 1;
     end = *text == '\n' ? text : strstr(text, "\n\n");
-    return end ? mu_text_make(&tool->arena, "%.*s", (int)(end - text), text)
-               : text;
+    return end ? mu_text_make(&tool->arena, "%.*s", (int)(end - text), text) : text;
 }

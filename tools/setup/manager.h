@@ -22,24 +22,20 @@ struct mu_setup_manager {
 };
 
 /* Pacemaker, or Muster if 'is_ours'. */
-struct mu_setup_manager mu_setup_manager_get(struct mu_tool *tool,
-                                             bool is_ours);
+struct mu_setup_manager mu_setup_manager_get(struct mu_tool *tool, bool is_ours);
 
 /* Whether it is installed, and whether it runs here. */
-bool mu_setup_manager_is_installed(struct mu_tool *tool,
-                                   const struct mu_setup_manager *manager);
+bool mu_setup_manager_is_installed(struct mu_tool *tool, const struct mu_setup_manager *manager);
 bool mu_setup_manager_is_active(const struct mu_setup_manager *manager);
 
 /* Runs one of its programs: 'words' are the name and what follows, ended by null. '*ret_text' (may
  * be null) is its standard output and error. Returns its exit status, or -1 on timeout. */
-int mu_setup_manager_run(struct mu_tool *tool,
-                         const struct mu_setup_manager *manager,
+int mu_setup_manager_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
                          const char *const *words, const char **ret_text);
 
 /* Gets its configuration with the status; the caller frees the document. Prints any error. Returns
  * an exit code. */
-MU_NODISCARD int mu_setup_manager_cib(struct mu_tool *tool,
-                                      const struct mu_setup_manager *manager,
+MU_NODISCARD int mu_setup_manager_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
                                       struct mu_doc **ret_cib);
 
 /* The same without a message: null if it does not answer. */
@@ -47,19 +43,16 @@ struct mu_doc *mu_setup_manager_try_cib(struct mu_tool *tool,
                                         const struct mu_setup_manager *manager);
 
 /* Returns whether it has stored a configuration on this node. */
-bool mu_setup_manager_has_config(struct mu_tool *tool,
-                                 const struct mu_setup_manager *manager);
+bool mu_setup_manager_has_config(struct mu_tool *tool, const struct mu_setup_manager *manager);
 
 /* Validates the CIB in 'path' and prints the findings. Returns an exit code;
  * warnings are no failure. */
 MU_NODISCARD int mu_setup_manager_verify(struct mu_tool *tool,
-                                         const struct mu_setup_manager *manager,
-                                         const char *path);
+                                         const struct mu_setup_manager *manager, const char *path);
 
 /* What it would do with services if 'path' were its configuration and status: a line each, "" for
  * nothing, null on failure. */
-const char *mu_setup_manager_plan(struct mu_tool *tool,
-                                  const struct mu_setup_manager *manager,
+const char *mu_setup_manager_plan(struct mu_tool *tool, const struct mu_setup_manager *manager,
                                   const char *path);
 
 #endif /* MU_TOOLS_SETUP_MANAGER_H */

@@ -17,19 +17,16 @@
 enum { RELOAD_MS = 60000, PAUSE_US = 200000 };
 
 json_t *
-mu_setup_members_add(const struct mu_ringconf_node *node,
-                     uint32_t round_trip_us)
+mu_setup_members_add(const struct mu_ringconf_node *node, uint32_t round_trip_us)
 {
     json_t *addresses = json_array();
 
-    for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX && node->addresses[i];
-         i++) {
+    for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX && node->addresses[i]; i++) {
         (void)json_array_append_new(addresses, json_string(node->addresses[i]));
     }
-    return json_pack("{s:{s:s, s:I, s:o, s:s*, s:I}}", "add", "name",
-                     node->name, "id", (json_int_t)node->id, "addresses",
-                     addresses, "votes", node->votes, "round_trip_us",
-                     (json_int_t)round_trip_us);
+    return json_pack("{s:{s:s, s:I, s:o, s:s*, s:I}}", "add", "name", node->name, "id",
+                     (json_int_t)node->id, "addresses", addresses, "votes", node->votes,
+                     "round_trip_us", (json_int_t)round_trip_us);
 }
 
 json_t *
@@ -53,7 +50,8 @@ is_listed(struct mu_tool *tool, const char *node)
 static bool
 has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
 {
-    mu_field_foreach_in(one, machines) {
+    mu_field_foreach_in(one, machines)
+    {
         const json_t *facts = json_object_get(one, "facts");
         const char *node = mu_field_text(one, "node");
         const char *problem = mu_field_text(facts, "problem");
@@ -85,9 +83,8 @@ static struct mu_node_query
 query_of(struct mu_tool *tool, const json_t *change)
 {
     char *text = json_dumps(change, JSON_COMPACT);
-    const struct mu_node_query query = {
-        .type = MU_NODE_QUERY_NODELIST,
-        .text = mu_arena_strdup(&tool->arena, text ? text : "")};
+    const struct mu_node_query query = {.type = MU_NODE_QUERY_NODELIST,
+                                        .text = mu_arena_strdup(&tool->arena, text ? text : "")};
 
     free(text);
     return query;
@@ -115,16 +112,15 @@ send_all(struct mu_tool *tool, const json_t *change, const char *absent, struct 
 }
 
 int
-mu_setup_members_check(struct mu_tool *tool, const char *absent,
-                       struct mu_errbuf *err)
+mu_setup_members_check(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
 {
     json_auto_t *result = NULL;
     int code = mu_client_get(tool, "nodes", &result);
 
     mu_errbuf_set(err, "musterd on this node is not responding");
-    mu_field_foreach(one, result, "nodes") {
-        if (!mu_field_is_true(one, "member") &&
-            !(absent && mu_field_is(one, "name", absent)) &&
+    mu_field_foreach(one, result, "nodes")
+    {
+        if (!mu_field_is_true(one, "member") && !(absent && mu_field_is(one, "name", absent)) &&
             is_listed(tool, mu_field_text(one, "name"))) {
             mu_errbuf_set(err,
                           "node \"%s\" is offline, so its corosync.conf cannot "
@@ -186,22 +182,18 @@ reload(struct mu_errbuf *err)
         (void)usleep(PAUSE_US);
     }
     if (rc != CS_OK) {
-        mu_errbuf_set(
-            err,
-            "cannot reload corosync.conf: %s; see \"journalctl -u corosync\"",
-            cs_strerror(rc));
+        mu_errbuf_set(err, "cannot reload corosync.conf: %s; see \"journalctl -u corosync\"",
+                      cs_strerror(rc));
         return -EIO;
     }
     return 0;
 }
 
 int
-mu_setup_members_change(struct mu_tool *tool,
-                        const struct mu_setup_members_change *change,
+mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_change *change,
                         struct mu_errbuf *err)
 {
-    json_t *name = json_sprintf("%lld-%u", (long long)mu_tool_now_ms(),
-                                (unsigned)getpid());
+    json_t *name = json_sprintf("%lld-%u", (long long)mu_tool_now_ms(), (unsigned)getpid());
     json_auto_t *ignored = NULL;
     int error = mu_setup_members_check(tool, change->absent, err);
 

@@ -16,29 +16,25 @@
 #include "tools/common/cli/tool.h"
 
 /* Returns the change that adds 'node'. */
-json_t *mu_setup_members_add(const struct mu_ringconf_node *node,
-                             uint32_t round_trip_us);
+json_t *mu_setup_members_add(const struct mu_ringconf_node *node, uint32_t round_trip_us);
 
 /* Returns the change that takes 'name' out. */
 json_t *mu_setup_members_remove(const char *name);
 
 /* Has the node 'name' destroy itself. 0, or -EIO with a message. */
-MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool,
-                                          const char *name, struct mu_errbuf *err);
+MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
+                                          struct mu_errbuf *err);
 
 /* Checks that all members can stop at once. 0, or -EIO with a message. */
-MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool,
-                                           struct mu_errbuf *err);
+MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err);
 
 /* Makes all members shut down. With 'destroy_except' all but that node destroy
  * themselves afterwards. Returns an exit code. */
-MU_NODISCARD int mu_setup_members_stop(struct mu_tool *tool,
-                                       const char *destroy_except);
+MU_NODISCARD int mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except);
 
 /* Checks that all nodes but 'absent' (may be null) are members. 0, or -EIO with
  * a sentence. */
-MU_NODISCARD int mu_setup_members_check(struct mu_tool *tool,
-                                        const char *absent,
+MU_NODISCARD int mu_setup_members_check(struct mu_tool *tool, const char *absent,
                                         struct mu_errbuf *err);
 
 struct mu_setup_members_change {
@@ -47,14 +43,12 @@ struct mu_setup_members_change {
     const char *absent; /* A node that need not be there, or null. */
     /* Runs when all files are changed, before Corosync reloads; may be null. If
      * it fails, the change is taken back. */
-    int (*before_reload)(struct mu_tool *tool, void *context,
-                         struct mu_errbuf *err);
+    int (*before_reload)(struct mu_tool *tool, void *context, struct mu_errbuf *err);
     void *context;
 };
 
 /* Makes the change. 0, or -EIO with a message. */
-int mu_setup_members_change(struct mu_tool *tool,
-                            const struct mu_setup_members_change *change,
+int mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_change *change,
                             struct mu_errbuf *err);
 
 #endif /* MU_TOOLS_SETUP_MEMBERS_H */

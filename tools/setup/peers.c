@@ -33,8 +33,7 @@ name_of(struct mu_tool *tool, const struct mu_ringconf *conf, uint32_t id)
 }
 
 const char *
-mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf,
-                       bool with_local)
+mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf, bool with_local)
 {
     struct cpg_name group = {.length = 6, .value = "muster"};
     struct cpg_address members[CPG_MEMBERS_MAX];
@@ -72,22 +71,19 @@ mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf,
 int
 mu_setup_peers_check_none(struct mu_tool *tool)
 {
-    const char *others =
-        mu_setup_peers_running(tool, &(struct mu_ringconf){0}, false);
+    const char *others = mu_setup_peers_running(tool, &(struct mu_ringconf){0}, false);
 
-    return others && *others
-               ? mu_tool_fail(tool,
-                              "this machine is still in a running cluster with "
-                              "%s; run \"muster cluster remove\" on another "
-                              "node, or \"muster cluster destroy --force\" on "
-                              "this machine",
-                              others)
-               : MU_TOOL_OK;
+    return others && *others ? mu_tool_fail(tool,
+                                            "this machine is still in a running cluster with "
+                                            "%s; run \"muster cluster remove\" on another "
+                                            "node, or \"muster cluster destroy --force\" on "
+                                            "this machine",
+                                            others)
+                             : MU_TOOL_OK;
 }
 
 bool
-mu_setup_peers_wait_stopped(struct mu_tool *tool,
-                            const struct mu_ringconf *conf)
+mu_setup_peers_wait_stopped(struct mu_tool *tool, const struct mu_ringconf *conf)
 {
     int64_t wait_ms = mu_tool_timeout_ms(tool, STOP_MS);
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
@@ -107,8 +103,7 @@ mu_setup_peers_is_member(uint32_t id)
 {
     struct votequorum_info info = {0};
     votequorum_handle_t handle = 0;
-    cs_error_t rc =
-        id ? votequorum_initialize(&handle, NULL) : CS_ERR_NOT_EXIST;
+    cs_error_t rc = id ? votequorum_initialize(&handle, NULL) : CS_ERR_NOT_EXIST;
 
     if (rc == CS_OK) {
         rc = votequorum_getinfo(handle, id, &info);
@@ -144,10 +139,9 @@ is_local_address(const char *host)
     for (const struct addrinfo *one = all; one; one = one->ai_next) {
         char text[NI_MAXHOST];
 
-        is_local = is_local ||
-                   (getnameinfo(one->ai_addr, one->ai_addrlen, text,
-                                sizeof(text), NULL, 0, NI_NUMERICHOST) == 0 &&
-                    mu_setup_machine_has_address(text));
+        is_local = is_local || (getnameinfo(one->ai_addr, one->ai_addrlen, text, sizeof(text), NULL,
+                                            0, NI_NUMERICHOST) == 0 &&
+                                mu_setup_machine_has_address(text));
     }
     freeaddrinfo(all);
     return is_local;
@@ -178,8 +172,7 @@ mu_setup_peers_local(const struct mu_ringconf *conf)
 
 /* Returns the exit status; '*ret_cause' is the last line of the output. */
 static int
-ssh_run(struct mu_tool *tool, const char *host, const char *command,
-        const char **ret_cause)
+ssh_run(struct mu_tool *tool, const char *host, const char *command, const char **ret_cause)
 {
     int rc = -1;
     const struct mu_capture capture = {.timeout_ms = SSH_MS,
@@ -192,9 +185,8 @@ ssh_run(struct mu_tool *tool, const char *host, const char *command,
     size_t size = 0;
 
     if (mu_capture_run(&tool->arena, &capture,
-                       (const char *[]){"ssh", "-oBatchMode=yes",
-                                        "-oConnectTimeout=10", "-lroot", "--",
-                                        host, command, NULL},
+                       (const char *[]){"ssh", "-oBatchMode=yes", "-oConnectTimeout=10", "-lroot",
+                                        "--", host, command, NULL},
                        &text, &size) == 0) {
         return 0;
     }
@@ -208,15 +200,13 @@ ssh_run(struct mu_tool *tool, const char *host, const char *command,
 }
 
 const char *
-mu_setup_peers_run(struct mu_tool *tool, const struct mu_ringconf_node *node,
-                   const char *command)
+mu_setup_peers_run(struct mu_tool *tool, const struct mu_ringconf_node *node, const char *command)
 {
     const char *cause = NULL;
     /* The name first: host keys are known by it. */
     int rc = ssh_run(tool, node->name, command, &cause);
 
-    if (rc == SSH_FAILED && node->addresses[0] &&
-        strcmp(node->addresses[0], node->name) != 0) {
+    if (rc == SSH_FAILED && node->addresses[0] && strcmp(node->addresses[0], node->name) != 0) {
         rc = ssh_run(tool, node->addresses[0], command, &cause);
     }
     return rc ? cause : NULL;

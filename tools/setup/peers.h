@@ -16,8 +16,7 @@
 /* Returns the nodes whose musterd is connected to Corosync, with commas between
  * them; "" for none, null if Corosync does not answer. This node is left out
  * unless 'with_local'. */
-const char *mu_setup_peers_running(struct mu_tool *tool,
-                                   const struct mu_ringconf *conf,
+const char *mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf,
                                    bool with_local);
 
 /* For a machine whose corosync.conf is gone: fails if its Corosync still is in
@@ -27,8 +26,7 @@ MU_NODISCARD int mu_setup_peers_check_none(struct mu_tool *tool);
 /* Waits until musterd runs on no node: at most for --timeout, by default as
  * long as systemd waits for the daemon. False after a timeout or a signal, or
  * if Corosync does not answer. */
-MU_NODISCARD bool mu_setup_peers_wait_stopped(struct mu_tool *tool,
-                                              const struct mu_ringconf *conf);
+MU_NODISCARD bool mu_setup_peers_wait_stopped(struct mu_tool *tool, const struct mu_ringconf *conf);
 
 /* Returns whether the node 'id' is in Corosync's membership. */
 bool mu_setup_peers_is_member(uint32_t id);
@@ -39,12 +37,10 @@ bool mu_setup_peers_wait_left(uint32_t id, int64_t wait_ms);
 
 /* Returns the entry of this machine, as Corosync finds it: by the host name,
  * else by an address. Null if there is none. */
-const struct mu_ringconf_node *
-mu_setup_peers_local(const struct mu_ringconf *conf);
+const struct mu_ringconf_node *mu_setup_peers_local(const struct mu_ringconf *conf);
 
 /* Runs a shell command on 'node'. Returns null on success, else the cause. */
-const char *mu_setup_peers_run(struct mu_tool *tool,
-                               const struct mu_ringconf_node *node,
+const char *mu_setup_peers_run(struct mu_tool *tool, const struct mu_ringconf_node *node,
                                const char *command);
 
 #endif /* MU_TOOLS_SETUP_PEERS_H */

@@ -60,8 +60,7 @@ online_name(struct mu_tool *tool)
 static int
 step_fail(struct join *join, const char *text)
 {
-    return mu_tool_fail(join->tool, "%s",
-                        mu_setup_machine_is_interrupted() ? "interrupted" : text);
+    return mu_tool_fail(join->tool, "%s", mu_setup_machine_is_interrupted() ? "interrupted" : text);
 }
 
 static int

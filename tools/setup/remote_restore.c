@@ -28,7 +28,8 @@ has_services(struct mu_tool *tool)
     json_auto_t *status = mu_setup_machine_status(tool);
     bool is_so = false;
 
-    mu_field_foreach(one, status, "resources") {
+    mu_field_foreach(one, status, "resources")
+    {
         is_so |= !mu_field_text(one, "remote_node");
     }
     return is_so;

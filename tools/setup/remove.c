@@ -26,15 +26,14 @@ struct removal {
     const char *warning;                 /* About the new file, or null. */
     const char *fencing_warning;         /* About self-fencing, or null. */
     bool is_moving;                      /* --move, or the node runs job tasks. */
-    uint32_t id; /* Corosync's, which the file need not state. */
+    uint32_t id;                         /* Corosync's, which the file need not state. */
     struct mu_admission admission;
     bool is_online;
 };
 
 /* Checks whether the node can be removed, and prints why not. */
 static int
-node_check(struct mu_tool *tool, const json_t *status, const char *name,
-           bool is_moving)
+node_check(struct mu_tool *tool, const json_t *status, const char *name, bool is_moving)
 {
     const json_t *node = mu_live_node(status, name);
     const char *services = mu_setup_resources_on(tool, status, name, false);
@@ -87,8 +86,7 @@ is_cleanly_offline(const json_t *status, void *context)
 {
     const json_t *node = mu_live_node(status, context);
 
-    return !node || (!mu_field_is_true(node, "online") &&
-                     !mu_field_is_true(node, "unclean"));
+    return !node || (!mu_field_is_true(node, "online") && !mu_field_is_true(node, "unclean"));
 }
 
 static bool
@@ -98,14 +96,12 @@ is_unlisted(const json_t *status, void *context)
 }
 
 static bool
-wait_until(struct mu_tool *tool, int64_t default_ms, mu_live_enough *is_enough,
-           char *name)
+wait_until(struct mu_tool *tool, int64_t default_ms, mu_live_enough *is_enough, char *name)
 {
     json_t *status = NULL;
     bool is_so = false;
-    int code = mu_live_wait(
-        tool, tool->timeout_ms >= 0 ? tool->timeout_ms : default_ms, is_enough,
-        name, &status, &is_so);
+    int code = mu_live_wait(tool, tool->timeout_ms >= 0 ? tool->timeout_ms : default_ms, is_enough,
+                            name, &status, &is_so);
 
     json_decref(status);
     return !code && is_so;
@@ -122,11 +118,13 @@ static const char *
 refusal_find(struct mu_tool *tool, struct mu_admission *admission)
 {
     const char *conflict = mu_admission_request(tool, admission);
-    const char *cause = conflict || tool->is_forced ? conflict : mu_admission_review(tool, admission);
+    const char *cause =
+        conflict || tool->is_forced ? conflict : mu_admission_review(tool, admission);
 
     return cause ? mu_text_make(&tool->arena,
                                 "cannot remove node \"%s\": %s; check \"muster status\", and try "
-                                "again later%s", admission->node, cause, conflict ? "" : ", or use --force")
+                                "again later%s",
+                                admission->node, cause, conflict ? "" : ", or use --force")
                  : NULL;
 }
 
@@ -144,15 +142,19 @@ offline_check(struct mu_tool *tool, const json_t *status, const char *name)
 {
     const json_t *procedure = json_object_get(status, "procedure");
     json_auto_t *update = mu_field_is(procedure, "kind", "update") ? mu_client_try("update") : NULL;
-    bool is_expected = mu_field_is(procedure, "kind", "drill") && mu_field_is(procedure, "node", name);
+    bool is_expected =
+        mu_field_is(procedure, "kind", "drill") && mu_field_is(procedure, "node", name);
 
-    mu_field_foreach(one, update, "nodes") {
+    mu_field_foreach(one, update, "nodes")
+    {
         is_expected |= mu_field_is(update, "state", "running") && mu_field_is(one, "name", name) &&
                        mu_field_is(one, "phase", "rebooting");
     }
     return is_expected && !tool->is_forced
-               ? mu_tool_fail(tool, "cannot remove node \"%s\": %s, and waits for the node to return; "
-                                    "try again later, or use --force", name, mu_field_text(procedure, "text"))
+               ? mu_tool_fail(tool,
+                              "cannot remove node \"%s\": %s, and waits for the node to return; "
+                              "try again later, or use --force",
+                              name, mu_field_text(procedure, "text"))
                : MU_TOOL_OK;
 }
 
@@ -177,17 +179,15 @@ mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
  * node must have left before the reload. A node without a daemon cannot be
  * asked to, and runs nothing: its Corosync is shut down. */
 static int
-ring_leave(struct mu_tool *tool, const struct removal *removal,
-           struct mu_errbuf *err)
+ring_leave(struct mu_tool *tool, const struct removal *removal, struct mu_errbuf *err)
 {
-    if (mu_setup_peers_wait_left(removal->id,
-                                 removal->is_online ? RELOAD_MS : 0)) {
+    if (mu_setup_peers_wait_left(removal->id, removal->is_online ? RELOAD_MS : 0)) {
         return 0;
     }
-    (void)mu_setup_machine_run(
-        (const char *[]){"corosync-cfgtool", "-k",
-                         mu_text_make(&tool->arena, "%u", removal->id), NULL},
-        true);
+    (void)mu_setup_machine_run((const char *[]){"corosync-cfgtool", "-k",
+                                                mu_text_make(&tool->arena, "%u", removal->id),
+                                                NULL},
+                               true);
     if (mu_setup_peers_wait_left(removal->id, RELOAD_MS)) {
         return 0;
     }
@@ -240,23 +240,20 @@ edit_check(struct mu_tool *tool, struct removal *removal)
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
     if (error) {
-        return mu_tool_fail(tool, "cannot read \"" MU_SETUP_CONF "\": %s",
-                            strerror(-error));
+        return mu_tool_fail(tool, "cannot read \"" MU_SETUP_CONF "\": %s", strerror(-error));
     }
     mu_ringconf_read(&tool->arena, text, &conf);
     removal->node = mu_ringconf_find(&conf, removal->name);
     if (!removal->node) {
-        return mu_tool_fail(
-            tool,
-            "node \"%s\" not found in the nodelist of " MU_SETUP_CONF
-            "; to delete it from the cluster "
-            "configuration, run \"muster node delete %s\"",
-            removal->name, removal->name);
+        return mu_tool_fail(tool,
+                            "node \"%s\" not found in the nodelist of " MU_SETUP_CONF
+                            "; to delete it from the cluster "
+                            "configuration, run \"muster node delete %s\"",
+                            removal->name, removal->name);
     }
     if (mu_ringconf_remove(&tool->arena, text, removal->name, &after, &err) ||
         mu_setup_members_check(tool, removal->name, &err)) {
-        return mu_tool_fail(tool, "cannot remove node \"%s\": %s",
-                            removal->name, err.text);
+        return mu_tool_fail(tool, "cannot remove node \"%s\": %s", removal->name, err.text);
     }
     if (mu_setup_peers_is_member(removal->id) && !tool->is_forced &&
         !mu_ringconf_is_quorate_without(&tool->arena, text, removal->name)) {
@@ -268,8 +265,7 @@ edit_check(struct mu_tool *tool, struct removal *removal)
                             removal->name);
     }
     removal->warning = mu_ringconf_warning(&tool->arena, after);
-    removal->fencing_warning =
-        mu_setup_self_fencing_warning(tool, conf.nodes_count - 1);
+    removal->fencing_warning = mu_setup_self_fencing_warning(tool, conf.nodes_count - 1);
     return MU_TOOL_OK;
 }
 
@@ -286,20 +282,18 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     }
     if (mu_setup_members_change(
             tool,
-            &(struct mu_setup_members_change){
-                .change = mu_setup_members_remove(name),
-                .undo = mu_setup_members_add(removal->node, 0),
-                .absent = name,
-                .before_reload = node_stop,
-                .context = removal},
+            &(struct mu_setup_members_change){.change = mu_setup_members_remove(name),
+                                              .undo = mu_setup_members_add(removal->node, 0),
+                                              .absent = name,
+                                              .before_reload = node_stop,
+                                              .context = removal},
             &err)) {
         return mu_tool_fail(tool, "%s", err.text);
     }
     /* The cluster would add a node again that is deleted too early. */
     if (!wait_until(tool, RELOAD_MS, is_unlisted, name) ||
-        mu_setup_machine_run(
-            (const char *[]){"muster", message, "node", "delete", name, NULL},
-            true)) {
+        mu_setup_machine_run((const char *[]){"muster", message, "node", "delete", name, NULL},
+                             true)) {
         mu_tool_warn(tool,
                      "cannot delete the node from the cluster configuration; "
                      "if \"muster configure show\" still lists it, run "
@@ -307,13 +301,12 @@ node_remove(struct mu_tool *tool, struct removal *removal)
                      name);
     }
     mu_output_format("Node \"%s\" was removed from the cluster.\n", name);
-    mu_output_line(
-        removal->is_online
-            ? "The removed node is stopping Corosync and archiving its state, "
-              "corosync.conf and key."
-            : "The node still has the cluster's state, corosync.conf and key. "
-              "Run \"muster cluster destroy\" on the removed node as soon as "
-              "possible.");
+    mu_output_line(removal->is_online
+                       ? "The removed node is stopping Corosync and archiving its state, "
+                         "corosync.conf and key."
+                       : "The node still has the cluster's state, corosync.conf and key. "
+                         "Run \"muster cluster destroy\" on the removed node as soon as "
+                         "possible.");
     return MU_TOOL_OK;
 }
 
@@ -354,14 +347,12 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
         code = edit_check(tool, &removal);
     }
     if (!code && tool->is_dry_run) {
-        mu_output_format("Node \"%s\" would %sbe removed from " MU_SETUP_CONF
-                         " "
+        mu_output_format("Node \"%s\" would %sbe removed from " MU_SETUP_CONF " "
                          "on all nodes and from the cluster configuration.\n",
                          argv[0],
-                         removal.is_online
-                             ? "stop and disable its cluster services, archive "
-                               "its state and key, and "
-                             : "");
+                         removal.is_online ? "stop and disable its cluster services, archive "
+                                             "its state and key, and "
+                                           : "");
     } else if (!code) {
         code = node_remove(tool, &removal);
     }

@@ -32,21 +32,19 @@ struct restore {
     const struct mu_setup_archive_file *conf_file;
     const struct mu_setup_archive_file *key; /* Null: the cluster has none. */
     struct mu_ringconf conf;                 /* Of the backup. */
-    bool is_node; /* The machine has a corosync.conf of that cluster. */
-    MU_VEC(const char *) created; /* Secrets and their directories, in order. */
+    bool is_node;                            /* The machine has a corosync.conf of that cluster. */
+    MU_VEC(const char *) created;            /* Secrets and their directories, in order. */
 };
 
 static int
-cib_check(struct mu_tool *tool, const struct mu_setup_archive_file *cib,
-          struct mu_errbuf *err)
+cib_check(struct mu_tool *tool, const struct mu_setup_archive_file *cib, struct mu_errbuf *err)
 {
     const struct mu_config *config;
     MU_XML_AUTO struct mu_doc *doc = NULL;
     int error = mu_doc_parse(mu_tool_span(cib->data, cib->size), &doc, err);
 
     if (!error) {
-        error =
-            mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, err);
+        error = mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, err);
     }
     return error;
 }
@@ -61,23 +59,19 @@ backup_read(struct mu_tool *tool, struct restore *restore)
     int error = mu_tool_read_file(tool, restore->path, &bytes, &size);
 
     if (error) {
-        (void)mu_tool_fail(tool, "cannot read \"%s\": %s", restore->path,
-                           strerror(-error));
+        (void)mu_tool_fail(tool, "cannot read \"%s\": %s", restore->path, strerror(-error));
         return MU_TOOL_FAILED;
     }
-    if (mu_setup_archive_unpack(&tool->arena, bytes, size, &restore->archive,
-                                &err)) {
-        (void)mu_tool_fail(tool, "invalid backup \"%s\": %s", restore->path,
-                           err.text);
+    if (mu_setup_archive_unpack(&tool->arena, bytes, size, &restore->archive, &err)) {
+        (void)mu_tool_fail(tool, "invalid backup \"%s\": %s", restore->path, err.text);
         return MU_TOOL_FAILED;
     }
     restore->cib = mu_setup_archive_find(archive, MU_SETUP_BACKUP_CIB);
     restore->conf_file = mu_setup_archive_find(archive, MU_SETUP_BACKUP_CONF);
     restore->key = mu_setup_archive_find(archive, MU_SETUP_BACKUP_KEY);
     if (!restore->cib || !restore->conf_file) {
-        (void)mu_tool_fail(
-            tool, "invalid backup \"%s\": %s is missing", restore->path,
-            restore->cib ? MU_SETUP_BACKUP_CONF : MU_SETUP_BACKUP_CIB);
+        (void)mu_tool_fail(tool, "invalid backup \"%s\": %s is missing", restore->path,
+                           restore->cib ? MU_SETUP_BACKUP_CONF : MU_SETUP_BACKUP_CIB);
         return MU_TOOL_FAILED;
     }
     mu_ringconf_read(&tool->arena, restore->conf_file->data, &restore->conf);
@@ -95,16 +89,14 @@ is_same_cluster(const struct restore *restore)
     const struct mu_setup_archive_file *key = restore->key;
 
     if (!mu_setup_machine_conf(&restore->machine) ||
-        !mu_text_equal_or_null(here->cluster_name,
-                               restore->conf.cluster_name)) {
+        !mu_text_equal_or_null(here->cluster_name, restore->conf.cluster_name)) {
         return false;
     }
     if (here->cluster_uuid && restore->conf.cluster_uuid) {
         return strcmp(here->cluster_uuid, restore->conf.cluster_uuid) == 0;
     }
     return !key || !own->before ||
-           (key->size == own->size &&
-            memcmp(key->data, own->before, key->size) == 0);
+           (key->size == own->size && memcmp(key->data, own->before, key->size) == 0);
 }
 
 static int
@@ -126,8 +118,7 @@ machine_check(struct mu_tool *tool, struct restore *restore)
                             "cluster destroy\" first",
                             here->cluster_name);
     }
-    if (!node || !node->addresses[0] ||
-        !mu_setup_machine_has_address(node->addresses[0])) {
+    if (!node || !node->addresses[0] || !mu_setup_machine_has_address(node->addresses[0])) {
         return mu_tool_fail(tool,
                             "the backup has no node with the name and address "
                             "of this machine (%s); to restore only the "
@@ -145,25 +136,22 @@ plan_print(const struct restore *restore)
 {
     const char *conf = mu_setup_machine_conf(&restore->machine);
 
-    mu_output_format("Restore the cluster \"%s\":\n",
-                     restore->conf.cluster_name);
+    mu_output_format("Restore the cluster \"%s\":\n", restore->conf.cluster_name);
     if (restore->is_node) {
-        mu_output_format("  this machine is already a node of that cluster, "
-                         "and keeps its corosync.conf%s and key\n"
-                         "  replace the cluster configuration with the one in "
-                         "the backup\n",
-                         strcmp(conf, restore->conf_file->data) == 0
-                             ? ""
-                             : " (which differs from the backup)");
+        mu_output_format(
+            "  this machine is already a node of that cluster, "
+            "and keeps its corosync.conf%s and key\n"
+            "  replace the cluster configuration with the one in "
+            "the backup\n",
+            strcmp(conf, restore->conf_file->data) == 0 ? "" : " (which differs from the backup)");
         return;
     }
-    mu_output_line(
-        "  write corosync.conf and the keys, and archive any leftover state\n"
-        "  enable and start corosync and musterd\n"
-        "  load the configuration when all nodes are online, unless the "
-        "cluster already has resources\n"
-        "If the cluster is still running on machines that this machine cannot "
-        "reach, its resources will run twice.");
+    mu_output_line("  write corosync.conf and the keys, and archive any leftover state\n"
+                   "  enable and start corosync and musterd\n"
+                   "  load the configuration when all nodes are online, unless the "
+                   "cluster already has resources\n"
+                   "If the cluster is still running on machines that this machine cannot "
+                   "reach, its resources will run twice.");
 }
 
 static int
@@ -175,8 +163,7 @@ secret_write(struct mu_tool *tool, struct restore *restore, char *path,
     for (char *at = strchr(path + 1, '/'); at; at = strchr(at + 1, '/')) {
         *at = '\0';
         if (mkdir(path, 0700) == 0) {
-            *mu_vec_add(&tool->arena, &restore->created) =
-                mu_arena_strdup(&tool->arena, path);
+            *mu_vec_add(&tool->arena, &restore->created) = mu_arena_strdup(&tool->arena, path);
         }
         *at = '/';
     }
@@ -195,8 +182,7 @@ secrets_remove(struct mu_tool *tool, struct restore *restore)
         const char *path = restore->created.items[--restore->created.count];
 
         if (remove(path) < 0 && errno != ENOTEMPTY) {
-            mu_tool_warn(tool, "cannot delete \"%s\": %s", path,
-                         strerror(errno));
+            mu_tool_warn(tool, "cannot delete \"%s\": %s", path, strerror(errno));
         }
     }
 }
@@ -211,14 +197,12 @@ secrets_write(struct mu_tool *tool, struct restore *restore)
     for (size_t i = 0; i < archive->files.count; i++) {
         const struct mu_setup_archive_file *file = &archive->files.items[i];
 
-        for (const struct mu_setup_backup_directory *directory =
-                 mu_setup_backup_directories;
+        for (const struct mu_setup_backup_directory *directory = mu_setup_backup_directories;
              directory->member && !code; directory++) {
             size_t length = strlen(directory->member);
             char *path =
                 strncmp(file->name, directory->member, length) == 0
-                    ? mu_text_make(&tool->arena, "%s%s", directory->path,
-                                   file->name + length)
+                    ? mu_text_make(&tool->arena, "%s%s", directory->path, file->name + length)
                     : NULL;
 
             if (path && access(path, F_OK) < 0) {
@@ -245,11 +229,9 @@ node_start(struct mu_tool *tool, struct restore *restore)
         return code;
     }
     machine->retires_state = !restore->is_node;
-    code =
-        mu_setup_machine_write(machine,
-                               restore->is_node ? mu_setup_machine_conf(machine)
-                                                : restore->conf_file->data,
-                               key ? key->data : NULL, key ? key->size : 0);
+    code = mu_setup_machine_write(
+        machine, restore->is_node ? mu_setup_machine_conf(machine) : restore->conf_file->data,
+        key ? key->data : NULL, key ? key->size : 0);
     if (!code && !is_running) {
         code = mu_setup_machine_start(machine, NULL);
     }
@@ -266,8 +248,8 @@ xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, s
          bool is_part)
 {
     char path[] = "/run/muster/restore.XXXXXX";
-    const char *message = mu_setup_message(
-        tool, mu_text_make(&tool->arena, "restored from %s", restore->path));
+    const char *message =
+        mu_setup_message(tool, mu_text_make(&tool->arena, "restored from %s", restore->path));
     static const char *const options[] = {"--replace-all", "--replace-overrides", "--keep-unknown"};
     const char *argv[11] = {"muster", "--force", message, "configure", "load", "replace", path};
     size_t count = 7;
@@ -319,10 +301,9 @@ finish(struct mu_tool *tool, struct restore *restore)
                                   "command again");
     }
     if (!restore->is_node && mu_setup_machine_has_services(tool)) {
-        mu_output_line(
-            "This node has joined the running cluster, which keeps "
-            "its current configuration. To replace that "
-            "configuration with the backup, run this command again.");
+        mu_output_line("This node has joined the running cluster, which keeps "
+                       "its current configuration. To replace that "
+                       "configuration with the backup, run this command again.");
         return MU_TOOL_OK;
     }
     if (*missing && !restore->is_node) {

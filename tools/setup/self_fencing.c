@@ -124,7 +124,8 @@ mu_setup_self_fencing_read(struct mu_tool *tool, struct mu_setup_self_fencing *r
 /* Prints the figures of the smallest cluster that can be armed, unless 'reported' has those
  * of the armed nodes. */
 static void
-reset_risk_print(struct mu_tool *tool, const struct cluster *cluster, struct mu_lease_status reported)
+reset_risk_print(struct mu_tool *tool, const struct cluster *cluster,
+                 struct mu_lease_status reported)
 {
     const struct mu_ringconf *conf = &cluster->conf;
     const struct mu_lease_policy *policy = &cluster->policy;
@@ -136,8 +137,9 @@ reset_risk_print(struct mu_tool *tool, const struct cluster *cluster, struct mu_
     nodes += !has_third_voter(tool, policy, nodes);
     lost_ms = mu_token_profile_lost_ms(&conf->pace, nodes);
     outage_ms = outage_ms > 0 ? outage_ms : mu_guard_default_outage_ms(lost_ms);
-    lost_ms = conf->has_device || conf->device_host ? mu_token_profile_device_lost_ms(&conf->pace, nodes)
-                                                    : lost_ms;
+    lost_ms = conf->has_device || conf->device_host
+                  ? mu_token_profile_device_lost_ms(&conf->pace, nodes)
+                  : lost_ms;
     failover_ms = reported.wait_ms > 0 ? reported.wait_ms : mu_guard_wait_ms(outage_ms);
     failover_ms = failover_ms > lost_ms ? failover_ms : lost_ms;
     failover_ms = failover_ms > policy->least_ms ? failover_ms : policy->least_ms;
@@ -148,7 +150,8 @@ reset_risk_print(struct mu_tool *tool, const struct cluster *cluster, struct mu_
                      mu_seconds_format(&tool->arena, failover_ms),
                      mu_seconds_format(&tool->arena, outage_ms));
     if (reported.wait_ms == 0) {
-        mu_output_line("  with an untested hardware watchdog, a failover takes about twice as long");
+        mu_output_line(
+            "  with an untested hardware watchdog, a failover takes about twice as long");
     }
 }
 
@@ -173,7 +176,7 @@ mu_setup_self_fencing_preview(struct mu_tool *tool, const struct mu_setup_self_f
  * the shortest outage of the others. */
 static struct mu_lease_status
 nodes_query(struct mu_tool *tool, const struct mu_snapshot *snapshot,
-             struct mu_text_buffer *unarmed)
+            struct mu_text_buffer *unarmed)
 {
     struct mu_lease_status worst = {0};
 
@@ -258,11 +261,9 @@ state_print(struct mu_tool *tool)
 static int
 properties_set(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
 {
-    const char *argv[8] = {"muster",
-                           mu_setup_message(tool, mu_text_make(&tool->arena, "muster %s",
-                                                               tool->command)),
-                           "configure", "property",
-                           choice->is_wanted ? "self-fencing=true" : "self-fencing=false"};
+    const char *argv[8] = {
+        "muster", mu_setup_message(tool, mu_text_make(&tool->arena, "muster %s", tool->command)),
+        "configure", "property", choice->is_wanted ? "self-fencing=true" : "self-fencing=false"};
     size_t count = 5;
 
     if (choice->outage_ms > 0) {
@@ -273,8 +274,9 @@ properties_set(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
         argv[count++] = mu_text_make(&tool->arena, "self-fencing-witness=%s", choice->witness);
     }
     if (mu_setup_machine_run(argv, true)) {
-        return mu_tool_fail(tool, "the cluster is running, but did not accept the setting; for "
-                                  "the cause, run \"muster configure property %s %s %s\"",
+        return mu_tool_fail(tool,
+                            "the cluster is running, but did not accept the setting; for "
+                            "the cause, run \"muster configure property %s %s %s\"",
                             argv[4], argv[5] ? argv[5] : "", argv[6] ? argv[6] : "");
     }
     return MU_TOOL_OK;
@@ -312,8 +314,8 @@ offer(struct mu_tool *tool, const struct cluster *cluster, struct mu_setup_self_
 {
     mu_output_line("The cluster has no fence device, and starts no resource without fencing.");
     if (tool->is_yes || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
-        mu_output_line("  Configure a device, or let the nodes fence themselves by watchdog: "
-                       TURN_ON);
+        mu_output_line(
+            "  Configure a device, or let the nodes fence themselves by watchdog: " TURN_ON);
     } else if (!mu_setup_guard_probe(tool, &choice->watchdog)) {
         mu_output_format("  Self-fencing is not available: %s\n", choice->watchdog);
     } else {

@@ -15,7 +15,7 @@
 #include "model/ringconf.h"
 #include "tools/common/cli/tool.h"
 
-#define MU_SETUP_SELF_FENCING_CONFLICT                                                      \
+#define MU_SETUP_SELF_FENCING_CONFLICT \
     "cannot use --no-self-fencing: the cluster uses self-fencing; omit the option, or run " \
     "\"muster configure property self-fencing=false\" on a cluster node first"
 

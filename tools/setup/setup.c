@@ -21,8 +21,7 @@ mu_setup_confirm(const struct mu_tool *tool, const char *question)
 const char *
 mu_setup_message(struct mu_tool *tool, const char *fallback)
 {
-    return mu_text_make(&tool->arena, "--message=%s",
-                        tool->message ? tool->message : fallback);
+    return mu_text_make(&tool->arena, "--message=%s", tool->message ? tool->message : fallback);
 }
 
 static bool
@@ -35,16 +34,16 @@ runs_on_node(const json_t *resource, const char *node)
 }
 
 const char *
-mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
-                      const char *node, bool is_unmanaged)
+mu_setup_resources_on(struct mu_tool *tool, const json_t *status, const char *node,
+                      bool is_unmanaged)
 {
     MU_VEC(const char *) ids = {0};
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &tool->arena);
-    mu_field_foreach(one, status, "resources") {
-        if (runs_on_node(one, node) &&
-            mu_field_is_true(one, "managed") != is_unmanaged) {
+    mu_field_foreach(one, status, "resources")
+    {
+        if (runs_on_node(one, node) && mu_field_is_true(one, "managed") != is_unmanaged) {
             mu_text_buffer_add(&text, "%s%s", text.length > 0 ? ", " : "",
                                mu_field_text(one, "id"));
             *mu_vec_add(&tool->arena, &ids) = mu_field_text(one, "id");

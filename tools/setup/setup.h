@@ -26,8 +26,7 @@ mu_tool_function mu_setup_all_stop;
 mu_tool_function mu_setup_web_run;
 
 /* Asks 'question' unless --yes is given. Returns an exit code. */
-MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool,
-                                  const char *question);
+MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool, const char *question);
 
 /* Returns the --message option for a muster command that this command runs: the
  * user's message, else 'fallback'. */
@@ -36,8 +35,8 @@ const char *mu_setup_message(struct mu_tool *tool, const char *fallback);
 /* Returns the managed or the unmanaged resources of 'status' that run on 'node'
  * (null: on any), with commas between them; "" for none. Connections
  * are left out. */
-const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status,
-                                  const char *node, bool is_unmanaged);
+const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status, const char *node,
+                                  bool is_unmanaged);
 
 /* Moves all resources off the node 'name'. Returns an exit code. */
 MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission);

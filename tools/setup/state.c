@@ -43,8 +43,7 @@ bool
 mu_setup_state_has_config(struct mu_tool *tool)
 {
     glob_t found;
-    int rc = glob(mu_text_make(&tool->arena, "%s/config/*",
-                               mu_setup_state_directory(tool)),
+    int rc = glob(mu_text_make(&tool->arena, "%s/config/*", mu_setup_state_directory(tool)),
                   GLOB_NOSORT, NULL, &found);
 
     globfree(&found);
@@ -79,8 +78,7 @@ daemon_signal(void)
     if (mu_connection_open(NULL, ASK_MS, &ipc, NULL)) {
         return false;
     }
-    (void)getsockopt(mu_connection_get_fd(ipc), SOL_SOCKET, SO_PEERCRED, &peer,
-                     &size);
+    (void)getsockopt(mu_connection_get_fd(ipc), SOL_SOCKET, SO_PEERCRED, &peer, &size);
     mu_connection_close(ipc);
     return peer.pid > 1 && kill(peer.pid, SIGTERM) == 0;
 }
@@ -115,10 +113,8 @@ entries_move_back(const char *path, int directory)
     int error = retired ? 0 : -errno;
 
     while (!error && retired && (entry = readdir(retired))) {
-        if (strcmp(entry->d_name, ".") != 0 &&
-            strcmp(entry->d_name, "..") != 0 &&
-            renameat(dirfd(retired), entry->d_name, directory, entry->d_name) <
-                0) {
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+            renameat(dirfd(retired), entry->d_name, directory, entry->d_name) < 0) {
             error = -errno;
         }
     }
@@ -129,8 +125,7 @@ entries_move_back(const char *path, int directory)
 }
 
 static int
-exchange(struct mu_tool *tool, const char *directory, const char *back,
-         const char **ret_path)
+exchange(struct mu_tool *tool, const char *directory, const char *back, const char **ret_path)
 {
     int fd = lock_take(directory);
     char *path = mu_arena_new(&tool->arena, char, PATH_MAX);
@@ -142,8 +137,7 @@ exchange(struct mu_tool *tool, const char *directory, const char *back,
         return fd == -ENOENT
                    ? MU_TOOL_OK
                    : mu_tool_fail(tool, "cannot lock \"%s\": %s", directory,
-                                  fd == -EWOULDBLOCK ? "musterd is running"
-                                                     : strerror(-fd));
+                                  fd == -EWOULDBLOCK ? "musterd is running" : strerror(-fd));
     }
     if (mu_retire_state(directory, path, &err)) {
         code = mu_tool_fail(tool, "%s", err.text);
@@ -165,13 +159,11 @@ mu_setup_state_retire(struct mu_tool *tool, const char **ret_path)
     int code = mu_setup_guard_stop(tool);
 
     *ret_path = NULL;
-    return code ? code
-                : exchange(tool, mu_setup_state_directory(tool), NULL, ret_path);
+    return code ? code : exchange(tool, mu_setup_state_directory(tool), NULL, ret_path);
 }
 
 int
-mu_setup_state_retire_in(struct mu_tool *tool, const char *directory,
-                         const char **ret_path)
+mu_setup_state_retire_in(struct mu_tool *tool, const char *directory, const char **ret_path)
 {
     return exchange(tool, directory, NULL, ret_path);
 }
@@ -185,8 +177,7 @@ mu_setup_state_reinstate(struct mu_tool *tool, const char *path)
 }
 
 void
-mu_setup_state_reinstate_in(struct mu_tool *tool, const char *directory,
-                            const char *path)
+mu_setup_state_reinstate_in(struct mu_tool *tool, const char *directory, const char *path)
 {
     const char *ignored;
 

@@ -269,8 +269,8 @@ status(struct web *web)
     const char *problem =
         path ? mu_setup_web_tls_check(web->arena, path, NULL, &web->certificate) : NULL;
 
-    problem = problem ? mu_text_make(web->arena, "certificate \"%s\": %s", path, problem)
-                      : probe(web);
+    problem =
+        problem ? mu_text_make(web->arena, "certificate \"%s\": %s", path, problem) : probe(web);
     report_print(web, problem);
     if (problem) {
         mu_tool_say(web->tool, "to set it up, run \"muster cluster web enable\"");
@@ -286,9 +286,9 @@ path_check(struct web *web, const char *path)
 {
     static const char *const hidden[] = {"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"};
     /* systemd also gives the user its supplementary groups, such as ssl-cert. */
-    const struct mu_spawn test = {
-        .argv = (const char *[]){"setpriv", "--reuid=muster-web", "--regid=muster-view",
-                                 "--init-groups", "test", "-r", path, NULL}};
+    const struct mu_spawn test = {.argv = (const char *[]){"setpriv", "--reuid=muster-web",
+                                                           "--regid=muster-view", "--init-groups",
+                                                           "test", "-r", path, NULL}};
     bool is_hidden = false;
 
     for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++) {
@@ -354,8 +354,10 @@ own_certificate_ensure(struct web *web)
     }
     problem = mu_setup_web_tls_create(web->arena, names_list(web), &pem);
     if (problem) {
-        return mu_tool_fail(web->tool, "cannot create a certificate (%s); specify one with "
-                                       "--certificate and --key", problem);
+        return mu_tool_fail(web->tool,
+                            "cannot create a certificate (%s); specify one with "
+                            "--certificate and --key",
+                            problem);
     }
     code = file_write(web, OWN_KEY, pem.key, true);
     code = code ? code : file_write(web, OWN_CERTIFICATE, pem.certificate, false);
@@ -451,8 +453,9 @@ enable(struct web *web)
     bool is_changed = strcmp(text, web->options.file) != 0;
 
     if (!code && is_changed &&
-        step_record(web, mu_text_make(web->arena, "set --page %s and the certificate %s in " OPTIONS_PATH,
-                               web->options.page, web->options.certificate))) {
+        step_record(web, mu_text_make(web->arena,
+                                      "set --page %s and the certificate %s in " OPTIONS_PATH,
+                                      web->options.page, web->options.certificate))) {
         code = options_store(web, text);
     }
     /* A restart logs all users out and interrupts health checks. */
@@ -462,10 +465,10 @@ enable(struct web *web)
     }
     if (!code && !web->is_enabled && step_record(web, "enable " UNIT)) {
         web->is_enabled = mu_setup_machine_systemctl("enable", UNIT);
-        code = web->is_enabled ? MU_TOOL_OK
-                               : mu_tool_fail(web->tool,
-                                              "the web console runs, but will not start at boot; "
-                                              "run \"systemctl enable " UNIT "\"");
+        code = web->is_enabled
+                   ? MU_TOOL_OK
+                   : mu_tool_fail(web->tool, "the web console runs, but will not start at boot; "
+                                             "run \"systemctl enable " UNIT "\"");
     }
     if (!code) {
         report_print(web, NULL);

@@ -162,15 +162,15 @@ const char *
 mu_setup_web_options_write(struct mu_arena *arena, const struct mu_setup_web_options *options)
 {
     const char *file = options->file;
-    const char *value = mu_text_make(
-        arena, "%s%s%s%s%s", option_format(arena, "--page", options->page),
-        option_format(arena, "--certificate", options->certificate),
-        option_format(arena, "--key", options->key),
-        option_format(arena, "--metrics", options->metrics), options->others);
+    const char *value =
+        mu_text_make(arena, "%s%s%s%s%s", option_format(arena, "--page", options->page),
+                     option_format(arena, "--certificate", options->certificate),
+                     option_format(arena, "--key", options->key),
+                     option_format(arena, "--metrics", options->metrics), options->others);
     const char *newline = options->start > 0 && file[options->start - 1] != '\n' ? "\n" : "";
 
-    return mu_text_make(
-        arena, "%.*s%s%s", (int)options->start, file,
-        value[0] ? mu_text_make(arena, "%sOPTIONS=\"%s\"\n", newline, value + 1) : "",
-        file + options->end);
+    return mu_text_make(arena, "%.*s%s%s", (int)options->start, file,
+                        value[0] ? mu_text_make(arena, "%sOPTIONS=\"%s\"\n", newline, value + 1)
+                                 : "",
+                        file + options->end);
 }

@@ -53,23 +53,23 @@ static int
 certificate_fill(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t key, const char *const *names)
 {
     unsigned char serial[16] = {0x40}; /* Positive, and without a leading zero. */
-    time_t start = now_s() - DAY_S; /* A browser's clock may be behind. */
+    time_t start = now_s() - DAY_S;    /* A browser's clock may be behind. */
     int rc = gnutls_rnd(GNUTLS_RND_NONCE, serial + 1, sizeof(serial) - 1);
 
     rc = rc < 0 ? rc : gnutls_x509_crt_set_version(certificate, 3);
     rc = rc < 0 ? rc : gnutls_x509_crt_set_serial(certificate, serial, sizeof(serial));
     rc = rc < 0 ? rc : gnutls_x509_crt_set_activation_time(certificate, start);
-    rc = rc < 0 ? rc
-                : gnutls_x509_crt_set_expiration_time(certificate,
-                                                      start + (time_t)VALID_DAYS * DAY_S);
+    rc = rc < 0
+             ? rc
+             : gnutls_x509_crt_set_expiration_time(certificate, start + (time_t)VALID_DAYS * DAY_S);
     rc = rc < 0 ? rc
                 : gnutls_x509_crt_set_dn_by_oid(certificate, GNUTLS_OID_X520_COMMON_NAME, 0,
                                                 names[0], (unsigned)strlen(names[0]));
     rc = rc < 0 ? rc : gnutls_x509_crt_set_key(certificate, key);
     rc = rc < 0 ? rc : gnutls_x509_crt_set_basic_constraints(certificate, 0, -1);
     rc = rc < 0 ? rc : gnutls_x509_crt_set_key_usage(certificate, GNUTLS_KEY_DIGITAL_SIGNATURE);
-    rc = rc < 0 ? rc
-                : gnutls_x509_crt_set_key_purpose_oid(certificate, GNUTLS_KP_TLS_WWW_SERVER, 0);
+    rc =
+        rc < 0 ? rc : gnutls_x509_crt_set_key_purpose_oid(certificate, GNUTLS_KP_TLS_WWW_SERVER, 0);
     for (size_t i = 0; rc >= 0 && names[i]; i++) {
         rc = name_add(certificate, names[i]);
     }
@@ -155,8 +155,9 @@ mu_setup_web_tls_check(struct mu_arena *arena, const char *path, const char *key
         gnutls_x509_crt_export2(certificate, GNUTLS_X509_FMT_DER, &der) >= 0) {
         time_t expires = gnutls_x509_crt_get_expiration_time(certificate);
 
-        *ret_found = (struct mu_setup_web_certificate){.fingerprint = fingerprint_of(arena, (struct mu_span){der.data, der.size}),
-                                                       .expires_ms = (int64_t)expires * 1000};
+        *ret_found = (struct mu_setup_web_certificate){
+            .fingerprint = fingerprint_of(arena, (struct mu_span){der.data, der.size}),
+            .expires_ms = (int64_t)expires * 1000};
         problem = expires < now_s() ? "it has expired"
                   : gnutls_x509_crt_get_activation_time(certificate) > now_s()
                       ? "it is not valid yet"

@@ -20,8 +20,8 @@ print(const struct muster_value *status)
         (void)snprintf(path, sizeof(path), "%zu", i);
         one = muster_get(all, path);
         node = muster_text(one, "nodes.0");
-        printf("%s: %s%s%s\n", muster_text(one, "id"), muster_text(one, "role"),
-               node ? " on " : "", node ? node : "");
+        printf("%s: %s%s%s\n", muster_text(one, "id"), muster_text(one, "role"), node ? " on " : "",
+               node ? node : "");
     }
 }
 

@@ -60,22 +60,19 @@ int muster_fd(const struct muster *muster);
 struct muster_value *muster_request(const char *name);
 
 /* Give a request a member. */
-int muster_set_text(struct muster_value *request, const char *member,
-                    const char *text);
-int muster_set_number(struct muster_value *request, const char *member,
-                      long long number);
+int muster_set_text(struct muster_value *request, const char *member, const char *text);
+int muster_set_number(struct muster_value *request, const char *member, long long number);
 int muster_set_flag(struct muster_value *request, const char *member, bool flag);
 
 /* Sends 'request', which the caller still owns. '*ret_answer' is the caller's and set on success
  * only. A refusal returns the daemon's errno. After -ETIMEDOUT, -ECONNRESET and -EBADMSG the
  * connection can only be closed. */
-int muster_ask(struct muster *muster, const struct muster_value *request,
-               int timeout_ms, struct muster_value **ret_answer);
+int muster_ask(struct muster *muster, const struct muster_value *request, int timeout_ms,
+               struct muster_value **ret_answer);
 
 /* Waits for the next event; the request "events" must have been asked. '*ret_event' is
  * the caller's. -ETIMEDOUT: nothing has happened, and the connection is good. */
-int muster_next_event(struct muster *muster, int timeout_ms,
-                      struct muster_value **ret_event);
+int muster_next_event(struct muster *muster, int timeout_ms, struct muster_value **ret_event);
 
 /* Releases what muster_request(), muster_ask() or muster_next_event() gave; null is
  * accepted. */
@@ -89,8 +86,7 @@ void muster_free(struct muster_value *value);
  * another type, reads as null, 0 or false. All that is returned lives as long as what
  * it is part of. */
 
-const struct muster_value *muster_get(const struct muster_value *value,
-                                      const char *path);
+const struct muster_value *muster_get(const struct muster_value *value, const char *path);
 const char *muster_text(const struct muster_value *value, const char *path);
 long long muster_number(const struct muster_value *value, const char *path);
 bool muster_is_true(const struct muster_value *value, const char *path);
@@ -99,8 +95,7 @@ bool muster_is_true(const struct muster_value *value, const char *path);
 size_t muster_count(const struct muster_value *value, const char *path);
 
 /* Returns the member called 'name', whatever is in the name. */
-const struct muster_value *muster_member(const struct muster_value *value,
-                                         const char *name);
+const struct muster_value *muster_member(const struct muster_value *value, const char *name);
 
 /* Returns all of 'value' as JSON text, which the caller releases with free(); null when
  * there is no memory. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/common/agent/remote_agent.h"
 
-#define PARAMETER(name, content, summary, text)                                                    \
-    "    <parameter name=\"" name "\">\n"                                                          \
-    "      <longdesc lang=\"en\">" text "</longdesc>\n"                                            \
-    "      <shortdesc lang=\"en\">" summary "</shortdesc>\n"                                       \
-    "      <content " content "/>\n"                                                               \
+#define PARAMETER(name, content, summary, text) \
+    "    <parameter name=\"" name "\">\n" \
+    "      <longdesc lang=\"en\">" text "</longdesc>\n" \
+    "      <shortdesc lang=\"en\">" summary "</shortdesc>\n" \
+    "      <content " content "/>\n" \
     "    </parameter>\n"
 #define ACTION(name, timeout) "    <action name=\"" name "\" timeout=\"" timeout "\"/>\n"
 

@@ -6,31 +6,28 @@
 
 #include "base/text.h"
 
+/* clang-format off */
 #define MEMBER(name) offsetof(struct mu_tool, name)
 #define FLAG(name, letter, member, help) \
     {name, letter, MU_ARGUMENT_FLAG, NULL, help, MEMBER(member)}
 #define VALUE(name, letter, kind, value, member, help) \
     {name, letter, MU_ARGUMENT_##kind, value, help, MEMBER(member)}
+/* clang-format on */
 
 /* Those without help matter to few commands, whose rows describe them. */
 const struct mu_tool_option mu_arguments_common[] = {
-    VALUE("--format", NULL, KEYWORD, "text|json", output,
-          "output format (default: text)"),
-    VALUE("--file", NULL, TEXT, "FILE", file,
-          "work on a CIB file (or set CIB_file)"),
-    FLAG("--dry-run", NULL, is_dry_run,
-         "show the effects of a change without making it"),
+    VALUE("--format", NULL, KEYWORD, "text|json", output, "output format (default: text)"),
+    VALUE("--file", NULL, TEXT, "FILE", file, "work on a CIB file (or set CIB_file)"),
+    FLAG("--dry-run", NULL, is_dry_run, "show the effects of a change without making it"),
     FLAG("--force", "-F", is_forced,
          "proceed even if the change is considered "
          "risky"),
     FLAG("--yes", "-y", is_yes, "do not ask for confirmation"),
     FLAG("--wait", "-w", is_waiting, "wait until the cluster is idle"),
-    VALUE("--message", "-m", TEXT, "TEXT", message,
-          "record a reason for the change"),
+    VALUE("--message", "-m", TEXT, "TEXT", message, "record a reason for the change"),
     {"--if-revision", NULL, MU_ARGUMENT_TEXT, "REV",
      "change nothing unless the revision is still REV", 0},
-    {"--timeout", NULL, MU_ARGUMENT_DURATION, "TIME", "maximum time to wait",
-     0},
+    {"--timeout", NULL, MU_ARGUMENT_DURATION, "TIME", "maximum time to wait", 0},
     FLAG("--full", "-v", is_full, "show all details"),
     FLAG("--quiet", "-q", is_quiet, "print results only"),
     VALUE("--run", "-f", TEXT, "FILE", script, "run the commands in FILE"),
@@ -61,8 +58,8 @@ mu_arguments_find(const struct mu_tool_option *options, const char *word)
 {
     for (const struct mu_tool_option *one = options; one && one->name; one++) {
         /* "-c=5" can be a value of any command, so it is not a common option. */
-        bool is_letter = is_named(word, one->letter) &&
-                         (options != mu_arguments_common || !strchr(word, '='));
+        bool is_letter =
+            is_named(word, one->letter) && (options != mu_arguments_common || !strchr(word, '='));
 
         if (is_letter || is_named(word, one->name)) {
             return one;
@@ -103,11 +100,9 @@ mu_arguments_refuse(const struct mu_tool *tool, const struct mu_tool_command *co
 {
     int length = (int)strcspn(word, "=");
 
-    for (const char *const *pair = command ? command->hints : NULL; pair && *pair;
-         pair += 2) {
+    for (const char *const *pair = command ? command->hints : NULL; pair && *pair; pair += 2) {
         if (is_named(word, pair[0])) {
-            return mu_tool_usage(tool, "unknown option \"%.*s\"; use %s", length, word,
-                                 pair[1]);
+            return mu_tool_usage(tool, "unknown option \"%.*s\"; use %s", length, word, pair[1]);
         }
     }
     return mu_tool_usage(tool, "unknown option \"%.*s\"", length, word);
@@ -116,7 +111,7 @@ mu_arguments_refuse(const struct mu_tool *tool, const struct mu_tool_command *co
 /* Records 'option', which argv[*at] names, and advances '*at' to its value. */
 static void
 option_record(struct mu_tool *tool, const struct mu_tool_option *option, char **argv, int *at,
-       int end)
+              int end)
 {
     const char *equals = strchr(argv[*at], '=');
     struct mu_tool_given *given = mu_vec_add(&tool->arena, &tool->given);
@@ -156,8 +151,8 @@ values_convert(struct mu_tool *tool, size_t first)
         }
         if (expected) {
             return mu_tool_reject(tool, MU_TOOL_USAGE, given->option->name,
-                                  "invalid value \"%s\" for %s: expected %s",
-                                  given->text, given->option->name, expected);
+                                  "invalid value \"%s\" for %s: expected %s", given->text,
+                                  given->option->name, expected);
         }
     }
     return MU_TOOL_OK;
@@ -234,8 +229,7 @@ is_value(const struct mu_tool_command *command, char **argv, int count, bool is_
     if (command->is_statement && count > 0) {
         return is_rest || is_free || precedes_value(argv[count - 1]);
     }
-    return is_rest ? is_short || is_free || command->takes_command_line
-                   : is_short && is_free;
+    return is_rest ? is_short || is_free || command->takes_command_line : is_short && is_free;
 }
 
 int
@@ -253,8 +247,7 @@ mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_command *command, 
         const struct mu_tool_option *option =
             i < end ? mu_arguments_find(command->options, argv[i]) : NULL;
 
-        if (option && option->kind != MU_ARGUMENT_COMMON &&
-            option->kind != MU_ARGUMENT_FORMAT) {
+        if (option && option->kind != MU_ARGUMENT_COMMON && option->kind != MU_ARGUMENT_FORMAT) {
             if (option->kind == MU_ARGUMENT_FLAG && strchr(argv[i], '=')) {
                 return mu_tool_usage(tool, "option \"%s\" takes no value", option->name);
             }

@@ -59,9 +59,8 @@ extern const struct mu_tool_option mu_arguments_common[];
 MU_NODISCARD int mu_arguments_parse_common(struct mu_tool *tool, int *argc, char **argv);
 
 /* Second pass, over what follows the command's name. Returns an exit code. */
-MU_NODISCARD int mu_arguments_parse(struct mu_tool *tool,
-                                    const struct mu_tool_command *command, int *argc,
-                                    char **argv);
+MU_NODISCARD int mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_command *command,
+                                    int *argc, char **argv);
 
 /* Reports 'word' as an unknown option; 'command' may be null. Returns MU_TOOL_USAGE. */
 int mu_arguments_refuse(const struct mu_tool *tool, const struct mu_tool_command *command,

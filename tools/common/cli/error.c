@@ -4,15 +4,13 @@
 #include <string.h>
 
 int
-mu_error_not_found(const struct mu_tool *tool, const char *kind,
-                   const char *name, const char *nearest, const char *list)
+mu_error_not_found(const struct mu_tool *tool, const char *kind, const char *name,
+                   const char *nearest, const char *list)
 {
     if (nearest) {
-        return mu_tool_fail(tool, "%s \"%s\" not found; did you mean \"%s\"?",
-                            kind, name, nearest);
+        return mu_tool_fail(tool, "%s \"%s\" not found; did you mean \"%s\"?", kind, name, nearest);
     }
-    return mu_tool_fail(tool, "%s \"%s\" not found; run \"muster %s\"", kind,
-                        name, list);
+    return mu_tool_fail(tool, "%s \"%s\" not found; run \"muster %s\"", kind, name, list);
 }
 
 int
@@ -40,19 +38,17 @@ mu_error_unexpected(const struct mu_tool *tool, const char *argument)
 }
 
 int
-mu_error_invalid(const struct mu_tool *tool, const char *value,
-                 const char *name, const char *expected)
+mu_error_invalid(const struct mu_tool *tool, const char *value, const char *name,
+                 const char *expected)
 {
-    return mu_tool_reject(tool, MU_TOOL_USAGE, name,
-                          "invalid value \"%s\" for %s: expected %s", value, name, expected);
+    return mu_tool_reject(tool, MU_TOOL_USAGE, name, "invalid value \"%s\" for %s: expected %s",
+                          value, name, expected);
 }
 
 int
-mu_error_file(const struct mu_tool *tool, const char *verb, const char *path,
-              int error)
+mu_error_file(const struct mu_tool *tool, const char *verb, const char *path, int error)
 {
-    return mu_tool_fail(tool, "cannot %s \"%s\": %s", verb, path,
-                        strerror(-error));
+    return mu_tool_fail(tool, "cannot %s \"%s\": %s", verb, path, strerror(-error));
 }
 
 int

@@ -10,8 +10,8 @@
 
 /* KIND "NAME" not found. The remedy is the similar name 'nearest' or, if that
  * is null, the subcommand 'list'. Returns FAILED. */
-int mu_error_not_found(const struct mu_tool *tool, const char *kind,
-                       const char *name, const char *nearest, const char *list);
+int mu_error_not_found(const struct mu_tool *tool, const char *kind, const char *name,
+                       const char *nearest, const char *list);
 
 /* mu_error_not_found() for a node and for a resource. */
 int mu_error_no_node(const struct mu_tool *tool, const char *name);
@@ -24,12 +24,11 @@ int mu_error_missing(const struct mu_tool *tool, const char *name);
 int mu_error_unexpected(const struct mu_tool *tool, const char *argument);
 
 /* 'name' is an option or an argument of the synopsis. Returns USAGE. */
-int mu_error_invalid(const struct mu_tool *tool, const char *value,
-                     const char *name, const char *expected);
+int mu_error_invalid(const struct mu_tool *tool, const char *value, const char *name,
+                     const char *expected);
 
 /* cannot VERB "PATH": REASON. 'error' is a negative errno. Returns FAILED. */
-int mu_error_file(const struct mu_tool *tool, const char *verb,
-                  const char *path, int error);
+int mu_error_file(const struct mu_tool *tool, const char *verb, const char *path, int error);
 
 /* The command cannot work on tool->file or a shadow copy. Returns FAILED. */
 int mu_error_needs_cluster(const struct mu_tool *tool);

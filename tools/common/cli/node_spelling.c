@@ -43,9 +43,8 @@ cib_read(struct mu_tool *tool)
     struct stat file;
     char *text;
 
-    if (tool->file && strcmp(tool->file, "-") != 0 &&
-        stat(tool->file, &file) == 0 && S_ISREG(file.st_mode) &&
-        !mu_tool_read_file(tool, tool->file, &text, &size)) {
+    if (tool->file && strcmp(tool->file, "-") != 0 && stat(tool->file, &file) == 0 &&
+        S_ISREG(file.st_mode) && !mu_tool_read_file(tool, tool->file, &text, &size)) {
         xml = text;
     }
     return xml ? mu_xml_parse(mu_tool_span(xml, size)) : NULL;
@@ -59,10 +58,11 @@ nodes_of(const struct mu_doc *cib)
     const struct mu_doc_element *top = cib ? mu_doc_root(cib) : NULL;
     json_t *nodes = json_array();
 
-    mu_xml_walk(one, top) {
+    mu_xml_walk(one, top)
+    {
         if (mu_doc_is(one, "node")) {
-            (void)json_array_append_new(
-                nodes, json_pack("{s:s?}", "name", mu_doc_get(one, "uname")));
+            (void)json_array_append_new(nodes,
+                                        json_pack("{s:s?}", "name", mu_doc_get(one, "uname")));
         }
     }
     return json_pack("{s:o}", "nodes", nodes);
@@ -75,7 +75,8 @@ spelling_find(const json_t *nodes, const char *name)
 {
     const char *found = NULL;
 
-    mu_field_foreach(one, nodes, "nodes") {
+    mu_field_foreach(one, nodes, "nodes")
+    {
         const char *own = mu_field_text(one, "name");
 
         if (own && mu_text_casecmp(own, name) == 0) {
@@ -98,8 +99,7 @@ struct lookup {
 /* Returns the cluster's spelling of 'name', or null to leave it. 'may_be_id'
  * tells whether a resource may stand there instead. */
 static char *
-name_correct(struct mu_tool *tool, struct lookup *lookup, const char *name,
-        bool may_be_id)
+name_correct(struct mu_tool *tool, struct lookup *lookup, const char *name, bool may_be_id)
 {
     const char *spelling;
 
@@ -112,16 +112,14 @@ name_correct(struct mu_tool *tool, struct lookup *lookup, const char *name,
     if (spelling && may_be_id && !lookup->cib) {
         lookup->cib = cib_read(tool);
     }
-    if (!spelling ||
-        (may_be_id && (!lookup->cib || mu_doc_find(mu_doc_root(lookup->cib), name)))) {
+    if (!spelling || (may_be_id && (!lookup->cib || mu_doc_find(mu_doc_root(lookup->cib), name)))) {
         return NULL;
     }
     return mu_arena_strdup(&tool->arena, spelling);
 }
 
 void
-mu_node_spelling_correct(struct mu_tool *tool,
-                         const struct mu_tool_command *command, int argc,
+mu_node_spelling_correct(struct mu_tool *tool, const struct mu_tool_command *command, int argc,
                          char **argv)
 {
     const char *synopsis = command->synopsis;
@@ -138,10 +136,8 @@ mu_node_spelling_correct(struct mu_tool *tool,
 
         given->text = spelling ? spelling : given->text;
     }
-    for (int i = 0;
-         has_nodes && i < argc - tool->rest_count && (i == 0 || !is_first_only); i++) {
-        char *spelling =
-            name_correct(tool, &lookup, argv[i], strstr(synopsis, "RESOURCE") != NULL);
+    for (int i = 0; has_nodes && i < argc - tool->rest_count && (i == 0 || !is_first_only); i++) {
+        char *spelling = name_correct(tool, &lookup, argv[i], strstr(synopsis, "RESOURCE") != NULL);
 
         argv[i] = spelling ? spelling : argv[i];
     }

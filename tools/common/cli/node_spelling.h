@@ -12,8 +12,7 @@
 #include "tools/common/cli/tool.h"
 
 /* Corrects the arguments and option values that 'command' declares as nodes. */
-void mu_node_spelling_correct(struct mu_tool *tool,
-                              const struct mu_tool_command *command, int argc,
+void mu_node_spelling_correct(struct mu_tool *tool, const struct mu_tool_command *command, int argc,
                               char **argv);
 
 #endif /* MU_TOOLS_COMMON_NODE_SPELLING_H */

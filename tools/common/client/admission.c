@@ -36,8 +36,8 @@ static json_t *
 action_send(const struct mu_admission *admission, const char *action)
 {
     return mu_client_exchange(json_pack(
-        "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*, s:s*}", "request", "procedure-control", "action", action,
-        "kind", mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
+        "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*, s:s*}", "request", "procedure-control", "action",
+        action, "kind", mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
         (json_int_t)admission->owner, "duration_ms",
         (json_int_t)(admission->duration_ms < INT32_MAX ? admission->duration_ms : INT32_MAX),
         "move", admission->move, "drill", admission->drill));
@@ -76,11 +76,11 @@ mu_admission_review(struct mu_tool *tool, struct mu_admission *admission)
     if (admission->owner == 0 || tool->is_dry_run) {
         return NULL;
     }
-    answer = mu_client_exchange(json_pack(
-        "{s:s, s:s, s:s, s:s*, s:I, s:I}", "request", "procedure-control", "action", "check", "kind",
-        mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
-        (json_int_t)admission->owner, "since_ms",
-        (json_int_t)(admission->since_ms != 0 ? admission->since_ms : INT64_MAX)));
+    answer = mu_client_exchange(
+        json_pack("{s:s, s:s, s:s, s:s*, s:I, s:I}", "request", "procedure-control", "action",
+                  "check", "kind", mu_procedure_kind_name(admission->kind), "node", admission->node,
+                  "owner", (json_int_t)admission->owner, "since_ms",
+                  (json_int_t)(admission->since_ms != 0 ? admission->since_ms : INT64_MAX)));
     if (admission->since_ms == 0) {
         admission->since_ms = mu_field_number(json_object_get(answer, "result"), "now_ms");
     }
@@ -92,8 +92,8 @@ mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
                      enum mu_procedure_action action)
 {
     if (admission->is_started) {
-        (void)refusal_take(tool,
-                           action_send(admission, action == MU_PROCEDURE_CANCEL ? "cancel" : "finish"));
+        (void)refusal_take(
+            tool, action_send(admission, action == MU_PROCEDURE_CANCEL ? "cancel" : "finish"));
         admission->is_started = false;
     }
 }

@@ -4,20 +4,20 @@
 #include "model/cib_request.h"
 #include "tools/common/config/xml.h"
 
-#define SET    "cluster_property_set"
+#define SET "cluster_property_set"
 #define SET_ID "cib-bootstrap-options"
 
 static void
-fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section,
-         const char *name, const char *value)
+fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *name,
+         const char *value)
 {
     const char *id = mu_text_make(&edit->tool->arena, SET_ID "-%s", name);
     struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
     struct mu_doc_element *added;
 
-    mu_xml_foreach(one, section) {
-        if (mu_doc_first_with(one, "nvpair", "name", name) ||
-            mu_doc_find(one, id)) {
+    mu_xml_foreach(one, section)
+    {
+        if (mu_doc_first_with(one, "nvpair", "name", name) || mu_doc_find(one, id)) {
             return;
         }
     }
@@ -34,8 +34,7 @@ fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section,
 static struct mu_doc_element *
 section_of(const struct mu_cib_edit *edit)
 {
-    return mu_doc_edit(edit->doc,
-                       mu_cib_request_section(edit->doc, "crm_config"));
+    return mu_doc_edit(edit->doc, mu_cib_request_section(edit->doc, "crm_config"));
 }
 
 void
@@ -63,7 +62,8 @@ mu_cib_facts_remove(struct mu_cib_edit *edit)
     if (!set) {
         return;
     }
-    mu_xml_foreach(fact, mu_doc_root(edit->facts)) {
+    mu_xml_foreach(fact, mu_doc_root(edit->facts))
+    {
         const struct mu_doc_element *pair = mu_cib_request_find_to_delete(set, fact);
 
         if (pair) {

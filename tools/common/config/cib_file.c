@@ -36,8 +36,7 @@ mu_cib_file_text(int code)
 }
 
 char *
-mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
-                bool is_indented)
+mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top, bool is_indented)
 {
     struct mu_text_buffer plain;
     struct mu_text_buffer text;
@@ -51,8 +50,7 @@ mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
     }
     /* The only difference: apostrophes are escaped, except in comments. */
     for (const char *at = plain.data; *at;) {
-        const char *end =
-            strncmp(at, "<!--", 4) == 0 ? strstr(at, "-->") : NULL;
+        const char *end = strncmp(at, "<!--", 4) == 0 ? strstr(at, "-->") : NULL;
         size_t length = end ? (size_t)(end - at) : 1 + strcspn(at + 1, "<'");
 
         if (*at == '\'') {
@@ -94,8 +92,7 @@ is_valid(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
     if (mu_doc_is(root, "cib") && !mu_doc_get(root, "validate-with")) {
         mu_doc_set(root, "validate-with", "none");
     }
-    return mu_cib_schema_check(&tool->arena, doc, mu_cib_schema_of(doc), err) ==
-           0;
+    return mu_cib_schema_check(&tool->arena, doc, mu_cib_schema_of(doc), err) == 0;
 }
 
 /* A cluster accepts a few things that the schema does not, and a copy of its
@@ -106,17 +103,13 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
     const struct mu_config *config;
 
     return mu_cib_schema_of(doc) >= MU_CIB_SCHEMA_LATEST &&
-           mu_cib_request_section(doc, "crm_config") &&
-           mu_cib_request_section(doc, "nodes") &&
-           mu_cib_request_section(doc, "resources") &&
-           mu_cib_request_section(doc, "constraints") &&
-           mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL) ==
-               0;
+           mu_cib_request_section(doc, "crm_config") && mu_cib_request_section(doc, "nodes") &&
+           mu_cib_request_section(doc, "resources") && mu_cib_request_section(doc, "constraints") &&
+           mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL) == 0;
 }
 
 bool
-mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc,
-                     struct mu_errbuf *err)
+mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
 {
     return is_valid(tool, doc, err) || is_accepted_by_cluster(tool, doc);
 }
@@ -128,10 +121,9 @@ mu_cib_file_warn_unvalidated(const struct mu_doc *doc)
 
     if (!has_warned && mu_cib_schema_of(doc) == MU_CIB_SCHEMA_NONE) {
         has_warned = true;
-        (void)fputs(
-            "Schema validation of configuration is disabled (enabling is "
-            "encouraged and prevents common misconfigurations)\n",
-            stderr);
+        (void)fputs("Schema validation of configuration is disabled (enabling is "
+                    "encouraged and prevents common misconfigurations)\n",
+                    stderr);
     }
 }
 
@@ -185,8 +177,7 @@ mu_cib_file_open(struct mu_cib_edit *edit, bool is_whole)
         return code;
     }
     access = is_whole ? NULL : mu_cib_file_access(edit->tool, edit->stored);
-    edit->doc =
-        access ? mu_cib_access_filter(access) : mu_doc_copy(edit->stored);
+    edit->doc = access ? mu_cib_access_filter(access) : mu_doc_copy(edit->stored);
     if (!edit->doc) {
         mu_cib_edit_close(edit);
         return MU_CIB_FILE_DENIED;
@@ -201,8 +192,7 @@ mu_cib_file_open(struct mu_cib_edit *edit, bool is_whole)
  * bounded by the parser. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
-edits_repeat(struct mu_doc *doc, struct mu_doc_element *to,
-             const struct mu_doc_element *seen,
+edits_repeat(struct mu_doc *doc, struct mu_doc_element *to, const struct mu_doc_element *seen,
              const struct mu_doc_element *edited)
 {
     for (unsigned i = 0; seen && i < mu_doc_attributes_count(seen); i++) {
@@ -219,16 +209,17 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to,
             mu_doc_set(to, name, value);
         }
     }
-    mu_xml_foreach(one, seen) {
+    mu_xml_foreach(one, seen)
+    {
         const struct mu_doc_element *own = mu_doc_match_counterpart(to, one);
 
         if (own && !mu_doc_match_counterpart(edited, one)) {
             mu_doc_remove(mu_doc_edit(doc, own));
         }
     }
-    mu_xml_foreach(one, edited) {
-        struct mu_doc_element *own =
-            mu_doc_edit(doc, mu_doc_match_counterpart(to, one));
+    mu_xml_foreach(one, edited)
+    {
+        struct mu_doc_element *own = mu_doc_edit(doc, mu_doc_match_counterpart(to, one));
 
         edits_repeat(doc, own ? own : mu_doc_add(to, mu_doc_name(one)),
                      seen ? mu_doc_match_counterpart(seen, one) : NULL, one);
@@ -237,8 +228,7 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to,
 
 /* A file from a later release keeps its feature set; no change may raise it. */
 static bool
-is_too_new(const struct mu_doc_element *before,
-           const struct mu_doc_element *after)
+is_too_new(const struct mu_doc_element *before, const struct mu_doc_element *after)
 {
     const char *old_set = mu_doc_get(before, "crm_feature_set");
     const char *set = mu_doc_get(after, "crm_feature_set");
@@ -256,16 +246,13 @@ version_advance(const struct mu_cib_edit *edit, struct mu_doc_element *after)
     if (edit->touched == MU_CIB_EDIT_CONFIGURATION ||
         (edit->touched != MU_CIB_EDIT_MINOR &&
          !mu_doc_match_trees(mu_doc_first_named(before, "configuration"),
-                             mu_doc_first_named(after, "configuration"),
-                             true))) {
+                             mu_doc_first_named(after, "configuration"), true))) {
         counter = "epoch";
         mu_doc_set(after, "num_updates", "0");
-    } else if (edit->touched == MU_CIB_EDIT_NOTHING &&
-               mu_doc_match_trees(before, after, true)) {
+    } else if (edit->touched == MU_CIB_EDIT_NOTHING && mu_doc_match_trees(before, after, true)) {
         return;
     }
-    mu_cib_update_counter_set(after, counter,
-                              mu_cib_update_counter(after, counter, 0) + 1);
+    mu_cib_update_counter_set(after, counter, mu_cib_update_counter(after, counter, 0) + 1);
 }
 
 /* pcs shows this listing to its user. */
@@ -274,8 +261,7 @@ listing_print(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_cib_access *access = mu_cib_file_access(tool, doc);
     MU_XML_AUTO struct mu_doc *visible = access ? mu_cib_access_filter(access) : NULL;
-    char *line = mu_cib_file_xml(&tool->arena,
-                                 mu_doc_root(visible ? visible : doc), true);
+    char *line = mu_cib_file_xml(&tool->arena, mu_doc_root(visible ? visible : doc), true);
     unsigned number = 1;
 
     for (char *end; (end = strchr(line, '\n')); line = end + 1) {
@@ -309,8 +295,7 @@ change_check(struct mu_cib_edit *edit, struct mu_doc *after)
     if (is_valid(tool, after, &err)) {
         return MU_TOOL_OK;
     }
-    if ((mu_cib_schema_of(after) == MU_CIB_SCHEMA_NEWER ||
-         !is_valid(tool, edit->stored, NULL)) &&
+    if ((mu_cib_schema_of(after) == MU_CIB_SCHEMA_NEWER || !is_valid(tool, edit->stored, NULL)) &&
         is_accepted_by_cluster(tool, after)) {
         return MU_TOOL_OK;
     }
@@ -336,9 +321,8 @@ file_write(struct mu_tool *tool, const struct mu_doc *doc)
                             err.text);
     }
     error = mu_tool_write_over(tool->file, text, strlen(text));
-    return error ? mu_tool_fail(tool,
-                                "cannot write \"%s\": %s; nothing was changed",
-                                tool->file, strerror(-error))
+    return error ? mu_tool_fail(tool, "cannot write \"%s\": %s; nothing was changed", tool->file,
+                                strerror(-error))
                  : MU_TOOL_OK;
 }
 
@@ -349,12 +333,11 @@ mu_cib_file_commit(struct mu_cib_edit *edit)
     int code;
 
     if (edit->seen) {
-        edits_repeat(after, mu_doc_edit(after, mu_doc_root(after)),
-                     mu_doc_root(edit->seen), mu_doc_root(edit->doc));
+        edits_repeat(after, mu_doc_edit(after, mu_doc_root(after)), mu_doc_root(edit->seen),
+                     mu_doc_root(edit->doc));
     }
     code = change_check(edit, after);
-    if (!code && !mu_doc_match_trees(mu_doc_root(edit->stored),
-                                     mu_doc_root(after), true)) {
+    if (!code && !mu_doc_match_trees(mu_doc_root(edit->stored), mu_doc_root(after), true)) {
         code = file_write(edit->tool, after);
     }
     if (!code) {

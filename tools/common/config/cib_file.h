@@ -31,20 +31,17 @@ enum mu_cib_file_failure {
 const char *mu_cib_file_text(int code);
 
 /* Returns 'top' as Pacemaker writes it, indented or on one line. */
-char *mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top,
-                      bool is_indented);
+char *mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top, bool is_indented);
 
 /* Returns 'name' with the groups that the name service lists for it. */
 struct mu_acl_user mu_cib_file_user(struct mu_tool *tool, const char *name);
 
 /* Returns the permissions of CIB_user in 'cib', or null if no ACLs apply. */
-struct mu_cib_access *mu_cib_file_access(struct mu_tool *tool,
-                                         const struct mu_doc *cib);
+struct mu_cib_access *mu_cib_file_access(struct mu_tool *tool, const struct mu_doc *cib);
 
 /* Returns whether 'doc' conforms to its schema, or is of the latest schema and
  * acceptable to a cluster. A missing validate-with becomes "none". */
-bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc,
-                          struct mu_errbuf *err);
+bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err);
 
 /* Prints Pacemaker's warning if 'doc' has validate-with="none", at most once in
  * a process. */
@@ -52,8 +49,7 @@ void mu_cib_file_warn_unvalidated(const struct mu_doc *doc);
 
 /* Reads the tool's file without applying ACLs. The caller frees the document.
  * Fails (MISSING or INVALID) where Pacemaker "could not connect to the CIB". */
-MU_NODISCARD int mu_cib_file_load(struct mu_tool *tool,
-                                  struct mu_doc **ret_doc);
+MU_NODISCARD int mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc);
 
 /* Reads what CIB_user may see into 'edit'; DENIED if that is nothing. With
  * 'is_whole', ACLs are left to the commit. */

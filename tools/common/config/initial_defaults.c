@@ -74,9 +74,8 @@ mu_initial_defaults_add(struct mu_cib_edit *edit, bool is_whole)
     }
     mu_xml_add_nvpair(defaults_get(edit->doc), INITIAL_ID, "resource-stickiness", INITIAL_VALUE);
     if (is_new) {
-        mu_tool_say(edit->tool,
-                    "new cluster: added rsc_defaults resource-stickiness=1, so "
-                    "that resources stay where they are running; set "
-                    "resource-stickiness=0 to spread them whenever a node joins");
+        mu_tool_say(edit->tool, "new cluster: added rsc_defaults resource-stickiness=1, so "
+                                "that resources stay where they are running; set "
+                                "resource-stickiness=0 to spread them whenever a node joins");
     }
 }

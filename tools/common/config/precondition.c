@@ -26,8 +26,8 @@ check_file(const struct mu_cib_edit *edit, const char *expected)
 {
     const char *admin_epoch = mu_doc_get(mu_doc_root(edit->doc), "admin_epoch");
     const char *epoch = mu_doc_get(mu_doc_root(edit->doc), "epoch");
-    const char *current = mu_text_make(&edit->tool->arena, "%s.%s",
-                                       admin_epoch ? admin_epoch : "0", epoch ? epoch : "0");
+    const char *current = mu_text_make(&edit->tool->arena, "%s.%s", admin_epoch ? admin_epoch : "0",
+                                       epoch ? epoch : "0");
 
     if (is_at_revision(expected, current)) {
         return MU_TOOL_OK;
@@ -121,7 +121,8 @@ mu_precondition_report(struct mu_tool *tool, const char *since)
                        "is now at revision %s; nothing was changed; run "
                        "\"muster diff %s\" to see the differences",
                        since, current ? current : "none", since);
-    mu_field_foreach(one, answer, "revisions") {
+    mu_field_foreach(one, answer, "revisions")
+    {
         const char *name = mu_field_text(one, "revision");
 
         if (name && is_at_revision(since, name)) {

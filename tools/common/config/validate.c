@@ -16,8 +16,7 @@
 enum { WARNINGS_COUNT_MAX = 20 };
 
 static const char *
-agent_nearest(struct mu_arena *arena, const char *class, const char *provider,
-              const char *type)
+agent_nearest(struct mu_arena *arena, const char *class, const char *provider, const char *type)
 {
     struct mu_agents_list types = {0};
     const char *nearest;
@@ -70,11 +69,9 @@ warn_more(struct mu_tool *tool, size_t count)
 }
 
 void
-mu_validate_warn_read(struct mu_tool *tool, const char *source_name,
-                      const struct mu_config *config)
+mu_validate_warn_read(struct mu_tool *tool, const char *source_name, const struct mu_config *config)
 {
-    const char **lines =
-        mu_arena_new(&tool->arena, const char *, config->warnings_count + 1);
+    const char **lines = mu_arena_new(&tool->arena, const char *, config->warnings_count + 1);
 
     for (uint32_t i = 0; i < config->warnings_count; i++) {
         lines[i] = mu_text_make(&tool->arena, "line %u: %s", config->warnings[i].line,
@@ -100,8 +97,7 @@ mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_
     }
     (void)(mu_validate(&rules, doc, &options, &report) != 0); /* Errors are in the report. */
     for (size_t i = 0; i < report.count; i++) {
-        if (mu_index_add(&reported, report.items[i].message, 0) &&
-            ++count <= WARNINGS_COUNT_MAX) {
+        if (mu_index_add(&reported, report.items[i].message, 0) && ++count <= WARNINGS_COUNT_MAX) {
             mu_tool_warn(tool, "%s: %s", source_name, report.items[i].message);
         }
     }
@@ -109,8 +105,8 @@ mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_
 }
 
 static void
-warn_new(struct mu_tool *tool, struct mu_validate_options options,
-         const struct mu_doc *before, const struct mu_doc *after)
+warn_new(struct mu_tool *tool, struct mu_validate_options options, const struct mu_doc *before,
+         const struct mu_doc *after)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_report old = {0};
@@ -127,8 +123,7 @@ warn_new(struct mu_tool *tool, struct mu_validate_options options,
         (void)mu_index_add(&known, old.items[i].message, 0);
     }
     for (size_t i = 0; i < new.count; i++) {
-        if (mu_index_add(&known, new.items[i].message, 0) &&
-            ++count <= WARNINGS_COUNT_MAX) {
+        if (mu_index_add(&known, new.items[i].message, 0) && ++count <= WARNINGS_COUNT_MAX) {
             mu_diagnostic_add(tool, &new.items[i]);
             mu_tool_warn(tool, "%s", new.items[i].message);
         }
@@ -152,8 +147,9 @@ mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const struc
         }
     }
     if (count == 0) {
-        mu_diagnostic_add(tool, &(struct mu_diagnostic){
-                                    .code = MU_CODE_VALUE, .field = err->field, .message = err->text});
+        mu_diagnostic_add(tool, &(struct mu_diagnostic){.code = MU_CODE_VALUE,
+                                                        .field = err->field,
+                                                        .message = err->text});
     }
 }
 
@@ -164,8 +160,8 @@ mu_validate_roles(const struct mu_tool *tool)
 }
 
 void
-mu_validate_warn_new(struct mu_tool *tool, const char *name,
-                     const struct mu_doc *before, const struct mu_doc *after)
+mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct mu_doc *before,
+                     const struct mu_doc *after)
 {
     warn_new(tool,
              (struct mu_validate_options){

@@ -8,25 +8,23 @@
 
 #include "base/attr.h"
 #include "crm/report.h"
+#include "crm/verify.h"
 #include "doc/doc.h"
 #include "model/config.h"
-#include "crm/verify.h"
 #include "tools/common/agent/agent_rules.h"
 #include "tools/common/cli/tool.h"
 
 struct mu_validate_options {
-    const char *name;     /* The only object to validate; null: all. */
-    bool may_lack_agents; /* Those of other nodes need not be on this one. */
+    const char *name;      /* The only object to validate; null: all. */
+    bool may_lack_agents;  /* Those of other nodes need not be on this one. */
     bool skips_unit_stops; /* The caller checks them for each node. */
     enum mu_verify_roles roles;
 };
 
 /* Fills 'report' with the findings for 'doc'. 'rules' caches agent metadata between calls. Returns
  * 0, or -EBADMSG if there are errors. */
-MU_NODISCARD int mu_validate(struct mu_agent_rules *rules,
-                             const struct mu_doc *doc,
-                             const struct mu_validate_options *options,
-                             struct mu_report *report);
+MU_NODISCARD int mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
+                             const struct mu_validate_options *options, struct mu_report *report);
 
 /* Prints the warnings from reading 'config' out of the file 'source_name'. */
 void mu_validate_warn_read(struct mu_tool *tool, const char *source_name,
@@ -34,13 +32,12 @@ void mu_validate_warn_read(struct mu_tool *tool, const char *source_name,
 
 /* Prints all findings for 'doc', which was read from 'source_name', starting with the warnings from
  * parsing 'config'. */
-void mu_validate_warn(struct mu_tool *tool, const char *source_name,
-                      const struct mu_doc *doc, const struct mu_config *config);
+void mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_doc *doc,
+                      const struct mu_config *config);
 
 /* Prints the findings for the object 'name' (null: all) that 'after' has and 'before', which may be
  * null, has not. */
-void mu_validate_warn_new(struct mu_tool *tool, const char *name,
-                          const struct mu_doc *before,
+void mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct mu_doc *before,
                           const struct mu_doc *after);
 
 /* Adds to the JSON result why 'doc' was refused: the errors with their objects, or else 'err'. */

@@ -41,7 +41,8 @@ const struct mu_doc_element *
 mu_xml_search(const struct mu_doc_element *top, const char *name, const char *attribute,
               const char *value)
 {
-    mu_xml_walk(one, top) {
+    mu_xml_walk(one, top)
+    {
         if ((!name || mu_doc_is(one, name)) && (!attribute || mu_xml_has(one, attribute, value))) {
             return one;
         }
@@ -52,7 +53,8 @@ mu_xml_search(const struct mu_doc_element *top, const char *name, const char *at
 const struct mu_doc_element *
 mu_xml_find_pair(const struct mu_doc_element *owner, const char *set_name, const char *name)
 {
-    mu_xml_foreach_named(set, owner, set_name) {
+    mu_xml_foreach_named(set, owner, set_name)
+    {
         const struct mu_doc_element *pair = mu_doc_first_with(set, "nvpair", "name", name);
 
         if (pair && !mu_doc_first_named(set, "rule")) {

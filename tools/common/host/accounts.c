@@ -48,7 +48,8 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
     name_list names = {0};
 
     mu_index_init(&seen, arena);
-    mu_xml_walk(one, mu_doc_root(cib)) {
+    mu_xml_walk(one, mu_doc_root(cib))
+    {
         if (mu_acl_summary_make_user(one, &user) && *user.name) {
             *mu_vec_add(arena, &names) = user.name;
         }
@@ -63,10 +64,10 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
             bool may_read = mu_credentials_grant(&rights, user.groups) && !rights.is_job_only;
 
             /* The unit of muster-web gives it the group for reading. */
-            *mu_vec_add(arena, &accounts) = (struct mu_acl_account){
-                .user = user,
-                .may_read = may_read || strcmp(user.name, web_user) == 0,
-                .may_change = rights.may_change};
+            *mu_vec_add(arena, &accounts) =
+                (struct mu_acl_account){.user = user,
+                                        .may_read = may_read || strcmp(user.name, web_user) == 0,
+                                        .may_change = rights.may_change};
         }
     }
     return (struct mu_acl_accounts){accounts.items, accounts.count};
@@ -124,8 +125,7 @@ check_holders(const struct mu_doc *cib, struct mu_report *report)
                               "%s \"%s%s\" does not exist on this node, so its "
                               "roles have no effect; check the spelling, or "
                               "create the account",
-                              *user.name ? "user" : "group", user.name,
-                              user.groups);
+                              *user.name ? "user" : "group", user.name, user.groups);
         }
     }
 }

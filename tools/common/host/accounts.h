@@ -20,7 +20,6 @@ void mu_accounts_check(const struct mu_tool *tool, const struct mu_doc *cib,
                        struct mu_report *report);
 
 /* Prints the warnings that apply to 'after', but not to the CIB in 'before'. */
-void mu_accounts_warn_new(struct mu_tool *tool, struct mu_span before,
-                          const struct mu_doc *after);
+void mu_accounts_warn_new(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after);
 
 #endif /* MU_TOOLS_COMMON_ACCOUNTS_H */

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 #define MU_HANDOVER_DIRECTORY "/var/lib/muster-adopt"
-#define MU_ADOPTION_CIB       MU_HANDOVER_DIRECTORY "/cib.xml"
+#define MU_ADOPTION_CIB MU_HANDOVER_DIRECTORY "/cib.xml"
 
 #define MU_ADOPTION_UNFINISHED \
     "the migration from Pacemaker is not finished, so no resource is managed; " \

@@ -53,14 +53,15 @@ mailbox_access(struct mu_sbd_disk *disk, const struct mu_sbd_task *task,
 }
 
 static int
-task_perform(struct mu_sbd_disk *disk, const struct mu_sbd_task *task, struct mu_sbd_task_result *result)
+task_perform(struct mu_sbd_disk *disk, const struct mu_sbd_task *task,
+             struct mu_sbd_task_result *result)
 {
-    static const enum mu_sbd_disk_access accesses[] = {
-        [MU_SBD_TASK_READ] = MU_SBD_DISK_READ,
-        [MU_SBD_TASK_WATCH] = MU_SBD_DISK_READ,
-        [MU_SBD_TASK_INSPECT] = MU_SBD_DISK_EXCLUSIVE,
-        [MU_SBD_TASK_FORMAT] = MU_SBD_DISK_EXCLUSIVE,
-        [MU_SBD_TASK_CLEAR] = MU_SBD_DISK_WRITE};
+    static const enum mu_sbd_disk_access accesses[] = {[MU_SBD_TASK_READ] = MU_SBD_DISK_READ,
+                                                       [MU_SBD_TASK_WATCH] = MU_SBD_DISK_READ,
+                                                       [MU_SBD_TASK_INSPECT] =
+                                                           MU_SBD_DISK_EXCLUSIVE,
+                                                       [MU_SBD_TASK_FORMAT] = MU_SBD_DISK_EXCLUSIVE,
+                                                       [MU_SBD_TASK_CLEAR] = MU_SBD_DISK_WRITE};
     struct mu_errbuf *err = &result->fault;
     int r = mu_sbd_disk_open(disk, task->path, accesses[task->kind], err);
 

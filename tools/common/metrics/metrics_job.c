@@ -65,7 +65,8 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
     for (size_t k = 0; json_array_size(schedules) > 0 && k < sizeof(gauges) / sizeof(gauges[0]);
          k++) {
         mu_metric_head(text, gauges[k].name, "gauge", gauges[k].help);
-        mu_field_foreach_in(schedule, schedules) {
+        mu_field_foreach_in(schedule, schedules)
+        {
             int64_t value = gauges[k].read(schedule, gauges[k].field);
 
             if (value != NO_SAMPLE && !(gauges[k].needs_quorum && lacks_quorum)) {

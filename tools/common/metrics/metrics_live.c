@@ -26,22 +26,20 @@ state_of(const json_t *resource)
     if (mu_field_is_true(resource, "failed") || mu_field_is_true(resource, "blocked")) {
         return "broken";
     }
-    return json_array_size(json_object_get(resource, "nodes")) > 0 ? "running"
-                                                                   : "stopped";
+    return json_array_size(json_object_get(resource, "nodes")) > 0 ? "running" : "stopped";
 }
 
 static void
 add_resources(const json_t *status, struct mu_text_buffer *text)
 {
-    static const char *const states[] = {"running", "stopped", "moving", "broken",
-                                         "unknown"};
+    static const char *const states[] = {"running", "stopped", "moving", "broken", "unknown"};
 
-    mu_metric_head(text, "muster_resources", "gauge",
-                   "Number of resources in each state");
+    mu_metric_head(text, "muster_resources", "gauge", "Number of resources in each state");
     for (size_t j = 0; j < sizeof(states) / sizeof(states[0]); j++) {
         unsigned count = 0;
 
-        mu_field_foreach(resource, status, "resources") {
+        mu_field_foreach(resource, status, "resources")
+        {
             count += mu_field_is(resource, "kind", "primitive") &&
                              strcmp(state_of(resource), states[j]) == 0
                          ? 1
@@ -57,7 +55,8 @@ add_down(const json_t *status, struct mu_text_buffer *text)
     mu_metric_head(text, "muster_resource_down", "gauge",
                    "Resources that should be running but are down, with no recovery "
                    "in progress");
-    mu_field_foreach(id, status, "down") {
+    mu_field_foreach(id, status, "down")
+    {
         mu_metric_sample(text, "muster_resource_down", "resource", json_string_value(id), 1);
     }
 }
@@ -73,7 +72,8 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
     mu_metric_head(text, "muster_override_age_seconds", "gauge",
                    "Age of each manual override, such as a ban, standby or "
                    "maintenance");
-    mu_field_foreach(one, status, "overrides") {
+    mu_field_foreach(one, status, "overrides")
+    {
         const int64_t since_ms = mu_field_time_or(one, "since", INT64_MIN);
 
         if (since_ms != INT64_MIN) {
@@ -92,9 +92,11 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
 {
     static const char *const states[] = {"armed", "degraded", "no-lease", "unarmed", "unknown"};
 
-    mu_metric_head(text, "muster_lease_state", "gauge",
-                   "Whether the self-fencing of an online node is in the given state (1) or not (0)");
-    mu_field_foreach_in(node, nodes) {
+    mu_metric_head(
+        text, "muster_lease_state", "gauge",
+        "Whether the self-fencing of an online node is in the given state (1) or not (0)");
+    mu_field_foreach_in(node, nodes)
+    {
         const json_t *lease = json_object_get(node, "lease");
 
         for (size_t k = 0; json_is_object(lease) && mu_field_is_true(node, "online") &&
@@ -108,7 +110,8 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
     }
     mu_metric_head(text, "muster_node_self_reset", "gauge",
                    "Whether the previous boot of a node was ended by its own muster-guard");
-    mu_field_foreach_in(node, nodes) {
+    mu_field_foreach_in(node, nodes)
+    {
         const json_t *lease = json_object_get(node, "lease");
 
         if (json_is_object(lease) && !mu_field_is(lease, "state", "unknown")) {
@@ -163,7 +166,8 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
     }
     mu_metric_head(text, "muster_sbd_disk_granting", "gauge",
                    "Whether an SBD disk grants leases to all online nodes");
-    mu_field_foreach(disk, summary, "disks") {
+    mu_field_foreach(disk, summary, "disks")
+    {
         if (json_is_boolean(json_object_get(disk, "granting"))) {
             mu_metric_sample(text, "muster_sbd_disk_granting", "path", mu_field_text(disk, "path"),
                              mu_field_is_true(disk, "granting"));
@@ -182,7 +186,8 @@ add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
     const char *name;
     json_t *count;
 
-    mu_field_foreach(node, status, "nodes") {
+    mu_field_foreach(node, status, "nodes")
+    {
         const char *host = mu_field_text(node, "connection_host");
 
         if (host) {
@@ -240,8 +245,7 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     add_down(status, text);
     add_overrides(status, text);
     mu_metrics_job_add_status(status, text);
-    mu_metric_head(text, "muster_revision_info", "gauge",
-                   "Current configuration revision");
+    mu_metric_head(text, "muster_revision_info", "gauge", "Current configuration revision");
     mu_metric_sample(text, "muster_revision_info", "revision", revision, 1);
 }
 
@@ -276,7 +280,8 @@ add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
 static bool
 has_row(const json_t *counts, const char *kind, const char *task, const char *result)
 {
-    mu_field_foreach(row, counts, "rows") {
+    mu_field_foreach(row, counts, "rows")
+    {
         if (mu_field_is(row, "kind", kind) &&
             (!*task || (mu_field_is(row, "task", task) && mu_field_is(row, "result", result)))) {
             return true;
@@ -287,14 +292,17 @@ has_row(const json_t *counts, const char *kind, const char *task, const char *re
 
 /* increase() misses the first event of a series unless it has seen a zero before. */
 static void
-add_zeros(const char *name, const char *kind, const json_t *counts,
-          struct mu_text_buffer *text)
+add_zeros(const char *name, const char *kind, const json_t *counts, struct mu_text_buffer *text)
 {
     static const char *const common[][3] = {
-        {"failover", "", ""},           {"fencing", "reboot", "ok"},
-        {"fencing", "reboot", "failed"}, {"operation", "start", "ok"},
-        {"operation", "start", "failed"}, {"operation", "stop", "ok"},
-        {"operation", "stop", "failed"},  {"operation", "monitor", "failed"},
+        {"failover", "", ""},
+        {"fencing", "reboot", "ok"},
+        {"fencing", "reboot", "failed"},
+        {"operation", "start", "ok"},
+        {"operation", "start", "failed"},
+        {"operation", "stop", "ok"},
+        {"operation", "stop", "failed"},
+        {"operation", "monitor", "failed"},
     };
 
     for (size_t i = 0; i < sizeof(common) / sizeof(common[0]); i++) {
@@ -332,12 +340,12 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
 
     for (size_t j = 0; j < sizeof(families) / sizeof(families[0]); j++) {
         mu_metric_head(text, families[j].name, "histogram", families[j].help);
-        mu_field_foreach(row, counts, "rows") {
+        mu_field_foreach(row, counts, "rows")
+        {
             const char *kind = mu_field_text(row, "kind");
 
             if (kind && strcmp(kind, families[j].kind) == 0) {
-                add_histogram(families[j].name, row,
-                              json_object_get(counts, "steps_ms"), text);
+                add_histogram(families[j].name, row, json_object_get(counts, "steps_ms"), text);
             }
         }
         add_zeros(families[j].name, families[j].kind, counts, text);
@@ -361,7 +369,8 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
 static const char *
 name_of(const json_t *status, int64_t id)
 {
-    mu_field_foreach(node, status, "nodes") {
+    mu_field_foreach(node, status, "nodes")
+    {
         if (mu_field_number(node, "id") == id) {
             return mu_field_text(node, "name");
         }
@@ -376,7 +385,8 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
 
     mu_metric_head(text, "ha_cluster_corosync_rings", "gauge",
                    "Whether each Corosync link reaches all members (1) or not (0)");
-    mu_field_foreach(link, ring, "links") {
+    mu_field_foreach(link, ring, "links")
+    {
         bool is_faulty = mu_field_is_true(link, "is_faulty");
 
         faulty_count += is_faulty;
@@ -394,11 +404,10 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
 }
 
 void
-mu_metrics_live_add_ring(const json_t *ring, const json_t *status,
-                         struct mu_text_buffer *text)
+mu_metrics_live_add_ring(const json_t *ring, const json_t *status, struct mu_text_buffer *text)
 {
-    static const char *const types[] = {"expected_votes", "highest_expected",
-                                        "total_votes", "quorum"};
+    static const char *const types[] = {"expected_votes", "highest_expected", "total_votes",
+                                        "quorum"};
     const json_t *votes = json_object_get(ring, "votes");
     const json_t *member;
     size_t i;

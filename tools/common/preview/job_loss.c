@@ -22,14 +22,15 @@ mu_job_loss_of(const json_t *jobs, const char *node)
 {
     json_t *losses = json_array();
 
-    mu_field_foreach_in(job, jobs) {
-        mu_field_foreach(run, job, "runs") {
+    mu_field_foreach_in(job, jobs)
+    {
+        mu_field_foreach(run, job, "runs")
+        {
             if (mu_field_text(run, "node") &&
                 mu_text_casecmp(mu_field_text(run, "node"), node) == 0) {
                 (void)json_array_append_new(
-                    losses, json_pack("{s:O, s:O, s:s}", "id", json_object_get(job, "id"),
-                                      "name", json_object_get(job, "name"), "fate",
-                                      job_outcome(job)));
+                    losses, json_pack("{s:O, s:O, s:s}", "id", json_object_get(job, "id"), "name",
+                                      json_object_get(job, "name"), "fate", job_outcome(job)));
                 break;
             }
         }
@@ -50,7 +51,8 @@ mu_job_loss_write(const json_t *losses, const char *indent, struct mu_text_buffe
     for (size_t f = 0; f < sizeof(fates) / sizeof(fates[0]); f++) {
         size_t count = 0;
 
-        mu_field_foreach_in(loss, losses) {
+        mu_field_foreach_in(loss, losses)
+        {
             if (!mu_field_is(loss, "fate", fates[f][0])) {
                 continue;
             }

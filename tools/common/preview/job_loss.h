@@ -14,7 +14,6 @@
 json_t *mu_job_loss_of(const json_t *jobs, const char *node);
 
 /* Adds a line for each fate that is met. */
-void mu_job_loss_write(const json_t *losses, const char *indent,
-                       struct mu_text_buffer *text);
+void mu_job_loss_write(const json_t *losses, const char *indent, struct mu_text_buffer *text);
 
 #endif /* MU_TOOLS_COMMON_JOB_LOSS_H */

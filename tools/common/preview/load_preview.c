@@ -16,7 +16,8 @@
 static void
 uses_find(const struct mu_doc *cib, bool ret_is_used[static MU_LOAD_LEVELS_COUNT])
 {
-    mu_xml_walk(one, mu_doc_root(cib)) {
+    mu_xml_walk(one, mu_doc_root(cib))
+    {
         const char *name = mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute")
                            : mu_doc_is(one, "rule")     ? mu_doc_get(one, "score-attribute")
                                                         : NULL;
@@ -100,8 +101,7 @@ mu_load_preview_move(struct mu_tool *tool, const struct mu_snapshot *snapshot)
     }
     move = mu_balance_step(&tool->arena, &input, 0).move;
     return move ? mu_text_make(&tool->arena, "load balancing would move %s from %s to %s by %s",
-                               mu_balance_format_members(&tool->arena, move),
-                               move->from.node, move->to.node,
-                               move->is_live ? "live migration" : "stop and start")
+                               mu_balance_format_members(&tool->arena, move), move->from.node,
+                               move->to.node, move->is_live ? "live migration" : "stop and start")
                 : NULL;
 }

@@ -21,26 +21,23 @@ enum { FETCH_MS = 2000, REASONS_COUNT_MAX = 3 };
 static struct mu_forecast
 forecast_make(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 {
-    return (struct mu_forecast){
-        .arena = &tool->arena,
-        .snapshot = snapshot,
-        .plan = mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD),
-        .is_promoted = true};
+    return (struct mu_forecast){.arena = &tool->arena,
+                                .snapshot = snapshot,
+                                .plan = mu_annotate_plan(&tool->arena, snapshot, MU_SCHED_AHEAD),
+                                .is_promoted = true};
 }
 
 /* Returns whether the instance or a parent is intentionally stopped or unpromoted. */
 static bool
 is_intended(const struct mu_plan *plan, uint32_t instance)
 {
-    for (; instance != MU_PLAN_NONE;
-         instance = plan->instances[instance].parent) {
+    for (; instance != MU_PLAN_NONE; instance = plan->instances[instance].parent) {
         const struct mu_plan_instance *one = &plan->instances[instance];
 
         if (one->is_disabled || one->choice == MU_CHOICE_STOP_ALL) {
             return true;
         }
-        for (uint32_t i = one->reason_first; i != MU_PLAN_NONE;
-             i = plan->reasons[i].next) {
+        for (uint32_t i = one->reason_first; i != MU_PLAN_NONE; i = plan->reasons[i].next) {
             if (plan->reasons[i].kind == MU_REASON_STOPPED) {
                 return true;
             }
@@ -60,9 +57,7 @@ reasons_text(const struct mu_forecast *then, const char *clone, const char *node
     mu_text_buffer_init(&text, then->arena);
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         const char *other = status->nodes[i].name;
-        const char *why = strcmp(other, node) == 0
-                              ? NULL
-                              : mu_forecast_reason(then, clone, other);
+        const char *why = strcmp(other, node) == 0 ? NULL : mu_forecast_reason(then, clone, other);
 
         if (why && count++ < REASONS_COUNT_MAX) {
             mu_text_buffer_add(&text, "; %s: %s", other, why);
@@ -73,13 +68,13 @@ reasons_text(const struct mu_forecast *then, const char *clone, const char *node
 
 static int
 warn_or_confirm(struct mu_tool *tool, const struct mu_forecast *then, const char *clone,
-     const char *node)
+                const char *node)
 {
-    const char *text = mu_text_make(
-        &tool->arena,
-        "resource \"%s\" is promoted on %s, and no other node can be promoted "
-        "in its place%s",
-        clone, node, reasons_text(then, clone, node));
+    const char *text =
+        mu_text_make(&tool->arena,
+                     "resource \"%s\" is promoted on %s, and no other node can be promoted "
+                     "in its place%s",
+                     clone, node, reasons_text(then, clone, node));
 
     if (tool->is_dry_run || !isatty(STDIN_FILENO)) {
         mu_tool_warn(tool, "%s; run \"muster why %s\"", text, clone);
@@ -96,8 +91,7 @@ warn_or_confirm(struct mu_tool *tool, const struct mu_forecast *then, const char
 static bool
 has_promoted(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 {
-    const struct mu_plan *plan =
-        mu_sched_plan(&tool->arena, snapshot, MU_SCHED_STATE);
+    const struct mu_plan *plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_STATE);
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
         if (plan->before[i].role == MU_ROLE_PROMOTED) {
@@ -110,7 +104,7 @@ has_promoted(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 /* Compares what would be with what would be without the change. */
 static int
 change_evaluate(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
-      const struct mu_snapshot *then_snapshot)
+                const struct mu_snapshot *then_snapshot)
 {
     const struct mu_config *config = then_snapshot->config;
     struct mu_forecast then;
@@ -130,12 +124,10 @@ change_evaluate(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
             one->node == MU_PLAN_NONE) {
             continue;
         }
-        clone =
-            config->resources[mu_config_outermost(config, one->primitive)].id;
+        clone = config->resources[mu_config_outermost(config, one->primitive)].id;
         node = then_snapshot->status->nodes[one->node].name;
         if (mu_forecast_place(&then, clone, true) ||
-            !mu_text_equal_or_null(mu_forecast_place(&then, clone, false),
-                                   node) ||
+            !mu_text_equal_or_null(mu_forecast_place(&then, clone, false), node) ||
             is_intended(then.plan, one->index)) {
             continue;
         }
@@ -174,8 +166,7 @@ mu_no_primary_before_config(struct mu_tool *tool, const struct mu_doc *doc)
         return MU_TOOL_OK;
     }
     now = mu_snapshot_try(tool, FETCH_MS, &state, &coordinator);
-    if (!now ||
-        mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL)) {
+    if (!now || mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL)) {
         return MU_TOOL_OK;
     }
     then = mu_arena_copy(&tool->arena, now, sizeof(*now));
@@ -199,8 +190,7 @@ mu_no_primary_before_request(struct mu_tool *tool, const json_t *request)
     if (!now || mu_request_preview_try(tool, request, state, &refusal)) {
         return MU_TOOL_OK;
     }
-    then = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(),
-                                  &tool->arena);
+    then = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), &tool->arena);
     return change_evaluate(tool, now, then);
 }
 
@@ -224,8 +214,7 @@ mu_no_primary_before_leaving(struct mu_tool *tool)
     for (uint32_t i = 0; i < now->status->nodes_count && !code; i++) {
         if (mu_text_equal_or_null(now->status->nodes[i].name, local)) {
             /* Its services go where they would with standby. */
-            code =
-                change_evaluate(tool, now, mu_inject_node_standby(&tool->arena, now, i));
+            code = change_evaluate(tool, now, mu_inject_node_standby(&tool->arena, now, i));
         }
     }
     return code;

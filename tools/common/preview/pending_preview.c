@@ -86,7 +86,8 @@ has_effect(const json_t *services, const json_t *effect)
     static const char *const keys[] = {"service", "promotion", "kind", "from", "to"};
     const size_t count = sizeof(keys) / sizeof(*keys);
 
-    mu_field_foreach_in(one, services) {
+    mu_field_foreach_in(one, services)
+    {
         size_t k = 0;
 
         while (k < count &&
@@ -137,7 +138,7 @@ has_token(const char *text, const char *word)
 /* Returns whether the change names the resource or a parent, or puts its node in standby. */
 static bool
 is_affected(const struct mu_pending_preview *change, const struct mu_plan *old,
-             const struct mu_plan_placement *one)
+            const struct mu_plan_placement *one)
 {
     const struct mu_config_resource *resources = change->after->config->resources;
     const struct mu_plan_node *was = find_old_node(change, old, one->node);
@@ -199,8 +200,7 @@ unmanaged_text(struct mu_arena *arena, const struct mu_pending_preview *change,
         text = mu_text_make(arena,
                             "%s %s in maintenance or unmanaged: the cluster does not start, "
                             "stop or move %s until that ends",
-                            list_text(arena, names), is_one ? "is" : "are",
-                            is_one ? "it" : "them");
+                            list_text(arena, names), is_one ? "is" : "are", is_one ? "it" : "them");
     }
     return text;
 }

@@ -98,18 +98,16 @@ mu_load_text_details(const json_t *node, struct mu_arena *arena)
         return report ? "  unknown: the node is offline, or runs an older version\n" : NULL;
     }
     mu_text_buffer_init(&text, arena);
-    mu_text_buffer_add(&text, "  cpu       %s of %s cores, jobs %s\n",
-                       cores_text(load.cpu_used_milli, arena),
-                       cores_text(load.cpu_capacity_milli, arena),
-                       cores_text(load.cpu_jobs_milli, arena));
+    mu_text_buffer_add(
+        &text, "  cpu       %s of %s cores, jobs %s\n", cores_text(load.cpu_used_milli, arena),
+        cores_text(load.cpu_capacity_milli, arena), cores_text(load.cpu_jobs_milli, arena));
     mu_text_buffer_add(&text, "  memory    %s of %s, jobs %s\n",
                        figure_text(mu_load_memory_used_mib(&load), "", arena),
                        figure_text(load.memory_total_mib, " MiB", arena),
                        figure_text(load.memory_jobs_mib, "", arena));
-    mu_text_buffer_add(&text, "  pressure  cpu %s, memory %s, io %s\n",
-                       figure_text(load.pressure_cpu, "%", arena),
-                       figure_text(load.pressure_memory, "%", arena),
-                       figure_text(load.pressure_io, "%", arena));
+    mu_text_buffer_add(
+        &text, "  pressure  cpu %s, memory %s, io %s\n", figure_text(load.pressure_cpu, "%", arena),
+        figure_text(load.pressure_memory, "%", arena), figure_text(load.pressure_io, "%", arena));
     for (uint32_t i = 0; i < load.jobs_count; i++) {
         mu_text_buffer_add(&text, "  job %-5" PRIu64 " %s\n", load.jobs[i].id,
                            usage_text(load.jobs[i].cpu_milli, load.jobs[i].memory_mib, arena));
@@ -122,7 +120,8 @@ mu_load_text_resource(const json_t *node, const char *id, struct mu_arena *arena
 {
     const json_t *report = json_object_get(node, "load");
 
-    mu_field_foreach(row, report, "resources") {
+    mu_field_foreach(row, report, "resources")
+    {
         if (mu_field_text(row, "id") && mu_text_is_instance(id, mu_field_text(row, "id"))) {
             struct mu_load_resource usage = mu_show_load_read_resource(row, arena);
 
@@ -135,7 +134,8 @@ mu_load_text_resource(const json_t *node, const char *id, struct mu_arena *arena
 void
 mu_load_text_write(const json_t *status, bool is_color, struct mu_text_buffer *text)
 {
-    mu_field_foreach(node, status, "nodes") {
+    mu_field_foreach(node, status, "nodes")
+    {
         const json_t *report = json_object_get(node, "load");
         const struct mu_load load = mu_show_load_read(report, text->arena);
 

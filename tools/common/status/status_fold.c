@@ -12,7 +12,7 @@
 #include "tools/common/status/load_text.h"
 
 enum {
-    NODES_LISTED_MAX = 2,  /* More similar ones are folded. */
+    NODES_LISTED_MAX = 2, /* More similar ones are folded. */
     PROBLEMS_LISTED_MAX = 2,
     RESOURCES_LISTED_MAX = 4,
     HOSTS_NAMED_MAX = 6,
@@ -265,8 +265,8 @@ add_leaf_key(const struct fold *fold, const json_t *leaf, struct mu_text_buffer 
 {
     uint32_t node = mu_index_find(&fold->node_index, first_node(leaf));
     bool is_connection = mu_field_text(leaf, "remote_node") != NULL;
-    bool is_on_member = node != MU_INDEX_NONE && !is_connection &&
-                        !mu_field_text(leaf, "parent") && mu_status_fold_is_healthy(leaf) &&
+    bool is_on_member = node != MU_INDEX_NONE && !is_connection && !mu_field_text(leaf, "parent") &&
+                        mu_status_fold_is_healthy(leaf) &&
                         !mu_status_fold_is_remote(json_array_get(fold->nodes, node));
 
     /* Whether a connection is being tried at this moment makes no difference. */
@@ -286,8 +286,8 @@ static const char *
 resource_key(const struct fold *fold, uint32_t index)
 {
     const json_t *resource = json_array_get(fold->resources, index);
-    bool is_alone = mu_field_is(resource, "kind", "clone") ||
-                    mu_field_is(resource, "kind", "bundle");
+    bool is_alone =
+        mu_field_is(resource, "kind", "clone") || mu_field_is(resource, "kind", "bundle");
     index_vec leaves = {0};
     struct mu_text_buffer key;
 
@@ -308,7 +308,8 @@ resource_key(const struct fold *fold, uint32_t index)
 static void
 add_nodes(const struct fold *fold, const json_t *resource, name_vec *names)
 {
-    mu_field_foreach(node, resource, "nodes") {
+    mu_field_foreach(node, resource, "nodes")
+    {
         if (json_is_string(node)) {
             *mu_vec_add(fold->arena, names) = json_string_value(node);
         }
@@ -485,7 +486,8 @@ count_connections(const json_t *resources)
 {
     size_t count = 0;
 
-    mu_field_foreach_in(one, resources) {
+    mu_field_foreach_in(one, resources)
+    {
         count += mu_field_text(one, "remote_node") != NULL;
     }
     return count;

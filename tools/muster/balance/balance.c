@@ -68,8 +68,8 @@ mu_muster_balance_explain(struct mu_tool *tool, const struct mu_balance_history 
             "load balancing moved %s to %s %s ago (revision %s), because %s used "
             "%d%% of its %s",
             id, node, mu_balance_span(&tool->arena, mu_tool_past_or_now_ms(tool) - one->wall_ms),
-            one->revision,
-            one->move.from.node, one->move.from.before, mu_balance_metric_name(one->move.metric));
+            one->revision, one->move.from.node, one->move.from.before,
+            mu_balance_metric_name(one->move.metric));
     }
     return NULL;
 }
@@ -172,8 +172,9 @@ static void
 obstacle_write(struct mu_tool *tool, const struct mu_diagnostic *obstacle,
                struct mu_text_buffer *text)
 {
-    bool names_resource = obstacle->code == MU_CODE_NOT_MOVABLE || obstacle->code == MU_CODE_RESTING ||
-                          obstacle->code == MU_CODE_NOT_ALLOWED || obstacle->code == MU_CODE_CONSTRAINT;
+    bool names_resource =
+        obstacle->code == MU_CODE_NOT_MOVABLE || obstacle->code == MU_CODE_RESTING ||
+        obstacle->code == MU_CODE_NOT_ALLOWED || obstacle->code == MU_CODE_CONSTRAINT;
 
     mu_diagnostic_write(obstacle, names_resource ? NULL : obstacle->object, tool->width, text);
 }
@@ -233,9 +234,8 @@ text_print(struct mu_tool *tool, const struct mu_balance *balance, const struct 
         const struct mu_balance_move *move = &balance->moves[i];
 
         mu_text_buffer_add(&text, "\nMove %s from %s to %s by %s\n  reason: %s\n  expected: %s\n",
-                           mu_balance_format_members(&tool->arena, move),
-                           move->from.node, move->to.node,
-                           move->is_live ? "live migration" : "stop and start",
+                           mu_balance_format_members(&tool->arena, move), move->from.node,
+                           move->to.node, move->is_live ? "live migration" : "stop and start",
                            mu_show_balance_reason(balance, move, &tool->arena),
                            mu_show_balance_gain(move, &tool->arena));
     }

@@ -76,12 +76,14 @@ move_await(struct mu_tool *tool, struct change *change)
                             is_move_finished, change, &status, &is_done);
 
     if (!code && !is_done) {
-        code = mu_tool_fail(tool, "timed out waiting for resource \"%s\" to move; the move "
-                                  "continues in the background; run \"muster status\"",
+        code = mu_tool_fail(tool,
+                            "timed out waiting for resource \"%s\" to move; the move "
+                            "continues in the background; run \"muster status\"",
                             resource);
     } else if (!code && !mu_live_has_place(mu_live_places(tool, status, resource), node)) {
-        code = mu_tool_fail(tool, "move failed: resource \"%s\" did not start on node \"%s\"; run "
-                                  "\"muster why %s %s\"",
+        code = mu_tool_fail(tool,
+                            "move failed: resource \"%s\" did not start on node \"%s\"; run "
+                            "\"muster why %s %s\"",
                             resource, node, resource, node);
     }
     json_decref(status);
@@ -98,11 +100,12 @@ move_make(struct mu_tool *tool, struct change *change)
     const struct mu_tool_voice voice = mu_tool_hush(tool);
     int code;
 
-    change->admission = (struct mu_admission){
-        .kind = MU_PROCEDURE_BALANCE,
-        .node = change->move->from.node,
-        .duration_ms = MU_PROCEDURE_BALANCE_MS,
-        .move = mu_show_balance_change(&(struct mu_balance_change){MU_BALANCE_MOVE, *change->move})};
+    change->admission =
+        (struct mu_admission){.kind = MU_PROCEDURE_BALANCE,
+                              .node = change->move->from.node,
+                              .duration_ms = MU_PROCEDURE_BALANCE_MS,
+                              .move = mu_show_balance_change(
+                                  &(struct mu_balance_change){MU_BALANCE_MOVE, *change->move})};
     tool->message =
         own_message ? mu_text_make(&tool->arena, "%s; %s", record, own_message) : record;
     code = mu_cib_edit_run(tool, move_add, change);
@@ -138,8 +141,9 @@ nothing_report(struct mu_tool *tool, const struct mu_balance *balance)
         is_wanted = is_wanted || balance->nodes[i].overloaded_ms > 0;
     }
     if (is_wanted && balance->obstacles_count > 1) {
-        return mu_tool_fail(tool, "cannot move any resource: %u conditions are missing; the "
-                                  "output lists them with their remedies",
+        return mu_tool_fail(tool,
+                            "cannot move any resource: %u conditions are missing; the "
+                            "output lists them with their remedies",
                             balance->obstacles_count);
     }
     if (is_wanted && balance->obstacles_count > 0) {

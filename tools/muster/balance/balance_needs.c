@@ -123,8 +123,9 @@ summary_print(const struct proposal *proposal, const struct mu_snapshot *snapsho
     mu_text_buffer_add(&text, "Capacity of nodes, and 95th percentile of the usage of resources\n");
     mu_table_write(&proposal->table, &text);
     if (proposal->shortest_ms < DAY_MS) {
-        mu_text_buffer_add(&text, "A resource has been observed for only %s, so daily peaks might "
-                                  "be missing.\n",
+        mu_text_buffer_add(&text,
+                           "A resource has been observed for only %s, so daily peaks might "
+                           "be missing.\n",
                            mu_balance_span(&tool->arena, proposal->shortest_ms));
     }
     if (mu_text_casecmp(snapshot->config->options.placement_strategy, "default") == 0) {

@@ -24,9 +24,8 @@ print_runs(const json_t *answer)
         const char *recipient = mu_field_text(one, "recipient");
         const char *fault = mu_field_text(one, "fault");
 
-        mu_output_format("%s%s%s: %s\n", mu_field_text(one, "alert"),
-                         recipient ? " to " : "", recipient ? recipient : "",
-                         fault ? fault : "sent");
+        mu_output_format("%s%s%s: %s\n", mu_field_text(one, "alert"), recipient ? " to " : "",
+                         recipient ? recipient : "", fault ? fault : "sent");
         is_good = is_good && !fault;
     }
     return is_good;
@@ -54,11 +53,10 @@ mu_muster_alert_test(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    code = mu_client_ask_on(tool, ipc,
-                            json_pack("{s:s, s:s*}", "request", "alert-test",
-                                      "alert", argc > 0 ? argv[0] : NULL),
-                            tool->timeout_ms >= 0 ? tool->timeout_ms : WAIT_MS,
-                            &answer);
+    code = mu_client_ask_on(
+        tool, ipc,
+        json_pack("{s:s, s:s*}", "request", "alert-test", "alert", argc > 0 ? argv[0] : NULL),
+        tool->timeout_ms >= 0 ? tool->timeout_ms : WAIT_MS, &answer);
     mu_connection_close(ipc);
     if (code) {
         return code;

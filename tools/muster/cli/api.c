@@ -17,8 +17,7 @@ enum { ANSWER_MS = 30000 }; /* The default of --timeout. */
 /* Adds "member=value" to 'request', with the type that the daemon expects. An unknown field is sent
  * as a string, and the daemon reports it. */
 static int
-field_add(struct mu_tool *tool, json_t *request, const json_t *kind,
-           const char *word)
+field_add(struct mu_tool *tool, json_t *request, const json_t *kind, const char *word)
 {
     const char *equals = strchr(word, '=');
     const char *name;
@@ -28,15 +27,12 @@ field_add(struct mu_tool *tool, json_t *request, const json_t *kind,
     bool flag = false;
 
     if (!equals || equals == word) {
-        return mu_tool_usage(
-            tool, "invalid argument \"%s\": expected FIELD=VALUE", word);
+        return mu_tool_usage(tool, "invalid argument \"%s\": expected FIELD=VALUE", word);
     }
     name = mu_text_make(&tool->arena, "%.*s", (int)(equals - word), word);
-    type = mu_field_text(
-        mu_field_find(json_object_get(kind, "members"), "name", name), "type");
+    type = mu_field_text(mu_field_find(json_object_get(kind, "members"), "name", name), "type");
     if (type && strcmp(type, "number") == 0) {
-        value = mu_text_parse_int64(equals + 1, &number) == 0 ? json_integer(number)
-                                                              : NULL;
+        value = mu_text_parse_int64(equals + 1, &number) == 0 ? json_integer(number) : NULL;
     } else if (type && strcmp(type, "flag") == 0) {
         value = mu_text_parse_bool(equals + 1, &flag) == 0 ? json_boolean(flag) : NULL;
     } else if (type && strcmp(type, "object") == 0) {
@@ -88,8 +84,8 @@ request_send(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **a
     json_t *request = json_pack("{s:s}", "request", argv[0]);
     int64_t timeout_ms = mu_tool_timeout_ms(tool, ANSWER_MS);
     const json_t *kind;
-    int code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "hello"),
-                                timeout_ms, &hello);
+    int code =
+        mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "hello"), timeout_ms, &hello);
 
     kind = mu_field_find(json_object_get(hello.result, "requests"), "name", argv[0]);
     for (int i = 1; !code && i < argc; i++) {

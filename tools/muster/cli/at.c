@@ -76,8 +76,9 @@ open_files(struct mu_tool *tool, struct at *at)
         return fail_unknown(tool, &err);
     }
     if (strcmp(segment.header.version, PACKAGE_VERSION) != 0) {
-        mu_tool_warn(tool, "Muster %s made this recording, so version %s might explain it "
-                           "differently; run \"muster replay --full\" to see what ran",
+        mu_tool_warn(tool,
+                     "Muster %s made this recording, so version %s might explain it "
+                     "differently; run \"muster replay --full\" to see what ran",
                      segment.header.version, PACKAGE_VERSION);
     }
     at->past = (struct mu_past){.arena = &tool->arena, .is_redacted = segment.header.is_redacted};
@@ -106,8 +107,8 @@ print_heading(struct mu_tool *tool, const struct at *at)
     node = mu_field_text(json_object_get(result, "recorded"), "node");
     if (!code) {
         mu_output_format("As of %s, from the recording%s%s%s\n",
-                         mu_timespec_localize(at->time, time), node ? " of " : "",
-                         node ? node : "", at->past.is_redacted ? " (secrets removed)" : "");
+                         mu_timespec_localize(at->time, time), node ? " of " : "", node ? node : "",
+                         at->past.is_redacted ? " (secrets removed)" : "");
     }
     json_decref(result);
     return code;

@@ -14,6 +14,7 @@
 #define WORDS(least, most, text) .words_min = (least), .words_max = (most), .needs = (text)
 #define MANY INT_MAX
 
+/* clang-format off */
 #define OPTIONS(...) .options = (const struct mu_tool_option[]){__VA_ARGS__, {0}}
 #define FLAG(name, letter, help) {name, letter, MU_ARGUMENT_FLAG, NULL, help, 0}
 #define VALUE(name, letter, kind, value, help) \
@@ -23,17 +24,18 @@
 #define IGNORES(names) .ignored = (names)
 #define IGNORES_ALL IGNORES(MU_ARGUMENTS_CHANGE_OPTIONS)
 #define HINTS(...) .hints = (const char *const[]){__VA_ARGS__, NULL}
+/* clang-format on */
 
 /* Of cluster init, join and add. */
-#define SELF_FENCING_OPTIONS                                                   \
-    FLAG("--self-fencing", NULL,                                               \
-         "let a node that loses contact reset itself by watchdog,\n"           \
-         "so that a failover needs no fence device"),                          \
-        FLAG("--no-self-fencing", NULL, "do not use or offer self-fencing"),   \
-        VALUE("--outage", NULL, DURATION, "TIME",                              \
-              "use self-fencing, and survive a total network outage of\n"      \
-              "this length; a failover takes a little longer than TIME"),      \
-        VALUE("--witness", NULL, TEXT, "ADDR[:PORT]",                          \
+#define SELF_FENCING_OPTIONS \
+    FLAG("--self-fencing", NULL, \
+         "let a node that loses contact reset itself by watchdog,\n" \
+         "so that a failover needs no fence device"), \
+        FLAG("--no-self-fencing", NULL, "do not use or offer self-fencing"), \
+        VALUE("--outage", NULL, DURATION, "TIME", \
+              "use self-fencing, and survive a total network outage of\n" \
+              "this length; a failover takes a little longer than TIME"), \
+        VALUE("--witness", NULL, TEXT, "ADDR[:PORT]", \
               "use self-fencing, with this witness as the third voter")
 
 #endif /* MU_TOOLS_MUSTER_COMMAND_ROW_H */

@@ -19,9 +19,8 @@ enum {
 static const struct mu_tool_option *
 declaration_find(const struct mu_tool_option *option)
 {
-    return option->kind == MU_ARGUMENT_COMMON
-               ? mu_arguments_find(mu_arguments_common, option->name)
-               : option;
+    return option->kind == MU_ARGUMENT_COMMON ? mu_arguments_find(mu_arguments_common, option->name)
+                                              : option;
 }
 
 static bool
@@ -62,15 +61,13 @@ options_text(struct mu_tool *tool, const struct mu_tool_option *options)
     for (const struct mu_tool_option *one = options; one && one->name; one++) {
         const struct mu_tool_option *full = declaration_find(one);
         const char *label = mu_text_make(
-            &tool->arena, "%s%s%s%s%s", full->letter ? full->letter : "",
-            full->letter ? ", " : "", full->name, full->value ? " " : "",
-            full->value ? full->value : "");
+            &tool->arena, "%s%s%s%s%s", full->letter ? full->letter : "", full->letter ? ", " : "",
+            full->name, full->value ? " " : "", full->value ? full->value : "");
 
         for (const char *line = one->help; line && *line; label = "") {
             size_t length = strcspn(line, "\n");
 
-            mu_text_buffer_add(&text, "  %-*s  %.*s\n", LABEL_WIDTH, label, (int)length,
-                               line);
+            mu_text_buffer_add(&text, "  %-*s  %.*s\n", LABEL_WIDTH, label, (int)length, line);
             line += line[length] ? length + 1 : length;
         }
     }
@@ -86,8 +83,7 @@ details_text(struct mu_tool *tool, const struct mu_tool_command *command)
     if (!*options) {
         return command->details;
     }
-    return mu_text_make(&tool->arena, "%s%sOptions:\n%s",
-                        command->details ? command->details : "",
+    return mu_text_make(&tool->arena, "%s%sOptions:\n%s", command->details ? command->details : "",
                         command->details ? "\n" : "", options);
 }
 
@@ -99,9 +95,9 @@ options_json(const struct mu_tool_option *options)
     for (const struct mu_tool_option *one = options; one && one->name; one++) {
         const struct mu_tool_option *full = declaration_find(one);
 
-        (void)json_array_append_new(
-            list, json_pack("{s:s, s:s?, s:s?, s:s?}", "name", full->name, "short",
-                            full->letter, "value", full->value, "help", one->help));
+        (void)json_array_append_new(list, json_pack("{s:s, s:s?, s:s?, s:s?}", "name", full->name,
+                                                    "short", full->letter, "value", full->value,
+                                                    "help", one->help));
     }
     return list;
 }
@@ -124,11 +120,10 @@ help_json(struct mu_tool *tool, const char *level, const struct mu_tool_command 
 
         if (command ? one == command : !level || is_in_level(one, level)) {
             (void)json_array_append_new(
-                commands,
-                json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:o}", "name", one->name, "aliases",
-                          one->aliases, "usage", usage_text(tool, one), "summary",
-                          one->summary, "details", details_text(tool, one), "options",
-                          options_json(one->options)));
+                commands, json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:o}", "name", one->name,
+                                    "aliases", one->aliases, "usage", usage_text(tool, one),
+                                    "summary", one->summary, "details", details_text(tool, one),
+                                    "options", options_json(one->options)));
         }
     }
     return json_pack("{s:o, s:o}", "commands", commands, "options",
@@ -192,8 +187,7 @@ print_top(struct mu_tool *tool)
 static void
 print_level(struct mu_tool *tool, const char *level)
 {
-    mu_output_format("usage: %s %s COMMAND ...\n\n", tool->program,
-                     level ? level : "[OPTION...]");
+    mu_output_format("usage: %s %s COMMAND ...\n\n", tool->program, level ? level : "[OPTION...]");
     if (!level) {
         print_top(tool);
     }
@@ -206,8 +200,8 @@ print_level(struct mu_tool *tool, const char *level)
     }
     mu_output_format("\nFor details, run \"%s help %s%sCOMMAND\" or see muster%s%s(8).\n"
                      "For concepts and terms, see muster(7).\n",
-                     tool->program, level ? level : "", level ? " " : "",
-                     level ? "-" : "", level ? level : "");
+                     tool->program, level ? level : "", level ? " " : "", level ? "-" : "",
+                     level ? level : "");
 }
 
 static void
@@ -249,8 +243,8 @@ mu_help_missing_command(struct mu_tool *tool, const char *level)
     answer = help_json(tool, level, NULL);
     (void)json_object_set_new(
         answer, "error",
-        json_string(mu_text_make(&tool->arena, "missing command; see: %s%s%s --help",
-                                 tool->program, level ? " " : "", level ? level : "")));
+        json_string(mu_text_make(&tool->arena, "missing command; see: %s%s%s --help", tool->program,
+                                 level ? " " : "", level ? level : "")));
     (void)mu_tool_answer(tool, answer);
     return MU_TOOL_USAGE;
 }

@@ -7,8 +7,7 @@
 #include "tools/common/cli/tool.h"
 
 /* Prints help on 'command'; without one on 'level'; without either on muster. */
-void mu_help_print(struct mu_tool *tool, const char *level,
-                   const struct mu_tool_command *command);
+void mu_help_print(struct mu_tool *tool, const char *level, const struct mu_tool_command *command);
 
 /* Reports that no command of 'level' (may be null) was named, and lists them.
  * Returns MU_TOOL_USAGE. */

@@ -21,7 +21,7 @@ enum { OUT, ERR, STREAMS_COUNT, CHUNK_SIZE = 1024 };
 
 struct stream {
     int pipe[2];
-    bool is_echoed; /* It is copied to standard error as it arrives. */
+    bool is_echoed;    /* It is copied to standard error as it arrives. */
     bool is_in_record; /* Records are not echoed. */
     struct mu_text_buffer text;
 };
@@ -111,41 +111,39 @@ lines_build(const struct stream *stream, json_t **ret_error)
 }
 
 static void
-result_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
-             int code)
+result_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT], int code)
 {
     json_t *record = NULL;
     json_t *warnings = lines_build(&streams[ERR], code ? &record : NULL);
     const char *error = mu_field_text(record, "text");
 
+    /* clang-format off */
     (void)mu_tool_answer(
         tool, json_pack("{s:b, s:s*, s:O*, s:o, s:o}", "ok", code == MU_TOOL_OK,
                         "error", code && !error ? "the command failed" : error,
                         "diagnostic", mu_field_text(record, "name") ? record : NULL,
                         "messages", lines_build(&streams[OUT], NULL), "warnings", warnings));
+    /* clang-format on */
     json_decref(record);
 }
 
 /* Sorts what a command has printed into JSON documents and lines of text. */
 static void
-output_split(struct mu_tool *tool, const char *text, json_t *documents,
-             json_t *lines)
+output_split(struct mu_tool *tool, const char *text, json_t *documents, json_t *lines)
 {
     while (*text) {
         size_t size = strcspn(text, "\n");
         json_error_t error;
-        json_t *document =
-            *text == '{' || *text == '['
-                ? json_loads(text, JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL,
-                             &error)
-                : NULL;
+        json_t *document = *text == '{' || *text == '['
+                               ? json_loads(text, JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, &error)
+                               : NULL;
 
         if (document) {
             (void)json_array_append_new(documents, document);
             size = (size_t)error.position;
         } else {
-            (void)json_array_append_new(
-                lines, line_build(mu_arena_strndup(&tool->arena, text, size)));
+            (void)json_array_append_new(lines,
+                                        line_build(mu_arena_strndup(&tool->arena, text, size)));
         }
         text += size + (text[size] == '\n');
     }
@@ -199,8 +197,8 @@ annotations_extract(json_t *documents, json_t *extra)
 /* Prints the output of a command in JSON mode as exactly one document, with the fields of
  * 'extra'. */
 static void
-output_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT],
-             int code, json_t *extra)
+output_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT], int code,
+             json_t *extra)
 {
     const char *text = streams[OUT].text.length ? streams[OUT].text.data : "";
     json_t *documents = json_array();
@@ -256,14 +254,12 @@ on_terminate(int number)
 
 /* 'extra' has fields for the result; if it is null, the command runs in text mode. */
 static int
-command_capture(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv,
-        json_t *extra)
+command_capture(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv, json_t *extra)
 {
     bool is_text = !extra;
     /* A user who is asked to confirm must see the plan. */
     struct stream streams[STREAMS_COUNT] = {
-        {.pipe = {-1, -1},
-         .is_echoed = is_text && !tool->is_yes && isatty(STDIN_FILENO)},
+        {.pipe = {-1, -1}, .is_echoed = is_text && !tool->is_yes && isatty(STDIN_FILENO)},
         {.pipe = {-1, -1}, .is_echoed = true}};
     void (*before)(int);
     void (*before_term)(int);
@@ -273,10 +269,10 @@ command_capture(struct mu_tool *tool, mu_tool_function *run, int argc, char **ar
     if (pipe(streams[OUT].pipe) < 0 || pipe(streams[ERR].pipe) < 0) {
         child = -errno;
     } else {
-        child = mu_spawn_fork(&(struct mu_spawn_worker){
-            .options = {.stdout_fd = streams[OUT].pipe[1],
-                        .stderr_fd = streams[ERR].pipe[1],
-                        .parent_death_signal = is_text ? 0 : SIGTERM}});
+        child = mu_spawn_fork(
+            &(struct mu_spawn_worker){.options = {.stdout_fd = streams[OUT].pipe[1],
+                                                  .stderr_fd = streams[ERR].pipe[1],
+                                                  .parent_death_signal = is_text ? 0 : SIGTERM}});
     }
     if (child == 0) {
         for (size_t i = 0; i < STREAMS_COUNT; i++) {
@@ -306,8 +302,7 @@ command_capture(struct mu_tool *tool, mu_tool_function *run, int argc, char **ar
     (void)signal(SIGINT, before);
     (void)signal(SIGTERM, before_term);
     if (child < 0) {
-        return mu_tool_fail(tool, "cannot start a process: %s",
-                            strerror(-child));
+        return mu_tool_fail(tool, "cannot start a process: %s", strerror(-child));
     }
     status = status < 0 ? MU_TOOL_FAILED : status;
     if (is_text) {
@@ -319,15 +314,13 @@ command_capture(struct mu_tool *tool, mu_tool_function *run, int argc, char **ar
 }
 
 int
-mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc,
-                   char **argv)
+mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
 {
     return command_capture(tool, run, argc, argv, NULL);
 }
 
 int
-mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc,
-                      char **argv)
+mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
 {
     json_t *extra = json_object();
     int code = command_capture(tool, run, argc, argv, extra);
@@ -349,8 +342,7 @@ mu_json_result_preview(struct mu_tool *tool, mu_tool_function *run, int argc, ch
 }
 
 int
-mu_json_result_text(const struct mu_tool *tool, const char *key,
-                    const char *text)
+mu_json_result_text(const struct mu_tool *tool, const char *key, const char *text)
 {
     if (!mu_tool_answer(tool, json_pack("{s:s}", key, text ? text : ""))) {
         mu_output_xml(text);
@@ -359,11 +351,10 @@ mu_json_result_text(const struct mu_tool *tool, const char *key,
 }
 
 void
-mu_json_result_value(const struct mu_tool *tool, const char *scope,
-                     const char *name, const char *value)
+mu_json_result_value(const struct mu_tool *tool, const char *scope, const char *name,
+                     const char *value)
 {
-    if (mu_tool_answer(tool,
-                       json_pack("{s:s, s:s}", "name", name, "value", value))) {
+    if (mu_tool_answer(tool, json_pack("{s:s, s:s}", "name", name, "value", value))) {
         return;
     }
     if (scope) {
@@ -374,8 +365,7 @@ mu_json_result_value(const struct mu_tool *tool, const char *scope,
 }
 
 int
-mu_json_result_diff(struct mu_tool *tool, struct mu_span before,
-                    struct mu_span after)
+mu_json_result_diff(struct mu_tool *tool, struct mu_span before, struct mu_span after)
 {
     struct mu_text_buffer text;
     json_t *objects = NULL;
@@ -384,8 +374,7 @@ mu_json_result_diff(struct mu_tool *tool, struct mu_span before,
     mu_text_buffer_init(&text, &tool->arena);
     code = tool->is_json ? mu_preview_diff_json(tool, before, after, &objects)
                          : mu_preview_diff(tool, before, after, &text);
-    if (!code &&
-        !mu_tool_answer(tool, json_pack("{s:o?}", "objects", objects))) {
+    if (!code && !mu_tool_answer(tool, json_pack("{s:o?}", "objects", objects))) {
         mu_output_print(text.data);
     }
     return code;

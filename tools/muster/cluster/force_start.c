@@ -36,10 +36,8 @@ is_in_ring(const json_t *members, const json_t *node)
 static const char *
 missing_list(struct mu_tool *tool, const json_t *status, const json_t *counts)
 {
-    const json_t *members =
-        json_object_get(json_object_get(counts, "corosync"), "members");
-    const char *awaited =
-        mu_field_text(json_object_get(status, "cluster"), "waiting_for");
+    const json_t *members = json_object_get(json_object_get(counts, "corosync"), "members");
+    const char *awaited = mu_field_text(json_object_get(status, "cluster"), "waiting_for");
     struct mu_text_buffer text;
     const json_t *node;
     size_t i;
@@ -108,8 +106,7 @@ confirm(struct mu_tool *tool, const char *effect)
 static int
 request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
 {
-    json_t *request =
-        json_pack("{s:s, s:s}", "request", "force-start", "value", missing);
+    json_t *request = json_pack("{s:s, s:s}", "request", "force-start", "value", missing);
     json_t *result = NULL;
     int code;
 
@@ -124,13 +121,11 @@ request_send(struct mu_tool *tool, const char *missing, bool takes_device_votes)
     }
     json_decref(result);
     if (takes_device_votes) {
-        mu_tool_warn(
-            tool,
-            "the quorum device is not voting, and is disabled on this node "
-            "until all nodes have rejoined; after they have rejoined, check "
-            "\"muster status\": if the quorum device is still not voting, run "
-            "\"corosync-cfgtool -R\" and \"systemctl restart "
-            "corosync-qdevice\" on this node");
+        mu_tool_warn(tool, "the quorum device is not voting, and is disabled on this node "
+                           "until all nodes have rejoined; after they have rejoined, check "
+                           "\"muster status\": if the quorum device is still not voting, run "
+                           "\"corosync-cfgtool -R\" and \"systemctl restart "
+                           "corosync-qdevice\" on this node");
     }
     return mu_client_settle(tool);
 }
@@ -147,8 +142,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     bool has_remotes;
     bool takes_device_votes;
     bool disarms;
-    int code = tool->file ? mu_tool_fail(tool, MU_MUSTER_LIVE_ONLY)
-                          : mu_live_status(tool, &status);
+    int code = tool->file ? mu_tool_fail(tool, MU_MUSTER_LIVE_ONLY) : mu_live_status(tool, &status);
 
     (void)argc;
     (void)argv;
@@ -159,15 +153,13 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         code = mu_tool_fail(tool, MU_ADOPTION_UNFINISHED);
     }
     if (!code) {
-        code = mu_client_ask(tool, json_pack("{s:s}", "request", "counts"),
-                             &counts);
+        code = mu_client_ask(tool, json_pack("{s:s}", "request", "counts"), &counts);
     }
     missing = missing_list(tool, status, counts);
     cluster = json_object_get(status, "cluster");
     takes_device_votes =
         !mu_field_is_true(cluster, "quorate") &&
-        json_is_false(json_object_get(json_object_get(cluster, "quorum_device"),
-                                      "voting"));
+        json_is_false(json_object_get(json_object_get(cluster, "quorum_device"), "voting"));
     disarms = *missing && json_is_object(json_object_get(cluster, "self_fencing"));
     has_remotes = has_remote_nodes(status);
     risk = describe_remote_risk(tool, cluster);
@@ -176,12 +168,10 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    effect = mu_text_make(
-        &tool->arena,
-        "the cluster would start with this node's configuration%s%s%s%s",
-        *missing ? ", and treat " : "", missing,
-        *missing ? " as powered off" : "",
-        disarms ? "; self-fencing is suspended until the other nodes rejoin" : "");
+    effect =
+        mu_text_make(&tool->arena, "the cluster would start with this node's configuration%s%s%s%s",
+                     *missing ? ", and treat " : "", missing, *missing ? " as powered off" : "",
+                     disarms ? "; self-fencing is suspended until the other nodes rejoin" : "");
     if (*missing) {
         effect = mu_text_make(&tool->arena, "%s; %s; %s", effect, risk, majority_risk);
     }

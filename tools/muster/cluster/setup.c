@@ -31,8 +31,7 @@ program_find(struct mu_tool *tool)
     path = mu_text_make(&tool->arena, "%s/muster-setup", directory);
     return access(path, X_OK) == 0
                ? path
-               : mu_text_make(&tool->arena, "%s/../libexec/muster/muster-setup",
-                              directory);
+               : mu_text_make(&tool->arena, "%s/../libexec/muster/muster-setup", directory);
 }
 
 /* An interrupt is for the other program, which undoes what it has started. */
@@ -46,8 +45,7 @@ program_run(struct mu_tool *tool, int argc, char **argv)
                  {tool->is_forced, "--force"},     {tool->is_quiet, "--quiet"},
                  {tool->is_json, "--format=json"}, {tool->is_waiting, "--wait"}};
     const char *program = program_find(tool);
-    char **words =
-        mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 13);
+    char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 13);
     int count = 0;
     int status;
 
@@ -61,9 +59,8 @@ program_run(struct mu_tool *tool, int argc, char **argv)
 
         /* Common options follow from the tool, which also has those of a shell. */
         if (!mu_arguments_find(mu_arguments_common, given->option->name)) {
-            words[count++] =
-                mu_text_make(&tool->arena, "%s%s%s", given->option->name,
-                             given->text ? "=" : "", given->text ? given->text : "");
+            words[count++] = mu_text_make(&tool->arena, "%s%s%s", given->option->name,
+                                          given->text ? "=" : "", given->text ? given->text : "");
         }
     }
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -72,27 +69,23 @@ program_run(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (tool->message) {
-        words[count++] =
-            mu_text_make(&tool->arena, "--message=%s", tool->message);
+        words[count++] = mu_text_make(&tool->arena, "--message=%s", tool->message);
     }
     if (tool->timeout_ms >= 0) {
-        words[count++] = mu_text_make(&tool->arena, "--timeout=%lldms",
-                                      (long long)tool->timeout_ms);
+        words[count++] =
+            mu_text_make(&tool->arena, "--timeout=%lldms", (long long)tool->timeout_ms);
     }
     words[count++] = mu_arena_strdup(&tool->arena, "--");
     for (int i = 0; i < argc; i++) {
         words[count++] = argv[i];
     }
-    status = mu_spawn_foreground(
-        &(struct mu_spawn){.path = program, .argv = mu_spawn_argv(words)});
+    status = mu_spawn_foreground(&(struct mu_spawn){.path = program, .argv = mu_spawn_argv(words)});
     if (status >= 0 && WIFSIGNALED(status)) {
-        return mu_tool_fail(tool,
-                            "%s was killed by signal %d; run this command again",
-                            program, WTERMSIG(status));
+        return mu_tool_fail(tool, "%s was killed by signal %d; run this command again", program,
+                            WTERMSIG(status));
     }
     if (status < 0 || WEXITSTATUS(status) == 127) {
-        return mu_tool_fail(tool, "cannot run \"%s\"; reinstall the package",
-                            program);
+        return mu_tool_fail(tool, "cannot run \"%s\"; reinstall the package", program);
     }
     return WEXITSTATUS(status);
 }
@@ -109,16 +102,14 @@ mu_muster_setup_program(struct mu_tool *tool, int argc, char **argv)
 /* The system log has the message even where no configuration or daemon is left
  * to record it. */
 int
-mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,
-                     char **argv)
+mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
 {
-    int code = tool->is_json ? mu_json_result_run(tool, run, argc, argv)
-                             : run(tool, argc, argv);
+    int code = tool->is_json ? mu_json_result_run(tool, run, argc, argv) : run(tool, argc, argv);
 
     if (tool->message && !tool->is_dry_run) {
         openlog("muster", 0, LOG_DAEMON);
-        syslog(LOG_NOTICE, "user %u ran \"%s\" (exit status %d): %s",
-               (unsigned)getuid(), tool->command, code, tool->message);
+        syslog(LOG_NOTICE, "user %u ran \"%s\" (exit status %d): %s", (unsigned)getuid(),
+               tool->command, code, tool->message);
         closelog();
     }
     return code;

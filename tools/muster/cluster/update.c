@@ -172,8 +172,10 @@ forecast_check(struct mu_tool *tool, const struct mu_update_plan_input *pending)
         return mu_tool_fail(tool, "cannot start the update: every node would be skipped");
     }
     if (forecast->obstacle && !is_later && !tool->is_forced && !is_job()) {
-        return mu_tool_fail(tool, "cannot start the update: %s; to start it anyway and let it "
-                                  "wait, use --force", forecast->obstacle);
+        return mu_tool_fail(tool,
+                            "cannot start the update: %s; to start it anyway and let it "
+                            "wait, use --force",
+                            forecast->obstacle);
     }
     if (forecast->obstacle) {
         mu_tool_warn(tool, "the update cannot finish as the cluster is now: %s",
@@ -198,8 +200,10 @@ boot_warn(struct mu_tool *tool, const struct mu_update *update)
         const json_t *facts = json_object_get(mu_field_find(machines, "node", name), "facts");
 
         if (json_is_false(json_object_get(facts, "starts_at_boot"))) {
-            mu_tool_warn(tool, "node \"%s\" would not rejoin after its reboot, because Muster does "
-                               "not start at boot; run \"muster cluster enable\" on that node", name);
+            mu_tool_warn(tool,
+                         "node \"%s\" would not rejoin after its reboot, because Muster does "
+                         "not start at boot; run \"muster cluster enable\" on that node",
+                         name);
         }
     }
     json_decref(machines);
@@ -211,8 +215,9 @@ risks_warn(const struct mu_tool *tool)
 {
     mu_tool_warn(tool, "a clustered service that the command starts runs twice until the command "
                        "exits or the node reboots; disable the units of such services");
-    mu_tool_warn(tool, "while its command runs or has failed, a node takes over no service, even as "
-                       "the last node; --abort then releases it, if the cluster can store changes");
+    mu_tool_warn(tool,
+                 "while its command runs or has failed, a node takes over no service, even as "
+                 "the last node; --abort then releases it, if the cluster can store changes");
 }
 
 /* 'state' has the new update, before its first step. */
@@ -237,8 +242,10 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
                          update.nodes[i].reason);
         } else if (tool->is_dry_run &&
                    mu_field_number(mu_live_node(status, update.nodes[i].name), "tasks") > 0) {
-            mu_tool_warn(tool, "job tasks would delay the drain of node \"%s\"; see \"muster job "
-                               "list\"", update.nodes[i].name);
+            mu_tool_warn(tool,
+                         "job tasks would delay the drain of node \"%s\"; see \"muster job "
+                         "list\"",
+                         update.nodes[i].name);
         }
     }
     if (update.options.batch_size > 1 && state->remotes_count == 0) {
@@ -248,7 +255,8 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
     if (update.options.reboot.size > 0) {
         boot_warn(tool, &update);
     }
-    if (!tool->is_quiet && !tool->is_json && json_array_size(json_object_get(status, "resources")) > 0) {
+    if (!tool->is_quiet && !tool->is_json &&
+        json_array_size(json_object_get(status, "resources")) > 0) {
         risks_warn(tool);
     }
     if (mu_update_review_find_warning(state)) {

@@ -34,11 +34,9 @@ mu_access_json(const struct mu_acl_lines *lines)
     json_t *list = json_array();
 
     for (uint32_t i = 0; i < lines->count; i++) {
-        (void)json_array_append_new(list,
-                                    json_pack("{s:s, s:s, s:s*}", "who",
-                                              lines->items[i].who, "text",
-                                              lines->items[i].text, "root",
-                                              lines->items[i].root));
+        (void)json_array_append_new(list, json_pack("{s:s, s:s, s:s*}", "who", lines->items[i].who,
+                                                    "text", lines->items[i].text, "root",
+                                                    lines->items[i].root));
     }
     return list;
 }
@@ -57,8 +55,7 @@ mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
     }
     mu_cib_edit_warn_partial(tool);
     lines = mu_access_lines(tool, edit.doc);
-    is_printed = mu_tool_answer(
-        tool, json_pack("{s:o}", "access", mu_access_json(&lines)));
+    is_printed = mu_tool_answer(tool, json_pack("{s:o}", "access", mu_access_json(&lines)));
     if (!is_printed && lines.count > 0) {
         mu_access_print(&lines);
     } else if (!is_printed) {

@@ -59,8 +59,8 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
                     current, proposed);
         break;
     case MU_PRESERVE_UNKNOWN:
-        mu_tool_warn(tool, "an agent might have written %s (now: %s; requested: %s)",
-                     one->entry, current, proposed);
+        mu_tool_warn(tool, "an agent might have written %s (now: %s; requested: %s)", one->entry,
+                     current, proposed);
         break;
     case MU_PRESERVE_IMPORTED:
         mu_tool_warn(tool,
@@ -173,7 +173,8 @@ preserve_run(struct mu_cib_edit *edit, struct mu_preserve *preserve, bool is_for
         return code;
     }
     findings = mu_preserve_run(&tool->arena, preserve);
-    refusal = findings_print(edit, &findings, preserve->base || preserve->scope == MU_PRESERVE_EDITED);
+    refusal =
+        findings_print(edit, &findings, preserve->base || preserve->scope == MU_PRESERVE_EDITED);
     return refusal && !is_forced ? mu_diagnostic_refuse(tool, refusal, true) : MU_TOOL_OK;
 }
 
@@ -244,11 +245,11 @@ int
 mu_declare_rebase(struct mu_cib_edit *edit, struct mu_doc *before, struct mu_doc *after,
                   bool is_forced)
 {
-    struct mu_preserve preserve = {
-        .proposed = after,
-        .current = edit->doc,
-        .base = before,
-        .scope = edit->is_whole ? MU_PRESERVE_DECLARATIONS : MU_PRESERVE_NAMED};
+    struct mu_preserve preserve = {.proposed = after,
+                                   .current = edit->doc,
+                                   .base = before,
+                                   .scope = edit->is_whole ? MU_PRESERVE_DECLARATIONS
+                                                           : MU_PRESERVE_NAMED};
     int code = preserve_run(edit, &preserve, is_forced);
 
     if (!code && is_limited(edit->tool)) {

@@ -15,7 +15,8 @@
 MU_NODISCARD int mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve preserve);
 
 /* The same after the file 'text' has been loaded; 'is_whole' if it deletes what it omits. */
-MU_NODISCARD int mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_whole);
+MU_NODISCARD int mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text,
+                                       bool is_whole);
 
 /* Call it after objects have been deleted, renamed or erased. Without --force, it refuses a
  * change that discards an agent's value with a resource. Returns an exit code. */

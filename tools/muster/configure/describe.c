@@ -18,11 +18,11 @@ static const char *const scopes[] = {
 
 /* As in muster-properties(7). */
 static const char *const types[] = {
-    [MU_OPTION_BOOL] = "boolean",        [MU_OPTION_INTEGER] = "integer",
-    [MU_OPTION_COUNT] = "count",         [MU_OPTION_SCORE] = "score",
-    [MU_OPTION_DURATION] = "duration",   [MU_OPTION_PERCENT] = "percentage",
-    [MU_OPTION_WORD] = "enumeration",    [MU_OPTION_QUORUM] = "enumeration",
-    [MU_OPTION_ROLE] = "enumeration",    [MU_OPTION_ON_FAIL] = "enumeration",
+    [MU_OPTION_BOOL] = "boolean",      [MU_OPTION_INTEGER] = "integer",
+    [MU_OPTION_COUNT] = "count",       [MU_OPTION_SCORE] = "score",
+    [MU_OPTION_DURATION] = "duration", [MU_OPTION_PERCENT] = "percentage",
+    [MU_OPTION_WORD] = "enumeration",  [MU_OPTION_QUORUM] = "enumeration",
+    [MU_OPTION_ROLE] = "enumeration",  [MU_OPTION_ON_FAIL] = "enumeration",
     [MU_OPTION_TEXT] = "string",
 };
 

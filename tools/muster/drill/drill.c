@@ -43,8 +43,7 @@ argument_select(struct drill *drill, const char *name)
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         if (mu_text_casecmp(status->nodes[i].name, name) == 0) {
-            run->nodes =
-                run->nodes ? run->nodes : mu_arena_new(arena, bool, status->nodes_count);
+            run->nodes = run->nodes ? run->nodes : mu_arena_new(arena, bool, status->nodes_count);
             run->nodes[i] = true;
             return MU_TOOL_OK;
         }
@@ -159,7 +158,8 @@ fencing_test(struct drill *drill)
                                         json_pack("{s:s, s:s, s:s}", "node", name, "result",
                                                   "not tested", "text", obstacle));
         } else if (check_result) {
-            (void)json_array_append_new(fencing, fencing_build(&drill->tool->arena, name, check_result));
+            (void)json_array_append_new(fencing,
+                                        fencing_build(&drill->tool->arena, name, check_result));
         }
     }
     json_decref(nodes);
@@ -209,8 +209,8 @@ tests_run(struct drill *drill)
     drill->collector.is_dry_run = tool->is_dry_run;
     drill->collector.id =
         mu_text_make(&tool->arena, "%d-%lld", (int)getpid(), (long long)mu_clock_monotonic_us());
-    drill->deadline =
-        mu_instant_after(mu_clock_now(), tool->timeout_ms >= 0 ? tool->timeout_ms : MU_DRILL_TIMEOUT_MS);
+    drill->deadline = mu_instant_after(mu_clock_now(), tool->timeout_ms >= 0 ? tool->timeout_ms
+                                                                             : MU_DRILL_TIMEOUT_MS);
     drill->scratch = *tool;
     mu_arena_init(&drill->scratch.arena, (size_t)1 << 32);
     code = mu_drill_collect(&drill->collector, state);

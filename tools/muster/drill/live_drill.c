@@ -81,8 +81,10 @@ events_fetch(struct mu_live_drill *drill)
     size_t i;
 
     mu_time_format(drill->events_ms, since);
-    if (mu_client_ask(drill->tool, json_pack("{s:s, s:s, s:i}", "request", "history", "since",
-                                             since, "limit", EVENTS_COUNT_MAX), &history)) {
+    if (mu_client_ask(drill->tool,
+                      json_pack("{s:s, s:s, s:i}", "request", "history", "since", since, "limit",
+                                EVENTS_COUNT_MAX),
+                      &history)) {
         drill->has_event_gap = true;
         return;
     }
@@ -193,7 +195,8 @@ placement_fetch(const struct mu_live_drill *drill)
 {
     struct mu_arena *arena = &drill->tool->arena;
     const struct mu_drill_record *record = &drill->record;
-    struct mu_drill_nodes *nodes = mu_arena_new(arena, struct mu_drill_nodes, record->services_count);
+    struct mu_drill_nodes *nodes =
+        mu_arena_new(arena, struct mu_drill_nodes, record->services_count);
     const struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
 
@@ -220,11 +223,12 @@ report_save(const struct mu_live_drill *drill)
                      : NULL;
     const char *text = json ? mu_text_make(&tool->arena, "%s\n", json)
                             : mu_live_drill_format_report(&tool->arena, report);
-    int error = mu_atomic_file_replace(&(struct mu_atomic_file){.directory_fd = AT_FDCWD,
-                                                                .name = drill->path,
-                                                                .mode = 0640,
-                                                                .sync = MU_ATOMIC_FILE_SYNC_CONTENT},
-                                       (struct mu_span){(const unsigned char *)text, strlen(text)});
+    int error =
+        mu_atomic_file_replace(&(struct mu_atomic_file){.directory_fd = AT_FDCWD,
+                                                        .name = drill->path,
+                                                        .mode = 0640,
+                                                        .sync = MU_ATOMIC_FILE_SYNC_CONTENT},
+                               (struct mu_span){(const unsigned char *)text, strlen(text)});
 
     free(json);
     json_decref(report);
@@ -252,10 +256,10 @@ path_choose(struct mu_live_drill *drill)
     mu_time_format(mu_tool_now_ms(), now);
     drill->path = mu_arguments_text(tool, "--output");
     if (!drill->path) {
-        drill->path = mu_text_make(&tool->arena, "muster-drill-%.64s-%.10s-%.2s%.2s%.2s.%s",
-                                   *drill->record.resource ? drill->record.resource
-                                                           : drill->record.origin,
-                                   now, now + 11, now + 14, now + 17, tool->is_json ? "json" : "txt");
+        drill->path =
+            mu_text_make(&tool->arena, "muster-drill-%.64s-%.10s-%.2s%.2s%.2s.%s",
+                         *drill->record.resource ? drill->record.resource : drill->record.origin,
+                         now, now + 11, now + 14, now + 17, tool->is_json ? "json" : "txt");
     }
     return access(drill->path, F_OK) == 0
                ? mu_tool_fail(tool, "file \"%s\" already exists; specify another with --output",
@@ -336,7 +340,8 @@ overrides_apply(struct mu_cib_edit *edit, void *context)
     return MU_TOOL_OK;
 }
 
-/* Makes a step of a drill that the cluster does not direct. Fails only if the drill cannot start. */
+/* Makes a step of a drill that the cluster does not direct. Fails only if the drill cannot start.
+ */
 static int
 step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_snapshot *snapshot)
 {
@@ -385,7 +390,8 @@ drill_poll(struct mu_live_drill *drill)
     int code = MU_TOOL_OK;
 
     mu_arena_init(&scratch.arena, (size_t)1 << 32);
-    snapshot = drill->may_be_stored ? mu_snapshot_try(&scratch, STEP_GRACE_MS, &state, &coordinator) : NULL;
+    snapshot = drill->may_be_stored ? mu_snapshot_try(&scratch, STEP_GRACE_MS, &state, &coordinator)
+                                    : NULL;
     if (snapshot && state->jobs.procedures.drill.owner == drill->record.owner) {
         const struct mu_drill_record *stored = &state->jobs.procedures.drill;
 
@@ -393,7 +399,8 @@ drill_poll(struct mu_live_drill *drill)
             record_take(drill, *stored, &scratch.arena);
         }
         drill->is_stored = true;
-        if (stored->progress.stage != MU_DRILL_DONE && !mu_procedure_has_drill(&state->jobs.procedures)) {
+        if (stored->progress.stage != MU_DRILL_DONE &&
+            !mu_procedure_has_drill(&state->jobs.procedures)) {
             struct mu_drill_record expired = *stored; /* Another procedure has replaced it. */
 
             expired.progress.outcomes[stored->progress.stage].cause = MU_DRILL_CAUSE_TIMEOUT;
@@ -404,8 +411,9 @@ drill_poll(struct mu_live_drill *drill)
 
             mu_admission_release(&scratch, &admission, MU_PROCEDURE_CANCEL);
         }
-    } else if (snapshot ? !drill->is_stored || mu_state_level(state) < MU_FEATURE_PROCEDURE
-                        : !drill->may_be_stored && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
+    } else if (snapshot
+                   ? !drill->is_stored || mu_state_level(state) < MU_FEATURE_PROCEDURE
+                   : !drill->may_be_stored && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
         drill->is_stored = false;
         code = step_run(drill, &scratch, snapshot);
     }
@@ -429,7 +437,8 @@ failover_announce(struct mu_live_drill *drill)
             return MU_TOOL_OK;
         }
         voice = mu_tool_hush(drill->tool);
-        code = mu_request_send(drill->tool, "fence", (const char *[]){"node", record->origin, NULL});
+        code =
+            mu_request_send(drill->tool, "fence", (const char *[]){"node", record->origin, NULL});
         mu_tool_speak(drill->tool, voice);
     }
     drill->has_started = !code;
@@ -437,8 +446,9 @@ failover_announce(struct mu_live_drill *drill)
         mu_tool_say(drill->tool, "failing over from node \"%s\"", record->origin);
     }
     if (!code && !drill->is_stored) {
-        mu_tool_warn(drill->tool, "the drill fails back only while this command runs; see RECOVERY in "
-                                  "muster-drill-live(8)");
+        mu_tool_warn(drill->tool,
+                     "the drill fails back only while this command runs; see RECOVERY in "
+                     "muster-drill-live(8)");
     }
     return code;
 }
@@ -497,12 +507,14 @@ drill_submit(struct mu_live_drill *drill)
     drill->record.message = tool->message ? tool->message : tool->line;
     admission->node = drill->record.origin;
     admission->duration_ms = MU_DRILL_LIFETIME_MS * 3 / 4; /* It must not outlast the overrides. */
-    admission->drill =
-        drill->may_be_stored ? mu_procedure_request_encode_drill(drill->record, &tool->arena) : NULL;
+    admission->drill = drill->may_be_stored
+                           ? mu_procedure_request_encode_drill(drill->record, &tool->arena)
+                           : NULL;
     conflict = mu_admission_request(tool, admission);
     admission->drill = NULL;
-    return conflict ? mu_tool_fail(tool, "cannot start the drill: %s; see \"muster status\"", conflict)
-                    : MU_TOOL_OK;
+    return conflict
+               ? mu_tool_fail(tool, "cannot start the drill: %s; see \"muster status\"", conflict)
+               : MU_TOOL_OK;
 }
 
 static int
@@ -544,8 +556,8 @@ failback_finish(struct mu_live_drill *drill)
     struct mu_live_drill_phase *phase = &drill->phases[MU_LIVE_DRILL_FAILBACK];
     const struct mu_drill_nodes *nodes;
 
-    while (!(status_poll(drill) && mu_field_is(drill->status, "health", "healthy")) && !is_interrupted &&
-           !progress->is_aborted && json_array_size(drill->findings) == 0) {
+    while (!(status_poll(drill) && mu_field_is(drill->status, "health", "healthy")) &&
+           !is_interrupted && !progress->is_aborted && json_array_size(drill->findings) == 0) {
         if (mu_instant_is_due(deadline, mu_clock_now())) {
             finding_add(drill, "the cluster is not healthy after --timeout; run \"muster status\"");
         }
@@ -573,8 +585,9 @@ drill_finish(struct mu_live_drill *drill)
         failback_finish(drill);
     }
     if (is_fencing_pending(drill)) {
-        finding_add(drill, "the fencing is still pending, and cannot be withdrawn: the node is reset "
-                           "as soon as a fence device works; see RECOVERY in muster-drill-live(8)");
+        finding_add(drill,
+                    "the fencing is still pending, and cannot be withdrawn: the node is reset "
+                    "as soon as a fence device works; see RECOVERY in muster-drill-live(8)");
     }
     drill->is_restored = is_original(drill, false);
     if (!drill->is_restored) {
@@ -691,8 +704,9 @@ drill_abort(struct mu_tool *tool, int argc)
     record = &state->jobs.procedures.drill;
     if (!tool->is_dry_run) {
         code = mu_client_ask(tool,
-                             json_pack("{s:s, s:s, s:s, s:I}", "request", "procedure-control", "action",
-                                       "cancel", "kind", "drill", "owner", (json_int_t)record->owner),
+                             json_pack("{s:s, s:s, s:s, s:I}", "request", "procedure-control",
+                                       "action", "cancel", "kind", "drill", "owner",
+                                       (json_int_t)record->owner),
                              &result);
         json_decref(result);
     }
@@ -715,7 +729,8 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_live_drill drill = {
         .tool = tool,
-        .record = {.resource = "", .timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : TIMEOUT_MS},
+        .record = {.resource = "",
+                   .timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : TIMEOUT_MS},
         .admission.kind = MU_PROCEDURE_DRILL,
         .verdict = "planned"};
     int code;

@@ -4,10 +4,11 @@
 
 /* Live drill: plans a failover and failback, starts it, follows it, and reports what happened.
  *
- * procedure/drill_step.h decides each step, in the cluster if it has stored the record, or else here.
+ * procedure/drill_step.h decides each step, in the cluster if it has stored the record, or else
+ * here.
  *
- * Invariant: the report file exists before the first change, and has the verdict "passed" only after
- * the last check. */
+ * Invariant: the report file exists before the first change, and has the verdict "passed" only
+ * after the last check. */
 
 #include <jansson.h>
 
@@ -29,10 +30,10 @@ struct mu_live_drill_effect {
 };
 
 struct mu_live_drill_phase {
-    int64_t started_ms; /* Wall clock; 0: not started. */
-    int64_t ended_ms;   /* Wall clock; 0: not finished. */
-    bool is_complete;   /* The services have arrived. */
-    bool is_settled;    /* No operation was pending at the end. */
+    int64_t started_ms;                   /* Wall clock; 0: not started. */
+    int64_t ended_ms;                     /* Wall clock; 0: not finished. */
+    bool is_complete;                     /* The services have arrived. */
+    bool is_settled;                      /* No operation was pending at the end. */
     struct mu_live_drill_effect *effects; /* By service. */
 };
 
@@ -51,8 +52,8 @@ struct mu_live_drill {
 
     struct mu_admission admission;
     bool may_be_stored; /* The command can read the cluster's state. */
-    bool is_stored;    /* The cluster has the record, and directs the drill. */
-    bool has_started;  /* The overrides of the failover were in force, or a fencing was requested. */
+    bool is_stored;     /* The cluster has the record, and directs the drill. */
+    bool has_started; /* The overrides of the failover were in force, or a fencing was requested. */
     int64_t polled_ms; /* When the last successful poll started. */
 
     const char *path;    /* The path of the report. */
@@ -93,7 +94,8 @@ MU_NODISCARD int mu_live_drill_plan(struct mu_live_drill *drill, const char *nam
 const char *mu_live_drill_join(struct mu_arena *arena, struct mu_drill_nodes nodes);
 
 /* Returns why 'stage' has not reached its goal, or null. */
-const char *mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_stage stage);
+const char *mu_live_drill_describe_outcome(const struct mu_live_drill *drill,
+                                           enum mu_drill_stage stage);
 
 /* Returns the report as muster-drill-live(8) describes it; a new reference. */
 json_t *mu_live_drill_build_report(const struct mu_live_drill *drill);

@@ -214,15 +214,18 @@ resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_d
         return mu_tool_usage(tool, "--fence requires a node, but \"%s\" is a resource", name);
     }
     drill->record.resource = config->resources[mu_config_outermost(config, index)].id;
-    drill->record.is_promotable = forecast.is_promoted = mu_edit_promotable(cib, drill->record.resource) != NULL;
+    drill->record.is_promotable = forecast.is_promoted =
+        mu_edit_promotable(cib, drill->record.resource) != NULL;
     drill->record.origin = mu_forecast_place(&forecast, name, false);
     if (!drill->record.origin) {
         return mu_tool_fail(tool, REFUSED "resource \"%s\" is not %s; run \"muster why %s\"", name,
                             drill->record.is_promotable ? "promoted" : "running", name);
     }
     if (!drill->record.is_promotable && mu_intent_has_copies(config, index)) {
-        return mu_tool_fail(tool, REFUSED "resource \"%s\" is cloned, and has no role that fails "
-                                          "over; specify a node", name);
+        return mu_tool_fail(tool,
+                            REFUSED "resource \"%s\" is cloned, and has no role that fails "
+                                    "over; specify a node",
+                            name);
     }
     drill->record.method = MU_DRILL_BAN;
     code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &forecast);
@@ -230,7 +233,8 @@ resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_d
     if (drill->record.target) {
         drill->record.method = MU_DRILL_MOVE;
         code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &forecast);
-        if (!code && mu_forecast_is_at(&forecast, drill->record.resource, drill->record.origin, true)) {
+        if (!code &&
+            mu_forecast_is_at(&forecast, drill->record.resource, drill->record.origin, true)) {
             drill->record.method = MU_DRILL_BAN;
         }
     }
@@ -238,7 +242,8 @@ resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_d
 }
 
 static struct mu_drill_nodes
-nodes_list(const struct mu_forecast *forecast, const struct mu_drill_service *service, bool is_after)
+nodes_list(const struct mu_forecast *forecast, const struct mu_drill_service *service,
+           bool is_after)
 {
     return mu_drill_step_list_nodes(forecast->arena, forecast->snapshot, forecast->plan, service,
                                     is_after);
@@ -359,7 +364,8 @@ override_find(const json_t *status, const char *top)
     json_array_foreach(json_object_get(status, "overrides"), i, one)
     {
         if (mu_field_text(one, "constraint") &&
-            mu_live_is_below(status, mu_live_resource(status, mu_field_text(one, "resource")), top)) {
+            mu_live_is_below(status, mu_live_resource(status, mu_field_text(one, "resource")),
+                             top)) {
             return one;
         }
     }
@@ -386,8 +392,9 @@ service_check(const struct mu_live_drill *drill, const struct mu_drill_service *
                             is_subject ? "" : ", or use --allow-stop to let it stop");
     }
     if (service->is_tested &&
-        mu_live_has_place(mu_live_drill_get_effect(drill, service, MU_LIVE_DRILL_FAILOVER)->predicted,
-                          drill->record.origin)) {
+        mu_live_has_place(
+            mu_live_drill_get_effect(drill, service, MU_LIVE_DRILL_FAILOVER)->predicted,
+            drill->record.origin)) {
         return mu_tool_fail(tool,
                             REFUSED "resource \"%s\" would not leave node \"%s\"; run \"muster why "
                                     "%s\" to check that it is managed",
@@ -413,12 +420,15 @@ services_check(const struct mu_live_drill *drill, const struct mu_config *config
             mu_tool_warn(drill->tool,
                          "the failback of resource \"%s\" will fail: the pgsql agent does not "
                          "restart a former primary until you replace its data; see POSTGRESQL in "
-                         "muster-drill-live(8)", service->id);
+                         "muster-drill-live(8)",
+                         service->id);
         }
     }
     if (!code && !has_test) {
-        return mu_tool_fail(drill->tool, REFUSED "no service would fail over from node \"%s\"; "
-                                                 "specify another resource or node", drill->record.origin);
+        return mu_tool_fail(drill->tool,
+                            REFUSED "no service would fail over from node \"%s\"; "
+                                    "specify another resource or node",
+                            drill->record.origin);
     }
     return code;
 }

@@ -42,10 +42,13 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
         [MU_DRILL_RETURNING] = "has not returned",
         [MU_DRILL_RELEASING] = "has not stayed on its original node"};
     static const char *const causes[MU_DRILL_CAUSE_NO_FENCING + 1] = {
-        [MU_DRILL_CAUSE_TIMEOUT] = "the drill has expired, and moves no resource back; run \"muster history\"",
+        [MU_DRILL_CAUSE_TIMEOUT] =
+            "the drill has expired, and moves no resource back; run \"muster history\"",
         [MU_DRILL_CAUSE_NODE_LOST] = "a node was lost during the drill; run \"muster history\"",
-        [MU_DRILL_CAUSE_CHANGED] = "another change has overruled the drill; run \"muster revisions\"",
-        [MU_DRILL_CAUSE_REFUSED] = "cannot change the drill's overrides, which expire; run \"muster status\""};
+        [MU_DRILL_CAUSE_CHANGED] =
+            "another change has overruled the drill; run \"muster revisions\"",
+        [MU_DRILL_CAUSE_REFUSED] =
+            "cannot change the drill's overrides, which expire; run \"muster status\""};
     const struct mu_drill_outcome *outcome = &drill->record.progress.outcomes[stage];
     struct mu_arena *arena = &drill->tool->arena;
     const char *text = "the cluster is not idle; run \"muster status\"";
@@ -59,9 +62,10 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
         text = mu_text_make(arena, "node \"%s\" is not online; run \"muster status\"",
                             drill->record.origin);
     } else if (outcome->wait == MU_DRILL_WAIT_SERVICE) {
-        text = mu_text_make(arena, "resource \"%s\" %s; run \"muster why %s\"", outcome->service,
-                            outcome->cause == MU_DRILL_CAUSE_DOWN ? "has stayed down" : goals[stage],
-                            outcome->service);
+        text =
+            mu_text_make(arena, "resource \"%s\" %s; run \"muster why %s\"", outcome->service,
+                         outcome->cause == MU_DRILL_CAUSE_DOWN ? "has stayed down" : goals[stage],
+                         outcome->service);
     }
     return outcome->cause == MU_DRILL_CAUSE_TIMEOUT
                ? mu_text_make(arena, "timed out after %s (see --timeout): %s",
@@ -170,8 +174,7 @@ duration_build(int64_t ms)
 
 /* Returns null for a service that the phase does not affect. */
 static json_t *
-service_build(const struct mu_live_drill *drill, const struct mu_drill_service *service,
-              int phase)
+service_build(const struct mu_live_drill *drill, const struct mu_drill_service *service, int phase)
 {
     const struct mu_live_drill_effect *away =
         mu_live_drill_get_effect(drill, service, MU_LIVE_DRILL_FAILOVER);
@@ -239,6 +242,7 @@ mu_live_drill_build_report(const struct mu_live_drill *drill)
     if (!mu_nss_find_uid(getuid(), &user)) {
         user.name = mu_text_make(arena, "%u", (unsigned)getuid());
     }
+    /* clang-format off */
     return json_pack(
         "{s:s, s:O, s:s?, s:s, s:s, s:s?, s:s, s:s?, s:s?, s:s?, s:s?, s:b, s:O, s:s, s:o, s:o, "
         "s:b, s:o}",
@@ -256,4 +260,5 @@ mu_live_drill_build_report(const struct mu_live_drill *drill)
         "failover", phase_build(drill, MU_LIVE_DRILL_FAILOVER),
         "failback", phase_build(drill, MU_LIVE_DRILL_FAILBACK),
         "timeline_complete", !drill->has_event_gap, "timeline", timeline_build(drill));
+    /* clang-format on */
 }

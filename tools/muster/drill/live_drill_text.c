@@ -53,8 +53,9 @@ services_add(struct mu_text_buffer *text, const json_t *services, bool is_previe
     {
         row = mu_table_add(&table);
         row->indent = 2;
-        row->cells[0].text = mu_text_make(arena, "%s%s", mu_field_text(one, "resource"),
-                                          mu_field_is(one, "role", "Promoted") ? " (promoted)" : "");
+        row->cells[0].text =
+            mu_text_make(arena, "%s%s", mu_field_text(one, "resource"),
+                         mu_field_is(one, "role", "Promoted") ? " (promoted)" : "");
         row->cells[1].text = nodes_format(mu_field_text(one, "from"));
         row->cells[2].text = nodes_format(mu_field_text(one, is_preview ? "predicted_to" : "to"));
         row->cells[3].text = duration_format(arena, json_object_get(one, "predicted_ms"),
@@ -108,8 +109,9 @@ record_add(struct mu_text_buffer *text, const json_t *report)
                                                                 : "not confirmed as restored");
     json_object_foreach(versions, node, one)
     {
-        line_add(text, label, mu_text_make(text->arena, "%s %s", node,
-                                           json_is_string(one) ? json_string_value(one) : "unknown"));
+        line_add(text, label,
+                 mu_text_make(text->arena, "%s %s", node,
+                              json_is_string(one) ? json_string_value(one) : "unknown"));
         label = "";
     }
 }

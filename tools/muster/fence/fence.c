@@ -74,10 +74,10 @@ print_node(struct mu_arena *arena, const json_t *node)
     const json_t *ways = json_object_get(node, "devices");
 
     mu_output_format("%s: %s\n", mu_field_text(node, "node"),
-                     mu_field_is_true(node, "can_be_fenced")
-                         ? "can be fenced"
-                         : "CANNOT be fenced now");
-    mu_field_foreach_in(way, ways) {
+                     mu_field_is_true(node, "can_be_fenced") ? "can be fenced"
+                                                             : "CANNOT be fenced now");
+    mu_field_foreach_in(way, ways)
+    {
         if (json_object_get(way, "lease")) {
             print_lease(arena, way, json_object_get(way, "lease"));
             continue;
@@ -133,7 +133,8 @@ nodes_pick(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
 static bool
 are_devices_healthy(const json_t *node)
 {
-    mu_field_foreach(way, node, "devices") {
+    mu_field_foreach(way, node, "devices")
+    {
         const json_t *lease = json_object_get(way, "lease");
 
         if (!mu_field_is_true(way, "good") || mu_field_text(lease, "problem") ||
@@ -152,7 +153,8 @@ print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
     const char **good = mu_arena_new(&tool->arena, const char *, json_array_size(nodes) + 1);
     size_t count = 0;
 
-    mu_field_foreach_in(node, nodes) {
+    mu_field_foreach_in(node, nodes)
+    {
         if (is_brief && are_devices_healthy(node) && mu_field_text(node, "node")) {
             good[count++] = mu_field_text(node, "node");
         } else {
@@ -177,7 +179,8 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    mu_field_foreach_in(node, nodes) {
+    mu_field_foreach_in(node, nodes)
+    {
         code = are_devices_healthy(node) ? code : MU_TOOL_WARNED;
     }
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
@@ -193,15 +196,13 @@ mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
         return devices_check(tool, argc, argv);
     }
     if (argc != 1) {
-        return argc == 0 ? mu_error_missing(tool, "NODE")
-                         : mu_error_unexpected(tool, argv[1]);
+        return argc == 0 ? mu_error_missing(tool, "NODE") : mu_error_unexpected(tool, argv[1]);
     }
     return mu_muster_fence_watchdog(tool, argc, argv);
 }
 
 static void
-print_part(const json_t *row, const char *field, const char *before,
-           const char *after)
+print_part(const json_t *row, const char *field, const char *before, const char *after)
 {
     const char *text = mu_field_text(row, field);
 
@@ -227,15 +228,13 @@ print_fencing(const json_t *row)
     }
     print_part(row, "by", ", executed by ", "");
     if (mu_field_number(row, "attempt") > 1) {
-        mu_output_format(", attempt %lld",
-                         (long long)mu_field_number(row, "attempt"));
+        mu_output_format(", attempt %lld", (long long)mu_field_number(row, "attempt"));
     }
     print_part(row, "ended", ", finished ", "");
     mu_output_line("");
     print_part(row, "cause", "  cause: ", "\n");
     print_part(row, "waiting_for", "  waiting for: ", "\n");
-    if (!mu_text_equal_or_null(mu_field_text(row, "reason"),
-                               mu_field_text(row, "cause"))) {
+    if (!mu_text_equal_or_null(mu_field_text(row, "reason"), mu_field_text(row, "cause"))) {
         print_part(row, "reason", "  reason: ", "\n");
     }
 }
@@ -247,8 +246,7 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
     json_auto_t *rows = NULL;
     json_t *row;
     size_t i;
-    int code = tool->file ? mu_error_needs_cluster(tool)
-                          : mu_live_status(tool, &status);
+    int code = tool->file ? mu_error_needs_cluster(tool) : mu_live_status(tool, &status);
 
     if (!code && argc > 0 && !mu_live_node(status, argv[0])) {
         code = mu_error_no_node(tool, argv[0]);

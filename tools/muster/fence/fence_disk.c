@@ -120,18 +120,18 @@ disk_json(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resul
     for (uint32_t i = 0; i < result->slots_count; i++) {
         const struct mu_sbd_slot *slot = &result->slots[i];
 
-        json_array_append_new(
-            slots, json_pack("{s:i, s:s, s:s, s:s, s:s}", "slot", (int)slot->index, "node",
-                             text_sanitize(tool, slot->name), "message", mu_sbd_pill_name(slot->pill),
-                             "sender", text_sanitize(tool, slot->sender), "heartbeat",
-                             heartbeat_name(result, i)));
+        json_array_append_new(slots,
+                              json_pack("{s:i, s:s, s:s, s:s, s:s}", "slot", (int)slot->index,
+                                        "node", text_sanitize(tool, slot->name), "message",
+                                        mu_sbd_pill_name(slot->pill), "sender",
+                                        text_sanitize(tool, slot->sender), "heartbeat",
+                                        heartbeat_name(result, i)));
     }
     mu_sbd_format_uuid(header, uuid);
-    json_object_update_new(
-        disk, json_pack("{s:s, s:i, s:I, s:I, s:o}", "uuid", uuid, "sector_size",
-                        (int)header->sector_size, "watchdog_ms",
-                        (json_int_t)header->watchdog_s * 1000, "msgwait_ms",
-                        (json_int_t)header->msgwait_s * 1000, "slots", slots));
+    json_object_update_new(disk, json_pack("{s:s, s:i, s:I, s:I, s:o}", "uuid", uuid, "sector_size",
+                                           (int)header->sector_size, "watchdog_ms",
+                                           (json_int_t)header->watchdog_s * 1000, "msgwait_ms",
+                                           (json_int_t)header->msgwait_s * 1000, "slots", slots));
     return disk;
 }
 
@@ -159,11 +159,11 @@ disk_print(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resu
         row->cells[0].text = mu_text_make(&tool->arena, "%u", slot->index);
         row->cells[1].text = text_sanitize(tool, slot->name);
         row->cells[2].text = heartbeat_name(result, i);
-        row->cells[3].text = slot->pill == MU_GUARD_PILL_NONE
-                                 ? mu_sbd_pill_name(slot->pill)
-                                 : mu_text_make(&tool->arena, "%s from %s",
-                                                mu_sbd_pill_name(slot->pill),
-                                                text_sanitize(tool, slot->sender));
+        row->cells[3].text =
+            slot->pill == MU_GUARD_PILL_NONE
+                ? mu_sbd_pill_name(slot->pill)
+                : mu_text_make(&tool->arena, "%s from %s", mu_sbd_pill_name(slot->pill),
+                               text_sanitize(tool, slot->sender));
     }
     mu_table_print(&table);
 }
@@ -303,10 +303,9 @@ outage_choose(const struct disks *disks)
     if (disks->policy.outage_ms > 0) {
         return disks->policy.outage_ms;
     }
-    mu_ringconf_read(&tool->arena,
-                     mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size) ? ""
-                                                                                          : text,
-                     &conf);
+    mu_ringconf_read(
+        &tool->arena,
+        mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size) ? "" : text, &conf);
     return mu_guard_default_outage_ms(mu_token_profile_lost_ms(&conf.pace, conf.nodes_count));
 }
 
@@ -334,8 +333,9 @@ create(const struct disks *disks)
             return mu_tool_fail(tool, "cannot format disk \"%s\": %s", task.path,
                                 result->fault.text);
         }
-        json_array_append_new(all, result ? disk_json(tool, task.path, result, NULL)
-                                          : json_pack("{s:s}", "path", text_sanitize(tool, task.path)));
+        json_array_append_new(all,
+                              result ? disk_json(tool, task.path, result, NULL)
+                                     : json_pack("{s:s}", "path", text_sanitize(tool, task.path)));
         if (!tool->is_json) {
             mu_output_format("%s %s: watchdog timeout %u s, msgwait %u s\n",
                              result ? "formatted" : "would format", task.path, header.watchdog_s,
@@ -376,8 +376,8 @@ clear(const struct disks *disks, const char *node)
                              mu_sbd_pill_name(result->pill), node);
         }
     }
-    (void)mu_tool_answer(tool, json_pack("{s:s, s:o, s:b}", "node", text_sanitize(tool, node), "disks", all,
-                                         "dry_run", tool->is_dry_run));
+    (void)mu_tool_answer(tool, json_pack("{s:s, s:o, s:b}", "node", text_sanitize(tool, node),
+                                         "disks", all, "dry_run", tool->is_dry_run));
     return code;
 }
 

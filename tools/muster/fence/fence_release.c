@@ -20,7 +20,8 @@ unreachable_list(const json_t *status)
 {
     json_t *names = json_array();
 
-    mu_field_foreach(node, status, "nodes") {
+    mu_field_foreach(node, status, "nodes")
+    {
         if (mu_field_is_true(node, "fencing_paused")) {
             (void)json_array_append(names, json_object_get(node, "name"));
         }

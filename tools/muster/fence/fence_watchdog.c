@@ -50,7 +50,8 @@ refuse(struct mu_tool *tool, const struct test *test, const char *format, ...)
 static int
 resources_check(struct mu_tool *tool, const struct test *test, const json_t *status)
 {
-    mu_field_foreach(resource, status, "resources") {
+    mu_field_foreach(resource, status, "resources")
+    {
         const char *agent = mu_field_text(resource, "agent");
 
         if (!agent || strncmp(agent, "stonith:", strlen("stonith:")) == 0) {
@@ -76,7 +77,8 @@ jobs_check(struct mu_tool *tool, const struct test *test)
     json_auto_t *answer = NULL;
     int code = mu_client_get(tool, "jobs", &answer);
 
-    mu_field_foreach(job, answer, "jobs") {
+    mu_field_foreach(job, answer, "jobs")
+    {
         if (!code && mu_field_find(json_object_get(job, "runs"), "node", test->node)) {
             code = refuse(tool, test, "it runs job %lld; wait for the job, or cancel it",
                           (long long)mu_field_number(job, "id"));
@@ -194,8 +196,8 @@ node_ask(struct mu_tool *tool, const struct test *test, const char *verb)
         code = refuse(tool, test, "%s", mu_field_text(facts, "text"));
     } else if (!code && test->is_remote && strcmp(verb, "try") == 0 &&
                !json_object_get(facts, "started")) {
-        code = refuse(tool, test,
-                      "it does not answer; upgrade Muster on it and on the cluster nodes");
+        code =
+            refuse(tool, test, "it does not answer; upgrade Muster on it and on the cluster nodes");
     }
     json_decref(machines);
     return code;
@@ -210,7 +212,8 @@ is_finished(const json_t *status, void *context)
     const char *result =
         mu_field_text(test->is_remote ? node : json_object_get(node, "lease"), "last_test");
 
-    if (!result || mu_test_record_has_result(result, "running") || strcmp(result, test->result) == 0) {
+    if (!result || mu_test_record_has_result(result, "running") ||
+        strcmp(result, test->result) == 0) {
         return false;
     }
     mu_text_format(test->result, sizeof(test->result), "%s", result);

@@ -157,7 +157,8 @@ play_file(struct replay *replay, const char *path, struct mu_arena *arena)
         char until[MU_TIME_SIZE];
 
         mu_time_format(segment.until_ms, until);
-        mu_errbuf_set(&err, "\"%s\" is %s after %s; for the rest, use the recording of another node",
+        mu_errbuf_set(&err,
+                      "\"%s\" is %s after %s; for the rest, use the recording of another node",
                       path, ends[segment.end].name, until);
         add_problem(replay, MU_TOOL_WARNED, err.text);
     }
@@ -236,8 +237,8 @@ mu_muster_replay_run(struct mu_tool *tool, int argc, char **argv)
         mu_arena_done(&arena);
     }
     if (replay.periods.count == 0) {
-        replay.code = replay.code ? MU_TOOL_FAILED
-                                  : mu_tool_fail(tool, "the recording contains no event");
+        replay.code =
+            replay.code ? MU_TOOL_FAILED : mu_tool_fail(tool, "the recording contains no event");
     } else if (!mu_tool_answer(tool, result_json(&replay))) {
         print_result(&replay);
     }

@@ -61,9 +61,10 @@ local_read(struct fetch *fetch)
     const char *const argv[] = {MU_LOGS_PROGRAM,
                                 mu_text_make(&fetch->arena, "%lld", (long long)fetch->since_s),
                                 mu_text_make(&fetch->arena, "%zu", fetch->size_max), NULL};
-    const struct mu_spawn spawn = {
-        .argv = argv,
-        .options = {.group = MU_SPAWN_NEW_GROUP, .stdin_fd = MU_SPAWN_NULL, .stdout_fd = fetch->fd}};
+    const struct mu_spawn spawn = {.argv = argv,
+                                   .options = {.group = MU_SPAWN_NEW_GROUP,
+                                               .stdin_fd = MU_SPAWN_NULL,
+                                               .stdout_fd = fetch->fd}};
     int status = mu_spawn_run(&spawn, fetch->timeout_ms);
 
     if (status == -ETIMEDOUT) {

@@ -36,7 +36,7 @@ report_omission(struct mu_report_archive *report, const char *name, const struct
 /* Leaves the size at 0 if the segment is too old or unusable. */
 static int
 collect_secrets(struct mu_report_archive *report, struct mu_masker *masker, struct part *part,
-              struct mu_arena *arena, struct mu_errbuf *err)
+                struct mu_arena *arena, struct mu_errbuf *err)
 {
     struct mu_segment segment;
     struct mu_redacted copy;
@@ -151,8 +151,9 @@ mu_report_add_recording(struct mu_report_archive *report)
     }
     if (files.count > 0) {
         *mu_vec_add(kept, &report->scrub.removed) = mu_text_make(
-            kept, MU_SEGMENT_DIRECTORY ": %u values with secrets, all comments, and the commands "
-                                       "of submitted jobs (not those of schedules)",
+            kept,
+            MU_SEGMENT_DIRECTORY ": %u values with secrets, all comments, and the commands "
+                                 "of submitted jobs (not those of schedules)",
             masker.numbers.used);
     }
     mu_masker_done(&masker);

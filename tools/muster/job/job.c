@@ -11,11 +11,11 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_names.h"
 #include "tools/muster/job/job_options.h"
 #include "tools/muster/job/job_paths.h"
 #include "tools/muster/job/job_preview.h"
+#include "tools/muster/job/job_query.h"
 
 /* Returns an exit code. */
 static int

@@ -90,8 +90,8 @@ static const char *
 capacity_name_suggest(const char *name)
 {
     static const struct mu_pair others[] = {
-        {"cpu", "cpu"},       {"cpus", "cpu"},   {"core", "cpu"},   {"cores", "cpu"},
-        {"ncpus", "cpu"},     {"mem", "memory"}, {"ram", "memory"}, {"memory", "memory"}};
+        {"cpu", "cpu"},   {"cpus", "cpu"},   {"core", "cpu"},   {"cores", "cpu"},
+        {"ncpus", "cpu"}, {"mem", "memory"}, {"ram", "memory"}, {"memory", "memory"}};
 
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         if (mu_text_casecmp(name, others[i].name) == 0) {

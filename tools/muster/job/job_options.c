@@ -43,7 +43,8 @@ take_value(struct form *form, const char *name, bool is_selecting)
     size_t cursor = 0;
 
     if (value && !value[0] && !form->code) {
-        form->code = mu_tool_reject(form->tool, MU_TOOL_USAGE, name, "option \"%s\" needs a value", name);
+        form->code =
+            mu_tool_reject(form->tool, MU_TOOL_USAGE, name, "option \"%s\" needs a value", name);
     }
     while (value && !form->code && (other = mu_arguments_next(form->tool, name, &cursor))) {
         if (strcmp(other, value) != 0 && is_selecting) {
@@ -93,9 +94,9 @@ take_number(struct form *form, const char *option, const char *name, int min, in
     int64_t number = mu_arguments_number(form->tool, option, 0);
 
     if (value && (number < min || number > max)) {
-        form->code = mu_error_invalid(
-            form->tool, value, option,
-            mu_text_make(&form->tool->arena, "a number from %d to %d", min, max));
+        form->code =
+            mu_error_invalid(form->tool, value, option,
+                             mu_text_make(&form->tool->arena, "a number from %d to %d", min, max));
     } else if (value) {
         field_put(form, name, json_integer(number));
     }
@@ -126,23 +127,23 @@ take_time(struct form *form, const char *option, const char *name)
         return;
     }
     if (is_repeated(value)) {
-        form->code =
-            mu_tool_reject(form->tool, MU_TOOL_USAGE, option,
-                           "invalid value \"%s\" for %s: a job runs only "
-                           "once; to repeat it, create a schedule: muster "
-                           "configure primitive NAME ocf:muster:schedule "
-                           "params when=\"%s\" command=...",
-                           value, option, value);
+        form->code = mu_tool_reject(form->tool, MU_TOOL_USAGE, option,
+                                    "invalid value \"%s\" for %s: a job runs only "
+                                    "once; to repeat it, create a schedule: muster "
+                                    "configure primitive NAME ocf:muster:schedule "
+                                    "params when=\"%s\" command=...",
+                                    value, option, value);
     } else if (mu_timespec_parse(form->tool, spec, &wall_ms) != MU_TOOL_OK) {
         form->code = MU_TOOL_USAGE;
     } else if (wall_ms <= mu_tool_now_ms()) {
-        form->code =
-            mu_error_invalid(form->tool, value, option, "a time in the future");
+        form->code = mu_error_invalid(form->tool, value, option, "a time in the future");
     } else {
         field_put(form, name, json_integer(wall_ms));
         if (strlen(value) == strlen("HHMM") && !value[strspn(value, "0123456789")]) {
-            mu_tool_warn(form->tool, "%s %s means %s seconds from now; write a time of day as "
-                                     "HH:MM", option, value, value);
+            mu_tool_warn(form->tool,
+                         "%s %s means %s seconds from now; write a time of day as "
+                         "HH:MM",
+                         option, value, value);
         }
     }
 }
@@ -193,7 +194,8 @@ take_array(struct form *form)
         return;
     }
     field_put(form, "parts", json_integer((span.last - span.first) / span.step + 1));
-    field_put(form, "at_once", json_integer(at_once < MU_JOB_PARTS_MAX ? at_once : MU_JOB_PARTS_MAX));
+    field_put(form, "at_once",
+              json_integer(at_once < MU_JOB_PARTS_MAX ? at_once : MU_JOB_PARTS_MAX));
     if (span.first != 1 || span.step != 1) {
         field_put(form, "first_index", json_integer(span.first));
         field_put(form, "index_step", json_integer(span.step));
@@ -310,9 +312,8 @@ take_environment(struct form *form)
 
     while (!form->code && (value = mu_arguments_next(form->tool, "--env", &cursor))) {
         const char *equals = strchr(value, '=');
-        const char *name = equals ? mu_arena_strndup(&form->tool->arena, value,
-                                                     (size_t)(equals - value))
-                                  : value;
+        const char *name =
+            equals ? mu_arena_strndup(&form->tool->arena, value, (size_t)(equals - value)) : value;
         const char *text = equals ? equals + 1 : getenv(name);
 
         if (!text) {
@@ -323,12 +324,16 @@ take_environment(struct form *form)
             break;
         }
         if (strncmp(name, "MUSTER_JOB", strlen("MUSTER_JOB")) == 0) {
-            mu_tool_warn(form->tool, "--env %s: names that start with MUSTER_JOB are reserved, "
-                         "and the job's own variables take precedence; use another name", name);
+            mu_tool_warn(form->tool,
+                         "--env %s: names that start with MUSTER_JOB are reserved, "
+                         "and the job's own variables take precedence; use another name",
+                         name);
         }
         if (equals && has_second_variable(text)) {
-            mu_tool_warn(form->tool, "--env %s: the comma and what follows are part of the value; "
-                                     "to set several variables, repeat the option", name);
+            mu_tool_warn(form->tool,
+                         "--env %s: the comma and what follows are part of the value; "
+                         "to set several variables, repeat the option",
+                         name);
         }
         put_named(form, environment, name, mu_job_request_bytes(text, &form->tool->arena));
     }

@@ -32,8 +32,8 @@ struct reader {
     json_t *job;                     /* As seen last, with the runs of the task. */
     int64_t run;                     /* That is being read; 0: none yet. */
     int64_t offset;
-    bool is_old_daemon; /* Release 0.2 knows no run numbers. */
-    bool has_new_output;      /* Something was printed since the last pause. */
+    bool is_old_daemon;  /* Release 0.2 knows no run numbers. */
+    bool has_new_output; /* Something was printed since the last pause. */
 };
 
 static int
@@ -141,7 +141,8 @@ run_find(const struct reader *reader, int64_t above, bool is_newest)
     const json_t *found = NULL;
 
     for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++) {
-        mu_field_foreach(run, reader->job, lists[k]) {
+        mu_field_foreach(run, reader->job, lists[k])
+        {
             int64_t number = mu_field_number(run, "run");
 
             if (number > above &&
@@ -156,10 +157,9 @@ run_find(const struct reader *reader, int64_t above, bool is_newest)
 static const char *
 task_name(const struct reader *reader)
 {
-    return reader->task.index < 0
-               ? mu_text_make(&reader->tool->arena, "%" PRIu64, reader->task.id)
-               : mu_text_make(&reader->tool->arena, "%" PRIu64 ".%" PRId64, reader->task.id,
-                              reader->task.index);
+    return reader->task.index < 0 ? mu_text_make(&reader->tool->arena, "%" PRIu64, reader->task.id)
+                                  : mu_text_make(&reader->tool->arena, "%" PRIu64 ".%" PRId64,
+                                                 reader->task.id, reader->task.index);
 }
 
 /* Whether it is normal that the node has no output of the run: it has not started yet, never
@@ -169,9 +169,9 @@ may_lack_output(const struct reader *reader)
 {
     const json_t *run = run_find(reader, reader->run - 1, false);
 
-    return is_in_state(reader, "running") || (reader->tool->is_following &&
-                                              (!is_in_state(reader, "ended") ||
-                                               run != run_find(reader, 0, true)));
+    return is_in_state(reader, "running") ||
+           (reader->tool->is_following &&
+            (!is_in_state(reader, "ended") || run != run_find(reader, 0, true)));
 }
 
 static int
@@ -283,8 +283,8 @@ follow(struct reader *reader)
         }
         if (next) {
             if (reader->run > 0) {
-                mu_tool_warn(reader->tool, "job %s was restarted on node \"%s\"",
-                             task_name(reader), mu_field_text(next, "node"));
+                mu_tool_warn(reader->tool, "job %s was restarted on node \"%s\"", task_name(reader),
+                             mu_field_text(next, "node"));
             }
             reader->run = mu_field_number(next, "run");
             reader->offset = 0;

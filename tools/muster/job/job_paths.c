@@ -60,8 +60,8 @@ tilde_refuse(struct mu_tool *tool, const char *option, const char *path)
 static int
 directory_put(struct mu_tool *tool, const char *path, json_t *job)
 {
-    int code = path[0] == '~' ? tilde_refuse(tool, "--directory", path)
-                              : directory_resolve(tool, &path);
+    int code =
+        path[0] == '~' ? tilde_refuse(tool, "--directory", path) : directory_resolve(tool, &path);
 
     if (!code) {
         bytes_put(tool, job, "folder", path);
@@ -86,8 +86,10 @@ output_put(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
                                 "output");
     }
     if (unknown && !is_pattern) {
-        mu_tool_warn(tool, "\"%.2s\" in --output is not replaced; the placeholders are %%j (job "
-                     "ID), %%a (task), %%x (job name) and %%N (node)", unknown);
+        mu_tool_warn(tool,
+                     "\"%.2s\" in --output is not replaced; the placeholders are %%j (job "
+                     "ID), %%a (task), %%x (job name) and %%N (node)",
+                     unknown);
     }
     /* A pattern with an unknown placeholder will be refused. */
     if (!paths->directory && path[0] != '/' && !(is_pattern && unknown)) {
@@ -161,8 +163,10 @@ program_warn(struct mu_tool *tool, const struct mu_job_paths *paths)
     struct mu_nss_user user;
 
     if (strpbrk(program, " \n") && access(program, F_OK) < 0) {
-        mu_tool_warn(tool, "\"%s\" is run as the name of one program; for a shell command, use "
-                     "-- sh -c 'COMMAND'", program);
+        mu_tool_warn(tool,
+                     "\"%s\" is run as the name of one program; for a shell command, use "
+                     "-- sh -c 'COMMAND'",
+                     program);
     }
     if (paths->directory || program[0] == '/' || !strchr(program, '/') ||
         access(program, F_OK) < 0) {
@@ -170,8 +174,10 @@ program_warn(struct mu_tool *tool, const struct mu_job_paths *paths)
     }
     here = current_directory(tool);
     if (here && mu_nss_find_uid(geteuid(), &user) && strcmp(here, user.home) != 0) {
-        mu_tool_warn(tool, "\"%s\" is relative to the job's home directory; to run it in the "
-                     "current directory, add \"--directory .\"", program);
+        mu_tool_warn(tool,
+                     "\"%s\" is relative to the job's home directory; to run it in the "
+                     "current directory, add \"--directory .\"",
+                     program);
     }
 }
 

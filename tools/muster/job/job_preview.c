@@ -52,8 +52,7 @@ runs_end(struct mu_tool *tool, struct mu_state *state, uint64_t id)
 
 /* Returns an exit code; '*ret_id' is the job that it is about. */
 static int
-request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
-            uint64_t *ret_id)
+request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request, uint64_t *ret_id)
 {
     const struct mu_api_credentials own = own_credentials();
     struct mu_errbuf err = {.text = ""};
@@ -105,8 +104,7 @@ has_job_changed(const json_t *was, const json_t *is)
     static const char *const members[] = {"state", "held", "parts", "runs"};
 
     for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
-        if (!json_equal(json_object_get(was, members[i]),
-                        json_object_get(is, members[i]))) {
+        if (!json_equal(json_object_get(was, members[i]), json_object_get(is, members[i]))) {
             return true;
         }
     }
@@ -116,7 +114,7 @@ has_job_changed(const json_t *was, const json_t *is)
 /* Both are sorted by id. Returns a new array. */
 static json_t *
 changed_jobs_list(const json_t *before, const json_t *after, const uint64_t *asked,
-          size_t asked_count)
+                  size_t asked_count)
 {
     json_t *changes = json_array();
     size_t at = 0;
@@ -176,8 +174,7 @@ requests_validate(struct mu_tool *tool, const json_t *requests)
 static int
 effect_show(struct mu_tool *tool, const json_t *requests)
 {
-    uint64_t *asked =
-        mu_arena_new(&tool->arena, uint64_t, json_array_size(requests) + 1);
+    uint64_t *asked = mu_arena_new(&tool->arena, uint64_t, json_array_size(requests) + 1);
     size_t asked_count = 0;
     struct mu_state *state;
     struct mu_loads loads;
@@ -192,7 +189,8 @@ effect_show(struct mu_tool *tool, const json_t *requests)
     }
     loads = loads_fetch(tool);
     before = jobs_settle(tool, state, &loads);
-    mu_field_foreach_in(request, requests) {
+    mu_field_foreach_in(request, requests)
+    {
         int code = request_try(tool, state, request, &asked[asked_count]);
 
         asked_count += code == MU_TOOL_OK;
@@ -200,8 +198,7 @@ effect_show(struct mu_tool *tool, const json_t *requests)
     }
     after = jobs_settle(tool, state, &loads);
     changes = changed_jobs_list(before, after, asked, asked_count);
-    if (asked_count > 0 &&
-        !mu_tool_answer(tool, json_pack("{s:O}", "jobs", changes))) {
+    if (asked_count > 0 && !mu_tool_answer(tool, json_pack("{s:O}", "jobs", changes))) {
         mu_job_query_print_table(tool, changes, "New state");
     }
     return worst;

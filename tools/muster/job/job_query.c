@@ -43,7 +43,8 @@ mu_job_query_parse_id(const char *text, uint64_t *ret_id, int64_t *ret_task)
 }
 
 int
-mu_job_query_parse_argument(struct mu_tool *tool, int argc, char **argv, struct mu_job_task *ret_task)
+mu_job_query_parse_argument(struct mu_tool *tool, int argc, char **argv,
+                            struct mu_job_task *ret_task)
 {
     if (argc != 1) {
         return argc == 0 ? mu_error_missing(tool, "JOB") : mu_error_unexpected(tool, argv[1]);
@@ -115,7 +116,8 @@ write_nodes(struct mu_arena *arena, const json_t *runs, struct mu_text_buffer *t
     const char *node;
     json_t *count;
 
-    mu_field_foreach_in(run, runs) {
+    mu_field_foreach_in(run, runs)
+    {
         node = mu_field_text(run, "node");
         if (node) {
             (void)json_object_set_new(counts, node,
@@ -162,18 +164,19 @@ mu_job_query_print_table(struct mu_tool *tool, const json_t *jobs, const char *h
 
     mu_table_add_heading(
         &table, 0, (const char *[]){"Job", "Name", "User", heading, "Tasks", "Node or reason"});
-    mu_field_foreach_in(job, jobs) {
+    mu_field_foreach_in(job, jobs)
+    {
         enum mu_table_color color;
         const char *state = mu_job_text_state(job, &color);
 
         *mu_table_add(&table) = (struct mu_table_row){
-            .cells = {{.text = mu_text_make(&tool->arena, "%lld",
-                                            (long long)mu_field_number(job, "id"))},
-                      {.text = mu_field_text(job, "name")},
-                      {.text = mu_field_text(job, "user")},
-                      {.text = state, .color = color},
-                      {.text = mu_job_text_progress(tool, job)},
-                      {.text = location_text(tool, job)}}};
+            .cells = {
+                {.text = mu_text_make(&tool->arena, "%lld", (long long)mu_field_number(job, "id"))},
+                {.text = mu_field_text(job, "name")},
+                {.text = mu_field_text(job, "user")},
+                {.text = state, .color = color},
+                {.text = mu_job_text_progress(tool, job)},
+                {.text = location_text(tool, job)}}};
     }
     mu_table_print(&table);
 }
@@ -312,10 +315,9 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
                               : "No waiting or running job matches. To include finished jobs, "
                                 "add --all.");
     } else {
-        mu_output_line(is_all
-                           ? "No jobs."
-                           : "No jobs are waiting or running. To include "
-                             "finished jobs, run \"muster job list --all\".");
+        mu_output_line(is_all ? "No jobs."
+                              : "No jobs are waiting or running. To include "
+                                "finished jobs, run \"muster job list --all\".");
     }
     return code;
 }
@@ -336,8 +338,7 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    if (mu_tool_answer(tool, json_pack("{s:O}", "queues",
-                                       json_object_get(answer, "queues")))) {
+    if (mu_tool_answer(tool, json_pack("{s:O}", "queues", json_object_get(answer, "queues")))) {
         json_decref(answer);
         return MU_TOOL_OK;
     }
@@ -352,10 +353,9 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
         for (size_t k = 0; k < sizeof(names) / sizeof(names[0]); k++) {
             int64_t number = mu_field_number(queue, names[k]);
 
-            row->cells[k + 1].text =
-                k < 2 && number == 0
-                    ? "no limit"
-                    : mu_text_make(&tool->arena, "%lld", (long long)number);
+            row->cells[k + 1].text = k < 2 && number == 0
+                                         ? "no limit"
+                                         : mu_text_make(&tool->arena, "%lld", (long long)number);
         }
     }
     if (i > 0) {

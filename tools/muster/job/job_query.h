@@ -21,7 +21,7 @@ bool mu_job_query_parse_id(const char *text, uint64_t *ret_id, int64_t *ret_task
 
 /* Reads the only argument of a command, JOB[.TASK]. Returns an exit code. */
 MU_NODISCARD int mu_job_query_parse_argument(struct mu_tool *tool, int argc, char **argv,
-                                      struct mu_job_task *ret_task);
+                                             struct mu_job_task *ret_task);
 
 /* Returns a new request 'name' about job 'id'. */
 json_t *mu_job_query_request(const char *name, uint64_t id);
@@ -32,8 +32,7 @@ void mu_job_query_print_table(struct mu_tool *tool, const json_t *jobs, const ch
 /* Waits until all jobs of 'ids' have ended, at most the tool's time-out. Returns what the
  * first command that failed has returned, 128 more than the signal that ended it, 124 when
  * it was over its limit, 125 when it was cancelled, lost or never started. */
-MU_NODISCARD int mu_job_query_wait(struct mu_tool *tool, const uint64_t *ids,
-                                  size_t ids_count);
+MU_NODISCARD int mu_job_query_wait(struct mu_tool *tool, const uint64_t *ids, size_t ids_count);
 
 /* Returns the jobs that wait or run now, as a new reference; null for a file, or if the daemon
  * reports none. */

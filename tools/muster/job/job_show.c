@@ -39,8 +39,7 @@ strings_join(struct mu_tool *tool, const json_t *texts)
         if (json_is_string(one)) {
             mu_text_buffer_add(&text, "%s%s", i ? " " : "", json_string_value(one));
         } else {
-            mu_text_buffer_add(&text, "%s%lld", i ? " " : "",
-                               (long long)json_integer_value(one));
+            mu_text_buffer_add(&text, "%s%lld", i ? " " : "", (long long)json_integer_value(one));
         }
     }
     return text.data;
@@ -89,8 +88,10 @@ span_text(struct mu_tool *tool, int64_t span_ms)
     static const struct {
         int64_t ms;
         const char *name;
-    } units[] = {{.ms = 86400000, .name = "d"}, {.ms = 3600000, .name = "h"},
-                 {.ms = 60000, .name = "m"},    {.ms = 1000, .name = "s"},
+    } units[] = {{.ms = 86400000, .name = "d"},
+                 {.ms = 3600000, .name = "h"},
+                 {.ms = 60000, .name = "m"},
+                 {.ms = 1000, .name = "s"},
                  {.ms = 1, .name = "ms"}};
     struct mu_text_buffer text;
 

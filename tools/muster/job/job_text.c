@@ -10,7 +10,8 @@ finished_count(const json_t *job)
 {
     int64_t count = 0;
 
-    mu_field_foreach(run, job, "runs") {
+    mu_field_foreach(run, job, "runs")
+    {
         count += mu_field_is_true(run, "finished");
     }
     return count;
@@ -28,9 +29,8 @@ mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
         if (finished_count(job) > 0 && finished_count(job) == mu_field_number(parts, "running")) {
             return mu_field_number(parts, "waiting") > 0 ? "waiting" : "finishing";
         }
-        return mu_field_is_true(job, "held") && mu_field_is(job, "state", "waiting")
-                   ? "held"
-                   : state;
+        return mu_field_is_true(job, "held") && mu_field_is(job, "state", "waiting") ? "held"
+                                                                                     : state;
     }
     *ret_color = MU_TABLE_RED;
     if (mu_field_number(parts, "failed") > 0) {
@@ -71,7 +71,8 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
 static bool
 has_later_run(const json_t *runs, const json_t *end)
 {
-    mu_field_foreach_in(run, runs) {
+    mu_field_foreach_in(run, runs)
+    {
         if (mu_field_number(run, "part") == mu_field_number(end, "part") &&
             mu_field_number(run, "run") > mu_field_number(end, "run")) {
             return true;
@@ -107,9 +108,7 @@ mu_job_text_end(struct mu_tool *tool, const json_t *job, const json_t *end)
     const char *how = "lost when its node failed";
 
     if (mu_field_is(end, "how", "exited")) {
-        how = code == 0 ? "done"
-                        : mu_text_make(&tool->arena,
-                                       "failed with exit status %lld", code);
+        how = code == 0 ? "done" : mu_text_make(&tool->arena, "failed with exit status %lld", code);
     } else if (mu_field_is(end, "how", "signalled")) {
         how = mu_text_make(&tool->arena, "killed by signal %lld", code);
     } else if (mu_field_is(end, "how", "late")) {

@@ -25,8 +25,7 @@ static void
 pause_ms(int64_t span_ms)
 {
     (void)nanosleep(
-        &(struct timespec){.tv_sec = span_ms / 1000, .tv_nsec = span_ms % 1000 * 1000000},
-        NULL);
+        &(struct timespec){.tv_sec = span_ms / 1000, .tv_nsec = span_ms % 1000 * 1000000}, NULL);
 }
 
 /* Sends 'request' and prints nothing. Returns 0 with a new reference to the result, or the
@@ -53,8 +52,7 @@ request_quietly(const json_t *request, int64_t timeout_ms, json_t **ret_result)
 static bool
 is_daemon_unavailable(int error)
 {
-    return error == -ECONNRESET || error == -EPIPE || error == -ECONNREFUSED ||
-           error == -EAGAIN;
+    return error == -ECONNRESET || error == -EPIPE || error == -ECONNREFUSED || error == -EAGAIN;
 }
 
 static int64_t
@@ -83,7 +81,8 @@ mu_job_wait_ask(struct mu_tool *tool, struct mu_job_wait_limit *wait_limit, json
     int error;
     int code;
 
-    while (is_daemon_unavailable(error = request_quietly(request, answer_ms(wait_limit), &answer->result))) {
+    while (is_daemon_unavailable(
+        error = request_quietly(request, answer_ms(wait_limit), &answer->result))) {
         give_up_ms = is_newly_away || error == -EAGAIN ? mu_tool_now_ms() + RESTART_MS : give_up_ms;
         is_newly_away = false;
         if (mu_tool_now_ms() >= minimum(give_up_ms, wait_limit->until_ms)) {
@@ -136,9 +135,9 @@ status_derive(json_t *job)
     json_array_foreach(json_object_get(job, "ends"), i, end)
     {
         enum mu_job_end_cause how = mu_field_is(end, "how", "exited")      ? MU_JOB_EXITED
-                              : mu_field_is(end, "how", "signalled") ? MU_JOB_SIGNALLED
-                              : mu_field_is(end, "how", "late")      ? MU_JOB_LATE
-                                                                     : MU_JOB_LOST;
+                                    : mu_field_is(end, "how", "signalled") ? MU_JOB_SIGNALLED
+                                    : mu_field_is(end, "how", "late")      ? MU_JOB_LATE
+                                                                           : MU_JOB_LOST;
         int32_t own = mu_job_end_status(how, (int32_t)mu_field_number(end, "code"));
 
         if (mu_field_is_true(end, "final") && own != 0) {
@@ -236,6 +235,5 @@ mu_muster_job_wait(struct mu_tool *tool, int argc, char **argv)
             return mu_error_invalid(tool, argv[i], "JOB", "a job ID");
         }
     }
-    return tool->file ? mu_error_needs_cluster(tool)
-                      : mu_job_query_wait(tool, ids, (size_t)argc);
+    return tool->file ? mu_error_needs_cluster(tool) : mu_job_query_wait(tool, ids, (size_t)argc);
 }

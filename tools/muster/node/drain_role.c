@@ -31,12 +31,13 @@ mu_drain_role_warn_mixed(struct mu_tool *tool, bool is_displaced)
         if (state->config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
             mu_params_is_promotable(state->config, i, state->wall_ms) &&
             mu_drain_mark_needs_stop(&context, is_displaced)) {
-            mu_tool_warn(tool,
-                         "the former primary of resource \"%s\" might not be stopped when the role "
-                         "moves or returns, because a node runs a version before 0.4; if a demotion "
-                         "does not stop writes, move the role with \"muster resource move %s force\" "
-                         "and keep its ban until all nodes are upgraded",
-                         state->config->resources[i].id, state->config->resources[i].id);
+            mu_tool_warn(
+                tool,
+                "the former primary of resource \"%s\" might not be stopped when the role "
+                "moves or returns, because a node runs a version before 0.4; if a demotion "
+                "does not stop writes, move the role with \"muster resource move %s force\" "
+                "and keep its ban until all nodes are upgraded",
+                state->config->resources[i].id, state->config->resources[i].id);
         }
     }
 }
@@ -44,9 +45,8 @@ mu_drain_role_warn_mixed(struct mu_tool *tool, bool is_displaced)
 void
 mu_drain_role_mark(struct mu_tool *tool, const char *node, const char *primitive, const char *home)
 {
-    json_t *request =
-        json_pack("{s:s, s:s, s:s+, s:s}", "request", "attribute", "node", node, "name",
-                  MU_DRAIN_MARK, primitive, "value", home);
+    json_t *request = json_pack("{s:s, s:s, s:s+, s:s}", "request", "attribute", "node", node,
+                                "name", MU_DRAIN_MARK, primitive, "value", home);
     json_t *result;
 
     mu_client_sign(tool, request);

@@ -75,7 +75,8 @@ mu_schedule_is_cloned(const struct mu_config *config, uint32_t resource)
 const json_t *
 mu_schedule_find_instance(const json_t *status, const char *id, const char *node)
 {
-    mu_field_foreach(instance, status, "resources") {
+    mu_field_foreach(instance, status, "resources")
+    {
         const char *name = mu_field_text(instance, "id");
         const json_t *nodes = json_object_get(instance, "nodes");
         const char *place = json_string_value(json_array_get(nodes, 0));
@@ -100,13 +101,15 @@ mu_schedule_is_started(const json_t *instance)
 const char *
 mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node)
 {
-    mu_field_foreach(problem, status, "problems") {
+    mu_field_foreach(problem, status, "problems")
+    {
         const char *what = mu_field_text(problem, "what");
         const char *command = mu_field_text(problem, "clear");
 
         if (what && command && mu_text_is_instance(what, id) &&
             (!node || mu_field_is(problem, "node", node)) &&
-            (mu_field_is(problem, "remedy", "cleanup") || mu_field_is(problem, "code", "resource"))) {
+            (mu_field_is(problem, "remedy", "cleanup") ||
+             mu_field_is(problem, "code", "resource"))) {
             return command;
         }
     }

@@ -17,8 +17,8 @@ enum { TIME_FIELDS_COUNT = 5 };
 struct crontab {
     struct mu_import *import;
     struct mu_arena *arena;
-    const char *user; /* Null: each line names its user. */
-    const char *stem; /* Of the names of its schedules. */
+    const char *user;              /* Null: each line names its user. */
+    const char *stem;              /* Of the names of its schedules. */
     struct mu_import_entry common; /* What the variables so far amount to. */
 };
 
@@ -147,9 +147,9 @@ command_convert(const struct crontab *crontab, const char *text)
     mu_text_buffer_init(&piped, crontab->arena);
     mu_text_buffer_add(&piped, "printf '%%s\\n'");
     while (text && text[0]) {
-        mu_text_buffer_add(&piped, " %s",
-                           mu_shell_words_quote(crontab->arena,
-                                                percent_take(crontab->arena, &text)));
+        mu_text_buffer_add(
+            &piped, " %s",
+            mu_shell_words_quote(crontab->arena, percent_take(crontab->arena, &text)));
     }
     mu_text_buffer_add(&piped, " | %s -c %s",
                        mu_shell_words_quote(crontab->arena, shell && shell[0] ? shell : "/bin/sh"),
@@ -228,8 +228,9 @@ entry_read(struct crontab *crontab, const struct mu_import_line *line, const cha
         mu_import_omit(import, line, "the leading \"-\" is not imported: every run is recorded");
     }
     if (strstr(at, "\\\\")) {
-        mu_import_omit(import, line, "check the command: two backslashes are kept, although "
-                                     "some versions of cron reduce them to one");
+        mu_import_omit(import, line,
+                       "check the command: two backslashes are kept, although "
+                       "some versions of cron reduce them to one");
     }
     entry.name = name_make(crontab, at);
     mu_import_set(import, &entry.params, "when", when);
@@ -296,8 +297,10 @@ owner_find(struct crontab *crontab, const char *path, const mu_import_lines *lin
                              path);
     }
     crontab->user = mu_arena_strdup(crontab->arena, own.name);
-    mu_tool_say(import->tool, "reading \"%s\" as the crontab of user \"%s\"; see --user and "
-                              "--system", path, crontab->user);
+    mu_tool_say(import->tool,
+                "reading \"%s\" as the crontab of user \"%s\"; see --user and "
+                "--system",
+                path, crontab->user);
     return MU_TOOL_OK;
 }
 
@@ -311,14 +314,18 @@ kind_check(struct mu_tool *tool, const char *path, const mu_import_lines *lines)
         const char *text = lines->items[i].text + strspn(lines->items[i].text, SPACES);
 
         if (strncmp(text, "[Timer]", strlen("[Timer]")) == 0) {
-            return mu_tool_fail(tool, "cannot import \"%s\" as a crontab: it is a timer unit; "
-                                      "specify a file whose name ends in \".timer\"", path);
+            return mu_tool_fail(tool,
+                                "cannot import \"%s\" as a crontab: it is a timer unit; "
+                                "specify a file whose name ends in \".timer\"",
+                                path);
         }
         has_entry |= is_entry(text);
     }
     if (!has_entry && lines->count > 0 && strncmp(lines->items[0].text, "#!", 2) == 0) {
-        return mu_tool_fail(tool, "cannot import \"%s\": it is a script, not a crontab; configure "
-                                  "a schedule with this script as its command", path);
+        return mu_tool_fail(tool,
+                            "cannot import \"%s\": it is a script, not a crontab; configure "
+                            "a schedule with this script as its command",
+                            path);
     }
     return MU_TOOL_OK;
 }

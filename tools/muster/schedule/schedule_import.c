@@ -40,8 +40,10 @@ mu_import_read(struct mu_import *import, const char *path, mu_import_lines *line
         text += strlen(byte_order_mark);
     }
     if (!strchr(text, '\n') && strchr(text, '\r') && strchr(text, '\r')[1]) {
-        return mu_tool_fail(tool, "cannot import \"%s\": its lines end in a carriage return; "
-                                  "convert it with: tr '\\r' '\\n'", path);
+        return mu_tool_fail(tool,
+                            "cannot import \"%s\": its lines end in a carriage return; "
+                            "convert it with: tr '\\r' '\\n'",
+                            path);
     }
     while (*text) {
         size_t length = strcspn(text, "\n");
@@ -67,8 +69,7 @@ mu_import_trim(char *text)
 }
 
 void
-mu_import_set(struct mu_import *import, mu_import_pairs *pairs, const char *name,
-              const char *value)
+mu_import_set(struct mu_import *import, mu_import_pairs *pairs, const char *name, const char *value)
 {
     mu_import_pairs changed = {0}; /* A new array: copies of 'pairs' stay as they are. */
 
@@ -321,9 +322,9 @@ mu_muster_schedule_import(struct mu_tool *tool, int argc, char **argv)
     if (!code && json_array_size(import.schedules) == 0) {
         code = mu_tool_fail(tool, "no schedule was found that can be imported");
     }
-    if (!code && !mu_tool_answer(tool, json_pack("{s:s, s:O, s:O}", "crm", import.text.data,
-                                                 "schedules", import.schedules, "omissions",
-                                                 import.omissions))) {
+    if (!code &&
+        !mu_tool_answer(tool, json_pack("{s:s, s:O, s:O}", "crm", import.text.data, "schedules",
+                                        import.schedules, "omissions", import.omissions))) {
         mu_output_print(import.text.data);
     }
     if (!code && json_array_size(import.omissions) > 0) {

@@ -34,15 +34,14 @@ struct mu_import {
 
 /* A schedule that is being put together. */
 struct mu_import_entry {
-    const char *name; /* Any text; a unique ID is made from it. */
+    const char *name;        /* Any text; a unique ID is made from it. */
     const char *description; /* Or null. */
     mu_import_pairs params;
     mu_import_pairs environment;
 };
 
 /* Appends the lines of a file, "-" for standard input. Returns an exit code. */
-MU_NODISCARD int mu_import_read(struct mu_import *import, const char *path,
-                                mu_import_lines *lines);
+MU_NODISCARD int mu_import_read(struct mu_import *import, const char *path, mu_import_lines *lines);
 
 /* Returns 'text' without the whitespace around it; it is cut in place. */
 char *mu_import_trim(char *text);
@@ -53,8 +52,8 @@ void mu_import_set(struct mu_import *import, mu_import_pairs *pairs, const char 
 
 /* Reports something that is not carried over. */
 MU_PRINTF(3, 4)
-void mu_import_omit(struct mu_import *import, const struct mu_import_line *line,
-                    const char *format, ...);
+void mu_import_omit(struct mu_import *import, const struct mu_import_line *line, const char *format,
+                    ...);
 
 /* Adds the schedule that comes from 'line', or reports why it is invalid. */
 void mu_import_add(struct mu_import *import, const struct mu_import_line *line,

@@ -33,7 +33,7 @@ struct entry {
     const json_t *series;
     const json_t *job; /* Waiting or running. */
     const char *overdue;
-    bool has_failure; /* It is not cleaned up, and no user has stopped the schedule. */
+    bool has_failure;    /* It is not cleaned up, and no user has stopped the schedule. */
     const char *invalid; /* Why 'schedule' could not be read. */
     struct mu_schedule schedule;
     int64_t next_ms; /* 0: none, or unknown. */
@@ -110,17 +110,16 @@ entry_json(const struct listing *listing, const struct entry *entry)
                                               .now_ms = entry->place.now_ms};
     const char *reason = reason_of(&listing->tool->arena, entry);
 
-    return json_pack(
-        "{s:s, s:s, s:s?, s:s?, s:s?, s:s?, s:s, s:s?, s:o, s:O?, s:o, s:o}", "name", entry->name,
-        "resource", listing->config->resources[entry->place.resource].id, "when",
-        mu_params_lookup_param(&context, "when"), "timezone",
-        mu_params_lookup_param(&context, "timezone"), "user",
-        entry->invalid ? NULL : entry->schedule.user, "node", entry->node, "state",
-        state_of(listing, entry), "reason",
-        reason ? mu_text_clean(&listing->tool->arena, reason, MU_TEXT_LINE) : NULL, "next",
-        mu_show_time(entry->next_ms), "job", json_object_get(entry->job, "id"), "last",
-        last_json(entry->series), "last_success",
-        mu_show_time(mu_field_number(entry->series, "last_success_ms")));
+    return json_pack("{s:s, s:s, s:s?, s:s?, s:s?, s:s?, s:s, s:s?, s:o, s:O?, s:o, s:o}", "name",
+                     entry->name, "resource", listing->config->resources[entry->place.resource].id,
+                     "when", mu_params_lookup_param(&context, "when"), "timezone",
+                     mu_params_lookup_param(&context, "timezone"), "user",
+                     entry->invalid ? NULL : entry->schedule.user, "node", entry->node, "state",
+                     state_of(listing, entry), "reason",
+                     reason ? mu_text_clean(&listing->tool->arena, reason, MU_TEXT_LINE) : NULL,
+                     "next", mu_show_time(entry->next_ms), "job", json_object_get(entry->job, "id"),
+                     "last", last_json(entry->series), "last_success",
+                     mu_show_time(mu_field_number(entry->series, "last_success_ms")));
 }
 
 /* Adds the row of a schedule, or of its instance on 'clone_node' if there is or was one. */
@@ -156,7 +155,8 @@ schedule_add(const struct listing *listing, uint32_t resource)
 {
     size_t count = json_array_size(listing->rows);
 
-    mu_field_foreach(node, listing->status, "nodes") {
+    mu_field_foreach(node, listing->status, "nodes")
+    {
         if (mu_schedule_is_cloned(listing->config, resource)) {
             entry_add(listing, resource, mu_field_text(node, "name"));
         }
@@ -218,23 +218,25 @@ rows_print(struct mu_tool *tool, const json_t *rows)
     mu_table_add_heading(
         &table, 0,
         (const char *[]){"Schedule", "When", "State", "Node", "Next run", "Last run", "Result"});
-    mu_field_foreach_in(row, rows) {
+    mu_field_foreach_in(row, rows)
+    {
         const json_t *last = json_object_get(row, "last");
         bool is_bad = mu_field_is(row, "state", "overdue") || mu_field_is(row, "state", "failed");
 
-        *mu_table_add(&table) = (struct mu_table_row){
-            .cells = {{.text = mu_field_text(row, "name")},
-                      {.text = mu_field_text(row, "when")},
-                      {.text = mu_field_text(row, "state"),
-                       .color = is_bad ? MU_TABLE_RED : MU_TABLE_PLAIN},
-                      {.text = mu_field_text(row, "node")},
-                      {.text = time_text(tool, row, "next", false)},
-                      {.text = time_text(tool, last, "ended", true)},
-                      result_cell(tool, last)}};
+        *mu_table_add(&table) =
+            (struct mu_table_row){.cells = {{.text = mu_field_text(row, "name")},
+                                            {.text = mu_field_text(row, "when")},
+                                            {.text = mu_field_text(row, "state"),
+                                             .color = is_bad ? MU_TABLE_RED : MU_TABLE_PLAIN},
+                                            {.text = mu_field_text(row, "node")},
+                                            {.text = time_text(tool, row, "next", false)},
+                                            {.text = time_text(tool, last, "ended", true)},
+                                            result_cell(tool, last)}};
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_table_write(&table, &text);
-    mu_field_foreach_in(row, rows) {
+    mu_field_foreach_in(row, rows)
+    {
         if (mu_field_text(row, "reason")) {
             mu_text_buffer_add(&text, "%s: %s\n", mu_field_text(row, "name"),
                                mu_field_text(row, "reason"));

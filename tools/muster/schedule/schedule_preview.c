@@ -127,10 +127,12 @@ times_print(struct mu_tool *tool, const struct mu_schedule *schedule, int64_t at
         mu_time_span(schedule->random_delay_ms, span);
         mu_tool_say(tool, "each run starts up to %s later (random_delay)", span);
     }
+    /* clang-format off */
     (void)mu_tool_answer(tool, json_pack("{s:s, s:s?, s:I, s:o}", "when", schedule->when,
                                          "timezone", due->zone[0] ? due->zone : NULL,
                                          "random_delay_ms", (json_int_t)schedule->random_delay_ms,
                                          "times", times));
+    /* clang-format on */
 }
 
 int

@@ -15,8 +15,8 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_preview.h"
+#include "tools/muster/job/job_query.h"
 #include "tools/muster/schedule/schedule.h"
 
 struct run {
@@ -105,8 +105,8 @@ request_add(struct run *run, const struct mu_status_node *node)
                             "repeat the command on a node that has the user",
                             run->id, schedule.user);
     }
-    origin = mu_schedule_request_origin(&tool->arena, &schedule, run->id,
-                                        is_cloned ? node->name : "");
+    origin =
+        mu_schedule_request_origin(&tool->arena, &schedule, run->id, is_cloned ? node->name : "");
     origin.uid = user.uid;
     if (node && run->node) {
         origin.node = node->name;
@@ -184,8 +184,8 @@ run_init(struct run *run, const char *argument)
     if (!code && name.node && node) {
         code = mu_tool_usage(tool, "\"%s\" already names a node; omit --node", argument);
     }
-    code = code ? code
-                : mu_schedule_find(tool, run->snapshot->config, name.resource, &run->resource);
+    code =
+        code ? code : mu_schedule_find(tool, run->snapshot->config, name.resource, &run->resource);
     code = code ? code : mu_client_get(tool, "status", &run->status);
     if (code) {
         return code;

@@ -58,8 +58,9 @@ expand(struct timer *timer, const struct mu_unit_setting *setting, const char *t
     const char *expanded = mu_unit_expand(timer->arena, &timer->service, text);
 
     if (!expanded) {
-        refuse(timer, setting, "has a % specifier that is not supported; replace it by its value, "
-                               "or specify an instance of the template");
+        refuse(timer, setting,
+               "has a % specifier that is not supported; replace it by its value, "
+               "or specify an instance of the template");
     }
     return expanded ? expanded : "";
 }
@@ -184,7 +185,9 @@ service_setting_read(struct timer *timer, const struct mu_unit_setting *setting)
     } else if (is_key(setting, "Service", "WorkingDirectory")) {
         value = expand(timer, setting, value[0] == '-' ? value + 1 : value);
         mu_import_set(timer->import, params, "directory",
-                      !value[0] ? "/" : strcmp(value, "~") == 0 ? NULL : value);
+                      !value[0]                 ? "/"
+                      : strcmp(value, "~") == 0 ? NULL
+                                                : value);
     } else if (timer->is_oneshot ? is_key(setting, "Service", "TimeoutStartSec") ||
                                        is_key(setting, "Service", "TimeoutSec")
                                  : is_key(setting, "Service", "RuntimeMaxSec")) {
@@ -347,8 +350,9 @@ schedules_add(struct timer *timer, const struct mu_import_line *whole)
     }
     mu_import_set(import, &timer->entry.params, "command", command_make(timer));
     if (timer->calendars.count > 1 && !timer->is_refused) {
-        mu_import_omit(import, whole, "check the times: each OnCalendar= becomes a schedule of "
-                                      "its own, and their runs can overlap");
+        mu_import_omit(import, whole,
+                       "check the times: each OnCalendar= becomes a schedule of "
+                       "its own, and their runs can overlap");
     }
     for (size_t i = 0; i < timer->calendars.count && !timer->is_refused; i++) {
         const struct mu_unit_setting *calendar = &timer->calendars.items[i];

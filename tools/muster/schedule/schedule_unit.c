@@ -10,7 +10,7 @@
 
 /* In the order of precedence. */
 static const char *const system_directories[] = {
-    "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system",
+    "/etc/systemd/system", "/run/systemd/system",     "/usr/local/lib/systemd/system",
     "/lib/systemd/system", "/usr/lib/systemd/system",
 };
 
@@ -68,7 +68,8 @@ file_read(struct mu_import *import, const char *path, struct mu_unit *unit)
         } else if (equals && section) {
             *equals = '\0';
             *mu_vec_add(arena, &unit->settings) =
-                (struct mu_unit_setting){.line = line, .section = section,
+                (struct mu_unit_setting){.line = line,
+                                         .section = section,
                                          .key = mu_import_trim(text),
                                          .value = mu_import_trim(equals + 1)};
         } else {

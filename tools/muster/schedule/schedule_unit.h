@@ -15,9 +15,9 @@ struct mu_unit_setting {
 };
 
 struct mu_unit {
-    const char *name;      /* Such as backup@home.timer. */
-    const char *directory; /* Searched before systemd's own; null: only those. */
-    const char *path;      /* The path of the file that was found. */
+    const char *name;                        /* Such as backup@home.timer. */
+    const char *directory;                   /* Searched before systemd's own; null: only those. */
+    const char *path;                        /* The path of the file that was found. */
     MU_VEC(struct mu_unit_setting) settings; /* In the order in which they apply. */
 };
 

@@ -22,7 +22,7 @@ is_anonymous(const struct mu_snapshot *snapshot, const struct mu_plan_instance *
 
 static bool
 instances_match(const struct mu_plan_instance *one, const struct mu_plan_instance *other,
-        enum likeness likeness)
+                enum likeness likeness)
 {
     if (one->config != other->config) {
         return false;
@@ -36,8 +36,8 @@ instances_match(const struct mu_plan_instance *one, const struct mu_plan_instanc
 
 /* Returns the first free instance of 'last' that is like 'one', or MU_PLAN_NONE. */
 static uint32_t
-match_take(const struct mu_plan_instance *one, const struct mu_plan *last,
-           enum likeness likeness, bool *is_taken)
+match_take(const struct mu_plan_instance *one, const struct mu_plan *last, enum likeness likeness,
+           bool *is_taken)
 {
     for (uint32_t i = 0; i < last->instances_count; i++) {
         if (!is_taken[i] && instances_match(one, &last->instances[i], likeness)) {

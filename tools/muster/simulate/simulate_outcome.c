@@ -86,9 +86,8 @@ downtime_find(const struct build *build, uint32_t index, bool is_promotion)
 static bool
 is_on_lost_node(const struct mu_plan *plan, const struct mu_plan_instance *instance)
 {
-    return instance->current != MU_PLAN_NONE &&
-           (plan->nodes_before[instance->current].is_unclean ||
-            !plan->nodes_before[instance->current].is_online);
+    return instance->current != MU_PLAN_NONE && (plan->nodes_before[instance->current].is_unclean ||
+                                                 !plan->nodes_before[instance->current].is_online);
 }
 
 static bool

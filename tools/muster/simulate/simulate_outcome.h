@@ -30,7 +30,7 @@ struct mu_simulate_course {
     const struct mu_plan *before;       /* The plan before the event. */
     const struct mu_plan *first;        /* The plan right after the event. */
     const struct mu_plan *last;         /* The plan for 'snapshot'. */
-    const char *const *obstacles; /* By instance of 'last': what blocks its start, or null. */
+    const char *const *obstacles;       /* By instance of 'last': what blocks its start, or null. */
     const struct mu_simulate_timeline *timeline;
 };
 

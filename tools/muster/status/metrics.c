@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Metrics: the state of the cluster as numbers for monitoring, in the text format
- * OpenMetrics, restricted to what Prometheus' older text format has too, under the names that dashboards for ha_cluster_exporter ask for.
+ * OpenMetrics, restricted to what Prometheus' older text format has too, under the names that
+ * dashboards for ha_cluster_exporter ask for.
  *
  * They are made of the tree that crm_mon shows: what it calls a failed or a blocked
  * resource is so here, too. So is one whose failure waits for the fencing of its node. */
@@ -50,8 +51,8 @@ static const struct family families[METRICS_COUNT] = {
                             "Time of the last configuration change, in seconds "
                             "since the Unix epoch",
                             false},
-    [FAIL_COUNT] = {"ha_cluster_pacemaker_fail_count",
-                    "Fail count of each resource on each node", true},
+    [FAIL_COUNT] = {"ha_cluster_pacemaker_fail_count", "Fail count of each resource on each node",
+                    true},
     [LOCATION_CONSTRAINTS] = {"ha_cluster_pacemaker_location_constraints",
                               "Score of each location constraint", true},
     [MIGRATION_THRESHOLD] = {"ha_cluster_pacemaker_migration_threshold",
@@ -61,8 +62,7 @@ static const struct family families[METRICS_COUNT] = {
     [MAINTENANCE] = {"ha_cluster_pacemaker_maintenance_mode_enabled",
                      "Whether the cluster is in maintenance mode", false},
     [NODE_ATTRIBUTES] = {"ha_cluster_pacemaker_node_attributes",
-                         "Node attributes, with names and values as labels",
-                         false},
+                         "Node attributes, with names and values as labels", false},
     [NODES] = {"ha_cluster_pacemaker_nodes",
                "Whether a node has the given "
                "status (1) or not (0)",
@@ -71,10 +71,9 @@ static const struct family families[METRICS_COUNT] = {
                    "Whether a resource has the given "
                    "status (1) or not (0)",
                    false},
-    [STONITH_ENABLED] = {"ha_cluster_pacemaker_stonith_enabled",
-                         "Whether fencing is enabled", false},
-    [QUORATE] = {"ha_cluster_corosync_quorate",
-                 "Whether this partition has quorum", false},
+    [STONITH_ENABLED] = {"ha_cluster_pacemaker_stonith_enabled", "Whether fencing is enabled",
+                         false},
+    [QUORATE] = {"ha_cluster_corosync_quorate", "Whether this partition has quorum", false},
 };
 
 struct metrics {
@@ -89,8 +88,7 @@ add(struct metrics *metrics, enum metric metric, const char *const *labels, int6
 {
     struct mu_text_buffer *text = &metrics->samples[metric];
 
-    if (families[metric].is_score &&
-        (value >= MU_SCORE_INFINITY || value <= -MU_SCORE_INFINITY)) {
+    if (families[metric].is_score && (value >= MU_SCORE_INFINITY || value <= -MU_SCORE_INFINITY)) {
         mu_metric_write(text, families[metric].name, labels, "%cInf", value > 0 ? '+' : '-');
     } else {
         mu_metric_write(text, families[metric].name, labels, "%" PRId64, value);
@@ -121,8 +119,8 @@ add_node(struct metrics *metrics, const struct mu_classic *classic, uint32_t nod
                   {"standby", is->is_standby},
                   {"pending", is->is_pending || is_waiting},
                   {"standby_onfail", is->is_standby_on_fail},
-                  {"unclean", (is->is_unclean && !is_waiting) ||
-                                  one->remote_state == MU_REMOTE_STATE_UNCLEAN},
+                  {"unclean",
+                   (is->is_unclean && !is_waiting) || one->remote_state == MU_REMOTE_STATE_UNCLEAN},
                   {"maintenance", is->is_in_maintenance},
                   {"shutdown", is->is_shutting_down},
                   {"expected_up", one->expected == MU_EXPECTED_MEMBER},
@@ -190,8 +188,7 @@ has_last_op_failed(const struct mu_status_resource *history)
         }
     }
     /* An unexpected result of a probe is no failure. */
-    return last && last->call_id >= 0 && last->expected_rc >= 0 &&
-           last->rc != last->expected_rc &&
+    return last && last->call_id >= 0 && last->expected_rc >= 0 && last->rc != last->expected_rc &&
            (last->task != MU_OP_TASK_MONITOR || last->key.interval_ms > 0);
 }
 
@@ -234,8 +231,8 @@ add_resource(struct metrics *metrics, const struct mu_classic *classic,
     char role[32];
 
     (void)to_lowercase(pending && strcmp(pending, "Monitoring") != 0 ? pending
-                                                              : mu_names_role(item->role),
-                role, sizeof(role));
+                                                                     : mu_names_role(item->role),
+                       role, sizeof(role));
     for (uint32_t node = 0; node == 0 || node < item->nodes_count; node++) {
         for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++) {
             const char *const *labels = MU_METRIC_LABELS(
@@ -322,8 +319,7 @@ add_state(struct metrics *metrics, const struct mu_classic *classic)
     const struct mu_config_options *options = &snapshot->config->options;
     uint32_t count = snapshot->status->nodes_count;
 
-    add(metrics, QUORATE, NULL,
-        snapshot->coordinator != MU_CONFIG_NONE && snapshot->is_quorate);
+    add(metrics, QUORATE, NULL, snapshot->coordinator != MU_CONFIG_NONE && snapshot->is_quorate);
     add(metrics, STONITH_ENABLED, NULL, options->fencing_enabled);
     add(metrics, MAINTENANCE, NULL, options->maintenance_mode);
     add_resources(metrics, classic);
@@ -367,8 +363,8 @@ print(const struct metrics *metrics)
 {
     for (unsigned i = 0; i < METRICS_COUNT; i++) {
         if (metrics->samples[i].length > 0) {
-            mu_output_format("# TYPE %s gauge\n# HELP %s %s\n", families[i].name,
-                             families[i].name, families[i].help);
+            mu_output_format("# TYPE %s gauge\n# HELP %s %s\n", families[i].name, families[i].name,
+                             families[i].help);
             mu_output_print(metrics->samples[i].data);
         }
     }
@@ -388,20 +384,18 @@ add_live(struct mu_tool *tool, struct metrics *metrics)
     if (code) {
         return code;
     }
-    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "status"), ASK_MS,
-                            &status);
+    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "status"), ASK_MS, &status);
     if (!code) {
         mu_metrics_live_add_status(status.result, text);
-        (void)!mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "counts"),
-                                ASK_MS, &counts);
+        (void)!mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "counts"), ASK_MS,
+                                &counts);
         (void)!mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "load"), ASK_MS, &load);
         mu_metrics_load_add(load.result, text);
         json_decref(load.result);
     }
     if (counts.result) {
         mu_metrics_live_add_counts(counts.result, text);
-        mu_metrics_live_add_ring(json_object_get(counts.result, "corosync"),
-                                 status.result, text);
+        mu_metrics_live_add_ring(json_object_get(counts.result, "corosync"), status.result, text);
     }
     metrics->status = status.result;
     json_decref(counts.result);

@@ -23,7 +23,6 @@ extern const struct mu_top_action mu_top_action_items[];
 extern const size_t mu_top_action_count;
 
 /* Returns the action of 'key' for an object that 'screen' shows, or null. */
-const struct mu_top_action *mu_top_action_find(int key,
-                                               enum mu_top_view_screen screen);
+const struct mu_top_action *mu_top_action_find(int key, enum mu_top_view_screen screen);
 
 #endif /* MU_TOOLS_MUSTER_TOP_ACTION_H */
