@@ -143,14 +143,8 @@ is_intact(const struct stepping *work, const struct mu_update_node *node)
 
 /* An intact node gets its resources back, and needs another turn; any other stays as it is. */
 static void
-node_fail(struct stepping *work, struct mu_update_node *node, const char *reason)
+node_mark_failed(struct stepping *work, struct mu_update_node *node, const char *reason)
 {
-    /* A user who continues accepts this too, and so must see it. */
-    const char *incident = mu_update_review_find_incident(work->arena, work->input);
-
-    if (incident && !strstr(reason, incident)) {
-        reason = mu_text_make(work->arena, "%s; meanwhile, %s", reason, incident);
-    }
     node->is_failed = true;
     node->reason = mu_text_make(
         work->arena, "%s%.*s",
@@ -162,6 +156,18 @@ node_fail(struct stepping *work, struct mu_update_node *node, const char *reason
     if (work->next.state != MU_UPDATE_ABORTING) {
         work->next.state = MU_UPDATE_FAILED;
     }
+}
+
+static void
+node_fail(struct stepping *work, struct mu_update_node *node, const char *reason)
+{
+    /* A user who continues accepts this too, and so must see it. */
+    const char *incident = mu_update_review_find_incident(work->arena, work->input);
+
+    if (incident) {
+        reason = mu_text_make(work->arena, "%s; meanwhile, %s", reason, incident);
+    }
+    node_mark_failed(work, node, reason);
 }
 
 static const char *
@@ -466,7 +472,7 @@ drain_review(struct stepping *work, const struct mu_update_plan_input *list)
         if (is_intact(work, node)) {
             node->phase = MU_UPDATE_NODE_PENDING;
         } else {
-            node_fail(work, node, incident);
+            node_mark_failed(work, node, incident);
         }
     }
     if (incident && work->next.state != MU_UPDATE_FAILED) {
