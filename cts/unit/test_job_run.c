@@ -21,6 +21,7 @@
 #include "daemon/job/job_run.h"
 #include "daemon/job/job_tidy.h"
 #include "daemon/job/job_usage.h"
+#include "sys/file_io.h"
 #include "sys/spawn.h"
 
 static struct mu_stage stage;
@@ -673,7 +674,7 @@ path_redirect(const char *path)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
 __typeof__(opendir) __real_opendir, __wrap_opendir;
 __typeof__(nanosleep) __real_nanosleep, __wrap_nanosleep;
-__typeof__(open) __real_open, __wrap_open;
+__typeof__(mu_file_read) __real_mu_file_read, __wrap_mu_file_read;
 
 DIR *
 __wrap_opendir(const char *path)
@@ -681,16 +682,10 @@ __wrap_opendir(const char *path)
     return __real_opendir(path_redirect(path));
 }
 
-int
-__wrap_open(const char *path, int flags, ...)
+ssize_t
+__wrap_mu_file_read(const char *path, int flags, void *buffer, size_t size)
 {
-    va_list arguments;
-    mode_t mode;
-
-    va_start(arguments, flags);
-    mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(arguments, mode_t) : 0;
-    va_end(arguments);
-    return __real_open(path_redirect(path), flags, mode);
+    return __real_mu_file_read(path_redirect(path), flags, buffer, size);
 }
 
 int
