@@ -250,18 +250,18 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel, const jso
                                     "cluster node"};
     uint32_t round_trip_us = 0;
     json_auto_t *answer = NULL;
-    char *text = NULL;
+    bool can_admit;
     bool is_there;
 
     if (round_trip_measure(channel, &round_trip_us)) {
         return;
     }
-    (void)mu_local_settings_read_corosync(tool, &conf);
+    can_admit = mu_local_settings_read_corosync(tool, &conf);
     if (mu_field_is_true(hello, "no_self_fencing") && mu_setup_self_fencing_is_on(tool)) {
         mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
-        text = NULL;
+        can_admit = false;
     }
-    if (!text || !candidate_read(hello, &conf, &node, &err) ||
+    if (!can_admit || !candidate_read(hello, &conf, &node, &err) ||
         node_add(admit, &conf, &node, round_trip_us, &err)) {
         (void)mu_setup_channel_send(channel, json_pack("{s:s}", "refused", err.text));
         return;
