@@ -328,7 +328,8 @@ mu_client_shutdown(struct mu_core *core)
 {
     struct mu_request leave = {
         .type = MU_REQUEST_ATTRIBUTE,
-        .request = UINT64_MAX,
+        /* The replicas apply each number once. */
+        .request = core->is_shutting ? mu_outbox_next_request(core) : UINT64_MAX,
         .user = "musterd",
         .name = "shutdown",
         .value = mu_text_make(&core->scratch, "%lld",
@@ -349,13 +350,29 @@ mu_client_shutdown(struct mu_core *core)
                                  request_encode(core, &leave));
         owed->request = leave.request;
         owed->is_request = true;
+        if (!core->is_shutting) {
+            core->shutdown_deadline = mu_instant_after(core->now, options.shutdown_escalation_ms);
+        }
         core->is_shutting = true;
-        core->shutdown_deadline =
-            mu_instant_after(core->now, options.shutdown_escalation_ms);
+        core->shutdown_view = node->joined_view;
         return;
     }
     mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
     core->phase = MU_CORE_ENDED;
+}
+
+void
+mu_client_repeat_shutdown(struct mu_core *core)
+{
+    const struct mu_state_node *node;
+
+    if (core->shutdown_view == 0 || core->phase != MU_CORE_ACTIVE) {
+        return;
+    }
+    node = mu_state_find_node(&core->state, core->node_id);
+    if (node && node->state == MU_NODE_STATE_ACTIVE && node->joined_view != core->shutdown_view) {
+        mu_client_shutdown(core);
+    }
 }
 
 void

@@ -228,6 +228,7 @@ consider(struct mu_core *core)
     mu_view_consider(core);
     mu_fenced_consider(core);
     mu_client_expire(core);
+    mu_client_repeat_shutdown(core);
     mu_outbox_resend(core, false);
     mu_client_withdraw(core);
     mu_ticket_timers_consider(core);

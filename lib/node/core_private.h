@@ -44,6 +44,7 @@ struct mu_core {
     bool is_changed;          /* Readers may look again. */
     bool has_heartbeat;       /* An empty LINKS message has arrived in this step. */
     bool is_shutting;         /* Asked to stop. */
+    uint64_t shutdown_view;   /* This node's joined_view when it last requested that; or 0. */
     struct mu_instant shutdown_deadline;
     struct mu_instant cluster_shutdown; /* When all members were asked to stop; or 0. */
 

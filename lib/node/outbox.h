@@ -135,6 +135,9 @@ bool mu_client_is_outdated(const struct mu_core *core, const struct mu_outbox_en
 void mu_client_expire(struct mu_core *core);
 void mu_client_shutdown(struct mu_core *core);
 
+/* Requests the shutdown again after a rejoin, which clears it in the cluster state. */
+void mu_client_repeat_shutdown(struct mu_core *core);
+
 /* Sends a request of this daemon once; it sets the number and the user. */
 void mu_outbox_send_request(struct mu_core *core, enum mu_lane lane, struct mu_request request);
 
