@@ -70,6 +70,27 @@ mu_setup_machine_run(const char *const *argv, bool is_quiet)
     return child < 0 ? 127 : mu_spawn_exit_status(status);
 }
 
+int
+mu_setup_machine_run_interruptible(const char *const *argv)
+{
+    enum { SIGNALS_COUNT = 3 };
+    static const int numbers[SIGNALS_COUNT] = {SIGINT, SIGTERM, SIGHUP};
+    const struct sigaction action = {.sa_handler = on_signal};
+    struct sigaction before[SIGNALS_COUNT] = {0};
+    int code;
+
+    for (size_t i = 0; i < SIGNALS_COUNT; i++) {
+        if (sigaction(numbers[i], NULL, &before[i]) == 0 && before[i].sa_handler != SIG_IGN) {
+            (void)sigaction(numbers[i], &action, NULL);
+        }
+    }
+    code = mu_setup_machine_run(argv, false);
+    for (size_t i = 0; i < SIGNALS_COUNT && !is_interrupted; i++) {
+        (void)sigaction(numbers[i], &before[i], NULL);
+    }
+    return code;
+}
+
 bool
 mu_setup_machine_systemctl(const char *verb, const char *unit)
 {

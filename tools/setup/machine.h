@@ -106,6 +106,9 @@ void mu_setup_machine_undo(struct mu_setup_machine *machine);
 /* Returns whether a signal was received; all changes are then rolled back. */
 bool mu_setup_machine_is_interrupted(void);
 
+/* As mu_setup_machine_run(), for a command that catches signals at no other time. */
+int mu_setup_machine_run_interruptible(const char *const *argv);
+
 /* Discards an earlier signal and ignores further ones, for steps that must be
  * completed. */
 void mu_setup_machine_ignore_signals(void);

@@ -163,16 +163,26 @@ int
 mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
 {
     const char *name = admission->node;
+    json_auto_t *status = NULL;
+    int code = mu_setup_machine_run_interruptible(
+        (const char *[]){"muster", "-q", message_make(tool, name), "node", "drain", name, NULL});
 
-    if (mu_setup_machine_run(
-            (const char *[]){"muster", "-q", message_make(tool, name), "node", "drain", name, NULL},
-            false)) {
-        return mu_tool_fail(tool,
-                            "cannot drain node \"%s\"; for "
-                            "the cause, run \"muster node drain %s\"",
+    if (mu_setup_machine_is_interrupted()) {
+        code = mu_tool_fail(tool, "interrupted: node \"%s\" was not removed", name);
+    } else if (code) {
+        code = mu_tool_fail(tool,
+                            "cannot drain node \"%s\"; for the cause, run \"muster node drain %s\"",
                             name, name);
+    } else {
+        code = removal_admit(tool, admission);
     }
-    return removal_admit(tool, admission);
+    status = code ? mu_client_try("status") : NULL;
+    if (mu_field_is_true(mu_live_node(status, name), "standby")) {
+        mu_tool_warn(
+            tool, "node \"%s\" stays in standby; to bring it back, run \"muster node online %s\"",
+            name, name);
+    }
+    return code;
 }
 
 /* Corosync does not lower the expected votes below those of its members, so the
@@ -333,6 +343,11 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = removal.is_online ? removal_admit(tool, &removal.admission)
                                  : offline_check(tool, status, argv[0]);
+    }
+    if (!code && !tool->is_dry_run && removal.is_online &&
+        mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0) {
+        mu_tool_say(tool, "node \"%s\" runs job tasks; the removal waits up to 10 min for them",
+                    argv[0]);
     }
     if (!code && (mu_field_is(mu_live_node(status, argv[0]), "kind", "remote") ||
                   mu_field_is(mu_live_node(status, argv[0]), "kind", "guest"))) {
