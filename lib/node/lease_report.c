@@ -61,6 +61,7 @@ block_explain(const struct mu_core *core, bool is_waiting)
 {
     const struct mu_core_arming *arming = &core->arming;
     const struct mu_guard_report *report = arming->report;
+    const bool is_asked = arming->asked.ms != INT64_MAX;
 
     if (!mu_arming_is_gated(core)) {
         return NULL;
@@ -68,7 +69,7 @@ block_explain(const struct mu_core *core, bool is_waiting)
     if (!arming->is_connected) {
         return link_explain(core);
     }
-    if (!report || arming->asked.ms != INT64_MAX) {
+    if (!report || (is_asked && core->now.ms - arming->asked.ms >= SETTLE_MS)) {
         return "muster-guard does not answer; run \"systemctl restart muster-guard\"";
     }
     if (report->state == MU_GUARD_NO_LEASE) {
@@ -77,6 +78,9 @@ block_explain(const struct mu_core *core, bool is_waiting)
     if (report->has_lapsed && report->lease_id != arming->lease_id) {
         return "its lease has lapsed, and it cannot tell whether it was fenced meanwhile; restore "
                "its connection to the other nodes, or confirm that they are down";
+    }
+    if (is_asked) {
+        return "waiting for muster-guard to answer";
     }
     return is_waiting ? "muster-guard accepts no resources; see \"journalctl -u muster-guard\""
                       : NULL;
