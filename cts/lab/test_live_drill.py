@@ -267,6 +267,8 @@ location fussy-not-remote fussies -inf: remote1
     def test_kill(self):
         self.assertEqual(self.signal_drill(signal.SIGKILL, "node2")["verdict"], "incomplete")
         self.assert_ended_on("node2")
+        self.assertRegex(self.good("history", "--kind", "procedure", "--quiet"),
+                         "ended: failover and failback completed$")
 
     def test_signals_with_json_output(self):
         for number, node in (signal.SIGKILL, "node2"), (signal.SIGTERM, "node3"):

@@ -394,6 +394,21 @@ property enable-acl=true
         self.lab.wait(lambda: "drained in" in self.lab.shell("node1", "cat /run/drain"), "the drain ends")
         self.good("node", "online", "node2", "--wait")
 
+    def test_an_interrupt_cancels_a_removal(self):
+        self.good("job", "submit", "--once", "--node", "remote1", "--", "sh", "-c", f"{COUNT}; {GATE}")
+        self.lab.wait(lambda: self.runs("remote1"), "the job runs")
+        self.lab.shell("node1", "setsid -f sh -c 'echo $$ >/run/removal.pid; exec env --default-signal"
+                                " muster cluster remove --move remote1' >/run/removal 2>&1")
+        self.lab.wait(lambda: self.is_standby("remote1"), "the drain starts")
+        self.lab.shell("node1", "kill -INT -$(cat /run/removal.pid)")
+        self.lab.wait(lambda: "procedure" not in self.status(), "the removal ends")
+        self.assertRegex(self.lab.shell("node1", "cat /run/removal"),
+                         "(?s)runs job tasks.*was not removed.*muster node online remote1")
+        self.lab.run("remote1", "touch", "/run/go")
+        self.good("node", "drain", "remote1")
+        self.good("node", "online", "remote1", "--wait")
+        self.assertIn("still in the cluster", self.tool("history", "--kind", "procedure").stdout)
+
     def test_a_failure_stops_a_removal_but_not_a_drain(self):
         self.lab.run("remote1", "mkdir", "/run/only-here")
         self.good("configure", "load", "update", "-", "--wait", text=(

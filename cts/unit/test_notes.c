@@ -691,6 +691,38 @@ START_TEST(a_restricted_user_does_not_get_the_resources_of_a_failback)
 }
 END_TEST
 
+START_TEST(the_end_of_a_drill_has_its_outcome)
+{
+    static const char *const texts[] = {"drill of web on node2 ended: the failover was aborted",
+                                        "drill of web on node2 ended: the failback was aborted",
+                                        "drill of web on node2 ended: failover and failback completed"};
+    struct mu_procedures *record = &state.jobs.procedures;
+
+    record->current = (struct mu_procedure){
+        .kind = MU_PROCEDURE_DRILL, .owner = 5, .node = "node2", .until_ms = 9000};
+    record->drill = (struct mu_drill_record){.owner = 5, .resource = "web"};
+    ck_assert_str_eq(text_of(look(2000, true), "text"), "drill of web on node2 started");
+    for (int stage = 0; stage < MU_DRILL_DONE; stage++) {
+        record->drill.progress.outcomes[stage].cause =
+            stage <= 2 * _i ? MU_DRILL_CAUSE_COMPLETED : MU_DRILL_CAUSE_ABORTED;
+    }
+    record->current = (struct mu_procedure){0};
+    ck_assert_str_eq(text_of(look(3000, true), "text"), texts[_i]);
+}
+END_TEST
+
+START_TEST(a_forced_start_is_recorded)
+{
+    nodes[1].state = MU_NODE_STATE_DOWN;
+    nodes[1].was_fenced = true;
+    nodes[1].since_ms = 2000;
+    ck_assert_ptr_nonnull(strstr(text_of(look(2000, true), "text"), "node2 is offline: confirmed"));
+    state.is_forced = true;
+    ck_assert_ptr_nonnull(strstr(text_of(look(3000, true), "text"), "forced start"));
+    ck_assert_ptr_null(look(4000, true));
+}
+END_TEST
+
 START_TEST(a_procedure_has_a_start_and_an_end)
 {
     state.wall_ms = 2000;
@@ -748,6 +780,8 @@ main(void)
     int failed;
 
     tcase_add_checked_fixture(all, setup, teardown);
+    tcase_add_loop_test(all, the_end_of_a_drill_has_its_outcome, 0, 3);
+    tcase_add_test(all, a_forced_start_is_recorded);
     tcase_add_test(all, a_procedure_has_a_start_and_an_end);
     tcase_add_test(all, a_start_leads_back_to_the_loss_of_a_node);
     tcase_add_test(all, a_timeline_tells_each_step_in_milliseconds);

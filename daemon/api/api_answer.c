@@ -332,8 +332,8 @@ answer_timeline(struct mu_api *api, const struct mu_api_call *call)
         mu_api_respond(api, call->client, one);
     } else {
         mu_api_respond_error(api, call->client, -ENOENT,
-                             "timeline not found on this node; run \"muster "
-                             "timeline\" to list the timelines");
+                             "timeline not found on this node; run \"muster history\" to list the "
+                             "failovers and events, or \"muster history --node NODE\"");
     }
 }
 

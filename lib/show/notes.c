@@ -78,6 +78,7 @@ struct mu_notes {
     json_t *ended;    /* Timelines that nobody has taken yet. */
     struct mu_timeline *timeline;
     struct mu_arena scratch; /* Of one comparison. */
+    bool is_forced;
     bool is_paused;          /* The fencing of remote nodes. */
     char newest[MU_TIME_SIZE];    /* So far the daemon before this one knew. */
     bool has_seen;                    /* The rest is meaningful. */
@@ -329,6 +330,11 @@ compare_view(struct pass *pass)
         note(pass, &(struct about){.kind = "view"}, &history->view_link, text);
         history->trigger = history->view_link;
     }
+    if (pass->state->is_forced && !history->is_forced) {
+        link = link_make(NULL, "vf%" PRIu64, pass->state->view);
+        note(pass, &(struct about){.kind = "view"}, &link,
+             "forced start: the cluster runs without a majority of its nodes");
+    }
     if (pass->sight->coordinator != history->coordinator && coordinator) {
         mu_text_format(text, sizeof(text), "%s is the coordinator",
                        coordinator);
@@ -369,7 +375,8 @@ compare_lease(struct pass *pass, const struct mu_state_node *node, const struct 
 
     if (*lease.last_reset && !seen->has_reset) {
         link = link_make(NULL, "lr%" PRIu32 ".%" PRIu64, node->id, pass->state->view);
-        mu_text_format(text, sizeof(text), "%s had reset itself: %s", node->name, lease.last_reset);
+        mu_text_format(text, sizeof(text), "%s had reset itself; cause recorded at %s", node->name,
+                       lease.last_reset);
         note(pass, &about, &link, text);
     }
     if (lease.state != seen->lease && lease.state != MU_LEASE_UNKNOWN) {
@@ -404,6 +411,20 @@ node_describe(const struct mu_state *state, const struct mu_state_node *node, ch
                    host ? host : failure);
 }
 
+/* Returns whether the node has just been declared down, with no fencing that would record it. */
+static bool
+is_declared_down(const struct pass *pass, const struct mu_state_node *node)
+{
+    for (uint32_t i = 0; i < pass->state->fences_count; i++) {
+        if (pass->state->fences[i].target_id == node->id &&
+            pass->state->fences[i].ended_wall_ms >= node->since_ms) {
+            return false;
+        }
+    }
+    return mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN && node->was_fenced &&
+           node->since_ms + SAME_TIME_MS >= pass->history->looked_wall_ms;
+}
+
 static void
 compare_nodes(struct pass *pass)
 {
@@ -426,6 +447,11 @@ compare_nodes(struct pass *pass)
         link = link_make(cause, "n%" PRIu32 ".%" PRIu64 ".%d", node->id,
                          cause ? pass->state->view : (uint64_t)node->since_ms, (int)node->state);
         node_describe(pass->state, node, text, sizeof(text));
+        if (is_declared_down(pass, node)) {
+            mu_text_format(text, sizeof(text),
+                           "%s is offline: confirmed by force-start or clearstate; the log of "
+                           "musterd names the user", node->name);
+        }
         if (node->state == MU_NODE_STATE_UNCLEAN) {
             mu_timeline_begin(history->timeline, link.id, node->name, NULL,
                               pass->sight->wall_ms);
@@ -862,17 +888,61 @@ compare_update(struct pass *pass)
     }
 }
 
+/* Names the first stage that was not completed. */
+static const char *
+drill_describe(const struct mu_drill_progress *progress, struct mu_arena *arena)
+{
+    static const char *const causes[] = {
+        [MU_DRILL_CAUSE_NONE] = "timed out",
+        [MU_DRILL_CAUSE_ABORTED] = "was aborted",
+        [MU_DRILL_CAUSE_TIMEOUT] = "timed out",
+        [MU_DRILL_CAUSE_FAILURE] = "failed, because an operation failed",
+        [MU_DRILL_CAUSE_DOWN] = "failed, because a resource stayed down",
+        [MU_DRILL_CAUSE_NODE_LOST] = "failed, because a node was lost",
+        [MU_DRILL_CAUSE_CHANGED] = "was overruled by another change",
+        [MU_DRILL_CAUSE_REFUSED] = "failed, because its overrides were refused",
+        [MU_DRILL_CAUSE_NO_FENCING] = "failed, because the node was not fenced"};
+
+    for (enum mu_drill_stage stage = MU_DRILL_LEAVING; stage < MU_DRILL_DONE; stage++) {
+        if (progress->outcomes[stage].cause != MU_DRILL_CAUSE_COMPLETED) {
+            return mu_text_make(arena, ": the %s %s",
+                                stage == MU_DRILL_LEAVING ? "failover" : "failback",
+                                causes[progress->outcomes[stage].cause]);
+        }
+    }
+    return progress->has_failure ? ": failover and failback completed, but an operation failed"
+                                 : ": failover and failback completed";
+}
+
 /* An update has events of its own. */
 static void
-note_procedure(struct pass *pass, const struct mu_procedure *one, const char *verb)
+note_procedure(struct pass *pass, const struct mu_procedure *one, bool has_ended)
 {
-    struct link link = link_make(NULL, "w%" PRId64 "%c", one->started_ms, verb[0]);
+    const struct mu_drill_record *drill = &pass->state->jobs.procedures.drill;
+    struct link link = link_make(NULL, "w%" PRId64 "%c", one->started_ms, has_ended ? 'e' : 's');
+    const char *resource = NULL;
+    const char *outcome = "";
 
-    if (one->kind > MU_PROCEDURE_UPDATE && pass->history->has_seen) {
-        note(pass, &(struct about){.kind = "procedure", .node = *one->node ? one->node : NULL}, &link,
-             mu_text_make(pass->arena, "%s%s%s %s", mu_procedure_kind_name(one->kind),
-                          *one->node ? " on " : "", one->node, verb));
+    if (one->kind <= MU_PROCEDURE_UPDATE || !pass->history->has_seen) {
+        return;
     }
+    if (one->kind == MU_PROCEDURE_DRILL && drill->owner != 0 && drill->owner == one->owner) {
+        resource = *drill->resource ? drill->resource : NULL;
+        outcome = has_ended ? drill_describe(&drill->progress, pass->arena) : "";
+    } else if (one->kind == MU_PROCEDURE_REMOVAL && has_ended) {
+        const struct mu_state_node *node = mu_state_find_node_by_name(pass->state, one->node);
+
+        if (node && node->state == MU_NODE_STATE_ACTIVE) {
+            outcome = ": the node is still in the cluster";
+        }
+    }
+    note(pass,
+         &(struct about){
+             .kind = "procedure", .node = *one->node ? one->node : NULL, .resource = resource},
+         &link,
+         mu_text_make(pass->arena, "%s%s%s%s%s %s%s", mu_procedure_kind_name(one->kind),
+                      resource ? " of " : "", resource ? resource : "", *one->node ? " on " : "",
+                      one->node, has_ended ? "ended" : "started", outcome));
 }
 
 static void
@@ -882,8 +952,8 @@ compare_procedure(struct pass *pass)
     const struct mu_procedure now = mu_procedure_find(&pass->state->jobs, pass->state->wall_ms);
 
     if (now.kind != history->procedure.kind || now.started_ms != history->procedure.started_ms) {
-        note_procedure(pass, &history->procedure, "ended");
-        note_procedure(pass, &now, "started");
+        note_procedure(pass, &history->procedure, true);
+        note_procedure(pass, &now, false);
         mu_text_format(history->procedure_node, sizeof(history->procedure_node), "%s", now.node);
         history->procedure = now;
         history->procedure.node = history->procedure_node;
@@ -1181,6 +1251,7 @@ remember(const struct pass *pass)
 
     history->has_seen = true;
     history->view = state->view;
+    history->is_forced = state->is_forced;
     history->coordinator = sight->coordinator;
     history->config_index = state->config_index;
     history->plan_number = state->plan_number;

@@ -94,6 +94,9 @@ record_add(struct mu_text_buffer *text, const json_t *report)
     size_t i;
 
     line_add(text, "Verdict:", mu_field_text(report, "verdict"));
+    if (mu_field_is(report, "verdict", "incomplete")) {
+        line_add(text, "", "for the outcome, run \"muster history --kind procedure\"");
+    }
     json_array_foreach(json_object_get(report, "findings"), i, one)
     {
         line_add(text, i == 0 ? "Findings:" : "", json_string_value(one));

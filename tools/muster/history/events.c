@@ -156,6 +156,9 @@ write_summary(const struct mu_tool *tool, const json_t *history)
     if (tool->is_quiet) {
         return;
     }
+    if (json_array_size(json_object_get(history, "notes")) == 0) {
+        mu_output_line("No events match.");
+    }
     if (oldest) {
         mu_output_format("\nThis node has events since %s%s.\n", mu_timespec_localize(oldest, time),
                          json_is_integer(json_object_get(history, "next"))
