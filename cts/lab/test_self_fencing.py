@@ -193,6 +193,7 @@ class TwoRooms(SelfFencing):
     def test_either_room_takes_over(self):
         self.wait_status("node1", "tolerates 2 node failures")
         self.assertNotIn("two rooms", " ".join(self.tool("check").stdout.split()))
+        self.assertRegex(self.tool("check").stdout, r"rooms +ok")
         self.lose("node1", "node3")
         self.wait_running("a", "node2")
         self.restore()
@@ -201,6 +202,12 @@ class TwoRooms(SelfFencing):
         self.assert_resets()
 
     def test_without_a_witness_the_other_room_needs_a_forced_start(self):
+        self.lab.cut("witness")
+        self.wait_status("node1", "witness MISSING")
+        self.assertRegex(self.tool("check").stdout, r"(?i)rooms +failed")
+        self.lab.boot("witness")
+        self.restore()
+        self.wait_status("node1", "witness ok")
         self.good("configure", "property", "self-fencing-witness=none")
         self.wait_status("node1", "tolerates 1 node failure")
         self.assertIn("add a witness", " ".join(self.tool("check").stdout.split()))
@@ -213,6 +220,8 @@ class TwoRooms(SelfFencing):
         self.wait_status("node4", "muster cluster force-start")
         self.good("cluster", "force-start", "--yes", node="node4")
         self.wait_running("a", "node2")
+        history = self.good("history", "--full", node="node4")
+        self.assertRegex(history, "node1.*confirmed")
         self.restore()
         self.assert_resets("node2")
 

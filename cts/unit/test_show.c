@@ -637,6 +637,12 @@ static const struct {
     uint32_t tolerates;
     const char *state;
 } readiness_cases[] = {
+#define ROOMS(arbiters) CHECKED "'self_fencing': {" arbiters "}, " DRILLED("passed")
+    {ROOMS("'witness': {'granting': true}"), 1, "ready"},
+    {ROOMS("'witness': {'granting': false}"), 1, "at risk"},
+    {ROOMS("'witness': {'granting': null}"), 1, "unknown"},
+    {ROOMS("'witness': null, 'disks': [{'granting': true}]"), 1, "ready"},
+    {ROOMS("'disks': [{'granting': false}]"), 1, "at risk"},
     {CHECKED DRILLED("passed"), 1, "ready"},
     {CHECKED DRILLED("passed"), 0, "at risk"},
     {CHECKED DRILLED("failed"), 1, "at risk"},
@@ -656,6 +662,7 @@ START_TEST(a_failover_is_ready_only_if_every_area_is_known)
     const struct mu_verdict verdict = {.tolerates = readiness_cases[_i].tolerates, .text = ""};
     struct mu_readiness_input input = {.findings = &(struct mu_diagnostics){0}, .verdict = &verdict,
                                        .has_fencing = true, .has_self_fencing = true,
+                                       .has_halves = strstr(text, "granting") != NULL,
                                        .needs_drill = true};
     json_t *parsed;
     json_t *answer;

@@ -33,7 +33,7 @@ static const struct {
     [AUDIT] = {"audit", "muster audit"},
     [FENCING] = {"fencing", "muster fence check"},
     [SELF_FENCING] = {"self-fencing", "muster fence check"},
-    [ROOMS] = {"rooms", NULL},
+    [ROOMS] = {"rooms", "muster fence check"},
     [DRILLS] = {"drills", "muster drill"},
     [PROCEDURE] = {"procedure", "muster status"},
 };
@@ -121,10 +121,31 @@ drills_assess(const json_t *drill, struct mu_arena *arena)
                                                   mu_field_text(drill, "at"))};
 }
 
+/* Half of the nodes keep their leases with the witness, or with half of the disks. With
+ * 'is_certain', an arbiter in an unknown state does not count. */
+static bool
+has_arbiter(const json_t *summary, bool is_certain)
+{
+    const json_t *disks = json_object_get(summary, "disks");
+    const json_t *witness = json_object_get(json_object_get(summary, "witness"), "granting");
+    size_t count = 0;
+
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const json_t *disk = json_object_get(json_array_get(disks, i), "granting");
+
+        count += json_is_true(disk) || (!is_certain && json_is_null(disk));
+    }
+    return json_is_true(witness) || (!is_certain && json_is_null(witness)) ||
+           (count > 0 && 2 * count >= json_array_size(disks));
+}
+
 /* Muster does not know where a node stands, so a lack is no fault by itself. */
 static struct result
 rooms_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
 {
+    const json_t *summary =
+        json_object_get(json_object_get(input->status, "cluster"), "self_fencing");
+
     if (!input->has_halves) {
         return (struct result){STATE_OFF, "applies to an even number of four or more nodes"};
     }
@@ -133,6 +154,13 @@ rooms_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
                                                        "to survive the loss of either half "
                                                        "of the nodes, add %s",
                                                        input->rooms_missing)};
+    }
+    if (json_is_object(summary) && !has_arbiter(summary, true)) {
+        return has_arbiter(summary, false)
+                   ? (struct result){STATE_UNKNOWN, "no node has reported on the witness or disks"}
+                   : (struct result){STATE_FAILED,
+                                     "the witness or the disks do not grant every lease, so the "
+                                     "loss of half of the nodes can reset the others"};
     }
     return (struct result){STATE_OK, "configured for the loss of either half of the nodes"};
 }
