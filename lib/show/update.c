@@ -109,7 +109,9 @@ mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena)
         .object = "update",
         .message = mu_update_describe(update, arena),
         .detail = remedy ? remedy : "for the progress, run \"muster cluster update --status\"",
-        .since_ms = update->changed_ms};
+        .since_ms = update->state == MU_UPDATE_RUNNING && update->started_ms != 0
+                        ? update->started_ms
+                        : update->changed_ms};
 
     for (uint32_t i = 0; update->state == MU_UPDATE_FAILED && i < update->nodes_count; i++) {
         if (update->nodes[i].is_failed) {
