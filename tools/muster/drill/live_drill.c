@@ -385,7 +385,7 @@ drill_poll(struct mu_live_drill *drill)
     const int64_t now_ms = mu_tool_now_ms();
     struct mu_tool scratch = *drill->tool;
     const struct mu_snapshot *snapshot;
-    struct mu_state *state;
+    struct mu_state *state = NULL;
     uint32_t coordinator;
     int code = MU_TOOL_OK;
 
