@@ -60,7 +60,7 @@ class History(ConsoleTest):
         console.go("events?resource=pool&node=node1")
         self.wait_rows(resource="a,b,c", node="node1", routine=False)
         console.choose("Cause")
-        console.wait_text("#events", "by: configuration")
+        console.wait_text("#events", "by: revision")
         self.check_page("events")
         self.assertIn(MARKUP, self.good("events", "--text", "onerror", "--since", "1h"))
         self.assertEqual(self.good("events", "--text", "onerror", "--kind", "node"), "")
