@@ -62,7 +62,8 @@ class JobTest(LabTest):
         self.assertNotEqual(done.returncode, 0, words)
         self.assertEqual(done.stdout, "")
         self.assertRegex(done.stderr, text)
-        self.assertEqual(done.stderr.count("\n"), 1)
+        # Each valid time is first printed as it was understood.
+        self.assertRegex(done.stderr, r"\A(--\S+ \S+ means .*\n)*.*\n\Z")
 
 
 class BadInput(JobTest):
