@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +19,7 @@
 #include "sys/retire.h"
 
 /* This many bytes distinguish a key from any other. */
-enum { KEY_SIZE_MAX = 256, LINE_SIZE = MU_NAME_SIZE_MAX + 16 };
+enum { KEY_SIZE_MAX = 256, LINE_SIZE = MU_NAME_SIZE_MAX + 16, FILE_SIZE = 5 * LINE_SIZE };
 
 /* "pcs cluster destroy" deletes /var/lib/pacemaker/cib/cib*. An empty file of
  * that pattern therefore distinguishes an edited cluster from one that was
@@ -78,11 +79,38 @@ line_read(FILE *file, const char *prefix, char *value, size_t size)
 {
     char line[LINE_SIZE];
 
-    if (!fgets(line, sizeof(line), file) || strncmp(line, prefix, strlen(prefix)) != 0) {
+    if (!fgets(line, sizeof(line), file) || strncmp(line, prefix, strlen(prefix)) != 0 ||
+        !strchr(line, '\n')) {
         return false;
     }
     line[strcspn(line, "\r\n")] = '\0';
     return mu_text_format(value, size, "%s", line + strlen(prefix));
+}
+
+/* Formats the contents of the file, and the checksum that is its last line. */
+static void
+format_file(const struct mu_identity *identity, char text[FILE_SIZE],
+            char checksum[MU_DIGEST_TEXT_SIZE])
+{
+    size_t length;
+
+    mu_text_format(text, FILE_SIZE, "uuid=%s\nname=%s\nkey=%s\nnodes=%s\n", identity->uuid,
+                   identity->name, identity->key, identity->nodes);
+    length = strlen(text);
+    mu_digest_to_text(mu_digest_of(text, length), checksum);
+    mu_text_format(text + length, FILE_SIZE - length, "checksum=%s\n", checksum);
+}
+
+/* Reads the last line. Release 0.3 wrote no checksum. */
+static bool
+verify_checksum(FILE *file, const struct mu_identity *identity)
+{
+    char stored[MU_DIGEST_TEXT_SIZE];
+    char computed[MU_DIGEST_TEXT_SIZE];
+    char text[FILE_SIZE];
+
+    format_file(identity, text, computed);
+    return !line_read(file, "checksum=", stored, sizeof(stored)) || strcmp(stored, computed) == 0;
 }
 
 bool
@@ -103,26 +131,38 @@ mu_identity_load(const char *directory, struct mu_identity *ret_identity)
     is_read = line_read(file, "uuid=", ret_identity->uuid, sizeof(ret_identity->uuid)) &&
               line_read(file, "name=", ret_identity->name, sizeof(ret_identity->name)) &&
               line_read(file, "key=", ret_identity->key, sizeof(ret_identity->key));
-    (void)line_read(file, "nodes=", ret_identity->nodes, sizeof(ret_identity->nodes));
+    if (line_read(file, "nodes=", ret_identity->nodes, sizeof(ret_identity->nodes))) {
+        is_read = is_read && verify_checksum(file, ret_identity);
+    } else {
+        is_read = is_read && feof(file);
+    }
     (void)fclose(file);
     return is_read;
+}
+
+static bool
+is_stored(const char *directory, const char *text)
+{
+    char path[PATH_MAX];
+    char stored[FILE_SIZE] = "";
+
+    return mu_text_format(path, sizeof(path), "%s/%s", directory, file_name) &&
+           mu_file_read(path, O_NONBLOCK, stored, sizeof(stored) - 1) > 0 &&
+           strcmp(stored, text) == 0;
 }
 
 void
 mu_identity_store(const char *directory, const struct mu_identity *identity)
 {
-    struct mu_identity stored;
-    char text[4 * LINE_SIZE];
+    char checksum[MU_DIGEST_TEXT_SIZE];
+    char text[FILE_SIZE];
     int error;
     int fd;
 
-    if (mu_identity_load(directory, &stored) && strcmp(stored.uuid, identity->uuid) == 0 &&
-        strcmp(stored.name, identity->name) == 0 && strcmp(stored.key, identity->key) == 0 &&
-        strcmp(stored.nodes, identity->nodes) == 0) {
+    format_file(identity, text, checksum);
+    if (is_stored(directory, text)) {
         return;
     }
-    mu_text_format(text, sizeof(text), "uuid=%s\nname=%s\nkey=%s\nnodes=%s\n", identity->uuid,
-                   identity->name, identity->key, identity->nodes);
     fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     error = fd < 0
                 ? -errno

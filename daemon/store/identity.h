@@ -6,7 +6,8 @@
  *
  * The file "identity" holds totem.cluster_uuid, the cluster's name, and digests
  * of Corosync's key and nodelist. A directory without that file adopts the
- * cluster that it finds. */
+ * cluster that it finds. So does one whose file is damaged: that is no evidence
+ * of another cluster. */
 
 #include <stdbool.h>
 
@@ -39,7 +40,7 @@ void mu_identity_refresh(const char *directory, struct mu_identity *identity);
  * key of a cluster without a UUID that keeps its name and nodes. */
 bool mu_identity_is_same(const struct mu_identity *a, const struct mu_identity *b, bool is_marked);
 
-/* Reads the identity of 'directory'; false when it has none. */
+/* Reads the identity of 'directory'; false when it is missing or damaged. */
 bool mu_identity_load(const char *directory, struct mu_identity *ret_identity);
 
 /* Makes 'identity' that of 'directory', unless it is already. A failure is
