@@ -6,8 +6,8 @@
  *
  * A model of Corosync's votequorum(5) and corosync-qdevice(8), for nodes that crash at the same
  * moment. It does not decide between the sides of a network split. Two options need no field:
- * wait_for_all only delays the first quorum, and last_man_standing lowers 'expected' only after a
- * quorate interval.
+ * wait_for_all only concerns nodes that have no quorum, and last_man_standing lowers 'expected'
+ * only after a quorate interval.
  *
  * Invariant: quorum is promised only if every surviving node has it. */
 

@@ -86,7 +86,8 @@ int mu_tls_get_fd(const struct mu_tls *tls);
 MU_NODISCARD int mu_tls_send(struct mu_tls *tls, const void *data, size_t size);
 
 /* Receives at most 'size' bytes. Returns their number, 0 if none has arrived within
- * 'timeout_ms' (which must be positive) or the wait was interrupted, or -EPIPE. */
+ * 'timeout_ms' (which must be positive) or the wait was interrupted, or -EPIPE. Close the session
+ * after a timeout: GnuTLS has discarded any partial record. */
 MU_NODISCARD ssize_t mu_tls_receive(struct mu_tls *tls, void *buffer, size_t size,
                                     int64_t timeout_ms);
 
