@@ -285,7 +285,7 @@ class Setup(unittest.TestCase):
 
         alpha.run("systemctl is-active muster-guard && muster cluster destroy --yes")
         alpha.run("! systemctl is-active muster-guard && ! ls /var/lib/muster/guard")
-        alpha.run("muster cluster init --no-self-fencing --yes")
+        self.assertIn("starts no resource", alpha.run("muster cluster init --no-self-fencing --yes"))
         self.assertNotIn("self-fencing", alpha.run("script -qec 'muster cluster add' /dev/null"))
 
     def start_qnetd(self):

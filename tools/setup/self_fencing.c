@@ -203,11 +203,12 @@ nodes_query(struct mu_tool *tool, const struct mu_snapshot *snapshot,
 static void
 witness_print(const struct cluster *cluster)
 {
-    mu_output_format("  the witness needs the package muster-witness and this cluster's key:\n"
-                     "    muster fence witness-key | ssh WITNESS 'cat >/etc/muster/witness/%s.key'"
-                     "\n",
-                     mu_text_is_id(cluster->conf.cluster_name) ? cluster->conf.cluster_name
-                                                               : "cluster");
+    mu_output_format(
+        "  the witness grants no lease until it has the package muster-witness and "
+        "this cluster's key;\n  \"muster status\" shows whether it does. To install the key, run:\n"
+        "    muster fence witness-key | ssh WITNESS 'cat >/etc/muster/witness/%s.key'"
+        "\n",
+        mu_text_is_id(cluster->conf.cluster_name) ? cluster->conf.cluster_name : "cluster");
 }
 
 static void
@@ -252,7 +253,7 @@ state_print(struct mu_tool *tool)
         mu_output_line("Self-fencing is on, and the nodes are armed.");
     }
     reset_risk_print(tool, &cluster, worst);
-    if (cluster.policy.witness && worst.wait_ms == 0) {
+    if (cluster.policy.witness) {
         witness_print(&cluster);
     }
     rooms_print(tool, &cluster);
@@ -299,20 +300,18 @@ is_property_set(const struct mu_config *config)
 }
 
 static bool
-is_undecided(struct mu_tool *tool, const struct cluster *cluster)
+lacks_fencing(struct mu_tool *tool, const struct cluster *cluster)
 {
     const struct mu_config *config = cluster->snapshot ? cluster->snapshot->config : NULL;
     const struct mu_params_context context = {.config = config, .now_ms = mu_tool_now_ms()};
 
     return config && !cluster->policy.is_on && config->options.fencing_enabled &&
-           !is_property_set(config) &&
            mu_device_cover(&tool->arena, &context, "") == MU_DEVICE_NONE;
 }
 
 static void
 offer(struct mu_tool *tool, const struct cluster *cluster, struct mu_setup_self_fencing *choice)
 {
-    mu_output_line("The cluster has no fence device, and starts no resource without fencing.");
     if (tool->is_yes || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
         mu_output_line(
             "  Configure a device, or let the nodes fence themselves by watchdog: " TURN_ON);
@@ -339,11 +338,14 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
     struct cluster cluster = cluster_read(tool);
     int code = MU_TOOL_OK;
 
-    if (!choice.is_wanted && is_undecided(tool, &cluster)) {
-        if (!choice.is_declined) {
+    if (!choice.is_wanted && lacks_fencing(tool, &cluster)) {
+        bool is_undecided = !is_property_set(cluster.snapshot->config);
+
+        mu_output_line("The cluster has no fence device, and starts no resource without fencing.");
+        if (is_undecided && !choice.is_declined) {
             offer(tool, &cluster, &choice);
         }
-        code = choice.is_declined ? properties_set(tool, &choice) : MU_TOOL_OK;
+        code = is_undecided && choice.is_declined ? properties_set(tool, &choice) : MU_TOOL_OK;
     }
     if (!choice.is_wanted && !cluster.policy.is_on) {
         rooms_print(tool, &cluster);
