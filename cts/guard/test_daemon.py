@@ -7,6 +7,7 @@ it never fires, so no result depends on the speed of this machine. Run it in the
 """
 
 import contextlib
+import ctypes
 import fcntl
 import os
 import re
@@ -83,6 +84,7 @@ class Case(unittest.TestCase):
         self.log_path = self.top / "log"
         self.environment = {"MUSTER_BOOT_ID": "1", "MUSTER_LAB": "guard"}
         self.program = GUARD
+        self.wrapper = ()
         self.orderer = None
 
     def spawn(self, *command, **options):
@@ -120,7 +122,7 @@ class Case(unittest.TestCase):
         self.wait(lambda: self.log().count(text) >= count)
 
     def start(self):
-        self.guard = self.spawn(self.program, "--config", self.config)
+        self.guard = self.spawn(*self.wrapper, self.program, "--config", self.config)
         self.wait_status("^state")
 
     def start_witness(self, key=KEY):
@@ -196,6 +198,10 @@ class Node(Case):
             self.guard.send_signal(number)
             self.wait_log(" starting\n", count)
             self.wait_feeds()
+        worker = max({int(name) for name in os.listdir(f"/proc/{self.guard.pid}/task")} - {self.guard.pid})
+        self.assertEqual(ctypes.CDLL(None).tgkill(self.guard.pid, worker, signal.SIGSEGV), 0)
+        self.wait_log(" starting\n", 8)
+        self.wait_feeds()
         self.assertEqual(os.readlink(f"/proc/{self.guard.pid}/exe"), self.program)
         self.assertEqual(self.device.connections, connections)
         self.assertEqual(set(self.device.requests), {"get", "fires", "feed"})
@@ -263,6 +269,17 @@ class Node(Case):
         feeds = self.device.requests.count("feed")
         self.wait(lambda: "reset" in self.device.requests)
         self.assertEqual(self.device.requests.count("feed"), feeds)
+
+    def test_a_forced_reboot_waits_for_a_running_watchdog(self):
+        # The guard is a child of process 1 in a PID namespace of its own.
+        self.wrapper = ("unshare", "--pid", "--kill-child", "--mount-proc", "sh", "-c",
+                        '"$@" & until [ -e "$0" ]; do sleep 0.1; done;'
+                        " printf systemd-shutdown >/proc/$$/comm; kill $!; wait", self.top / "reboot")
+        if subprocess.run([*self.wrapper[:4], "true"], check=False).returncode != 0:
+            self.skipTest("cannot create a PID namespace")
+        self.arm(outage_s=3)
+        (self.top / "reboot").touch()
+        self.wait(lambda: "reset" in self.device.requests)
 
     def test_a_shutdown_does_not_wait_on_an_empty_node(self):
         self.arm()

@@ -585,12 +585,16 @@ class Systemd(unittest.TestCase):
         machine.write("etc/systemd/system/test-good.service",
                       "[Service]\nExecStart=/bin/sleep 100000\nExecStopPost="
                       + note % "unit" + "\n")
-        for unit in ("corosync", "musterd", "muster-guard"):
+        machine.write("etc/systemd/system/corosync-qdevice.service",
+                      "[Unit]\nAfter=corosync.service\n[Service]\nExecStart=/bin/sleep 100000\n")
+        for unit in ("corosync", "corosync-qdevice", "musterd", "muster-guard"):
             machine.write(f"etc/systemd/system/{unit}.service.d/note.conf",
                           "[Service]\nExecStopPost=" + note % unit + "\n")
+        machine.write("etc/systemd/system/test-gated.service.d/order.conf",
+                      "[Unit]\nAfter=musterd.service\n")
         if not machine.boot():
             self.skipTest(machine.excuse())
-        machine.run("systemctl start test-net musterd", timeout=300)
+        machine.run("systemctl start test-gated test-net corosync-qdevice musterd", timeout=300)
         machine.wait("muster status --format json | "
                      "grep -q '\"quorate\": *true'", "a cluster of one")
         machine.run("muster configure property stonith-enabled=false")
@@ -603,11 +607,19 @@ class Systemd(unittest.TestCase):
                     "until grep -q unit /var/log/order; do sleep 0.1; done; "
                     "echo job >>/var/log/order'")
         machine.wait("test -e /run/job.began", "the job runs")
-        machine.run("systemctl poweroff --no-block")
+        machine.run("touch /run/hold-stop && systemctl poweroff --no-block")
+        machine.wait("systemctl is-active test-gated | grep deactivating", "the shutdown has begun")
+        pid = "systemctl show -p MainPID --value muster-guard"
+        first = machine.run(pid)
+        machine.run("systemctl kill -s KILL muster-guard")
+        machine.wait(f"test $({pid}) != {first} && systemctl is-active muster-guard",
+                     "the guard is restarted during the shutdown")
+        machine.run("rm /var/log/order /run/hold-stop")
         self.assertIsNotNone(machine.process.wait(timeout=300))
         with open(machine.path("var/log/order"), encoding="ascii") as file:
             self.assertEqual(file.read().split(),
-                             ["unit", "job", "musterd", "corosync", "muster-guard", "network"])
+                             ["unit", "job", "musterd", "corosync-qdevice", "corosync", "muster-guard",
+                              "network"])
 
 
 class UnitWithSlowStop(unittest.TestCase):

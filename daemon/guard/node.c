@@ -13,6 +13,7 @@
 #include "daemon/guard/logger.h"
 #include "daemon/guard/node_private.h"
 #include "daemon/guard/systemd.h"
+#include "sys/file_io.h"
 #include "sys/log.h"
 #include "sys/spawn.h"
 
@@ -93,7 +94,7 @@ reload_continue(struct mu_guardd_node *node)
     }
 }
 
-/* During a shutdown, systemd restarts no unit, but the node still has resources to move. */
+/* While "systemctl stop muster-guard" moves the resources away, systemd does not restart it. */
 static void
 on_crash(int number)
 {
@@ -258,13 +259,25 @@ reset_await(struct mu_guardd_node *node)
     mu_guardd_watchdog_reset(&node->watchdog, MU_GUARD_REBOOT);
 }
 
+/* A forced reboot, or one that has timed out, runs no ExecStop: the guard gets only SIGTERM, from
+ * the program that has replaced systemd. */
+static bool
+is_final_shutdown(void)
+{
+    char name[sizeof("systemd-shutdow")] = ""; /* The kernel truncates it. */
+
+    return mu_file_read("/proc/1/comm", 0, name, sizeof(name) - 1) > 0 &&
+           strcmp(name, "systemd-shutdow") == 0;
+}
+
 /* At the end of a shutdown, systemd and the kernel extend or stop a watchdog that is free. */
 static bool
 must_outlast_shutdown(const struct mu_guardd_node *node)
 {
     struct mu_guard_memory memory;
 
-    return node->process.has_shutdown_signal && atomic_load(&node->memory->trail.is_running) &&
+    return (node->process.has_shutdown_signal || is_final_shutdown()) &&
+           atomic_load(&node->memory->trail.is_running) &&
            mu_guardd_memory_get(node->memory, &memory) && memory.is_holding;
 }
 

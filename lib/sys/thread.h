@@ -15,8 +15,8 @@ enum {
     MU_THREAD_STACK_LARGE = 8 << 20, /* Corosync's libraries put large buffers on the stack. */
 };
 
-/* Runs 'function' in a detached thread. All signals are blocked there, because they are for the
- * event loop. Returns 0 or a negative errno. */
+/* Runs 'function' in a detached thread. Signals other than faults are blocked there, because they
+ * are for the event loop. Returns 0 or a negative errno. */
 MU_NODISCARD int mu_thread_start(void *(*function)(void *user), void *user, size_t stack_size);
 
 #endif /* MU_SYS_THREAD_H */
