@@ -10,6 +10,7 @@
 #include "sched/instance.h"
 #include "sched/order.h"
 #include "sched/probe.h"
+#include "sched/remote_order.h"
 
 /* An action that is not there yet is made to hold the orderings, unless it is
  * clear that it is not needed. All are made before any ordering is expanded, so
@@ -117,6 +118,9 @@ action_block(struct mu_sched *sched, struct mu_sched_resource *resource,
                             ? MU_VERB_PROMOTE
                             : MU_VERB_START;
 
+    if (mu_remote_order_must_reconnect(sched, resource)) {
+        return;
+    }
     MU_ACTION_FOREACH (action, resource, mu_key(verb), MU_STATE_NONE) {
         if (mu_action_has(action, MU_FLAG_RUNNABLE)) {
             mu_action_clear(action, MU_FLAG_RUNNABLE);

@@ -144,6 +144,10 @@ guest_order(struct mu_sched *sched, struct mu_sched_action *action)
         if (!container->is_failed) { /* Else the stop of the container implies it. */
             mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
         }
+        /* A connection whose start is still pending has no stop that would order the two. */
+        if (!container->is_failed && is_live_and_up(node)) {
+            mu_order_before(sched, action, container, MU_VERB_STOP, MU_ORDER_ORDERED);
+        }
     } else if (action->key == mu_key(MU_VERB_MONITOR) && is_live_and_up(node)) {
         mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
     } else if (mu_key_interval_ms(action->key) == 0) {
@@ -177,19 +181,28 @@ is_cancelled(const struct mu_sched_action *action)
            mu_action_find(action->resource, key, action->node);
 }
 
-/* A node that might have work is fenced unless it is reached, so its connection starts even after
- * a resource that cannot. The next plan empties the node and stops the connection. */
+bool
+mu_remote_order_must_reconnect(const struct mu_sched *sched,
+                               const struct mu_sched_resource *resource)
+{
+    const struct mu_sched_node *node =
+        resource->remote_node != MU_STATE_NONE ? &sched->nodes[resource->remote_node] : NULL;
+    const struct mu_sched_resource *container = resource->container;
+
+    return node && node->is_held && node->status->is_overdue &&
+           node->status->expected != MU_EXPECTED_DOWN &&
+           (!container ||
+            (!node->needs_reset && !container->is_failed && container->running_on.count > 0));
+}
+
 static void
 reconnect_unblock(const struct mu_sched *sched, struct mu_ordering *ordering)
 {
     const struct mu_sched_resource *then = ordering->then_resource;
-    const struct mu_sched_node *node =
-        then && then->remote_node != MU_STATE_NONE ? &sched->nodes[then->remote_node] : NULL;
 
-    if (node && node->is_held && node->status->is_overdue &&
-        node->status->expected != MU_EXPECTED_DOWN && ordering->then_key == mu_key(MU_VERB_START) &&
-        (ordering->id || (ordering->first_resource && ordering->first_resource != then &&
-                          ordering->first_resource != then->container))) {
+    if (then && mu_remote_order_must_reconnect(sched, then) &&
+        ordering->then_key == mu_key(MU_VERB_START) &&
+        (ordering->id || (ordering->first_resource && ordering->first_resource != then))) {
         ordering->flags = MU_ORDER_ORDERED;
     }
 }

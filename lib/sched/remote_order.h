@@ -13,6 +13,12 @@
 /* Orders the actions on remote nodes relative to their connections and containers. */
 void mu_remote_order_run(struct mu_sched *sched);
 
+/* Returns whether 'resource' is the connection of a node that is fenced unless it is reached soon.
+ * It then starts even after or with a resource that cannot, such as its running container. The next
+ * plan empties the node and stops the connection. */
+bool mu_remote_order_must_reconnect(const struct mu_sched *sched,
+                                    const struct mu_sched_resource *resource);
+
 /* Returns whether 'resource' is to be probed on the remote node 'node'. Where the answer is no
  * because the container stops or starts, orders the start of 'resource' after that. */
 bool mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
