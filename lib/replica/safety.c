@@ -280,13 +280,72 @@ is_probe_required(const struct mu_state *state, uint32_t primitive,
 }
 
 static bool
+is_within(const struct mu_config *config, uint32_t resource, uint32_t other)
+{
+    while (resource != MU_CONFIG_NONE && resource != other) {
+        resource = config->resources[resource].parent;
+    }
+    return resource != MU_CONFIG_NONE;
+}
+
+static bool
+is_about(const struct mu_config *config,
+         const struct mu_config_location *location, uint32_t primitive)
+{
+    if (location->resource != MU_CONFIG_NONE &&
+        is_within(config, primitive, location->resource)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < location->matches_count; i++) {
+        if (is_within(config, primitive, location->matches[i].resource)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < location->sets_count; i++) {
+        for (uint32_t k = 0; k < location->sets[i].resources_count; k++) {
+            if (is_within(config, primitive,
+                          location->sets[i].resources[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Tells whether constraints keep probes off 'node', whatever their rules yield. */
+static bool
+is_discovery_disabled(const struct mu_config *config, uint32_t primitive, const char *node)
+{
+    bool is_disabled = false;
+
+    for (uint32_t i = 0; i < config->locations_count; i++) {
+        const struct mu_config_location *location = &config->locations[i];
+        const bool is_exclusive = location->discovery == MU_DISCOVERY_EXCLUSIVE;
+        const bool is_named = mu_text_equal_or_null(location->node, node);
+
+        if (location->discovery == MU_DISCOVERY_ALWAYS || !is_about(config, location, primitive)) {
+            continue;
+        }
+        if (is_exclusive && (is_named || !location->node)) {
+            return false;
+        }
+        /* The scheduler can ignore a constraint for a role or for an unknown node. */
+        is_disabled |= location->role == MU_ROLE_UNKNOWN && location->sets_count == 0 &&
+                       (is_named || (is_exclusive && mu_config_find_node(config, location->node)));
+    }
+    return is_disabled;
+}
+
+static bool
 is_probed_on(const struct mu_state *state, const struct mu_state_node *node,
              const struct subject *subject)
 {
     /* No probe is planned for a member until its daemon has joined. */
     const bool is_awaited =
         subject->is_probed_in_part &&
-        (node->state == MU_NODE_STATE_PENDING || node->state == MU_NODE_STATE_LOST_GRACE ||
+        (((node->state == MU_NODE_STATE_PENDING || node->state == MU_NODE_STATE_LOST_GRACE) &&
+          (node->is_unheard ||
+           !is_discovery_disabled(state->config, subject->primitive, node->name))) ||
          MU_ANY(id, subject->probes, subject->probes_count, *id == node->id));
 
     return (subject->is_probed_everywhere || is_awaited) &&
@@ -419,39 +478,6 @@ is_looked_for(const struct mu_state *state, const struct mu_state_node *node,
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
     return MU_ANY(row, history->rows, history->count, mu_text_is_instance(row->op.resource, id));
-}
-
-static bool
-is_within(const struct mu_config *config, uint32_t resource, uint32_t other)
-{
-    while (resource != MU_CONFIG_NONE && resource != other) {
-        resource = config->resources[resource].parent;
-    }
-    return resource != MU_CONFIG_NONE;
-}
-
-static bool
-is_about(const struct mu_config *config,
-         const struct mu_config_location *location, uint32_t primitive)
-{
-    if (location->resource != MU_CONFIG_NONE &&
-        is_within(config, primitive, location->resource)) {
-        return true;
-    }
-    for (uint32_t i = 0; i < location->matches_count; i++) {
-        if (is_within(config, primitive, location->matches[i].resource)) {
-            return true;
-        }
-    }
-    for (uint32_t i = 0; i < location->sets_count; i++) {
-        for (uint32_t k = 0; k < location->sets[i].resources_count; k++) {
-            if (is_within(config, primitive,
-                          location->sets[i].resources[k])) {
-                return true;
-            }
-        }
-    }
-    return false;
 }
 
 bool
