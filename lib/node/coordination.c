@@ -211,6 +211,9 @@ merge_awaited(const struct mu_core *core)
     if (!state->is_quorate && core->force.is_unblocked) {
         return mu_instant_after(core->membership.quorum_lost, UNBLOCK_MS);
     }
+    if (rejoin_ms == 0 && mu_force_is_disarming(core)) {
+        return core->force.disarm_due;
+    }
     if (rejoin_ms > 0) {
         return mu_instant_after(core->now, rejoin_ms);
     }

@@ -14,6 +14,9 @@
 #include "replica/fence.h"
 #include "replica/fence_lease.h"
 
+/* A guard stores its record to disarm, and the report of that can be delayed by 2 s. */
+static const int64_t DISARM_MS = 3000;
+
 /* How long a confirmation waits for quorum: "pcs quorum unblock" confirms
  * first. */
 static const int64_t CONFIRMED_MS = 600000;
@@ -166,6 +169,7 @@ mu_force_note_applied(struct mu_core *core)
         }
     }
     force->is_applied = true;
+    force->disarm_due = mu_instant_after(core->now, DISARM_MS);
     force->applied_view = core->state.view;
     quorum_unblock(core);
 }
@@ -249,6 +253,21 @@ mu_force_prepare(struct mu_core *core, struct mu_span xml)
     }
 }
 
+static bool
+has_lapsed_member(const struct mu_state *state)
+{
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_state_find_member(state, node->id) &&
+                      mu_fence_lease_status(node).state == MU_LEASE_LAPSED);
+}
+
+bool
+mu_force_is_disarming(const struct mu_core *core)
+{
+    return core->force.is_applied && !mu_instant_is_due(core->force.disarm_due, core->now) &&
+           has_lapsed_member(&core->state);
+}
+
 /* An armed node that joins the forced nodes can lack the voters for a lease. Repeating the forced
  * start disarms it, and confirms nothing new: no node has left, and the others are still down. */
 static bool
@@ -258,10 +277,7 @@ must_repeat(struct mu_core *core)
 
     return core->force.is_applied && core->force.applied_view != state->view &&
            mu_core_is_quorate(core) && mu_apply_are_others_down(state) &&
-           MU_ANY(node, state->nodes, state->nodes_count,
-                  mu_state_find_member(state, node->id) &&
-                      mu_fence_lease_status(node).state == MU_LEASE_LAPSED) &&
-           !obstacle_find(core);
+           has_lapsed_member(state) && !obstacle_find(core);
 }
 
 void

@@ -37,6 +37,7 @@ struct mu_core_force {
     uint64_t applied_view; /* The newest in which a forced start was applied or repeated. */
     bool is_unblocked;     /* Quorum rests on a forced start, and no node has left since. */
     bool is_applied; /* The members have applied a forced start, and no node has left since. */
+    struct mu_instant disarm_due; /* Until then, plans wait for the members to disarm. */
     uint32_t absent_ids[MU_MEMBERS_COUNT_MAX]; /* Down ever since a forced start. */
     uint32_t absent_count;
     const char *strays; /* Unfenced remote nodes of the conflict, until they are reported. */
@@ -54,6 +55,9 @@ void mu_force_confirm(struct mu_core *core, const struct mu_request *event);
 void mu_force_prepare(struct mu_core *core, struct mu_span xml);
 /* Likewise for what waits to be stored. Called after every event. */
 void mu_force_consider(struct mu_core *core);
+/* Returns whether a forced start is about to disarm a member that has no lease. A plan would put
+ * all resources on the member that disarms first. */
+bool mu_force_is_disarming(const struct mu_core *core);
 bool mu_force_is_pending(const struct mu_core *core);
 /* The ring has other nodes: what was confirmed does not count any more. */
 void mu_force_cancel(struct mu_core *core);
