@@ -105,6 +105,20 @@ is_any_lease_open(const struct mu_state *state)
 }
 
 static void
+add_outdated_nodes(struct mu_core *core, struct mu_body_tick *tick)
+{
+    tick->outdated = mu_arena_new(&core->scratch, uint32_t, core->membership.hellos_count + 1);
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *hello = &core->membership.hellos[i];
+
+        if (mu_gather_runs_outdated_daemon(core, hello->node_id) &&
+            mu_state_level(&core->state) >= MU_FEATURE_AWAIT_OUTDATED) {
+            tick->outdated[tick->outdated_count++] = hello->node_id;
+        }
+    }
+}
+
+static void
 tick_consider(struct mu_core *core)
 {
     int64_t since_ms = core->now.ms - core->coordination.tick_sent.ms;
@@ -124,6 +138,7 @@ tick_consider(struct mu_core *core)
                                  .has_zone = has_other_zone(core),
                                  .zone = core->zone};
     tick.position = is_any_lease_open(&core->state) ? core->state.position : 0;
+    add_outdated_nodes(core, &tick);
     core->coordination.tick_sent = core->now;
     (void)mu_outbox_send(
         core, MU_MSG_TICK, MU_LANE_VIEW,

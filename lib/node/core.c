@@ -444,7 +444,8 @@ mu_core_is_idle(const struct mu_core *core)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         if (state->nodes[i].state == MU_NODE_STATE_PENDING ||
             (state->nodes[i].state == MU_NODE_STATE_LOST_GRACE &&
-             !mu_state_is_left_alone(&state->nodes[i]))) {
+             !mu_state_is_left_alone(&state->nodes[i]) &&
+             !mu_gather_runs_outdated_daemon(core, state->nodes[i].id))) {
             return false;
         }
     }

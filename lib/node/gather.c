@@ -476,6 +476,15 @@ mu_gather_is_unsupported(const struct mu_core *core, uint32_t level)
     return level < MU_FEATURE_LEVEL_MIN && level < core->feature_level;
 }
 
+bool
+mu_gather_runs_outdated_daemon(const struct mu_core *core, uint32_t node_id)
+{
+    return MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                  hello->node_id == node_id &&
+                      mu_gather_is_unsupported(core, hello->body.feature_level) &&
+                      mu_view_has_member(core, node_id, hello->pid));
+}
+
 /* Corosync's quorum counts the nodes of unsupported daemons: a minority that started
  * without them would fence them all. */
 bool

@@ -126,6 +126,8 @@ void mu_gather_learn_others(struct mu_core *core, const struct mu_body_view *vie
 bool mu_gather_has_others(const struct mu_core *core);
 /* Whether a daemon of 'level' is too old to share a view with this one. */
 bool mu_gather_is_unsupported(const struct mu_core *core, uint32_t level);
+/* Whether such a daemon is running on the node. */
+bool mu_gather_runs_outdated_daemon(const struct mu_core *core, uint32_t node_id);
 /* Whether such a daemon on that node keeps this one from joining or starting a cluster. */
 bool mu_gather_is_blocked_by(const struct mu_core *core, uint32_t node_id);
 /* Whether this daemon has no state, and leaves the cold start to unsupported daemons. */

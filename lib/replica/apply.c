@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "replica/apply_link.h"
@@ -120,6 +121,29 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
 
 /* Cluster time moves; what was due by it happens, in the same order on every
  * node. */
+/* A node whose daemon is too old to join is healthy, but cannot report what it runs. Its grace
+ * period is renewed while that daemon runs. A fencing that has been decided goes on. */
+static void
+await_outdated_node(struct mu_apply *apply, struct mu_state_node *node)
+{
+    const struct mu_state *state = apply->state;
+
+    if (mu_state_level(state) < MU_FEATURE_AWAIT_OUTDATED || !state->config ||
+        !state->config->options.fencing_enabled || mu_state_is_left_alone(node) ||
+        mu_state_find_member(state, node->id) || mu_state_find_fence(state, node->id)) {
+        return;
+    }
+    if (node->state == MU_NODE_STATE_UNCLEAN ||
+        (node->state == MU_NODE_STATE_UNKNOWN && state->config->options.startup_fencing)) {
+        mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
+                            "its musterd is too old to join");
+        node->is_unheard = node->has_run = true;
+    }
+    if (node->state == MU_NODE_STATE_LOST_GRACE) {
+        node->grace_until_ms = state->time_ms + MU_STATE_GRACE_MS;
+    }
+}
+
 static void
 tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
 {
@@ -142,6 +166,9 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
 
         if (node->is_remote) {
             continue;
+        }
+        if (MU_ANY(id, body->outdated, body->outdated_count, *id == node->id)) {
+            await_outdated_node(apply, node);
         }
         if (mu_state_is_left_alone(node) &&
             !mu_safety_is_left_alone(state, node)) {

@@ -146,13 +146,16 @@ mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body)
     mu_archive_u64(archive, &body->digest_position);
     mu_archive_u64(archive, &body->digest_high);
     mu_archive_u64(archive, &body->digest_low);
-    if (mu_archive_more(archive, body->has_zone || body->position != 0)) {
+    if (mu_archive_more(archive, body->has_zone || body->position != 0 || body->outdated_count)) {
         body->has_zone |= archive->reader != NULL;
         mu_body_zone(archive, &body->zone);
     }
-    if (mu_archive_more(archive, body->position != 0)) {
+    if (mu_archive_more(archive, body->position != 0 || body->outdated_count)) {
         mu_archive_bool(archive, &body->has_zone);
         mu_archive_u64(archive, &body->position);
+    }
+    if (mu_archive_more(archive, body->outdated_count > 0)) {
+        MU_ARCHIVE_LIST(archive, body->outdated, body->outdated_count, mu_archive_u32);
     }
 }
 

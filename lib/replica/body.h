@@ -119,6 +119,8 @@ struct mu_body_tick {
     bool has_zone; /* The cluster's time zone is another one from now on. */
     struct mu_zone zone;
     uint64_t position; /* Of the sender's state when it read the time; 0: no lease needs it. */
+    uint32_t *outdated; /* Nodes whose running daemon is too old; MU_FEATURE_AWAIT_OUTDATED. */
+    uint32_t outdated_count;
 };
 
 struct mu_body_config {

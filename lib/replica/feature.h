@@ -39,6 +39,8 @@ enum {
     MU_FEATURE_REASON_CODES = 9,
     /* A request to fence names its action, and is also carried out for a node that has left. */
     MU_FEATURE_FENCE_REQUEST = 9,
+    /* A node whose daemon is too old to join is awaited instead of fenced. */
+    MU_FEATURE_AWAIT_OUTDATED = 9,
     /* A ticket change is committed to disk, and a ticket ends with its lease. */
     MU_FEATURE_TICKET_COMMIT = 9,
 };

@@ -13,9 +13,12 @@ mu_outdated_describe_peer(const struct mu_state_node *node)
     return (struct mu_diagnostic){
         .severity = is_down ? MU_SEVERITY_WARNING : MU_SEVERITY_ERROR,
         .object = node->name,
-        .message = is_down ? TOO_OLD
-                           : TOO_OLD "; the node might run resources, and is fenced unless the "
-                                     "cluster is in maintenance mode",
+        .message = is_down                                   ? TOO_OLD
+                   : node->state == MU_NODE_STATE_LOST_GRACE ? TOO_OLD
+                       "; the resources that it might run are blocked until it joins or is fenced"
+                                                             : TOO_OLD
+                       "; the node might run resources, and is fenced unless the "
+                       "cluster is in maintenance mode",
         .detail = "upgrade Muster on that node and restart musterd; see ROLLING UPGRADE in "
                   "muster-setup(7)",
         .remedies.action = "upgrade",

@@ -272,9 +272,9 @@ mu_muster_maintenance_check_end(struct mu_tool *tool)
             code = mu_diagnostic_refuse(
                 tool,
                 mu_text_make(&tool->arena,
-                             "cannot end maintenance: node \"%s\" would be fenced, because its "
-                             "musterd is too old to join; upgrade Muster on that node and restart "
-                             "musterd, or use --force",
+                             "cannot end maintenance: node \"%s\" would block recovery or be fenced, "
+"because its musterd is too old to join; upgrade Muster on that node "
+"and restart musterd, or use --force",
                              mu_field_text(one, "what")),
                 true);
         }
