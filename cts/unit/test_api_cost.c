@@ -13,6 +13,7 @@
 #include "daemon/api/api_private.h"
 #include "model/cib_status.h"
 #include "node/core_private.h"
+#include "replica/apply.h"
 #include "show/acl_history.h"
 #include "sys/loop.h"
 
@@ -126,7 +127,7 @@ on_trouble(void *context)
 }
 
 static void
-configure(const char *rules)
+configure_with(const char *rules, const char *constraints)
 {
     struct mu_errbuf err = {.text = ""};
     struct mu_text_buffer xml;
@@ -142,19 +143,26 @@ configure(const char *rules)
                            i, i == 6 ? SECRET : "");
     }
     mu_text_buffer_add(&xml,
-                       "</resources><constraints/><acls><acl_role id='role'>%s</acl_role>"
+                       "</resources><constraints>%s</constraints>"
+                       "<acls><acl_role id='role'>%s</acl_role>"
                        "<acl_role id='whole'>%s</acl_role>"
                        "<acl_target id='olga'><role id='role'/></acl_target>"
                        "<acl_group id='staff'><role id='role'/></acl_group>"
                        "<acl_target id='twin'><role id='role'/><role id='whole'/></acl_target>"
                        "</acls></configuration>",
-                       rules, XPATH("none", "read", "/cib[2]"));
+                       constraints, rules, XPATH("none", "read", "/cib[2]"));
     ck_assert_msg(mu_state_set_config(&core->state,
                                       (struct mu_span){(const unsigned char *)xml.data, xml.length},
                                       &err) == 0,
                   "%s", err.text);
     core->state.position++;
     core->state.config_index++;
+}
+
+static void
+configure(const char *rules)
+{
+    configure_with(rules, "");
 }
 
 static void
@@ -642,6 +650,72 @@ START_TEST(a_remote_node_is_referred_to_a_member)
 }
 END_TEST
 
+static void
+set_attribute(const char *user, const char *name, const char *value, int64_t delay_ms)
+{
+    struct mu_apply apply = {.state = &core->state, .scratch = &arena};
+
+    mu_apply_request(&apply, &(struct mu_body_request){.request = ++core->state.position,
+                                                       .type = MU_REQUEST_ATTRIBUTE,
+                                                       .user = user,
+                                                       .message = "",
+                                                       .resource = "",
+                                                       .node = "n1",
+                                                       .name = name,
+                                                       .value = value,
+                                                       .has_value = true,
+                                                       .delay_ms = delay_ms});
+}
+
+START_TEST(an_attribute_does_not_confirm_a_guess)
+{
+    static const char *const requests[] = {ASK("cib", ""), ASK("nodes", "")};
+
+    configure(READ_ALL);
+    set_attribute("root", "note", "login with swordfish failed", 0);
+    set_attribute("twin", "message", "is it swordfish", 0);
+    set_attribute("twin", "message", "or swordfish later", 5000);
+    set_attribute("twin", "note", "a value that waits", 5000);
+    set_attribute("twin", "kind", "job", 0);
+    assert_contains(ask(direct, &olga, requests[_i]), "is it swordfish");
+    assert_contains(output.data, "login with [removed] failed");
+    ck_assert_ptr_null(strstr(output.data, "[removed] later"));
+}
+END_TEST
+
+static const struct {
+    const char *json;
+    bool is_masked;
+} quotations[] = {
+    {"{\"by\":\"twin\",\"message\":\"swordfish\",\"program\":\"a swordfish\"}", false},
+    {"{\"by\":\"root\",\"message\":\"no-swordfish\"}", true},
+    {"{\"kind\":\"configuration\",\"by\":\"twin\",\"text\":\"swordfish\"}", false},
+    {"{\"kind\":\"configuration\",\"text\":\"swordfish\"}", true},
+    {"{\"kind\":\"job\",\"text\":\"job 1 (swordfish) failed\"}", false},
+    {"{\"code\":\"job\",\"text\":\"job 1 (swordfish) was lost\"}", false},
+    {"{\"parts\":{},\"user\":\"twin\",\"command\":[\"/swordfish\"]}", false},
+    {"{\"parts\":{},\"user\":\"root\",\"folder\":\"/swordfish\"}", true},
+    {"{\"reason\":\"banned by no-swordfish\"}", false},
+    {"{\"by\":\"n1\",\"reason\":\"swordfish was refused\"}", true},
+    {"{\"chain\":\"o1\",\"operation\":{\"reason\":\"no-swordfish\"}}", true},
+};
+
+START_TEST(the_author_of_a_text_decides_whether_it_is_masked)
+{
+    const char *json = quotations[_i].json;
+    struct mu_acl_view view = {0};
+    char *seen;
+
+    configure_with(READ_ALL, "<rsc_location id='no-swordfish' rsc='r1' node='n1' score='-1'/>");
+    mu_acl_view_init(&view);
+    (void)mu_acl_view_make(&view, &core->state, &(struct mu_acl_user){"olga", ""}, false, 0);
+    seen = mu_acl_view_filter(&view, json, strlen(json), false);
+    ck_assert_ptr_null(strstr(seen, quotations[_i].is_masked ? "swordfish" : "[removed]"));
+    free(seen);
+    mu_acl_view_done(&view);
+}
+END_TEST
+
 START_TEST(a_secret_that_an_attribute_quotes_is_masked)
 {
     (void)mu_state_set_attribute(&core->state, mu_state_get_node(&core->state, 1), "note",
@@ -723,6 +797,9 @@ main(void)
     tcase_add_test(tcase, permissions_exist_before_the_first_configuration);
     tcase_add_loop_test(tcase, a_hidden_job_is_like_a_missing_one, 0, COUNT(job_requests));
     tcase_add_test(tcase, a_remote_node_is_referred_to_a_member);
+    tcase_add_loop_test(tcase, an_attribute_does_not_confirm_a_guess, 0, 2);
+    tcase_add_loop_test(tcase, the_author_of_a_text_decides_whether_it_is_masked, 0,
+                        COUNT(quotations));
     tcase_add_test(tcase, a_secret_that_an_attribute_quotes_is_masked);
     tcase_add_test(tcase, a_resource_on_a_hidden_node_does_not_appear_stopped);
     tcase_add_test(tcase, a_node_outside_corosync_has_no_status_in_the_cib);

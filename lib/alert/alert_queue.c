@@ -180,9 +180,10 @@ mask_fact(struct delivery *delivery, const struct mu_pair *fact)
         collect_secrets(delivery, &delivery->config->resources[i].params);
     }
     delivery->has_secrets = true;
-    return mu_secret_mask(delivery->scratch,
-                          mu_secret_values_mask(delivery->scratch, &delivery->secrets, fact->value),
-                          MU_SECRET_URL_TOKENS);
+    return mu_secret_mask(
+        delivery->scratch,
+        mu_secret_values_mask(delivery->scratch, &delivery->secrets, NULL, fact->value),
+        MU_SECRET_URL_TOKENS);
 }
 
 static bool

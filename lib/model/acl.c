@@ -8,9 +8,11 @@
 #include "base/map.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "doc/doc_path.h"
 #include "doc/doc_pattern.h"
+#include "model/config.h"
 #include "model/names.h"
 #include "model/secret.h"
 
@@ -68,6 +70,13 @@ bool
 mu_acl_is_exempt(const char *user)
 {
     return strcmp(user, "root") == 0 || strcmp(user, "hacluster") == 0;
+}
+
+bool
+mu_acl_restricts_user(const struct mu_config *config, const char *user)
+{
+    return config && user && *user && !mu_acl_is_exempt(user) && strcmp(user, "musterd") != 0 &&
+           mu_value_bool(mu_config_option(config, "enable-acl"), false);
 }
 
 bool

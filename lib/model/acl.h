@@ -45,6 +45,11 @@ const struct mu_doc_element *mu_acl_first(const struct mu_doc *cib);
 /* Returns whether ACLs never apply to the user of this name. */
 bool mu_acl_is_exempt(const char *user);
 
+struct mu_config;
+
+/* Returns whether the ACLs of 'config' apply to the author of a change. Both can be null. */
+bool mu_acl_restricts_user(const struct mu_config *config, const char *user);
+
 /* Returns whether 'cib' limits 'user' at all: enable-acl is true, and it is neither
  * root nor hacluster. */
 bool mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user);

@@ -40,23 +40,44 @@ mu_secret_values_add(struct mu_arena *arena, mu_secret_values *values, const cha
     values->items[at] = mu_arena_strdup(arena, value);
 }
 
+/* Returns whether the 'secret' at 'at' in 'text' is part of a quotation of one of 'literals'. */
+static bool
+is_in_literal(const mu_secret_values *literals, const char *secret, const char *text,
+              const char *at)
+{
+    for (size_t i = 0; literals && i < literals->count; i++) {
+        const char *literal = literals->items[i];
+
+        for (const char *in = strstr(literal, secret); in; in = strstr(in + 1, secret)) {
+            if (in - literal <= at - text &&
+                strncmp(at - (in - literal), literal, strlen(literal)) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 const char *
-mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values, const char *text)
+mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values,
+                      const mu_secret_values *literals, const char *text)
 {
     for (size_t i = 0; i < values->count; i++) {
-        const char *at = strstr(text, values->items[i]);
+        const char *secret = values->items[i];
+        const char *rest = text;
         struct mu_text_buffer clean;
 
-        if (!at) {
-            continue;
-        }
         mu_text_buffer_init(&clean, arena);
-        for (; at; at = strstr(text, values->items[i])) {
-            mu_text_buffer_add(&clean, "%.*s%s", (int)(at - text), text, MU_NAMES_HIDDEN);
-            text = at + strlen(values->items[i]);
+        for (const char *at = strstr(text, secret); at; at = strstr(at + 1, secret)) {
+            if (at >= rest && !is_in_literal(literals, secret, text, at)) {
+                mu_text_buffer_add(&clean, "%.*s%s", (int)(at - rest), rest, MU_NAMES_HIDDEN);
+                rest = at + strlen(secret);
+            }
         }
-        mu_text_buffer_add(&clean, "%s", text);
-        text = clean.data;
+        if (rest != text) {
+            mu_text_buffer_add(&clean, "%s", rest);
+            text = clean.data;
+        }
     }
     return text;
 }

@@ -34,8 +34,9 @@ const char *mu_secret_mask_attribute(struct mu_arena *arena, const struct mu_doc
 /* Adds a copy of 'value', unless it is so short that it would match everywhere. */
 void mu_secret_values_add(struct mu_arena *arena, mu_secret_values *values, const char *value);
 
-/* Returns 'text' itself, or a copy on 'arena' in which 'values' are masked. */
+/* Returns 'text' itself, or a copy on 'arena' in which 'values' are masked, except where it quotes
+ * the whole of one of 'literals' (null: none; in any order). */
 const char *mu_secret_values_mask(struct mu_arena *arena, const mu_secret_values *values,
-                                  const char *text);
+                                  const mu_secret_values *literals, const char *text);
 
 #endif /* MU_MODEL_SECRET_H */

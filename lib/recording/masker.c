@@ -33,7 +33,7 @@ const char *
 mu_masker_mask_text(const struct mu_masker *masker, const char *text, struct mu_arena *arena)
 {
     return text && *text
-               ? mu_secret_mask(arena, mu_secret_values_mask(arena, masker->secrets, text),
+               ? mu_secret_mask(arena, mu_secret_values_mask(arena, masker->secrets, NULL, text),
                                 MU_SECRET_URL_TOKENS)
                : text;
 }
@@ -99,7 +99,7 @@ mask_attribute(struct mu_masker *masker, struct mu_doc_element *element, unsigne
         masked = MU_NAMES_HIDDEN;
     } else if (mu_names_is_among(name, "value description options run-command") &&
                !affects_scheduling(key, value)) {
-        masked = mu_secret_values_mask(arena, masker->secrets, masked);
+        masked = mu_secret_values_mask(arena, masker->secrets, NULL, masked);
     }
     for (size_t i = 0; i < found.count; i++) {
         mu_secret_values_add(masker->arena, masker->secrets, found.items[i]);

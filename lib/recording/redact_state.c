@@ -132,6 +132,7 @@ mask_status(struct mu_redaction *redaction, struct mu_state *state)
         mask_pairs(redaction, state->nodes[i].attributes, state->nodes[i].attributes_count);
         mu_redact_text(redaction, &state->nodes[i].remote.failure);
     }
+    mask_pairs(redaction, state->user_values, state->user_values_count);
     for (uint32_t i = 0; i < state->damped_count; i++) {
         struct mu_state_damped *one = &state->damped[i];
 

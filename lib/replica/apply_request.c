@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "model/acl.h"
 #include "model/failcount.h"
 #include "replica/apply.h"
 #include "replica/drained_role.h"
@@ -354,6 +355,40 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     return cleanup_answer(state, body->node, is_changed, err);
 }
 
+static bool
+is_value_in_use(const struct mu_state *state, const struct mu_pair *pair)
+{
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_text_equal_or_null(mu_state_get_attribute(node, pair->name), pair->value)) ||
+           MU_ANY(one, state->damped, state->damped_count, strcmp(one->value, pair->value) == 0);
+}
+
+/* Secrets are masked in the values of agents. In that of a user, a mask would confirm a guess. */
+static void
+record_user_value(struct mu_state *state, const struct mu_body_request *body)
+{
+    struct mu_pair *kept;
+    uint32_t count = 0;
+
+    if (!body->has_value || body->remote_id != 0 ||
+        mu_state_level(state) < MU_FEATURE_USER_VALUES ||
+        !mu_acl_restricts_user(state->config, body->user) ||
+        MU_ANY(one, state->user_values, state->user_values_count,
+               strcmp(one->name, body->name) == 0 && strcmp(one->value, body->value) == 0)) {
+        return;
+    }
+    kept = mu_arena_new(state->arena, struct mu_pair, state->user_values_count + 1);
+    for (uint32_t i = 0; i < state->user_values_count; i++) {
+        if (is_value_in_use(state, &state->user_values[i])) {
+            kept[count++] = state->user_values[i];
+        }
+    }
+    kept[count] =
+        (struct mu_pair){mu_state_text(state, body->name), mu_state_text(state, body->value)};
+    state->user_values = kept;
+    state->user_values_count = count + 1;
+}
+
 static int
 attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
              struct mu_errbuf *err)
@@ -384,6 +419,7 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
         mu_apply_touch(apply);
         return mu_fence_request_apply(apply, node, "", err);
     }
+    record_user_value(state, body);
     if (body->delay_ms > 0 && !is_shutdown) {
         mu_dampen_put(state, node, body);
         return 0;

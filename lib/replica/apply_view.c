@@ -234,6 +234,9 @@ level_settle(struct mu_state *state)
             state->fences[i].is_by_lease = false;
         }
     }
+    if (mu_state_level(state) < MU_FEATURE_USER_VALUES) {
+        state->user_values_count = 0;
+    }
     if (mu_state_level(state) < MU_FEATURE_REASON_CODES) {
         mu_old_reason_downgrade(state);
     }

@@ -41,6 +41,8 @@ enum {
     MU_FEATURE_FENCE_REQUEST = 9,
     /* A node whose daemon is too old to join is awaited instead of fenced. */
     MU_FEATURE_AWAIT_OUTDATED = 9,
+    /* The state records the attribute values that restricted users have set. */
+    MU_FEATURE_USER_VALUES = 9,
     /* A ticket change is committed to disk, and a ticket ends with its lease. */
     MU_FEATURE_TICKET_COMMIT = 9,
 };

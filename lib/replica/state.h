@@ -427,6 +427,8 @@ struct mu_state {
     uint32_t moves_count;
     struct mu_state_damped *damped; /* In any order. */
     uint32_t damped_count;
+    struct mu_pair *user_values; /* Transient attributes that restricted users have set. */
+    uint32_t user_values_count;
     struct mu_state_removed *removed; /* See removed.h. */
     uint32_t removed_count;
     uint64_t removed_index; /* The newest configuration that has removed any. */

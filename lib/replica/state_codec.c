@@ -579,6 +579,9 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_WRITERS)) {
         visit_writers(archive, state);
     }
+    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_USER_VALUES)) {
+        mu_archive_pairs(archive, &state->user_values, &state->user_values_count);
+    }
     visit_shutdowns(archive, state, is_own);
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/value.h"
 #include "doc/doc_pattern.h"
 #include "model/names.h"
 #include "show/acl_status.h"
@@ -134,6 +135,53 @@ secrets_collect(struct mu_acl_view *view)
     }
 }
 
+/* Returns whether only a root-equivalent user can write 'element'. A password is often also a
+ * login name or a part of a path there. */
+static bool
+is_agent_input(const struct mu_doc_element *element)
+{
+    for (; element && !mu_doc_is(element, "meta_attributes") && !mu_doc_is(element, "utilization");
+         element = mu_doc_parent(element)) {
+        if (mu_names_is_among(mu_doc_name(element), "primitive template bundle alerts acls")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+collect_literals(struct mu_acl_view *view)
+{
+    const struct mu_doc_element *top = mu_doc_first_named(mu_doc_root(view->cib), "configuration");
+
+    view->literals = (mu_secret_values){0};
+    if (view->secrets.count == 0 ||
+        !mu_value_bool(mu_config_option(view->state->config, "enable-acl"), false)) {
+        return;
+    }
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        enum mu_acl_access access =
+            is_agent_input(one) ? MU_ACL_HIDDEN : mu_acl_get(view->acl, one, NULL);
+
+        for (unsigned i = 0; access != MU_ACL_HIDDEN && i < mu_doc_attributes_count(one); i++) {
+            const char *value = access == MU_ACL_WRITE
+                                    ? mu_doc_attribute_value(one, i)
+                                    : mu_secret_mask_attribute(&view->arena, one, i, NULL);
+
+            if (mu_state_find_primitive(view->state->config, value) == MU_CONFIG_NONE) {
+                *mu_vec_add(&view->arena, &view->literals) = value;
+            }
+        }
+    }
+    for (uint32_t i = 0; i < view->state->user_values_count; i++) {
+        const struct mu_pair *pair = &view->state->user_values[i];
+
+        if (!mu_names_is_secret(pair->name, strlen(pair->name))) {
+            *mu_vec_add(&view->arena, &view->literals) = mu_arena_strdup(&view->arena, pair->value);
+        }
+    }
+}
+
 static size_t
 ops_count(const struct mu_status *status)
 {
@@ -214,6 +262,7 @@ view_fill(struct mu_acl_view *view, const char *resource)
     view->is_open = mu_acl_can_read_all(view->acl);
     names_collect(view);
     secrets_collect(view);
+    collect_literals(view);
 }
 
 void

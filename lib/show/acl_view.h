@@ -5,7 +5,8 @@
 /* ACL view: the part of the cluster that one user may read.
  *
  * It is computed from the ACLs and the CIB with its status, for the most recently requested user.
- * Secrets are visible only to users who may change them.
+ * Secrets are visible only to users who may change them. They are not masked in the text of
+ * restricted users, where a mask would confirm a guess.
  *
  * Invariant: a user whose access cannot be evaluated sees nothing. */
 
@@ -38,6 +39,7 @@ struct mu_acl_view {
     struct mu_index hidden;     /* Names of hidden objects. */
     struct mu_index visible;    /* Names of visible objects. */
     mu_secret_values secrets;   /* Values that are in no answer. */
+    mu_secret_values literals;  /* Values that restricted users can have stored; never masked. */
     bool is_writer;             /* No secret is kept from this user, now or ever. */
     struct mu_index attributes; /* The attributes of hidden attributes of nodes. */
 };

@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/field.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/acl_partial.h"
@@ -103,10 +104,52 @@ is_sentence(const char *key, const char *text)
            (key && mu_names_is_among(key, "text reason exit_reason exit-reason message"));
 }
 
+/* Where a string comes from, which decides whether the values of secrets are masked in it. */
+enum origin {
+    ORIGIN_MIXED,      /* It can quote agents, the configuration and attributes. */
+    ORIGIN_ATTRIBUTES, /* The same, in an object whose keys are chosen by users and mean nothing. */
+    ORIGIN_PRIVILEGED, /* Agents, and users who can read all secrets. */
+    ORIGIN_RESTRICTED, /* Other users, for whom a mask would confirm a guess. */
+};
+
+static bool
+holds_attributes(const char *key)
+{
+    return strcmp(key, "attributes") == 0 || strcmp(key, "waiting") == 0;
+}
+
+/* Returns the origin of the field 'key' of 'object', whose own origin is 'outer'. */
+static enum origin
+find_origin(const struct mu_acl_view *view, const json_t *object, const char *key,
+            enum origin outer)
+{
+    const char *owner;
+
+    if (view->secrets.count == 0 || outer == ORIGIN_RESTRICTED || outer == ORIGIN_ATTRIBUTES) {
+        return outer;
+    }
+    if (holds_attributes(key)) {
+        return ORIGIN_ATTRIBUTES;
+    }
+    owner = json_object_get(object, "parts") ? mu_field_text(object, "user") : NULL;
+    /* Events and problems quote only the name of a job, never its output. */
+    if ((owner && !mu_acl_is_exempt(owner)) || mu_field_is(object, "kind", "job") ||
+        mu_field_is(object, "code", "job")) {
+        return ORIGIN_RESTRICTED;
+    }
+    if (strcmp(key, "message") == 0 || strcmp(key, "program") == 0 ||
+        mu_field_is(object, "kind", MU_NOTES_KIND_CONFIGURATION)) {
+        return mu_acl_restricts_user(view->state->config, mu_field_text(object, "by"))
+                   ? ORIGIN_RESTRICTED
+                   : ORIGIN_PRIVILEGED;
+    }
+    return json_object_get(object, "chain") ? ORIGIN_PRIVILEGED : outer;
+}
+
 /* The text under 'key' (null: in a list) with three dots for each hidden name, and
  * without secrets. */
 static json_t *
-text_clean(const struct mu_acl_view *view, const char *key, const char *text)
+text_clean(const struct mu_acl_view *view, const char *key, const char *text, enum origin origin)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:";
@@ -116,8 +159,9 @@ text_clean(const struct mu_acl_view *view, const char *key, const char *text)
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     mu_text_buffer_init(&clean, &arena);
-    if (is_sentence(key, text)) {
-        text = mu_secret_values_mask(&arena, &view->secrets, text);
+    if (origin != ORIGIN_RESTRICTED && is_sentence(key, text)) {
+        text = mu_secret_values_mask(&arena, &view->secrets,
+                                     origin == ORIGIN_PRIVILEGED ? NULL : &view->literals, text);
     }
     text = mu_secret_mask(&arena, text, MU_SECRET_URL_TOKENS);
     while (*text) {
@@ -190,7 +234,8 @@ status_clean(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena
         const char *name = mu_doc_is(one, "nvpair") ? mu_doc_get(one, "name") : NULL;
         const char *value = name ? mu_doc_get(one, "value") : NULL;
         const char *reason = mu_doc_get(one, "exit-reason");
-        json_t *clean = reason && *reason ? text_clean(view, "exit-reason", reason) : NULL;
+        json_t *clean =
+            reason && *reason ? text_clean(view, "exit-reason", reason, ORIGIN_PRIVILEGED) : NULL;
 
         next = mu_doc_walk(one, status);
         if (clean) {
@@ -200,7 +245,8 @@ status_clean(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena
         if (name && is_hidden_attribute(view, name, strlen(name))) {
             mu_doc_remove(one);
         } else if (value && is_sentence(NULL, value)) {
-            const char *masked = mu_secret_values_mask(arena, &view->secrets, value);
+            const char *masked =
+                mu_secret_values_mask(arena, &view->secrets, &view->literals, value);
 
             if (masked != value) {
                 mu_doc_set(one, "value", masked);
@@ -251,6 +297,7 @@ xml_clean(struct mu_acl_view *view, const json_t *xml)
 
 struct part {
     json_t *json;
+    enum origin origin;
 };
 typedef MU_VEC(struct part) part_vec;
 
@@ -306,7 +353,9 @@ mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event)
     if (copy && !view->is_open) {
         message_clean(view, copy);
     }
-    text = copy ? text_clean(view, "text", json_string_value(json_object_get(copy, "text"))) : NULL;
+    text = copy ? text_clean(view, "text", mu_field_text(copy, "text"),
+                             find_origin(view, event, "text", ORIGIN_MIXED))
+                : NULL;
     json_decref(copy);
     return text;
 }
@@ -333,8 +382,9 @@ hidden_nodes_mark(const struct mu_acl_view *view, json_t *object)
 }
 
 static void
-object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena, part_vec *left)
+object_clean(struct mu_acl_view *view, struct part outer, struct mu_arena *arena, part_vec *left)
 {
+    json_t *object = outer.json;
     const char *key;
     json_t *value;
     void *next;
@@ -350,48 +400,54 @@ object_clean(struct mu_acl_view *view, json_t *object, struct mu_arena *arena, p
     }
     json_object_foreach_safe(object, next, key, value)
     {
-        if (strcmp(key, "attributes") == 0 || strcmp(key, "waiting") == 0) {
+        if (holds_attributes(key)) {
             attributes_clean(view, value);
         }
         if (is_hidden_name(view, key, strlen(key))) {
             (void)json_object_del(object, key);
         } else if (json_is_string(value)) {
-            (void)json_object_set_new(object, key,
-                                      strcmp(key, "xml") == 0
-                                          ? xml_clean(view, value)
-                                          : text_clean(view, key, json_string_value(value)));
+            (void)json_object_set_new(
+                object, key,
+                strcmp(key, "xml") == 0 ? xml_clean(view, value)
+                                        : text_clean(view, key, json_string_value(value),
+                                                     find_origin(view, object, key, outer.origin)));
         } else if (json_is_object(value) || json_is_array(value)) {
-            mu_vec_add(arena, left)->json = value;
+            *mu_vec_add(arena, left) =
+                (struct part){value, find_origin(view, object, key, outer.origin)};
         }
     }
 }
 
 static void
-array_clean(const struct mu_acl_view *view, json_t *array, struct mu_arena *arena, part_vec *left)
+array_clean(const struct mu_acl_view *view, struct part outer, struct mu_arena *arena,
+            part_vec *left)
 {
+    json_t *array = outer.json;
+
     for (size_t i = json_array_size(array); i > 0; i--) {
         json_t *part = json_array_get(array, i - 1);
 
         if (refers_to_hidden(view, part)) {
             (void)json_array_remove(array, i - 1);
         } else if (json_is_string(part)) {
-            (void)json_array_set_new(array, i - 1, text_clean(view, NULL, json_string_value(part)));
+            (void)json_array_set_new(array, i - 1,
+                                     text_clean(view, NULL, json_string_value(part), outer.origin));
         } else if (json_is_object(part) || json_is_array(part)) {
-            mu_vec_add(arena, left)->json = part;
+            *mu_vec_add(arena, left) = (struct part){part, outer.origin};
         }
     }
 }
 
 static void
-tree_clean(struct mu_acl_view *view, json_t *top, struct mu_arena *arena)
+tree_clean(struct mu_acl_view *view, struct part top, struct mu_arena *arena)
 {
     part_vec left = {0};
 
-    mu_vec_add(arena, &left)->json = top;
+    *mu_vec_add(arena, &left) = top;
     while (left.count > 0) {
-        json_t *one = left.items[--left.count].json;
+        const struct part one = left.items[--left.count];
 
-        if (json_is_array(one)) {
+        if (json_is_array(one.json)) {
             array_clean(view, one, arena, &left);
         } else {
             object_clean(view, one, arena, &left);
@@ -409,7 +465,7 @@ mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena, struct 
         return xml;
     }
     (void)json_object_set_new(rest, "xml", json_string("")); /* For the flags that describe it. */
-    tree_clean(view, rest, arena);
+    tree_clean(view, (struct part){rest, ORIGIN_MIXED}, arena);
     (void)json_object_del(rest, "xml");
     history = mu_acl_history_fold(arena, view, xml);
     xml = xml_filter(view, arena, history.folded);
@@ -426,14 +482,11 @@ mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size, bool
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (answer && !(is_event && refers_to_hidden(view, answer)) &&
         !is_hidden_event(view, json_object_get(answer, "result"))) {
-        const mu_secret_values secrets = view->secrets;
+        /* An error quotes the request, and no agent. */
+        const bool is_error = !is_event && json_object_get(answer, "error");
 
-        /* An error quotes the request, and no agent. A mask in it would confirm a guess. */
-        if (!is_event && json_object_get(answer, "error")) {
-            view->secrets = (mu_secret_values){0};
-        }
-        tree_clean(view, answer, &arena);
-        view->secrets = secrets;
+        tree_clean(view, (struct part){answer, is_error ? ORIGIN_RESTRICTED : ORIGIN_MIXED},
+                   &arena);
         clean = json_dumps(answer, JSON_COMPACT);
     }
     mu_arena_done(&arena);

@@ -133,6 +133,7 @@ struct about {
     const char *kind;
     const char *node;         /* Or null. */
     const char *resource;     /* Or null. */
+    const char *by;           /* The author of a revision; or null. */
     const struct link *cause; /* Or null. */
     json_t *operation;        /* What was done, with figures; or null. Its
                                  reference is taken. */
@@ -258,13 +259,13 @@ note(struct pass *pass, const struct about *about, const struct link *link,
     /* Users and agents supply parts of the text, which must remain one line. */
     mu_text_clean_to(line, sizeof(line), text, MU_TEXT_LINE);
     one = json_pack(
-        "{s:I, s:s, s:s?, s:s, s:i, s:o, s:s, s:s?, s:s?, s:s, s:o*}", "number",
+        "{s:I, s:s, s:s?, s:s, s:i, s:o, s:s, s:s?, s:s?, s:s, s:o*, s:s*}", "number",
         (json_int_t)++pass->history->numbers, "id", link->id, "cause",
         about->cause && *about->cause->id ? about->cause->id : NULL, "chain",
         link->chain, "depth", (int)link->depth, "at",
         mu_show_time(pass->sight->wall_ms), "kind", about->kind, "node",
         about->node, "resource", about->resource, "text", line,
-        "operation", about->operation);
+        "operation", about->operation, "by", about->by);
 
     mu_timeline_note(pass->history->timeline, one, pass->sight->wall_ms);
     (void)json_array_append_new(pass->notes, one);
@@ -638,7 +639,7 @@ compare_config(struct pass *pass)
                    mu_revision_message(pass->arena, &newest->author));
     pass->history->trigger = link_make(NULL, "r%" PRId64 ".%" PRId64,
                                        state->admin_epoch, state->config_epoch);
-    note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION},
+    note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION, .by = newest->author.user},
          &pass->history->trigger, text);
 }
 
