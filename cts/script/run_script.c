@@ -34,6 +34,7 @@
  *   damage NODE            its disk cannot be read any more
  *   disk NODE full|ok      its disk has no space for configurations; it has again
  *   force NODE             a client of the node asks for a forced start
+ *   clearstate NODE TARGET it confirms that a node is off
  *   fork                   the next forced start may lose revisions
  *   unwitness SECONDS      the witness is away for so long
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
@@ -727,6 +728,11 @@ act(struct script *script, char **words, unsigned count)
         sim->nodes[node_of(script, words[1])].wall_skew_ms += strtoll(words[2], NULL, 10) * 1000;
     } else if (is_command(words, count, "ticket", 3)) {
         change_ticket(script, words, count);
+    } else if (is_command(words, count, "clearstate", 3)) {
+        (void)mu_sim_client_ask(
+            sim, node_of(script, words[1]),
+            &(struct mu_event){.request = {.type = MU_REQUEST_CONFIRM,
+                                           .node = sim->nodes[node_of(script, words[2])].name}});
     } else if (is_command(words, count, "fill", 3) || is_command(words, count, "stall", 3)) {
         impair_disk(script, words);
     } else {

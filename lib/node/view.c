@@ -357,6 +357,7 @@ split_report(struct mu_core *core, uint32_t node_id, const struct mu_body_hello 
             ->kind = MU_LOG_SPLIT_BRAIN;
         split_record(core, node_id,
                      MU_ANY(id, core->force.absent_ids, core->force.absent_count, *id == node_id) ||
+                         node->is_confirmed_off ||
                          mu_state_epoch_generation(hello->state_epoch) !=
                              mu_state_epoch_generation(core->state.epoch));
     }

@@ -490,6 +490,8 @@ mu_apply_confirm(struct mu_apply *apply, struct mu_state_node *node, const char 
     const char *how = mu_text_make(apply->scratch, "%s confirmed that it is down",
                                    *user ? user : "an operator");
 
+    node->is_confirmed_off =
+        !node->is_remote && mu_state_level(apply->state) >= MU_FEATURE_CONFIRMED_OFF;
     if (mu_state_find_fence(state, node->id)) {
         struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
 

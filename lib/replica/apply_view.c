@@ -170,7 +170,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
     node->incarnation = member->incarnation;
     node->boot_id = mu_state_text(state, member->boot_id);
     node->joined_view = state->view;
-    node->was_fenced = false;
+    node->was_fenced = node->is_confirmed_off = false;
     mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING,
                         is_new_boot ? "it is joining after a boot"
                                     : "its musterd is rejoining");
@@ -232,6 +232,11 @@ level_settle(struct mu_state *state)
             state->fences[i].lease_attempt = 0;
             state->fences[i].lease_due_ms = 0;
             state->fences[i].is_by_lease = false;
+        }
+    }
+    if (mu_state_level(state) < MU_FEATURE_CONFIRMED_OFF) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            state->nodes[i].is_confirmed_off = false;
         }
     }
     if (mu_state_level(state) < MU_FEATURE_USER_VALUES) {

@@ -43,6 +43,8 @@ enum {
     MU_FEATURE_AWAIT_OUTDATED = 9,
     /* The state records the attribute values that restricted users have set. */
     MU_FEATURE_USER_VALUES = 9,
+    /* The state records that a node is down only on a user's word. */
+    MU_FEATURE_CONFIRMED_OFF = 9,
     /* A ticket change is committed to disk, and a ticket ends with its lease. */
     MU_FEATURE_TICKET_COMMIT = 9,
 };

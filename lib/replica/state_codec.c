@@ -582,6 +582,11 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_USER_VALUES)) {
         mu_archive_pairs(archive, &state->user_values, &state->user_values_count);
     }
+    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_CONFIRMED_OFF)) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            mu_archive_bool(archive, &state->nodes[i].is_confirmed_off);
+        }
+    }
     visit_shutdowns(archive, state, is_own);
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
