@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "job/drill_record.h"
 
+#include "base/array.h"
+
+bool
+mu_drill_record_is_draining(const struct mu_drill_record *drill)
+{
+    return drill->method == MU_DRILL_STANDBY && drill->progress.stage <= MU_DRILL_LEAVING &&
+           !drill->is_job && !MU_ANY(one, drill->services, drill->services_count, one->is_stopping);
+}
+
 static void
 visit_service(struct mu_archive *archive, struct mu_drill_service *service)
 {
@@ -60,6 +69,7 @@ mu_drill_record_visit(struct mu_archive *archive, struct mu_drill_record *drill)
     mu_archive_text(archive, &drill->origin);
     mu_archive_text(archive, &drill->target);
     mu_archive_bool(archive, &drill->is_promotable);
+    mu_archive_bool(archive, &drill->is_job);
     mu_archive_i64(archive, &drill->timeout_ms);
     mu_archive_text(archive, &drill->user);
     mu_archive_text(archive, &drill->message);

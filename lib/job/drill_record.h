@@ -45,6 +45,7 @@ enum mu_drill_wait {
     MU_DRILL_WAIT_FENCING,
     MU_DRILL_WAIT_ORIGIN,
     MU_DRILL_WAIT_SERVICE,
+    MU_DRILL_WAIT_EMPTY,
     MU_DRILL_WAIT_IDLE,
 };
 
@@ -100,6 +101,7 @@ struct mu_drill_record {
     const char *origin;           /* The node that is vacated. */
     const char *target;           /* The destination of MU_DRILL_MOVE. */
     bool is_promotable;           /* Only the promoted role of 'resource' moves. */
+    bool is_job;                  /* A job runs the command, and would wait for itself. */
     int64_t timeout_ms;           /* Of each stage. */
     const char *user;             /* The author of the revisions. */
     const char *message;          /* Of the revisions. */
@@ -114,6 +116,10 @@ mu_drill_record_find_host(struct mu_drill_nodes nodes, const char *node)
 {
     return mu_pair_find(nodes.items, nodes.count, node);
 }
+
+/* Returns whether the stage lasts until the origin is empty. A stopped service waits for no task.
+ */
+bool mu_drill_record_is_draining(const struct mu_drill_record *drill);
 
 void mu_drill_record_visit(struct mu_archive *archive, struct mu_drill_record *drill);
 

@@ -80,7 +80,12 @@ bool
 mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wall_ms)
 {
     const struct mu_procedure *drain = &jobs->procedures.current;
+    const struct mu_drill_record *drill = &jobs->procedures.drill;
 
+    if (mu_procedure_has_drill(&jobs->procedures)) {
+        return mu_drill_record_is_draining(drill) && strcmp(drill->origin, node) == 0 &&
+               wall_ms - drain->started_ms >= drill->timeout_ms / 2;
+    }
     return empties_node(drain->kind) && strcmp(drain->node, node) == 0 &&
            (drain->kind == MU_PROCEDURE_REMOVAL ||
             wall_ms >= drain->started_ms / 2 + drain->until_ms / 2);

@@ -240,6 +240,9 @@ wait_find(const struct stepping *work)
                                              .service = drill->services[i].id};
         }
     }
+    if (work->input->is_idle && work->input->is_occupied && mu_drill_record_is_draining(drill)) {
+        return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_EMPTY};
+    }
     return (struct mu_drill_outcome){.wait = work->input->is_idle ? MU_DRILL_WAIT_NONE
                                                                   : MU_DRILL_WAIT_IDLE};
 }
@@ -298,9 +301,9 @@ outcome_find(const struct stepping *work)
     const int64_t now_ms = work->snapshot->now_ms;
     struct mu_drill_outcome outcome = wait_find(work);
     const bool is_stuck = work->input->is_idle && outcome.wait == MU_DRILL_WAIT_SERVICE;
-    const bool is_moving = progress->stage == MU_DRILL_LEAVING &&
-                           work->drill->method != MU_DRILL_FENCE &&
-                           outcome.wait == MU_DRILL_WAIT_SERVICE;
+    const bool is_moving =
+        progress->stage == MU_DRILL_LEAVING && work->drill->method != MU_DRILL_FENCE &&
+        (outcome.wait == MU_DRILL_WAIT_SERVICE || outcome.wait == MU_DRILL_WAIT_EMPTY);
 
     if (outcome.wait == MU_DRILL_WAIT_NONE) {
         outcome.cause = MU_DRILL_CAUSE_COMPLETED;

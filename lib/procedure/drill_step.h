@@ -18,6 +18,7 @@ enum { MU_DRILL_LIFETIME_MS = 120000 }; /* Of an override. It is renewed after h
 
 struct mu_drill_step_input {
     const struct mu_snapshot *snapshot;
+    bool is_occupied; /* The origin is not empty; see mu_procedure_is_empty(). */
     bool is_idle;
     bool is_expired; /* Its procedure has expired, so the drill only removes its overrides. */
     bool is_fenced;  /* The origin has been fenced since the start. */

@@ -4,7 +4,7 @@
 
 /* Answers the questions about the cluster that all procedures share, and that the status shows.
  *
- * Invariant: updates, drains and removals take a node for empty only as defined here. Results are
+ * Invariant: all procedures take a node for empty only as defined here. Results are
  * on 'arena'. */
 
 #include "replica/state.h"

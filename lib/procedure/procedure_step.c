@@ -6,10 +6,12 @@
 #include "procedure/balance_step.h"
 #include "procedure/drill_override.h"
 #include "procedure/drill_step.h"
+#include "procedure/procedure_inspect.h"
 #include "procedure/update_step.h"
 #include "replica/apply.h"
 #include "replica/job_context.h"
 #include "replica/safety.h"
+#include "sched/sched.h"
 
 enum {
     POLL_MS = 1000,
@@ -143,6 +145,17 @@ drill_request_make(struct mu_arena *arena, const struct mu_state *state,
                                                 (long long)state->config_epoch)};
 }
 
+static bool
+is_occupied(struct mu_arena *arena, const struct mu_procedure_input *input, const char *name)
+{
+    const struct mu_snapshot *snapshot = input->snapshot;
+    const uint32_t node = mu_status_find_node(snapshot->status, name);
+    const struct mu_procedure_work *work = mu_procedure_list_work(
+        arena, input->state, snapshot, mu_sched_plan(arena, snapshot, MU_SCHED_STATE));
+
+    return node != MU_CONFIG_NONE && !mu_procedure_is_empty(&work[node]);
+}
+
 static struct mu_procedure_step
 drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
@@ -152,6 +165,8 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     struct mu_drill_step_input facts = {
         .snapshot = input->snapshot,
         .is_idle = input->is_idle,
+        .is_occupied = input->is_idle && mu_drill_record_is_draining(&record->drill) &&
+                       is_occupied(arena, input, record->drill.origin),
         .is_expired = !mu_procedure_is_current(&record->current, state->wall_ms)};
     struct mu_procedure_request next = {.kind = MU_PROCEDURE_DRILL,
                                         .owner = record->drill.owner,

@@ -25,6 +25,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_edit.h"
@@ -345,8 +346,12 @@ overrides_apply(struct mu_cib_edit *edit, void *context)
 static int
 step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_snapshot *snapshot)
 {
-    struct mu_drill_step_input input = {
-        .snapshot = snapshot, .is_idle = is_idle(drill), .is_fenced = was_fenced(drill)};
+    const json_t *origin = mu_live_node(drill->status, drill->record.origin);
+    struct mu_drill_step_input input = {.snapshot = snapshot,
+                                        .is_occupied =
+                                            json_is_false(json_object_get(origin, "empty")),
+                                        .is_idle = is_idle(drill),
+                                        .is_fenced = was_fenced(drill)};
     struct mu_drill_record next = drill->record;
     enum mu_drill_step step;
 
@@ -730,6 +735,7 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
     struct mu_live_drill drill = {
         .tool = tool,
         .record = {.resource = "",
+                   .is_job = getenv("MUSTER_JOB") != NULL,
                    .timeout_ms = tool->timeout_ms >= 0 ? tool->timeout_ms : TIMEOUT_MS},
         .admission.kind = MU_PROCEDURE_DRILL,
         .verdict = "planned"};

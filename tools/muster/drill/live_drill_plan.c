@@ -519,6 +519,13 @@ mu_live_drill_plan(struct mu_live_drill *drill, const char *name)
         code = stops_choose(drill, edit.doc);
         code = code ? code : phases_predict(drill, edit.doc);
     }
+    if (!code && mu_drill_record_is_draining(&drill->record) &&
+        mu_field_number(node, "tasks") > 0) {
+        mu_tool_warn(tool,
+                     "the failover waits for the job tasks on node \"%s\"; restartable tasks are "
+                     "stopped after 5 min, or after half of --timeout",
+                     drill->record.origin);
+    }
     if (!code) {
         versions_read(drill);
     }

@@ -61,6 +61,9 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
     } else if (outcome->wait == MU_DRILL_WAIT_ORIGIN) {
         text = mu_text_make(arena, "node \"%s\" is not online; run \"muster status\"",
                             drill->record.origin);
+    } else if (outcome->wait == MU_DRILL_WAIT_EMPTY) {
+        text = mu_text_make(arena, "node \"%s\" has not become empty; run \"muster job list\"",
+                            drill->record.origin);
     } else if (outcome->wait == MU_DRILL_WAIT_SERVICE) {
         text =
             mu_text_make(arena, "resource \"%s\" %s; run \"muster why %s\"", outcome->service,
