@@ -38,6 +38,7 @@ visit_progress(struct mu_archive *archive, struct mu_drill_progress *progress)
     mu_archive_i64(archive, &progress->former_until_ms);
     mu_archive_i32(archive, &progress->call_id);
     mu_archive_u32(archive, &progress->members_count);
+    mu_archive_u32(archive, &progress->tolerance);
     mu_archive_bool(archive, &progress->is_applied);
     mu_archive_bool(archive, &progress->is_fenced);
     mu_archive_bool(archive, &progress->has_failure);

@@ -36,6 +36,7 @@ enum mu_drill_cause {
     MU_DRILL_CAUSE_NODE_LOST,
     MU_DRILL_CAUSE_CHANGED,
     MU_DRILL_CAUSE_REFUSED,
+    MU_DRILL_CAUSE_TOLERANCE,
     MU_DRILL_CAUSE_NO_FENCING,
 };
 
@@ -87,6 +88,7 @@ struct mu_drill_progress {
     int64_t former_until_ms; /* The expiry of the overrides that they replace. */
     int32_t call_id;         /* Of the newest operation before the drill. */
     uint32_t members_count;  /* Before the drill, without an origin that the drill fences. */
+    uint32_t tolerance;      /* Before the drill; see procedure/tolerance.h. */
     bool is_applied;         /* The configuration has got the overrides of this stage. */
     bool is_fenced;
     bool has_failure; /* Of any operation. */

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "procedure/drill_step.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "procedure/drill_override.h"
+#include "procedure/tolerance.h"
 #include "sched/intent.h"
 #include "sched/sched.h"
 
@@ -292,6 +294,29 @@ interruption_find(const struct stepping *work)
                : MU_DRILL_CAUSE_NONE;
 }
 
+static uint32_t
+tolerance_measure(const struct stepping *work)
+{
+    return mu_tolerance_measure(work->arena, work->snapshot, &work->input->facts,
+                                work->drill->origin)
+        ->tolerates;
+}
+
+/* The drill's own switchover disturbs the promotion scores for some time. */
+static bool
+has_lost_tolerance(const struct stepping *work, enum mu_drill_wait wait)
+{
+    const struct mu_drill_record *drill = work->drill;
+    const struct mu_drill_progress *progress = work->progress;
+
+    return progress->stage == MU_DRILL_LEAVING && progress->tolerance > 0 &&
+           !progress->has_failure && work->input->is_idle && !work->down &&
+           ((wait != MU_DRILL_WAIT_NONE &&
+             work->snapshot->now_ms - progress->since_ms >= PROMOTION_GRACE_MS) ||
+            !MU_ANY(one, drill->services, drill->services_count, one->is_promoted)) &&
+           tolerance_measure(work) < progress->tolerance;
+}
+
 /* An idle cluster can still reach the goal, when a node boots or a replica catches up. That is not
  * awaited if the overrides might keep a service down. */
 static struct mu_drill_outcome
@@ -305,7 +330,9 @@ outcome_find(const struct stepping *work)
         progress->stage == MU_DRILL_LEAVING && work->drill->method != MU_DRILL_FENCE &&
         (outcome.wait == MU_DRILL_WAIT_SERVICE || outcome.wait == MU_DRILL_WAIT_EMPTY);
 
-    if (outcome.wait == MU_DRILL_WAIT_NONE) {
+    if (has_lost_tolerance(work, outcome.wait)) {
+        outcome = (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_TOLERANCE};
+    } else if (outcome.wait == MU_DRILL_WAIT_NONE) {
         outcome.cause = MU_DRILL_CAUSE_COMPLETED;
     } else if ((is_stuck || is_moving) && progress->has_failure) {
         outcome.cause = MU_DRILL_CAUSE_FAILURE;
@@ -466,6 +493,8 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
     if (drill->progress.stage == MU_DRILL_PLANNED) {
         drill->progress.call_id = calls_find(&work, NULL).any;
         drill->progress.members_count = members_count(&work);
+        /* After a fencing, only the failback is left. */
+        drill->progress.tolerance = drill->method == MU_DRILL_FENCE ? 0 : tolerance_measure(&work);
     }
     if (input->is_expired) {
         return drill->progress.stage < MU_DRILL_RELEASING

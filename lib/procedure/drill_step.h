@@ -12,12 +12,13 @@
  * once. */
 
 #include "job/drill_record.h"
-#include "sched/plan.h"
+#include "whatif/audit.h"
 
 enum { MU_DRILL_LIFETIME_MS = 120000 }; /* Of an override. It is renewed after half of that time. */
 
 struct mu_drill_step_input {
     const struct mu_snapshot *snapshot;
+    struct mu_audit_facts facts;
     bool is_occupied; /* The origin is not empty; see mu_procedure_is_empty(). */
     bool is_idle;
     bool is_expired; /* Its procedure has expired, so the drill only removes its overrides. */

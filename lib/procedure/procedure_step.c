@@ -164,6 +164,7 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const struct mu_state_node *origin = mu_state_find_node_by_name(state, record->drill.origin);
     struct mu_drill_step_input facts = {
         .snapshot = input->snapshot,
+        .facts = input->facts,
         .is_idle = input->is_idle,
         .is_occupied = input->is_idle && mu_drill_record_is_draining(&record->drill) &&
                        is_occupied(arena, input, record->drill.origin),

@@ -4,24 +4,9 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "procedure/procedure_inspect.h"
+#include "procedure/tolerance.h"
 #include "replica/feature.h"
 #include "whatif/update_return.h"
-#include "whatif/verdict.h"
-
-/* With more nodes, only single failures are simulated, because each batch waits for the result. */
-enum { FULL_AUDIT_NODES_MAX = 9 };
-
-static const struct mu_verdict *
-verdict_make(struct mu_arena *arena, const struct mu_procedure_input *input)
-{
-    struct mu_audit audit = *mu_audit_make_with(arena, input->snapshot, &input->facts);
-
-    while (input->snapshot->status->nodes_count > FULL_AUDIT_NODES_MAX && audit.events_count > 0 &&
-           audit.events[audit.events_count - 1].kind != MU_AUDIT_NODE) {
-        audit.events_count--;
-    }
-    return mu_verdict_make(arena, &audit, NULL);
-}
 
 const char *
 mu_update_review_find_warning(const struct mu_state *state)
@@ -78,7 +63,9 @@ tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input
     struct mu_update_baseline *baseline = &next->baseline;
     const int64_t wall_ms = input->state->wall_ms;
     const struct mu_verdict *verdict =
-        baseline->has_tolerance && baseline->tolerance == 0 ? NULL : verdict_make(arena, input);
+        baseline->has_tolerance && baseline->tolerance == 0
+            ? NULL
+            : mu_tolerance_measure(arena, input->snapshot, &input->facts, NULL);
 
     if (verdict && !baseline->has_tolerance) {
         baseline->has_tolerance = true;
@@ -88,9 +75,7 @@ tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input
     if (baseline->is_met) {
         return;
     }
-    next->waiting =
-        mu_text_make(arena, "the cluster tolerated %u node failure%s before, and now %s",
-                     baseline->tolerance, baseline->tolerance == 1 ? "" : "s", verdict->text);
+    next->waiting = mu_tolerance_describe_loss(arena, baseline->tolerance, verdict->text);
     if (wall_ms - next->changed_ms > hold_ms + next->options.wait_timeout_ms) {
         mu_update_review_pause(next, next->waiting);
     }

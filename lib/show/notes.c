@@ -902,6 +902,7 @@ drill_describe(const struct mu_drill_progress *progress, struct mu_arena *arena)
         [MU_DRILL_CAUSE_NODE_LOST] = "failed, because a node was lost",
         [MU_DRILL_CAUSE_CHANGED] = "was overruled by another change",
         [MU_DRILL_CAUSE_REFUSED] = "failed, because its overrides were refused",
+        [MU_DRILL_CAUSE_TOLERANCE] = "was stopped, because the failure tolerance fell",
         [MU_DRILL_CAUSE_NO_FENCING] = "failed, because the node was not fenced"};
 
     for (enum mu_drill_stage stage = MU_DRILL_LEAVING; stage < MU_DRILL_DONE; stage++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Remove: a node leaves the cluster permanently. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -164,15 +165,16 @@ mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
 {
     const char *name = admission->node;
     json_auto_t *status = NULL;
-    int code = mu_setup_machine_run_interruptible(
-        (const char *[]){"muster", "-q", message_make(tool, name), "node", "drain", name, NULL});
+    int code = !tool->is_forced && setenv(MU_ADMISSION_REMOVAL_VARIABLE, "1", 1) < 0
+                   ? MU_TOOL_FAILED
+                   : mu_setup_machine_run_interruptible((const char *[]){
+                         "muster", "-q", message_make(tool, name), "node", "drain", name, NULL});
 
     if (mu_setup_machine_is_interrupted()) {
         code = mu_tool_fail(tool, "interrupted: node \"%s\" was not removed", name);
     } else if (code) {
-        code = mu_tool_fail(tool,
-                            "cannot drain node \"%s\"; for the cause, run \"muster node drain %s\"",
-                            name, name);
+        code =
+            mu_tool_fail(tool, "node \"%s\" was not removed, because its drain has stopped", name);
     } else {
         code = removal_admit(tool, admission);
     }

@@ -12,6 +12,9 @@
 #include "job/procedure.h"
 #include "tools/common/cli/tool.h"
 
+/* This environment variable makes a drain fail at an incident, as its removal would afterwards. */
+#define MU_ADMISSION_REMOVAL_VARIABLE "MUSTER_REMOVAL"
+
 struct mu_admission {
     enum mu_procedure_kind kind;
     const char *node;    /* Null: only check for a conflict. */

@@ -14,6 +14,7 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_edit.h"
 #include "tools/muster/balance/balance.h"
+#include "tools/muster/check/tolerance_watch.h"
 #include "whatif/balance_auto.h"
 #include "whatif/balance_trial.h"
 
@@ -23,6 +24,7 @@ struct change {
     struct mu_balance_input input;
     const struct mu_balance_move *move;
     struct mu_admission admission;
+    struct mu_tolerance_watch tolerance;
 };
 
 /* Runs again if another change was faster, so the check always sees the base revision. */
@@ -131,6 +133,22 @@ move_make(struct mu_tool *tool, struct change *change)
     return code;
 }
 
+/* Waits until the cluster is idle, and checks that another move may follow. */
+static int
+move_review(struct mu_tool *tool, struct change *change)
+{
+    json_auto_t *status = NULL;
+    const char *loss;
+    bool is_idle;
+    int code = mu_client_wait_idle(tool, &is_idle);
+
+    code = code ? code : mu_live_status(tool, &status);
+    loss = code ? NULL : mu_tolerance_watch_find_loss(tool, &change->tolerance, status);
+    return loss ? mu_tool_fail(tool, "cannot move resource \"%s\": %s; run \"muster check\"",
+                               change->move->resource, loss)
+                : code;
+}
+
 /* An obstacle is no failure while no node needs relief. */
 static int
 nothing_report(struct mu_tool *tool, const struct mu_balance *balance)
@@ -158,9 +176,12 @@ int
 mu_muster_balance_apply(struct mu_tool *tool, const struct mu_balance_input *input,
                         const struct mu_balance *balance, json_t *answer)
 {
-    struct change change = {.input = *input};
+    struct change change = {.input = *input,
+                            .tolerance = {.is_required = true,
+                                          .snapshot = input->snapshot,
+                                          .facts = input->facts,
+                                          .baseline = UINT32_MAX}};
     int code = MU_TOOL_OK;
-    bool is_idle;
 
     (void)json_object_set_new(answer, "dry_run", json_boolean(tool->is_dry_run));
     if (!tool->is_json && balance->moves_count > 0) {
@@ -173,7 +194,7 @@ mu_muster_balance_apply(struct mu_tool *tool, const struct mu_balance_input *inp
     for (uint32_t i = 0; i < balance->moves_count; i++) {
         change.move = &balance->moves[i];
         if (!code && !tool->is_dry_run) {
-            code = i > 0 ? mu_client_wait_idle(tool, &is_idle) : MU_TOOL_OK;
+            code = i > 0 ? move_review(tool, &change) : MU_TOOL_OK;
             code = code ? code : move_make(tool, &change);
         }
         (void)json_object_set_new(json_array_get(json_object_get(answer, "moves"), i), "moved",

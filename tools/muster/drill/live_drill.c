@@ -17,6 +17,7 @@
 #include "replica/body.h"
 #include "replica/feature.h"
 #include "sched/sched.h"
+#include "show/hazard.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "tools/common/cli/arguments.h"
@@ -347,11 +348,12 @@ static int
 step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_snapshot *snapshot)
 {
     const json_t *origin = mu_live_node(drill->status, drill->record.origin);
-    struct mu_drill_step_input input = {.snapshot = snapshot,
-                                        .is_occupied =
-                                            json_is_false(json_object_get(origin, "empty")),
-                                        .is_idle = is_idle(drill),
-                                        .is_fenced = was_fenced(drill)};
+    struct mu_drill_step_input input = {
+        .snapshot = snapshot,
+        .facts = mu_hazard_read(json_object_get(drill->status, "cluster"), &scratch->arena),
+        .is_occupied = json_is_false(json_object_get(origin, "empty")),
+        .is_idle = is_idle(drill),
+        .is_fenced = was_fenced(drill)};
     struct mu_drill_record next = drill->record;
     enum mu_drill_step step;
 

@@ -45,6 +45,8 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
         [MU_DRILL_CAUSE_TIMEOUT] =
             "the drill has expired, and moves no resource back; run \"muster history\"",
         [MU_DRILL_CAUSE_NODE_LOST] = "a node was lost during the drill; run \"muster history\"",
+        [MU_DRILL_CAUSE_TOLERANCE] =
+            "the failure tolerance fell during the drill; run \"muster check\"",
         [MU_DRILL_CAUSE_CHANGED] =
             "another change has overruled the drill; run \"muster revisions\"",
         [MU_DRILL_CAUSE_REFUSED] =

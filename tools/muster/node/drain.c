@@ -13,10 +13,12 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/admission.h"
 #include "tools/common/client/live.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/muster/check/tolerance_watch.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/node/drain_role.h"
 
-enum { DEADLINE_MS = 600000 };
+enum { DEADLINE_MS = 600000, STATE_WAIT_MS = 30000 };
 
 /* What is being waited for. */
 struct drain {
@@ -28,6 +30,8 @@ struct drain {
     struct mu_admission admission;
     const char *conflict; /* The procedure that the drain waits for, or null. */
     const char *incident; /* The first unplanned event during the drain, or null. */
+    struct mu_tolerance_watch tolerance;
+    bool is_removal; /* An incident stops the drain. */
 };
 
 static int
@@ -113,6 +117,20 @@ has_settled(const struct drain *drain, const json_t *status)
     return true;
 }
 
+static void
+review_start(struct drain *drain)
+{
+    struct mu_state *state;
+    uint32_t coordinator;
+
+    drain->is_removal = getenv(MU_ADMISSION_REMOVAL_VARIABLE) != NULL;
+    drain->tolerance = (struct mu_tolerance_watch){.vacated = drain->admission.node,
+                                                   .is_required = drain->is_removal};
+    (void)mu_admission_review(drain->tool, &drain->admission);
+    mu_tolerance_watch_start(drain->tool, &drain->tolerance, drain->before,
+                             mu_snapshot_try(drain->tool, STATE_WAIT_MS, &state, &coordinator));
+}
+
 /* The node is empty, or nothing more is going to happen. A job would wait for itself. */
 static bool
 is_enough(const json_t *status, void *context)
@@ -131,6 +149,12 @@ is_enough(const json_t *status, void *context)
     drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
     if (!drain->incident) {
         drain->incident = mu_admission_review(drain->tool, &drain->admission);
+        if (!drain->incident) {
+            drain->incident = mu_tolerance_watch_find_loss(drain->tool, &drain->tolerance, status);
+        }
+        if (drain->incident && drain->is_removal) {
+            return true;
+        }
         if (drain->incident) {
             mu_tool_warn(drain->tool, "during the drain: %s; check \"muster status\" before you work "
                                       "on node \"%s\"", drain->incident, drain->node);
@@ -299,7 +323,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     drain.before = before;
     began_ms = mu_tool_now_ms();
     if (!code) {
-        (void)mu_admission_review(tool, &drain.admission);
+        review_start(&drain);
         mu_drain_role_mark_all(tool, drain.node, before);
         code = set_standby(tool, drain.node);
     }
@@ -307,6 +331,10 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
         code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);
     }
     mu_admission_release(tool, &drain.admission, MU_PROCEDURE_FINISH);
+    if (!code && drain.is_removal && drain.incident) {
+        code = mu_tool_fail(tool, "cannot remove node \"%s\": %s; check \"muster status\", and try "
+                                  "again later, or use --force", drain.node, drain.incident);
+    }
     if (!code) {
         char took[MU_TIME_SIZE];
 
