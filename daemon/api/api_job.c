@@ -233,6 +233,8 @@ mu_api_job_show_update(struct mu_api *api, const struct mu_api_call *call)
         if (call->credentials->uid == 0 && !call->credentials->remote_node[0]) {
             mu_show_update_add_commands(answer, &update, &api->scratch);
         }
+        (void)json_object_set_new(answer, "procedure",
+                                  mu_show_procedure(mu_api_state(api), &api->scratch));
         mu_api_respond(api, call->client, answer);
     } else {
         refuse_not_ready(api, call);

@@ -73,6 +73,7 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
         .kind = MU_PROCEDURE_KINDS_COUNT - 1,
         .owner = (uint64_t)mu_field_number(json, "owner"),
         .node = node ? node->name : "",
+        .user = client->who->user,
         .duration_ms = mu_field_number(json, "duration_ms"),
         .change = {.config_epoch = client->state->config_epoch + 1,
                    .user = client->who->user,
@@ -85,7 +86,7 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
         request->kind--;
     }
     if (action < 0 || request->kind == MU_PROCEDURE_UPDATE ||
-        request->owner == MU_PROCEDURE_OWNER_CLUSTER) {
+        (request->owner == MU_PROCEDURE_OWNER_CLUSTER && action != MU_PROCEDURE_CANCEL)) {
         return -EINVAL;
     }
     request->action =
@@ -139,6 +140,32 @@ may_record(const struct mu_acl_view *view, const struct mu_procedure_request *re
             mu_acl_override_may_set(arena, view->cib, &view->user, request->node, "standby"));
 }
 
+/* Directs a cancellation without an owner at the procedure in progress. A move keeps its stored
+ * change, which might have been made. Returns 1 or a negative errno. */
+static int
+cancel_resolve(const struct mu_authorize_client *client, struct mu_procedure_request *request,
+               struct mu_errbuf *err)
+{
+    const struct mu_procedure first =
+        mu_procedure_find(&client->state->jobs, client->state->wall_ms);
+
+    if (first.kind != request->kind || (*request->node && strcmp(first.node, request->node) != 0)) {
+        mu_errbuf_set(err, "no such procedure is in progress; see \"muster status\"");
+        return -ENOENT;
+    }
+    if (client->view && !client->view->is_writer && strcmp(first.user, request->user) != 0) {
+        mu_errbuf_set(
+            err,
+            "permission denied: user \"%s\" cannot end the %s of another user; run the command as root",
+            request->user, mu_procedure_kind_name(first.kind));
+        return -EACCES;
+    }
+    request->owner = first.owner;
+    request->node = first.node;
+    request->action = first.kind == MU_PROCEDURE_BALANCE ? MU_PROCEDURE_FINISH : request->action;
+    return 1;
+}
+
 int
 mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *client,
                           struct mu_arena *arena, struct mu_job_entry *ret_entry,
@@ -159,6 +186,11 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
     }
     if (action == ACTION_CHECK && json_object_get(json, "since_ms")) {
         return incident_check(state, request.node, mu_field_number(json, "since_ms"), arena, err);
+    }
+    if (request.owner == MU_PROCEDURE_OWNER_CLUSTER) {
+        error = cancel_resolve(client, &request, err);
+        *ret_entry = mu_procedure_make_entry(request, arena);
+        return error;
     }
     if (drill && !drill_read(drill, arena, &request)) {
         mu_errbuf_set(err,

@@ -26,8 +26,10 @@ mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms)
         return jobs->procedures.current;
     }
     if (mu_update_is_open(update) && update->started_ms != 0) {
-        return (struct mu_procedure){
-            .kind = MU_PROCEDURE_UPDATE, .node = "", .started_ms = update->started_ms};
+        return (struct mu_procedure){.kind = MU_PROCEDURE_UPDATE,
+                                     .node = "",
+                                     .started_ms = update->started_ms,
+                                     .user = "root"};
     }
     return (struct mu_procedure){.node = ""};
 }
@@ -104,10 +106,23 @@ mu_procedure_describe(const struct mu_procedure *procedure, struct mu_arena *are
 {
     static const char *const titles[] = {"no procedure", "a cluster update", "load balancing",
                                          "a drain",      "a removal",        "a live drill"};
+    const char *text = mu_text_make(arena, "%s is in progress", titles[procedure->kind]);
 
-    return *procedure->node ? mu_text_make(arena, "%s is in progress on node \"%s\"",
-                                           titles[procedure->kind], procedure->node)
-                            : mu_text_make(arena, "%s is in progress", titles[procedure->kind]);
+    if (*procedure->node) {
+        text = mu_text_make(arena, "%s on node \"%s\"", text, procedure->node);
+    }
+    return procedure->user && *procedure->user && procedure->kind != MU_PROCEDURE_UPDATE
+               ? mu_text_make(arena, "%s, started by user \"%s\"", text, procedure->user)
+               : text;
+}
+
+const char *
+mu_procedure_format_cancel(const struct mu_procedure *procedure, struct mu_arena *arena)
+{
+    if (empties_node(procedure->kind)) {
+        return mu_text_make(arena, "muster node online %s", procedure->node);
+    }
+    return procedure->kind == MU_PROCEDURE_DRILL ? "muster drill --abort" : "muster balance pause";
 }
 
 /* More changes than the revision log holds would have no revision. */
@@ -146,6 +161,11 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
 
     /* This voids a step of the update that was computed without this procedure. */
     jobs->update.serial += mu_update_is_open(&jobs->update);
+    if (request->owner != MU_PROCEDURE_OWNER_CLUSTER &&
+        request->owner == jobs->procedures.cancelled_owner) {
+        return mu_job_refuse(work, -ECANCELED, "the %s was cancelled by another command",
+                             mu_procedure_kind_name(request->kind));
+    }
     if (conflict) {
         return mu_job_refuse(work, -EBUSY, "%s", conflict);
     }
@@ -160,6 +180,7 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
         .kind = request->kind,
         .owner = request->owner,
         .node = request->node,
+        .user = has_same_owner(&first, request) ? first.user : request->user,
         .started_ms = has_same_owner(&first, request) ? first.started_ms : wall_ms,
         .until_ms = wall_ms + request->duration_ms};
     if (request->kind == MU_PROCEDURE_BALANCE) {
@@ -231,8 +252,10 @@ mu_job_procedure_apply(const struct mu_job_work *work)
         return start_apply(work, &request);
     }
     if (has_same_owner(&record->current, &request)) {
-        if (request.action == MU_PROCEDURE_CANCEL) {
+        if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_BALANCE) {
             change_withdraw(record);
+        } else if (request.action == MU_PROCEDURE_CANCEL && request.kind != MU_PROCEDURE_DRAIN) {
+            record->cancelled_owner = request.owner;
         }
         record->current = (struct mu_procedure){0};
     }

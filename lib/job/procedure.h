@@ -41,6 +41,7 @@ struct mu_procedure {
     const char *node;   /* The node that resources leave; can be empty. */
     int64_t started_ms; /* Wall clock. */
     int64_t until_ms;   /* Wall clock of its expiry. */
+    const char *user;   /* Who has started it; can be null or empty. */
 };
 
 /* A change of load balancing. It is stored before its revision, and counts only together with it.
@@ -59,6 +60,7 @@ struct mu_procedures {
     uint32_t changes_count;
     /* The newest live drill that the cluster has directed, until its client has read the result. */
     struct mu_drill_record drill;
+    uint64_t cancelled_owner; /* Of the last cancelled removal or drill, which cannot be renewed. */
 };
 
 enum mu_procedure_action {
@@ -73,6 +75,7 @@ struct mu_procedure_request {
     enum mu_procedure_kind kind;
     uint64_t owner;
     const char *node;
+    const char *user;
     int64_t duration_ms;
     struct mu_procedure_change change; /* For the start of MU_PROCEDURE_BALANCE. */
     struct mu_drill_record drill;      /* For the start of MU_PROCEDURE_DRILL, and for each step. */
@@ -99,6 +102,10 @@ bool mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64
 /* Return the name that muster-api(7) documents, and one human-readable line. */
 const char *mu_procedure_kind_name(enum mu_procedure_kind kind);
 const char *mu_procedure_describe(const struct mu_procedure *procedure, struct mu_arena *arena);
+
+/* Returns the command with which root ends 'procedure', which is no update. */
+const char *mu_procedure_format_cancel(const struct mu_procedure *procedure,
+                                       struct mu_arena *arena);
 
 /* procedure_codec.c */
 

@@ -48,7 +48,7 @@ static bool
 is_empty(const struct mu_procedures *record)
 {
     return record->current.kind == MU_PROCEDURE_NONE && record->changes_count == 0 &&
-           record->drill.owner == 0;
+           record->drill.owner == 0 && record->cancelled_owner == 0;
 }
 
 bool
@@ -77,6 +77,8 @@ mu_procedure_visit(struct mu_archive *archive, struct mu_jobs *jobs)
         mu_archive_text(archive, &record->current.node);
         mu_archive_i64(archive, &record->current.started_ms);
         mu_archive_i64(archive, &record->current.until_ms);
+        mu_archive_text(archive, &record->current.user);
+        mu_archive_u64(archive, &record->cancelled_owner);
         MU_ARCHIVE_ROWS(archive, record->changes, record->changes_count, capacity, visit_change);
         (void)capacity; /* The rows are copied when they grow. */
         mu_drill_record_visit(archive, &record->drill);
@@ -92,6 +94,7 @@ mu_procedure_visit_request(struct mu_archive *archive, struct mu_procedure_reque
     visit_kind(archive, &request->kind);
     mu_archive_u64(archive, &request->owner);
     mu_archive_text(archive, &request->node);
+    mu_archive_text(archive, &request->user);
     mu_archive_i64(archive, &request->duration_ms);
     if (request->kind == MU_PROCEDURE_BALANCE) {
         visit_change(archive, &request->change);

@@ -76,6 +76,7 @@ removal_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const struct mu_procedure_request renewal = {.kind = current->kind,
                                                  .owner = current->owner,
                                                  .node = current->node,
+                                                 .user = current->user,
                                                  .duration_ms = MU_PROCEDURE_REMOVAL_MS};
 
     if (!node) {

@@ -1226,11 +1226,14 @@ add_update(struct report *report)
         mu_procedure_find(&report->sight->state->jobs, report->sight->state->wall_ms);
 
     if (other.kind > MU_PROCEDURE_UPDATE) {
+        const char *detail = mu_text_make(report->arena, "other planned work waits; to end it, run \"%s\"",
+                                          mu_procedure_format_cancel(&other, report->arena));
+
         add(report, &(struct mu_diagnostic){.severity = MU_SEVERITY_NOTICE,
                                             .code = MU_CODE_PROCEDURE,
                                             .object = "procedure",
                                             .message = mu_procedure_describe(&other, report->arena),
-                                            .detail = "other planned work waits until it has finished",
+                                            .detail = detail,
                                             .since_ms = other.started_ms});
     }
     if (mu_update_is_open(update)) {

@@ -66,11 +66,13 @@ mu_show_procedure(const struct mu_state *state, struct mu_arena *scratch)
 
     return procedure.kind == MU_PROCEDURE_NONE
                ? NULL
-               : json_pack(
-                     "{s:s, s:s?, s:s, s:o, s:o}", "kind", mu_procedure_kind_name(procedure.kind),
-                     "node", line_make(scratch, procedure.node), "text",
-                     mu_procedure_describe(&procedure, scratch), "since",
-                     mu_show_time(procedure.started_ms), "until", mu_show_time(procedure.until_ms));
+               : json_pack("{s:s, s:s?, s:s?, s:s, s:o, s:o}", "kind",
+                           mu_procedure_kind_name(procedure.kind), "node",
+                           line_make(scratch, procedure.node), "user",
+                           line_make(scratch, procedure.user), "text",
+                           line_make(scratch, mu_procedure_describe(&procedure, scratch)), "since",
+                           mu_show_time(procedure.started_ms), "until",
+                           mu_show_time(procedure.until_ms));
 }
 
 static json_t *

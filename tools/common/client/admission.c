@@ -99,6 +99,27 @@ mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
 }
 
 const char *
+mu_admission_cancel_current(struct mu_tool *tool, const json_t *status)
+{
+    const json_t *procedure = json_object_get(status, "procedure");
+    json_auto_t *answer = NULL;
+    const json_t *error;
+
+    if (tool->is_dry_run || tool->draft) {
+        return NULL;
+    }
+    answer = mu_client_exchange(json_pack(
+        "{s:s, s:s, s:s, s:s*}", "request", "procedure-control", "action", "cancel", "kind",
+        mu_field_text(procedure, "kind"), "node", mu_field_text(procedure, "node")));
+    error = json_object_get(answer, "error");
+    if (answer && (!error || mu_field_number(error, "code") == -ENOENT)) {
+        return NULL;
+    }
+    return error ? mu_arena_strdup(&tool->arena, mu_field_text(error, "text"))
+                 : "musterd has not responded";
+}
+
+const char *
 mu_admission_describe_current(const json_t *status, struct mu_arena *arena)
 {
     return mu_arena_strdup(arena, mu_field_text(json_object_get(status, "procedure"), "text"));

@@ -38,6 +38,10 @@ const char *mu_admission_review(struct mu_tool *tool, struct mu_admission *admis
 void mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
                           enum mu_procedure_action action);
 
+/* Ends the procedure of any owner that the field "procedure" of 'status' shows. Returns why that
+ * has failed, or null. */
+const char *mu_admission_cancel_current(struct mu_tool *tool, const json_t *status);
+
 /* Returns the description of the procedure that 'status' shows, on 'arena'; or null. */
 const char *mu_admission_describe_current(const json_t *status, struct mu_arena *arena);
 

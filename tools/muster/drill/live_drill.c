@@ -688,10 +688,9 @@ has_start_option(const struct mu_tool *tool)
 static int
 drill_abort(struct mu_tool *tool, int argc)
 {
-    const struct mu_drill_record *record;
-    struct mu_state *state;
-    uint32_t coordinator;
-    json_t *result = NULL;
+    json_auto_t *status = NULL;
+    const json_t *procedure;
+    const char *refusal;
     int code;
 
     if (argc > 0 || has_start_option(tool) || tool->is_full) {
@@ -700,28 +699,22 @@ drill_abort(struct mu_tool *tool, int argc)
     if (tool->file || tool->draft) {
         return mu_error_needs_cluster(tool);
     }
-    code = mu_snapshot_get_state(tool, &state, &coordinator);
+    code = mu_live_status(tool, &status);
     if (code) {
         return code;
     }
-    if (!mu_procedure_has_drill(&state->jobs.procedures)) {
+    procedure = json_object_get(status, "procedure");
+    if (!mu_field_is(procedure, "kind", "drill")) {
         return mu_tool_fail(tool, "the cluster directs no live drill; if a command directs one, "
                                   "interrupt that command");
     }
-    record = &state->jobs.procedures.drill;
-    if (!tool->is_dry_run) {
-        code = mu_client_ask(tool,
-                             json_pack("{s:s, s:s, s:s, s:I}", "request", "procedure-control",
-                                       "action", "cancel", "kind", "drill", "owner",
-                                       (json_int_t)record->owner),
-                             &result);
-        json_decref(result);
+    refusal = mu_admission_cancel_current(tool, status);
+    if (refusal) {
+        return mu_tool_fail(tool, "%s", refusal);
     }
-    if (!code) {
-        mu_tool_say(tool, "%s the live drill on node \"%s\"; resources are not moved back",
-                    tool->is_dry_run ? "would abort" : "aborting", record->origin);
-    }
-    return code;
+    mu_tool_say(tool, "%s the live drill on node \"%s\"; resources are not moved back",
+                tool->is_dry_run ? "would abort" : "aborting", mu_field_text(procedure, "node"));
+    return MU_TOOL_OK;
 }
 
 bool

@@ -32,6 +32,8 @@ struct drain {
     const char *incident; /* The first unplanned event during the drain, or null. */
     struct mu_tolerance_watch tolerance;
     bool is_removal; /* An incident stops the drain. */
+    bool was_standby;
+    bool is_cancelled; /* The standby has ended before the drain. */
 };
 
 static int
@@ -141,6 +143,12 @@ is_enough(const json_t *status, void *context)
     const int64_t tasks_count = empty ? mu_field_number(node, "tasks") : 0;
     bool is_idle = mu_field_is_true(json_object_get(status, "cluster"), "idle");
 
+    drain->is_cancelled = drain->was_standby && mu_field_is_true(node, "online") &&
+                          !mu_field_is_true(node, "standby");
+    drain->was_standby |= mu_field_is_true(node, "standby");
+    if (drain->is_cancelled) {
+        return true;
+    }
     if (tasks_count > 0 && drain->tasks_count == 0) {
         mu_tool_say(drain->tool, "waiting for the job tasks on node \"%s\"; restartable tasks are "
                                  "stopped after 5 min, or after half of --deadline", drain->node);
@@ -331,6 +339,10 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
         code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);
     }
     mu_admission_release(tool, &drain.admission, MU_PROCEDURE_FINISH);
+    if (!code && drain.is_cancelled) {
+        code = mu_tool_fail(tool, "cannot drain node \"%s\": its standby has ended; see \"muster "
+                                  "revisions\"", drain.node);
+    }
     if (!code && drain.is_removal && drain.incident) {
         code = mu_tool_fail(tool, "cannot remove node \"%s\": %s; check \"muster status\", and try "
                                   "again later, or use --force", drain.node, drain.incident);

@@ -16,6 +16,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/timespec.h"
+#include "tools/common/client/admission.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/request.h"
@@ -316,13 +317,28 @@ end_permanent_standby(struct mu_cib_edit *edit, void *context)
     return code;
 }
 
-/* Ending a user's standby does not end that of a cluster update. */
+/* Ending a user's standby ends a drain or a removal, but not a cluster update. */
 static void
-warn_of_update(const struct mu_tool *tool, const char *const *nodes, size_t count)
+end_procedure(struct mu_tool *tool, const char *const *nodes, size_t count)
 {
     json_auto_t *update = mu_client_try("update");
+    const json_t *procedure = json_object_get(update, "procedure");
+    const bool is_removal = mu_field_is(procedure, "kind", "removal");
 
     for (size_t i = 0; i < count; i++) {
+        if ((is_removal || mu_field_is(procedure, "kind", "drain")) && !tool->draft &&
+            mu_text_casecmp(mu_field_text(procedure, "node"), nodes[i]) == 0) {
+            const char *refusal = mu_admission_cancel_current(tool, update);
+
+            if (refusal) {
+                mu_tool_warn(tool, "%s", refusal);
+            } else {
+                mu_tool_say(tool, "%s the %s of node \"%s\"%s",
+                            tool->is_dry_run ? "would cancel" : "cancelling",
+                            mu_field_text(procedure, "kind"), nodes[i],
+                            is_removal ? ", unless the node is already stopping" : "");
+            }
+        }
         if (mu_field_is_true(mu_field_find(json_object_get(update, "nodes"), "name", nodes[i]),
                              "standby")) {
             mu_tool_warn(tool,
@@ -379,7 +395,7 @@ mu_muster_node_standby(struct mu_tool *tool, int argc, char **argv)
         return code ? code : mu_client_settle(tool);
     }
     if (!tool->file && !is_on) {
-        warn_of_update(tool, names, count);
+        end_procedure(tool, names, count);
         code = end_transient_standby(tool, names, count, &was_transient);
     }
     change = (struct node_change){.kind = CHANGE_STANDBY,
