@@ -5,6 +5,8 @@
 
 #include "base/field.h"
 #include "model/acl_override.h"
+#include "procedure/drill_override.h"
+#include "procedure/drill_step.h"
 #include "procedure/procedure_inspect.h"
 #include "replica/body.h"
 #include "replica/feature.h"
@@ -16,8 +18,8 @@ enum { DRILL_SIZE_MAX = 256 << 10 };
 
 static const char DIGITS[] = "0123456789abcdef";
 
-const char *
-mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena *arena)
+static const char *
+drill_encode(struct mu_drill_record drill, struct mu_arena *arena)
 {
     const struct mu_span bytes = mu_body_encode(arena, mu_drill_record_visit, &drill);
     char *text = mu_arena_new(arena, char, 2 * bytes.size + 1);
@@ -26,29 +28,75 @@ mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena 
         text[2 * i] = DIGITS[bytes.data[i] >> 4];
         text[2 * i + 1] = DIGITS[bytes.data[i] & 15];
     }
-    return bytes.size <= DRILL_SIZE_MAX ? text : NULL;
+    return text;
+}
+
+const char *
+mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena *arena)
+{
+    const char *text = drill_encode(drill, arena);
+
+    return strlen(text) / 2 <= DRILL_SIZE_MAX ? text : NULL;
+}
+
+bool
+mu_procedure_request_decode_drill(const char *text, struct mu_arena *arena,
+                                  struct mu_drill_record *ret_drill)
+{
+    const size_t size = strspn(text, DIGITS) / 2;
+    unsigned char *bytes = mu_arena_new(arena, unsigned char, size + 1);
+
+    for (size_t i = 0; i < 2 * size; i++) {
+        bytes[i / 2] = (unsigned char)(bytes[i / 2] << 4 | (strchr(DIGITS, text[i]) - DIGITS));
+    }
+    return !text[2 * size] &&
+           mu_body_decode(arena, ((struct mu_span){bytes, size}), mu_drill_record_visit, ret_drill);
+}
+
+static bool
+owns_drill(const struct mu_authorize_client *client, uint64_t owner)
+{
+    const struct mu_drill_record *drill = &client->state->jobs.procedures.drill;
+
+    return owner != 0 && drill->owner == owner && strcmp(drill->user, client->who->user) == 0;
+}
+
+const char *
+mu_procedure_request_find_drill(const json_t *json, const struct mu_authorize_client *client,
+                                struct mu_arena *arena)
+{
+    const struct mu_procedures *record = &client->state->jobs.procedures;
+    struct mu_drill_record drill = record->drill;
+
+    if (!owns_drill(client, (uint64_t)mu_field_number(json, "owner")) ||
+        (client->view && !client->view->is_open)) {
+        return mu_state_level(client->state) >= MU_FEATURE_PROCEDURE ? "" : NULL;
+    }
+    /* It has expired, and another procedure has replaced it. */
+    if (drill.progress.stage != MU_DRILL_DONE && !mu_procedure_has_drill(record)) {
+        drill.progress.outcomes[drill.progress.stage].cause = MU_DRILL_CAUSE_TIMEOUT;
+        drill.progress.stage = MU_DRILL_DONE;
+        drill.progress.serial++;
+    }
+    return drill_encode(drill, arena);
 }
 
 /* The client supplies only the plan. Returns whether it is valid. */
 static bool
-drill_read(const char *text, struct mu_arena *arena, struct mu_procedure_request *request)
+drill_read(const char *text, const struct mu_acl_view *view, struct mu_arena *arena,
+           struct mu_procedure_request *request)
 {
     struct mu_drill_record *drill = &request->drill;
-    const size_t size = strspn(text, DIGITS) / 2;
-    unsigned char *bytes;
 
-    if (text[2 * size] || size > DRILL_SIZE_MAX || request->kind != MU_PROCEDURE_DRILL ||
-        request->action != MU_PROCEDURE_START) {
+    if (strlen(text) / 2 > DRILL_SIZE_MAX || request->kind != MU_PROCEDURE_DRILL ||
+        request->action != MU_PROCEDURE_START ||
+        !mu_procedure_request_decode_drill(text, arena, drill) || drill->owner != request->owner ||
+        drill->timeout_ms < 0) {
         return false;
     }
-    bytes = mu_arena_new(arena, unsigned char, size + 1);
-    for (size_t i = 0; i < 2 * size; i++) {
-        bytes[i / 2] = (unsigned char)(bytes[i / 2] << 4 | (strchr(DIGITS, text[i]) - DIGITS));
-    }
-    if (!mu_body_decode(arena, ((struct mu_span){bytes, size}), mu_drill_record_visit, drill) ||
-        drill->owner != request->owner || drill->timeout_ms < 0) {
-        return false;
-    }
+    drill->is_restricted = view != NULL;
+    drill->groups = view ? view->user.groups : "";
+    drill->resource = mu_text_clean(arena, drill->resource, MU_TEXT_LINE);
     drill->origin = request->node;
     drill->user = request->change.user;
     drill->message = mu_text_clean(
@@ -130,14 +178,41 @@ incident_check(const struct mu_state *state, const char *node, int64_t since_ms,
     return incident ? -ECANCELED : 0;
 }
 
+static bool
+may_start_drill(const struct mu_authorize_client *client, struct mu_drill_record drill,
+                struct mu_arena *arena)
+{
+    struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = drill.origin};
+    struct mu_errbuf err = {0};
+
+    drill.progress.stage = MU_DRILL_LEAVING;
+    drill.progress.until_ms = client->state->wall_ms + MU_DRILL_LIFETIME_MS;
+    return client->view->is_open &&
+           mu_drill_override_is_permitted(&drill, client->view->cib, arena) &&
+           (drill.method != MU_DRILL_FENCE ||
+            mu_authorize_change(client, NULL, &fence, arena, &err) == 0);
+}
+
 /* A record makes other work wait, so it needs the right to make the change that it announces. */
 static bool
-may_record(const struct mu_acl_view *view, const struct mu_procedure_request *request,
+may_record(const struct mu_authorize_client *client, const struct mu_procedure_request *request,
            struct mu_arena *arena)
 {
-    return !view || view->is_writer ||
-           (request->kind == MU_PROCEDURE_DRAIN && view->cib && !view->is_reader &&
-            mu_acl_override_may_set(arena, view->cib, &view->user, request->node, "standby"));
+    const struct mu_acl_view *view = client->view;
+
+    if (!view || view->is_writer) {
+        return true;
+    }
+    if (!view->cib || view->is_reader) {
+        return false;
+    }
+    if (request->kind == MU_PROCEDURE_DRILL) {
+        return request->drill.owner != 0
+                   ? may_start_drill(client, request->drill, arena)
+                   : request->action != MU_PROCEDURE_START && owns_drill(client, request->owner);
+    }
+    return request->kind == MU_PROCEDURE_DRAIN &&
+           mu_acl_override_may_set(arena, view->cib, &view->user, request->node, "standby");
 }
 
 /* Directs a cancellation without an owner at the procedure in progress. A move keeps its stored
@@ -192,24 +267,23 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
         *ret_entry = mu_procedure_make_entry(request, arena);
         return error;
     }
-    if (drill && !drill_read(drill, arena, &request)) {
+    if (drill && !drill_read(drill, client->view, arena, &request)) {
         mu_errbuf_set(err,
                       "invalid plan of a live drill; compare versions with \"muster version\"");
         return -EINVAL;
     }
-    if (drill && !client->view && !client->who->remote_node[0]) {
+    if (drill && !client->who->remote_node[0]) {
         *ret_entry = mu_procedure_make_entry(request, arena);
     }
     error = request.action == MU_PROCEDURE_START ? start_admit(state, &request, arena, err) : 0;
     if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_DRILL &&
-        mu_procedure_has_drill(&state->jobs.procedures) &&
-        (!client->view || client->view->is_writer)) {
+        mu_procedure_has_drill(&state->jobs.procedures) && may_record(client, &request, arena)) {
         return 1; /* If an abort cannot be stored, its client must get the error. */
     }
     if (error) {
         return error;
     }
-    return action != ACTION_CHECK && may_record(client->view, &request, arena) &&
+    return action != ACTION_CHECK && may_record(client, &request, arena) &&
            mu_state_level(state) >= MU_FEATURE_PROCEDURE &&
            !mu_job_context_why_unstored(state, arena);
 }

@@ -4,8 +4,8 @@
 
 /* Decodes and admits the request "procedure-control" of muster-api(7).
  *
- * Invariant: a client that ACLs restrict obeys admission, but cannot make others wait. The
- * cluster directs a live drill only for a client to which no ACL applies. */
+ * Invariant: a client that ACLs restrict obeys admission, and makes others wait only for a drain
+ * or a live drill that its roles permit. */
 
 #include "api/authorize.h"
 #include "job/job.h"
@@ -19,5 +19,15 @@ MU_NODISCARD int mu_procedure_request_read(const json_t *json,
 
 /* Returns the field "drill" of the request, on 'arena'; null if the plan is too large to store. */
 const char *mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena *arena);
+
+/* Returns whether 'text' is such a field. */
+bool mu_procedure_request_decode_drill(const char *text, struct mu_arena *arena,
+                                       struct mu_drill_record *ret_drill);
+
+/* Returns the field "drill" of the response: the client's own stored drill, which has no secret. It
+ * is empty if there is none, and null if the members cannot store any. */
+const char *mu_procedure_request_find_drill(const json_t *json,
+                                            const struct mu_authorize_client *client,
+                                            struct mu_arena *arena);
 
 #endif /* MU_API_PROCEDURE_REQUEST_H */

@@ -73,6 +73,8 @@ mu_drill_record_visit(struct mu_archive *archive, struct mu_drill_record *drill)
     mu_archive_bool(archive, &drill->is_job);
     mu_archive_i64(archive, &drill->timeout_ms);
     mu_archive_text(archive, &drill->user);
+    mu_archive_bool(archive, &drill->is_restricted);
+    mu_archive_text(archive, &drill->groups);
     mu_archive_text(archive, &drill->message);
     mu_archive_pairs(archive, &drill->listed.items, &drill->listed.count);
     MU_ARCHIVE_ROWS(archive, drill->services, drill->services_count, capacity, visit_service);

@@ -106,6 +106,8 @@ struct mu_drill_record {
     bool is_job;                  /* A job runs the command, and would wait for itself. */
     int64_t timeout_ms;           /* Of each stage. */
     const char *user;             /* The author of the revisions. */
+    bool is_restricted;           /* The ACLs of that user apply to each revision. */
+    const char *groups;           /* Of a restricted user, as in struct mu_acl_user. */
     const char *message;          /* Of the revisions. */
     struct mu_drill_nodes listed; /* The remote nodes that had an entry in the configuration. */
     struct mu_drill_service *services;

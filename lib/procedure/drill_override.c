@@ -4,6 +4,8 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
+#include "model/acl_override.h"
+#include "model/acl_root.h"
 
 static const char *
 date_format(struct mu_arena *arena, int64_t wall_ms)
@@ -136,4 +138,29 @@ mu_drill_override_apply(const struct mu_drill_record *drill, struct mu_doc *cib,
         error = service_add(drill, &drill->services[i], until, cib, report);
     }
     return error;
+}
+
+bool
+mu_drill_override_is_permitted(const struct mu_drill_record *drill, const struct mu_doc *cib,
+                               struct mu_arena *arena)
+{
+    const struct mu_acl_user user = {drill->user, drill->groups};
+    const struct mu_doc_element *top = mu_doc_root(cib);
+    struct mu_doc *before = mu_doc_new("cib");
+    struct mu_doc *after;
+    struct mu_report report;
+    struct mu_errbuf err = {0};
+    bool is_permitted;
+
+    top = mu_doc_is(top, "cib") ? mu_doc_first_named(top, "configuration") : top;
+    mu_doc_append(mu_doc_edit(before, mu_doc_root(before)), mu_doc_make_copy(before, top));
+    after = mu_doc_copy(before);
+    mu_report_init(&report, arena);
+    is_permitted = !mu_acl_is_enforced(before, &user) ||
+                   (mu_drill_override_apply(drill, after, &report) == 0 &&
+                    mu_acl_override_check(arena, before, after, &user, &err) == 0 &&
+                    mu_acl_root_check(arena, before, after, &user, &err) == 0);
+    mu_doc_free(after);
+    mu_doc_free(before);
+    return is_permitted;
 }

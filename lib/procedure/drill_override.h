@@ -23,6 +23,10 @@ bool mu_drill_override_is_needed(const struct mu_drill_record *drill);
 MU_NODISCARD int mu_drill_override_apply(const struct mu_drill_record *drill, struct mu_doc *cib,
                                          struct mu_report *report);
 
+/* Returns whether the ACLs in 'cib' let the drill's user make that change. */
+bool mu_drill_override_is_permitted(const struct mu_drill_record *drill, const struct mu_doc *cib,
+                                    struct mu_arena *arena);
+
 /* Returns the value for 'listed' of a new drill, on 'arena'. */
 struct mu_drill_nodes mu_drill_override_list_remotes(struct mu_arena *arena,
                                                      const struct mu_doc *cib);

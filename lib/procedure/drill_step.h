@@ -5,7 +5,7 @@
 /* Advances a live drill: fails its services over and back with overrides that expire.
  *
  * The coordinator calls this through mu_procedure_step(). If the cluster has not stored the record,
- * because of ACLs or a member of release 0.3, the command calls it with its user's rights.
+ * as beside a member of release 0.3, the command calls it with its user's rights.
  *
  * Invariants: every stage has a deadline. Anything unplanned ends the failover, and a user's move
  * or ban is never replaced. No step fences a node: the client requests that, so it happens only

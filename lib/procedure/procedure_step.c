@@ -128,7 +128,9 @@ drill_request_make(struct mu_arena *arena, const struct mu_state *state,
     if (mu_doc_parse(state->config_xml, &cib, NULL) == 0) {
         const struct mu_digest before = mu_doc_digest(mu_doc_root(cib));
 
-        facts->is_refused = mu_drill_override_apply(drill, cib, &report) < 0;
+        facts->is_refused =
+            (drill->is_restricted && !mu_drill_override_is_permitted(drill, cib, arena)) ||
+            mu_drill_override_apply(drill, cib, &report) < 0;
         facts->is_edited = mu_digest_is_equal(before, mu_doc_digest(mu_doc_root(cib)));
         if (!facts->is_refused && !facts->is_edited) {
             mu_doc_write_pretty(mu_doc_root(cib), 1, &text);

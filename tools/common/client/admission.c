@@ -68,6 +68,16 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
     return refusal;
 }
 
+json_t *
+mu_admission_send_check(const struct mu_admission *admission)
+{
+    return mu_client_exchange(
+        json_pack("{s:s, s:s, s:s, s:s*, s:I, s:I}", "request", "procedure-control", "action",
+                  "check", "kind", mu_procedure_kind_name(admission->kind), "node", admission->node,
+                  "owner", (json_int_t)admission->owner, "since_ms",
+                  (json_int_t)(admission->since_ms != 0 ? admission->since_ms : INT64_MAX)));
+}
+
 const char *
 mu_admission_review(struct mu_tool *tool, struct mu_admission *admission)
 {
@@ -76,11 +86,7 @@ mu_admission_review(struct mu_tool *tool, struct mu_admission *admission)
     if (admission->owner == 0 || tool->is_dry_run) {
         return NULL;
     }
-    answer = mu_client_exchange(
-        json_pack("{s:s, s:s, s:s, s:s*, s:I, s:I}", "request", "procedure-control", "action",
-                  "check", "kind", mu_procedure_kind_name(admission->kind), "node", admission->node,
-                  "owner", (json_int_t)admission->owner, "since_ms",
-                  (json_int_t)(admission->since_ms != 0 ? admission->since_ms : INT64_MAX)));
+    answer = mu_admission_send_check(admission);
     if (admission->since_ms == 0) {
         admission->since_ms = mu_field_number(json_object_get(answer, "result"), "now_ms");
     }

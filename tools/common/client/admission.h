@@ -30,6 +30,9 @@ struct mu_admission {
 /* Starts or renews the procedure. Returns why it must not go on, or null. */
 const char *mu_admission_request(struct mu_tool *tool, struct mu_admission *admission);
 
+/* Returns the response to a check for incidents, a new reference; or null. */
+json_t *mu_admission_send_check(const struct mu_admission *admission);
+
 /* Returns what has happened since the first call that must stop the procedure, or null. Make that
  * call after the admission. */
 const char *mu_admission_review(struct mu_tool *tool, struct mu_admission *admission);

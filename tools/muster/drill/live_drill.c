@@ -15,7 +15,6 @@
 #include "base/time.h"
 #include "procedure/drill_override.h"
 #include "replica/body.h"
-#include "replica/feature.h"
 #include "sched/sched.h"
 #include "show/hazard.h"
 #include "sys/atomic_file.h"
@@ -392,39 +391,30 @@ drill_poll(struct mu_live_drill *drill)
     const int64_t now_ms = mu_tool_now_ms();
     struct mu_tool scratch = *drill->tool;
     const struct mu_snapshot *snapshot;
-    struct mu_state *state = NULL;
-    uint32_t coordinator;
+    json_auto_t *answer = drill->may_be_stored ? mu_admission_send_check(&drill->admission) : NULL;
+    const json_t *result = json_object_get(answer, "result");
+    const char *text = mu_field_text(result, "drill");
+    struct mu_drill_record stored = {0};
     int code = MU_TOOL_OK;
 
     mu_arena_init(&scratch.arena, (size_t)1 << 32);
-    snapshot = drill->may_be_stored ? mu_snapshot_try(&scratch, STEP_GRACE_MS, &state, &coordinator)
-                                    : NULL;
-    if (snapshot && state->jobs.procedures.drill.owner == drill->record.owner) {
-        const struct mu_drill_record *stored = &state->jobs.procedures.drill;
-
-        if (!drill->is_stored || stored->progress.serial != drill->record.progress.serial) {
-            record_take(drill, *stored, &scratch.arena);
+    if (text && *text && mu_procedure_request_decode_drill(text, &scratch.arena, &stored)) {
+        if (!drill->is_stored || stored.progress.serial != drill->record.progress.serial) {
+            record_take(drill, stored, &scratch.arena);
         }
         drill->is_stored = true;
-        if (stored->progress.stage != MU_DRILL_DONE &&
-            !mu_procedure_has_drill(&state->jobs.procedures)) {
-            struct mu_drill_record expired = *stored; /* Another procedure has replaced it. */
-
-            expired.progress.outcomes[stored->progress.stage].cause = MU_DRILL_CAUSE_TIMEOUT;
-            expired.progress.stage = MU_DRILL_DONE;
-            record_take(drill, expired, &scratch.arena);
-        } else if (is_interrupted && !stored->progress.is_aborted) {
+        drill->polled_ms = now_ms;
+        if (is_interrupted && !stored.progress.is_aborted) {
             struct mu_admission admission = drill->admission;
 
             mu_admission_release(&scratch, &admission, MU_PROCEDURE_CANCEL);
         }
-    } else if (snapshot
-                   ? !drill->is_stored || mu_state_level(state) < MU_FEATURE_PROCEDURE
-                   : !drill->may_be_stored && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
+    } else if ((result ? !text || (!*text && !drill->is_stored) : !drill->may_be_stored) &&
+               mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
         drill->is_stored = false;
         code = step_run(drill, &scratch, snapshot);
+        drill->polled_ms = now_ms;
     }
-    drill->polled_ms = snapshot ? now_ms : drill->polled_ms;
     mu_arena_done(&scratch.arena);
     return code;
 }
@@ -499,17 +489,15 @@ drill_follow(struct mu_live_drill *drill)
 
 /* ---- The command ---------------------------------------------------------------------- */
 
-/* The command can follow a stored record only if it can read the cluster's state. */
 static int
 drill_submit(struct mu_live_drill *drill)
 {
     struct mu_tool *tool = drill->tool;
     struct mu_admission *admission = &drill->admission;
     const char *conflict;
-    struct mu_state *state;
-    uint32_t coordinator;
+    json_auto_t *answer = mu_admission_send_check(admission);
 
-    drill->may_be_stored = mu_snapshot_try(tool, STEP_GRACE_MS, &state, &coordinator) != NULL;
+    drill->may_be_stored = mu_field_text(json_object_get(answer, "result"), "drill") != NULL;
     drill->record.owner = (uint64_t)admission->owner;
     drill->record.message = tool->message ? tool->message : tool->line;
     admission->node = drill->record.origin;

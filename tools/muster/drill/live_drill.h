@@ -51,7 +51,7 @@ struct mu_live_drill {
     bool has_event_gap;
 
     struct mu_admission admission;
-    bool may_be_stored; /* The command can read the cluster's state. */
+    bool may_be_stored; /* The members can store a drill. */
     bool is_stored;     /* The cluster has the record, and directs the drill. */
     bool has_started; /* The overrides of the failover were in force, or a fencing was requested. */
     int64_t polled_ms; /* When the last successful poll started. */
