@@ -13,9 +13,9 @@ mu_update_review_find_warning(const struct mu_state *state)
 {
     return mu_state_level(state) >= MU_FEATURE_PROCEDURE
                ? NULL
-               : "the update will not stop for a fencing, a lower failure tolerance or a disarmed "
-                 "watchdog, because a node runs a version before 0.4; update one node at a time "
-                 "with --node, and check \"muster status\" after each";
+               : "the update will not stop for a fencing or a lower failure tolerance, and might "
+                 "miss a disarmed watchdog, because a node runs a version before 0.4; update one "
+                 "node at a time with --node, and check \"muster status\" after each";
 }
 
 const char *

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "procedure/procedure_inspect.h"
@@ -536,19 +537,39 @@ is_armed(const struct mu_state *state, const char *name)
                            : mu_fence_lease_status(node).state > MU_LEASE_UNARMED;
 }
 
+/* Beside a member of 0.3, 'was_armed' cannot be stored, so the nodes of the same kind stand in. */
+static bool
+has_armed_peer(const struct mu_state *state, const struct mu_leases *leases, const char *name)
+{
+    const struct mu_state_node *node = mu_state_find_node_by_name(state, name);
+    const struct mu_leases_node *lease =
+        &leases->nodes[mu_status_find_node(leases->snapshot->status, name)];
+
+    return (node->is_remote || (lease->is_covered && !lease->is_left_to_sbd)) &&
+           MU_ANY(peer, state->nodes, state->nodes_count,
+                  peer->state == MU_NODE_STATE_ACTIVE && peer->is_remote == node->is_remote &&
+                      peer->remote.kind == node->remote.kind && is_armed(state, peer->name));
+}
+
 /* A new kernel can lack the watchdog's driver. Returns whether the node may go on. */
 static bool
 arming_await(struct stepping *work, struct mu_update_node *node)
 {
-    if (!node->was_armed || is_armed(work->state, node->name) ||
-        !mu_leases_make(work->arena, work->input->snapshot, work->input->facts.votes)) {
+    const bool is_known = work->next.baseline.since_ms != 0;
+    const struct mu_leases *leases;
+
+    if ((is_known && !node->was_armed) || is_armed(work->state, node->name)) {
+        return true;
+    }
+    leases = mu_leases_make(work->arena, work->input->snapshot, work->input->facts.votes);
+    if (!leases || (!is_known && !has_armed_peer(work->state, leases, node->name))) {
         return true;
     }
     node_wait(work, node,
               mu_text_make(work->arena,
-                           "node \"%s\" is no longer armed for self-fencing; for the cause, run "
+                           "node \"%s\" is %s armed for self-fencing; for the cause, run "
                            "\"muster status\"",
-                           node->name));
+                           node->name, is_known ? "no longer" : "not"));
     return false;
 }
 
