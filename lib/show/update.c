@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/update.h"
 
+#include <inttypes.h>
+
 #include "base/text.h"
 #include "job/shell_words.h"
 #include "job/spec.h"
@@ -115,6 +117,22 @@ mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena)
                         ? update->started_ms
                         : update->changed_ms};
 
+    for (uint32_t i = 0; i < update->nodes_count; i++) {
+        const struct mu_update_node *node = &update->nodes[i];
+
+        if (mu_update_is_drained(update, node->name) && !node->is_failed) {
+            const char *cancel =
+                node->phase == MU_UPDATE_NODE_UPDATING
+                    ? mu_text_make(arena, "\"muster job cancel %" PRIu64 "\" and ", node->job)
+                    : "";
+
+            problem.detail = mu_text_make(
+                arena,
+                "%s; if a service needs node \"%s\", run %s\"muster cluster update --abort\"",
+                problem.detail, node->name, cancel);
+            break;
+        }
+    }
     for (uint32_t i = 0; update->state == MU_UPDATE_FAILED && i < update->nodes_count; i++) {
         if (update->nodes[i].is_failed) {
             problem.node = update->nodes[i].name;
