@@ -15,6 +15,7 @@
 #include "daemon/api/api_job_find.h"
 #include "job/job.h"
 #include "node/core.h"
+#include "procedure/update_step.h"
 #include "replica/job_context.h"
 #include "show/update.h"
 #include "sys/clock.h"
@@ -223,12 +224,10 @@ mu_api_job_show_update(struct mu_api *api, const struct mu_api_call *call)
 
     /* Until this node is active, its record might be missing or old. */
     if (core && mu_core_get_phase(core) == MU_CORE_ACTIVE) {
-        const char *unstored = mu_job_context_why_unstored(mu_api_state(api), &api->scratch);
         struct mu_update update = mu_api_state(api)->jobs.update;
         json_t *answer;
 
-        /* No step can record that no step can be stored. */
-        update.waiting = unstored && mu_update_is_open(&update) ? unstored : update.waiting;
+        update.waiting = mu_update_step_describe_wait(mu_api_state(api), &api->scratch);
         answer = mu_show_update(&update, &api->scratch);
         if (call->credentials->uid == 0 && !call->credentials->remote_node[0]) {
             mu_show_update_add_commands(answer, &update, &api->scratch);

@@ -25,6 +25,7 @@ enum {
 };
 
 static const char BUSY[] = "the cluster has actions in progress";
+static const struct mu_procedure_request SELF = {.kind = MU_PROCEDURE_UPDATE};
 
 struct stepping {
     struct mu_arena *arena;
@@ -854,15 +855,28 @@ mu_update_step_is_due(const struct mu_state *state)
     return update->state == MU_UPDATE_ABORTING || mu_update_has_active_node(update);
 }
 
+const char *
+mu_update_step_describe_wait(const struct mu_state *state, struct mu_arena *arena)
+{
+    const struct mu_update *update = &state->jobs.update;
+    const char *cause =
+        mu_update_is_open(update) ? mu_job_context_why_unstored(state, arena) : NULL;
+
+    if (!cause && update->state == MU_UPDATE_RUNNING &&
+        state->wall_ms >= update->options.start_ms) {
+        cause = mu_procedure_find_conflict(&state->jobs, &SELF, state->wall_ms, arena);
+    }
+    return cause ? cause : update->waiting;
+}
+
 struct mu_procedure_step
 mu_update_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
-    static const struct mu_procedure_request self = {.kind = MU_PROCEDURE_UPDATE};
     const struct mu_state *state = input->state;
     struct stepping work = {arena, input, state, state->jobs.update, false, NULL};
     struct mu_update *next = &work.next;
     const struct mu_span before = mu_body_encode(arena, mu_update_visit, next);
-    const char *conflict = mu_procedure_find_conflict(&state->jobs, &self, state->wall_ms, arena);
+    const char *conflict = mu_procedure_find_conflict(&state->jobs, &SELF, state->wall_ms, arena);
     struct mu_span after;
 
     next->nodes = mu_arena_copy(arena, next->nodes, next->nodes_count * sizeof(*next->nodes));

@@ -26,4 +26,7 @@ struct mu_update_plan_input mu_update_step_list_pending(struct mu_arena *arena,
                                                         const struct mu_procedure_input *input,
                                                         const struct mu_update *update);
 
+/* Returns what the update waits for, including what no step has recorded or can record. */
+const char *mu_update_step_describe_wait(const struct mu_state *state, struct mu_arena *arena);
+
 #endif /* MU_PROCEDURE_UPDATE_STEP_H */

@@ -15,7 +15,7 @@
 enum { POLL_MS = 250, SILENCE_MAX_MS = 10 * 60 * 1000 };
 
 static void
-nodes_print(struct mu_tool *tool, const json_t *nodes)
+nodes_print(struct mu_tool *tool, const json_t *nodes, bool is_aborted)
 {
     struct mu_table table = {.arena = &tool->arena,
                              .columns_count = 4,
@@ -30,11 +30,15 @@ nodes_print(struct mu_tool *tool, const json_t *nodes)
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
         const long long job = mu_field_number(node, "job");
+        const char *mark =
+            is_aborted && !mu_names_is_among(mu_field_text(node, "phase"), "pending done skipped")
+                ? " (aborted)"
+                : "";
         struct mu_table_cell *cells = mu_table_add(&table)->cells;
 
         cells[0].text = mu_field_text(node, "name");
         cells[1].text = mu_text_make(&tool->arena, "%s%s", mu_field_text(node, "phase"),
-                                     mu_field_is_true(node, "failed") ? " (failed)" : "");
+                                     mu_field_is_true(node, "failed") ? " (failed)" : mark);
         cells[2].text = job ? mu_text_make(&tool->arena, "%lld", job) : NULL;
         cells[3].text = mu_field_text(node, "reason");
     }
@@ -59,7 +63,8 @@ mu_update_progress_print(struct mu_tool *tool)
             }
         }
         if (json_array_size(json_object_get(update, "nodes")) > 0) {
-            nodes_print(tool, json_object_get(update, "nodes"));
+            nodes_print(tool, json_object_get(update, "nodes"),
+                        mu_field_is(update, "state", "aborted"));
         }
     }
     json_decref(update);
