@@ -153,6 +153,10 @@ is_enough(const json_t *status, void *context)
         mu_tool_say(drain->tool, "waiting for the job tasks on node \"%s\"; restartable tasks are "
                                  "stopped after 5 min, or after half of --deadline", drain->node);
     }
+    if (tasks_count == 0 && drain->tasks_count > 0 && !mu_field_is_true(node, "online")) {
+        mu_tool_warn(drain->tool, "node \"%s\" has left the cluster, so its job tasks might be lost; "
+                                  "see \"muster job list --all\"", drain->node);
+    }
     drain->tasks_count = tasks_count;
     drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
     if (!drain->incident) {
@@ -172,7 +176,8 @@ is_enough(const json_t *status, void *context)
            (is_idle || (drain->is_empty && has_settled(drain, status)));
 }
 
-/* The standby of a node that is not online disrupts nothing. */
+/* The standby of a node that is not online disrupts nothing. Without quorum, the record might be
+ * outdated, and the standby reports the real obstacle. */
 static bool
 is_admitted(const json_t *status, void *context)
 {
@@ -181,8 +186,10 @@ is_admitted(const json_t *status, void *context)
     const bool was_waiting = drain->conflict != NULL;
 
     drain->admission.node = mu_arena_strdup(&drain->tool->arena, mu_field_text(node, "name"));
-    drain->conflict =
-        mu_field_is_true(node, "online") ? mu_admission_request(drain->tool, &drain->admission) : NULL;
+    drain->conflict = mu_field_is_true(node, "online") &&
+                              mu_field_is_true(json_object_get(status, "cluster"), "quorate")
+                          ? mu_admission_request(drain->tool, &drain->admission)
+                          : NULL;
     if (drain->conflict && !was_waiting) {
         mu_tool_say(drain->tool, "waiting: %s", drain->conflict);
     }
