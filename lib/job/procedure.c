@@ -122,7 +122,8 @@ mu_procedure_format_cancel(const struct mu_procedure *procedure, struct mu_arena
     if (empties_node(procedure->kind)) {
         return mu_text_make(arena, "muster node online %s", procedure->node);
     }
-    return procedure->kind == MU_PROCEDURE_DRILL ? "muster drill --abort" : "muster balance pause";
+    return procedure->kind == MU_PROCEDURE_DRILL ? "muster drill --abort"
+                                                 : "muster resource clear RESOURCE";
 }
 
 /* More changes than the revision log holds would have no revision. */
