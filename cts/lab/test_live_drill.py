@@ -332,7 +332,19 @@ property enable-acl=true
         self.original = self.configuration()
         done = drill("web")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn("only while this command runs", done.stderr)
+        self.assertNotIn("only while this command runs", done.stderr)
+        self.shut("app", "start")
+        self.lab.shell("node1", "setsid -f runuser -u operator1 -- muster drill --live --yes web"
+                                " --output /tmp/killed.txt >/dev/null 2>&1")
+        self.lab.wait(lambda: not self.lab.files("node2", "/run/gate-app"), "app has stopped")
+        self.assertIn('started by user "operator1"', self.tool("status").stdout)
+        for pid in self.lab.processes("node1", "^muster drill"):
+            os.kill(pid, signal.SIGKILL)
+        self.open("app", "start")
+        self.assert_ended_on("node2")
+        with self.held_drill("node1", "web"):
+            self.assertIn("of another user", self.lab.run(
+                "node1", "runuser", "-u", "operator1", "--", "muster", "drill", "--abort", check=False).stderr)
         done = drill("remote1")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertIn("permission denied", done.stderr)

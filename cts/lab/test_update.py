@@ -454,6 +454,43 @@ property enable-acl=true
         self.lab.wait(lambda: self.lab.processes("node1", "^sleep.987"), "the task moves")
 
 
+class WaitingRemoval(UpdateTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3)
+
+    def start(self, words):
+        self.lab.shell("node1", f"setsid -f sh -c 'muster {words} node3; echo exit $?' >/run/out 2>&1")
+        self.lab.wait(lambda: self.is_standby("node3"), "the drain starts")
+
+    def wait_output(self, text):
+        self.lab.wait(lambda: text in self.lab.shell("node1", "cat /run/out"), f"the command prints {text}")
+        return self.lab.shell("node1", "cat /run/out")
+
+    def test_root_or_a_lower_tolerance_stops_it(self):
+        self.define("web")
+        self.good("job", "submit", "--once", "--node", "node3", "--", "sh", "-c", f"{COUNT}; {GATE}")
+        self.lab.wait(lambda: self.runs("node3"), "the job runs")
+        self.start("cluster remove --move")
+        self.assertIn("cancelling the removal", self.done("node", "online", "node3").stderr)
+        self.assertIn("standby has ended", self.wait_output("exit 1"))
+        self.assertNotIn("procedure", self.status())
+
+        self.start("cluster remove --move")
+        self.good("node", "standby", "node2")
+        self.assertRegex(self.wait_output("exit 1"), "(?s)tolerated 1 node failure.*stays in standby")
+        self.good("node", "online", "--all", "--wait")
+
+        self.start("node drain")
+        self.good("node", "standby", "node2")
+        self.wait_output("tolerated 1 node failure")
+        self.lab.run("node3", "touch", "/run/go")
+        self.wait_output("exit 0")
+
+        self.good("node", "online", "node2", "--wait")
+        self.assertNotIn("tolerated", self.done("node", "drain", "node2").stderr)
+
+
 class SelfFencing(UpdateTest):
     @classmethod
     def make_lab(cls):

@@ -21,6 +21,7 @@
 #include "replica/state_dump.h"
 #include "show/balance.h"
 #include "show/show.h"
+#include "show/update.h"
 
 #define REBOOT ", \"reboot\": [\"reboot\"]"
 
@@ -90,8 +91,8 @@ commit(struct mu_job_entry entry)
     return error;
 }
 
-static struct mu_job_entry
-step_make(void)
+static struct mu_procedure_step
+step_compute(void)
 {
     const struct mu_procedure_input input = {
         .state = &state,
@@ -99,7 +100,13 @@ step_make(void)
         .is_idle = true,
         .is_coordinator = true};
 
-    return mu_procedure_step(&scratch, &input).entry;
+    return mu_procedure_step(&scratch, &input);
+}
+
+static struct mu_job_entry
+step_make(void)
+{
+    return step_compute().entry;
 }
 
 static void
@@ -669,6 +676,139 @@ START_TEST(test_an_expired_drill_ends_with_an_outcome)
 }
 END_TEST
 
+/* Replaces the first occurrence of 'old' in the configuration. */
+static void
+config_replace(const char *old, const char *new)
+{
+    const char *xml =
+        mu_arena_strndup(&scratch, (const char *)state.config_xml.data, state.config_xml.size);
+    const char *at = strstr(xml, old);
+
+    ck_assert_ptr_nonnull(at);
+    xml = mu_text_make(&scratch, "%.*s%s%s", (int)(at - xml), xml, new, at + strlen(old));
+    ck_assert_int_eq(
+        mu_state_set_config(&state, (struct mu_span){(const void *)xml, strlen(xml)}, NULL), 0);
+}
+
+/* Like advance(), but also makes the revisions that the steps request. */
+static void
+drill_advance(int64_t minutes)
+{
+    advance(minutes);
+    for (unsigned i = 0; step_compute().request.xml.size > 0; i++) {
+        ck_assert_uint_lt(i, STEPS_MAX);
+        ck_assert_int_eq(mu_state_set_config(&state, step_compute().request.xml, NULL), 0);
+        advance(0);
+    }
+}
+
+/* Starts the drill of n1, which runs a task, as a user of the group ops. */
+static const struct mu_drill_progress *
+drill_start(void)
+{
+    const struct mu_procedure_request request = {.kind = MU_PROCEDURE_DRILL,
+                                                 .owner = 1,
+                                                 .node = "n1",
+                                                 .user = "ann",
+                                                 .duration_ms = 90000,
+                                                 .drill = {.owner = 1,
+                                                           .method = MU_DRILL_STANDBY,
+                                                           .origin = "n1",
+                                                           .timeout_ms = 120000,
+                                                           .user = "ann",
+                                                           .is_restricted = true,
+                                                           .groups = "ops\n"}};
+
+    config_replace("</cluster_property_set>",
+                   "<nvpair id='a' name='enable-acl' value='true'/></cluster_property_set>");
+    config_replace("<constraints/>",
+                   "<constraints/><acls><acl_role id='r'>"
+                   "<acl_permission id='w' kind='write' xpath='//nodes'/></acl_role>"
+                   "<acl_group id='ops'><role id='r'/></acl_group></acls>");
+    start("");
+    state.jobs.update = (struct mu_update){0};
+    ck_assert_int_eq(commit(mu_procedure_make_entry(request, &scratch)), 0);
+    drill_advance(0);
+    return &state.jobs.procedures.drill.progress;
+}
+
+START_TEST(test_a_drill_waits_for_the_tasks_of_its_node)
+{
+    const struct mu_drill_progress *progress = drill_start();
+
+    ck_assert(!mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    drill_advance(1);
+    ck_assert_int_eq(progress->stage, MU_DRILL_LEAVING);
+    ck_assert(mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    if (_i == 0) {
+        finish(0);
+    }
+    drill_advance(_i);
+    ck_assert_int_eq(progress->outcomes[MU_DRILL_LEAVING].wait,
+                     _i == 0 ? MU_DRILL_WAIT_NONE : MU_DRILL_WAIT_EMPTY);
+    ck_assert_int_eq(progress->outcomes[MU_DRILL_RETURNING].cause, MU_DRILL_CAUSE_COMPLETED);
+}
+END_TEST
+
+START_TEST(test_a_drill_fails_back_if_the_tolerance_falls)
+{
+    const struct mu_drill_progress *progress = drill_start();
+
+    config_replace("\"false\"", "\"true\""); /* Fencing is required, and there is no device. */
+    drill_advance(0);
+    ck_assert_int_eq(progress->outcomes[MU_DRILL_LEAVING].cause, MU_DRILL_CAUSE_TOLERANCE);
+    ck_assert_int_eq(progress->outcomes[MU_DRILL_RETURNING].cause, MU_DRILL_CAUSE_COMPLETED);
+}
+END_TEST
+
+START_TEST(test_a_drill_changes_nothing_after_its_user_has_lost_the_right)
+{
+    const struct mu_drill_progress *progress = drill_start();
+
+    config_replace("\"write\"", "\"read\"");
+    finish(0);
+    ck_assert_int_eq(progress->outcomes[MU_DRILL_AWAY].cause, MU_DRILL_CAUSE_REFUSED);
+    ck_assert_str_eq(current_kind(), "none");
+}
+END_TEST
+
+START_TEST(test_root_ends_a_procedure_without_its_owner)
+{
+    ck_assert_int_eq(procedure_send("cancel", kinds[_i], 0), -ENOENT);
+    ck_assert_int_eq(procedure_send("start", kinds[_i], 2), 0);
+    ck_assert_str_eq(mu_procedure_find(&state.jobs, state.wall_ms).user, "root");
+    ck_assert_int_eq(procedure_send("cancel", kinds[_i], 0), 0);
+    ck_assert_str_eq(current_kind(), "none");
+    ck_assert_int_eq(procedure_send("start", kinds[_i], 2), _i % 2 == 1 ? -ECANCELED : 0);
+}
+END_TEST
+
+START_TEST(test_a_disarmed_node_fails_beside_a_member_of_release_0_3)
+{
+    config_replace("\"false\"/>", "'true'/><nvpair id='w' name='self-fencing' value='true'/>");
+    state.members[1].feature_level = MU_FEATURE_PROCEDURE - 1;
+    for (unsigned i = 0; i < NODES; i++) {
+        (void)mu_state_set_attribute(&state, &state.nodes[i], "#lease", "armed 5000 15000");
+    }
+    start(", \"nodes\": [\"n1\"]");
+    if (_i == 1) {
+        (void)mu_state_set_attribute(&state, &state.nodes[0], "#lease", "unarmed 0 0");
+    }
+    finish(0);
+    advance(16);
+    ck_assert_str_eq(summary(), _i == 0 ? "done done 1" : "failed probing! 1");
+}
+END_TEST
+
+START_TEST(test_the_status_names_what_releases_a_node)
+{
+    start("");
+    ck_assert_ptr_nonnull(strstr(mu_show_update_problem(update, &scratch).detail, "job cancel 1"));
+    finish(1);
+    ck_assert_ptr_nonnull(strstr(mu_show_update_problem(update, &scratch).detail, "--abort"));
+}
+END_TEST
+
 START_TEST(test_a_drain_is_not_ended_through_another_node)
 {
     const struct mu_procedure_request request = {
@@ -915,6 +1055,14 @@ START_TEST(test_a_member_of_release_0_3_gets_only_what_it_can_read)
 }
 END_TEST
 
+static void
+drill_tests_add(TCase *tests)
+{
+    tcase_add_loop_test(tests, test_a_drill_waits_for_the_tasks_of_its_node, 0, 2);
+    tcase_add_test(tests, test_a_drill_fails_back_if_the_tolerance_falls);
+    tcase_add_test(tests, test_a_drill_changes_nothing_after_its_user_has_lost_the_right);
+}
+
 int
 main(void)
 {
@@ -970,6 +1118,10 @@ main(void)
     tcase_add_test(tests, test_a_resume_accepts_the_fencing_that_a_failure_names);
     tcase_add_test(tests, test_no_command_starts_after_a_forced_start);
     tcase_add_test(tests, test_a_member_of_release_0_3_gets_only_what_it_can_read);
+    tcase_add_loop_test(tests, test_root_ends_a_procedure_without_its_owner, 0, 4);
+    tcase_add_loop_test(tests, test_a_disarmed_node_fails_beside_a_member_of_release_0_3, 0, 2);
+    tcase_add_test(tests, test_the_status_names_what_releases_a_node);
+    drill_tests_add(tests);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -32,7 +32,7 @@ struct drain {
     const char *incident; /* The first unplanned event during the drain, or null. */
     struct mu_tolerance_watch tolerance;
     bool is_removal; /* An incident stops the drain. */
-    bool was_standby;
+    int64_t visible_ms; /* From then on, the status must show the standby. */
     bool is_cancelled; /* The standby has ended before the drain. */
 };
 
@@ -143,9 +143,9 @@ is_enough(const json_t *status, void *context)
     const int64_t tasks_count = empty ? mu_field_number(node, "tasks") : 0;
     bool is_idle = mu_field_is_true(json_object_get(status, "cluster"), "idle");
 
-    drain->is_cancelled = drain->was_standby && mu_field_is_true(node, "online") &&
-                          !mu_field_is_true(node, "standby");
-    drain->was_standby |= mu_field_is_true(node, "standby");
+    drain->is_cancelled = mu_tool_now_ms() >= drain->visible_ms &&
+                          mu_field_is_true(node, "online") && !mu_field_is_true(node, "standby");
+    drain->visible_ms = mu_field_is_true(node, "standby") ? 0 : drain->visible_ms;
     if (drain->is_cancelled) {
         return true;
     }
@@ -341,6 +341,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
         review_start(&drain);
         mu_drain_role_mark_all(tool, drain.node, before);
         code = set_standby(tool, drain.node);
+        drain.visible_ms = mu_tool_now_ms() + STATE_WAIT_MS;
     }
     if (!code) {
         code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);
