@@ -468,6 +468,7 @@ class WaitingRemoval(UpdateTest):
         return self.lab.shell("node1", "cat /run/out")
 
     def test_root_or_a_lower_tolerance_stops_it(self):
+        self.good("configure", "property", "stonith-enabled=false")
         self.define("web")
         self.good("job", "submit", "--once", "--node", "node3", "--", "sh", "-c", f"{COUNT}; {GATE}")
         self.lab.wait(lambda: self.runs("node3"), "the job runs")

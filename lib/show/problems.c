@@ -1226,15 +1226,9 @@ add_update(struct report *report)
         mu_procedure_find(&report->sight->state->jobs, report->sight->state->wall_ms);
 
     if (other.kind > MU_PROCEDURE_UPDATE) {
-        const char *detail = mu_text_make(report->arena, "other planned work waits; to end it, run \"%s\"",
-                                          mu_procedure_format_cancel(&other, report->arena));
+        const struct mu_diagnostic problem = mu_show_procedure_problem(&other, report->arena);
 
-        add(report, &(struct mu_diagnostic){.severity = MU_SEVERITY_NOTICE,
-                                            .code = MU_CODE_PROCEDURE,
-                                            .object = "procedure",
-                                            .message = mu_procedure_describe(&other, report->arena),
-                                            .detail = detail,
-                                            .since_ms = other.started_ms});
+        add(report, &problem);
     }
     if (mu_update_is_open(update)) {
         const struct mu_diagnostic problem = mu_show_update_problem(update, report->arena);

@@ -142,3 +142,16 @@ mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena)
     }
     return problem;
 }
+
+struct mu_diagnostic
+mu_show_procedure_problem(const struct mu_procedure *procedure, struct mu_arena *arena)
+{
+    return (struct mu_diagnostic){
+        .severity = MU_SEVERITY_NOTICE,
+        .code = MU_CODE_PROCEDURE,
+        .object = "procedure",
+        .message = mu_procedure_describe(procedure, arena),
+        .detail = mu_text_make(arena, "other planned work waits; to end it, run \"%s\"",
+                               mu_procedure_format_cancel(procedure, arena)),
+        .since_ms = procedure->started_ms};
+}

@@ -23,4 +23,8 @@ struct mu_diagnostic mu_show_update_problem(const struct mu_update *update, stru
 /* Returns a new object for the field "procedure" of the status, or null if none is in progress. */
 json_t *mu_show_procedure(const struct mu_state *state, struct mu_arena *scratch);
 
+/* Returns the notice of the status about 'procedure', which is no update. */
+struct mu_diagnostic mu_show_procedure_problem(const struct mu_procedure *procedure,
+                                               struct mu_arena *arena);
+
 #endif /* MU_SHOW_UPDATE_H */
