@@ -492,6 +492,35 @@ class WaitingRemoval(UpdateTest):
         self.assertNotIn("tolerated", self.done("node", "drain", "node2").stderr)
 
 
+class BrokenAgent(UpdateTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3)
+
+    def test_a_probe_that_fails_during_the_command_harms_nothing(self):
+        self.lab.install_agent("Half", '#!/bin/sh\necho "$1" >>/run/calls\n[ ! -e /run/half ] || exit 1\n'
+                                       'exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"\n')
+        self.good("configure", "load", "update", "-", "--wait", text="""\
+primitive power stonith:fence_lab
+primitive app ocf:lab:Half
+location app-home app 100: node1
+""")
+        self.succeeds("--detach", "--node", "node3", "--", "sh", "-c",
+                      f"touch /run/half; {COUNT}; {GATE}; rm /run/half /run/calls")
+        self.lab.wait(lambda: self.runs("node3"), "the command runs")
+        self.good("resource", "refresh", "app", "--wait")
+        self.lab.stop_daemon("node3")
+        self.lab.start_daemon("node3")
+        self.lab.wait(lambda: self.lab.shell("node3", "cat /run/calls").count("monitor") >= 3,
+                      "the new daemon probes")
+        self.settle()
+        for node in "node1", "node3":
+            self.assertNotIn("stop", self.lab.shell(node, "cat /run/calls"))
+        self.lab.run("node3", "touch", "/run/go")
+        self.succeeds("--status", "--follow")
+        self.assertIn("monitor", self.lab.shell("node3", "cat /run/calls"))
+
+
 class SelfFencing(UpdateTest):
     @classmethod
     def make_lab(cls):

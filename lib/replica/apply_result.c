@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/failcount.h"
@@ -267,6 +268,37 @@ presumption_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
     return stopped;
 }
 
+/* During the command of an update, an agent can be half-installed, and its stop would then fail
+ * too. The node was empty, and is probed again after the command. A probe that waited would delay
+ * every recovery. Returns 'body', or "not running" in place of a probe's error. */
+static const struct mu_body_result *
+update_probe_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
+                     const struct mu_body_result *body)
+{
+    const struct mu_jobs *jobs = &apply->state->jobs;
+    const struct mu_state_node *node = mu_state_find_node(apply->state, flight->node_id);
+    const int32_t rc = body->result.rc;
+    const bool is_error =
+        body->result.end == MU_OP_END_TIMEOUT || body->result.end == MU_OP_END_ERROR ||
+        (body->result.end == MU_OP_END_EXITED && rc != MU_RC_OK && rc != MU_RC_NOT_RUNNING &&
+         rc != MU_RC_PROMOTED && rc != MU_RC_FAILED_PROMOTED && rc != MU_RC_DEGRADED &&
+         rc != MU_RC_DEGRADED_PROMOTED);
+    struct mu_body_result *stopped;
+
+    if (!is_error || !node || flight->task != MU_TASK_MONITOR || flight->op.interval_ms > 0 ||
+        flight->expected_rc != MU_RC_NOT_RUNNING ||
+        mu_state_level(apply->state) < MU_FEATURE_PROCEDURE ||
+        !MU_ANY(run, jobs->runs, jobs->runs_count,
+                run->node_id == node->id && run->life == mu_job_hash_boot_id(node->boot_id) &&
+                    mu_update_is_command(&jobs->update, run->job))) {
+        return body;
+    }
+    stopped = mu_arena_copy(apply->scratch, body, sizeof(*body));
+    stopped->result.end = MU_OP_END_EXITED;
+    stopped->result.rc = MU_RC_NOT_RUNNING;
+    return stopped;
+}
+
 /* A probe replaces a presumption: the stop that is planned may be needless. */
 static bool
 replaces_presumption(const struct mu_state *state, const struct mu_pending_op *flight)
@@ -332,7 +364,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         return;
     }
     is_news = replaces_presumption(state, &flight);
-    body = presumption_resolve(apply, &flight, body);
+    body = update_probe_resolve(apply, &flight, presumption_resolve(apply, &flight, body));
     entry = entry_make(&flight, body);
     mark = entry_classify(&entry);
     node = mu_state_get_node(state, flight.node_id);
