@@ -199,6 +199,8 @@ may_record(const struct mu_authorize_client *client, const struct mu_procedure_r
            struct mu_arena *arena)
 {
     const struct mu_acl_view *view = client->view;
+    const struct mu_procedure first =
+        mu_procedure_find(&client->state->jobs, client->state->wall_ms);
 
     if (!view || view->is_writer) {
         return true;
@@ -211,7 +213,9 @@ may_record(const struct mu_authorize_client *client, const struct mu_procedure_r
                    ? may_start_drill(client, request->drill, arena)
                    : request->action != MU_PROCEDURE_START && owns_drill(client, request->owner);
     }
+    /* Such a user joins the drain of another user, and does not replace it. */
     return request->kind == MU_PROCEDURE_DRAIN &&
+           (first.kind != MU_PROCEDURE_DRAIN || strcmp(first.user, request->user) == 0) &&
            mu_acl_override_may_set(arena, view->cib, &view->user, request->node, "standby");
 }
 

@@ -49,6 +49,7 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
     const bool is_check = tool->is_dry_run || !admission->node || admission->duration_ms <= 0;
     const char *refusal;
     json_t *answer;
+    int64_t code;
 
     if (tool->file || tool->draft) {
         return NULL;
@@ -57,8 +58,14 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
         admission->owner = mu_clock_monotonic_us() ^ ((int64_t)getpid() << 30);
     }
     answer = action_send(admission, is_check ? "check" : "start");
-    /* A check needs no storage. */
-    if (!json_object_get(answer, "result") && !is_refusal(answer)) {
+    code = answer ? mu_field_number(json_object_get(answer, "error"), "code") : -ETIMEDOUT;
+    /* A check needs no storage. After a failed renewal, the record is still there. */
+    if (code != 0 && !is_refusal(answer) &&
+        (admission->is_started || code == -ENOSPC || code == -EPROTO)) {
+        if (!admission->is_started) {
+            mu_tool_warn(tool, "other planned work will not wait for this command: %s",
+                         mu_field_text(json_object_get(answer, "error"), "text"));
+        }
         json_decref(answer);
         answer = action_send(admission, "check");
     }

@@ -507,6 +507,10 @@ drill_submit(struct mu_live_drill *drill)
                            : NULL;
     conflict = mu_admission_request(tool, admission);
     admission->drill = NULL;
+    if (conflict && !admission->is_refused) {
+        admission->is_started = true; /* The cluster might have stored the drill nevertheless. */
+        mu_admission_release(tool, admission, MU_PROCEDURE_CANCEL);
+    }
     return conflict
                ? mu_tool_fail(tool, "cannot start the drill: %s; see \"muster status\"", conflict)
                : MU_TOOL_OK;
