@@ -1004,6 +1004,35 @@ START_TEST(test_a_resume_accepts_no_fencing_that_was_not_shown)
 }
 END_TEST
 
+START_TEST(test_a_resume_accepts_no_fencing_after_the_pause)
+{
+    start("");
+    fencing_add();
+    finish(0);
+    advance(60);
+    state.fences[0].asked_wall_ms = state.wall_ms;
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "paused done pending pending 1");
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "running done updating pending 2");
+}
+END_TEST
+
+START_TEST(test_no_node_reboots_while_another_has_left)
+{
+    mu_state_add_node(&state, 4, "n4")->state = MU_NODE_STATE_ACTIVE;
+    mu_state_add_node(&state, 5, "n5")->state = MU_NODE_STATE_ACTIVE;
+    start(REBOOT ", \"nodes\": [\"n1\"]");
+    state.nodes[4].state = MU_NODE_STATE_DOWN;
+    state.nodes[4].since_ms = ++state.wall_ms;
+    finish(0);
+    ck_assert_str_eq(update->waiting, "node \"n5\" has left the cluster");
+    state.nodes[4].state = MU_NODE_STATE_ACTIVE;
+    advance(0);
+    ck_assert_str_eq(summary(), "running rebooting 2");
+}
+END_TEST
+
 START_TEST(test_a_resume_accepts_the_fencing_that_a_failure_names)
 {
     start("");
@@ -1121,6 +1150,8 @@ main(void)
     tcase_add_loop_test(tests, test_root_ends_a_procedure_without_its_owner, 0, 4);
     tcase_add_loop_test(tests, test_a_disarmed_node_fails_beside_a_member_of_release_0_3, 0, 2);
     tcase_add_test(tests, test_the_status_names_what_releases_a_node);
+    tcase_add_test(tests, test_a_resume_accepts_no_fencing_after_the_pause);
+    tcase_add_test(tests, test_no_node_reboots_while_another_has_left);
     drill_tests_add(tests);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);

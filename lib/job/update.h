@@ -89,6 +89,7 @@ struct mu_update_baseline {
     bool has_tolerance;
     uint32_t tolerance; /* The number of node failures that the cluster tolerated. */
     bool is_met;        /* The comparison has passed since the last batch. */
+    bool has_waited;    /* The next batch has had to wait since that comparison. */
     bool is_violated;   /* The update has paused itself; 'waiting' has the cause. */
 };
 

@@ -132,8 +132,8 @@ timeouts_replace(const struct mu_job_work *work, struct mu_update_options *optio
     }
 }
 
-/* A user who continues accepts what has stopped the update, but not what has happened after the
- * failure of a node, or what a node in progress has yet to do. */
+/* A user who continues accepts what has stopped the update, but not what has happened since,
+ * or what a node in progress has yet to do. */
 static void
 baseline_accept(const struct mu_job_work *work, struct mu_update *next)
 {
@@ -147,7 +147,8 @@ baseline_accept(const struct mu_job_work *work, struct mu_update *next)
         }
     }
     if (is_accepted) {
-        baseline->since_ms = work->entry->wall_ms;
+        baseline->since_ms =
+            old->changed_ms < work->entry->wall_ms ? old->changed_ms : work->entry->wall_ms;
     }
     if (is_accepted || work->entry->action == MU_UPDATE_SKIP) {
         baseline->has_tolerance &= mu_update_has_active_node(next);

@@ -107,6 +107,7 @@ visit_extensions(struct mu_archive *archive, struct mu_update *update)
     mu_archive_bool(archive, &update->baseline.has_tolerance);
     mu_archive_u32(archive, &update->baseline.tolerance);
     mu_archive_bool(archive, &update->baseline.is_met);
+    mu_archive_bool(archive, &update->baseline.has_waited);
     mu_archive_bool(archive, &update->baseline.is_violated);
     for (uint32_t i = 0; i < update->nodes_count; i++) {
         mu_archive_bool(archive, &update->nodes[i].was_armed);

@@ -31,6 +31,26 @@ mu_update_review_find_incident(struct mu_arena *arena, const struct mu_procedure
     return fencing ? fencing : mu_update_return_find_failure(arena, input->snapshot, since_ms);
 }
 
+const char *
+mu_update_review_find_departure(struct mu_arena *arena, const struct mu_state *state)
+{
+    const struct mu_update *update = &state->jobs.update;
+    const int64_t since_ms = update->baseline.since_ms;
+
+    for (uint32_t i = 0; since_ms != 0 && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        /* A user can accept a fencing before it has finished. */
+        if (node->state == MU_NODE_STATE_DOWN && mu_state_is_voter(node) &&
+            node->since_ms > since_ms && node->since_ms <= state->wall_ms &&
+            !mu_update_is_drained(update, node->name) &&
+            (!node->was_fenced || mu_procedure_find_fencing(arena, state, since_ms))) {
+            return mu_text_make(arena, "node \"%s\" has left the cluster", node->name);
+        }
+    }
+    return NULL;
+}
+
 void
 mu_update_review_pause(struct mu_update *next, const char *cause)
 {
@@ -71,6 +91,7 @@ tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input
         baseline->has_tolerance = true;
         baseline->tolerance = verdict->tolerates;
     }
+    baseline->has_waited = false;
     baseline->is_met = !verdict || verdict->tolerates >= baseline->tolerance;
     if (baseline->is_met) {
         return;
@@ -120,7 +141,7 @@ bool
 mu_update_review_confirm(struct mu_arena *arena, const struct mu_procedure_input *input,
                          struct mu_update *next)
 {
-    if (next->baseline.tolerance == 0 || !*input->state->jobs.update.waiting) {
+    if (!next->baseline.has_waited) {
         return true;
     }
     tolerance_compare(arena, input, next, 0);

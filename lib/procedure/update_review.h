@@ -23,6 +23,9 @@ bool mu_update_review_confirm(struct mu_arena *arena, const struct mu_procedure_
 const char *mu_update_review_find_incident(struct mu_arena *arena,
                                            const struct mu_procedure_input *input);
 
+/* Describes a member outside the batch whose absence no user has accepted, or returns null. */
+const char *mu_update_review_find_departure(struct mu_arena *arena, const struct mu_state *state);
+
 /* Pauses 'next' until a user accepts 'cause'. */
 void mu_update_review_pause(struct mu_update *next, const char *cause);
 

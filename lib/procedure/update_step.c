@@ -488,6 +488,7 @@ static void
 batch_launch(struct stepping *work, enum mu_update_phase phase)
 {
     const struct mu_update_plan_input list = phase_list(work, phase);
+    const char *departure = mu_update_review_find_departure(work->arena, work->state);
     struct mu_update_plan_check check = {MU_UPDATE_PLAN_WAITING, BUSY};
 
     if (list.nodes_count > 0 && work->input->is_idle) {
@@ -502,6 +503,9 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
     if (phase == MU_UPDATE_NODE_DRAINING && check.state == MU_UPDATE_PLAN_READY &&
         drain_review(work, &list)) {
         return;
+    }
+    if (check.state == MU_UPDATE_PLAN_READY && departure) {
+        check = (struct mu_update_plan_check){MU_UPDATE_PLAN_WAITING, departure};
     }
     for (uint32_t i = 0; i < work->next.nodes_count; i++) {
         struct mu_update_node *node = &work->next.nodes[i];
@@ -694,10 +698,12 @@ batch_start(struct stepping *work)
     const struct mu_update_plan_input list = phase_list(work, MU_UPDATE_NODE_PENDING);
     const struct mu_update_plan_step step = mu_update_plan_next(work->arena, &list);
     const char *obstacle = work->input->is_idle ? step.obstacle : BUSY;
+    const bool is_blocked = obstacles_await(work, step.nodes, step.nodes_count);
     uint32_t batch = 0;
 
-    if (obstacles_await(work, step.nodes, step.nodes_count) ||
-        (!obstacle && !mu_update_review_confirm(work->arena, work->input, next))) {
+    obstacle = obstacle ? obstacle : mu_update_review_find_departure(work->arena, work->state);
+    next->baseline.has_waited |= (is_blocked || obstacle) && next->baseline.tolerance > 0;
+    if (is_blocked || (!obstacle && !mu_update_review_confirm(work->arena, work->input, next))) {
         return;
     }
     for (uint32_t i = 0; i < next->nodes_count; i++) {
