@@ -42,6 +42,7 @@ struct board {
     uint64_t fingerprint; /* Sum of the hashes of all runs. */
     struct mu_sim_feature_pairs pairs;
     unsigned char results[SEEDS_MAX];
+    pid_t workers[SEEDS_MAX]; /* Until the seed has passed or its failure is printed. */
 };
 
 enum { RESULT_NONE, RESULT_PASSED, RESULT_FAILED };
@@ -66,6 +67,9 @@ static struct run *seeds;
 static uint32_t seeds_count;
 static struct mu_sim_feature_choice choice;
 static uint32_t pairs_min;
+static bool is_brief;
+
+static void name_failure(struct run run);
 
 static uint32_t
 parse_features(const char *names)
@@ -278,9 +282,12 @@ work(void)
         }
         board->results[i] = RESULT_FAILED; /* Until it has come through. */
         limit_time(seeds[i]);
-        if (run_seed(seeds[i], i % TWICE_STRIDE == 0)) {
-            board->results[i] = RESULT_PASSED;
+        board->workers[i] = getpid();
+        if (!run_seed(seeds[i], i % TWICE_STRIDE == 0)) {
+            exit(1);
         }
+        board->results[i] = RESULT_PASSED;
+        board->workers[i] = 0;
     }
 }
 
@@ -303,15 +310,31 @@ start_worker(void)
 }
 
 static void
+print_worker_failure(pid_t worker)
+{
+    for (uint32_t i = 0; i < seeds_count; i++) {
+        if (board->workers[i] == worker) {
+            board->workers[i] = 0;
+            name_failure(seeds[i]);
+            fflush(stdout);
+        }
+    }
+}
+
+static void
 run_all(unsigned jobs)
 {
     int status;
+    pid_t worker;
 
     for (unsigned i = 0; i < jobs; i++) {
         (void)start_worker(); /* Children are waited for by any pid. */
     }
-    while (wait(&status) > 0) {
+    while ((worker = wait(&status)) > 0) {
         if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
+            if (is_brief) {
+                print_worker_failure(worker);
+            }
             (void)start_worker(); /* It died of its seed: take the next. */
         }
     }
@@ -476,7 +499,7 @@ name_failure(struct run run)
 }
 
 static int
-summarise(int64_t real_ms, bool is_brief)
+summarise(int64_t real_ms)
 {
     uint32_t failed = 0;
     bool is_covered = (seeds_count == 1 && pairs_min == 0) ||
@@ -485,9 +508,7 @@ summarise(int64_t real_ms, bool is_brief)
     for (uint32_t i = 0; i < seeds_count; i++) {
         if (board->results[i] != RESULT_PASSED) {
             failed++;
-            if (is_brief) {
-                name_failure(seeds[i]);
-            } else if (failed <= FAILURES_SHOWN_MAX) {
+            if (!is_brief && failed <= FAILURES_SHOWN_MAX) {
                 explain(seeds[i]);
             }
         }
@@ -577,7 +598,6 @@ main(int argc, char **argv)
     const char *scene = NULL;
     bool has_story = false;
     bool has_detail = false;
-    bool is_brief = false;
     int64_t began_ms = real_ms();
     int option;
 
@@ -631,5 +651,5 @@ main(int argc, char **argv)
     fflush(stdout);
     run_all(jobs > 0 ? jobs : 1);
     run_rare_pairs(jobs > 0 ? jobs : 1);
-    return summarise(real_ms() - began_ms, is_brief);
+    return summarise(real_ms() - began_ms);
 }
