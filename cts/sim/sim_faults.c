@@ -248,122 +248,153 @@ begin_disk_trouble(struct mu_sim *sim, const struct mu_sim_fault *fault)
 }
 
 static void
-begin_blackout(struct mu_sim *sim)
+begin_blackout(struct mu_sim *sim, const struct mu_sim_fault *fault)
 {
+    (void)fault;
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         mu_sim_node_power_off(sim, node);
     }
 }
 
 static void
-begin_shutdown(struct mu_sim *sim, uint32_t node)
+begin_kill(struct mu_sim *sim, const struct mu_sim_fault *fault)
 {
-    struct mu_event event = {.type = MU_EVENT_SHUTDOWN};
-
-    mu_sim_node_push(sim, node, &event);
+    sim->nodes[fault->node].effects_left = (int64_t)(fault->random % 20);
 }
 
-/* Begins what lasts for a while; on_over() ends it. */
 static void
-begin(struct mu_sim *sim, const struct mu_sim_fault *fault)
+begin_kill_all(struct mu_sim *sim, const struct mu_sim_fault *fault)
 {
-    uint32_t node = fault->node;
-
-    switch (fault->kind) {
-    case MU_SIM_FAULT_KILL:
-        sim->nodes[node].effects_left = (int64_t)(fault->random % 20);
-        break;
-    case MU_SIM_FAULT_KILL_ALL:
-        for (node = 1; node <= sim->options.nodes_count; node++) {
-            mu_sim_node_kill(sim, node);
-        }
-        break;
-    case MU_SIM_FAULT_POWER:
-        mu_sim_node_power_off(sim, node);
-        break;
-    case MU_SIM_FAULT_DAMAGE:
-        mu_sim_node_power_off(sim, node);
-        mu_sim_disk_damage(sim, node);
-        break;
-    case MU_SIM_FAULT_BLACKOUT:
-        begin_blackout(sim);
-        break;
-    case MU_SIM_FAULT_SPLIT:
-    case MU_SIM_FAULT_ISOLATE:
-    case MU_SIM_FAULT_ONE_WAY:
-        set_links(sim, fault, false);
-        break;
-    case MU_SIM_FAULT_COROSYNC:
-        mu_sim_ring_stop(sim, node, false);
-        mu_sim_node_lost_corosync(sim, node);
-        break;
-    case MU_SIM_FAULT_PAUSE:
-        mu_sim_ring_pause(sim, node);
-        break;
-    case MU_SIM_FAULT_STALL:
-        mu_sim_ring_stall(sim, fault->duration_us);
-        break;
-    case MU_SIM_FAULT_FREEZE:
-        mu_sim_node_freeze(sim, node);
-        break;
-    case MU_SIM_FAULT_RESOURCE:
-        (void)mu_sim_agent_crash(sim, node); /* Nothing may run there. */
-        break;
-    case MU_SIM_FAULT_AGENT:
-    case MU_SIM_FAULT_FENCE:
-    case MU_SIM_FAULT_ROLE:
-    case MU_SIM_FAULT_MIGRATION:
-        begin_agent_trouble(sim, fault);
-        break;
-    case MU_SIM_FAULT_DISK_SLOW:
-    case MU_SIM_FAULT_DISK_FULL:
-    case MU_SIM_FAULT_DISK_FAIL:
-        begin_disk_trouble(sim, fault);
-        break;
-    case MU_SIM_FAULT_CLOCK:
-        sim->jobs.has_clock_jumped = true;
-        sim->nodes[node].wall_skew_ms +=
-            (int64_t)(fault->random % 7200000) - 3600000;
-        break;
-    case MU_SIM_FAULT_SHUTDOWN:
-        begin_shutdown(sim, node);
-        break;
-    case MU_SIM_FAULT_KILL_NOW:
+    (void)fault;
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         mu_sim_node_kill(sim, node);
-        break;
-    case MU_SIM_FAULT_KILL_AGAIN:
-        begin_kills(sim, fault);
-        break;
-    case MU_SIM_FAULT_RECONNECT:
-        if (sim->nodes[node].has_ring) {
-            mu_sim_node_reconnect(sim, node);
-        }
-        break;
-    case MU_SIM_FAULT_CHANGE:
-        mu_sim_client_change(sim, node);
-        break;
-    case MU_SIM_FAULT_SLOW_PROBE:
-    case MU_SIM_FAULT_SLOW_NOTIFY:
-    case MU_SIM_FAULT_SLOW_FENCE:
-    case MU_SIM_FAULT_HUNG_FENCE:
-        begin_scene_trouble(sim, fault);
-        break;
-    case MU_SIM_FAULT_GUARD_KILL:
-    case MU_SIM_FAULT_GUARD_RESTART:
-    case MU_SIM_FAULT_GUARD_LOSS:
-    case MU_SIM_FAULT_WITNESS_KILL:
-    case MU_SIM_FAULT_WITNESS_CUT:
-    case MU_SIM_FAULT_SBD:
-        mu_sim_lease_begin_fault(sim, fault);
-        break;
-    case MU_SIM_FAULT_REMOTE:
-        mu_sim_remote_begin_fault(sim, fault);
-        break;
-    case MU_SIM_FAULT_CHURN:
-    case MU_SIM_FAULT_COUNT:
-        break; /* See on_churn(). */
     }
 }
+
+static void
+begin_power_loss(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_node_power_off(sim, fault->node);
+}
+
+static void
+begin_damage(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_node_power_off(sim, fault->node);
+    mu_sim_disk_damage(sim, fault->node);
+}
+
+static void
+begin_link_loss(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    set_links(sim, fault, false);
+}
+
+static void
+begin_corosync_crash(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_ring_stop(sim, fault->node, false);
+    mu_sim_node_lost_corosync(sim, fault->node);
+}
+
+static void
+begin_pause(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_ring_pause(sim, fault->node);
+}
+
+static void
+begin_stall(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_ring_stall(sim, fault->duration_us);
+}
+
+static void
+begin_freeze(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_node_freeze(sim, fault->node);
+}
+
+static void
+begin_resource_crash(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    (void)mu_sim_agent_crash(sim, fault->node); /* Nothing may run there. */
+}
+
+static void
+begin_clock_jump(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    sim->jobs.has_clock_jumped = true;
+    sim->nodes[fault->node].wall_skew_ms +=
+        (int64_t)(fault->random % 7200000) - 3600000;
+}
+
+static void
+begin_shutdown(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_node_push(sim, fault->node, &(struct mu_event){.type = MU_EVENT_SHUTDOWN});
+}
+
+static void
+begin_kill_now(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_node_kill(sim, fault->node);
+}
+
+static void
+begin_reconnect(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    if (sim->nodes[fault->node].has_ring) {
+        mu_sim_node_reconnect(sim, fault->node);
+    }
+}
+
+static void
+begin_change(struct mu_sim *sim, const struct mu_sim_fault *fault)
+{
+    mu_sim_client_change(sim, fault->node);
+}
+
+/* on_over() ends the faults that last for a while. For churn, see on_churn(). */
+static void (*const begin[MU_SIM_FAULT_COUNT])(struct mu_sim *, const struct mu_sim_fault *) = {
+    [MU_SIM_FAULT_KILL] = begin_kill,
+    [MU_SIM_FAULT_KILL_ALL] = begin_kill_all,
+    [MU_SIM_FAULT_POWER] = begin_power_loss,
+    [MU_SIM_FAULT_DAMAGE] = begin_damage,
+    [MU_SIM_FAULT_BLACKOUT] = begin_blackout,
+    [MU_SIM_FAULT_SPLIT] = begin_link_loss,
+    [MU_SIM_FAULT_ISOLATE] = begin_link_loss,
+    [MU_SIM_FAULT_ONE_WAY] = begin_link_loss,
+    [MU_SIM_FAULT_COROSYNC] = begin_corosync_crash,
+    [MU_SIM_FAULT_PAUSE] = begin_pause,
+    [MU_SIM_FAULT_STALL] = begin_stall,
+    [MU_SIM_FAULT_FREEZE] = begin_freeze,
+    [MU_SIM_FAULT_RESOURCE] = begin_resource_crash,
+    [MU_SIM_FAULT_AGENT] = begin_agent_trouble,
+    [MU_SIM_FAULT_FENCE] = begin_agent_trouble,
+    [MU_SIM_FAULT_ROLE] = begin_agent_trouble,
+    [MU_SIM_FAULT_MIGRATION] = begin_agent_trouble,
+    [MU_SIM_FAULT_DISK_SLOW] = begin_disk_trouble,
+    [MU_SIM_FAULT_DISK_FULL] = begin_disk_trouble,
+    [MU_SIM_FAULT_DISK_FAIL] = begin_disk_trouble,
+    [MU_SIM_FAULT_CLOCK] = begin_clock_jump,
+    [MU_SIM_FAULT_SHUTDOWN] = begin_shutdown,
+    [MU_SIM_FAULT_KILL_NOW] = begin_kill_now,
+    [MU_SIM_FAULT_KILL_AGAIN] = begin_kills,
+    [MU_SIM_FAULT_RECONNECT] = begin_reconnect,
+    [MU_SIM_FAULT_CHANGE] = begin_change,
+    [MU_SIM_FAULT_SLOW_PROBE] = begin_scene_trouble,
+    [MU_SIM_FAULT_SLOW_NOTIFY] = begin_scene_trouble,
+    [MU_SIM_FAULT_SLOW_FENCE] = begin_scene_trouble,
+    [MU_SIM_FAULT_HUNG_FENCE] = begin_scene_trouble,
+    [MU_SIM_FAULT_GUARD_KILL] = mu_sim_lease_begin_fault,
+    [MU_SIM_FAULT_GUARD_RESTART] = mu_sim_lease_begin_fault,
+    [MU_SIM_FAULT_GUARD_LOSS] = mu_sim_lease_begin_fault,
+    [MU_SIM_FAULT_WITNESS_KILL] = mu_sim_lease_begin_fault,
+    [MU_SIM_FAULT_WITNESS_CUT] = mu_sim_lease_begin_fault,
+    [MU_SIM_FAULT_SBD] = mu_sim_lease_begin_fault,
+    [MU_SIM_FAULT_REMOTE] = mu_sim_remote_begin_fault,
+};
 
 /* In a scene a fault strikes who has the role. */
 static struct mu_sim_fault
@@ -388,9 +419,10 @@ on_fault(struct mu_sim *sim, const struct mu_sim_event *event)
     mu_sim_faults_describe(fault, text, sizeof(text));
     mu_sim_story_tell(sim, 0, "fault: %s", text);
     mu_check_repeats_note_change(sim);
-    begin(sim, fault);
     if (fault->kind == MU_SIM_FAULT_CHURN) {
         on_churn(sim, event);
+    } else {
+        begin[fault->kind](sim, fault);
     }
     mu_sim_world_after(
         &sim->world, fault->duration_us,
