@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 SOURCE = Path(__file__).resolve().parents[2]
-BATCH = 50
+BATCH = 10
 STEP_S = 900
 
 
