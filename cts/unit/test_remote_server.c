@@ -278,6 +278,18 @@ START_TEST(a_presumed_resource_is_stopped_only_if_it_runs)
 }
 END_TEST
 
+START_TEST(not_installed_is_an_error_after_the_probe_found_it_running)
+{
+    struct mu_link_frame stop = order_make(1, "stop", "x");
+
+    stop.run.probe_ms = 1000;
+    send_on(link_id, stop);
+    finish(_i == 0 ? MU_RC_OK : MU_RC_NO_PERMISSION);
+    finish(MU_RC_NOT_INSTALLED);
+    ck_assert_int_eq(frames[MU_LINK_DONE].done.result.rc, _i == 0 ? 1 : MU_RC_NOT_INSTALLED);
+}
+END_TEST
+
 START_TEST(a_migration_that_no_executor_adopts_is_reported_by_the_probe)
 {
     order(1, "migrate_to", "x");
@@ -500,6 +512,7 @@ main(void)
     tcase_add_test(tcase, what_only_the_first_executor_knew_survives_it);
     tcase_add_test(tcase, a_masked_secret_is_the_one_that_the_resource_was_started_with);
     tcase_add_loop_test(tcase, a_presumed_resource_is_stopped_only_if_it_runs, 0, 2);
+    tcase_add_loop_test(tcase, not_installed_is_an_error_after_the_probe_found_it_running, 0, 2);
     tcase_add_loop_test(tcase, a_migration_that_no_executor_adopts_is_reported_by_the_probe, 0, 2);
     tcase_add_test(tcase, other_claims_are_refused_with_a_remedy);
     tcase_add_test(tcase, a_lease_runs_from_the_beat_and_its_end_resets_a_node_with_work);

@@ -41,6 +41,7 @@ struct mu_core_exec {
     struct mu_instant began;
     struct mu_instant extend_due; /* The earliest time of the next EXTEND that it causes; or 0. */
     bool is_probe_for_stop;       /* A probe runs in place of this stop, which may follow. */
+    bool was_found_running;       /* By that probe. */
     bool is_inherited;            /* A former executor might have started it. */
     bool is_masked;               /* It has not been sent the resource's secrets. */
     char params_digest[MU_CORE_DIGEST_SIZE];

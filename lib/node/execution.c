@@ -193,7 +193,7 @@ timeout_set(struct mu_core *core, const struct mu_agents *agents,
 
 static void
 launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight,
-       bool is_probed)
+       const struct mu_exec_result *probe)
 {
     struct mu_core_exec *exec;
     struct mu_link_do run;
@@ -225,7 +225,8 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     run.request.type = flight->agent.type;
     timeout_set(core, agents, flight, exec, &run);
     mu_agents_add_meta(core, &run, flight->meta, flight->meta_count);
-    if (!is_probed) {
+    exec->was_found_running = probe && mu_link_is_running(probe);
+    if (!probe) {
         probe_substitute(core, flight, exec, &run);
     }
     mu_agents_start(core, agents, &run);
@@ -241,7 +242,7 @@ void
 mu_execution_start(struct mu_core *core, struct mu_agents *agents,
                    const struct mu_pending_op *pending)
 {
-    launch(core, agents, pending, false);
+    launch(core, agents, pending, NULL);
     mu_links_wake(core, agents->link);
 }
 
@@ -374,7 +375,7 @@ mu_execution_launch(struct mu_core *core, uint64_t op_id)
     if (flight->task == MU_TASK_MIGRATE_TO && flight->remote_id == 0) {
         mu_agents_list(core, &agents->unheard, op_id);
     } else {
-        launch(core, agents, flight, false);
+        launch(core, agents, flight, NULL);
     }
     mu_links_wake(core, agents->link);
 }
@@ -483,7 +484,7 @@ probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
         stopped.exit_reason = NULL;
         local_result(core, exec, &stopped);
     } else if (flight && flight->node_id == core->node_id) {
-        launch(core, &core->execution.local, flight, true);
+        launch(core, &core->execution.local, flight, event);
     }
 }
 
@@ -505,7 +506,10 @@ mu_execution_result(struct mu_core *core, const struct mu_exec_result *event)
     } else if (exec.op_id != 0 && exec.is_probe_for_stop) {
         probe_for_stop_result(core, &exec, event);
     } else if (exec.op_id != 0) {
-        local_result(core, &exec, event);
+        const struct mu_exec_result result =
+            exec.was_found_running ? mu_link_correct_stop_result(event) : *event;
+
+        local_result(core, &exec, &result);
     }
 }
 
@@ -632,7 +636,7 @@ deferred_retry(struct mu_core *core, struct mu_agents *agents)
 
         if (flight && flight->node_id == agents->node_id &&
             !(agents->link && is_running(agents, op_ids[i]))) {
-            launch(core, agents, flight, false);
+            launch(core, agents, flight, NULL);
         }
         if (!agents->link) {
             mu_execution_fence(core, op_ids[i]);

@@ -274,6 +274,31 @@ mu_link_is_absent(const struct mu_exec_result *probe)
            (probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED);
 }
 
+bool
+mu_link_is_running(const struct mu_exec_result *probe)
+{
+    return probe->end == MU_OP_END_EXITED &&
+           (probe->rc == MU_RC_OK || probe->rc == MU_RC_PROMOTED ||
+            probe->rc == MU_RC_FAILED_PROMOTED || probe->rc == MU_RC_DEGRADED ||
+            probe->rc == MU_RC_DEGRADED_PROMOTED);
+}
+
+struct mu_exec_result
+mu_link_correct_stop_result(const struct mu_exec_result *stop)
+{
+    struct mu_exec_result result = *stop;
+
+    if (stop->end == MU_OP_END_NOT_INSTALLED || stop->rc == MU_RC_NOT_INSTALLED) {
+        result.end = MU_OP_END_EXITED;
+        result.rc = 1;
+        result.exit_reason =
+            stop->exit_reason && *stop->exit_reason
+                ? stop->exit_reason
+                : "the resource is running, but its stop returned \"not installed\"";
+    }
+    return result;
+}
+
 int
 mu_link_compare(struct mu_link_number a, struct mu_link_number b)
 {

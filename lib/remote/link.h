@@ -156,6 +156,13 @@ mu_link_terms_equal(struct mu_link_terms a, struct mu_link_terms b)
 /* Returns whether the probe before a stop has shown that the stop is not needed. */
 bool mu_link_is_absent(const struct mu_exec_result *probe);
 
+/* Returns whether a probe has found the resource running. */
+bool mu_link_is_running(const struct mu_exec_result *probe);
+
+/* Returns the result to report for the stop after such a probe. The replicas have not seen the
+ * probe and would take "not installed" for a success, so it becomes a generic error. */
+struct mu_exec_result mu_link_correct_stop_result(const struct mu_exec_result *stop);
+
 /* Returns less than, equal to or more than 0 if 'a' is older, the same or newer. */
 int mu_link_compare(struct mu_link_number a, struct mu_link_number b);
 

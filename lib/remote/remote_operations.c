@@ -157,7 +157,7 @@ mu_remote_operations_orphan(struct mu_remote *remote)
     }
 }
 
-static void
+static struct mu_remote_run *
 run_start(struct mu_remote *remote, const struct mu_link_frame *order, bool is_probe_for_stop)
 {
     struct mu_exec_request request = order->run.request;
@@ -174,6 +174,7 @@ run_start(struct mu_remote *remote, const struct mu_link_frame *order, bool is_p
                                .number = order->number,
                                .is_probe_for_stop = is_probe_for_stop};
     mu_remote_add_effect(remote, MU_REMOTE_EFFECT_EXEC)->exec = request;
+    return &remote->operations.runs.items[remote->operations.runs.count - 1];
 }
 
 /* A repetition gets what only the plan knew of the first run. */
@@ -392,10 +393,12 @@ record_finish(struct mu_remote *remote, struct mu_remote_record *record,
         result->exit_reason = NULL;
     } else if (run->is_probe_for_stop && !run->is_killed) {
         order.number = run->number;
-        run_start(remote, &order, false);
+        run_start(remote, &order, false)->was_found_running = mu_link_is_running(result);
         return;
     } else if (run->is_probe_for_stop) {
         result->end = MU_OP_END_CANCELLED;
+    } else if (run->was_found_running) {
+        *result = mu_link_correct_stop_result(result);
     }
     if (record->op.interval_ms == 0 &&
         (order.run.is_removed || strcmp(record->op.name, "monitor") == 0)) {

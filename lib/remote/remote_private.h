@@ -47,6 +47,7 @@ struct mu_remote_run {
     uint64_t sequence; /* 0: it repeats a recurring operation. */
     uint64_t number;   /* By which the present link knows it; or 0. */
     bool is_probe_for_stop;
+    bool was_found_running; /* By the probe before this stop. */
     bool is_killed;
 };
 
