@@ -11,7 +11,8 @@
  * J7  A job starts only after the outcome that it depends on.
  * J8  A task that has failed starts again only after its retry delay.
  * J9  A task gets no new run after its cancellation was acknowledged, unless it is retried.
- * J10 A remote node gets only its own tasks, and the node of a bundle none. */
+ * J10 A remote node gets only its own tasks, and the node of a bundle none.
+ * J11 Run numbers are exact in JavaScript, unless release 0.3 took part. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -156,6 +157,9 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
         delay_check(sim, job, run);
     }
     cancellation_check(sim, run);
+    if (run->number >> 53 != 0 && !mu_sim_has(&sim->options, MU_SIM_UPGRADE)) {
+        mu_sim_fail(sim, "J11: the number of run %" PRIu64 " is too large", run->number);
+    }
     for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
         const struct mu_sim_job_run *other = &sim->jobs.runs[i];
 

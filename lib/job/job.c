@@ -267,7 +267,7 @@ grant_apply(const struct mu_job_work *work, uint64_t epoch)
     if (part.count == 0) {
         return mu_job_done();
     }
-    /* Epochs stay in the hundreds, so run numbers cannot run out. */
+    /* A new epoch skips the numbers that a lost history might have used. */
     if (jobs->next_run < epoch << 24) {
         jobs->next_run = epoch << 24;
     }

@@ -28,7 +28,7 @@ enum {
 };
 
 struct batch {
-    uint64_t epoch; /* In which it was proposed. */
+    uint64_t epoch; /* In which it was proposed, as run_epoch_compute() returns it. */
     struct mu_body_jobs body;
 };
 
@@ -246,11 +246,21 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
     mu_apply_jobs_propose(apply);
 }
 
+/* Run numbers start at the epoch times 2^24, and JSON clients are exact only below 2^53. The epoch
+ * of a forced start has 61 bits, so it is scaled down, unless 0.3 has already used it. */
+static uint64_t
+run_epoch_compute(const struct mu_state *state)
+{
+    return mu_state_level(state) >= MU_FEATURE_RUN_NUMBERS && state->jobs.next_run >> 53 == 0
+               ? mu_state_epoch_shorten(state->epoch)
+               : state->epoch;
+}
+
 void
 mu_apply_jobs_propose(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
-    struct batch batch = {.epoch = state->epoch};
+    struct batch batch = {.epoch = run_epoch_compute(state)};
     struct mu_span bytes;
     size_t size = 0;
 

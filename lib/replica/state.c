@@ -797,6 +797,16 @@ mu_state_epoch_generation(uint64_t epoch)
 }
 
 uint64_t
+mu_state_epoch_shorten(uint64_t epoch)
+{
+    const uint64_t generation = mu_state_epoch_generation(epoch);
+    const uint64_t above_unforced = UINT64_C(1) << 26;
+
+    return generation == 0 ? epoch
+                           : above_unforced + generation / 8 + epoch % GENERATION_STEP / EPOCH_STEP;
+}
+
+uint64_t
 mu_state_epoch_forced(uint64_t epoch, int64_t wall_ms)
 {
     uint64_t next = mu_state_epoch_generation(epoch) + 1;

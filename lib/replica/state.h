@@ -747,6 +747,8 @@ uint64_t mu_state_epoch_of_few(uint64_t epoch);
  * seconds, so that of two nodes that were forced separately the later one wins. */
 uint64_t mu_state_epoch_forced(uint64_t epoch, int64_t wall_ms);
 uint64_t mu_state_epoch_generation(uint64_t epoch);
+/* Maps a forced epoch to 29 bits. The order is kept if views last 8 s on average. */
+uint64_t mu_state_epoch_shorten(uint64_t epoch);
 /* The epoch up to which a state knows what was acknowledged. */
 uint64_t mu_state_epoch_known(uint64_t epoch);
 
