@@ -344,6 +344,9 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
             mu_sim_fail(sim, "J1: run %" PRIu64 " begins on n%" PRIu32 ", and was on n%" PRIu32,
                         run->number, node, run->node);
         } else if (run->has_ended) {
+            /* A forced start can bring back a run whose end was stored. As in daemon/job, the
+             * node still has the result, and reports it again. */
+            run->is_taken &= !run->is_before_fork;
             end_later(sim, run, 0, run->how);
         }
         return;

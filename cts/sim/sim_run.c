@@ -170,6 +170,7 @@ static void
 on_upgrade(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     sim->nodes[event->node].feature_level = 0;
+    sim->survivor.has_restart |= sim->survivor.node != 0 && sim->nodes[event->node].core;
     mu_sim_story_tell(sim, event->node, "is upgraded");
     mu_sim_node_kill(sim, event->node);
 }

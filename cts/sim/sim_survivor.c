@@ -8,7 +8,7 @@
 #include "replica/fence_lease.h"
 #include "replica/state.h"
 
-enum { PATIENCE_US = 8000000 };
+enum { PATIENCE_US = 8000000, FENCE_ROUNDS_MAX = 4 };
 
 /* An intact disk is one with a configuration, if there is any. */
 static uint32_t
@@ -86,6 +86,28 @@ is_waiting_for_lease(const struct mu_sim *sim)
     return is_lapsed && is_any_dead;
 }
 
+/* muster-recovery(7), SELF-FENCING: no lease can fence a forced node, so the operator resets it. */
+static bool
+reset_unfenceable_member(struct mu_sim *sim)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
+
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        const uint32_t node = fence->target_id;
+
+        if (fence->state == MU_FENCE_PAUSING && fence->rounds >= FENCE_ROUNDS_MAX &&
+            mu_state_find_member(state, node) &&
+            (fence->obstacle.code == MU_FAILURE_NO_LEASE_EXECUTOR ||
+             fence->obstacle.code == MU_FAILURE_UNARMED)) {
+            mu_sim_story_tell(sim, node, "is reset by the operator");
+            mu_sim_node_power_off(sim, node);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 configure(struct mu_sim *sim, uint32_t version)
 {
@@ -117,7 +139,8 @@ mu_sim_survivor_tend(struct mu_sim *sim)
         return;
     }
     self->asked_us = sim->world.now_us;
-    if (self->running_version == 0 && (is_waiting_for_others(sim) || is_waiting_for_lease(sim))) {
+    if ((self->running_version == 0 || self->has_restart) &&
+        (is_waiting_for_others(sim) || is_waiting_for_lease(sim))) {
         if (!self->is_forced) {
             mu_sim_survivor_fork(sim);
         }
@@ -126,7 +149,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
         mu_sim_client_clean(sim);
         return;
     }
-    if (self->running_version > 0) {
+    if (self->running_version > 0 || (self->is_forced && reset_unfenceable_member(sim))) {
         return;
     }
     /* A disk without a configuration gets it from a backup; a standby is ended.

@@ -32,6 +32,7 @@ struct mu_sim_survivor {
     uint32_t acked_count;     /* The operator's change is done at this count. */
     bool has_changed;
     bool is_forced;
+    bool has_restart; /* A daemon was upgraded after the loss, which can end a forced start. */
     bool is_over;     /* All nodes are back. */
     int64_t asked_us; /* When the operator gave the last command. */
 };
