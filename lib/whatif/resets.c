@@ -82,6 +82,31 @@ mu_resets_isolate(struct mu_arena *arena, const struct mu_leases *leases,
     return resets_make(arena, leases, reset, count);
 }
 
+static bool
+lacks_lease(const struct mu_leases *leases, uint32_t node)
+{
+    return leases->nodes[node].is_member && leases->nodes[node].is_bound &&
+           !mu_leases_is_granted(leases, node);
+}
+
+const char *
+mu_resets_describe_lease_loss(struct mu_arena *arena, const struct mu_resets *resets,
+                              const struct mu_leases *before)
+{
+    const struct mu_status *status = before->snapshot->status;
+
+    if (resets->count > 0) {
+        return resets->text;
+    }
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        if (lacks_lease(resets->leases, i) && !lacks_lease(before, i)) {
+            return mu_text_make(arena, "%s loses its lease and cannot start resources",
+                                status->nodes[i].name);
+        }
+    }
+    return NULL;
+}
+
 struct mu_snapshot *
 mu_resets_inject_lapses(struct mu_arena *arena, const struct mu_resets *resets,
                         struct mu_snapshot *snapshot)
@@ -90,7 +115,7 @@ mu_resets_inject_lapses(struct mu_arena *arena, const struct mu_resets *resets,
         const struct mu_leases_node *node = &resets->leases->nodes[i];
         struct mu_lease_status status = node->status;
 
-        if (node->is_member && node->is_bound && !mu_leases_is_granted(resets->leases, i)) {
+        if (lacks_lease(resets->leases, i)) {
             status.state = MU_LEASE_LAPSED;
             snapshot = mu_inject_attribute(arena, snapshot, i, MU_LEASE_ATTRIBUTE,
                                            mu_lease_format(arena, &status));

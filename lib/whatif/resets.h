@@ -27,6 +27,11 @@ struct mu_resets mu_resets_follow(struct mu_arena *arena, const struct mu_leases
 struct mu_resets mu_resets_isolate(struct mu_arena *arena, const struct mu_leases *leases,
                                    const struct mu_plan *plan);
 
+/* Names the nodes that reset, or else an empty node that loses the lease that it had 'before'.
+ * Returns null if there is neither. */
+const char *mu_resets_describe_lease_loss(struct mu_arena *arena, const struct mu_resets *resets,
+                                          const struct mu_leases *before);
+
 /* Returns 'snapshot' with the reports of the members that are left without a lease. */
 struct mu_snapshot *mu_resets_inject_lapses(struct mu_arena *arena, const struct mu_resets *resets,
                                             struct mu_snapshot *snapshot);

@@ -286,7 +286,7 @@ vote_obstacle(const struct planning *planning, const struct mu_snapshot *drained
     const struct mu_votes *votes = planning->audit->facts.votes;
     bool *lost = mu_arena_new(arena, bool, votes->nodes_count + 1);
     uint32_t voter = mu_votes_find(votes, member->name);
-    struct mu_resets resets = {0};
+    const char *harm = NULL;
 
     if (voter == MU_CONFIG_NONE || votes->nodes_count == 1) {
         return NULL;
@@ -299,15 +299,17 @@ vote_obstacle(const struct planning *planning, const struct mu_snapshot *drained
                             member->name, mu_votes_total(votes, lost), votes->expected);
     }
     if (planning->audit->leases) {
-        resets = mu_resets_follow(arena, planning->audit->leases,
-                                  mu_inject_node_lost(arena, drained, member->node), plan,
-                                  MU_CONFIG_NONE);
+        const struct mu_resets resets = mu_resets_follow(
+            arena, planning->audit->leases, mu_inject_node_lost(arena, drained, member->node), plan,
+            MU_CONFIG_NONE);
+
+        harm = mu_resets_describe_lease_loss(arena, &resets, planning->audit->leases);
     }
-    return resets.count == 0 ? NULL
-                             : mu_text_make(arena,
-                                            "without node \"%s\", %s; run \"muster status\" to "
-                                            "find the missing voter",
-                                            member->name, resets.text);
+    return harm ? mu_text_make(arena,
+                               "without node \"%s\", %s; run \"muster status\" to "
+                               "find the missing voter",
+                               member->name, harm)
+                : NULL;
 }
 
 /* Returns whether 'plan' leaves a clone of several instances without a promoted one. */
