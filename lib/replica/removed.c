@@ -624,5 +624,9 @@ mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
     row->rc = 0;
     row->status = MU_OP_STATUS_DONE;
     mu_reason_set_exit(state, row, MU_FAILURE_TEXT, "");
+    if (mu_state_level(state) >= MU_FEATURE_KEEP_PRESUMED &&
+        mu_evidence_is_unproven(state, &last)) {
+        mu_evidence_mark_presumed(state, row);
+    }
     return true;
 }
