@@ -610,6 +610,10 @@ mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending
     if (mu_remotes_has_link(node, (struct mu_state_link){pending->link_epoch, pending->op_id})) {
         if (!is_success) {
             mu_apply_link_lose(apply, node, &loss);
+        } else if (!mu_remotes_find_config(apply->state, node) &&
+                   mu_state_level(apply->state) >= MU_FEATURE_RECONNECT) {
+            /* A removed connection has no history yet, so a plan on its way lacks the stop. */
+            mu_apply_touch(apply);
         }
         return !is_success;
     }
