@@ -8,7 +8,7 @@
 #include "replica/fence_lease.h"
 #include "replica/state.h"
 
-enum { PATIENCE_US = 8000000, FENCE_ROUNDS_MAX = 4 };
+enum { PATIENCE_US = 8000000, FENCE_PATIENCE_US = 40000000 };
 
 /* An intact disk is one with a configuration, if there is any. */
 static uint32_t
@@ -86,20 +86,22 @@ is_waiting_for_lease(const struct mu_sim *sim)
     return is_lapsed && is_any_dead;
 }
 
-/* muster-recovery(7), SELF-FENCING: no lease can fence a forced node, so the operator resets it. */
+/* muster-recovery(7), SELF-FENCING: only a device can fence a forced node or the only member. */
 static bool
 reset_unfenceable_member(struct mu_sim *sim)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
 
+    if (sim->options.device == MU_SIM_LEASE_DEVICE_WORKS ||
+        !(sim->survivor.is_forced || state->members_count == 1) ||
+        sim->world.now_us < sim->options.heal_us + FENCE_PATIENCE_US) {
+        return false;
+    }
     for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];
         const uint32_t node = fence->target_id;
 
-        if (fence->state == MU_FENCE_PAUSING && fence->rounds >= FENCE_ROUNDS_MAX &&
-            mu_state_find_member(state, node) &&
-            (fence->obstacle.code == MU_FAILURE_NO_LEASE_EXECUTOR ||
-             fence->obstacle.code == MU_FAILURE_UNARMED)) {
+        if (fence->ended_wall_ms == 0 && fence->rounds > 0 && mu_state_find_member(state, node)) {
             mu_sim_story_tell(sim, node, "is reset by the operator");
             mu_sim_node_power_off(sim, node);
             return true;
@@ -149,7 +151,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
         mu_sim_client_clean(sim);
         return;
     }
-    if (self->running_version > 0 || (self->is_forced && reset_unfenceable_member(sim))) {
+    if (self->running_version > 0 || reset_unfenceable_member(sim)) {
         return;
     }
     /* A disk without a configuration gets it from a backup; a standby is ended.
