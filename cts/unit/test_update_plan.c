@@ -392,6 +392,17 @@ START_TEST(leases_must_last)
 }
 END_TEST
 
+START_TEST(the_lease_of_an_empty_node_must_last)
+{
+    cluster_start(2, "property stonith-enabled=true self-fencing=true "
+                     "self-fencing-witness=192.0.2.9\n");
+    attributes_set("#lease", "degraded 3000 4188", "degraded 3000 4188", NULL);
+    attributes_set("#lease-missing", "witness: no answer", "witness: no answer", NULL);
+    assert_contains(course(), "!");
+    assert_contains(forecast->obstacle, "loses its lease and cannot start");
+}
+END_TEST
+
 START_TEST(a_pinned_resource_stops_only_with_permission)
 {
     cluster_start(2, DUMMY("a") "location pin a -inf: n2\n");
@@ -728,6 +739,7 @@ main(void)
     tcase_add_test(tcase, mariadb_replicas_have_no_score);
     tcase_add_test(tcase, quorum_must_last);
     tcase_add_test(tcase, leases_must_last);
+    tcase_add_test(tcase, the_lease_of_an_empty_node_must_last);
     tcase_add_test(tcase, a_pinned_resource_stops_only_with_permission);
     tcase_add_test(tcase, remote_nodes_go_in_batches);
     tcase_add_test(tcase, a_batch_shrinks_to_the_free_capacity);
