@@ -119,16 +119,16 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
     }
 }
 
-/* Cluster time moves; what was due by it happens, in the same order on every
- * node. */
 /* A node whose daemon is too old to join is healthy, but cannot report what it runs. Its grace
- * period is renewed while that daemon runs. A fencing that has been decided goes on. */
+ * period is renewed while that daemon runs. A fencing that has been decided goes on. Without
+ * probes, nothing would keep its resources from starting elsewhere. */
 static void
 await_outdated_node(struct mu_apply *apply, struct mu_state_node *node)
 {
     const struct mu_state *state = apply->state;
 
     if (mu_state_level(state) < MU_FEATURE_AWAIT_OUTDATED || !state->config ||
+        !state->config->options.enable_startup_probes ||
         !state->config->options.fencing_enabled || mu_state_is_left_alone(node) ||
         mu_state_find_member(state, node->id) || mu_state_find_fence(state, node->id)) {
         return;
@@ -144,6 +144,8 @@ await_outdated_node(struct mu_apply *apply, struct mu_state_node *node)
     }
 }
 
+/* Cluster time moves; what was due by it happens, in the same order on every
+ * node. */
 static void
 tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
 {

@@ -312,7 +312,7 @@ is_about(const struct mu_config *config,
     return false;
 }
 
-/* Tells whether constraints keep probes off 'node', whatever their rules yield. */
+/* Tells whether constraints keep probes and the resource off 'node', whatever their rules yield. */
 static bool
 is_discovery_disabled(const struct mu_config *config, uint32_t primitive, const char *node)
 {
@@ -331,7 +331,8 @@ is_discovery_disabled(const struct mu_config *config, uint32_t primitive, const 
         }
         /* The scheduler can ignore a constraint for a role or for an unknown node. */
         is_disabled |= location->role == MU_ROLE_UNKNOWN && location->sets_count == 0 &&
-                       (is_named || (is_exclusive && mu_config_find_node(config, location->node)));
+                       ((is_named && location->score <= -MU_SCORE_INFINITY) ||
+                        (is_exclusive && mu_config_find_node(config, location->node)));
     }
     return is_disabled;
 }
