@@ -687,9 +687,10 @@ static const struct {
     const char *json;
     bool is_masked;
 } quotations[] = {
-    {"{\"by\":\"twin\",\"message\":\"swordfish\",\"program\":\"a swordfish\"}", false},
+    {"{\"by\":\"twin\",\"message\":\"swordfish\"}", true},
+    {"{\"by\":\"olga\",\"message\":\"swordfish\",\"program\":\"a swordfish\"}", false},
     {"{\"by\":\"root\",\"message\":\"no-swordfish\"}", true},
-    {"{\"kind\":\"configuration\",\"by\":\"twin\",\"text\":\"swordfish\"}", false},
+    {"{\"kind\":\"configuration\",\"by\":\"olga\",\"text\":\"swordfish\"}", false},
     {"{\"kind\":\"configuration\",\"text\":\"swordfish\"}", true},
     {"{\"kind\":\"job\",\"text\":\"job 1 (swordfish) failed\"}", false},
     {"{\"code\":\"job\",\"text\":\"job 1 (swordfish) was lost\"}", false},

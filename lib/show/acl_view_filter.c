@@ -139,7 +139,9 @@ find_origin(const struct mu_acl_view *view, const json_t *object, const char *ke
     }
     if (strcmp(key, "message") == 0 || strcmp(key, "program") == 0 ||
         mu_field_is(object, "kind", MU_NOTES_KIND_CONFIGURATION)) {
-        return mu_acl_restricts_user(view->state->config, mu_field_text(object, "by"))
+        /* Another author might know the secret, and have written it. */
+        return mu_field_is(object, "by", view->user.name) &&
+                       mu_acl_restricts_user(view->state->config, view->user.name)
                    ? ORIGIN_RESTRICTED
                    : ORIGIN_PRIVILEGED;
     }
