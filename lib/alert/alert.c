@@ -75,35 +75,6 @@ emit(struct scan *scan, struct mu_alert_event event)
 
 /* ---- Nodes ---------------------------------------------------------------- */
 
-/* A daemon that is away for a moment takes no node with it. */
-static bool
-node_is_member(const struct mu_state_node *node, bool was_member)
-{
-    switch (node->state) {
-    case MU_NODE_STATE_PENDING:
-    case MU_NODE_STATE_ACTIVE:
-    case MU_NODE_STATE_LEAVING:
-        return true;
-    case MU_NODE_STATE_LOST_GRACE:
-        return was_member && !mu_state_is_left_alone(node);
-    case MU_NODE_STATE_UNKNOWN:
-    case MU_NODE_STATE_UNCLEAN:
-    case MU_NODE_STATE_DOWN:
-        return false;
-    }
-    mu_unreachable();
-}
-
-/* Nodes are asked for in the order of their ids, as they are listed; '*at' moves along. */
-static bool
-was_member(const struct mu_alert_seen *seen, uint32_t node_id, uint32_t *at)
-{
-    while (*at < seen->members_count && seen->members[*at] < node_id) {
-        (*at)++;
-    }
-    return *at < seen->members_count && seen->members[*at] == node_id;
-}
-
 struct mu_alert_event
 mu_alert_describe_node(const struct mu_state_node *node, bool is_member, struct mu_arena *arena)
 {
@@ -115,52 +86,7 @@ mu_alert_describe_node(const struct mu_state_node *node, bool is_member, struct 
     return draft_end(&draft, MU_ALERT_NODE, is_member ? MU_ALERT_INFO : MU_ALERT_WARNING);
 }
 
-static void
-scan_nodes(struct scan *scan)
-{
-    const struct mu_state *state = scan->state;
-    struct mu_alert_seen *seen = scan->seen;
-    uint32_t *members = mu_arena_new(scan->arena, uint32_t, state->nodes_count + 1);
-    uint32_t count = 0;
-    bool is_changed = false;
-
-    for (uint32_t i = 0, at = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-        bool was = was_member(seen, node->id, &at);
-        bool is = node_is_member(node, was);
-
-        if (is != was) {
-            emit(scan, mu_alert_describe_node(node, is, scan->arena));
-            is_changed = true;
-        }
-        if (is) {
-            members[count++] = node->id;
-        }
-    }
-    if (is_changed || count != seen->members_count) {
-        seen->members = mu_arena_copy(seen->arena, members, count * sizeof(members[0]));
-        seen->members_count = count;
-    }
-}
-
 /* ---- Fencing -------------------------------------------------------------- */
-
-static struct mu_alert_seen_fence
-seen_fence(const struct mu_alert_seen *seen, const struct mu_state_fence *fence, uint32_t *next)
-{
-    /* The order is as it was, so the search goes on after the last match. */
-    for (uint32_t k = 0; k < seen->fences_count; k++) {
-        uint32_t i = (*next + k) % seen->fences_count;
-
-        if (seen->fences[i].op_id == fence->op_id &&
-            seen->fences[i].asked_wall_ms == fence->asked_wall_ms) {
-            *next = i + 1;
-            return seen->fences[i];
-        }
-    }
-    return (struct mu_alert_seen_fence){.op_id = fence->op_id,
-                                        .asked_wall_ms = fence->asked_wall_ms};
-}
 
 struct mu_alert_event
 mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fence *fence,
@@ -184,39 +110,6 @@ mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fenc
     return draft_end(&draft, MU_ALERT_FENCING, is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
 }
 
-static void
-scan_fencings(struct scan *scan)
-{
-    const struct mu_state *state = scan->state;
-    struct mu_alert_seen *seen = scan->seen;
-    struct mu_alert_seen_fence *fences =
-        mu_arena_new(scan->arena, struct mu_alert_seen_fence, state->fences_count + 1);
-    uint32_t next = 0;
-    uint32_t count = 0;
-    bool is_changed = false;
-
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        const struct mu_state_fence *fence = &state->fences[i];
-        struct mu_alert_seen_fence before = seen_fence(seen, fence, &next);
-        struct mu_alert_seen_fence now = before;
-
-        now.is_done = fence->state == MU_FENCE_DONE;
-        now.rounds = fence->rounds;
-        if (seen->has_scanned && now.rounds > before.rounds) {
-            emit(scan, mu_alert_describe_fence(state, fence, false, scan->arena));
-        }
-        if (seen->has_scanned && now.is_done && !before.is_done) {
-            emit(scan, mu_alert_describe_fence(state, fence, true, scan->arena));
-        }
-        is_changed = is_changed || now.rounds != before.rounds || now.is_done != before.is_done;
-        fences[count++] = now;
-    }
-    if (is_changed || count != seen->fences_count) {
-        seen->fences = mu_arena_copy(seen->arena, fences, count * sizeof(fences[0]));
-        seen->fences_count = count;
-    }
-}
-
 /* ---- Attributes ----------------------------------------------------------- */
 
 static void
@@ -231,58 +124,6 @@ emit_attribute_event(struct scan *scan, const struct mu_state_node *node, const 
     draft_text(&draft, "attribute_value", value);
     emit(scan, draft_end(&draft, MU_ALERT_ATTRIBUTE, MU_ALERT_INFO))->attribute =
         mu_arena_strdup(scan->arena, name);
-}
-
-/* Both lists are sorted by name. */
-struct mu_alert_events
-mu_alert_compare_attributes(const struct mu_alert_seen *seen, const struct mu_state_node *node,
-                            struct mu_pair **known, uint32_t *known_count, struct mu_arena *arena)
-{
-    struct scan scan = {.arena = arena};
-    uint32_t count = node->attributes_count;
-    uint32_t before = 0;
-    uint32_t now = 0;
-
-    while (now < count || before < *known_count) {
-        int order = now == count ? 1
-                    : before == *known_count
-                        ? -1
-                        : strcmp(node->attributes[now].name, (*known)[before].name);
-
-        if (order > 0) {
-            emit_attribute_event(&scan, node, (*known)[before].name, "");
-        } else if (order < 0 || strcmp(node->attributes[now].value, (*known)[before].value) != 0) {
-            emit_attribute_event(&scan, node, node->attributes[now].name,
-                                 node->attributes[now].value);
-        }
-        before += order >= 0;
-        now += order <= 0;
-    }
-    if (scan.events.count > 0) {
-        *known = mu_arena_new(seen->arena, struct mu_pair, count);
-        *known_count = count;
-        for (uint32_t i = 0; i < count; i++) {
-            (*known)[i] = (struct mu_pair){mu_arena_strdup(seen->arena, node->attributes[i].name),
-                                           mu_arena_strdup(seen->arena, node->attributes[i].value)};
-        }
-    }
-    return (struct mu_alert_events){scan.events.items, (uint32_t)scan.events.count};
-}
-
-static void
-scan_attributes(struct scan *scan)
-{
-    const struct mu_state_node *node = mu_state_find_node(scan->state, scan->node_id);
-    struct mu_alert_seen *seen = scan->seen;
-    struct mu_alert_events events = {0};
-
-    if (node) {
-        events = mu_alert_compare_attributes(seen, node, &seen->attributes, &seen->attributes_count,
-                                             scan->arena);
-    }
-    for (uint32_t i = 0; i < events.count && seen->has_scanned; i++) {
-        emit(scan, events.items[i]);
-    }
 }
 
 /* ---- Operations ----------------------------------------------------------- */
@@ -375,55 +216,55 @@ mu_alert_describe_result(const struct mu_state *state, const struct mu_state_his
     return draft_end(&draft, MU_ALERT_RESOURCE, is_good ? MU_ALERT_INFO : MU_ALERT_WARNING);
 }
 
-/* Finds the final stops of removed resources, whose history is deleted as soon as they succeed. */
-static void
-scan_final_stops(struct scan *scan, int32_t first_call_id)
+/* No results of remote nodes are recorded here, so a probe there is an event only if it fails. */
+static bool
+is_result_event(struct scan *scan, const struct mu_result_change *change)
 {
-    const struct mu_state *state = scan->state;
+    const struct mu_state_history *row = change->row;
+    const bool is_local = row->node_id == scan->node_id;
 
-    for (uint32_t i = 0; i < state->durations_count; i++) {
-        const struct mu_state_duration *one = &state->durations[i];
-        struct mu_state_history row = {.node_id = scan->node_id,
-                                       .op.resource = one->name,
-                                       .slot = MU_SLOT_LAST,
-                                       .op.name = "stop",
-                                       .status = MU_OP_STATUS_DONE,
-                                       .exec_ms = one->newest_ms};
+    if (change->kind == MU_RESULT_CHANGE_FAILURE || row->status == MU_OP_STATUS_PENDING ||
+        row->status == MU_OP_STATUS_CANCELLED) {
+        return false;
+    }
+    if (change->kind == MU_RESULT_CHANGE_REPLACED) { /* Only the last stop of a deleted resource. */
+        return is_local && scan->seen->has_scanned && strcmp(row->op.name, "stop") == 0 &&
+               !mu_state_find_history(scan->state, row) && is_new_result(scan->seen, row);
+    }
+    if (is_local) {
+        return is_new_result(scan->seen, row);
+    }
+    return row->op.interval_ms != 0 || strcmp(row->op.name, "monitor") != 0 ||
+           row->status != MU_OP_STATUS_DONE ||
+           (row->rc != MU_RC_OK && row->rc != MU_RC_PROMOTED && row->rc != MU_RC_NOT_RUNNING);
+}
 
-        if (one->task == MU_TASK_STOP && one->node_id == scan->node_id &&
-            one->call_id >= first_call_id && !mu_state_find_history(state, &row)) {
-            (void)is_new_result(scan->seen, &row);
-            emit(scan, mu_alert_describe_result(state, &row, scan->arena));
+static void
+emit_results_and_attributes(struct scan *scan, const struct mu_state_diff *diff, bool is_local)
+{
+    for (size_t i = 0; i < diff->results.count; i++) {
+        const struct mu_result_change *change = &diff->results.items[i];
+
+        if ((change->row->node_id == scan->node_id) == is_local && is_result_event(scan, change) &&
+            scan->seen->has_scanned) {
+            emit(scan, mu_alert_describe_result(scan->state, change->row, scan->arena));
+        }
+    }
+    for (size_t i = 0; i < diff->attributes.count && scan->seen->has_scanned; i++) {
+        const struct mu_attribute_change *change = &diff->attributes.items[i];
+
+        if ((change->node->id == scan->node_id) == is_local) {
+            emit_attribute_event(scan, change->node, change->attribute.name,
+                                 change->attribute.value);
         }
     }
 }
 
-static void
-scan_results(struct scan *scan)
+static bool
+is_selected_for_remotes(const struct mu_state *state, enum mu_alert_kind kind)
 {
-    const struct mu_state *state = scan->state;
-    struct mu_alert_seen *seen = scan->seen;
-    /* A new cluster counts from the beginning. */
-    int32_t first = state->next_call_id < seen->next_call_id ? 0 : seen->next_call_id;
-    const struct mu_state_node_history *history = mu_state_node_history(state, scan->node_id);
-
-    if (state->next_call_id == seen->next_call_id) {
-        return;
-    }
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct mu_state_history *row = &history->rows[i];
-
-        /* A failure is recorded in two slots. */
-        if (row->call_id >= first && row->slot != MU_SLOT_FAILURE &&
-            row->status != MU_OP_STATUS_PENDING && row->status != MU_OP_STATUS_CANCELLED &&
-            is_new_result(seen, row) && seen->has_scanned) {
-            emit(scan, mu_alert_describe_result(state, row, scan->arena));
-        }
-    }
-    if (seen->has_scanned) {
-        scan_final_stops(scan, first);
-    }
-    seen->next_call_id = state->next_call_id;
+    return state->remotes_count > 0 && state->config &&
+           MU_ANY(alert, state->config->alerts, state->config->alerts_count, alert->kinds[kind]);
 }
 
 struct mu_alert_events
@@ -431,11 +272,31 @@ mu_alert_find_events(struct mu_alert_seen *seen, const struct mu_state *state, u
                      struct mu_arena *arena)
 {
     struct scan scan = {.seen = seen, .state = state, .node_id = node_id, .arena = arena};
+    const struct mu_diff_scope scope = {
+        .executor_id = node_id,
+        .has_remote_results = is_selected_for_remotes(state, MU_ALERT_RESOURCE),
+        .has_remote_attributes = is_selected_for_remotes(state, MU_ALERT_ATTRIBUTE)};
+    const struct mu_state_diff diff =
+        mu_state_find_changes(state, &seen->baseline, scope, seen->arena, arena);
 
-    scan_results(&scan);
-    scan_attributes(&scan);
-    scan_nodes(&scan);
-    scan_fencings(&scan);
+    emit_results_and_attributes(&scan, &diff, false);
+    emit_results_and_attributes(&scan, &diff, true);
+    for (size_t i = 0; i < diff.nodes.count; i++) {
+        const struct mu_node_change *change = &diff.nodes.items[i];
+        const bool is_member = change->kind == MU_NODE_CHANGE_JOINED;
+
+        if (is_member || change->kind == MU_NODE_CHANGE_LEFT) {
+            emit(&scan, mu_alert_describe_node(change->node, is_member, arena));
+        }
+    }
+    for (size_t i = 0; i < diff.fences.count && seen->has_scanned; i++) {
+        const struct mu_fence_change *change = &diff.fences.items[i];
+        const bool is_done = change->kind == MU_FENCE_CHANGE_DONE;
+
+        if (is_done || change->kind == MU_FENCE_CHANGE_FAILED) {
+            emit(&scan, mu_alert_describe_fence(state, change->fence, is_done, arena));
+        }
+    }
     seen->has_scanned = true;
     return (struct mu_alert_events){scan.events.items, (uint32_t)scan.events.count};
 }
@@ -622,15 +483,6 @@ mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_health *healt
 /* ---- As bytes ------------------------------------------------------------- */
 
 static void
-visit_fence(struct mu_archive *archive, struct mu_alert_seen_fence *fence)
-{
-    mu_archive_u64(archive, &fence->op_id);
-    mu_archive_i64(archive, &fence->asked_wall_ms);
-    mu_archive_bool(archive, &fence->is_done);
-    mu_archive_u32(archive, &fence->rounds);
-}
-
-static void
 visit_run(struct mu_archive *archive, struct mu_alert_seen_run *run)
 {
     mu_archive_text(archive, &run->resource);
@@ -644,10 +496,7 @@ void
 mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
     mu_archive_bool(archive, &seen->has_scanned);
-    mu_archive_i32(archive, &seen->next_call_id);
-    MU_ARCHIVE_LIST(archive, seen->members, seen->members_count, mu_archive_u32);
-    MU_ARCHIVE_LIST(archive, seen->fences, seen->fences_count, visit_fence);
-    mu_archive_pairs(archive, &seen->attributes, &seen->attributes_count);
+    mu_state_visit_baseline(archive, &seen->baseline);
     MU_ARCHIVE_ROWS(archive, seen->runs, seen->runs_count, seen->runs_capacity, visit_run);
 }
 

@@ -2,10 +2,10 @@
 #ifndef MU_ALERT_ALERT_H
 #define MU_ALERT_ALERT_H
 
-/* Alert: detects the events that are passed to alert agents.
+/* Alert: renders the changes of replica/state_diff.h as the events that alert agents receive.
  *
- * It compares the replicated state with what this node has seen before. Membership changes and
- * fencing are events on every node; operations and attributes are events only on their own node.
+ * Membership changes and fencing are events on every node; operations and attributes are events
+ * only on the executor of their node.
  * Events therefore do not depend on the coordinator.
  *
  * Invariant: an event is detected once, even if the daemon restarts and finds the same services
@@ -14,7 +14,7 @@
 #include "base/diagnostic.h"
 #include "base/instant.h"
 #include "base/pair.h"
-#include "replica/state.h"
+#include "replica/state_diff.h"
 #include "wire/archive.h"
 
 enum mu_alert_severity {
@@ -80,13 +80,6 @@ struct mu_alert_health {
     uint32_t lost_pairs;  /* Pairs whose loss would. */
 };
 
-struct mu_alert_seen_fence {
-    uint64_t op_id;
-    int64_t asked_wall_ms; /* Numbering restarts with a new cluster. */
-    bool is_done;
-    uint32_t rounds;
-};
-
 /* The last result of a local operation. For a non-recurring one, only whether it left the resource
  * active, as a probe would report it. */
 struct mu_alert_seen_run {
@@ -104,23 +97,11 @@ struct mu_alert_seen_no_primary {
     bool is_reported;
 };
 
-struct mu_alert_seen_remote {
-    uint32_t node_id;
-    struct mu_pair *attributes;
-    uint32_t attributes_count;
-};
-
 /* What this node has seen. All zeros but the arena: nothing yet. */
 struct mu_alert_seen {
     struct mu_arena *arena; /* Rows and strings. */
     bool has_scanned;
-    int32_t next_call_id;
-    uint32_t *members; /* Ids of nodes that are there. */
-    uint32_t members_count;
-    struct mu_alert_seen_fence *fences;
-    uint32_t fences_count;
-    struct mu_pair *attributes; /* The attributes of this node. */
-    uint32_t attributes_count;
+    struct mu_state_baseline baseline;
     struct mu_alert_seen_run *runs;
     uint32_t runs_count;
     uint32_t runs_capacity;
@@ -133,16 +114,7 @@ struct mu_alert_seen {
     uint32_t no_primary_count;
     const char **hazards; /* Ids. */
     uint32_t hazards_count;
-    struct mu_alert_seen_remote *remotes; /* Sorted by id. They are not stored. */
-    uint32_t remotes_count;
 };
-
-/* Returns an event for each difference between the attributes of 'node' and '*known', which then
- * becomes a copy of them on the arena of 'seen'. */
-struct mu_alert_events mu_alert_compare_attributes(const struct mu_alert_seen *seen,
-                                                   const struct mu_state_node *node,
-                                                   struct mu_pair **known, uint32_t *known_count,
-                                                   struct mu_arena *arena);
 
 /* Return the event for a change of membership, a fencing and an operation's result. */
 struct mu_alert_event mu_alert_describe_node(const struct mu_state_node *node, bool is_member,

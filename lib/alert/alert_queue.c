@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "alert/alert_remote.h"
 #include "base/array.h"
 #include "base/rows.h"
 #include "base/text.h"
@@ -339,9 +338,7 @@ mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu_state *s
                           bool *ret_is_changed)
 {
     bool had_scanned = queue->seen.has_scanned;
-    int32_t next_call_id = queue->seen.next_call_id;
-    struct mu_alert_events remote =
-        mu_alert_remote_find_events(&queue->seen, state, moment->node_id, scratch);
+    int32_t next_call_id = queue->seen.baseline.next_call_id;
     struct mu_alert_events events =
         mu_alert_find_events(&queue->seen, state, moment->node_id, scratch);
     struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
@@ -349,9 +346,8 @@ mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu_state *s
                                                   moment->now};
 
     mu_alert_incident_record(&queue->incidents, &input, scratch);
-    *ret_is_changed = events.count > 0 || remote.count > 0 || !had_scanned ||
-                      next_call_id != queue->seen.next_call_id;
-    (void)events_enqueue(&delivery, state, remote);
+    *ret_is_changed =
+        events.count > 0 || !had_scanned || next_call_id != queue->seen.baseline.next_call_id;
     return events_enqueue(&delivery, state, events);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* History: what this node has seen happen, as a bounded list of notes.
  *
- * Notes come from comparing the replicated state with what was seen before.
+ * Notes render the changes of replica/state_diff.h, and those of this daemon's own findings.
  * Each has an id that is made of replicated numbers, so that all nodes call the
  * same thing by the same name, and names the note that caused it: a failure
  * leads to a plan, a plan to an operation, an operation to its result. Times
@@ -22,6 +22,7 @@
 #include "replica/fence_lease.h"
 #include "replica/job_health.h"
 #include "replica/remotes.h"
+#include "replica/state_diff.h"
 #include "show/event_search.h"
 #include "show/notes.h"
 #include "show/remote.h"
@@ -30,7 +31,7 @@
 
 enum {
     NOTES_COUNT_MAX = 2000,
-    FENCES_SEEN_MAX = MU_STATE_FENCES_MAX + MU_NODES_COUNT_MAX,
+    CAUSES_MAX = MU_STATE_FENCES_MAX + 2 * MU_NODES_COUNT_MAX,
     ID_SIZE = 32,
     OVERLAP_MS = 60000,
     SAME_TIME_MS = 2000, /* How far the times of one note differ between nodes. */
@@ -44,18 +45,10 @@ struct link {
     unsigned depth;
 };
 
-struct seen_node {
-    uint32_t id;
-    enum mu_node_state state;
-    enum mu_lease_state lease;
-    bool has_reset;   /* It reports that its guard ended its previous boot. */
-    struct link link; /* Of its newest note. */
-};
-
-struct seen_fence {
-    uint64_t op_id;
-    enum mu_fence_state state;
-    uint32_t attempt;
+/* An event of a node or of its fencing, which the next event of that fencing names as its cause. */
+struct cause {
+    uint32_t node_id;
+    uint64_t fence_id; /* 0: the event is about the node. */
     struct link link;
 };
 
@@ -78,7 +71,8 @@ struct mu_notes {
     json_t *ended;    /* Timelines that nobody has taken yet. */
     struct mu_timeline *timeline;
     struct mu_arena scratch; /* Of one comparison. */
-    bool is_forced;
+    struct mu_arena arena;   /* Of the baseline. */
+    struct mu_state_baseline baseline;
     bool is_paused;          /* The fencing of remote nodes. */
     char newest[MU_TIME_SIZE];    /* So far the daemon before this one knew. */
     bool has_seen;                    /* The rest is meaningful. */
@@ -87,24 +81,16 @@ struct mu_notes {
     json_t *drill_failures;              /* The keys are the texts of their events; or null. */
     uint64_t readings_version;           /* Of the readings that 'drill_failures' is from. */
     char started[MU_TIME_SIZE];          /* The time of the first comparison. */
-    uint64_t view;
     uint32_t coordinator;
-    uint64_t config_index;
-    uint64_t plan_number;
     uint64_t jobs_decided;
     uint64_t update_serial;
     struct mu_procedure procedure; /* Its node is in 'procedure_node'. */
     char procedure_node[MU_NAME_SIZE_MAX];
     int64_t job_ended_ms; /* When the newest run of a job had ended. */
-    int32_t next_call_id;
     uint64_t next_op_id;
     int64_t splits_ms[MU_MEMBERS_COUNT_MAX]; /* Like sight->splits; 0: not noted. */
-    struct seen_node nodes[MU_NODES_COUNT_MAX];
-    struct seen_node nodes_next[MU_NODES_COUNT_MAX]; /* While remembering. */
-    uint32_t nodes_count;
-    struct seen_fence fences[FENCES_SEEN_MAX];
-    struct seen_fence fences_next[FENCES_SEEN_MAX]; /* Likewise. */
-    uint32_t fences_count;
+    struct cause causes[CAUSES_MAX]; /* A ring buffer. */
+    uint64_t causes_count;
     struct seen_flight *flights; /* On the heap. */
     uint32_t flights_count;
     uint32_t flights_capacity;
@@ -120,9 +106,8 @@ struct pass { /* One comparison. */
     const struct mu_state *state;
     json_t *notes; /* New ones. */
     struct mu_arena *arena;
+    struct mu_state_diff diff;
     /* Indexes into what was seen, plus one. */
-    struct mu_map nodes;         /* By id. */
-    struct mu_map fences;        /* By op id. */
     struct mu_map flights;       /* By op id. */
     struct mu_map first_flights; /* By node id. */
     uint32_t *next_flights;      /* By flight: the next on its node. */
@@ -194,6 +179,7 @@ mu_notes_new(void)
 
     if (history) {
         mu_arena_init(&history->scratch, SIZE_MAX / 2);
+        mu_arena_init(&history->arena, SIZE_MAX / 2);
         history->notes = json_array();
         history->ended = json_array();
         history->timeline = mu_timeline_new();
@@ -223,6 +209,7 @@ mu_notes_free(struct mu_notes *history)
     }
     free(history->flights);
     mu_arena_done(&history->scratch);
+    mu_arena_done(&history->arena);
     mu_timeline_free(history->timeline);
     json_decref(history->notes);
     json_decref(history->drill_failures);
@@ -276,17 +263,9 @@ pass_index(struct pass *pass)
 {
     const struct mu_notes *history = pass->history;
 
-    mu_map_init(&pass->nodes, pass->arena);
-    mu_map_init(&pass->fences, pass->arena);
     mu_map_init(&pass->flights, pass->arena);
     mu_map_init(&pass->first_flights, pass->arena);
     pass->next_flights = mu_arena_new(pass->arena, uint32_t, history->flights_count + 1);
-    for (uint32_t i = 0; i < history->nodes_count; i++) {
-        *mu_map_at(&pass->nodes, history->nodes[i].id) = i + 1;
-    }
-    for (uint32_t i = 0; i < history->fences_count; i++) {
-        *mu_map_at(&pass->fences, history->fences[i].op_id) = i + 1;
-    }
     for (uint32_t i = history->flights_count; i > 0; i--) {
         uint32_t *first = mu_map_at(&pass->first_flights, history->flights[i - 1].node_id);
 
@@ -296,20 +275,24 @@ pass_index(struct pass *pass)
     }
 }
 
-static struct seen_node *
-seen_node_find(const struct pass *pass, uint32_t id)
+static void
+record_cause(struct mu_notes *history, struct cause cause)
 {
-    uint32_t at = mu_map_find(&pass->nodes, id);
-
-    return at > 0 ? &pass->history->nodes[at - 1] : NULL;
+    history->causes[history->causes_count++ % CAUSES_MAX] = cause;
+    history->trigger = cause.link;
 }
 
-static struct seen_fence *
-seen_fence_find(const struct pass *pass, uint64_t op_id)
+static const struct link *
+find_cause(const struct mu_notes *history, uint32_t node_id, uint64_t fence_id)
 {
-    uint32_t at = mu_map_find(&pass->fences, op_id);
+    for (uint64_t age = 1; age <= history->causes_count && age <= CAUSES_MAX; age++) {
+        const struct cause *one = &history->causes[(history->causes_count - age) % CAUSES_MAX];
 
-    return at > 0 ? &pass->history->fences[at - 1] : NULL;
+        if (one->node_id == node_id && one->fence_id == fence_id) {
+            return &one->link;
+        }
+    }
+    return NULL;
 }
 
 static void
@@ -321,7 +304,7 @@ compare_view(struct pass *pass)
     struct link link;
     char text[256];
 
-    if (pass->state->view != history->view) {
+    if (pass->diff.has_new_view) {
         mu_text_format(text, sizeof(text),
                        "view %" PRIu64 ": %" PRIu32 " member%s, %s",
                        pass->state->view, pass->state->members_count,
@@ -331,7 +314,7 @@ compare_view(struct pass *pass)
         note(pass, &(struct about){.kind = "view"}, &history->view_link, text);
         history->trigger = history->view_link;
     }
-    if (pass->state->is_forced && !history->is_forced) {
+    if (pass->diff.has_forced_start) {
         link = link_make(NULL, "vf%" PRIu64, pass->state->view);
         note(pass, &(struct about){.kind = "view"}, &link,
              "forced start: the cluster runs without a majority of its nodes");
@@ -362,7 +345,7 @@ node_state_text(enum mu_node_state state)
 
 /* The version of the state makes the id, as a lease can change many times in one view. */
 static void
-compare_lease(struct pass *pass, const struct mu_state_node *node, const struct seen_node *seen)
+note_lease(struct pass *pass, const struct mu_state_node *node, bool is_reset)
 {
     static const char *const texts[] = {
         [MU_LEASE_UNARMED] = "is not armed",
@@ -374,19 +357,17 @@ compare_lease(struct pass *pass, const struct mu_state_node *node, const struct 
     char text[LINE_SIZE];
     struct link link;
 
-    if (*lease.last_reset && !seen->has_reset) {
+    if (is_reset) {
         link = link_make(NULL, "lr%" PRIu32 ".%" PRIu64, node->id, pass->state->view);
         mu_text_format(text, sizeof(text), "%s had reset itself; cause recorded at %s", node->name,
                        lease.last_reset);
-        note(pass, &about, &link, text);
-    }
-    if (lease.state != seen->lease && lease.state != MU_LEASE_UNKNOWN) {
+    } else {
         link = link_make(NULL, "l%" PRIu32 ".%" PRIu64 ".%" PRIu64, node->id, pass->state->view,
                          (uint64_t)pass->state->version);
         mu_text_format(text, sizeof(text), "%s %s%s%s", node->name, texts[lease.state],
                        *lease.problem ? ": " : "", lease.problem);
-        note(pass, &about, &link, text);
     }
+    note(pass, &about, &link, text);
 }
 
 static void
@@ -427,22 +408,22 @@ is_declared_down(const struct pass *pass, const struct mu_state_node *node)
 }
 
 static void
-compare_nodes(struct pass *pass)
+note_nodes(struct pass *pass)
 {
     struct mu_notes *history = pass->history;
 
-    for (uint32_t i = 0; i < pass->state->nodes_count; i++) {
-        const struct mu_state_node *node = &pass->state->nodes[i];
-        struct seen_node *seen = seen_node_find(pass, node->id);
+    for (size_t i = 0; i < pass->diff.nodes.count; i++) {
+        const struct mu_state_node *node = pass->diff.nodes.items[i].node;
+        const enum mu_node_change_kind kind = pass->diff.nodes.items[i].kind;
         /* A remote node changes many times in one view, and not because of the view. */
         const struct link *cause = mu_state_is_voter(node) ? &history->view_link : NULL;
         struct link link;
         char text[512];
 
-        if (seen) {
-            compare_lease(pass, node, seen);
+        if (kind == MU_NODE_CHANGE_RESET || kind == MU_NODE_CHANGE_LEASE) {
+            note_lease(pass, node, kind == MU_NODE_CHANGE_RESET);
         }
-        if (seen ? seen->state == node->state : !cause && node->state == MU_NODE_STATE_DOWN) {
+        if (kind != MU_NODE_CHANGE_STATE) {
             continue;
         }
         link = link_make(cause, "n%" PRIu32 ".%" PRIu64 ".%d", node->id,
@@ -462,10 +443,7 @@ compare_nodes(struct pass *pass)
         }
         note(pass, &(struct about){.kind = "node", .node = node->name, .cause = cause}, &link,
              text);
-        history->trigger = link;
-        if (seen) {
-            seen->link = link;
-        }
+        record_cause(history, (struct cause){node->id, 0, link});
     }
 }
 
@@ -510,32 +488,31 @@ fence_describe(const struct mu_state_fence *fence, const char *target, bool is_f
 static bool
 is_inherited(const struct pass *pass, int64_t ended_ms)
 {
-    return pass->history->view == 0 && ended_ms != 0 && ended_ms < pass->history->looked_wall_ms;
+    return pass->diff.is_first_view && ended_ms != 0 && ended_ms < pass->history->looked_wall_ms;
 }
 
 static void
-compare_fences(struct pass *pass)
+note_fences(struct pass *pass)
 {
     struct mu_notes *history = pass->history;
 
-    for (uint32_t i = 0; i < pass->state->fences_count; i++) {
-        const struct mu_state_fence *one = &pass->state->fences[i];
+    for (size_t i = 0; i < pass->diff.fences.count; i++) {
+        const struct mu_state_fence *one = pass->diff.fences.items[i].fence;
         const char *target = mu_show_node(pass->state, one->target_id);
-        struct seen_fence *seen = seen_fence_find(pass, one->op_id);
-        const struct seen_node *node = seen_node_find(pass, one->target_id);
+        const bool is_first = pass->diff.fences.items[i].kind == MU_FENCE_CHANGE_REQUESTED;
         const struct link *cause = NULL;
         json_t *operation = NULL;
         struct link link;
         char text[512];
 
         if (!target || is_inherited(pass, one->ended_wall_ms) ||
-            (seen && seen->state == one->state && seen->attempt == one->attempt)) {
+            (!is_first && pass->diff.fences.items[i].kind != MU_FENCE_CHANGE_PROGRESS)) {
             continue;
         }
-        cause = seen ? &seen->link : node ? &node->link : NULL;
+        cause = find_cause(history, one->target_id, is_first ? 0 : one->op_id);
         link = link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", one->op_id,
                          one->attempt, (int)one->state);
-        fence_describe(one, target, !seen, text, sizeof(text));
+        fence_describe(one, target, is_first, text, sizeof(text));
         if (one->state == MU_FENCE_DONE) {
             operation =
                 json_pack("{s:s, s:i, s:b, s:I, s:s}", "task", one->action,
@@ -551,14 +528,7 @@ compare_fences(struct pass *pass)
              &link, text);
         mu_timeline_fence(history->timeline, target, one,
                           pass->sight->wall_ms);
-        history->trigger = link;
-        if (seen) {
-            seen->link = link;
-        } else if (history->fences_count < FENCES_SEEN_MAX) {
-            history->fences[history->fences_count++] =
-                (struct seen_fence){.op_id = one->op_id, .link = link};
-            *mu_map_at(&pass->fences, one->op_id) = history->fences_count;
-        }
+        record_cause(history, (struct cause){one->target_id, one->op_id, link});
     }
 }
 
@@ -619,14 +589,14 @@ note_kept(struct pass *pass, const struct mu_revision *kept)
 }
 
 static void
-compare_config(struct pass *pass)
+note_config(struct pass *pass)
 {
     const struct mu_state *state = pass->state;
     const struct mu_revision *newest = mu_revision_newest(state);
     const struct mu_revision *kept = mu_show_kept_revision(state);
     char text[512];
 
-    if (state->config_index == pass->history->config_index || !newest) {
+    if (!pass->diff.has_new_config || !newest) {
         return;
     }
     if (kept && kept + 1 == newest) {
@@ -641,22 +611,6 @@ compare_config(struct pass *pass)
                                        state->admin_epoch, state->config_epoch);
     note(pass, &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION, .by = newest->author.user},
          &pass->history->trigger, text);
-}
-
-/* A failure is written to two slots, with consecutive call ids. Returns whether 'row' is
- * the copy outside the failure slot. */
-static bool
-is_copy_of_failure(const struct mu_state *state, const struct mu_state_history *row)
-{
-    const struct mu_state_history key = {
-        .node_id = row->node_id, .op.resource = row->op.resource, .slot = MU_SLOT_FAILURE};
-    const struct mu_state_history *failure =
-        row->slot == MU_SLOT_FAILURE ? NULL : mu_state_find_history(state, &key);
-
-    return failure && failure->call_id >= row->call_id - 1 &&
-           failure->call_id <= row->call_id + 1 &&
-           failure->changed_ms == row->changed_ms && failure->rc == row->rc &&
-           failure->status == row->status && strcmp(failure->op.name, row->op.name) == 0;
 }
 
 /* The operation whose result this is, or null. */
@@ -787,53 +741,16 @@ note_result(struct pass *pass, const struct mu_state_history *one)
          &link, text);
 }
 
-/* A success that has left the history already, such as the stop of a quick restart, or the
- * last stop of a deleted resource. */
 static void
-note_measured(struct pass *pass, const struct mu_state_duration *one)
+note_results(struct pass *pass)
 {
-    const struct mu_state_history row = {
-        .node_id = one->node_id,
-        .op.resource = one->name,
-        .op.name = mu_plan_task_name(one->task),
-        .status = MU_OP_STATUS_DONE,
-        .call_id = one->call_id,
-        .exec_ms = one->newest_ms,
-        .exit_reason = "",
-    };
+    for (size_t i = 0; i < pass->diff.results.count && !pass->diff.is_renumbered; i++) {
+        const struct mu_result_change *one = &pass->diff.results.items[i];
 
-    /* Notifications and reloads have no call ID of their own. */
-    if (one->task != MU_TASK_MONITOR && one->task != MU_TASK_NOTIFY &&
-        one->task != MU_TASK_RELOAD_AGENT) {
-        note_result(pass, &row);
-    }
-}
-
-static void
-compare_results(struct pass *pass)
-{
-    const struct mu_state *state = pass->state;
-    struct mu_state_history_cursor cursor = {0};
-    const struct mu_state_history *one;
-    struct mu_map recorded; /* The new call ids. */
-
-    if (state->next_call_id == pass->history->next_call_id) {
-        return;
-    }
-    mu_map_init(&recorded, pass->arena);
-    while ((one = mu_state_next_history(state, &cursor))) {
-        if (one->call_id < pass->history->next_call_id) {
-            continue;
-        }
-        *mu_map_at(&recorded, (uint64_t)one->call_id) = 1;
-        if (!is_copy_of_failure(state, one) && !is_inherited(pass, one->changed_ms)) {
-            note_result(pass, one);
-        }
-    }
-    for (uint32_t i = 0; pass->history->view != 0 && i < state->durations_count; i++) {
-        if (state->durations[i].call_id >= pass->history->next_call_id &&
-            mu_map_find(&recorded, (uint64_t)state->durations[i].call_id) == 0) {
-            note_measured(pass, &state->durations[i]);
+        if (one->kind != MU_RESULT_CHANGE_FAILURE_COPY &&
+            !(one->kind == MU_RESULT_CHANGE_REPLACED && pass->diff.is_first_view) &&
+            !is_inherited(pass, one->row->changed_ms)) {
+            note_result(pass, one->row);
         }
     }
 }
@@ -983,7 +900,7 @@ compare_jobs(struct pass *pass)
 }
 
 static void
-compare_plan(struct pass *pass)
+note_plan(struct pass *pass)
 {
     uint32_t counts[MU_TASK_PSEUDO + 1] = {0};
     struct mu_arena *arena;
@@ -991,7 +908,7 @@ compare_plan(struct pass *pass)
     struct mu_text_buffer text;
     bool is_first = true;
 
-    if (pass->state->plan_number == pass->history->plan_number) {
+    if (!pass->diff.has_new_plan) {
         return;
     }
     for (uint32_t i = 0; i < pass->state->actions_count; i++) {
@@ -1192,58 +1109,6 @@ flights_forget(struct mu_notes *history)
     history->flights_count = kept;
 }
 
-/* What notes have linked is kept for those that are still there. */
-static void
-remember_nodes(const struct pass *pass)
-{
-    struct mu_notes *history = pass->history;
-    const struct mu_state *state = pass->state;
-    struct seen_node *kept = history->nodes_next;
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < state->nodes_count && count < MU_NODES_COUNT_MAX;
-         i++) {
-        const struct mu_lease_status lease = mu_fence_lease_status(&state->nodes[i]);
-        const struct seen_node *seen = seen_node_find(pass, state->nodes[i].id);
-
-        kept[count] = (struct seen_node){
-            .id = state->nodes[i].id, .lease = lease.state, .has_reset = *lease.last_reset};
-        if (seen) {
-            kept[count].link = seen->link;
-            /* The report is missing while the guard restarts. */
-            kept[count].has_reset |=
-                seen->has_reset && state->nodes[i].state == MU_NODE_STATE_ACTIVE;
-        }
-        kept[count++].state = state->nodes[i].state;
-    }
-    memcpy(history->nodes, kept, count * sizeof(kept[0]));
-    history->nodes_count = count;
-}
-
-static void
-remember_fences(const struct pass *pass)
-{
-    struct mu_notes *history = pass->history;
-    const struct mu_state *state = pass->state;
-    struct seen_fence *kept = history->fences_next;
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < state->fences_count && count < FENCES_SEEN_MAX;
-         i++) {
-        const struct seen_fence *seen = seen_fence_find(pass, state->fences[i].op_id);
-
-        kept[count] = (struct seen_fence){.op_id = state->fences[i].op_id,
-                                          .state = state->fences[i].state,
-                                          .attempt = state->fences[i].attempt};
-        if (seen) {
-            kept[count].link = seen->link;
-        }
-        count++;
-    }
-    memcpy(history->fences, kept, count * sizeof(kept[0]));
-    history->fences_count = count;
-}
-
 static void
 remember(const struct pass *pass)
 {
@@ -1252,21 +1117,14 @@ remember(const struct pass *pass)
     const struct mu_state *state = sight->state;
 
     history->has_seen = true;
-    history->view = state->view;
-    history->is_forced = state->is_forced;
     history->coordinator = sight->coordinator;
-    history->config_index = state->config_index;
-    history->plan_number = state->plan_number;
     history->jobs_decided = state->jobs.decided;
     history->update_serial = state->jobs.update.serial;
     history->job_ended_ms = state->jobs.ends_count > 0
                                 ? state->jobs.ends[state->jobs.ends_count - 1].ended_ms
                                 : 0;
-    history->next_call_id = state->next_call_id;
     history->next_op_id = state->next_op_id;
     history->looked_wall_ms = sight->wall_ms;
-    remember_nodes(pass);
-    remember_fences(pass);
 }
 
 static void
@@ -1291,19 +1149,22 @@ mu_notes_update(struct mu_notes *history,
         return pass.notes;
     }
     mu_arena_reset(&history->scratch);
+    pass.diff = mu_state_find_changes(sight->state, &history->baseline,
+                                      (struct mu_diff_scope){.has_leases = true}, &history->arena,
+                                      &history->scratch);
     pass_index(&pass);
     compare_procedure(&pass);
     if (history->has_seen) {
         compare_splits(&pass);
         compare_view(&pass);
-        compare_nodes(&pass);
+        note_nodes(&pass);
         compare_pause(&pass);
-        compare_fences(&pass);
-        compare_config(&pass);
-        compare_results(&pass);
+        note_fences(&pass);
+        note_config(&pass);
+        note_results(&pass);
         compare_jobs(&pass);
         compare_update(&pass);
-        compare_plan(&pass);
+        note_plan(&pass);
         compare_flights(&pass);
         compare_drill(&pass);
         compare_outlook(&pass);
