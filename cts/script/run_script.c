@@ -395,7 +395,7 @@ show_leases(const struct script *script)
     const struct mu_state *state = state_of_any(script->sim);
 
     for (uint32_t i = 0; state && i < state->nodes_count; i++) {
-        const char *lease = mu_state_get_attribute(&state->nodes[i], MU_LEASE_ATTRIBUTE);
+        const char *lease = mu_state_get_attribute(&state->nodes[i], "#lease");
 
         fprintf(script->out, "  %s: %s\n", state->nodes[i].name, lease ? lease : "none");
     }

@@ -214,15 +214,26 @@ END_TEST
 START_TEST(a_status_survives_its_attribute)
 {
     const struct mu_lease_status sent = {
-        .state = MU_LEASE_LAPSED, .outage_ms = 3000, .wait_ms = 4188};
-    struct mu_pair pair = {MU_LEASE_ATTRIBUTE, mu_lease_format(&arena, &sent)};
-    const struct mu_status_node node = {.attributes = &pair, .attributes_count = 1};
+        .state = MU_LEASE_LAPSED,
+        .outage_ms = 3000,
+        .wait_ms = 4188,
+        .timing = MU_GUARD_TIMING_LATE,
+        .disks = mu_lease_append_entry(&arena, (struct mu_lease_list){"/a"}, "/b")};
+    struct mu_lease_attributes pairs =
+        mu_lease_encode_changes(&arena, &sent, MU_LEASE_FIELDS_ALL, &(struct mu_status_node){0});
+    const struct mu_status_node node = {.attributes = pairs.items, .attributes_count = pairs.count};
     struct mu_lease_status read = mu_lease_read_status(&node);
 
+    ck_assert_uint_eq(pairs.count, 3);
+    ck_assert_str_eq(pairs.items[0].value, "late");
+    ck_assert_str_eq(pairs.items[1].value, "/a\n/b");
+    ck_assert_str_eq(pairs.items[2].value, "no-lease 3000 4188");
+    ck_assert_uint_eq(mu_lease_encode_changes(&arena, &read, MU_LEASE_FIELDS_ALL, &node).count, 0);
+    ck_assert_str_eq(mu_absence_decode(&arena, read.disks).items[1].name, "/b");
     ck_assert_int_eq(read.state, MU_LEASE_LAPSED);
     ck_assert_int_eq(read.outage_ms, 3000);
     ck_assert_int_eq(read.wait_ms, 4188);
-    pair.value = "arm 99999999999999999999 -4";
+    pairs.items[2].value = "arm 99999999999999999999 -4";
     read = mu_lease_read_status(&node);
     ck_assert_int_eq(read.state, MU_LEASE_UNKNOWN);
     ck_assert_int_eq(read.outage_ms + read.wait_ms, 0);

@@ -5,14 +5,13 @@
 
 #include "base/field.h"
 #include "base/text.h"
-#include "guard/absence.h"
 #include "model/lease.h"
 #include "replica/fence_lease.h"
 
 static const size_t arena_size_max = 16 << 20;
 
 static json_t *
-lines_json(const char *list, struct mu_arena *arena)
+lines_json(struct mu_lease_list list, struct mu_arena *arena)
 {
     const struct mu_absences entries = mu_absence_decode(arena, list);
     json_t *lines = json_array();
@@ -43,14 +42,15 @@ lease_json(const struct mu_state *state, const struct mu_lease_status *status,
         mu_lease_read_policy(arena, state->config, state->wall_ms);
     bool is_delayed = status->wait_ms > 0 && policy.least_ms > status->wait_ms;
 
-    return json_pack(
-        "{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?, s:o?, s:o}", "state",
-        mu_lease_state_name(status->state), "problem", text_json(status->problem), "watchdog",
-        text_json(status->watchdog), "outage_ms", time_json(status->outage_ms), "wait_ms",
-        time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness", policy.witness,
-        "disks", lines_json(status->disks, arena), "missing", lines_json(status->missing, arena),
-        "last_test", text_json(status->last_test), "timing", text_json(status->timing),
-        "silent_links", lines_json(status->silent_links, arena));
+    return json_pack("{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?, s:o?, s:o}", "state",
+                     mu_lease_state_name(status->state), "problem", text_json(status->problem),
+                     "watchdog", text_json(status->watchdog), "outage_ms",
+                     time_json(status->outage_ms), "wait_ms",
+                     time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness",
+                     policy.witness, "disks", lines_json(status->disks, arena), "missing",
+                     lines_json(status->missing, arena), "last_test", text_json(status->last_test),
+                     "timing", text_json(mu_guard_timing_name(status->timing)), "silent_links",
+                     lines_json(status->silent_links, arena));
 }
 
 /* Returns why self-fencing is off, or null. */

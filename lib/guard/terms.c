@@ -47,16 +47,6 @@ mu_guard_firing_ms(int64_t timeout_ms, enum mu_guard_timing timing)
     return timing == MU_GUARD_TIMING_EXACT ? timeout_ms : 2 * timeout_ms + 1000;
 }
 
-const char *
-mu_guard_timing_name(enum mu_guard_timing timing)
-{
-    static const char *const names[] = {[MU_GUARD_TIMING_EXACT] = "",
-                                        [MU_GUARD_TIMING_UNTESTED] = "untested",
-                                        [MU_GUARD_TIMING_LATE] = "late"};
-
-    return names[timing];
-}
-
 int
 mu_guard_find_voter(const struct mu_guard_terms *terms, uint32_t id)
 {

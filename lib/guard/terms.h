@@ -13,6 +13,7 @@
 #include "base/digest.h"
 #include "base/limits.h"
 #include "base/span.h"
+#include "base/watchdog_timing.h"
 #include "wire/archive.h"
 
 enum {
@@ -52,13 +53,6 @@ enum mu_guard_action {
     MU_GUARD_CRASHDUMP,
 };
 
-/* What is known about the time that a watchdog takes to fire. */
-enum mu_guard_timing {
-    MU_GUARD_TIMING_EXACT, /* Its driver is known, or it has passed a test with this timeout. */
-    MU_GUARD_TIMING_UNTESTED,
-    MU_GUARD_TIMING_LATE, /* In its test, but not later than an untested one may be. */
-};
-
 struct mu_guard_terms {
     uint32_t self_id;     /* This node. */
     uint64_t cluster;     /* A digest of the cluster's identity. */
@@ -86,9 +80,6 @@ int64_t mu_guard_wait_ms(int64_t outage_ms);
 
 /* Returns the time from a keepalive to the reset that a lease has to allow for. */
 int64_t mu_guard_firing_ms(int64_t timeout_ms, enum mu_guard_timing timing);
-
-/* Returns "untested" or "late"; an empty string for an exact watchdog. */
-const char *mu_guard_timing_name(enum mu_guard_timing timing);
 
 /* Returns the index of the voter with 'id', or -1. */
 int mu_guard_find_voter(const struct mu_guard_terms *terms, uint32_t id);

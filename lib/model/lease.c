@@ -11,12 +11,6 @@
 #include "model/option.h"
 #include "model/witness.h"
 
-static const char *const state_names[] = {
-    [MU_LEASE_UNKNOWN] = "unknown", [MU_LEASE_UNARMED] = "unarmed",
-    [MU_LEASE_LAPSED] = "no-lease", [MU_LEASE_DEGRADED] = "degraded",
-    [MU_LEASE_ARMED] = "armed",
-};
-
 enum mu_lease_agent
 mu_lease_classify(const char *type)
 {
@@ -240,71 +234,4 @@ mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context)
         }
     }
     return !first;
-}
-
-static const char *
-attribute_get(const struct mu_status_node *node, const char *name)
-{
-    for (uint32_t i = 0; i < node->attributes_count; i++) {
-        if (mu_text_equal(node->attributes[i].name, name) && node->attributes[i].value) {
-            return node->attributes[i].value;
-        }
-    }
-    return "";
-}
-
-/* Reads the next number at '*at'; 0 if there is none, or if it is absurd. */
-static int64_t
-number_take(const char **at)
-{
-    const char *text = *at + strspn(*at, " ");
-    size_t length = strcspn(text, " ");
-    char copy[16];
-    int64_t number;
-
-    *at = text + length;
-    return length > 0 && mu_text_format(copy, sizeof(copy), "%.*s", (int)length, text) &&
-                   mu_text_parse_int64(copy, &number) == 0 && number > 0 && number <= INT32_MAX
-               ? number
-               : 0;
-}
-
-struct mu_lease_status
-mu_lease_read_status(const struct mu_status_node *node)
-{
-    const char *text = attribute_get(node, MU_LEASE_ATTRIBUTE);
-    size_t length = strcspn(text, " ");
-    struct mu_lease_status status = {.problem = attribute_get(node, MU_LEASE_ATTRIBUTE_PROBLEM),
-                                     .missing = attribute_get(node, MU_LEASE_ATTRIBUTE_MISSING),
-                                     .silent_links = attribute_get(node, MU_LEASE_ATTRIBUTE_LINKS),
-                                     .disks = attribute_get(node, MU_LEASE_ATTRIBUTE_DISKS),
-                                     .watchdog = attribute_get(node, MU_LEASE_ATTRIBUTE_WATCHDOG),
-                                     .timing = attribute_get(node, MU_LEASE_ATTRIBUTE_TIMING),
-                                     .last_reset = attribute_get(node, MU_LEASE_ATTRIBUTE_RESET),
-                                     .is_left_to_sbd =
-                                         *attribute_get(node, MU_LEASE_ATTRIBUTE_SBD) != '\0',
-                                     .last_test = attribute_get(node, MU_LEASE_ATTRIBUTE_TEST)};
-
-    for (unsigned i = 0; i <= MU_LEASE_ARMED; i++) {
-        if (strlen(state_names[i]) == length && strncmp(text, state_names[i], length) == 0) {
-            status.state = (enum mu_lease_state)i;
-        }
-    }
-    text += length;
-    status.outage_ms = number_take(&text);
-    status.wait_ms = number_take(&text);
-    return status;
-}
-
-const char *
-mu_lease_format(struct mu_arena *arena, const struct mu_lease_status *status)
-{
-    return mu_text_make(arena, "%s %" PRId64 " %" PRId64, mu_lease_state_name(status->state),
-                        status->outage_ms, status->wait_ms);
-}
-
-const char *
-mu_lease_state_name(enum mu_lease_state state)
-{
-    return state_names[state];
 }

@@ -5,29 +5,20 @@
 /* Lease: what the configuration asks of self-fencing, and what each node reports about it.
  *
  * Each daemon publishes the report of its guard in transient attributes of its node, so
- * the scheduler, the audit and the status see the same, also in a saved CIB. */
+ * the scheduler, the audit and the status see the same, also in a saved CIB.
+ *
+ * Invariant: only lease_status.c knows the names and the text of those attributes. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/arena.h"
+#include "base/watchdog_timing.h"
 #include "model/params.h"
 #include "model/status.h"
 
 /* The name of the lease step in a fencing topology and in the fencing history. */
 #define MU_LEASE_DEVICE "watchdog"
-
-/* Transient attributes; a node on which self-fencing is off has none of them. */
-#define MU_LEASE_ATTRIBUTE "#lease" /* "STATE OUTAGE_MS WAIT_MS". */
-#define MU_LEASE_ATTRIBUTE_PROBLEM "#lease-problem"
-#define MU_LEASE_ATTRIBUTE_MISSING "#lease-missing"
-#define MU_LEASE_ATTRIBUTE_LINKS "#lease-silent-links"
-#define MU_LEASE_ATTRIBUTE_DISKS "#lease-disks"
-#define MU_LEASE_ATTRIBUTE_WATCHDOG "#lease-watchdog"
-#define MU_LEASE_ATTRIBUTE_RESET "#lease-reset"
-#define MU_LEASE_ATTRIBUTE_TEST "#lease-test"
-#define MU_LEASE_ATTRIBUTE_TIMING "#lease-timing"
-#define MU_LEASE_ATTRIBUTE_SBD "#lease-sbd"
 
 enum { MU_LEASE_DISKS_MAX = 3 };
 
@@ -104,29 +95,79 @@ enum mu_lease_state {
     MU_LEASE_ARMED,    /* "armed" */
 };
 
+/* Voters or disks, as a guard lists them. They are decoded on demand, so that reading a status
+ * allocates nothing. */
+struct mu_lease_list {
+    const char *encoded;
+};
+
+/* The strings are never null. */
+struct mu_absence {
+    const char *line; /* The whole entry, for display. */
+    const char *name; /* Of a node; "witness"; or the path of a disk. */
+    const char *cause;
+};
+
+struct mu_absences {
+    const struct mu_absence *items;
+    uint32_t count;
+};
+
+/* Returns the entries of 'list' on 'arena'. */
+struct mu_absences mu_absence_decode(struct mu_arena *arena, struct mu_lease_list list);
+
+/* Returns the first entry for 'name', or null. */
+const struct mu_absence *mu_absence_find(struct mu_absences absences, const char *name);
+
+struct mu_lease_list mu_lease_append_entry(struct mu_arena *arena, struct mu_lease_list list,
+                                           const char *name);
+
+bool mu_lease_has_entries(struct mu_lease_list list);
+
 /* The strings are never null; see struct mu_guard_report for their meaning. */
 struct mu_lease_status {
     enum mu_lease_state state;
     int64_t outage_ms;
     int64_t wait_ms;
     const char *problem;
-    const char *missing;
-    const char *silent_links;
-    const char *disks; /* The paths of the node's SBD disks, one per line. */
+    struct mu_lease_list missing;
+    struct mu_lease_list silent_links;
+    struct mu_lease_list disks; /* The paths of the node's SBD disks. */
     const char *watchdog;
     const char *last_reset;
     const char *last_test;
-    const char *timing;  /* From mu_guard_timing_name(). */
+    enum mu_guard_timing timing;
     bool is_left_to_sbd; /* The daemon sbd runs on the node, so the SBD agent fences it. */
 };
 
 /* The strings are borrowed from 'node'. */
 struct mu_lease_status mu_lease_read_status(const struct mu_status_node *node);
 
-/* Returns the value of MU_LEASE_ATTRIBUTE on 'arena'. */
-const char *mu_lease_format(struct mu_arena *arena, const struct mu_lease_status *status);
+/* Returns whether 'node' has published a state, even an invalid one. */
+bool mu_lease_has_status(const struct mu_status_node *node);
 
-/* Returns the name of 'state' in that attribute and in JSON; "unknown" if unknown. */
+enum mu_lease_fields {
+    MU_LEASE_FIELDS_ALL,      /* With an unknown state, all are deleted. */
+    MU_LEASE_FIELDS_STATE,    /* The state, its times and the problem. */
+    MU_LEASE_FIELDS_WATCHDOG, /* What a remote node publishes. */
+};
+
+enum { MU_LEASE_ATTRIBUTES_MAX = 10 };
+
+/* In the order in which to set them; a null value deletes the attribute. */
+struct mu_lease_attributes {
+    struct mu_pair items[MU_LEASE_ATTRIBUTES_MAX];
+    uint32_t count;
+};
+
+/* Returns the attributes of 'node' that must change, so that it has the 'fields' of 'status'.
+ * Null strings in 'status' count as empty. */
+struct mu_lease_attributes mu_lease_encode_changes(struct mu_arena *arena,
+                                                   const struct mu_lease_status *status,
+                                                   enum mu_lease_fields fields,
+                                                   const struct mu_status_node *node);
+
+/* Returns the name of 'state' in JSON; "unknown" if unknown. */
 const char *mu_lease_state_name(enum mu_lease_state state);
 
 #endif /* MU_MODEL_LEASE_H */

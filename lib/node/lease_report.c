@@ -18,8 +18,6 @@ static const int64_t RESEND_MS = 2000;
 /* Limits the rate at which a launch could be planned and given back. */
 static const int64_t GIVE_BACK_MS = 200;
 
-enum { ATTRIBUTES_COUNT = 10 };
-
 bool
 mu_lease_report_is_lapsed(const struct mu_core *core, const char *node)
 {
@@ -107,7 +105,7 @@ unarmed_explain(const struct mu_core *core)
 
 /* The state UNKNOWN stands for no attributes at all. */
 static struct mu_lease_status
-status_make(const struct mu_core *core, const char *block)
+status_make(struct mu_core *core, const char *block)
 {
     static const enum mu_lease_state states[] = {
         [MU_GUARD_DISABLED] = MU_LEASE_UNKNOWN, [MU_GUARD_UNARMED] = MU_LEASE_UNARMED,
@@ -115,6 +113,7 @@ status_make(const struct mu_core *core, const char *block)
         [MU_GUARD_ARMED] = MU_LEASE_ARMED,
     };
     const struct mu_guard_report *report = core->arming.report;
+    const struct mu_guard_order *order = core->arming.order;
     const char *unarmed = core->arming.policy.is_covered ? unarmed_explain(core) : NULL;
     struct mu_lease_status status = {.state = MU_LEASE_UNKNOWN};
 
@@ -124,10 +123,10 @@ status_make(const struct mu_core *core, const char *block)
                                           .outage_ms = report->outage_ms,
                                           .wait_ms = report->wait_ms,
                                           .problem = report->problem,
-                                          .missing = report->missing,
-                                          .silent_links = report->silent_links,
+                                          .missing = {report->missing},
+                                          .silent_links = {report->silent_links},
                                           .watchdog = report->watchdog,
-                                          .timing = mu_guard_timing_name(report->timing),
+                                          .timing = report->timing,
                                           .last_reset = report->last_reset,
                                           .last_test = report->last_test};
     }
@@ -135,50 +134,19 @@ status_make(const struct mu_core *core, const char *block)
         status.state = block ? MU_LEASE_LAPSED : MU_LEASE_UNARMED;
         status.problem = block ? block : unarmed;
     }
+    for (uint32_t i = 0; order && i < order->terms.disks_count; i++) {
+        status.disks = mu_lease_append_entry(&core->scratch, status.disks, order->terms.disks[i]);
+    }
+    status.is_left_to_sbd = mu_revocation_is_left_to_sbd(core);
     return status;
 }
 
-static const char *
-disks_list(struct mu_core *core)
+static void
+send_attributes(struct mu_core *core, const char *node, const struct mu_lease_attributes *changes)
 {
-    const struct mu_guard_order *order = core->arming.order;
-    struct mu_text_buffer text;
-
-    mu_text_buffer_init(&text, &core->scratch);
-    for (uint32_t i = 0; order && i < order->terms.disks_count; i++) {
-        mu_text_buffer_add(&text, "%s%s", i > 0 ? "\n" : "", order->terms.disks[i]);
+    for (uint32_t i = 0; i < changes->count; i++) {
+        mu_outbox_send_attribute(core, node, &changes->items[i]);
     }
-    return text.data;
-}
-
-/* Returns the attributes that must change; a null value deletes. The state comes last, so that
- * its explanation is there before it. */
-static uint32_t
-changes_list(struct mu_core *core, const struct mu_state_node *self,
-             const struct mu_lease_status *status, struct mu_pair changes[ATTRIBUTES_COUNT])
-{
-    const struct mu_pair wanted[ATTRIBUTES_COUNT] = {
-        {MU_LEASE_ATTRIBUTE_PROBLEM, status->problem},
-        {MU_LEASE_ATTRIBUTE_MISSING, status->missing},
-        {MU_LEASE_ATTRIBUTE_LINKS, status->silent_links},
-        {MU_LEASE_ATTRIBUTE_WATCHDOG, status->watchdog},
-        {MU_LEASE_ATTRIBUTE_RESET, status->last_reset},
-        {MU_LEASE_ATTRIBUTE_TEST, status->last_test},
-        {MU_LEASE_ATTRIBUTE_TIMING, status->timing},
-        {MU_LEASE_ATTRIBUTE_DISKS, disks_list(core)},
-        {MU_LEASE_ATTRIBUTE_SBD, mu_revocation_is_left_to_sbd(core) ? "true" : NULL},
-        {MU_LEASE_ATTRIBUTE, mu_lease_format(&core->scratch, status)}};
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < ATTRIBUTES_COUNT; i++) {
-        bool is_set = status->state != MU_LEASE_UNKNOWN && wanted[i].value && *wanted[i].value;
-        const char *value = is_set ? wanted[i].value : NULL;
-
-        if (!mu_text_equal_or_null(value, mu_state_get_attribute(self, wanted[i].name))) {
-            changes[count++] = (struct mu_pair){wanted[i].name, value};
-        }
-    }
-    return count;
 }
 
 static int64_t
@@ -187,7 +155,7 @@ settle_ms(enum mu_lease_state published, const struct mu_lease_status *status)
     if (status->state == MU_LEASE_LAPSED || published == MU_LEASE_LAPSED) {
         return status->state == published ? SETTLE_MS : 0;
     }
-    if (status->state == MU_LEASE_ARMED && !*status->missing) {
+    if (status->state == MU_LEASE_ARMED && !mu_lease_has_entries(status->missing)) {
         return 0;
     }
     return published == MU_LEASE_UNARMED && status->state > MU_LEASE_UNARMED ? BOUND_MS : SETTLE_MS;
@@ -198,10 +166,12 @@ publish(struct mu_core *core, const struct mu_state_node *self,
         const struct mu_lease_status *status)
 {
     struct mu_core_lease_report *own = &core->lease_report;
-    struct mu_pair changes[ATTRIBUTES_COUNT];
-    uint32_t count = changes_list(core, self, status, changes);
+    const struct mu_lease_attributes changes = mu_lease_encode_changes(
+        &core->scratch, status, MU_LEASE_FIELDS_ALL,
+        &(struct mu_status_node){.attributes = self->attributes,
+                                 .attributes_count = self->attributes_count});
 
-    if (count == 0) {
+    if (changes.count == 0) {
         own->differs = own->sent = (struct mu_instant){0};
         return;
     }
@@ -209,9 +179,7 @@ publish(struct mu_core *core, const struct mu_state_node *self,
         (own->sent.ms != 0 && !has_lasted(core, &own->sent, RESEND_MS))) {
         return;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        mu_outbox_send_attribute(core, self->name, &changes[i]);
-    }
+    send_attributes(core, self->name, &changes);
     own->sent = core->now;
     (void)has_lasted(core, &own->sent, RESEND_MS);
 }
@@ -262,7 +230,8 @@ mu_lease_report_consider(struct mu_core *core)
     core->lease_report.due = (struct mu_instant){0};
     if (self && (self->state == MU_NODE_STATE_ACTIVE || self->state == MU_NODE_STATE_LEAVING) &&
         (core->arming.policy.is_on || mu_arming_is_gated(core) ||
-         mu_state_get_attribute(self, MU_LEASE_ATTRIBUTE))) {
+         mu_lease_has_status(&(struct mu_status_node){
+             .attributes = self->attributes, .attributes_count = self->attributes_count}))) {
         report_consider(core, self);
     } else {
         core->lease_report = (struct mu_core_lease_report){0};
@@ -273,14 +242,15 @@ void
 mu_lease_report_leave(struct mu_core *core)
 {
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
-    const struct mu_lease_status status = {.state = MU_LEASE_UNARMED};
 
     if (self && mu_state_is_left_alone(self) && mu_arming_is_bound(core)) {
-        const struct mu_pair problem = {MU_LEASE_ATTRIBUTE_PROBLEM, mu_arming_find_exemption(core)};
-        const struct mu_pair state = {MU_LEASE_ATTRIBUTE, mu_lease_format(&core->scratch, &status)};
+        const struct mu_lease_status status = {.state = MU_LEASE_UNARMED,
+                                               .problem = mu_arming_find_exemption(core)};
+        /* An earlier report can still be in flight, so the published one does not count. */
+        const struct mu_lease_attributes changes = mu_lease_encode_changes(
+            &core->scratch, &status, MU_LEASE_FIELDS_STATE, &(struct mu_status_node){0});
 
-        mu_outbox_send_attribute(core, self->name, &problem);
-        mu_outbox_send_attribute(core, self->name, &state);
+        send_attributes(core, self->name, &changes);
     }
 }
 

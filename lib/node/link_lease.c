@@ -109,22 +109,24 @@ watchdog_publish(struct mu_core *core, struct mu_core_link *link, const struct m
                  const struct mu_link_watchdog *watchdog)
 {
     bool is_notable = *watchdog->timing || *watchdog->last_test;
-    struct mu_pair wanted[] = {{MU_LEASE_ATTRIBUTE_WATCHDOG, is_notable ? watchdog->name : ""},
-                               {MU_LEASE_ATTRIBUTE_TIMING, watchdog->timing},
-                               {MU_LEASE_ATTRIBUTE_TEST, watchdog->last_test}};
+    struct mu_lease_status status = {.timing = mu_guard_parse_timing(watchdog->timing)};
+    struct mu_lease_attributes changes;
 
     if (core->phase != MU_CORE_ACTIVE || link->phase != MU_LINK_PHASE_UP ||
         !mu_instant_is_due(link->lease.publish_due, core->now)) {
         return;
     }
-    for (size_t i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++) {
-        struct mu_pair *one = &wanted[i];
-
-        one->value = *one->value ? mu_text_clean(&core->scratch, one->value, MU_TEXT_LINE) : NULL;
-        if (!mu_text_equal_or_null(one->value, mu_state_get_attribute(node, one->name))) {
-            mu_outbox_send_attribute(core, node->name, one);
-            link->lease.publish_due = mu_instant_after(core->now, PUBLISH_MS);
-        }
+    if (is_notable) {
+        status.watchdog = mu_text_clean(&core->scratch, watchdog->name, MU_TEXT_LINE);
+        status.last_test = mu_text_clean(&core->scratch, watchdog->last_test, MU_TEXT_LINE);
+    }
+    changes = mu_lease_encode_changes(
+        &core->scratch, &status, MU_LEASE_FIELDS_WATCHDOG,
+        &(struct mu_status_node){.attributes = node->attributes,
+                                 .attributes_count = node->attributes_count});
+    for (uint32_t i = 0; i < changes.count; i++) {
+        mu_outbox_send_attribute(core, node->name, &changes.items[i]);
+        link->lease.publish_due = mu_instant_after(core->now, PUBLISH_MS);
     }
 }
 

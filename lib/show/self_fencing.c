@@ -140,13 +140,14 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
         (void)json_array_append_new(
             missing, json_string(text_sanitize(leases->nodes[node].missing.items[i].line, arena)));
     }
-    return json_pack(
-        "{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
-        mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms), "wait_ms",
-        ms_build(status->wait_ms), "problem", text_sanitize(status->problem, arena), "missing",
-        missing, "watchdog", text_sanitize(status->watchdog, arena), "last_reset",
-        text_sanitize(status->last_reset, arena), "last_test",
-        text_sanitize(status->last_test, arena), "timing", text_sanitize(status->timing, arena));
+    return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
+                     mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms),
+                     "wait_ms", ms_build(status->wait_ms), "problem",
+                     text_sanitize(status->problem, arena), "missing", missing, "watchdog",
+                     text_sanitize(status->watchdog, arena), "last_reset",
+                     text_sanitize(status->last_reset, arena), "last_test",
+                     text_sanitize(status->last_test, arena), "timing",
+                     text_sanitize(mu_guard_timing_name(status->timing), arena));
 }
 
 static const char *

@@ -62,22 +62,22 @@ disk_add(struct mu_leases *leases, const char *path, struct mu_arena *arena)
 static void
 disks_add(struct mu_leases *leases, struct mu_arena *arena)
 {
-    const char *list = "";
-    struct mu_absences disks;
+    struct mu_absences disks = {0};
 
     for (uint32_t i = 0; i < leases->policy.disks_count; i++) {
         disk_add(leases, leases->policy.disks[i], arena);
     }
-    for (uint32_t i = 0;
-         leases->policy.disks_count == 0 && !*list && i < leases->snapshot->status->nodes_count;
+    for (uint32_t i = 0; leases->policy.disks_count == 0 && disks.count == 0 &&
+                         i < leases->snapshot->status->nodes_count;
          i++) {
-        list = leases->nodes[i].is_member ? leases->nodes[i].status.disks : "";
+        if (leases->nodes[i].is_member) {
+            disks = mu_absence_decode(arena, leases->nodes[i].status.disks);
+        }
     }
-    if (!*list && leases->policy.disks_count == 0 && leases->is_assumed &&
+    if (disks.count == 0 && leases->policy.disks_count == 0 && leases->is_assumed &&
         leases->policy.disk_device != MU_CONFIG_NONE) {
-        list = "SBD_DEVICE";
+        disk_add(leases, "SBD_DEVICE", arena);
     }
-    disks = mu_absence_decode(arena, list);
     for (uint32_t i = 0; i < disks.count; i++) {
         disk_add(leases, disks.items[i].name, arena);
     }
@@ -454,11 +454,12 @@ mu_leases_get_times(const struct mu_leases *leases, uint32_t node)
 }
 
 struct mu_leases_advice
-mu_leases_advise_on_watchdog(const char *timing, int64_t failover_ms, struct mu_arena *arena)
+mu_leases_advise_on_watchdog(enum mu_guard_timing timing, int64_t failover_ms,
+                             struct mu_arena *arena)
 {
-    bool is_late = mu_text_equal_or_null(timing, mu_guard_timing_name(MU_GUARD_TIMING_LATE));
+    bool is_late = timing == MU_GUARD_TIMING_LATE;
 
-    if (!timing || !*timing || failover_ms <= 0) {
+    if (timing == MU_GUARD_TIMING_EXACT || failover_ms <= 0) {
         return (struct mu_leases_advice){0};
     }
     return (struct mu_leases_advice){

@@ -11,7 +11,6 @@
  * guard of a node that has left the cluster counts for as long as the others receive its
  * packets. */
 
-#include "guard/absence.h"
 #include "guard/terms.h"
 #include "model/lease.h"
 #include "model/snapshot.h"
@@ -108,9 +107,9 @@ struct mu_leases_advice {
     const char *remedy;
 };
 
-/* Explains a failover time that allows for a late watchdog. 'timing' is that of struct
- * mu_lease_status, or null. The result names no node, so that nodes can share it. */
-struct mu_leases_advice mu_leases_advise_on_watchdog(const char *timing, int64_t failover_ms,
-                                                     struct mu_arena *arena);
+/* Explains a failover time that allows for a late watchdog. The result names no node, so that nodes
+ * can share it. */
+struct mu_leases_advice mu_leases_advise_on_watchdog(enum mu_guard_timing timing,
+                                                     int64_t failover_ms, struct mu_arena *arena);
 
 #endif /* MU_WHATIF_LEASES_H */

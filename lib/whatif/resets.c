@@ -116,9 +116,15 @@ mu_resets_inject_lapses(struct mu_arena *arena, const struct mu_resets *resets,
         struct mu_lease_status status = node->status;
 
         if (lacks_lease(resets->leases, i)) {
+            struct mu_lease_attributes changes;
+
             status.state = MU_LEASE_LAPSED;
-            snapshot = mu_inject_attribute(arena, snapshot, i, MU_LEASE_ATTRIBUTE,
-                                           mu_lease_format(arena, &status));
+            changes = mu_lease_encode_changes(arena, &status, MU_LEASE_FIELDS_STATE,
+                                              &snapshot->status->nodes[i]);
+            for (uint32_t k = 0; k < changes.count; k++) {
+                snapshot = mu_inject_attribute(arena, snapshot, i, changes.items[k].name,
+                                               changes.items[k].value);
+            }
         }
     }
     return snapshot;

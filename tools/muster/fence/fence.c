@@ -38,8 +38,9 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
     const char *fault = mu_field_text(way, "text");
     const char *problem = mu_field_text(lease, "problem");
     const char *test = mu_field_text(lease, "last_test");
-    const struct mu_leases_advice advice = mu_leases_advise_on_watchdog(
-        mu_field_text(lease, "timing"), mu_field_number(lease, "wait_ms"), arena);
+    const struct mu_leases_advice advice =
+        mu_leases_advise_on_watchdog(mu_guard_parse_timing(mu_field_text(lease, "timing")),
+                                     mu_field_number(lease, "wait_ms"), arena);
     bool is_old = !mu_field_is_true(lease, "online") && !mu_field_is(lease, "state", "unknown");
 
     mu_output_format("  %s (lease%s): ", mu_field_text(way, "device"),

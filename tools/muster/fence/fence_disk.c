@@ -46,8 +46,7 @@ cluster_read(struct disks *disks)
         /* No watchdog fires sooner than an exact one, so every node counts for that timing. */
         for (enum mu_guard_timing k = MU_GUARD_TIMING_EXACT; k <= MU_GUARD_TIMING_LATE; k++) {
             if (lease.outage_ms > disks->armed_ms[k] &&
-                (k == MU_GUARD_TIMING_EXACT ||
-                 mu_text_equal(lease.timing, mu_guard_timing_name(k)))) {
+                (k == MU_GUARD_TIMING_EXACT || lease.timing == k)) {
                 disks->armed_ms[k] = lease.outage_ms;
             }
         }
