@@ -104,7 +104,7 @@ static void
 nodes_add(struct mu_text_buffer *text, const struct call *call, const struct mu_doc_element *top,
           const char *type)
 {
-    mu_xml_walk(one, top)
+    MU_DOC_FOREACH_IN_TREE(one, top)
     {
         const char *own_type;
         const char *name = mu_pcmk_pairs_node_name(one, &own_type);

@@ -164,7 +164,7 @@ device_describe(struct mu_tool *tool, const char *xml, size_t size)
     if (mu_doc_parse(mu_tool_span(xml, size), &doc, NULL)) {
         return xml;
     }
-    mu_xml_walk(one, mu_doc_root(doc))
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(doc))
     {
         const char *name = mu_doc_get(one, "name");
 

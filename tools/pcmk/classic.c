@@ -242,7 +242,7 @@ document_read(struct mu_classic *classic, const struct mu_doc *doc)
 
     classic->descriptions =
         mu_arena_new(classic->arena, const char *, (size_t)config->resources_count + 1);
-    mu_xml_walk(one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top) {
         const char *id = mu_doc_get(one, "id");
         const char *description = mu_doc_get(one, "description");
         const char *tag =

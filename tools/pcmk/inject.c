@@ -23,7 +23,7 @@ attributes_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *ele
                const char *const *pairs)
 {
     for (; pairs[0]; pairs += 2) {
-        if (pairs[1] && !mu_xml_has(element, pairs[0], pairs[1])) {
+        if (pairs[1] && !mu_doc_has(element, pairs[0], pairs[1])) {
             mu_doc_set(element, pairs[0], pairs[1]);
             simulation->is_touched = true;
         }
@@ -268,7 +268,7 @@ next_call_id(const struct mu_doc_element *history)
 {
     int64_t last = 0;
 
-    mu_xml_foreach(op, history)
+    MU_DOC_FOREACH(op, history)
     {
         int64_t id = mu_cib_update_counter(op, "call-id", 0);
 

@@ -177,7 +177,7 @@ mu_pcmk_operations_run(struct mu_pcmk_context *ctx)
     struct mu_pcmk_list list = {.title = "Resource Operations"};
     const char *node = NULL;
 
-    mu_xml_walk(one, status)
+    MU_DOC_FOREACH_IN_TREE(one, status)
     {
         if (mu_doc_is(one, "node_state")) {
             node = mu_doc_get(one, "uname");

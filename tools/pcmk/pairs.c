@@ -56,22 +56,22 @@ mu_pcmk_pairs_node_name(const struct mu_doc_element *element, const char **ret_t
 {
     *ret_type = NULL;
     if (mu_doc_is(element, "node")) {
-        if (!mu_xml_has(element, "type", "remote") && !mu_xml_has(element, "type", "ping")) {
+        if (!mu_doc_has(element, "type", "remote") && !mu_doc_has(element, "type", "ping")) {
             *ret_type = "cluster";
         }
         return mu_doc_get(element, "uname");
     }
-    if (mu_doc_is(element, "nvpair") && mu_xml_has(element, "name", "remote-node") &&
+    if (mu_doc_is(element, "nvpair") && mu_doc_has(element, "name", "remote-node") &&
         mu_doc_is(mu_doc_parent(element), "meta_attributes")) {
         *ret_type = "guest";
         return mu_doc_get(element, "value");
     }
-    if (mu_doc_is(element, "primitive") && mu_xml_has(element, "type", "remote") &&
-        mu_xml_has(element, "provider", "pacemaker")) {
+    if (mu_doc_is(element, "primitive") && mu_doc_has(element, "type", "remote") &&
+        mu_doc_has(element, "provider", "pacemaker")) {
         *ret_type = "remote";
         return mu_doc_get(element, "id");
     }
-    return mu_doc_is(element, "node_state") && mu_xml_has(element, "remote_node", "true")
+    return mu_doc_is(element, "node_state") && mu_doc_has(element, "remote_node", "true")
                ? mu_doc_get(element, "id")
                : NULL;
 }
@@ -83,7 +83,7 @@ mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
     const char *type;
 
     /* Of names that differ only in case, the exact one wins. */
-    mu_xml_walk(one, mu_doc_root(doc))
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(doc))
     {
         const char *own = mu_pcmk_pairs_node_name(one, &type);
 
@@ -98,7 +98,7 @@ mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
     if (!found) {
         return false;
     }
-    pairs->is_remote = !mu_doc_is(found, "node") || mu_xml_has(found, "type", "remote");
+    pairs->is_remote = !mu_doc_is(found, "node") || mu_doc_has(found, "type", "remote");
     pairs->node_id =
         pairs->is_remote ? mu_pcmk_pairs_node_name(found, &type) : mu_doc_get(found, "id");
     return pairs->node_id != NULL;
@@ -154,7 +154,7 @@ is_selected(const struct mu_pcmk_pairs *pairs, const struct mu_doc_element *pair
 {
     const char *name = mu_doc_get(pair, "name");
 
-    return mu_doc_is(pair, "nvpair") && (!pairs->id || mu_xml_has(pair, "id", pairs->id)) &&
+    return mu_doc_is(pair, "nvpair") && (!pairs->id || mu_doc_has(pair, "id", pairs->id)) &&
            (!pairs->name ||
             (name && mu_option_is_same(sections[pairs->section].scope, name, pairs->name)));
 }
@@ -170,7 +170,7 @@ mu_pcmk_pairs_next(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
 
         if (is_selected(pairs, pair) &&
             (pairs->section == MU_PCMK_SECTION_STATUS || mu_doc_is(set, set_name(pairs))) &&
-            (!pairs->set || mu_xml_has(set, "id", pairs->set))) {
+            (!pairs->set || mu_doc_has(set, "id", pairs->set))) {
             return pair;
         }
     }

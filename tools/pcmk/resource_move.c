@@ -107,9 +107,9 @@ location_put(struct mu_pcmk_change *change, const struct placement *placement, b
 static bool
 names_node(const struct mu_doc_element *location, const char *node)
 {
-    mu_xml_walk(one, location)
+    MU_DOC_FOREACH_IN_TREE(one, location)
     {
-        const char *name = mu_xml_has(one, "attribute", "#uname") ? mu_doc_get(one, "value")
+        const char *name = mu_doc_has(one, "attribute", "#uname") ? mu_doc_get(one, "value")
                                                                   : mu_doc_get(one, "node");
 
         if (name && mu_text_casecmp(name, node) == 0) {
@@ -419,7 +419,7 @@ constraints_clear(struct mu_pcmk_change *change)
     MU_VEC(const char *) ids = {0};
     int code;
 
-    mu_xml_foreach(one, constraints_of(change))
+    MU_DOC_FOREACH(one, constraints_of(change))
     {
         const char *id = mu_doc_get(one, "id");
 

@@ -145,11 +145,11 @@ has_matching_op(const struct mu_doc_element *operations, const struct mu_doc_ele
     static const char promoted[] = "Promoted Master";
     const char *role = mu_doc_get(op, "role");
 
-    mu_xml_foreach(one, operations)
+    MU_DOC_FOREACH(one, operations)
     {
         const char *own = mu_doc_get(one, "role");
 
-        if (mu_xml_has(one, "name", mu_doc_get(op, "name")) &&
+        if (mu_text_equal_or_null(mu_doc_get(one, "name"), mu_doc_get(op, "name")) &&
             (own && mu_names_is_among(own, promoted)) ==
                 (role && mu_names_is_among(role, promoted))) {
             return true;
@@ -168,7 +168,7 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
                                                  : NULL;
     const struct mu_doc_element *one;
 
-    mu_xml_copy_attributes(whole, template);
+    mu_doc_copy_attributes(whole, template);
     mu_doc_set(whole, "id", mu_doc_get(resource, "id"));
     for (one = mu_doc_first_node(template); one; one = mu_doc_next_node(one)) {
         if (one != inherited) {
@@ -199,7 +199,9 @@ orphan_make(struct mu_pcmk_context *ctx)
     struct mu_doc_element *element = mu_doc_make(ctx->doc, "primitive");
 
     mu_doc_set(element, "id", ctx->item->name);
-    mu_xml_copy_attributes(element, history);
+    if (history) {
+        mu_doc_copy_attributes(element, history);
+    }
     return element;
 }
 

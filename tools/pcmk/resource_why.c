@@ -159,7 +159,7 @@ subjects_find(struct mu_pcmk_context *ctx, const char *node)
     }
     state = node ? mu_doc_first_named(mu_pcmk_context_cib(ctx), "status") : NULL;
     state = mu_doc_first_with(state, "node_state", "uname", node);
-    mu_xml_walk(one, state)
+    MU_DOC_FOREACH_IN_TREE(one, state)
     {
         if (mu_doc_is(one, "lrm_resource")) {
             running_add(ctx, mu_doc_get(one, "id"), &subjects);

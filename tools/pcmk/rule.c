@@ -140,7 +140,7 @@ rule_check(struct mu_arena *arena, const struct mu_doc_element *top, const char 
     if (!mu_doc_is(rule, "rule")) {
         return (struct verdict){MU_PCMK_NOT_THERE, "Rule not found"};
     }
-    mu_xml_walk(one, rule)
+    MU_DOC_FOREACH_IN_TREE(one, rule)
     {
         if (mu_doc_is(one, "date_expression") && date) {
             return (struct verdict){UNIMPLEMENTED, "Rule has more than one date expression"};

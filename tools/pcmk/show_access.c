@@ -115,7 +115,7 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc, const ch
         page.form = isatty(STDOUT_FILENO) ? 'c' : 't';
     }
     page.access = mu_cib_access_make(&tool->arena, doc, &account);
-    mu_xml_walk(one, root)
+    MU_DOC_FOREACH_IN_TREE(one, root)
     {
         page.is_used[mu_cib_access_get(page.access, one)] = true;
     }

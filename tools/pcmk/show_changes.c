@@ -47,7 +47,7 @@ attributes_print(struct mu_arena *arena, const char *path, const struct mu_doc_e
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, arena);
-    mu_xml_foreach(one, list)
+    MU_DOC_FOREACH(one, list)
     {
         const char *value = mu_doc_get(one, "value");
 
@@ -97,7 +97,7 @@ mu_pcmk_xml_print_changes(struct mu_tool *tool, const struct mu_doc *from, const
     } else if (strcmp(version, "0.0.0") != 0) {
         mu_output_format("  : Local-only Change: %s\n", version);
     }
-    mu_xml_foreach(change, mu_doc_root(patch))
+    MU_DOC_FOREACH(change, mu_doc_root(patch))
     {
         change_print(&tool->arena, change);
     }

@@ -112,7 +112,7 @@ tickets_list(struct call *call)
     struct mu_pcmk_pairs tickets = {0};
 
     for (size_t i = 0; i < 2; i++) {
-        mu_xml_foreach(one, sections[i]) {
+        MU_DOC_FOREACH(one, sections[i]) {
             const char *id = mu_doc_get(one, i == 0 ? "id" : "ticket");
 
             if (id && *id) {
@@ -218,8 +218,8 @@ constraints_find(struct call *call)
     struct mu_doc_element *all = mu_doc_make(call->edit.doc, "xpath-query");
     const struct mu_doc_element *first;
 
-    mu_xml_foreach_named(one, section, "rsc_ticket") {
-        if (!call->ticket || mu_xml_has(one, "ticket", call->ticket)) {
+    MU_DOC_FOREACH_NAMED(one, section, "rsc_ticket") {
+        if (!call->ticket || mu_doc_has(one, "ticket", call->ticket)) {
             mu_doc_append(all, mu_doc_make_copy(call->edit.doc, one));
         }
     }

@@ -246,7 +246,7 @@ elements_visit(struct check *check, const char *section, const char *names,
 {
     const struct mu_doc_element *top = mu_cib_request_section(check->cib, section);
 
-    mu_xml_walk(one, top)
+    MU_DOC_FOREACH_IN_TREE(one, top)
     {
         if (mu_doc_get(one, "id") && mu_names_is_among(mu_doc_name(one), names)) {
             visit(check, one, mu_doc_get(one, "id"));
@@ -261,7 +261,7 @@ mu_pcmk_verify_rules(struct mu_pcmk_findings *findings, const struct mu_doc *cib
     struct check check = {.findings = findings, .cib = cib};
 
     properties_check(&check);
-    mu_xml_foreach(node, nodes)
+    MU_DOC_FOREACH(node, nodes)
     {
         node_check(&check, node);
     }

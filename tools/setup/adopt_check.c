@@ -25,9 +25,9 @@ is_yes(const char *value)
 static const struct mu_doc_element *
 state_find(const struct mu_doc *cib, const char *node)
 {
-    mu_xml_walk(one, mu_doc_root(cib))
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(cib))
     {
-        if (mu_doc_is(one, "node_state") && mu_xml_has(one, "uname", node)) {
+        if (mu_doc_is(one, "node_state") && mu_doc_has(one, "uname", node)) {
             return one;
         }
     }
@@ -90,7 +90,7 @@ mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib, boo
 static int
 nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    mu_xml_walk(one, mu_doc_root(cib))
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(cib))
     {
         const char *name = mu_doc_get(one, "uname");
         const char *type = mu_doc_get(one, "type");
@@ -128,7 +128,7 @@ mu_adopt_warn_of_hooks(const struct mu_adopt *adopt, const struct mu_doc *cib)
     }
     mu_output_line("Hooks and scripts that call Pacemaker's commands in /usr/sbin will fail "
                    "until you install muster-pacemaker-compat after the handover.");
-    mu_xml_walk(one, mu_doc_root(cib))
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(cib))
     {
         const char *provider = mu_doc_get(one, "provider");
         const char *type = mu_doc_get(one, "type");

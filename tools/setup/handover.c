@@ -50,7 +50,7 @@ matches_remove(struct mu_doc *cib, element_filter *matches)
 static bool
 is_mark(const struct mu_doc_element *element)
 {
-    return mu_doc_is(element, "cluster_property_set") && mu_xml_has(element, "id", MARK_ID);
+    return mu_doc_is(element, "cluster_property_set") && mu_doc_has(element, "id", MARK_ID);
 }
 
 static bool
@@ -65,14 +65,14 @@ is_saved_set(const struct mu_doc_element *element)
 static bool
 is_maintenance_off(const struct mu_doc_element *element)
 {
-    return mu_xml_has(element, "name", "maintenance-mode") &&
+    return mu_doc_has(element, "name", "maintenance-mode") &&
            !mu_value_bool(mu_doc_get(element, "value"), false);
 }
 
 static bool
 is_mark_property(const struct mu_doc_element *element)
 {
-    return mu_xml_has(element, "name", "maintenance-mode") && is_mark(mu_doc_parent(element));
+    return mu_doc_has(element, "name", "maintenance-mode") && is_mark(mu_doc_parent(element));
 }
 
 static bool
@@ -84,10 +84,10 @@ is_conflicting_property(const struct mu_doc_element *element)
 static bool
 is_user_property(const struct mu_doc_element *element)
 {
-    return mu_doc_is(element, "nvpair") && !mu_xml_has(element, "name", "dc-version") &&
-           !mu_xml_has(element, "name", "cluster-infrastructure") &&
-           !mu_xml_has(element, "name", "cluster-name") &&
-           !mu_xml_has(element, "name", "have-watchdog");
+    return mu_doc_is(element, "nvpair") && !mu_doc_has(element, "name", "dc-version") &&
+           !mu_doc_has(element, "name", "cluster-infrastructure") &&
+           !mu_doc_has(element, "name", "cluster-name") &&
+           !mu_doc_has(element, "name", "have-watchdog");
 }
 
 bool
@@ -193,7 +193,7 @@ is_fence_device(const struct mu_doc *cib, const char *id)
     if (one && mu_doc_get(one, "template")) {
         one = mu_doc_find(resources, mu_doc_get(one, "template"));
     }
-    return mu_xml_has(one, "class", "stonith");
+    return mu_doc_has(one, "class", "stonith");
 }
 
 /* 'line' is like "  * Start  power:0  ( node1 )". A started fence device is
@@ -264,7 +264,7 @@ is_lost_status(const struct mu_doc_element *element)
         return owner && mu_doc_is(owner, "transient_attributes") &&
                !is_attribute_copied(mu_doc_get(element, "name"));
     }
-    return mu_doc_is(element, "lrm_resource") && mu_xml_has(element, "class", "stonith");
+    return mu_doc_is(element, "lrm_resource") && mu_doc_has(element, "class", "stonith");
 }
 
 int
@@ -333,7 +333,7 @@ attributes_write(const struct mu_doc_element *state, struct mu_text_buffer *text
     unsigned count = 0;
 
     mu_text_buffer_add(text, "<node id=\"%s\"><instance_attributes id=\"" MARK_ID "-%s\">", id, id);
-    mu_xml_walk(one, state)
+    MU_DOC_FOREACH_IN_TREE(one, state)
     {
         if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") &&
             is_attribute_copied(mu_doc_get(one, "name"))) {
@@ -355,10 +355,10 @@ attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from, const
 
     mu_text_buffer_init(&nodes, &tool->arena);
     mu_text_buffer_add(&nodes, "<nodes>");
-    mu_xml_foreach_named(state, status, "node_state")
+    MU_DOC_FOREACH_NAMED(state, status, "node_state")
     {
         /* A remote node is offline during a handover, and need not be listed. */
-        if (mu_doc_get(state, "id") && !mu_xml_has(state, "remote_node", "true")) {
+        if (mu_doc_get(state, "id") && !mu_doc_has(state, "remote_node", "true")) {
             attributes_write(state, &nodes);
         }
     }

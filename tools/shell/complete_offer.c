@@ -101,7 +101,7 @@ offer_names(const struct mu_complete *complete, const struct kind *kind)
     const struct mu_doc_element *root =
         complete->cib ? mu_doc_root(complete->cib) : NULL;
 
-    mu_xml_walk(one, root) {
+    MU_DOC_FOREACH_IN_TREE(one, root) {
         for (size_t i = 0; kind->elements[i]; i++) {
             const char *name = mu_doc_get(
                 one, strcmp(kind->name, "NODE") == 0 ? "uname" : "id");
@@ -136,7 +136,7 @@ offer_objects(const struct mu_complete *complete)
         const struct mu_doc_element *section =
             mu_doc_first_named(configuration, sections[i]);
 
-        mu_xml_walk(one, section) {
+        MU_DOC_FOREACH_IN_TREE(one, section) {
             const char *id = mu_doc_get(one, "id");
             bool is_member =
                 strcmp(sections[i], "resources") == 0 &&

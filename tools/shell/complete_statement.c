@@ -78,14 +78,14 @@ offer_parameter_values(const struct mu_complete *complete,
     const char *name = mu_doc_get(parameter, "name");
     struct mu_arena *arena = &complete->tool->arena;
 
-    mu_xml_foreach_named(option, content, "option") {
+    MU_DOC_FOREACH_NAMED(option, content, "option") {
         const char *value = mu_doc_get(option, "value");
 
         mu_complete_offer(
             complete, mu_text_make(arena, "%s=%s", name, value ? value : ""),
             NULL);
     }
-    if (mu_xml_has(content, "type", "boolean")) {
+    if (mu_doc_has(content, "type", "boolean")) {
         mu_complete_offer(complete, mu_text_make(arena, "%s=true", name), NULL);
         mu_complete_offer(complete, mu_text_make(arena, "%s=false", name),
                           NULL);
@@ -147,7 +147,7 @@ offer_parameters(const struct mu_complete *complete, const struct mu_doc *agent)
         mu_doc_first_named(mu_doc_root(agent), "parameters");
     size_t length = strcspn(complete->start, "=");
 
-    mu_xml_foreach_named(one, list, "parameter") {
+    MU_DOC_FOREACH_NAMED(one, list, "parameter") {
         const char *name = mu_doc_get(one, "name");
 
         if (!name) {
@@ -162,7 +162,7 @@ offer_parameters(const struct mu_complete *complete, const struct mu_doc *agent)
             mu_complete_offer(
                 complete, with_equals(complete, name),
                 mu_text_make(&complete->tool->arena, "%s%s",
-                             mu_xml_has(one, "required", "1") ? "(required) "
+                             mu_doc_has(one, "required", "1") ? "(required) "
                                                               : "",
                              one_line(complete, one, "shortdesc")));
         }
@@ -264,7 +264,7 @@ offer_advice(const struct mu_complete *complete, const struct mu_doc *agent)
     for (; one && operation; one = mu_doc_next_named(one, "action")) {
         static const char *const names[] = {"interval", "timeout"};
 
-        if (!mu_xml_has(one, "name", operation)) {
+        if (!mu_doc_has(one, "name", operation)) {
             continue;
         }
         for (size_t i = 0; i < 2; i++) {
@@ -332,7 +332,7 @@ offer_primitive(const struct mu_complete *complete)
 
     if (complete->count == 1) {
         (void)mu_complete_offer_kind(complete, "AGENT");
-        mu_xml_walk(one, root) {
+        MU_DOC_FOREACH_IN_TREE(one, root) {
             if (mu_doc_is(one, "template") && mu_doc_get(one, "id")) {
                 mu_complete_offer(complete,
                                   mu_text_make(&complete->tool->arena, "@%s",

@@ -38,7 +38,7 @@ parameters_read(struct mu_arena *arena, const struct mu_doc_element *root,
 {
     MU_VEC(struct mu_verify_parameter) parameters = {0};
 
-    mu_xml_foreach_named(item, mu_doc_first_named(root, "parameters"), "parameter") {
+    MU_DOC_FOREACH_NAMED(item, mu_doc_first_named(root, "parameters"), "parameter") {
         const struct mu_doc_element *content =
             mu_doc_first_named(item, "content");
         const char *name = mu_doc_get(item, "name");
@@ -68,7 +68,7 @@ actions_read(struct mu_arena *arena, const struct mu_doc_element *root,
 {
     MU_VEC(struct mu_verify_action) actions = {0};
 
-    mu_xml_foreach_named(item, mu_doc_first_named(root, "actions"), "action") {
+    MU_DOC_FOREACH_NAMED(item, mu_doc_first_named(root, "actions"), "action") {
         const char *name = mu_doc_get(item, "name");
 
         agent->is_automatic |= mu_value_bool(mu_doc_get(item, "automatic"), false);

@@ -58,7 +58,7 @@ nodes_of(const struct mu_doc *cib)
     const struct mu_doc_element *top = cib ? mu_doc_root(cib) : NULL;
     json_t *nodes = json_array();
 
-    mu_xml_walk(one, top)
+    MU_DOC_FOREACH_IN_TREE(one, top)
     {
         if (mu_doc_is(one, "node")) {
             (void)json_array_append_new(nodes,

@@ -104,7 +104,7 @@ mu_scrub_xml(struct mu_scrub *scrub, const char *file, struct mu_span xml,
     if (error) {
         return error;
     }
-    mu_xml_walk(one, mu_doc_root(doc)) {
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(doc)) {
         scrub_element(scrub, file, doc, one);
         scrub_parts(scrub, file, mu_doc_edit(doc, one));
     }

@@ -49,8 +49,8 @@ baseline_reset(struct mu_cib_edit *edit)
 static bool
 is_listed(const struct mu_doc_element *nodes, const char *name)
 {
-    mu_xml_foreach_named(one, nodes, "node") {
-        if (!name || !mu_doc_get(one, "uname") || mu_xml_has(one, "uname", name)) {
+    MU_DOC_FOREACH_NAMED(one, nodes, "node") {
+        if (!name || !mu_doc_get(one, "uname") || mu_doc_has(one, "uname", name)) {
             return true;
         }
     }
@@ -350,11 +350,11 @@ mu_cib_edit_keep_nodes(struct mu_cib_edit *edit)
     if (!to || mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return;
     }
-    mu_xml_foreach_named(from, mu_cib_request_section(before, "nodes"), "node") {
+    MU_DOC_FOREACH_NAMED(from, mu_cib_request_section(before, "nodes"), "node") {
         const char *id = mu_doc_get(from, "id");
 
         if (id && !is_listed(to, mu_doc_get(from, "uname")) && !mu_doc_find(to, id)) {
-            mu_xml_copy_attributes(mu_doc_add(mu_doc_edit(edit->doc, to), "node"), from);
+            mu_doc_copy_attributes(mu_doc_add(mu_doc_edit(edit->doc, to), "node"), from);
         }
     }
 }
@@ -380,8 +380,8 @@ count_nodes(const struct mu_doc *doc, bool is_members_only)
 {
     unsigned count = 0;
 
-    mu_xml_foreach_named(node, mu_cib_request_section(doc, "nodes"), "node") {
-        count += !is_members_only || !mu_xml_has(node, "type", "remote");
+    MU_DOC_FOREACH_NAMED(node, mu_cib_request_section(doc, "nodes"), "node") {
+        count += !is_members_only || !mu_doc_has(node, "type", "remote");
     }
     return count;
 }
@@ -640,7 +640,7 @@ mu_cib_edit_report_unchanged(const struct mu_cib_edit *edit)
 
     mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
     if (!tool->file && !tool->draft && !tool->is_peer &&
-        mu_xml_has(mu_doc_root(edit->doc), "have-quorum", "0")) {
+        mu_doc_has(mu_doc_root(edit->doc), "have-quorum", "0")) {
         mu_tool_warn(tool, "this node has no quorum, so the cluster might have a newer "
                            "configuration; repeat the command on a node that has quorum");
     }

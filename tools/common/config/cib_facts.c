@@ -15,7 +15,7 @@ fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *n
     struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
     struct mu_doc_element *added;
 
-    mu_xml_foreach(one, section)
+    MU_DOC_FOREACH(one, section)
     {
         if (mu_doc_first_with(one, "nvpair", "name", name) || mu_doc_find(one, id)) {
             return;
@@ -62,7 +62,7 @@ mu_cib_facts_remove(struct mu_cib_edit *edit)
     if (!set) {
         return;
     }
-    mu_xml_foreach(fact, mu_doc_root(edit->facts))
+    MU_DOC_FOREACH(fact, mu_doc_root(edit->facts))
     {
         const struct mu_doc_element *pair = mu_cib_request_find_to_delete(set, fact);
 

@@ -205,11 +205,11 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to, const struct mu_doc_
         const char *value = mu_doc_attribute_value(edited, i);
 
         /* An earlier commit may have advanced the version in 'to'. */
-        if (!seen || !mu_xml_has(seen, name, value)) {
+        if (!seen || !mu_doc_has(seen, name, value)) {
             mu_doc_set(to, name, value);
         }
     }
-    mu_xml_foreach(one, seen)
+    MU_DOC_FOREACH(one, seen)
     {
         const struct mu_doc_element *own = mu_doc_match_counterpart(to, one);
 
@@ -217,7 +217,7 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to, const struct mu_doc_
             mu_doc_remove(mu_doc_edit(doc, own));
         }
     }
-    mu_xml_foreach(one, edited)
+    MU_DOC_FOREACH(one, edited)
     {
         struct mu_doc_element *own = mu_doc_edit(doc, mu_doc_match_counterpart(to, one));
 

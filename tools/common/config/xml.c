@@ -31,19 +31,13 @@ mu_xml_format(struct mu_arena *arena, const struct mu_doc *doc)
     return text.data;
 }
 
-bool
-mu_xml_has(const struct mu_doc_element *element, const char *attribute, const char *value)
-{
-    return mu_text_equal_or_null(mu_doc_get(element, attribute), value);
-}
-
 const struct mu_doc_element *
 mu_xml_search(const struct mu_doc_element *top, const char *name, const char *attribute,
               const char *value)
 {
-    mu_xml_walk(one, top)
+    MU_DOC_FOREACH_IN_TREE(one, top)
     {
-        if ((!name || mu_doc_is(one, name)) && (!attribute || mu_xml_has(one, attribute, value))) {
+        if ((!name || mu_doc_is(one, name)) && (!attribute || mu_doc_has(one, attribute, value))) {
             return one;
         }
     }
@@ -53,7 +47,7 @@ mu_xml_search(const struct mu_doc_element *top, const char *name, const char *at
 const struct mu_doc_element *
 mu_xml_find_pair(const struct mu_doc_element *owner, const char *set_name, const char *name)
 {
-    mu_xml_foreach_named(set, owner, set_name)
+    MU_DOC_FOREACH_NAMED(set, owner, set_name)
     {
         const struct mu_doc_element *pair = mu_doc_first_with(set, "nvpair", "name", name);
 
@@ -90,14 +84,6 @@ void
 mu_xml_add_nvpair(struct mu_doc_element *set, const char *id, const char *name, const char *value)
 {
     mu_xml_add(set, "nvpair", MU_XML_PAIRS("id", id, "name", name, "value", value));
-}
-
-void
-mu_xml_copy_attributes(struct mu_doc_element *to, const struct mu_doc_element *from)
-{
-    for (unsigned i = 0; from && i < mu_doc_attributes_count(from); i++) {
-        mu_doc_set(to, mu_doc_attribute_name(from, i), mu_doc_attribute_value(from, i));
-    }
 }
 
 void

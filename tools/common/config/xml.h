@@ -2,24 +2,12 @@
 #ifndef MU_TOOLS_XML_H
 #define MU_TOOLS_XML_H
 
-/* XML: the loops, searches and edits that commands apply to a document (doc/doc.h).
+/* XML: the searches and edits that commands apply to a document (doc/doc.h).
  *
  * A null element has no attributes and no children, so searches can be chained. Results are
- * borrowed from the document. The body of a loop must not remove the current element. */
+ * borrowed from the document. */
 
-#include "doc/doc.h"
-
-typedef const struct mu_doc_element *mu_xml_cursor;
-
-/* Loops over 'top' and all elements below it. 'top' is evaluated repeatedly. */
-#define mu_xml_walk(one, top) for (mu_xml_cursor one = (top); (one); (one) = mu_doc_walk(one, top))
-
-/* Loops over the children of 'parent': all, or those called 'name'. */
-#define mu_xml_foreach(one, parent) \
-    for (mu_xml_cursor one = mu_doc_first(parent); (one); (one) = mu_doc_next(one))
-#define mu_xml_foreach_named(one, parent, name) \
-    for (mu_xml_cursor one = mu_doc_first_named(parent, name); (one); \
-         (one) = mu_doc_next_named(one, name))
+#include "doc/doc_query.h"
 
 /* Names and values in turn, terminated by a null name. A pair with a null value is omitted. */
 #define MU_XML_PAIRS(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -33,8 +21,6 @@ struct mu_doc *mu_xml_parse(struct mu_span xml);
 
 /* Returns the content of a file that holds 'doc'. */
 const char *mu_xml_format(struct mu_arena *arena, const struct mu_doc *doc);
-
-bool mu_xml_has(const struct mu_doc_element *element, const char *attribute, const char *value);
 
 /* Returns the first element in or below 'top' that is called 'name' and whose 'attribute' is
  * 'value', or null. A null 'name' or 'attribute' matches every element. */
@@ -54,8 +40,6 @@ struct mu_doc_element *mu_xml_add(struct mu_doc_element *parent, const char *nam
                                   const char *const *pairs);
 void mu_xml_add_nvpair(struct mu_doc_element *set, const char *id, const char *name,
                        const char *value);
-
-void mu_xml_copy_attributes(struct mu_doc_element *to, const struct mu_doc_element *from);
 
 /* Replaces 'old' with a copy of 'source', which can belong to another document. */
 void mu_xml_replace(struct mu_doc *doc, const struct mu_doc_element *old,

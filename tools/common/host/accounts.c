@@ -48,7 +48,7 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
     name_list names = {0};
 
     mu_index_init(&seen, arena);
-    mu_xml_walk(one, mu_doc_root(cib))
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(cib))
     {
         if (mu_acl_summary_make_user(one, &user) && *user.name) {
             *mu_vec_add(arena, &names) = user.name;

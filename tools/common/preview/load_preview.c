@@ -16,7 +16,7 @@
 static void
 uses_find(const struct mu_doc *cib, bool ret_is_used[static MU_LOAD_LEVELS_COUNT])
 {
-    mu_xml_walk(one, mu_doc_root(cib))
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(cib))
     {
         const char *name = mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute")
                            : mu_doc_is(one, "rule")     ? mu_doc_get(one, "score-attribute")

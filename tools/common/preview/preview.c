@@ -86,7 +86,7 @@ read_configuration(struct mu_tool *tool, struct mu_span xml,
 static bool
 has_reference(const struct mu_doc_element *top)
 {
-    mu_xml_walk(one, top) {
+    MU_DOC_FOREACH_IN_TREE(one, top) {
         if (mu_doc_get(one, "id-ref")) {
             return true;
         }

@@ -138,8 +138,8 @@ ticket_print(struct mu_tool *tool, const struct mu_doc_element *element)
     const char *granted = mu_doc_get(element, "last-granted");
     struct mu_pair expires = {"expires", mu_doc_get(element, "expires")};
     struct mu_status_ticket ticket = {.id = mu_doc_get(element, "id"),
-                                      .is_granted = mu_xml_has(element, "granted", "true"),
-                                      .is_standby = mu_xml_has(element, "standby", "true"),
+                                      .is_granted = mu_doc_has(element, "granted", "true"),
+                                      .is_standby = mu_doc_has(element, "standby", "true"),
                                       .attributes = &expires,
                                       .attributes_count = expires.value ? 1 : 0};
     char end[MU_TIME_SIZE] = "";
@@ -198,9 +198,9 @@ warn_of_booth(struct mu_tool *tool, const char *ticket)
     if (code) {
         return code;
     }
-    mu_xml_walk(one, mu_doc_root(edit.doc)) {
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(edit.doc)) {
         if (mu_doc_is(one, "ticket_state") && mu_doc_get(one, "owner") &&
-            mu_xml_has(one, "id", ticket)) {
+            mu_doc_has(one, "id", ticket)) {
             mu_tool_warn(tool,
                          "ticket \"%s\" is managed by booth, which this grant bypasses; run "
                          "\"booth list\", and revoke the ticket here if another site has it",

@@ -43,7 +43,7 @@ struct typed {
 static void
 nodes_index(const struct mu_doc *doc, struct mu_index *names)
 {
-    mu_xml_walk(one, mu_doc_root(doc)) {
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(doc)) {
         if (mu_doc_is(one, "node") && mu_doc_get(one, "uname")) {
             (void)mu_index_add(names, mu_doc_get(one, "uname"), 0);
         }
@@ -64,11 +64,11 @@ warn_of_nodes(const struct mu_cib_edit *edit)
     }
     mu_index_init(&names, &edit->tool->arena);
     nodes_index(before, &names);
-    mu_xml_walk(one, mu_doc_root(edit->doc)) {
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(edit->doc)) {
         const char *name =
             mu_doc_is(one, "node") ? mu_doc_get(one, "uname") : NULL;
 
-        if (name && !mu_xml_has(one, "type", "remote") && mu_index_add(&names, name, 0)) {
+        if (name && !mu_doc_has(one, "type", "remote") && mu_index_add(&names, name, 0)) {
             mu_tool_warn(edit->tool,
                          "node \"%s\" is not a member of this cluster; the "
                          "settings for this node name have no effect until "

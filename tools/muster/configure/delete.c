@@ -212,7 +212,7 @@ static bool
 is_service(const struct mu_doc_element *element)
 {
     return mu_doc_is(element, "primitive") && mu_doc_get(element, "id") &&
-           !mu_xml_has(element, "class", "stonith");
+           !mu_doc_has(element, "class", "stonith");
 }
 
 /* Returns the next service behind 'element', or null. */

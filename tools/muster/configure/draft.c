@@ -196,7 +196,7 @@ changed_names(struct mu_tool *tool, const struct mu_draft *draft)
             mu_doc_first(mu_doc_first_named(mu_doc_root(now), "configuration"));
     }
     for (; section; section = mu_doc_next(section)) {
-        mu_xml_foreach(one, section) {
+        MU_DOC_FOREACH(one, section) {
             const char *id = mu_doc_get(one, "id");
             const char *uname = mu_doc_get(one, "uname");
             const struct mu_doc_element *old =

@@ -59,7 +59,7 @@ write_resource(const struct mu_doc_element *resource, unsigned depth,
                        "label=\"\"];\n",
                        (int)depth * 2, "", id, (int)depth * 2 + 2, "",
                        mu_doc_name(resource), id, (int)depth * 2 + 2, "", id);
-    mu_xml_foreach(one, resource) {
+    MU_DOC_FOREACH(one, resource) {
         if (!mu_doc_is(one, "primitive") && !mu_doc_is(one, "group")) {
             continue;
         }
@@ -80,8 +80,8 @@ write_sets(const struct mu_doc_element *one, const char *style,
 {
     const char *before = NULL;
 
-    mu_xml_foreach_named(set, one, "resource_set") {
-        mu_xml_foreach_named(member, set, "resource_ref") {
+    MU_DOC_FOREACH_NAMED(set, one, "resource_set") {
+        MU_DOC_FOREACH_NAMED(member, set, "resource_ref") {
             if (before) {
                 write_edge(before, mu_doc_get(member, "id"), style, text);
             }
@@ -134,12 +134,12 @@ write_graph(const struct mu_doc *cib, struct mu_text_buffer *text)
     mu_text_buffer_add(text, "digraph configuration {\n"
                              "  compound=true;\n"
                              "  node [shape=box, style=rounded];\n");
-    mu_xml_foreach(one, mu_doc_first_named(top, "resources")) {
+    MU_DOC_FOREACH(one, mu_doc_first_named(top, "resources")) {
         if (!mu_doc_is(one, "template")) {
             write_resource(one, 1, text);
         }
     }
-    mu_xml_foreach(one, mu_doc_first_named(top, "constraints")) {
+    MU_DOC_FOREACH(one, mu_doc_first_named(top, "constraints")) {
         write_constraint(one, text);
     }
     mu_text_buffer_add(text, "}\n");

@@ -290,7 +290,7 @@ is_common(const struct mu_cib_edit *edit, const struct names *names,
             mu_doc_find(mu_doc_root(edit->doc), names->items[i]),
             "instance_attributes", mu_doc_get(pair, "name"));
 
-        if (!value || !mu_xml_has(other, "value", value)) {
+        if (!value || !mu_doc_has(other, "value", value)) {
             return false;
         }
     }
@@ -315,7 +315,7 @@ template_make(struct mu_cib_edit *edit, const struct names *names,
                        mu_doc_get(first, agent_words[j]));
         }
     }
-    mu_xml_walk(one, first) {
+    MU_DOC_FOREACH_IN_TREE(one, first) {
         const char *name = mu_doc_get(one, "name");
 
         if (!name ||
@@ -347,7 +347,7 @@ template_use(struct mu_cib_edit *edit, const struct mu_doc_element *template,
         mu_doc_unset(changed, agent_words[j]);
     }
     mu_doc_set(changed, "template", mu_doc_get(template, "id"));
-    mu_xml_foreach(pair, set) {
+    MU_DOC_FOREACH(pair, set) {
         const struct mu_doc_element *own = mu_xml_find_pair(
             primitive, "instance_attributes", mu_doc_get(pair, "name"));
         const struct mu_doc_element *parent = own ? mu_doc_parent(own) : NULL;

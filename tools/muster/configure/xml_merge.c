@@ -28,7 +28,7 @@ static void
 owners_note(struct owners *owners, struct mu_doc *doc,
             const struct mu_doc_element *top)
 {
-    mu_xml_walk(element, top) {
+    MU_DOC_FOREACH_IN_TREE(element, top) {
         const char *id = mu_doc_get(element, "id");
         uint32_t at = id ? mu_index_find(&owners->index, id) : MU_INDEX_NONE;
 
@@ -49,7 +49,7 @@ static void
 update_set(struct mu_doc *doc, struct mu_doc_element *old,
            const struct mu_doc_element *source)
 {
-    mu_xml_foreach(one, source) {
+    MU_DOC_FOREACH(one, source) {
         const char *name = mu_doc_get(one, "name");
         const char *value = mu_doc_get(one, "value");
         struct mu_doc_element *there =
@@ -66,7 +66,7 @@ update_set(struct mu_doc *doc, struct mu_doc_element *old,
 static void
 owners_forget(struct owners *owners, const struct mu_doc_element *top)
 {
-    mu_xml_walk(element, top) {
+    MU_DOC_FOREACH_IN_TREE(element, top) {
         const char *id = mu_doc_get(element, "id");
         uint32_t at = id ? mu_index_find(&owners->index, id) : MU_INDEX_NONE;
 
@@ -87,7 +87,7 @@ update_section(struct mu_doc *doc, struct mu_doc_element *configuration,
     mu_arena_init(&arena, SIZE_MAX);
     mu_index_init(&owners.index, &arena);
     owners_note(&owners, doc, section);
-    mu_xml_foreach(one, source) {
+    MU_DOC_FOREACH(one, source) {
         const char *id = mu_doc_get(one, "id");
         uint32_t at = id ? mu_index_find(&owners.index, id) : MU_INDEX_NONE;
         struct mu_doc_element *old =

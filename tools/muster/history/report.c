@@ -161,7 +161,7 @@ agent_read(struct mu_report_archive *report, struct mu_report_agent *agent,
     }
     version = mu_doc_get(mu_doc_root(doc), "version");
     agent->version = version ? mu_arena_strdup(arena, version) : NULL;
-    mu_xml_walk(one, mu_doc_root(doc)) {
+    MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(doc)) {
         const char *its = mu_doc_get(one, "name");
         const char *hidden = mu_doc_get(one, "private");
 

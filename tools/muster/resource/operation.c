@@ -46,7 +46,7 @@ result_text(struct mu_arena *arena, const struct mu_doc_element *op)
     int64_t rc = mu_value_number(mu_doc_get(op, "rc-code"), -1);
     bool has_reason = reason && *reason;
 
-    if (mu_xml_has(op, "op-status", "-1") || rc < 0) {
+    if (mu_doc_has(op, "op-status", "-1") || rc < 0) {
         return "pending";
     }
     return mu_text_make(arena, "%d (%s)%s%s", (int)rc,
@@ -100,7 +100,7 @@ mu_muster_operation_list(struct mu_tool *tool, int argc, char **argv)
     mu_snapshot_warn_hidden(tool);
     operations = json_array();
     root = mu_doc_root(edit.doc);
-    mu_xml_walk(one, root) {
+    MU_DOC_FOREACH_IN_TREE(one, root) {
         const struct mu_doc_element *resource = mu_doc_parent(one);
         const struct mu_doc_element *node = mu_xml_find_ancestor(one, "node_state");
 

@@ -123,7 +123,7 @@ one_line(struct mu_tool *tool, const struct mu_doc_element *parent,
 static bool
 is_set(const struct mu_doc_element *parameter, const char *flag)
 {
-    return mu_xml_has(parameter, flag, "1");
+    return mu_doc_has(parameter, flag, "1");
 }
 
 /* The cluster passes the action and the target to a fence agent. */
@@ -155,7 +155,7 @@ parameter_json(struct mu_tool *tool, const struct mu_doc_element *agent,
     const char *name = mu_doc_get(one, "name");
     json_t *choices = json_array();
 
-    mu_xml_foreach_named(option, content, "option") {
+    MU_DOC_FOREACH_NAMED(option, content, "option") {
         if (mu_doc_get(option, "value")) {
             (void)json_array_append_new(choices, json_string(mu_doc_get(option, "value")));
         }
@@ -176,7 +176,7 @@ actions_json(const struct mu_doc_element *agent)
 {
     json_t *actions = json_array();
 
-    mu_xml_foreach_named(one, mu_doc_first_named(agent, "actions"), "action") {
+    MU_DOC_FOREACH_NAMED(one, mu_doc_first_named(agent, "actions"), "action") {
         (void)json_array_append_new(
             actions, json_pack("{s:s?, s:s?, s:s?, s:s?, s:s?}", "name", mu_doc_get(one, "name"),
                                "interval", mu_doc_get(one, "interval"), "timeout",
@@ -192,7 +192,7 @@ info_json(struct mu_tool *tool, const struct mu_doc *doc)
     const struct mu_doc_element *agent = mu_doc_root(doc);
     json_t *parameters = json_array();
 
-    mu_xml_foreach_named(one, mu_doc_first_named(agent, "parameters"), "parameter") {
+    MU_DOC_FOREACH_NAMED(one, mu_doc_first_named(agent, "parameters"), "parameter") {
         (void)json_array_append_new(parameters, parameter_json(tool, agent, one));
     }
     return json_pack("{s:s?, s:s, s:s, s:o, s:o}", "name", mu_doc_get(agent, "name"),
@@ -205,7 +205,7 @@ static void
 write_parameters(struct mu_tool *tool, const struct mu_doc_element *agent,
                  struct mu_text_buffer *text)
 {
-    mu_xml_foreach_named(one, mu_doc_first_named(agent, "parameters"), "parameter") {
+    MU_DOC_FOREACH_NAMED(one, mu_doc_first_named(agent, "parameters"), "parameter") {
         const struct mu_doc_element *content =
             mu_doc_first_named(one, "content");
         const char *type = mu_doc_get(content, "type");
@@ -234,7 +234,7 @@ write_parameters(struct mu_tool *tool, const struct mu_doc_element *agent,
 static void
 write_actions(const struct mu_doc_element *agent, struct mu_text_buffer *text)
 {
-    mu_xml_foreach_named(one, mu_doc_first_named(agent, "actions"), "action") {
+    MU_DOC_FOREACH_NAMED(one, mu_doc_first_named(agent, "actions"), "action") {
         const char *name = mu_doc_get(one, "name");
 
         mu_text_buffer_add(text, "  %s", name ? name : "?");
