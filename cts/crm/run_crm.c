@@ -251,8 +251,10 @@ static int
 node_do(struct mu_doc *cib, int argc, char **argv, struct mu_report *report)
 {
     if (is_word(argv[0], "standby") || is_word(argv[0], "online")) {
-        return mu_edit_node_standby(cib, argv[1], is_word(argv[0], "standby"),
-                                    report);
+        const struct mu_edit_switch change = {(const char *[]){argv[1]}, 1,
+                                              .is_on = is_word(argv[0], "standby")};
+
+        return mu_edit_nodes_switch(cib, &change, report);
     }
     if (is_word(argv[0], "maintenance") || is_word(argv[0], "ready")) {
         return mu_edit_node_maintenance(

@@ -132,7 +132,10 @@ START_TEST(node_attributes_are_changed_where_they_are)
                      &report),
         0);
     ck_assert_ptr_null(mu_edit_get(cib, "n2", MU_EDIT_PARAMS, "rack"));
-    ck_assert_int_eq(mu_edit_node_standby(cib, "n1", true, &report), 0);
+    ck_assert_int_eq(
+        mu_edit_nodes_switch(
+            cib, &(struct mu_edit_switch){(const char *[]){"n1"}, 1, .is_on = true}, &report),
+        0);
     ck_assert_str_eq(attribute("num-1-instance_attributes-standby", "value"),
                      "on");
     ck_assert_int_eq(mu_edit_node_maintenance(cib, "n1", true, &report), 0);

@@ -18,6 +18,7 @@
 #include "cts/unit/stage.h"
 #include "daemon/exec/exec_tree.h"
 #include "daemon/job/job_directory.h"
+#include "daemon/job/job_record.h"
 #include "daemon/job/job_run.h"
 #include "daemon/job/job_tidy.h"
 #include "daemon/job/job_usage.h"
@@ -124,12 +125,21 @@ run(uint64_t number, const char *script)
     ck_assert_uint_eq(end.number, number);
 }
 
+static int64_t
+read_output(uint64_t number, uint64_t offset, void *buffer, size_t size)
+{
+    char path[MU_JOB_RUN_PATH_SIZE];
+
+    mu_job_run_output_path(runner, number, path);
+    return mu_job_record_output_abridged(path, offset, buffer, size);
+}
+
 /* What run 'number' has printed. */
 static const char *
 printed(uint64_t number)
 {
     static char text[4096];
-    int64_t size = mu_job_run_output(runner, number, 0, text, sizeof(text) - 1);
+    int64_t size = read_output(number, 0, text, sizeof(text) - 1);
 
     ck_assert_int_ge(size, 0);
     text[size] = '\0';
@@ -619,11 +629,11 @@ START_TEST(keeps_the_start_and_the_end_of_output_without_end)
     omitted = offset - MU_JOB_RECORD_HEAD_SIZE;
     ck_assert_uint_gt(omitted, 0);
     snprintf(notice, sizeof(notice), "\n[muster: %d bytes omitted]\n", (int)omitted);
-    ck_assert_int_eq(mu_job_run_output(runner, 16, 8 << 20, text, 99), (int64_t)strlen(notice));
+    ck_assert_int_eq(read_output(16, 8 << 20, text, 99), (int64_t)strlen(notice));
     ck_assert_str_eq(text, notice);
     memset(text, 0, sizeof(text));
     offset = total - omitted + strlen(notice) - 7;
-    ck_assert_int_eq(mu_job_run_output(runner, 16, offset, text, 99), 7);
+    ck_assert_int_eq(read_output(16, offset, text, 99), 7);
     ck_assert_str_eq(text, "y\nlast\n");
 }
 END_TEST

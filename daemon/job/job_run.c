@@ -371,16 +371,6 @@ mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
     }
 }
 
-int64_t
-mu_job_run_output(const struct mu_job_runner *runner, uint64_t number, uint64_t offset,
-                  void *buffer, size_t size)
-{
-    char path[PATH_SIZE];
-
-    mu_job_run_output_path(runner, number, path);
-    return mu_job_record_output_abridged(path, offset, buffer, size);
-}
-
 static int
 directories_create(const char *directory)
 {

@@ -53,11 +53,6 @@ void mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number);
 void mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
                             char path[MU_JOB_RUN_PATH_SIZE]);
 
-/* Reads the abridged output of a run from 'offset' on into 'buffer'. Returns how many bytes,
- * 0 at the end, or negative errno: -ENOENT when nothing is kept here. */
-int64_t mu_job_run_output(const struct mu_job_runner *runner, uint64_t number, uint64_t offset,
-                          void *buffer, size_t size);
-
 /* Frees the runner without stopping any run. Null is accepted. */
 void mu_job_runner_free(struct mu_job_runner *runner);
 

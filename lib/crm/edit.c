@@ -521,16 +521,6 @@ mu_edit_node_standby_in(struct mu_edit *edit, const char *uname, bool is_on)
 }
 
 int
-mu_edit_node_standby(struct mu_doc *cib, const char *uname, bool is_on,
-                     struct mu_report *report)
-{
-    struct mu_edit edit;
-    int r = mu_edit_begin(&edit, cib, report);
-
-    return mu_edit_end(&edit, r < 0 ? r : mu_edit_node_standby_in(&edit, uname, is_on));
-}
-
-int
 mu_edit_node_maintenance_in(struct mu_edit *edit, const char *uname, bool is_on)
 {
     return node_change(edit, uname,

@@ -101,10 +101,6 @@ struct mu_edit_switch {
 MU_NODISCARD int mu_edit_nodes_switch(struct mu_doc *cib, const struct mu_edit_switch *change,
                                       struct mu_report *report);
 
-/* Sets standby of a node to "on" or "off". */
-MU_NODISCARD int mu_edit_node_standby(struct mu_doc *cib, const char *uname,
-                                      bool is_on, struct mu_report *report);
-
 /* Sets maintenance of a node to "true" or "off". */
 MU_NODISCARD int mu_edit_node_maintenance(struct mu_doc *cib, const char *uname,
                                           bool is_on, struct mu_report *report);
