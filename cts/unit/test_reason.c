@@ -140,6 +140,21 @@ START_TEST(only_revisions_of_an_earlier_daemon_are_reworded)
 }
 END_TEST
 
+START_TEST(texts_of_release_0_3_are_reworded_but_not_those_of_agents)
+{
+    row->exit_reason = "not done within 20s, killed: no pipe: x";
+    row->status = MU_OP_STATUS_DONE;
+    ck_assert_str_eq(mu_old_reason_reword_exit(row), row->exit_reason);
+    row->status = MU_OP_STATUS_TIMEOUT;
+    ck_assert_str_eq(mu_old_reason_reword_exit(row), "no pipe: x");
+    row->exit_reason = "not done within 20s";
+    ck_assert_str_eq(mu_old_reason_reword_exit(row), "");
+    ck_assert_str_eq(mu_old_reason_reword_opening(state.arena, "no pipe: no pipe: x"),
+                     "cannot create a pipe: no pipe: x");
+    ck_assert_str_eq(mu_old_reason_reword_opening(state.arena, "a: no pipe: x"), "a: no pipe: x");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -156,6 +171,7 @@ main(void)
     tcase_add_test(tcase, release_0_3_gets_its_sentences);
     tcase_add_test(tcase, an_obstacle_is_not_repeated);
     tcase_add_test(tcase, only_revisions_of_an_earlier_daemon_are_reworded);
+    tcase_add_test(tcase, texts_of_release_0_3_are_reworded_but_not_those_of_agents);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/names.h"
+#include "replica/old_reason.h"
 #include "replica/remotes.h"
 
 enum {
@@ -338,7 +339,7 @@ find_failures(struct update *update)
                                   *row->exit_reason
                                       ? mu_names_exit_reason(update->scratch,
                                                              row->status == MU_OP_STATUS_TIMEOUT,
-                                                             row->exit_reason)
+                                                             mu_old_reason_reword_exit(row))
                                       : mu_alert_describe_outcome(row)),
                      mu_alert_describe_result(state, row, update->scratch));
         }

@@ -11,6 +11,7 @@
 #include "model/params.h"
 #include "model/series_name.h"
 #include "replica/job_context.h"
+#include "replica/old_reason.h"
 #include "replica/safety.h"
 
 enum {
@@ -251,7 +252,8 @@ add_cause(struct mu_text_buffer *text, const struct mu_job_end *end, const char 
     if (end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED) {
         mu_text_buffer_add(text, " %" PRId32, end->rc);
     }
-    mu_text_buffer_add(text, " on %s%s%s", node ? node : "?", *end->text ? ": " : "", end->text);
+    mu_text_buffer_add(text, " on %s%s%s", node ? node : "?", *end->text ? ": " : "",
+                       mu_old_reason_reword_opening(text->arena, end->text));
 }
 
 struct mu_job_failure

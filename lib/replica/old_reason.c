@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "replica/state.h"
 
@@ -34,6 +35,55 @@ static const struct mu_pair REVISION_PHRASES[] = {
     {" overrides are over", " overrides ended"},
     {MU_OLD_REASON_KEPT, "keep the current configuration"},
 };
+
+/* How the causes of fencings and the results of jobs start. */
+static const struct mu_pair OPENINGS[] = {
+    {"its daemon is no longer there", "its musterd is no longer running"},
+    {"its daemon is unexpectedly down", "its musterd stopped unexpectedly"},
+    {"it is not known how far it has joined", "its join state is unknown"},
+    {"the process that watches it was killed", "its supervisor process was killed"},
+    /* Frozen: release 0.3 stores it. */
+    {"folder /", "working directory /"},
+    {"no pipe: ", "cannot create a pipe: "},
+    {"no process: ", "cannot create a process: "},
+};
+
+static const struct mu_pair EXIT_REASONS[] = {
+    {"could not be killed: a process hangs in the kernel",
+     "could not be killed: a process is in uninterruptible sleep"},
+    {"the target was lost before the move began",
+     "the target node was lost before the live migration started"},
+    {"an agent of this class is no program", "agents of this class are not executable files"},
+};
+
+/* The timeout follows, and after a colon the output of the agent. */
+static const char TIMEOUT[] = "not done within ";
+
+const char *
+mu_old_reason_reword_opening(struct mu_arena *arena, const char *text)
+{
+    const struct mu_pair *found = MU_FIND(one, OPENINGS, MU_COUNT(OPENINGS),
+                                          strncmp(text, one->name, strlen(one->name)) == 0);
+
+    return found ? mu_text_make(arena, "%s%s", found->value, text + strlen(found->name)) : text;
+}
+
+const char *
+mu_old_reason_reword_exit(const struct mu_state_history *row)
+{
+    const char *text = row->exit_reason;
+    const char *found;
+
+    if (row->status == MU_OP_STATUS_DONE) {
+        return text; /* The agent has written it. */
+    }
+    if (row->status == MU_OP_STATUS_TIMEOUT && strncmp(text, TIMEOUT, strlen(TIMEOUT)) == 0) {
+        found = strstr(text, ": ");
+        return found ? found + 2 : "";
+    }
+    found = mu_pair_find(EXIT_REASONS, MU_COUNT(EXIT_REASONS), text);
+    return found ? found : text;
+}
 
 const char *
 mu_old_reason_format(struct mu_arena *arena, struct mu_failure_reason reason)

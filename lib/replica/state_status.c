@@ -12,6 +12,7 @@
 #include "model/names.h"
 #include "model/update_mark.h"
 #include "replica/fence.h"
+#include "replica/old_reason.h"
 #include "replica/remotes.h"
 
 struct order {
@@ -104,7 +105,7 @@ op_fill(const struct mu_state_history *row, struct mu_arena *arena,
     op->last_change_ms = row->changed_ms;
     op->last_run_ms = row->changed_ms;
     op->exec_ms = row->exec_ms;
-    op->exit_reason = null_if_empty(row->exit_reason);
+    op->exit_reason = null_if_empty(mu_old_reason_reword_exit(row));
     op->digest_all = null_if_empty(row->params_digest);
     op->digest_restart = null_if_empty(row->parts.restart_digest);
     op->restart_params = null_if_empty(row->parts.restart_params);

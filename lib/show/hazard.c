@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "model/names.h"
 #include "replica/fence.h"
+#include "replica/old_reason.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
 #include "whatif/fenceable.h"
@@ -40,7 +41,7 @@ device_failure_reason(const struct mu_state *state, const char *device, struct m
 
         if (failure) {
             const char *reason = mu_names_exit_reason(
-                arena, failure->status == MU_OP_STATUS_TIMEOUT, failure->exit_reason);
+                arena, failure->status == MU_OP_STATUS_TIMEOUT, mu_old_reason_reword_exit(failure));
 
             return mu_show_clean(
                 mu_arena_strdup(arena, mu_text_make(arena, "fence device %s has failed%s%s", device,

@@ -6,6 +6,7 @@
 
 #include "base/field.h"
 #include "job/spec.h"
+#include "replica/old_reason.h"
 #include "show/show.h"
 
 enum { RANGES_COUNT_MAX = 1000 };
@@ -221,9 +222,10 @@ mu_show_job_end(const struct mu_state *state, const struct mu_job_end *end,
     return json_pack("{s:I, s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}", "part",
                      (json_int_t)end->part, "run", (json_int_t)end->number, "node",
                      mu_show_node(state, end->node_id), "how", hows[end->how], "code", (int)end->rc,
-                     "text", mu_show_job_text(end->text, scratch), "tries", (json_int_t)end->tries,
-                     "final", end->is_final, "since", mu_show_time(end->granted_ms), "ended",
-                     mu_show_time(end->ended_ms));
+                     "text",
+                     mu_show_job_text(mu_old_reason_reword_opening(scratch, end->text), scratch),
+                     "tries", (json_int_t)end->tries, "final", end->is_final, "since",
+                     mu_show_time(end->granted_ms), "ended", mu_show_time(end->ended_ms));
 }
 
 /* A node that was away can hold a failure of a task that has succeeded since. */

@@ -21,6 +21,7 @@
 #include "base/time.h"
 #include "replica/fence_lease.h"
 #include "replica/job_health.h"
+#include "replica/old_reason.h"
 #include "replica/remotes.h"
 #include "replica/state_diff.h"
 #include "show/event_search.h"
@@ -500,6 +501,7 @@ note_fences(struct pass *pass)
         const struct mu_state_fence *one = pass->diff.fences.items[i].fence;
         const char *target = mu_show_node(pass->state, one->target_id);
         const bool is_first = pass->diff.fences.items[i].kind == MU_FENCE_CHANGE_REQUESTED;
+        struct mu_state_fence shown = *one;
         const struct link *cause = NULL;
         json_t *operation = NULL;
         struct link link;
@@ -512,7 +514,8 @@ note_fences(struct pass *pass)
         cause = find_cause(history, one->target_id, is_first ? 0 : one->op_id);
         link = link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", one->op_id,
                          one->attempt, (int)one->state);
-        fence_describe(one, target, is_first, text, sizeof(text));
+        shown.cause = mu_old_reason_reword_opening(pass->arena, one->cause);
+        fence_describe(&shown, target, is_first, text, sizeof(text));
         if (one->state == MU_FENCE_DONE) {
             operation =
                 json_pack("{s:s, s:i, s:b, s:I, s:s}", "task", one->action,
@@ -526,7 +529,7 @@ note_fences(struct pass *pass)
                              .cause = cause,
                              .operation = operation},
              &link, text);
-        mu_timeline_fence(history->timeline, target, one,
+        mu_timeline_fence(history->timeline, target, &shown,
                           pass->sight->wall_ms);
         record_cause(history, (struct cause){one->target_id, one->op_id, link});
     }
@@ -701,7 +704,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
     struct link link = link_make(&cause, "x%" PRId32 ".end", one->call_id);
     json_t *operation;
     /* The output of an operation that succeeded is noise, such as an agent's warnings. */
-    const char *exit_reason = is_good ? "" : one->exit_reason;
+    const char *exit_reason = is_good ? "" : mu_old_reason_reword_exit(one);
     char reason[512];
     char text[768];
 
@@ -726,7 +729,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
             mu_timeline_flag(history->timeline, link.id, "probe");
         }
     }
-    mu_text_format(reason, sizeof(reason), "%s", one->exit_reason);
+    mu_text_format(reason, sizeof(reason), "%s", mu_old_reason_reword_exit(one));
     operation = json_pack(
         "{s:s, s:I, s:b, s:I, s:s}", "task", one->op.name, "interval",
         (json_int_t)one->op.interval_ms, "ok",

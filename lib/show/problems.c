@@ -18,6 +18,7 @@
 #include "model/params.h"
 #include "replica/fence.h"
 #include "replica/fence_lease.h"
+#include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
 #include "show/diagnostic.h"
@@ -322,7 +323,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
             fence = &state->fences[i];
         }
     }
-    cause = fence ? fence->cause : "";
+    cause = fence ? mu_old_reason_reword_opening(report->arena, fence->cause) : "";
     add(report,
         &(struct mu_diagnostic){
             .severity = MU_SEVERITY_ERROR,
@@ -812,12 +813,13 @@ failure_text(const struct mu_state_node *node, const struct mu_state_history *fa
 {
     const char *count = mu_state_get_attribute(node, mu_failcount_name(arena, &failure->op));
     bool is_probe = failure->op.interval_ms == 0 && strcmp(failure->op.name, "monitor") == 0;
+    const char *reason = mu_old_reason_reword_exit(failure);
     bool is_repeated = count && strcmp(count, "1") != 0 && strcmp(count, "INFINITY") != 0;
 
     return mu_text_make(arena, "%s %s%s%s%s", is_probe ? "probe" : failure->op.name,
                         failure_words(failure, arena),
                         is_repeated ? mu_text_make(arena, " (%s times)", count) : "",
-                        *failure->exit_reason ? ": " : "", failure->exit_reason);
+                        *reason ? ": " : "", reason);
 }
 
 static void

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "procedure/procedure_inspect.h"
+#include "replica/old_reason.h"
 #include "show/show.h"
 
 #include <stdlib.h>
@@ -558,7 +559,8 @@ mu_show_fencing(const struct mu_status_context *sight,
                 "cause_resource", or_null(one->cause_resource),
                 "cause",
                 *one->cause
-                    ? mu_show_clean(mu_arena_strdup(scratch, one->cause))
+                    ? mu_show_clean(mu_arena_strdup(
+                          scratch, mu_old_reason_reword_opening(scratch, one->cause)))
                     : NULL,
                 "reason",
                 *one->reason && one->state <= MU_FENCE_PAUSING
