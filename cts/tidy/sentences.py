@@ -29,7 +29,7 @@ DIAGNOSTIC_SEARCHES = {
     ".c": re.compile(r"\b(?:str(?:case)?str|strn(?:case)?cmp|sscanf|has_prefix)\(\s*[\w>.\[\]-]*"
                      r"\b(?:message|detail|advice|remedy|sentence|err(?:\.|->)text),"),
     ".js": re.compile(r"\bmessage\??\.(?:includes|match|search|indexOf|startsWith|endsWith|split)\("
-                      r"|\.(?:test|exec)\([\w.]*\b(?:message|error)\)"),
+                      r"|\.(?:test|exec)\([\w.]*\b(?:message|error)\)|/\^(?:muster|standard input)"),
 }
 
 

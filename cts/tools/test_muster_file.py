@@ -47,6 +47,14 @@ class FileTest(OnFile):
             self.assertTrue(line.startswith("muster"), line)
         return done
 
+    def test_messages_for_the_console_have_no_prefix(self):
+        for text, start in (("nonsense x\n", "line 1"), ("<cib", "line 1"), ("<a/>", "line 1"),
+                            ("", "the text is empty")):
+            for command in ("configure load replace -", "apply -"):
+                done = self.run_tool(*command.split(), text=text, MUSTER_BARE_MESSAGES="1")
+                self.assertEqual(done.returncode, 1, done.stderr)
+                self.assertTrue(done.stderr.startswith(start), done.stderr)
+
     def test_statements_become_objects_and_are_printed_again(self):
         self.good("configure", "primitive", "web", "ocf:heartbeat:Dummy",
                   "op", "monitor", "interval=10s")

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "base/arena.h"
 #include "daemon/web/run.h"
 
 #include <errno.h>
@@ -20,7 +21,9 @@ static int
 run(const char *const *words, int64_t timeout_ms, const int fds[3], int *ret_code)
 {
     const char *argv[MU_WEB_RUN_WORDS_MAX + 2] = {"muster"};
-    const struct mu_spawn spawn = {
+    static char bare[] = "MUSTER_BARE_MESSAGES=1";
+    struct mu_arena arena;
+    struct mu_spawn spawn = {
         .argv = argv,
         .options = {
             .resets_signals = true, .stdin_fd = fds[0], .stdout_fd = fds[1], .stderr_fd = fds[2]}};
@@ -32,7 +35,10 @@ run(const char *const *words, int64_t timeout_ms, const int fds[3], int *ret_cod
         }
         argv[i + 1] = words[i];
     }
+    mu_arena_init(&arena, ANSWER_SIZE_MAX);
+    spawn.envp = mu_spawn_environment(&arena, (char *[]){bare, NULL});
     status = mu_spawn_run(&spawn, timeout_ms);
+    mu_arena_done(&arena);
     if (status < 0) {
         return status;
     }

@@ -2,6 +2,7 @@
 #include "tools/common/cli/diagnostic.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -39,6 +40,18 @@ mu_diagnostic_annotate(const struct mu_tool *tool, json_t *fields)
 {
     (void)mu_tool_answer(tool, json_pack("{s:o}", MU_DIAGNOSTIC_ANNOTATION,
                                          fields ? fields : json_object()));
+}
+
+bool
+mu_diagnostic_is_bare(void)
+{
+    return mu_text_equal_or_null(getenv("MUSTER_BARE_MESSAGES"), "1");
+}
+
+const char *
+mu_diagnostic_name_input(const char *path)
+{
+    return strcmp(path, "-") != 0 ? path : mu_diagnostic_is_bare() ? "" : "standard input";
 }
 
 void
@@ -94,9 +107,9 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
         mu_diagnostic_add(tool, one);
         if (thing && one->line > 0) {
             mu_text_format(place, sizeof(place),
-                           "%s: line %u, column %u: ", thing, one->line,
+                           "%s%sline %u, column %u: ", thing, *thing ? ": " : "", one->line,
                            one->column);
-        } else if (thing) {
+        } else if (thing && *thing) {
             mu_text_format(place, sizeof(place), "%s: ", thing);
         }
         switch (one->severity) {

@@ -8,6 +8,12 @@
 #include "crm/report.h"
 #include "tools/common/cli/tool.h"
 
+/* Returns whether messages omit the name of the command, as muster-web requests for the console. */
+bool mu_diagnostic_is_bare(void);
+
+/* Returns the name of the file 'path' in messages; "" for standard input if they are bare. */
+const char *mu_diagnostic_name_input(const char *path);
+
 /* Says what a report of the crm language holds. 'thing' names the text, null
  * for a typed statement; 'text' is shown with a caret on terminals. */
 void mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,

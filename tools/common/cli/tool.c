@@ -22,6 +22,7 @@
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "tools/common/cli/capture.h"
+#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/output.h"
 
 enum {
@@ -63,7 +64,9 @@ complain(const struct mu_tool *tool, enum mu_tool_exit code, const char *field,
                                                .field = field,
                                                .message = sentence});
     (void)fflush(stdout);
-    (void)fprintf(stderr, "%s%s%s: ", tool->program, *command ? " " : "", command);
+    if (!mu_diagnostic_is_bare()) {
+        (void)fprintf(stderr, "%s%s%s: ", tool->program, *command ? " " : "", command);
+    }
     mu_output_write(stderr, tool->place ? tool->place : "");
     (void)fputs(tool->place ? ": " : "", stderr);
     mu_output_write(stderr, sentence);
@@ -113,15 +116,16 @@ int
 mu_tool_fail_errbuf(const struct mu_tool *tool, const char *thing,
                     const struct mu_errbuf *err)
 {
+    const char *colon = *thing ? ": " : "";
+
     if (err->line > 0 && err->column > 0) {
-        return mu_tool_fail(tool, "%s: line %u, column %u: %s", thing,
+        return mu_tool_fail(tool, "%s%sline %u, column %u: %s", thing, colon,
                             err->line, err->column, err->text);
     }
     if (err->line > 0) {
-        return mu_tool_fail(tool, "%s: line %u: %s", thing, err->line,
-                            err->text);
+        return mu_tool_fail(tool, "%s%sline %u: %s", thing, colon, err->line, err->text);
     }
-    return mu_tool_fail(tool, "%s: %s", thing, err->text);
+    return mu_tool_fail(tool, "%s%s%s", thing, colon, err->text);
 }
 
 MU_PRINTF(1, 0)
@@ -156,7 +160,9 @@ mu_tool_warn(const struct mu_tool *tool, const char *format, ...)
 {
     va_list args;
 
-    (void)fprintf(stderr, "%s: warning: ", tool->program);
+    if (!mu_diagnostic_is_bare()) {
+        (void)fprintf(stderr, "%s: warning: ", tool->program);
+    }
     va_start(args, format);
     say(format, args);
     va_end(args);
@@ -339,7 +345,7 @@ mu_tool_read_text(struct mu_tool *tool, const char *path, char **ret_text,
     text = mu_tool_span(bytes, *ret_size);
     if (mu_encoding_decode(&tool->arena, text, &text, &err) ||
         mu_encoding_check(text, &err)) {
-        return mu_tool_fail_errbuf(tool, thing, &err);
+        return mu_tool_fail_errbuf(tool, mu_diagnostic_name_input(path), &err);
     }
     *ret_text = (char *)(uintptr_t)text.data;
     *ret_size = text.size;

@@ -223,7 +223,7 @@ mu_muster_configure_show(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_input_read(struct mu_tool *tool, const char *path, struct mu_muster_input *input)
 {
-    input->thing = strcmp(path, "-") == 0 ? "standard input" : path;
+    input->thing = mu_diagnostic_name_input(path);
     return mu_tool_read_text(tool, path, &input->text, &input->size);
 }
 
@@ -436,8 +436,8 @@ warn_of_loss(const struct mu_cib_edit *edit, const char *thing)
         return;
     }
     if (mu_xml_search(mu_doc_root(before), "primitive", NULL, NULL)) {
-        mu_tool_warn(edit->tool, "%s: this removes all existing resources",
-                     thing);
+        mu_tool_warn(edit->tool, "%s%sthis removes all existing resources",
+                     thing, *thing ? ": " : "");
     }
 }
 
@@ -474,7 +474,7 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
             "%s is empty, and loading it would erase the configuration; "
             "nothing was changed; to erase the configuration on purpose, run "
             "\"muster configure erase\"",
-            thing);
+            *thing ? thing : "the text");
     } else {
         options.mode = strcmp(mode, "replace") == 0 ? MU_CRM_REPLACE
                        : strcmp(mode, "push") == 0  ? MU_CRM_PUSH

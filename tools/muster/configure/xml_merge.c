@@ -189,9 +189,9 @@ mu_xml_merge(struct mu_cib_edit *edit, const char *thing, const char *text,
     } else {
         code = mu_tool_fail(
             tool,
-            "%s: line %u: unexpected element <%s>: expected <cib>, "
+            "%s%sline %u: unexpected element <%s>: expected <cib>, "
             "<configuration> or a configuration section; nothing was changed",
-            thing, mu_doc_line(mu_doc_root(given)),
+            thing, *thing ? ": " : "", mu_doc_line(mu_doc_root(given)),
             mu_doc_name(mu_doc_root(given)));
     }
     return code;

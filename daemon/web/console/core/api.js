@@ -59,19 +59,13 @@ export async function call(path, body, signal) {
 /* Sends a read-only request of muster-api(7). */
 export const ask = (request, fields) => call("/api/ask", {request, ...fields});
 
-/* The server passes texts on standard input, which means nothing to the user of a browser. */
-const withoutSource = text => text.replace(/^standard input: /, "");
-
 /* Runs an action of action.def. Resolves to {code, answer, remarks}, whatever the exit status. */
 export async function run(request) {
   const doubt = "preview" in request && doubtOf(state);
   if (doubt) throw new Error(`${doubt}. Nothing was changed; try again later, or use the console of another node.`);
   /* Frozen: a field of the API. */
   const {code, answer, said: stderr} = await call("/api/do", request);
-  const remarks = stderr.split("\n").map(line => line.replace(/^muster[a-z -]*: (warning: )?/, "").trim());
-  if (typeof answer?.error === "string") answer.error = withoutSource(answer.error);
-  answer?.diagnostics?.forEach(one => { one.text = withoutSource(one.text); });
-  return {code, answer, remarks: remarks.filter(text => text).map(withoutSource)};
+  return {code, answer, remarks: stderr.split("\n").map(line => line.trim()).filter(Boolean)};
 }
 
 /* Runs a read-only action and resolves to its answer. "check" and others report findings by

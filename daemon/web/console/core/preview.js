@@ -71,7 +71,7 @@ function verdictOf(answer, services, steps) {
   return ["good", answer.assumption ? `No resource is interrupted, if ${answer.assumption}.` : "No resource is interrupted."];
 }
 
-/* Returns [color, text] pairs. Standard error repeats the diagnostics, with a prefix. */
+/* Returns [color, text] pairs. Standard error repeats the diagnostics, with their position. */
 function notesOf({answer, remarks}) {
   const diagnostics = answer?.diagnostics ?? [];
   const colors = {error: "bad", warning: "warn", info: "dim"};
