@@ -70,6 +70,9 @@ class History(LabTest):
             numbers = [one["number"] for one in
                        self.answer(node, "api", "history", "limit=2000")["notes"]]
             self.assertEqual(numbers, sorted(set(numbers)))
+            history = self.lab.muster(node, "history", "--kind", "configuration").stdout
+            self.assertEqual(history.count("revision 0.2 "), 1, history)
+            self.assertNotRegex(self.lab.muster(node, "history").stdout, r"monitor of web on \w+: ok")
             size = sum(int(word) for word in self.lab.shell(
                 node, f"stat -c %s {FILES}").split())
             self.assertLess(size, SIZE_MAX)

@@ -47,7 +47,8 @@ read_date(const char **at)
                   ? (int)read_digits(at, 2, mu_time_days_in_month(year, month))
                   : -1;
 
-    return day > 0 && (skip(at, "T") || skip(at, " ")) ? mu_time_days_of(year, month, day) : -1;
+    return day > 0 && (!**at || skip(at, "T") || skip(at, " ")) ? mu_time_days_of(year, month, day)
+                                                                : -1;
 }
 
 /* Returns the milliseconds since midnight, or -1. */
@@ -102,7 +103,7 @@ parse_absolute(const char *at, const struct mu_user_time_rules *rules, int64_t *
     bool is_past = rules->kind == MU_USER_TIME_PAST;
     int64_t step = is_past ? -1 : 1;
     int64_t days = has_date ? read_date(&at) : rules->now_ms / DAY_MS - step;
-    int64_t ms = read_time_of_day(&at);
+    int64_t ms = has_date && is_past && !*at ? 0 : read_time_of_day(&at);
     int64_t offset_ms = 0;
 
     if (days < 0 || ms < 0 || !read_zone(at, &offset_ms) ||

@@ -604,6 +604,8 @@ note_config(struct pass *pass)
     }
     if (kept && kept + 1 == newest) {
         note_kept(pass, kept);
+    } else if (is_inherited(pass, newest->author.wall_ms)) {
+        return;
     }
     mu_text_format(text, sizeof(text),
                    "revision %" PRId64 ".%" PRId64 " by %s%s%s",

@@ -10,11 +10,13 @@
 #include "api/fence_answers.h"
 #include "base/name_ranges.h"
 #include "base/seconds.h"
+#include "base/time.h"
 #include "guard/test_record.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/timespec.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/machines.h"
 #include "tools/common/status/muster_status.h"
@@ -213,9 +215,20 @@ print_part(const json_t *row, const char *field, const char *before, const char 
 }
 
 static void
+print_time(const json_t *row, const char *field, const char *before, const char *after)
+{
+    const char *text = mu_field_text(row, field);
+    char time[MU_TIME_SIZE];
+
+    if (text) {
+        mu_output_format("%s%s%s", before, mu_timespec_localize(text, time), after);
+    }
+}
+
+static void
 print_fencing(const json_t *row)
 {
-    print_part(row, "asked", "", "  ");
+    print_time(row, "asked", "", "  ");
     mu_output_format("%s of %s: %s", mu_field_text(row, "action"),
                      mu_field_text_or(row, "target", "a removed node"),
                      mu_field_text(row, "state"));
@@ -231,7 +244,7 @@ print_fencing(const json_t *row)
     if (mu_field_number(row, "attempt") > 1) {
         mu_output_format(", attempt %lld", (long long)mu_field_number(row, "attempt"));
     }
-    print_part(row, "ended", ", finished ", "");
+    print_time(row, "ended", ", finished ", "");
     mu_output_line("");
     print_part(row, "cause", "  cause: ", "\n");
     print_part(row, "waiting_for", "  waiting for: ", "\n");

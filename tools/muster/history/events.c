@@ -15,7 +15,7 @@
 #include "tools/common/client/client.h"
 #include "tools/muster/commands.h"
 
-enum { HISTORY_LINES = 40, ALL_LINES = 2000, DEPTH_MAX = 6 };
+enum { HISTORY_LINES = 40, SEARCHED_LINES = 200, ALL_LINES = 2000, DEPTH_MAX = 6 };
 
 /* An effect stands further in than its cause, and names it. */
 static void
@@ -169,6 +169,36 @@ write_summary(const struct mu_tool *tool, const json_t *history)
     mu_output_line("For the content of a change, run: muster diff REVISION REVISION");
 }
 
+/* Keeps the newest events that are not routine, so that a recovery does not displace its cause. */
+static void
+drop_routine_events(json_t *history)
+{
+    json_t *events = json_object_get(history, "notes");
+    json_auto_t *causes = json_object();
+    size_t kept = 0;
+
+    for (size_t i = json_array_size(events); i > 0; i--) {
+        const json_t *one = json_array_get(events, i - 1);
+        const json_t *operation = json_object_get(one, "operation");
+        const bool is_begin = mu_field_is(one, "kind", "begin");
+
+        if (is_begin) { /* A plan of monitors initiates nothing. */
+            (void)json_object_set_new(causes, mu_field_text_or(one, "cause", ""), json_true());
+        }
+        if (is_begin ||
+            (mu_field_is(operation, "task", "monitor") && mu_field_is_true(operation, "ok")) ||
+            (mu_field_is(one, "kind", "plan") &&
+             !json_object_get(causes, mu_field_text_or(one, "id", ""))) ||
+            ++kept > HISTORY_LINES) {
+            (void)json_array_remove(events, i - 1);
+        }
+    }
+    if (kept > HISTORY_LINES) {
+        (void)json_object_set(history, "next",
+                              json_object_get(json_array_get(events, 0), "number"));
+    }
+}
+
 /* Takes the reference to 'request', which holds the filters. */
 static int
 show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
@@ -180,13 +210,17 @@ show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
 
     (void)json_object_set_new(request, "request", json_string("history"));
     (void)json_object_set_new(request, "limit",
-                              json_integer(is_complete ? ALL_LINES : HISTORY_LINES));
+                              json_integer(is_complete     ? ALL_LINES
+                                           : tool->is_json ? HISTORY_LINES
+                                                           : SEARCHED_LINES));
     code = mu_client_ask(tool, request, &history);
     if (code) {
         return code;
     }
     if (has_filters) {
         failovers_filter(history);
+    } else if (!is_complete && !tool->is_json) {
+        drop_routine_events(history);
     }
     if (tool->is_json && has_chains) {
         mu_field_foreach(note, history, "notes") {
@@ -274,6 +308,9 @@ filters_read(struct mu_tool *tool, json_t **ret_request)
     if (code) {
         return code;
     }
+    if (mu_arguments_has(tool, "--until") && since_ms > until_ms) {
+        mu_tool_warn(tool, "--since is later than --until, so no event can match");
+    }
     /* Absent filters are left out, because an older daemon refuses their fields. */
     request = json_pack("{s:s*, s:s*, s:s*, s:s*, s:o*, s:o*}", "text",
                         mu_arguments_text(tool, "--text"), "kinds", take_list(tool, "--kind"),
@@ -337,6 +374,9 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
                      mu_field_text_or(one, "node", "?"), beginning_of(one),
                      mu_timespec_localize(mu_field_text(one, "lost"), time));
     write_fence_cause(one);
+    if (!resource && !mu_field_is_true(one, "was_online")) {
+        mu_output_line("    not included: the timeouts that passed before the loss was detected");
+    }
     mu_field_foreach(step, one, "steps") {
         mu_output_format("  %8lld ms  %-13s %s\n",
                          (long long)mu_field_number(step, "after_ms"),
