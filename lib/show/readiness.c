@@ -35,7 +35,7 @@ static const struct {
     [SELF_FENCING] = {"self-fencing", "muster fence check"},
     [ROOMS] = {"rooms", "muster fence check"},
     [DRILLS] = {"drills", "muster drill"},
-    [PROCEDURE] = {"procedure", "muster status"},
+    [PROCEDURE] = {"procedure", "muster history --kind procedure,update"},
 };
 
 static void

@@ -889,7 +889,7 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
 }
 
 static void
-judge_links(const struct mu_machine *machines, uint32_t count,
+judge_links(const struct mu_leases *leases, const struct mu_machine *machines, uint32_t count,
             struct mu_diagnostics *findings)
 {
     const struct mu_machine *first = NULL;
@@ -897,7 +897,7 @@ judge_links(const struct mu_machine *machines, uint32_t count,
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_machine *machine = &machines[i];
 
-        if (machine->links_count == 1) {
+        if (machine->links_count == 1 && !mu_finding_lease_reports_link(leases, machine)) {
             mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                            "add a second link: ring1_addr in corosync.conf",
                            "Corosync has only one link: one cable or switch "
@@ -1039,7 +1039,7 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
     }
     judge_versions(machines, count, findings);
     judge_pace(machines, members, findings);
-    judge_links(machines, members, findings);
+    judge_links(view->leases, machines, members, findings);
     judge_addresses(view, machines, count, findings);
     mu_diagnostic_classify(findings, MU_CODE_NODE);
     if (view->leases) {

@@ -118,6 +118,13 @@ shared_storage_find(const struct mu_config *config)
     return NULL;
 }
 
+static bool
+needs_network(const struct mu_leases *leases)
+{
+    return leases->terms->disks_count == 0 &&
+           mu_leases_get_times(leases, MU_CONFIG_NONE).outage_ms > 0;
+}
+
 void
 mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
                             struct mu_diagnostics *findings)
@@ -125,7 +132,7 @@ mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_si
     const char *storage = shared_storage_find(leases->snapshot->config);
     int64_t outage_ms = mu_leases_get_times(leases, MU_CONFIG_NONE).outage_ms;
 
-    if (site.links_count == 1 && leases->terms->disks_count == 0 && outage_ms > 0) {
+    if (site.links_count == 1 && needs_network(leases)) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, site.what,
                        "add a second link (ring1_addr in corosync.conf), or raise "
                        "self-fencing-outage",
@@ -240,4 +247,10 @@ mu_finding_lease_check_machines(const struct mu_leases *leases, const struct mu_
                                                              machine->guard->is_virtual},
                                     findings);
     }
+}
+
+bool
+mu_finding_lease_reports_link(const struct mu_leases *leases, const struct mu_machine *machine)
+{
+    return leases && machine->guard && is_guarded(leases, machine->node) && needs_network(leases);
 }

@@ -36,4 +36,8 @@ void mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_findi
 void mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quorum_device,
                                   struct mu_diagnostics *findings);
 
+/* Returns whether a single link of 'machine' is a finding of self-fencing. 'leases' may be null. */
+bool mu_finding_lease_reports_link(const struct mu_leases *leases,
+                                   const struct mu_machine *machine);
+
 #endif /* MU_WHATIF_FINDING_LEASE_H */
