@@ -32,6 +32,7 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/configure/declare.h"
 #include "tools/muster/configure/xml_merge.h"
+#include "whatif/rooms.h"
 
 struct typed {
     const char *keyword;
@@ -510,14 +511,14 @@ mu_muster_configure_warn(const struct mu_cib_edit *edit)
     warn_of_nodes(edit);
 }
 
-static const char *
-witness_of(struct mu_arena *arena, const struct mu_doc *doc)
+static struct mu_lease_policy
+read_policy(struct mu_arena *arena, const struct mu_doc *doc)
 {
     const struct mu_config *config;
 
     return mu_config_read(arena, doc, MU_CONFIG_LENIENT, &config, NULL)
-               ? NULL
-               : mu_lease_read_policy(arena, config, mu_tool_now_ms()).witness;
+               ? (struct mu_lease_policy){0}
+               : mu_lease_read_policy(arena, config, mu_tool_now_ms());
 }
 
 /* Refuses a new witness that is a node, because it would disarm all nodes. A file can belong to
@@ -532,7 +533,8 @@ witness_guard(const struct mu_cib_edit *edit)
     const char *witness;
     bool is_old = false;
 
-    if ((tool->file && !tool->shadow) || !(witness = witness_of(&tool->arena, edit->doc)) ||
+    if ((tool->file && !tool->shadow) ||
+        !(witness = read_policy(&tool->arena, edit->doc).witness) ||
         !mu_local_settings_read_corosync(tool, &conf)) {
         return MU_TOOL_OK;
     }
@@ -542,10 +544,29 @@ witness_guard(const struct mu_cib_edit *edit)
         return MU_TOOL_OK;
     }
     if (!mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
-        is_old = mu_text_equal_or_null(witness_of(&tool->arena, before), witness);
+        is_old = mu_text_equal_or_null(read_policy(&tool->arena, before).witness, witness);
         mu_doc_free(before);
     }
     return is_old ? MU_TOOL_OK : mu_tool_fail(tool, "%s", report.items[0].message);
+}
+
+/* With a quorum device, the user expects either half to survive. */
+static void
+warn_of_missing_arbiter(const struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    const struct mu_lease_policy policy = read_policy(&tool->arena, edit->doc);
+    const char *missing = mu_rooms_list_missing(&tool->arena, &policy, true);
+    struct mu_ringconf conf;
+
+    if (policy.is_on && missing && (!tool->file || tool->shadow) &&
+        mu_local_settings_read_corosync(tool, &conf) && conf.has_device &&
+        mu_rooms_is_even(conf.nodes_count)) {
+        mu_tool_warn(tool,
+                     "the loss of half of the nodes can reset the other half; missing: %s; see "
+                     "TWO ROOMS in muster-setup(7)",
+                     missing);
+    }
 }
 
 int
@@ -566,9 +587,11 @@ mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
     mu_initial_defaults_add(edit, options->mode == MU_CRM_REPLACE ||
                                 options->mode == MU_CRM_PUSH);
     /* Most statements need not pay for reading the configuration. */
-    return strstr(mu_arena_strndup(&tool->arena, text, size), "self-fencing-witness")
-               ? witness_guard(edit)
-               : MU_TOOL_OK;
+    if (!strstr(mu_arena_strndup(&tool->arena, text, size), "self-fencing")) {
+        return MU_TOOL_OK;
+    }
+    warn_of_missing_arbiter(edit);
+    return witness_guard(edit);
 }
 
 int
