@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "api/fence_lease.h"
+#include "base/steps.h"
 #include "base/text.h"
 #include "daemon/api/api_private.h"
 #include "doc/doc.h"
@@ -1032,7 +1033,7 @@ START_TEST(a_cause_is_not_split_inside_parentheses)
 {
     const char *rest = "too few (witness: wrong key; install it; n2: no answer); wait";
 
-    ck_assert_str_eq(mu_why_step(&arena, &rest),
+    ck_assert_str_eq(mu_take_step(&arena, &rest),
                      "too few (witness: wrong key; install it; n2: no answer)");
     ck_assert_str_eq(rest, "wait");
 }

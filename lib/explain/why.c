@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/limits.h"
+#include "base/steps.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "explain/why_bundle.h"
@@ -22,32 +23,12 @@ static const char NO_QUORUM[] = "this partition does not have quorum";
 static const char NO_DEVICE[] = "fencing is enabled but no fence device is configured";
 
 const char *
-mu_why_step(struct mu_arena *arena, const char **rest)
-{
-    const char *text = *rest;
-    bool is_quoted = false;
-    unsigned depth = 0; /* Of parentheses. */
-
-    for (const char *at = text; *at; at++) {
-        is_quoted = is_quoted != (*at == '"');
-        depth += !is_quoted && *at == '(';
-        depth -= !is_quoted && *at == ')' && depth > 0;
-        if (!is_quoted && depth == 0 && at[0] == ';' && at[1] == ' ') {
-            *rest = at + 2;
-            return mu_text_make(arena, "%.*s", (int)(at - text), text);
-        }
-    }
-    *rest = NULL;
-    return text;
-}
-
-const char *
 mu_why_first_line(struct mu_arena *arena, const char **rest)
 {
     const char *text = *rest;
 
     if (text && strlen(text) > SHORT_LENGTH_MAX) {
-        return mu_why_step(arena, rest);
+        return mu_take_step(arena, rest);
     }
     *rest = NULL;
     return text;

@@ -8,7 +8,7 @@
  * explain.h) or is in the snapshot that was planned for. A sentence begins
  * with a small letter and has no full stop: others put it into theirs. It is
  * one line. A long one is a list of steps separated by "; ", the root cause
- * first; mu_why_step() splits it for display. */
+ * first; mu_take_step() splits it for display. */
 
 #include "sched/plan.h"
 
@@ -44,12 +44,8 @@ struct mu_why_remedies mu_why_cleanup(const struct mu_why *why, const char *reso
 /* Returns the alternatives as one line, or null. */
 const char *mu_why_join(const struct mu_why *why, struct mu_why_remedies remedies);
 
-/* Returns the first step of the sentence '*rest' and advances '*rest' to the
- * next step, or to null after the last. */
-const char *mu_why_step(struct mu_arena *arena, const char **rest);
-
 /* Returns the part of '*rest' to show on the first line, and advances '*rest'
- * like mu_why_step(): all of a short sentence, or the root cause of a long one. */
+ * like mu_take_step(): all of a short sentence, or the root cause of a long one. */
 const char *mu_why_first_line(struct mu_arena *arena, const char **rest);
 
 /* Returns 'text', which is about the resource 'id', with the resource named:

@@ -235,9 +235,9 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     const char *count = reason->numbers[0] >= MU_SCORE_INFINITY
                             ? "INFINITY"
                             : mu_text_make(why->arena, "%d", (int)reason->numbers[0]);
-    const char *whose = reason->other == reason->instance || is_numbered(why, reason->other)
-                            ? "its"
-                            : mu_text_make(why->arena, "%s's", part_name(why, reason->other));
+    const bool is_own = reason->other == reason->instance || is_numbered(why, reason->other);
+    const char *whose =
+        is_own ? "its" : mu_text_make(why->arena, "%s's", part_name(why, reason->other));
     const char *cause = cause_text(why, reason);
     struct mu_rule_date date;
 
@@ -247,7 +247,7 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
                              date.minute, date.second);
     }
     /* One such failure bans the node, whatever the threshold. */
-    if (*cause && reason->numbers[0] >= MU_SCORE_INFINITY && strcmp(whose, "its") == 0) {
+    if (*cause && reason->numbers[0] >= MU_SCORE_INFINITY && is_own) {
         return mu_text_make(why->arena, "%s (fail count %s)", cause, count);
     }
     return mu_text_make(why->arena, "%s fail count (%s) has reached migration-threshold%s%s",

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/index.h"
+#include "base/steps.h"
 #include "base/time.h"
 #include "base/vec.h"
 #include "tools/common/cli/field.h"
@@ -291,35 +292,16 @@ write_step(const struct page *page, char *step, unsigned column, unsigned indent
                        mu_text_clean(page->text->arena, run + 2, MU_TEXT_LINE));
 }
 
-/* Returns the first "; " that is not in parentheses, or null. */
-static char *
-step_end(char *text)
-{
-    unsigned depth = 0;
-
-    for (char *at = text; *at; at++) {
-        depth += *at == '(';
-        depth -= *at == ')' && depth > 0;
-        if (depth == 0 && at[0] == ';' && at[1] == ' ') {
-            return at;
-        }
-    }
-    return NULL;
-}
-
 /* Writes each step of "first; second" on a line of its own, the first at 'column'. */
 static void
 write_steps(const struct page *page, const char *steps, unsigned column, unsigned indent)
 {
-    char *step = mu_arena_strdup(page->text->arena, steps);
+    struct mu_arena *arena = page->text->arena;
 
-    for (char *end; (end = step_end(step)); step = end + 2, column = indent) {
-        *end = '\0';
-        write_step(page, step, column, indent + 2);
-        mu_text_buffer_add(page->text, "\n%*s", (int)indent, "");
+    for (; steps; column = indent) {
+        write_step(page, mu_arena_strdup(arena, mu_take_step(arena, &steps)), column, indent + 2);
+        mu_text_buffer_add(page->text, "\n%*s", steps ? (int)indent : 0, "");
     }
-    write_step(page, step, column, indent + 2);
-    mu_text_buffer_append(page->text, "\n", 1);
 }
 
 /* Writes a problem, with all nodes or things that have the same one, unless it

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/steps.h"
 #include "explain/why.h"
 #include "show/diagnostic.h"
 #include "show/hazard.h"
@@ -203,7 +204,7 @@ write_losses(struct report *report, const json_t *losses)
         mu_text_buffer_add(&report->text, "\n");
         while (reason) {
             mu_text_buffer_add(&report->text, "%*s", INDENT + 2, "");
-            mu_table_wrap(mu_why_step(line.arena, &reason), INDENT + 2, INDENT + 4,
+            mu_table_wrap(mu_take_step(line.arena, &reason), INDENT + 2, INDENT + 4,
                           report->tool->width, &report->text);
             mu_text_buffer_add(&report->text, "\n");
         }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/steps.h"
 #include "explain/why.h"
 #include "tools/common/cli/output.h"
 #include "tools/muster/simulate/simulate.h"
@@ -58,7 +59,7 @@ mu_muster_simulate_print_cause(const char *text, const char *end, int indent)
     }
     mu_output_format("%s\n", end);
     while (text) {
-        mu_output_format("%*s%s\n", indent, "", mu_why_step(&arena, &text));
+        mu_output_format("%*s%s\n", indent, "", mu_take_step(&arena, &text));
     }
     mu_arena_done(&arena);
 }
