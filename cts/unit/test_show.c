@@ -1167,6 +1167,8 @@ START_TEST(a_forced_start_is_advised_only_if_it_can_work)
     ck_assert_str_eq(problem_field("cluster", "clear"),
                      "muster cluster force-start   (only if you have verified that the missing "
                      "nodes are powered off)");
+    sight.last_reset = "03:12 no lease";
+    ck_assert_ptr_nonnull(strstr(problem_field("self-fencing", "text"), "03:12 no lease"));
     sight.awaited = "node2, node3";
     ck_assert_str_eq(problem_field("cluster", "clear"), "muster cluster start --all");
     ck_assert_ptr_nonnull(strstr(problem_field("cluster", "next"), "running on node3, but"));

@@ -6,6 +6,7 @@
 #include "explain/annotate.h"
 #include "model/override.h"
 #include "node/core.h"
+#include "node/lease_report.h"
 #include "sys/clock.h"
 
 static void
@@ -45,6 +46,7 @@ mu_api_sight_facts(struct mu_api *api)
     sight->outdated_id = core ? mu_core_find_outdated(core) : 0;
     sight->unsupported = core ? mu_core_list_unsupported(core, &api->scratch) : NULL;
     sight->awaited = core ? mu_core_list_awaited(core, &api->scratch) : NULL;
+    sight->last_reset = core ? mu_lease_report_get_last_reset(core, &api->scratch) : NULL;
     sight->splits = core ? mu_core_get_splits(core) : NULL;
     sight->takeover = core ? mu_core_get_takeover(core) : (struct mu_core_takeover){0};
     sight->wall_ms = api->frozen_ms ? api->frozen_ms : host->wall_ms(host->context);

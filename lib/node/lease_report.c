@@ -26,6 +26,14 @@ mu_lease_report_is_lapsed(const struct mu_core *core, const char *node)
     return found && mu_fence_lease_status(found).state == MU_LEASE_LAPSED;
 }
 
+const char *
+mu_lease_report_get_last_reset(const struct mu_core *core, struct mu_arena *arena)
+{
+    const struct mu_guard_report *report = core->arming.report;
+
+    return report && *report->last_reset ? mu_arena_strdup(arena, report->last_reset) : NULL;
+}
+
 /* Starts '*since' unless it runs. Returns whether it has lasted; if not, asks for a step then. */
 static bool
 has_lasted(struct mu_core *core, struct mu_instant *since, int64_t duration_ms)

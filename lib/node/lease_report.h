@@ -29,4 +29,7 @@ void mu_lease_report_leave(struct mu_core *core);
 /* Returns whether 'node' has published that it cannot start anything. */
 bool mu_lease_report_is_lapsed(const struct mu_core *core, const char *node);
 
+/* Returns why the guard ended the previous boot, or null. It is known before the node joins. */
+const char *mu_lease_report_get_last_reset(const struct mu_core *core, struct mu_arena *arena);
+
 #endif /* MU_NODE_LEASE_REPORT_H */

@@ -133,15 +133,6 @@ add_waiting(struct report *report)
                                              "that the missing nodes are powered off)"});
 }
 
-static void
-add_unsupported(struct report *report)
-{
-    const struct mu_diagnostic problem =
-        mu_outdated_describe_cluster(report->sight->unsupported, report->arena);
-
-    add(report, &problem);
-}
-
 /* Without a forced start it is a notice: an empty node of two also outlives its fencing. */
 static void
 add_splits(struct report *report)
@@ -1287,9 +1278,13 @@ mu_show_problems(const struct mu_status_context *sight,
                             .histories = {.state = sight->state, .arena = arena},
                             .problems.arena = arena};
 
-    if ((sight->unsupported || sight->awaited) && !sight->trouble) {
-        /* All else follows from that. */
-        (sight->unsupported ? add_unsupported : add_waiting)(&report);
+    if (sight->unsupported && !sight->trouble) { /* All else follows from these two. */
+        const struct mu_diagnostic problem = mu_outdated_describe_cluster(sight->unsupported, arena);
+
+        add(&report, &problem);
+    } else if (sight->awaited && !sight->trouble) {
+        add_waiting(&report);
+        add_all(&report, mu_self_fencing_describe_reset(sight->last_reset, arena));
     } else {
         problems_collect(&report);
     }

@@ -244,3 +244,18 @@ mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target
     }
     return NULL;
 }
+
+struct mu_diagnostics
+mu_self_fencing_describe_reset(const char *cause, struct mu_arena *arena)
+{
+    struct mu_diagnostics list = {.arena = arena};
+
+    if (cause) {
+        *mu_vec_add(arena, &list) = (struct mu_diagnostic){
+            .code = MU_CODE_SELF_FENCING,
+            .severity = MU_SEVERITY_NOTICE,
+            .object = "self-fencing",
+            .message = mu_text_make(arena, "this node reset itself; cause recorded at %s", cause)};
+    }
+    return list;
+}

@@ -31,4 +31,7 @@ const char *mu_self_fencing_describe_wait(const struct mu_leases *leases, const 
 struct mu_diagnostic mu_self_fencing_check_remote(const struct mu_state_node *node,
                                                   struct mu_arena *arena);
 
+/* Returns the notice on a reset of this node, which has not joined yet; none if 'cause' is null. */
+struct mu_diagnostics mu_self_fencing_describe_reset(const char *cause, struct mu_arena *arena);
+
 #endif /* MU_SHOW_SELF_FENCING_H */

@@ -51,10 +51,11 @@ struct mu_status_context {
     bool is_lease_expired; /* This node receives no messages, not even its own. */
     bool is_idle;
     int64_t wall_ms;
-    const char *trouble;                 /* A fault of the daemon, or null. */
-    uint32_t outdated_id;                /* As mu_core_find_outdated() returns it. */
-    const char *unsupported;             /* As mu_core_list_unsupported() returns it. */
-    const char *awaited;                 /* As mu_core_list_awaited() returns it. */
+    const char *trouble;     /* A fault of the daemon, or null. */
+    uint32_t outdated_id;    /* As mu_core_find_outdated() returns it. */
+    const char *unsupported; /* As mu_core_list_unsupported() returns it. */
+    const char *awaited;     /* As mu_core_list_awaited() returns it. */
+    const char *last_reset;  /* Why the guard ended this node's previous boot; or null. */
     const struct mu_core_splits *splits; /* Or null. */
     struct mu_core_takeover takeover;
     const char *cluster_name;                   /* Corosync's, or null. */
