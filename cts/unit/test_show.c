@@ -638,7 +638,7 @@ static const struct {
     uint32_t tolerates;
     const char *state;
 } readiness_cases[] = {
-#define ROOMS(arbiters) CHECKED "'self_fencing': {" arbiters "}, " DRILLED("passed")
+#define ROOMS(arbiters) CHECKED "'self_fencing': {'armed': 4, " arbiters "}, " DRILLED("passed")
     {ROOMS("'witness': {'granting': true}"), 1, "ready"},
     {ROOMS("'witness': {'granting': false}"), 1, "at risk"},
     {ROOMS("'witness': {'granting': null}"), 1, "unknown"},
@@ -663,7 +663,8 @@ START_TEST(a_failover_is_ready_only_if_every_area_is_known)
     const struct mu_verdict verdict = {.tolerates = readiness_cases[_i].tolerates, .text = ""};
     struct mu_readiness_input input = {.findings = &(struct mu_diagnostics){0}, .verdict = &verdict,
                                        .has_fencing = true, .has_self_fencing = true,
-                                       .has_halves = strstr(text, "granting") != NULL,
+                                       .voters_count = strstr(text, "granting") ? 4 : 3,
+                                       .device_votes_count = 4,
                                        .needs_drill = true};
     json_t *parsed;
     json_t *answer;
@@ -677,6 +678,22 @@ START_TEST(a_failover_is_ready_only_if_every_area_is_known)
     ck_assert_str_eq(text_of(answer, "state"), readiness_cases[_i].state);
     json_decref(answer);
     json_decref(parsed);
+}
+END_TEST
+
+START_TEST(rooms_are_ok_only_if_either_half_can_take_over)
+{
+    static const char *const states[] = {"ok", "failed", "failed", "warning"};
+    const struct mu_verdict verdict = {.tolerates = _i == 3 ? 1 : 2, .text = ""};
+    json_auto_t *parsed = json_pack("{s:{s:{s:i, s:{s:b}}}}", "cluster", "self_fencing", "armed",
+                                    _i == 1 ? 3 : 4, "witness", "granting", 1);
+    const struct mu_readiness_input input = {
+        .findings = &(struct mu_diagnostics){0}, .status = parsed, .verdict = &verdict,
+        .voters_count = 4, .device_votes_count = _i == 2 ? 3 : 4};
+    json_auto_t *answer = mu_readiness_build(&input, &arena);
+
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "areas"), "area", "rooms"), "state"),
+                     states[_i]);
 }
 END_TEST
 
@@ -1380,6 +1397,7 @@ main(void)
     tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
     tcase_add_test(tcase, an_exit_reason_is_not_repeated);
+    tcase_add_loop_test(tcase, rooms_are_ok_only_if_either_half_can_take_over, 0, 4);
     tcase_add_loop_test(tcase, a_failover_is_ready_only_if_every_area_is_known, 0,
                         sizeof(readiness_cases) / sizeof(readiness_cases[0]));
     tcase_add_test(tcase, a_clone_instance_that_stays_stopped_is_not_recovered);

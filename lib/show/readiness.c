@@ -2,6 +2,7 @@
 #include "show/readiness.h"
 
 #include "base/field.h"
+#include "whatif/rooms.h"
 
 /* From the best to the worst. */
 enum state { STATE_OK, STATE_OFF, STATE_WARNING, STATE_UNKNOWN, STATE_FAILED };
@@ -33,7 +34,7 @@ static const struct {
     [AUDIT] = {"audit", "muster audit"},
     [FENCING] = {"fencing", "muster fence check"},
     [SELF_FENCING] = {"self-fencing", "muster fence check"},
-    [ROOMS] = {"rooms", "muster fence check"},
+    [ROOMS] = {"rooms", "muster audit"},
     [DRILLS] = {"drills", "muster drill"},
     [PROCEDURE] = {"procedure", "muster history --kind procedure,update"},
 };
@@ -145,8 +146,9 @@ rooms_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
 {
     const json_t *summary =
         json_object_get(json_object_get(input->status, "cluster"), "self_fencing");
+    const int64_t armed = mu_field_number(summary, "armed");
 
-    if (!input->has_halves) {
+    if (!mu_rooms_is_even(input->voters_count)) {
         return (struct result){STATE_OFF, "applies to an even number of four or more nodes"};
     }
     if (input->rooms_missing) {
@@ -155,12 +157,32 @@ rooms_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
                                                        "of the nodes, add %s",
                                                        input->rooms_missing)};
     }
+    if (input->device_votes_count < input->voters_count) {
+        return (struct result){
+            STATE_FAILED,
+            "a node does not answer or lacks the vote of the quorum device, so its half "
+            "might not keep quorum"};
+    }
+    if (json_is_object(summary) &&
+        armed + mu_field_number(summary, "unknown") < input->voters_count) {
+        return (struct result){
+            STATE_FAILED, "not every node is armed, so a half that is lost with its fence devices "
+                          "cannot be fenced"};
+    }
     if (json_is_object(summary) && !has_arbiter(summary, true)) {
         return has_arbiter(summary, false)
                    ? (struct result){STATE_UNKNOWN, "no node has reported on the witness or disks"}
                    : (struct result){STATE_FAILED,
                                      "the witness or the disks do not grant every lease, so the "
                                      "loss of half of the nodes can reset the others"};
+    }
+    if (is_positive(summary, "unknown")) {
+        return (struct result){STATE_UNKNOWN, "not every node has reported its lease"};
+    }
+    /* A service with one permitted node in each room is safe, but looks the same. */
+    if (input->verdict && input->verdict->tolerates < input->voters_count / 2) {
+        return (struct result){STATE_WARNING,
+                               "not every half of the nodes is known to recover all services"};
     }
     return (struct result){STATE_OK, "configured for the loss of either half of the nodes"};
 }

@@ -20,9 +20,10 @@ struct mu_readiness_input {
     uint32_t silent_count;            /* Nodes that have not answered. */
     bool has_fencing;
     bool has_self_fencing;
-    bool has_halves;           /* As mu_rooms_is_even(). */
-    const char *rooms_missing; /* As mu_rooms_list_missing(). */
-    bool needs_drill;          /* A drill would test at least one resource. */
+    uint32_t voters_count;
+    uint32_t device_votes_count; /* The voters that have answered with the quorum device's vote. */
+    const char *rooms_missing;   /* As mu_rooms_list_missing(). */
+    bool needs_drill;            /* A drill would test at least one resource. */
 };
 
 /* Returns a new object: "failover" of "check" in muster(8). */

@@ -287,13 +287,13 @@ readiness_build(const struct check *check, const struct mu_finding_view *view)
                                        .verdict = verdict_get(check),
                                        .has_fencing = config->options.fencing_enabled,
                                        .has_self_fencing = view->leases != NULL};
-    uint32_t voters = 0;
 
     for (uint32_t i = 0; i < check->machines_count; i++) {
         input.silent_count += !check->machines[i].has_answered;
-        voters += !check->machines[i].is_remote;
+        input.voters_count += !check->machines[i].is_remote;
+        input.device_votes_count +=
+            check->machines[i].quorum && check->machines[i].quorum->has_device_vote;
     }
-    input.has_halves = mu_rooms_is_even(voters);
     input.rooms_missing = mu_rooms_list_missing(
         &check->tool->arena, view->leases ? &view->leases->policy : &(struct mu_lease_policy){0},
         view->quorum && view->quorum->device);
