@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "daemon/api/api_private.h"
+#include "node/force.h"
 #include "show/acl_view.h"
 #include "show/event_search.h"
 
@@ -713,6 +714,10 @@ END_TEST
 
 START_TEST(a_forced_start_is_recorded)
 {
+    json_auto_t *earlier = json_pack("{s:s, s:i, s:i, s:[]}", "id", "n2", "lost_ms", 100,
+                                     "settled_after_ms", 200, "steps");
+    json_auto_t *last = NULL;
+
     nodes[1].state = MU_NODE_STATE_DOWN;
     nodes[1].was_fenced = true;
     nodes[1].since_ms = 2000;
@@ -720,6 +725,13 @@ START_TEST(a_forced_start_is_recorded)
     state.is_forced = true;
     ck_assert_ptr_nonnull(strstr(text_of(look(3000, true), "text"), "forced start"));
     ck_assert_ptr_null(look(4000, true));
+    sight.forced_start = &(struct mu_forced_start){1, 1, "ann", "CHG-8"};
+    ck_assert_str_eq(text_of(look(5000, true), "text"), "force-start on node1 by ann: CHG-8");
+    ck_assert_ptr_null(look(6000, true));
+    mu_notes_recall_timeline(history, earlier);
+    last = mu_notes_timeline(history, NULL, NULL);
+    ck_assert_str_eq(text_of(last, "forced_start"), "1970-01-01T00:00:05.000Z");
+    sight.forced_start = NULL;
 }
 END_TEST
 

@@ -6,6 +6,7 @@
 #include "explain/annotate.h"
 #include "model/override.h"
 #include "node/core.h"
+#include "node/force.h"
 #include "node/lease_report.h"
 #include "sys/clock.h"
 
@@ -47,6 +48,7 @@ mu_api_sight_facts(struct mu_api *api)
     sight->unsupported = core ? mu_core_list_unsupported(core, &api->scratch) : NULL;
     sight->awaited = core ? mu_core_list_awaited(core, &api->scratch) : NULL;
     sight->last_reset = core ? mu_lease_report_get_last_reset(core, &api->scratch) : NULL;
+    sight->forced_start = core ? mu_force_get_start(core) : NULL;
     sight->splits = core ? mu_core_get_splits(core) : NULL;
     sight->takeover = core ? mu_core_get_takeover(core) : (struct mu_core_takeover){0};
     sight->wall_ms = api->frozen_ms ? api->frozen_ms : host->wall_ms(host->context);

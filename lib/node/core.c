@@ -580,6 +580,6 @@ mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply)
         mu_view_clear_splits(core);
     }
     if (apply->has_forced_start) {
-        mu_force_note_applied(core);
+        mu_force_note_applied(core, apply);
     }
 }

@@ -154,11 +154,25 @@ quorum_unblock(struct mu_core *core)
     }
 }
 
+const struct mu_forced_start *
+mu_force_get_start(const struct mu_core *core)
+{
+    return &core->force.start;
+}
+
 void
-mu_force_note_applied(struct mu_core *core)
+mu_force_note_applied(struct mu_core *core, const struct mu_apply *apply)
 {
     struct mu_core_force *force = &core->force;
 
+    if (!force->is_applied) { /* Otherwise it is a repetition. */
+        force->start =
+            (struct mu_forced_start){.view = core->state.view, .node_id = apply->sender_id};
+        (void)mu_text_format(force->start.user, sizeof(force->start.user), "%s",
+                             apply->forced_by.user);
+        (void)mu_text_format(force->start.message, sizeof(force->start.message), "%s",
+                             apply->forced_by.message);
+    }
     force->absent_count = 0;
     for (uint32_t i = 0; i < core->state.nodes_count; i++) {
         const struct mu_state_node *node = &core->state.nodes[i];

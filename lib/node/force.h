@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "node/core.h"
+#include "replica/apply.h"
 #include "replica/revision.h"
 
 /* A configuration from this disk that the cluster's history does not contain. */
@@ -30,6 +31,14 @@ struct mu_core_lost_jobs {
     struct mu_instant due; /* Not reported before this time. */
 };
 
+/* The newest forced start that this daemon has applied, for the event history. */
+struct mu_forced_start {
+    uint64_t view; /* 0: none. */
+    uint32_t node_id;
+    char user[MU_NAME_SIZE_MAX];
+    char message[MU_CHANGE_TEXT_SIZE_MAX];
+};
+
 /* Forced operation. */
 struct mu_core_force {
     uint32_t confirmed_ids[MU_MEMBERS_COUNT_MAX]; /* Confirmed off while we wait. */
@@ -44,6 +53,7 @@ struct mu_core_force {
     struct mu_instant strays_due;
     struct mu_core_conflict conflict;
     struct mu_core_lost_jobs lost_jobs;
+    struct mu_forced_start start;
 };
 
 /* force.c: "cluster force-start"; and the confirmation that one node is off, while this
@@ -62,7 +72,8 @@ bool mu_force_is_pending(const struct mu_core *core);
 /* The ring has other nodes: what was confirmed does not count any more. */
 void mu_force_cancel(struct mu_core *core);
 /* The members have applied a user's forced start. */
-void mu_force_note_applied(struct mu_core *core);
+void mu_force_note_applied(struct mu_core *core, const struct mu_apply *apply);
+const struct mu_forced_start *mu_force_get_start(const struct mu_core *core);
 /* Quorum no longer rests on a forced start. */
 void mu_force_end(struct mu_core *core);
 

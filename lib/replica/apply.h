@@ -67,6 +67,7 @@ struct mu_apply {
     uint32_t sender_id;          /* Node id of the sender. */
     uint64_t sender_incarnation;
     MU_VEC(struct mu_outcome) outcomes;
+    struct mu_revision_author forced_by; /* With has_forced_start; on 'scratch'. */
     bool has_forced_start;       /* A user's force-start was applied. */
     bool has_full_cleanup;       /* A cleanup of all resources on all nodes was applied. */
 };

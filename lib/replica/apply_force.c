@@ -146,6 +146,9 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body, struc
                            confirmed.length ? ", " : "; treated as powered off: ", node->name);
     }
     apply->has_forced_start = confirmed.length > 0;
+    apply->forced_by =
+        (struct mu_revision_author){.user = mu_arena_strdup(apply->scratch, body->user),
+                                    .message = mu_arena_strdup(apply->scratch, body->message)};
     if (!mu_apply_may_complete(state)) {
         state->is_forced = true;
         mu_apply_epoch_begin(state, mu_state_epoch_forced(state->epoch, state->wall_ms));

@@ -19,6 +19,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "node/force.h"
 #include "replica/fence_lease.h"
 #include "replica/job_health.h"
 #include "replica/old_reason.h"
@@ -38,6 +39,8 @@ enum {
     SAME_TIME_MS = 2000, /* How far the times of one note differ between nodes. */
     MISSED_SIZE_MAX = 48 << 10, /* Bytes of JSON. */
 };
+
+#define FORCED_ID "fs" /* The prefix of the id of a forced start. */
 
 /* Where a note stands in the chain of causes. */
 struct link {
@@ -82,6 +85,7 @@ struct mu_notes {
     json_t *drill_failures;              /* The keys are the texts of their events; or null. */
     uint64_t readings_version;           /* Of the readings that 'drill_failures' is from. */
     char started[MU_TIME_SIZE];          /* The time of the first comparison. */
+    uint64_t forced_view; /* Of the newest forced start. */
     uint32_t coordinator;
     uint64_t jobs_decided;
     uint64_t update_serial;
@@ -333,6 +337,26 @@ compare_view(struct pass *pass)
     }
 }
 
+/* It has the kind of a revision, because restricted users must not see its message either. */
+static void
+note_forced_start(struct pass *pass)
+{
+    const struct mu_forced_start *start = pass->sight->forced_start;
+    const char *node;
+
+    if (!start || start->view == pass->history->forced_view) {
+        return;
+    }
+    node = mu_show_node(pass->state, start->node_id);
+    pass->history->forced_view = start->view;
+    pass->history->trigger = link_make(NULL, FORCED_ID "%" PRIu64, start->view);
+    note(pass,
+         &(struct about){.kind = MU_NOTES_KIND_CONFIGURATION, .node = node, .by = start->user},
+         &pass->history->trigger,
+         mu_text_make(pass->arena, "force-start on %s by %s%s%s", node ? node : "?", start->user,
+                      *start->message ? MU_NOTES_MESSAGE_SEPARATOR : "", start->message));
+}
+
 /* Uses the terms of "muster status", and explains the terse state names. */
 static const char *
 node_state_text(enum mu_node_state state)
@@ -432,8 +456,7 @@ note_nodes(struct pass *pass)
         node_describe(pass->state, node, text, sizeof(text));
         if (is_declared_down(pass, node)) {
             mu_text_format(text, sizeof(text),
-                           "%s is offline: confirmed by force-start or clearstate; the log of "
-                           "musterd names the user", node->name);
+                           "%s is offline: confirmed by force-start or clearstate", node->name);
         }
         if (node->state == MU_NODE_STATE_UNCLEAN) {
             mu_timeline_begin(history->timeline, link.id, node->name, NULL,
@@ -795,6 +818,9 @@ compare_update(struct pass *pass)
     const uint64_t seen = pass->history->update_serial;
     struct link *link = &pass->history->trigger;
 
+    if (is_inherited(pass, update->changed_ms)) {
+        return;
+    }
     for (uint32_t i = 0; update->serial > seen && i < update->nodes_count; i++) {
         const struct mu_update_node *node = &update->nodes[i];
 
@@ -1162,6 +1188,7 @@ mu_notes_update(struct mu_notes *history,
     if (history->has_seen) {
         compare_splits(&pass);
         compare_view(&pass);
+        note_forced_start(&pass);
         note_nodes(&pass);
         compare_pause(&pass);
         note_fences(&pass);
@@ -1351,5 +1378,20 @@ mu_notes_build(const struct mu_notes *history, const struct mu_event_search *sea
 json_t *
 mu_notes_timeline(const struct mu_notes *history, const char *id, const char *lost)
 {
-    return mu_timeline_get(history->timeline, id, lost);
+    json_auto_t *found = mu_timeline_get(history->timeline, id, lost);
+    json_t *timeline = json_copy(found);
+    const json_t *settled = json_object_get(found, "settled_after_ms");
+    char ended[MU_TIME_SIZE];
+
+    /* No daemon witnesses an outage of all nodes, so the last timeline is not the last outage. */
+    mu_time_format(mu_field_number(found, "lost_ms") + json_integer_value(settled), ended);
+    for (size_t i = 0; !id && json_is_integer(settled) && i < json_array_size(history->notes); i++) {
+        const json_t *one = json_array_get(history->notes, i);
+
+        if (strncmp(mu_field_text(one, "id"), FORCED_ID, strlen(FORCED_ID)) == 0 &&
+            strcmp(at_of(one), ended) > 0) {
+            (void)json_object_set_new(timeline, "forced_start", json_string(at_of(one)));
+        }
+    }
+    return timeline;
 }

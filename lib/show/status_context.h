@@ -56,7 +56,8 @@ struct mu_status_context {
     const char *unsupported; /* As mu_core_list_unsupported() returns it. */
     const char *awaited;     /* As mu_core_list_awaited() returns it. */
     const char *last_reset;  /* Why the guard ended this node's previous boot; or null. */
-    const struct mu_core_splits *splits; /* Or null. */
+    const struct mu_core_splits *splits;        /* Or null. */
+    const struct mu_forced_start *forced_start; /* Or null. */
     struct mu_core_takeover takeover;
     const char *cluster_name;                   /* Corosync's, or null. */
     const struct mu_resilience_answer *outlook; /* Or null. */

@@ -389,6 +389,11 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
     } else {
         mu_output_line("  recovery is still in progress");
     }
+    if (mu_field_text(one, "forced_start")) {
+        mu_output_format("A later outage ended with a forced start at %s.\n"
+                         "It has no timeline; run: muster history\n",
+                         mu_timespec_localize(mu_field_text(one, "forced_start"), time));
+    }
 }
 
 int
