@@ -229,7 +229,7 @@ START_TEST(a_status_survives_its_attribute)
     ck_assert_str_eq(pairs.items[1].value, "/a\n/b");
     ck_assert_str_eq(pairs.items[2].value, "no-lease 3000 4188");
     ck_assert_uint_eq(mu_lease_encode_changes(&arena, &read, MU_LEASE_FIELDS_ALL, &node).count, 0);
-    ck_assert_str_eq(mu_absence_decode(&arena, read.disks).items[1].name, "/b");
+    ck_assert_str_eq(mu_lease_decode_list(&arena, read.disks).items[1].name, "/b");
     ck_assert_int_eq(read.state, MU_LEASE_LAPSED);
     ck_assert_int_eq(read.outage_ms, 3000);
     ck_assert_int_eq(read.wait_ms, 4188);

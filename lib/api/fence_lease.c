@@ -13,7 +13,7 @@ static const size_t arena_size_max = 16 << 20;
 static json_t *
 lines_json(struct mu_lease_list list, struct mu_arena *arena)
 {
-    const struct mu_absences entries = mu_absence_decode(arena, list);
+    const struct mu_absences entries = mu_lease_decode_list(arena, list);
     json_t *lines = json_array();
 
     for (uint32_t i = 0; i < entries.count; i++) {

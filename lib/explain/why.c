@@ -28,7 +28,7 @@ mu_why_first_line(struct mu_arena *arena, const char **rest)
     const char *text = *rest;
 
     if (text && strlen(text) > SHORT_LENGTH_MAX) {
-        return mu_take_step(arena, rest);
+        return mu_steps_take(arena, rest);
     }
     *rest = NULL;
     return text;

@@ -114,10 +114,10 @@ struct mu_absences {
 };
 
 /* Returns the entries of 'list' on 'arena'. */
-struct mu_absences mu_absence_decode(struct mu_arena *arena, struct mu_lease_list list);
+struct mu_absences mu_lease_decode_list(struct mu_arena *arena, struct mu_lease_list list);
 
 /* Returns the first entry for 'name', or null. */
-const struct mu_absence *mu_absence_find(struct mu_absences absences, const char *name);
+const struct mu_absence *mu_lease_find_entry(struct mu_absences absences, const char *name);
 
 struct mu_lease_list mu_lease_append_entry(struct mu_arena *arena, struct mu_lease_list list,
                                            const char *name);

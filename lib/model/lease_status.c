@@ -164,7 +164,7 @@ mu_lease_append_entry(struct mu_arena *arena, struct mu_lease_list list, const c
 }
 
 struct mu_absences
-mu_absence_decode(struct mu_arena *arena, struct mu_lease_list list)
+mu_lease_decode_list(struct mu_arena *arena, struct mu_lease_list list)
 {
     const char *rest = list.encoded ? list.encoded : "";
     MU_VEC(struct mu_absence) entries = {0};
@@ -182,7 +182,7 @@ mu_absence_decode(struct mu_arena *arena, struct mu_lease_list list)
 }
 
 const struct mu_absence *
-mu_absence_find(struct mu_absences absences, const char *name)
+mu_lease_find_entry(struct mu_absences absences, const char *name)
 {
     for (uint32_t i = 0; i < absences.count; i++) {
         if (strcmp(absences.items[i].name, name) == 0) {

@@ -71,7 +71,7 @@ disks_add(struct mu_leases *leases, struct mu_arena *arena)
                          i < leases->snapshot->status->nodes_count;
          i++) {
         if (leases->nodes[i].is_member) {
-            disks = mu_absence_decode(arena, leases->nodes[i].status.disks);
+            disks = mu_lease_decode_list(arena, leases->nodes[i].status.disks);
         }
     }
     if (disks.count == 0 && leases->policy.disks_count == 0 && leases->is_assumed &&
@@ -140,8 +140,8 @@ node_read(struct mu_arena *arena, const struct mu_snapshot *snapshot, const stru
         return (struct mu_leases_node){.status = mu_lease_read_status(&(struct mu_status_node){0}),
                                        .voter = MU_CONFIG_NONE};
     }
-    result.missing = mu_absence_decode(arena, result.status.missing);
-    result.silent_links = mu_absence_decode(arena, result.status.silent_links);
+    result.missing = mu_lease_decode_list(arena, result.status.missing);
+    result.silent_links = mu_lease_decode_list(arena, result.status.silent_links);
     result.voter = result.voter < MU_MEMBERS_COUNT_MAX ? result.voter : MU_CONFIG_NONE;
     result.is_covered = result.voter != MU_CONFIG_NONE && mu_lease_covers(arena, &context);
     result.is_voting = node->is_member || node->expected == MU_EXPECTED_DOWN;
@@ -227,15 +227,15 @@ reachable_voters(const struct mu_leases *leases, uint32_t node, uint32_t other)
 
         if (leases->nodes[i].voter != MU_CONFIG_NONE) {
             reach.voters[leases->nodes[i].voter] = leases->nodes[i].is_voting &&
-                                                   !mu_absence_find(first, name) &&
-                                                   !mu_absence_find(second, name);
+                                                   !mu_lease_find_entry(first, name) &&
+                                                   !mu_lease_find_entry(second, name);
         }
     }
     for (uint32_t i = 0; i < leases->arbiters_count; i++) {
         const struct mu_leases_arbiter *one = &leases->arbiters[i];
 
-        if (i == leases->failed || mu_absence_find(first, one->key) ||
-            mu_absence_find(second, one->key)) {
+        if (i == leases->failed || mu_lease_find_entry(first, one->key) ||
+            mu_lease_find_entry(second, one->key)) {
             continue;
         }
         reach.voters[leases->terms->voters_count - 1] |= one->is_witness;
@@ -364,7 +364,7 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         const struct mu_leases_node *node = &leases->nodes[i];
         const struct mu_absence *found =
-            mu_absence_find(absence->is_of_link ? node->silent_links : node->missing, key);
+            mu_lease_find_entry(absence->is_of_link ? node->silent_links : node->missing, key);
 
         if (!found || !node->is_member) {
             continue;

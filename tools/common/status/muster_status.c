@@ -299,7 +299,7 @@ write_steps(const struct page *page, const char *steps, unsigned column, unsigne
     struct mu_arena *arena = page->text->arena;
 
     for (; steps; column = indent) {
-        write_step(page, mu_arena_strdup(arena, mu_take_step(arena, &steps)), column, indent + 2);
+        write_step(page, mu_arena_strdup(arena, mu_steps_take(arena, &steps)), column, indent + 2);
         mu_text_buffer_add(page->text, "\n%*s", steps ? (int)indent : 0, "");
     }
 }
