@@ -226,14 +226,26 @@ may_host(const struct mu_config *config, uint32_t primitive, const struct mu_sta
 
 /* What shares a group with the container of a guest runs on its host, never inside. */
 static bool
-is_beside_container(const struct mu_config *config, uint32_t primitive,
-                    const struct mu_config_node *guest)
+is_beside_container(const struct mu_config *config, uint32_t primitive, uint32_t container)
 {
     uint32_t group = config->resources[primitive].parent;
 
-    return guest->container != MU_CONFIG_NONE && group != MU_CONFIG_NONE &&
+    return container != MU_CONFIG_NONE && group != MU_CONFIG_NONE &&
            config->resources[group].kind == MU_RESOURCE_GROUP &&
-           config->resources[guest->container].parent == group;
+           config->resources[container].parent == group;
+}
+
+/* A node whose connection was removed is still probed, in order to be emptied. */
+static bool
+is_probed_after_removal(const struct mu_state *state, const struct mu_config *config,
+                        uint32_t primitive, const struct mu_state_node *node)
+{
+    const char *container = mu_remotes_find_container(state, node);
+
+    return mu_state_level(state) >= MU_FEATURE_RECONNECT && node->executor_id != 0 &&
+           node->remote.is_unprobed && !mu_remotes_find_config(state, node) &&
+           !(container &&
+             is_beside_container(config, primitive, mu_state_find_primitive(config, container)));
 }
 
 bool
@@ -262,8 +274,9 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
     if (!value && entry) {
         value = mu_config_lookup(&entry->attributes, "resource-discovery-enabled", &input, NULL);
     }
-    return entry && entry->connection != MU_CONFIG_NONE &&
-           !is_beside_container(config, primitive, entry) &&
+    return (entry && entry->connection != MU_CONFIG_NONE
+                ? !is_beside_container(config, primitive, entry->container)
+                : is_probed_after_removal(state, config, primitive, node)) &&
            (config->resources[primitive].is_implied ||
             mu_config_bundle_of(config, primitive) == MU_CONFIG_NONE) &&
            mu_value_bool(value, true);
