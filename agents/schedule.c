@@ -94,7 +94,7 @@ metadata_print(void)
 
 MU_PRINTF(2, 3)
 static int
-refuse(int code, const char *format, ...)
+exit_reason_print(int code, const char *format, ...)
 {
     va_list args;
 
@@ -137,17 +137,17 @@ agent_init(struct agent *agent)
 
 /* Returns the timer process, or 0. That of release 0.2 holds only one of the locks. */
 static pid_t
-timer_find(const struct agent *agent)
+timer_process_find(const struct agent *agent)
 {
-    pid_t pid = mu_schedule_runs_find_holder(agent->locks[0]);
+    pid_t pid = mu_schedule_runs_find_lock_pid(agent->locks[0]);
 
-    return pid > 0 ? pid : mu_schedule_runs_find_holder(agent->locks[1]);
+    return pid > 0 ? pid : mu_schedule_runs_find_lock_pid(agent->locks[1]);
 }
 
 /* Release 0.2 took any file or directory of the database for a zone, and used UTC. Such a
  * schedule cannot be configured any more, but an upgrade must not stop it. */
 static bool
-is_startable_zone(const char *name)
+is_startable_timezone(const char *name)
 {
     bool has_file = mu_zone_has_file(name);
 
@@ -162,7 +162,7 @@ is_startable_zone(const char *name)
 
 /* Reads all parameters. Returns an OCF code. */
 static int
-agent_read(struct agent *agent, const struct mu_zone_database *zones)
+parameters_read(struct agent *agent, const struct mu_zone_database *zones)
 {
     struct mu_errbuf err = {.text = ""};
     const struct mu_schedule_reader reader = {.arena = &agent->arena, .zones = zones, .err = &err};
@@ -178,10 +178,12 @@ agent_read(struct agent *agent, const struct mu_zone_database *zones)
     }
     rc = mu_schedule_read(&reader, params.items, (uint32_t)params.count, schedule);
     if (rc < 0) {
-        return refuse(rc == -ENOENT ? OCF_ERR_INSTALLED : OCF_ERR_CONFIGURED, "%s", err.text);
+        return exit_reason_print(rc == -ENOENT ? OCF_ERR_INSTALLED : OCF_ERR_CONFIGURED, "%s",
+                                 err.text);
     }
     if (!mu_nss_find_user(schedule->user, &user)) {
-        return refuse(OCF_ERR_INSTALLED, "user \"%s\" not found on this node", schedule->user);
+        return exit_reason_print(OCF_ERR_INSTALLED, "user \"%s\" not found on this node",
+                                 schedule->user);
     }
     for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
         struct mu_schedule_origin origin =
@@ -190,13 +192,13 @@ agent_read(struct agent *agent, const struct mu_zone_database *zones)
         origin.uid = user.uid;
         agent->forms[i].request = mu_schedule_request_make(schedule, &origin);
         if (!agent->forms[i].request) {
-            return refuse(OCF_ERR_CONFIGURED, "a parameter is not valid UTF-8");
+            return exit_reason_print(OCF_ERR_CONFIGURED, "a parameter is not valid UTF-8");
         }
     }
     agent->timer = (struct mu_schedule_timer){
         .schedule = schedule,
         .series = agent->forms[0].series,
-        .calendar = mu_schedule_timer_calendar(schedule, &agent->arena),
+        .calendar = mu_schedule_timer_calendar_text(schedule, &agent->arena),
     };
     return OCF_SUCCESS;
 }
@@ -237,16 +239,18 @@ start(struct agent *agent)
     pid_t pid;
     ssize_t size;
 
-    if (timer_find(agent) > 0) {
+    if (timer_process_find(agent) > 0) {
         return OCF_SUCCESS;
     }
     if (pipe(ends) < 0) {
-        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s", strerror(errno));
+        return exit_reason_print(OCF_ERR_GENERIC, "cannot start the timer process: %s",
+                                 strerror(errno));
     }
     pid = mu_spawn_fork(&(struct mu_spawn_worker){
         .options = {MU_SPAWN_DETACHED, .closes_fds = true, .kept_fd = ends[1], .directory = "/"}});
     if (pid < 0) {
-        return refuse(OCF_ERR_GENERIC, "cannot start the timer process: %s", strerror(-pid));
+        return exit_reason_print(OCF_ERR_GENERIC, "cannot start the timer process: %s",
+                                 strerror(-pid));
     }
     if (pid == 0) {
         timer_process_run(agent, ends[1]);
@@ -255,7 +259,8 @@ start(struct agent *agent)
     size = read(ends[0], &byte, 1);
     (void)close(ends[0]);
     return size == 1 ? OCF_SUCCESS
-                     : refuse(OCF_ERR_GENERIC, "cannot write and lock \"%s\"", agent->locks[0]);
+                     : exit_reason_print(OCF_ERR_GENERIC, "cannot write and lock \"%s\"",
+                                         agent->locks[0]);
 }
 
 /* The process first: without it no run starts here any more. The timeout of the operation
@@ -265,13 +270,13 @@ stop(const struct agent *agent)
 {
     pid_t pid;
 
-    for (int waited_ms = 0; (pid = timer_find(agent)) > 0; waited_ms += POLL_MS) {
+    for (int waited_ms = 0; (pid = timer_process_find(agent)) > 0; waited_ms += POLL_MS) {
         (void)kill(pid, waited_ms < WAIT_MS ? SIGTERM : SIGKILL);
-        mu_schedule_loop_pause(POLL_MS);
+        mu_schedule_loop_sleep(POLL_MS);
     }
     for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
         while (mu_schedule_runs_stop(agent->jobs, agent->forms[i].series) > 0) {
-            mu_schedule_loop_pause(POLL_MS);
+            mu_schedule_loop_sleep(POLL_MS);
         }
     }
     return OCF_SUCCESS;
@@ -280,7 +285,7 @@ stop(const struct agent *agent)
 int
 main(int argc, char **argv)
 {
-    static struct mu_zone_database lenient = {.exists = is_startable_zone};
+    static struct mu_zone_database lenient = {.exists = is_startable_timezone};
     static struct agent agent;
     const char *action = argc == 2 ? argv[1] : "";
     int code;
@@ -292,20 +297,20 @@ main(int argc, char **argv)
     openlog("muster-schedule", LOG_PID, LOG_DAEMON);
     agent_init(&agent);
     if (strcmp(action, "monitor") == 0 || strcmp(action, "status") == 0) {
-        return timer_find(&agent) > 0 ? OCF_SUCCESS : OCF_NOT_RUNNING;
+        return timer_process_find(&agent) > 0 ? OCF_SUCCESS : OCF_NOT_RUNNING;
     }
     if (strcmp(action, "stop") == 0) {
         return stop(&agent);
     }
     if (strcmp(action, "validate-all") == 0) {
-        return agent_read(&agent, &mu_zone_database);
+        return parameters_read(&agent, &mu_zone_database);
     }
     if (strcmp(action, "start") != 0) {
         (void)fputs("usage: schedule start|stop|monitor|validate-all|meta-data\n", stderr);
         return OCF_ERR_UNIMPLEMENTED;
     }
     lenient.load = mu_zone_database.load;
-    code = agent_read(&agent, &lenient);
+    code = parameters_read(&agent, &lenient);
     closelog(); /* The timer process closes all descriptors. */
     return code ? code : start(&agent);
 }

@@ -31,7 +31,7 @@ struct loop {
 };
 
 void
-mu_schedule_loop_pause(int64_t span_ms)
+mu_schedule_loop_sleep(int64_t span_ms)
 {
     (void)nanosleep(
         &(struct timespec){.tv_sec = span_ms / 1000, .tv_nsec = span_ms % 1000 * 1000000}, NULL);
@@ -52,7 +52,7 @@ daemon_request(const struct loop *loop, json_t *request)
         const char *text;
         int rc = mu_connection_open(NULL, ANSWER_MS, &ipc, &err);
 
-        rc = rc < 0 ? rc : mu_connection_ask(ipc, request, ANSWER_MS, &answer, &err);
+        rc = rc < 0 ? rc : mu_connection_request_json(ipc, request, ANSWER_MS, &answer, &err);
         mu_connection_close(ipc);
         result = json_incref(json_object_get(answer, "result"));
         if (rc == 0 && result) {
@@ -66,7 +66,7 @@ daemon_request(const struct loop *loop, json_t *request)
             syslog(LOG_WARNING, "schedule \"%s\": %s", loop->timer->series, text);
         }
         json_decref(answer);
-        mu_schedule_loop_pause(RETRY_MS);
+        mu_schedule_loop_sleep(RETRY_MS);
     }
 }
 
@@ -94,7 +94,7 @@ jobs_refresh(struct loop *loop)
 }
 
 static void
-submit(const struct loop *loop, struct mu_schedule_submission submission)
+job_submit(const struct loop *loop, struct mu_schedule_submission submission)
 {
     json_t *request = json_deep_copy(loop->form.request);
     json_t *job = json_object_get(request, "job");
@@ -112,7 +112,7 @@ submit(const struct loop *loop, struct mu_schedule_submission submission)
 /* Continues in the other form if the schedule has become a clone, or has ceased to be one. The
  * due time that has come is then still to be served. */
 static bool
-form_change(struct loop *loop)
+clone_mode_switch(struct loop *loop)
 {
     struct mu_schedule_form former = loop->form;
 
@@ -131,19 +131,19 @@ form_change(struct loop *loop)
 
 /* Serves the due time that has come. The clock is read after each wait. */
 static void
-serve(struct loop *loop)
+due_run_handle(struct loop *loop)
 {
     struct mu_schedule_submission submission;
     char due[MU_TIME_SIZE];
     bool is_missed;
 
     jobs_refresh(loop);
-    if (form_change(loop)) {
+    if (clone_mode_switch(loop)) {
         return;
     }
     is_missed = mu_schedule_timer_is_missed(loop->timer, mu_clock_wall_ms());
     while (loop->is_busy && loop->timer->schedule->is_queued && !is_missed) {
-        mu_schedule_loop_pause(RETRY_MS);
+        mu_schedule_loop_sleep(RETRY_MS);
         jobs_refresh(loop);
     }
     submission = mu_schedule_timer_fire(loop->timer, mu_clock_wall_ms());
@@ -154,19 +154,19 @@ serve(struct loop *loop)
                is_missed ? "it was missed (missed=skip)"
                          : "the previous run has not finished (overlap=skip)");
     }
-    submit(loop, submission);
+    job_submit(loop, submission);
 }
 
 /* A cluster that is being upgraded discards announcements. Returns true once one is stored. */
 static bool
-confirm(struct loop *loop)
+next_due_announce(struct loop *loop)
 {
     jobs_refresh(loop);
     if (strcmp(loop->series.calendar, loop->timer->calendar) == 0) {
         return true;
     }
     if (!loop->is_old_daemon) {
-        submit(loop, mu_schedule_timer_announce(loop->timer));
+        job_submit(loop, mu_schedule_timer_make_announcement(loop->timer));
     }
     return false;
 }
@@ -182,19 +182,19 @@ mu_schedule_loop_run(struct mu_schedule_timer *timer,
     jobs_refresh(&loop);
     mu_schedule_timer_start(timer, loop.has_series ? &loop.series : NULL, started_ms);
     if (!mu_schedule_timer_is_due(timer, started_ms)) {
-        submit(&loop, mu_schedule_timer_announce(timer));
+        job_submit(&loop, mu_schedule_timer_make_announcement(timer));
     }
     for (unsigned turn = 1;; turn++) {
         int64_t now_ms = mu_clock_wall_ms();
 
-        if (mu_schedule_timer_review(timer, now_ms)) {
-            submit(&loop, mu_schedule_timer_announce(timer));
+        if (mu_schedule_timer_adjust_to_clock(timer, now_ms)) {
+            job_submit(&loop, mu_schedule_timer_make_announcement(timer));
         } else if (mu_schedule_timer_is_due(timer, now_ms)) {
-            serve(&loop);
+            due_run_handle(&loop);
         } else if (!is_confirmed && turn % CONFIRM_TURNS == 0) {
-            is_confirmed = confirm(&loop);
+            is_confirmed = next_due_announce(&loop);
         } else {
-            mu_schedule_loop_pause(mu_schedule_timer_is_due(timer, now_ms + SLEEP_MAX_MS)
+            mu_schedule_loop_sleep(mu_schedule_timer_is_due(timer, now_ms + SLEEP_MAX_MS)
                                        ? timer->next_s * 1000 - now_ms
                                        : SLEEP_MAX_MS);
         }

@@ -24,6 +24,6 @@ enum { MU_SCHEDULE_FORMS_COUNT = 2 };
 _Noreturn void mu_schedule_loop_run(struct mu_schedule_timer *timer,
                                     const struct mu_schedule_form forms[MU_SCHEDULE_FORMS_COUNT]);
 
-void mu_schedule_loop_pause(int64_t span_ms);
+void mu_schedule_loop_sleep(int64_t span_ms);
 
 #endif /* MU_AGENTS_SCHEDULE_LOOP_H */

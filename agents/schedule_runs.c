@@ -19,7 +19,7 @@ enum {
 };
 
 pid_t
-mu_schedule_runs_find_holder(const char *path)
+mu_schedule_runs_find_lock_pid(const char *path)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     int fd = open(path, O_RDWR | O_CLOEXEC);
@@ -63,7 +63,7 @@ mu_schedule_runs_stop(const char *jobs, const char *series)
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     while (directory && (entry = readdir(directory))) {
         const char *path = mu_text_make(&arena, "%s/%s/%s", jobs, entry->d_name, MU_JOB_RUN_ORDER);
-        pid_t parent = entry->d_name[0] == '.' ? 0 : mu_schedule_runs_find_holder(path);
+        pid_t parent = entry->d_name[0] == '.' ? 0 : mu_schedule_runs_find_lock_pid(path);
 
         if (parent > 0 && belongs_to_series(series, path)) {
             (void)kill(parent, SIGTERM);

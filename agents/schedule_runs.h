@@ -9,7 +9,7 @@
 #include <sys/types.h>
 
 /* Returns the process that holds the lock on a file, or 0. */
-pid_t mu_schedule_runs_find_holder(const char *path);
+pid_t mu_schedule_runs_find_lock_pid(const char *path);
 
 /* Asks the live runs of 'series' in the directory 'jobs' to terminate. Returns how many there
  * are. */

@@ -266,11 +266,11 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         if (!effect->is_heartbeat) { /* Else it is never quiet enough for an audit. */
             mu_resilience_changed(driver->outlook);
         }
-        mu_procedure_runner_changed(driver->procedures);
-        mu_fence_watch_changed(driver->fence_watch);
-        mu_drills_changed(driver->drills);
-        mu_job_archiver_changed(driver->archiver);
-        mu_readings_update(driver->readings);
+        mu_procedure_runner_on_change(driver->procedures);
+        mu_fence_watch_on_state_change(driver->fence_watch);
+        mu_drills_on_state_change(driver->drills);
+        mu_job_archiver_on_state_change(driver->archiver);
+        mu_readings_update_members(driver->readings);
         mu_api_track_operations(driver->api, mu_core_get_state(driver->core));
         arm_by(&driver->stand, mu_alerts_scan_state(driver->alerts, driver->core, &driver->zone));
         arm_once(&driver->changed, CHANGED_DELAY_MS);
@@ -289,24 +289,24 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     case MU_EFFECT_JOB_BEGIN:
     case MU_EFFECT_JOB_STOP:
     case MU_EFFECT_JOB_TAKEN:
-        mu_job_link_perform(driver->jobs, effect, own_name(driver));
+        mu_job_link_perform_effect(driver->jobs, effect, own_name(driver));
         break;
     case MU_EFFECT_JOBS_APPLIED:
         mu_api_count_jobs(driver->api, effect->jobs_applied.finished);
-        mu_job_archiver_applied(driver->archiver, &effect->jobs_applied);
+        mu_job_archiver_add_finished(driver->archiver, &effect->jobs_applied);
         break;
     case MU_EFFECT_LINK_OPEN:
     case MU_EFFECT_LINK_SEND:
     case MU_EFFECT_LINK_CLOSE:
     case MU_EFFECT_LINK_EXPIRE:
     case MU_EFFECT_LINK_ASK:
-        mu_transport_perform(driver->transport, effect);
+        mu_transport_perform_effect(driver->transport, effect);
         break;
     case MU_EFFECT_GUARD_ORDER:
-        mu_guard_link_send(driver->guard, effect->guard_order);
+        mu_guard_link_send_order(driver->guard, effect->guard_order);
         break;
     case MU_EFFECT_UNBLOCK_QUORUM:
-        mu_ring_unblock(driver->node_id, &driver->device_votes);
+        mu_ring_unblock_quorum(driver->node_id, &driver->device_votes);
         break;
     case MU_EFFECT_REJOIN:
         mu_ring_rejoin(driver->ring);
@@ -352,11 +352,11 @@ mu_driver_step(struct mu_driver *driver, struct mu_event *event)
                                            mu_core_get_guarding(driver->core).is_bound);
     for (uint32_t i = 0; i < effects.count; i++) {
         effect_perform(driver, &effects.items[i]);
-        mu_pcmk_files_note(driver->pcmk_files, &effects.items[i]);
+        mu_pcmk_files_track_effect(driver->pcmk_files, &effects.items[i]);
     }
     driver->is_stepping = false;
     mu_ring_flush(driver->ring);
-    mu_recording_step(driver->recording, event->wall_ms);
+    mu_recording_record_step(driver->recording, event->wall_ms);
     mu_pcmk_files_update(driver->pcmk_files);
     mu_guard_link_update(driver->guard);
     mu_loop_timer_arm(&driver->deadline, mu_core_deadline(driver->core));
@@ -369,7 +369,7 @@ on_stored(void *user, const struct mu_event_stored *stored)
     struct mu_event event = {.type = MU_EVENT_STORED, .stored = *stored};
     const struct mu_driver *driver = user;
 
-    mu_readings_stored(driver->readings, stored->error);
+    mu_readings_record_write_result(driver->readings, stored->error);
     mu_driver_step(user, &event);
 }
 
@@ -527,7 +527,7 @@ api_job(void *context, uint64_t client, const struct mu_job_entry *entry)
 {
     struct mu_driver *driver = context;
 
-    return mu_job_link_add(driver->jobs, client, driver->next_request, entry) < 0
+    return mu_job_link_queue_request(driver->jobs, client, driver->next_request, entry) < 0
                ? 0
                : driver->next_request++;
 }
@@ -539,7 +539,7 @@ api_job_output(void *context, uint64_t client, const struct mu_node_query *query
     const struct mu_job_fetch fetch = {client, driver->next_request, *query,
                                        strcmp(query->node, own_name(driver)) == 0};
 
-    return mu_job_transfers_fetch(driver->transfers, &fetch)
+    return mu_job_transfers_fetch_chunk(driver->transfers, &fetch)
                ? driver->next_request++
                : node_query_send(driver, client, query);
 }
@@ -643,7 +643,7 @@ api_observe(void *context, const struct mu_status_context *sight)
 {
     const struct mu_driver *driver = context;
 
-    mu_recording_observe(driver->recording, sight);
+    mu_recording_record_status(driver->recording, sight);
 }
 
 static char *
@@ -677,9 +677,9 @@ snapshot_take(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
     const struct mu_driver *driver = user;
     const struct mu_status_context sight = {.state = mu_core_get_state(driver->core),
                                    .readings = api_readings(user)};
-    json_t *hazards = mu_hazard_build(&sight, arena);
+    json_t *hazards = mu_hazard_build_audit_facts(&sight, arena);
 
-    *facts = mu_hazard_read(hazards, arena);
+    *facts = mu_hazard_read_audit_facts(hazards, arena);
     json_decref(hazards);
     return facts->votes ? mu_core_make_snapshot(driver->core, arena, mu_clock_wall_ms())
                         : NULL;
@@ -696,7 +696,7 @@ on_changed(void *user)
     mu_api_changed(driver->api);
     if (mu_core_is_quorate(driver->core) &&
         state->members_count == mu_state_count_voters(state)) {
-        mu_ring_unblock_end(&driver->device_votes);
+        mu_ring_unblock_restore_qdevice(&driver->device_votes);
     }
     /* It costs a plan: once for many changes, and only where somebody is told. */
     if (state->config && state->config->alerts_count > 0) {
@@ -1047,10 +1047,10 @@ on_stand(void *user)
     if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE) {
         struct mu_alert_health stand = mu_api_stand(driver->api);
 
-        arm_by(&driver->stand, mu_alerts_compare(driver->alerts, driver->core,
+        arm_by(&driver->stand, mu_alerts_check_health(driver->alerts, driver->core,
                                                  &driver->zone, &stand));
     } else {
-        arm_by(&driver->stand, mu_alerts_wait(driver->alerts, driver->core, &driver->zone));
+        arm_by(&driver->stand, mu_alerts_check_while_inactive(driver->alerts, driver->core, &driver->zone));
     }
 }
 

@@ -27,7 +27,7 @@ enum {
 
 /* Digests the part of the map that is passed to the core. */
 static struct mu_digest
-map_digest(const struct mu_ring_map *map)
+nodelist_digest(const struct mu_ring_map *map)
 {
     struct mu_arena arena;
     struct mu_text_buffer text;
@@ -47,7 +47,7 @@ static void
 driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
 {
     uint32_t moved_count;
-    const char **moved = mu_startup_list_moved(driver->exec, &moved_count);
+    const char **moved = mu_startup_list_moved_resources(driver->exec, &moved_count);
     struct mu_store_bytes fallback = mu_fallback_file_read(driver->config.settings->run_folder);
     struct mu_event event = {
         .type = MU_EVENT_BOOT,
@@ -92,7 +92,7 @@ nodelist_event_send(struct mu_driver *driver, const struct mu_ring_map *map)
 /* The coordinator announces the nodes at once. One of an older version waits for the
  * next view; if there is none, a new start brings it: one node after the other. */
 static void
-map_change(struct mu_driver *driver, const struct mu_ring_map *map)
+nodelist_change_handle(struct mu_driver *driver, const struct mu_ring_map *map)
 {
     uint32_t before = 0; /* Nodes that restart before this one. */
 
@@ -103,7 +103,7 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
            "the Corosync nodelist has changed and now has %u "
            "nodes",
            map->nodes_count);
-    driver->map_digest = map_digest(map);
+    driver->map_digest = nodelist_digest(map);
     if (mu_ring_map_find(map, driver->node_id)) {
         mu_exec_node_set(driver->exec, mu_ring_map_find(map, driver->node_id), driver->node_id);
     }
@@ -115,14 +115,14 @@ map_change(struct mu_driver *driver, const struct mu_ring_map *map)
 
 /* Retires the state; the daemon then starts again with an empty directory. */
 static void
-state_retire(struct mu_driver *driver, const char *why)
+state_directory_retire(struct mu_driver *driver, const char *why)
 {
     struct mu_errbuf err = {.text = ""};
     static char path[PATH_MAX]; /* Too large for the stack. */
 
     mu_recording_free(driver->recording); /* Its files move with the state. */
     driver->recording = NULL;
-    if (mu_retire_state(driver->config.settings->state_folder, path, &err) < 0) {
+    if (mu_retire_archive_state_dir(driver->config.settings->state_folder, path, &err) < 0) {
         mu_log(MU_TRACE_ERROR, "%s, and the state cannot be moved aside: %s", why, err.text);
         mu_driver_exit(driver, MU_DRIVER_EXIT_FAILED);
         return;
@@ -147,7 +147,7 @@ mu_driver_ring_refresh_identity(struct mu_driver *driver)
 }
 
 static void
-on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
+on_nodelist(void *context, uint32_t node_id, const struct mu_ring_map *map)
 {
     struct mu_driver *driver = context;
     const char *name = mu_ring_map_find(map, node_id);
@@ -156,9 +156,10 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
 
     mu_driver_ring_refresh_identity(driver);
     driver->identity = map->identity;
-    mu_digest_to_text(map_digest(map), driver->identity.nodes);
-    if (mu_identity_bind(driver->config.settings->state_folder, &driver->identity, &why)) {
-        state_retire(driver, why.text);
+    mu_digest_to_text(nodelist_digest(map), driver->identity.nodes);
+    if (mu_identity_bind_state_dir(driver->config.settings->state_folder, &driver->identity,
+                                   &why)) {
+        state_directory_retire(driver, why.text);
         return;
     }
     mu_keyring_save_secret(&keyring);
@@ -182,7 +183,7 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
                map->cluster_name);
         driver->node_id = node_id;
         mu_exec_node_set(driver->exec, name, node_id);
-        driver->map_digest = map_digest(map);
+        driver->map_digest = nodelist_digest(map);
         driver_boot(driver, map);
         if (driver->is_ring_missed) {
             mu_ring_rejoin(driver->ring);
@@ -198,12 +199,12 @@ on_map(void *context, uint32_t node_id, const struct mu_ring_map *map)
         mu_driver_exit(driver, MU_DRIVER_EXIT_AGAIN);
         return;
     }
-    if (!driver->is_renamed && mu_digest_is_equal(map_digest(map), driver->map_digest)) {
+    if (!driver->is_renamed && mu_digest_is_equal(nodelist_digest(map), driver->map_digest)) {
         mu_log(MU_TRACE_INFO, "the Corosync nodelist is unchanged");
         nodelist_event_send(driver, map); /* The quorum options may have changed. */
         return;
     }
-    map_change(driver, map);
+    nodelist_change_handle(driver, map);
 }
 
 static void
@@ -219,14 +220,14 @@ quorum_log(bool is_quorate)
 }
 
 static void
-quorum_step(struct mu_driver *driver, struct mu_event_quorum quorum)
+quorum_event_handle(struct mu_driver *driver, struct mu_event_quorum quorum)
 {
     struct mu_event event = {.type = MU_EVENT_QUORUM, .quorum = quorum};
 
     if (quorum.is_quorate != driver->contest.quorum.is_quorate) {
         quorum_log(quorum.is_quorate);
     }
-    if (mu_ring_contest_quorum(&driver->contest, &quorum)) {
+    if (mu_ring_contest_record_quorum(&driver->contest, &quorum)) {
         uint32_t count = mu_ring_facts_count_linked(driver->ring_facts, driver->node_id);
 
         /* On a busy node the query can time out. */
@@ -248,11 +249,12 @@ on_ring_event(void *context, struct mu_event *event)
         return;
     }
     if (event->type == MU_EVENT_QUORUM) {
-        quorum_step(driver, event->quorum);
+        quorum_event_handle(driver, event->quorum);
         return;
     }
-    if (event->type == MU_EVENT_RING && mu_ring_contest_ring(&driver->contest, &event->ring)) {
-        quorum_step(driver, driver->contest.quorum);
+    if (event->type == MU_EVENT_RING &&
+        mu_ring_contest_record_ring(&driver->contest, &event->ring)) {
+        quorum_event_handle(driver, driver->contest.quorum);
     }
     mu_driver_step(driver, event);
     /* Ahead of the signal: the next message can be another node's request to leave. */
@@ -264,18 +266,18 @@ on_ring_event(void *context, struct mu_event *event)
 }
 
 static void
-on_site(void *context, const struct mu_site *site)
+on_corosync_config(void *context, const struct mu_site *site)
 {
     struct mu_driver *driver = context;
 
     driver->round_ms = site->detection_ms;
-    mu_guard_link_take_site(driver->guard, site);
+    mu_guard_link_set_ring_config(driver->guard, site);
 }
 
 int
 mu_driver_ring_open(struct mu_driver *driver, struct mu_errbuf *err)
 {
-    const struct mu_ring_handler handler = {driver, on_map, on_ring_event, on_site};
+    const struct mu_ring_handler handler = {driver, on_nodelist, on_ring_event, on_corosync_config};
 
     driver->ring = mu_ring_new(driver->config.loop, &handler);
     if (!driver->ring) {
@@ -300,7 +302,7 @@ is_nodelist_applied(const struct mu_driver *driver)
             nodes[map.nodes_count++] = (struct mu_node_id_name){node->id, node->name};
         }
     }
-    return mu_digest_is_equal(map_digest(&map), driver->map_digest);
+    return mu_digest_is_equal(nodelist_digest(&map), driver->map_digest);
 }
 
 void

@@ -47,8 +47,8 @@ tick(struct mu_core *core, uint32_t second)
     mu_arena_reset(&core->scratch);
     mu_applied_reset(core);
     bytes = mu_body_encode(&core->scratch, mu_body_tick, &body);
-    mu_applied_add(core, (struct mu_applied_message){MU_MSG_TICK, apply.sender_id,
-                                                     apply.sender_incarnation, bytes});
+    mu_applied_add_message(core, (struct mu_applied_message){MU_MSG_TICK, apply.sender_id,
+                                                             apply.sender_incarnation, bytes});
     mu_apply_message(&apply, MU_MSG_TICK, bytes);
     if (second % DIGEST_S == 0) {
         mu_applied_set_digest(core, mu_state_digest(state, &core->scratch));
@@ -77,7 +77,7 @@ main(int argc, char **argv)
     (void)json_object_update(recorder.observed, player->observed);
     for (uint32_t second = 0; second < WEEK_S; second++) {
         tick(core, second);
-        (void)mu_recorder_step(&recorder, core->state.wall_ms + second % 2);
+        (void)mu_recorder_record_core_step(&recorder, core->state.wall_ms + second % 2);
         mu_recorder_flush(&recorder, core->state.wall_ms + JITTER_MS);
     }
     return EXIT_SUCCESS;

@@ -29,7 +29,7 @@ UNSTEADY = ("mu_load_host_read",  # Depends on the host's cgroups and processors
             "mu_resilience_refresh",  # Runs only until the background audit has finished.
             "reap_until", "sysmalloc")  # Valgrind has no pidfd_open, and limits brk.
 # Periodic work counts only for the idle minute. Elsewhere it would measure the elapsed time.
-PERIODIC = ("mu_state_digest'mu_coordination_tick", "mu_load_", "mu_recording_observe",
+PERIODIC = ("mu_state_digest'mu_coordination_tick", "mu_load_", "mu_recording_record_status",
             "mu_segment_store_write", "mu_fence_watch_", "mu_readings_receive_reply", "malloc_trim",
             "writers_reap", "mu_background_reap",
             # The wakeups of the event loop, but not the handlers that they call.

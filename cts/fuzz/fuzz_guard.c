@@ -68,7 +68,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         now_ms += (int64_t)(data[at] / KINDS_COUNT % 16) * 100;
         event.now.ms = now_ms;
-        mu_guard_step(guard, &event, &effects);
+        mu_guard_handle_event(guard, &event, &effects);
         mu_arena_reset(&arena);
         at += 2 + bytes.size;
     }

@@ -65,7 +65,7 @@ step(struct world *world, struct mu_remote_event event)
     struct mu_remote_effects effects;
 
     event.now.ms = world->now_ms;
-    mu_remote_step(world->remote, &event, &effects);
+    mu_remote_handle_event(world->remote, &event, &effects);
     for (uint32_t i = 0; i < effects.count; i++) {
         const struct mu_remote_effect *effect = &effects.items[i];
         struct mu_link_frame frame;

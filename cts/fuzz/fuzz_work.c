@@ -46,7 +46,8 @@ ledger_check(struct mu_ledger *ledger, const struct mu_work *work, struct mu_are
                   (work->type == MU_WORK_BEGIN && action->number == work->order.number));
     }
     if (work->type == MU_WORK_END) {
-        mu_assert(mu_ledger_end(ledger, work->number, &work->result).number == work->number);
+        mu_assert(mu_ledger_record_run_result(ledger, work->number, &work->result).number ==
+                  work->number);
     }
 }
 

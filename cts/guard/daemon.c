@@ -223,7 +223,7 @@ launch_consider(struct machine *machine)
     }
     if (machine->guard
             ? daemon->report.is_holding && daemon->report.order_number >= daemon->some_number
-            : !daemon->is_launch_void && !mu_guard_is_record_bound(machine->record)) {
+            : !daemon->is_launch_void && !mu_guard_is_record_armed(machine->record)) {
         world_trace(machine, "work starts");
         if (daemon->is_launch_void) {
             world_fail(machine, "unsafe: work that was decided before a fencing starts after it");

@@ -262,7 +262,7 @@ effect_perform(struct machine *machine, const struct mu_guard_effect *effect)
 static void
 timer_set(struct machine *machine)
 {
-    int64_t due_ms = mu_guard_deadline(machine->guard).ms;
+    int64_t due_ms = mu_guard_next_timer(machine->guard).ms;
     int64_t delay_ms;
 
     if (due_ms == INT64_MAX) {
@@ -312,7 +312,7 @@ guard_step(struct machine *machine, struct mu_guard_event *event)
     world.totals.steps++;
     machine->stepped_ms = world.now_ms;
     event->now.ms = clock_ms(machine);
-    mu_guard_step(machine->guard, event, &machine->effects);
+    mu_guard_handle_event(machine->guard, event, &machine->effects);
 }
 
 void
@@ -348,13 +348,13 @@ static void
 timer_fire(struct machine *machine)
 {
     machine->timer_ms = 0;
-    if (mu_guard_deadline(machine->guard).ms > clock_ms(machine)) {
+    if (mu_guard_next_timer(machine->guard).ms > clock_ms(machine)) {
         timer_set(machine);
         return;
     }
     machine_step(machine, (struct mu_guard_event){.type = MU_GUARD_EVENT_TIMER});
     if (machine->guard && machine->stalled_ms <= world.now_ms &&
-        mu_guard_deadline(machine->guard).ms <= clock_ms(machine)) {
+        mu_guard_next_timer(machine->guard).ms <= clock_ms(machine)) {
         world_fail(machine, "the guard spins: its timer is due again at once");
     }
 }

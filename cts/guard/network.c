@@ -84,7 +84,7 @@ route(const struct mu_guard_datagram *send)
     uint32_t to = send->peer.ip[0];
     const struct mu_guard *second = to >= NODES_MAX ? world.machines[to + 1].guard : NULL;
 
-    return to + (second && mu_guard_is_addressed(second, send->bytes));
+    return to + (second && mu_guard_has_packet_key(second, send->bytes));
 }
 
 void

@@ -137,7 +137,7 @@ device_open(int64_t timeout_ms, bool is_running)
 
     mu_guardd_watchdog_open(&watchdog, &(struct mu_guardd_open){timeout_ms, is_running, ""});
     ck_assert(mu_guardd_worker_wait(&watchdog.worker, INT64_MAX));
-    ck_assert(mu_guardd_watchdog_continue(&watchdog, (struct mu_instant){1}, &answer));
+    ck_assert(mu_guardd_watchdog_poll(&watchdog, (struct mu_instant){1}, &answer));
     return answer;
 }
 
@@ -260,8 +260,8 @@ START_TEST(a_watchdog_that_cannot_be_stopped_is_refused_and_fed)
     kernel.is_nowayout = true;
     ck_assert(strstr(device_open(3000, false).fault, "nowayout=0"));
     mu_guardd_watchdog_close(&watchdog);
-    ck_assert(!mu_guardd_watchdog_continue(&watchdog, (struct mu_instant){1}, &answer));
-    ck_assert(!mu_guardd_watchdog_continue(&watchdog, watchdog.stuck_due, &answer));
+    ck_assert(!mu_guardd_watchdog_poll(&watchdog, (struct mu_instant){1}, &answer));
+    ck_assert(!mu_guardd_watchdog_poll(&watchdog, watchdog.stuck_due, &answer));
     ck_assert_str_eq(written(), "V..");
     ck_assert_int_eq(kernel.timeout_s, 30);
 }
@@ -300,7 +300,7 @@ START_TEST(a_close_during_an_open_discards_its_answer)
     mu_guardd_watchdog_open(&watchdog, &(struct mu_guardd_open){3000, true, ""});
     mu_guardd_watchdog_close(&watchdog);
     ck_assert(mu_guardd_worker_wait(&watchdog.worker, INT64_MAX));
-    ck_assert(!mu_guardd_watchdog_continue(&watchdog, (struct mu_instant){1}, &answer));
+    ck_assert(!mu_guardd_watchdog_poll(&watchdog, (struct mu_instant){1}, &answer));
     ck_assert(!kernel.is_running && watchdog.device.fd < 0);
 }
 END_TEST

@@ -43,8 +43,8 @@ START_TEST(the_presets_have_the_documented_times)
     ck_assert_int_eq(mu_guard_default_outage_ms(1001), 2000);
     ck_assert_int_eq(mu_guard_default_outage_ms(12400), 13000);
     ck_assert_int_eq(mu_guard_lease_ms(3000), 3500);
-    ck_assert_int_eq(mu_guard_wait_ms(1000), 1938);
-    ck_assert_int_eq(mu_guard_wait_ms(3000), 4188);
+    ck_assert_int_eq(mu_guard_fencing_wait_ms(1000), 1938);
+    ck_assert_int_eq(mu_guard_fencing_wait_ms(3000), 4188);
 }
 END_TEST
 
@@ -53,7 +53,7 @@ START_TEST(the_wait_outlasts_a_late_keepalive_on_a_slow_watchdog)
     for (int64_t outage_ms = 1000; outage_ms <= MU_GUARD_OUTAGE_MS_MAX; outage_ms += 1000) {
         int64_t fed_ms = mu_guard_lease_ms(outage_ms) - outage_ms + MU_GUARD_LATE_MS;
 
-        ck_assert_int_gt(mu_guard_wait_ms(outage_ms), fed_ms + outage_ms * 10 / 9);
+        ck_assert_int_gt(mu_guard_fencing_wait_ms(outage_ms), fed_ms + outage_ms * 10 / 9);
     }
 }
 END_TEST
@@ -78,7 +78,7 @@ START_TEST(a_set_is_blocking_exactly_if_the_rest_is_no_majority)
             total += weights[_i][i];
         }
         ck_assert_int_eq(mu_guard_is_majority(&order.terms, marks), 2 * marked > total);
-        ck_assert_int_ne(mu_guard_is_blocking(&order.terms, marks),
+        ck_assert_int_ne(mu_guard_blocks_majority(&order.terms, marks),
                          mu_guard_is_majority(&order.terms, rest));
     }
 }
@@ -108,16 +108,16 @@ END_TEST
 
 START_TEST(the_set_id_covers_only_what_all_nodes_must_agree_on)
 {
-    uint64_t id = mu_guard_set_id(&order.terms);
+    uint64_t id = mu_guard_voter_set_digest(&order.terms);
 
     order.terms.self_id = 2;
     order.terms.outage_ms = 1000;
-    ck_assert_uint_eq(mu_guard_set_id(&order.terms), id);
+    ck_assert_uint_eq(mu_guard_voter_set_digest(&order.terms), id);
     order.terms.disks_count = 1;
-    ck_assert_uint_ne(mu_guard_set_id(&order.terms), id);
+    ck_assert_uint_ne(mu_guard_voter_set_digest(&order.terms), id);
     order.terms.disks_count = 0;
     order.terms.voters[2].weight = 3;
-    ck_assert_uint_ne(mu_guard_set_id(&order.terms), id);
+    ck_assert_uint_ne(mu_guard_voter_set_digest(&order.terms), id);
 }
 END_TEST
 

@@ -90,7 +90,7 @@ step(struct mu_guard_event event)
 
     for (uint32_t count = 1; count > 0;) {
         pending[--count].now.ms = outside.now_ms;
-        mu_guard_step(guard, &pending[count], &effects);
+        mu_guard_handle_event(guard, &pending[count], &effects);
         for (uint32_t i = 0; i < effects.count; i++) {
             ck_assert_uint_lt(count, 16);
             count += perform(&effects.items[i], &pending[count]);
@@ -112,7 +112,7 @@ pass(int64_t duration_ms)
 
     while (outside.now_ms < end_ms) {
         outside.now_ms += 10;
-        if (mu_guard_deadline(guard).ms <= outside.now_ms) {
+        if (mu_guard_next_timer(guard).ms <= outside.now_ms) {
             step((struct mu_guard_event){.type = MU_GUARD_EVENT_TIMER});
         }
     }
@@ -240,7 +240,7 @@ START_TEST(a_wrong_key_gets_a_shorter_answer)
     struct mu_span bytes = renew_make(NEW_KEY);
 
     arm();
-    ck_assert(!mu_guard_is_addressed(guard, bytes));
+    ck_assert(!mu_guard_has_packet_key(guard, bytes));
     ck_assert(!is_granted(bytes));
     ck_assert_int_eq(outside.reply.type, MU_GUARD_WRONG_KEY);
     ck_assert_uint_lt(outside.reply_size, bytes.size);
@@ -257,8 +257,8 @@ START_TEST(the_former_key_works_until_every_node_has_the_new_one)
     ck_assert(is_granted(renew_make(NEW_KEY)));
     ck_assert(!is_granted(renew_make(KEY)));
     boot();
-    ck_assert(!mu_guard_is_addressed(guard, renew_make(KEY)));
-    ck_assert(mu_guard_is_addressed(guard, renew_make(NEW_KEY)));
+    ck_assert(!mu_guard_has_packet_key(guard, renew_make(KEY)));
+    ck_assert(mu_guard_has_packet_key(guard, renew_make(NEW_KEY)));
 }
 END_TEST
 
@@ -268,7 +268,7 @@ START_TEST(a_new_node_does_not_inherit_the_binding_of_a_removed_one)
     order.terms.voters_count = 3;
     arm();
     renew.holder_id = 3;
-    renew.set_id = mu_guard_set_id(&order.terms);
+    renew.set_id = mu_guard_voter_set_digest(&order.terms);
     renew.binding = (struct mu_guard_binding){7, renew.set_id, 2000};
     (void)session_start();
     order.terms.voters_count = _i == 0 ? 3 : 2;
@@ -291,18 +291,18 @@ END_TEST
 
 START_TEST(a_damaged_record_binds_until_it_is_replaced)
 {
-    ck_assert(!mu_guard_is_record_bound(outside.record));
+    ck_assert(!mu_guard_is_record_armed(outside.record));
     arm();
-    ck_assert(mu_guard_is_record_bound(outside.record));
-    ck_assert(mu_guard_is_record_wanted(outside.record, &arena));
+    ck_assert(mu_guard_is_record_armed(outside.record));
+    ck_assert(mu_guard_record_wants_arming(outside.record, &arena));
     order.is_wanted = false;
     arm();
-    ck_assert(!mu_guard_is_record_bound(outside.record));
-    ck_assert(!mu_guard_is_record_wanted(outside.record, &arena));
+    ck_assert(!mu_guard_is_record_armed(outside.record));
+    ck_assert(!mu_guard_record_wants_arming(outside.record, &arena));
     outside.record.size--;
-    ck_assert(mu_guard_is_record_bound(outside.record));
+    ck_assert(mu_guard_is_record_armed(outside.record));
     boot();
-    ck_assert(!mu_guard_is_record_bound(outside.record));
+    ck_assert(!mu_guard_is_record_armed(outside.record));
 }
 END_TEST
 
@@ -458,7 +458,7 @@ START_TEST(no_proof_comes_before_the_least_wait)
     struct mu_guard_disk_row row = {.pill = MU_GUARD_PILL_RESET};
 
     arm();
-    renew.binding = (struct mu_guard_binding){7, mu_guard_set_id(&order.terms), 2000};
+    renew.binding = (struct mu_guard_binding){7, mu_guard_voter_set_digest(&order.terms), 2000};
     (void)session_start();
     row.heartbeat = (struct mu_guard_heartbeat){2, 1, 1, renew.binding};
     disks[0].rows = &row;

@@ -94,7 +94,7 @@ old_refuse(struct mu_link_frame *take)
     events[2].link.bytes = mu_link_frame_encode(&arena, take);
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
         events[i].now.ms = 1;
-        mu_remote_step(server, &events[i], &effects);
+        mu_remote_handle_event(server, &events[i], &effects);
     }
     bytes_send(effects.items[0].link.bytes);
     mu_remote_free(server);

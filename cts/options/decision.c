@@ -50,7 +50,8 @@ balance_print(void)
     world_demand(&world, "db", 1800, 1000);
     input = world_input(&world);
     (void)printf("n1 is %s\n", mu_load_is_overloaded(&world.loads[0]) ? "overloaded" : "calm");
-    (void)printf("%u moves are proposed\n", mu_balance_decide(&world.arena, &input)->moves_count);
+    (void)printf("%u moves are proposed\n",
+                 mu_balance_choose_moves(&world.arena, &input)->moves_count);
     step = mu_balance_step(&world.arena, &input, 0);
     if (step.action == MU_BALANCE_MOVE) {
         (void)printf("%s moves to %s\n", step.move->members[0], step.move->to.node);
@@ -111,7 +112,7 @@ jobs_print(void)
     job_submit(&state, "ann", 0, FIRST_SUBMISSION_MS);
     job_submit(&state, "root", 5, NOW_MS);
     scene = mu_job_context_make(&state, NULL, NOW_MS, &world.arena);
-    count = mu_job_pick(&scene, &world.arena, 8, &entries);
+    count = mu_job_pick_next_entries(&scene, &world.arena, 8, &entries);
     for (uint32_t i = 0; i < count; i++) {
         ck_assert_int_eq(entries[i].type, MU_JOB_ENTRY_GRANT);
         (void)printf("task %u.%u starts\n", (unsigned)entries[i].id, entries[i].part);
@@ -157,13 +158,14 @@ drill_print(void)
     world_configure(&world, mu_text_make(&world.arena,
                                          "primitive web ocf:heartbeat:Dummy meta %s\nproperty %s",
                                          option, option));
-    site =
-        mu_drill_site_make(mu_drill_scope_make(&world.arena, &world.snapshot), 0, 1, &world.arena);
-    task = mu_drill_describe(&world.snapshot, 0, 1, &world.arena);
+    site = mu_drill_node_context_make(mu_drill_scope_make(&world.arena, &world.snapshot), 0, 1,
+                                      &world.arena);
+    task = mu_drill_resource_to_json(&world.snapshot, 0, 1, &world.arena);
     (void)printf("drills are %s\n", mu_drill_interval_ms(world.snapshot.config) ? "due" : "manual");
     (void)printf("the file is %s\n",
-                 mu_drill_is_accepted(&site, "file", "/etc/web") ? "accepted" : "reported");
-    (void)printf("n2 examines %s files\n", *mu_drill_text(task, "files") ? "more" : "the usual");
+                 mu_drill_is_finding_accepted(&site, "file", "/etc/web") ? "accepted" : "reported");
+    (void)printf("n2 examines %s files\n",
+                 *mu_drill_get_text(task, "files") ? "more" : "the usual");
     json_decref(task);
 }
 

@@ -102,7 +102,7 @@ dependency_check(struct mu_sim *sim, const struct mu_sim_job *job)
     }
     if (!is_met) {
         mu_sim_fail(sim, "J7: job %" PRIu64 " starts without outcome %s of job %" PRIu64, job->id,
-                    mu_job_after_name(job->after_kind), before->id);
+                    mu_job_dependency_kind_name(job->after_kind), before->id);
     }
 }
 

@@ -123,7 +123,7 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     if (is_fencing(state)) {
         return wait_for(sim, node, "a fencing");
     }
-    if (mu_procedure_is_open(state) || mu_sim_update_is_staged(sim) || self->downtime_us != 0) {
+    if (mu_procedure_is_in_progress(state) || mu_sim_update_is_staged(sim) || self->downtime_us != 0) {
         return wait_for(sim, node, "a procedure");
     }
     if (mu_sim_drill_has_override(sim, state)) {

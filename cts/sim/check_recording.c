@@ -46,8 +46,8 @@ status_of(const struct mu_player *player, int64_t wall_ms, struct mu_arena *aren
 {
     struct mu_past past = {.arena = arena};
 
-    mu_past_open(&past, player, wall_ms);
-    return mu_past_answer(&past, "status", NULL);
+    mu_past_init_context(&past, player, wall_ms);
+    return mu_past_answer_request(&past, "status", NULL);
 }
 
 static void
@@ -89,7 +89,7 @@ replay(void *user, const struct mu_recorder_batch *batch)
     }
     mu_writer_raw(&tape->entries, batch->entries.data, batch->entries.size);
     mu_reader_init(&reader, batch->entries);
-    while ((rc = mu_player_next(tape->player, &reader, &entry, &err)) > 0) {
+    while ((rc = mu_player_apply_next(tape->player, &reader, &entry, &err)) > 0) {
         require(entry.wall_ms >= batch->start_ms && entry.wall_ms <= batch->until_ms,
                 "an entry is outside the time of its segment");
     }
@@ -103,7 +103,7 @@ replay(void *user, const struct mu_recorder_batch *batch)
 
         entry = (struct mu_entry){.type = MU_ENTRY_DIGEST,
                                   .digest = mu_state_digest(state, &tape->player->scratch)};
-        require(mu_player_apply(tape->player, &entry, &err) == 0, err.text);
+        require(mu_player_apply_entry(tape->player, &entry, &err) == 0, err.text);
     }
     return true;
 }
@@ -132,10 +132,10 @@ wrap_step(struct mu_core *core, const struct mu_event *event, struct mu_effects 
         mu_arena_init(&tape->arena, SIZE_MAX / 2);
     }
     real_step(core, event, ret_effects);
-    (void)mu_recorder_step(&tape->recorder, event->wall_ms);
+    (void)mu_recorder_record_core_step(&tape->recorder, event->wall_ms);
     if (++tape->steps_count % SEGMENT_STEPS == 0) {
         /* Checkpoints in the middle of changes, fencing and jobs. */
-        mu_recorder_close(&tape->recorder, event->wall_ms);
+        mu_recorder_close_segment(&tape->recorder, event->wall_ms);
     } else if (event->now.ms - tape->flushed_ms >= FLUSH_MS) {
         tape->flushed_ms = event->now.ms;
         mu_recorder_flush(&tape->recorder, event->wall_ms);
@@ -148,7 +148,7 @@ wrap_free(struct mu_core *core)
     struct tape *tape = core ? find_tape(core) : NULL;
 
     if (tape) {
-        mu_recorder_close(&tape->recorder, tape->recorder.stamp_ms);
+        mu_recorder_close_segment(&tape->recorder, tape->recorder.stamp_ms);
         mu_recorder_done(&tape->recorder);
         *tape = (struct tape){0};
     }

@@ -66,7 +66,7 @@ MUTANTS = [
     Mutant("stopped-while-fencing", "L2: ", [
         Edit("lib/sched/deferred_stop.c", "if (!is_any) {", "if (true) {")]),
     Mutant("stopped-undiscovered", "S9: .* discovery is off", [
-        Edit("lib/replica/removed.c", ": is_undiscovered(origin, state, node, removed->resource)",
+        Edit("lib/replica/removed.c", ": is_discovery_disabled(origin, state, node, removed->resource)",
              ": false")], "agents,all-scenes"),
     Mutant("fenced-without-agent", "S9: healthy", [
         Edit("lib/replica/apply_result.c", "!is_only_suspected(apply->state, flight)", "true")],
@@ -83,12 +83,12 @@ MUTANTS = [
         Edit("lib/node/conflict.c", "is_in_history(core, xml, newest->index)", "true")],
         "force"),
     Mutant("survivor-stays-armed", "F1: ", [
-        Edit("lib/node/arming.c", "return is_forced(core) ||", "return false ||")],
+        Edit("lib/node/arming.c", "return is_quorum_forced(core) ||", "return false ||")],
         "qdevice,guards,force,room"),
     # No rule is removed: this shows that the exception in sim_survivor.h is still needed.
     Mutant("blind-majority", "G1: |S1: ", [], "guards,force,blind-majority"),
     Mutant("joiner-stays-armed", "F1: ", [
-        Edit("lib/node/force.c", "if (must_repeat(core)) {", "if (false) {")],
+        Edit("lib/node/force.c", "if (must_repeat_forced_start(core)) {", "if (false) {")],
         "guards,force,node-loss"),
     Mutant("command-twice", "P1: ", [
         Edit("lib/replica/job_context.c", "if (update->nodes[i].job == run->job) {", "if (false) {")],
@@ -101,13 +101,13 @@ MUTANTS = [
         "qdevice,guards,update,lost-voter"),
     Mutant("ticket-unstored", "T1: ", [
         Edit("lib/node/ticket_commit.c", "barrier_start(core, entry, MU_TICKET_STAGE_COMMIT);",
-             'finish(core, entry, 0, "done");')], "tickets,all-scenes"),
+             "commit_finish(core, entry, 0, \"done\");")], "tickets,all-scenes"),
     Mutant("gate-open", "G3: ", [
         Edit("lib/node/arming.c",
              "    core->arming.work = MU_GUARD_WORK_SOME;\n"
              "    return mu_arming_may_launch(core);", "return true;")], "guards,node-loss,all-scenes"),
     Mutant("running-is-empty", "G1: |S1: |S2: ", [
-        Edit("lib/node/work.c", "work = join(work, history_assess(state, node));", "")],
+        Edit("lib/node/work.c", "work = workloads_combine(work, workload_of_history(state, node));", "")],
         "guards,node-loss,all-scenes"),
     Mutant("failure-is-proof", "S1: |S2: ", [
         Edit("lib/replica/fence_lease.c", "failure ? 1 : 0", "0")], "guards,node-loss,all-scenes"),

@@ -219,7 +219,7 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
     op->timeout_us =
         effect->timeout_ms > 0 ? effect->timeout_ms * 1000 : (int64_t)20000000;
     if (effect->type && strcmp(effect->type, "Patient") == 0) { /* It advises five minutes. */
-        op->timeout_us = mu_advice_apply_ms(effect, 300000) * 1000;
+        op->timeout_us = mu_advice_effective_timeout_ms(effect, 300000) * 1000;
     }
     op->asked_us = op->began_us = sim->world.now_us;
     op->is_fence_device = effect->agent_class == MU_AGENT_FENCE;

@@ -80,7 +80,7 @@ mu_sim_alert_update(struct mu_sim *sim, uint32_t node)
     }
     while (queue->runs_count > 0) {
         deliver(sim, node, &queue->runs[0]);
-        mu_alert_queue_remove(queue, queue->runs[0].number);
+        mu_alert_queue_remove_run(queue, queue->runs[0].number);
     }
 }
 

@@ -107,7 +107,8 @@ mu_sim_balance_check(struct mu_sim *sim, const struct mu_state *state)
     if (mu_balance_step_is_committed(state)) {
         mu_sim_feature_note(sim, MU_SIM_BALANCE);
     }
-    if (mu_update_is_open(&state->jobs.update) && mu_update_has_active_node(&state->jobs.update)) {
+    if (mu_update_is_unfinished(&state->jobs.update) &&
+        mu_update_has_active_node(&state->jobs.update)) {
         mu_sim_fail(sim, "P3: load balancing moves a resource during an update");
     }
 }

@@ -55,9 +55,9 @@ services_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             .top = config->resources[mu_config_outermost(config, i / 2)].id,
             .is_promoted = is_promoted,
             .needs_stop = is_promoted,
-            .has_copies = !is_promoted && mu_intent_has_copies(config, i / 2)};
+            .has_copies = !is_promoted && mu_intent_is_multi_instance(config, i / 2)};
 
-        one.home = mu_drill_step_list_nodes(arena, snapshot, plan, &one, false);
+        one.home = mu_drill_step_list_service_nodes(arena, snapshot, plan, &one, false);
         if (one.id[0] != 'p' || one.home.count == 0) {
             continue;
         }
@@ -136,7 +136,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     progress = &state->jobs.procedures.drill.progress;
     if (!mu_procedure_has_drill(&state->jobs.procedures)) {
-        if (mu_procedure_find(&state->jobs, state->wall_ms).kind == MU_PROCEDURE_NONE &&
+        if (mu_procedure_find_active(&state->jobs, state->wall_ms).kind == MU_PROCEDURE_NONE &&
             (mu_core_is_idle(sim->nodes[node].core) || draw(sim, 0, 7) == 0) &&
             !mu_sim_drill_has_override(sim, state) &&
             draw(sim, 0, 2 * (int64_t)sim->drill.owner) == 0) {

@@ -70,7 +70,7 @@ link_event_send(struct mu_sim *sim, uint32_t node)
         .type = MU_EVENT_GUARD_LINK,
         .guard_link = {.is_connected = self->link != 0,
                        .is_record_bound =
-                           self->record.size > 0 && mu_guard_is_record_bound(self->record),
+                           self->record.size > 0 && mu_guard_is_record_armed(self->record),
                        .fault = self->link ? NULL : "muster-guard is not running"}};
 
     mu_sim_node_push(sim, node, &event);
@@ -378,7 +378,7 @@ static void
 timer_arm(struct mu_sim *sim, uint32_t node)
 {
     struct mu_sim_guard *self = &sim->guards.items[node];
-    int64_t due_ms = mu_guard_deadline(self->logic).ms;
+    int64_t due_ms = mu_guard_next_timer(self->logic).ms;
     int64_t at_us = -1;
 
     if (due_ms != INT64_MAX) {
@@ -405,7 +405,7 @@ step(struct mu_sim *sim, uint32_t node, struct mu_guard_event event)
         struct mu_guard_effects effects;
 
         is_fed = false;
-        mu_guard_step(self->logic, &event, &effects);
+        mu_guard_handle_event(self->logic, &event, &effects);
         for (uint32_t i = 0; i < effects.count; i++) {
             const struct mu_guard_effect *effect = &effects.items[i];
 

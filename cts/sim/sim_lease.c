@@ -228,7 +228,7 @@ mu_sim_lease_check_launch(struct mu_sim *sim, uint32_t node, uint32_t resource)
 {
     const struct mu_sim_guard *guard = &sim->guards.items[node];
 
-    if (guard->record.size > 0 && mu_guard_is_record_bound(guard->record) &&
+    if (guard->record.size > 0 && mu_guard_is_record_armed(guard->record) &&
         !sim->agents.is_device[resource] && !(guard->has_memory && guard->memory.is_holding)) {
         mu_sim_fail(sim, "G3: n%" PRIu32 " starts %s, but its guard holds no work", node,
                     sim->agents.names[resource]);

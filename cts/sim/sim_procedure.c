@@ -197,8 +197,9 @@ mu_sim_procedure_note_change(struct mu_sim *sim, uint32_t node)
             (struct mu_sim_procedure_runner){.generation = self->generation, .poll_us = INT64_MAX};
     }
     index = mu_core_is_quorate(self->core) ? state->config_index + 1 : 0;
-    if (mu_procedure_is_open(state) || index != runner->config_index) {
+    if (mu_procedure_is_in_progress(state) || index != runner->config_index) {
         runner->config_index = index;
-        poll_within(sim, node, mu_procedure_is_open(state) ? CHANGE_DELAY_MS : CONFIG_DELAY_MS);
+        poll_within(sim, node,
+                    mu_procedure_is_in_progress(state) ? CHANGE_DELAY_MS : CONFIG_DELAY_MS);
     }
 }

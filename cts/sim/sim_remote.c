@@ -317,7 +317,7 @@ mu_sim_remote_step(struct mu_sim *sim, uint32_t machine, struct mu_remote_event 
 
     mu_assert(self->daemon);
     event.now.ms = (sim->world.now_us - self->booted_us) / 1000 + CLOCK_START_MS;
-    mu_remote_step(self->daemon, &event, &effects);
+    mu_remote_handle_event(self->daemon, &event, &effects);
     for (uint32_t i = 0; i < effects.count; i++) {
         mu_sim_story_mix(&sim->story, (uint64_t)effects.items[i].type << 16 | machine);
         if (!perform(sim, machine, &effects.items[i])) {

@@ -2,7 +2,7 @@
 #ifndef MU_SIM_REMOTE_H
 #define MU_SIM_REMOTE_H
 
-/* Sim remote: remote, guest and bundle nodes, whose daemons are the real mu_remote_step().
+/* Sim remote: remote, guest and bundle nodes, whose daemons are the real mu_remote_handle_event().
  *
  * They have services of their own, which can also run on the members; those of sim_config.h
  * are only probed there. A machine is a member (1 to MU_SIM_NODES_MAX) or, from

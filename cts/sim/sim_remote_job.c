@@ -52,9 +52,9 @@ static void
 busy_queue(struct mu_sim *sim, uint32_t machine)
 {
     event_queue(sim, machine,
-                (struct mu_remote_event){
-                    .type = MU_REMOTE_EVENT_JOBS_BUSY,
-                    .is_jobs_busy = mu_ledger_is_busy(&sim->remotes.machines[machine].ledger)});
+                (struct mu_remote_event){.type = MU_REMOTE_EVENT_JOBS_BUSY,
+                                         .is_jobs_busy = mu_ledger_has_active_runs(
+                                             &sim->remotes.machines[machine].ledger)});
 }
 
 /* The order does not tell all that the checks need to know of the job. */
@@ -87,12 +87,12 @@ runs_receive(struct mu_sim *sim, uint32_t machine, const struct mu_work *work,
              struct mu_arena *scratch)
 {
     struct mu_ledger *ledger = &sim->remotes.machines[machine].ledger;
-    bool was_busy = mu_ledger_is_busy(ledger);
+    bool was_busy = mu_ledger_has_active_runs(ledger);
     struct mu_ledger_actions actions;
 
     ledger->arena = &sim->world.arena;
     actions = mu_ledger_receive(ledger, work, scratch);
-    if (work->type == MU_WORK_SYNC || was_busy != mu_ledger_is_busy(ledger)) {
+    if (work->type == MU_WORK_SYNC || was_busy != mu_ledger_has_active_runs(ledger)) {
         busy_queue(sim, machine);
     }
     for (size_t i = 0; i < actions.list.count; i++) {
@@ -137,7 +137,7 @@ mu_sim_remote_job_end(struct mu_sim *sim, uint32_t machine, const struct mu_even
 
     for (size_t i = 0; i < ledger->runs.count; i++) {
         if (ledger->runs.items[i].number == end->number) {
-            const struct mu_work work = mu_ledger_end(
+            const struct mu_work work = mu_ledger_record_run_result(
                 ledger, end->number, &(struct mu_job_result){.how = end->how, .rc = end->rc});
 
             work_queue(sim, machine, &work);

@@ -134,7 +134,7 @@ on_operate(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     state = mu_core_get_state(sim->nodes[node].core);
     update_show(sim, &state->jobs.update);
-    if (mu_update_is_open(&state->jobs.update)) {
+    if (mu_update_is_unfinished(&state->jobs.update)) {
         const enum mu_update_action action = action_draw(sim, &state->jobs.update);
 
         if (action != MU_UPDATE_STEP) {
@@ -249,7 +249,7 @@ on_watch(struct mu_sim *sim, const struct mu_sim_event *event)
         self->stage_us = sim->world.now_us;
     } else if (self->stage == MU_SIM_UPDATE_WATCHED) {
         others_check(sim);
-        is_over = update && update->id == self->id && !mu_update_is_open(update);
+        is_over = update && update->id == self->id && !mu_update_is_unfinished(update);
     } else if (sim->world.now_us - self->stage_us >= NOTICE_US) {
         others_check(sim);
         self->stage = MU_SIM_UPDATE_WATCHED;

@@ -25,7 +25,7 @@ restrict '\<mu_procedure_step\(' 'lib/procedure/|daemon/services/procedure_runne
 restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
     'lib/(job|procedure|api|show)/|tools/' 'the daemon and recovery know no kind of procedure'
 restrict 'procedures\.current' 'lib/(job|procedure)/' \
-    'call mu_procedure_find() or mu_procedure_find_conflict()'
+    'call mu_procedure_find_active() or mu_procedure_find_conflict()'
 restrict '\<mu_drill_step\(' 'lib/procedure/|tools/muster/drill/live_drill.c' 'call mu_procedure_step()'
 if grep -lE '\<mu_verdict_(make|assess)\(' lib/procedure/*.c | grep -v /tolerance.c >&2; then
     echo 'in these files: call mu_tolerance_measure()' >&2

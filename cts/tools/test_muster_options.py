@@ -133,7 +133,7 @@ class Options(OnFile):
                 functions.append(rows["node standby"])
             text = "".join(text for text in texts
                            if any(f"\n{function}(" in text for function in functions))
-            if "mu_setup_self_fencing_read(" in text:
+            if "mu_setup_self_fencing_read_args(" in text:
                 text += source("tools/setup/self_fencing.c")
             if "mu_job_options_read(" in text:
                 text += source("tools/muster/job/job_options.c")

@@ -206,7 +206,7 @@ static struct mu_load
 measure(struct world *world, uint32_t node)
 {
     const struct world_demand capacity = world->capacity[node];
-    struct mu_load load = mu_load_unknown();
+    struct mu_load load = mu_load_make_unknown();
     struct mu_load_resource *items = resources_list(world, node, &load.resources_count);
     const uint32_t count = load.resources_count;
     const struct world_demand total = sum(world->foreign[node], items, count, INT32_MAX);
@@ -249,7 +249,7 @@ world_input(struct world *world)
         }
     }
     for (uint32_t i = world->revisions_count; i > 0; i--) {
-        mu_balance_record_add(&world->arena, &input.history, &world->revisions[i - 1]);
+        mu_balance_record_add_revision(&world->arena, &input.history, &world->revisions[i - 1]);
     }
     return input;
 }

@@ -47,7 +47,7 @@ world_add_measured_node(int32_t capacity_milli, int32_t other_milli)
     struct mu_load *load = &world.loads[world.scene.nodes_count];
 
     world_add_node((capacity_milli + 999) / 1000);
-    *load = mu_load_unknown();
+    *load = mu_load_make_unknown();
     load->cpu_capacity_milli = capacity_milli;
     load->cpu_used_milli = other_milli;
     load->cpu_jobs_milli = 0;
@@ -109,7 +109,7 @@ world_pick(void)
     uint32_t count;
 
     mu_arena_reset(&world.scratch);
-    count = mu_job_pick(&world.scene, &world.scratch, world.pick_max, &world.entries);
+    count = mu_job_pick_next_entries(&world.scene, &world.scratch, world.pick_max, &world.entries);
     for (uint32_t i = 0; i < count; i++) {
         /* The table would ignore a grant that breaks its rules, and the pick would repeat it. */
         if (apply(world.entries[i]).id == 0 && world.entries[i].type == MU_JOB_ENTRY_GRANT) {
@@ -161,5 +161,5 @@ world_count_on(uint32_t node_id)
 const char *
 world_why(uint64_t id)
 {
-    return mu_job_why(&world.scene, world_find(id), &world.scratch);
+    return mu_job_explain_wait(&world.scene, world_find(id), &world.scratch);
 }

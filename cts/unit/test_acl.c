@@ -80,7 +80,7 @@ seen_by(const char *name, const char *groups)
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &arena);
-    docs[docs_count] = mu_acl_filter(mu_acl_make(&arena, cib, cib, &user), &arena);
+    docs[docs_count] = mu_acl_filter_cib(mu_acl_evaluate(&arena, cib, cib, &user), &arena);
     mu_doc_write_line(mu_doc_root(docs[docs_count++]), &text);
     return text.data;
 }
@@ -207,8 +207,8 @@ END_TEST
 START_TEST(a_password_is_for_those_who_may_change_it)
 {
     const struct mu_doc *doc = read_doc(CIB("true", WEB, ""));
-    const struct mu_acl *acl = mu_acl_make(&arena, NULL, doc, &(struct mu_acl_user){"", ""});
-    struct mu_doc *seen = mu_acl_filter(acl, &arena);
+    const struct mu_acl *acl = mu_acl_evaluate(&arena, NULL, doc, &(struct mu_acl_user){"", ""});
+    struct mu_doc *seen = mu_acl_filter_cib(acl, &arena);
     const struct mu_doc_element *one = mu_doc_find(mu_doc_root(seen), "wp");
 
     ck_assert(mu_acl_can_read_all(acl));
@@ -284,7 +284,7 @@ START_TEST(references_to_hidden_elements_are_pruned)
         "</configuration></cib>"));
     struct mu_text_buffer text;
 
-    mu_acl_partial_prune(&arena, docs[0]);
+    mu_acl_partial_prune_dangling(&arena, docs[0]);
     mu_text_buffer_init(&text, &arena);
     mu_doc_write_line(root, &text);
     ck_assert_msg(!strstr(text.data, "gone") && !strstr(text.data, "hid"), "%s", text.data);

@@ -197,11 +197,11 @@ START_TEST(lsb_status_codes_say_whether_it_runs)
                                      {152, 6}, {-1, 1}};
 
     for (size_t i = 0; i < sizeof(rcs) / sizeof(rcs[0]); i++) {
-        ck_assert_int_eq(mu_agent_lsb_rc("monitor", rcs[i][0]), rcs[i][1]);
+        ck_assert_int_eq(mu_agent_lsb_to_ocf_rc("monitor", rcs[i][0]), rcs[i][1]);
     }
-    ck_assert_int_eq(mu_agent_lsb_rc("start", 5), 5);
-    ck_assert_int_eq(mu_agent_lsb_rc("start", 7), 7);
-    ck_assert_int_eq(mu_agent_lsb_rc("start", 8), 1);
+    ck_assert_int_eq(mu_agent_lsb_to_ocf_rc("start", 5), 5);
+    ck_assert_int_eq(mu_agent_lsb_to_ocf_rc("start", 7), 7);
+    ck_assert_int_eq(mu_agent_lsb_to_ocf_rc("start", 8), 1);
 }
 END_TEST
 

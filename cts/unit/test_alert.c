@@ -246,7 +246,7 @@ stand(const struct mu_alert_health *how)
     const struct mu_alert_context moment = {OURS, (int64_t)NOON_MS * 1000, &zone, now};
     uint32_t before = book.runs_count;
 
-    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, how, &moment, &scratch), 0);
+    ck_assert_uint_eq(mu_alert_queue_add_health_events(&book, &state, how, &moment, &scratch), 0);
     return book.runs_count - before;
 }
 
@@ -280,14 +280,14 @@ START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
     (void)scan();
     now.ms = 1000;
     ck_assert_uint_eq(stand(&vacant), 0);
-    ck_assert_int_eq(mu_alert_next(&book.seen).ms, 61000);
+    ck_assert_int_eq(mu_alert_next_scan_time(&book.seen).ms, 61000);
     now.ms = 60999;
     ck_assert_uint_eq(stand(&vacant), 0);
     ck_assert_uint_eq(stand(&(struct mu_alert_health){0}), 0);
-    ck_assert_int_eq(mu_alert_next(&book.seen).ms, INT64_MAX);
+    ck_assert_int_eq(mu_alert_next_scan_time(&book.seen).ms, INT64_MAX);
     ck_assert_uint_eq(stand(&busy), 0);
     ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
-    now = mu_alert_next(&book.seen);
+    now = mu_alert_next_scan_time(&book.seen);
     ck_assert_int_eq(now.ms, 120999);
     ck_assert_uint_eq(stand(&busy), 2);
     ck_assert_str_eq(variable_of(0, "CRM_alert_kind"), "service");
@@ -296,7 +296,7 @@ START_TEST(a_service_of_which_nobody_is_promoted_for_a_minute_is_told)
                      "db is running, but has had no promoted instance for a minute: n1: no score");
     now.ms += 1000000;
     ck_assert_uint_eq(stand(&vacant), 0);
-    ck_assert_int_eq(mu_alert_next(&book.seen).ms, INT64_MAX);
+    ck_assert_int_eq(mu_alert_next_scan_time(&book.seen).ms, INT64_MAX);
 }
 END_TEST
 
@@ -391,7 +391,8 @@ after(int64_t ms, const struct mu_alert_health *health)
 
     (void)scan();
     now = moment.now = mu_instant_after(now, ms);
-    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, health, &moment, &scratch), 0);
+    ck_assert_uint_eq(mu_alert_queue_add_health_events(&book, &state, health, &moment, &scratch),
+                      0);
     ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
     return book.runs_count - before;
 }
@@ -473,7 +474,7 @@ START_TEST(the_loss_of_the_sender_is_one_incident)
     ck_assert_uint_eq(after(3600000, &idle_stand), 0);
     set_node(OTHER, MU_NODE_STATE_ACTIVE);
     ck_assert_uint_eq(after(100, &idle_stand), 0);
-    ck_assert_int_eq(mu_alert_incident_next(&book.incidents, now).ms, now.ms + QUIET_MS);
+    ck_assert_int_eq(mu_alert_incident_next_update(&book.incidents, now).ms, now.ms + QUIET_MS);
     ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
     assert_report("node:them", "end", "warning");
     ck_assert_str_eq(variable_of(0, "CRM_alert_desc"), "member");
@@ -642,7 +643,7 @@ START_TEST(a_cluster_that_stays_busy_reports_in_time)
     set_node(OTHER, MU_NODE_STATE_UNCLEAN);
     set_node(THIRD, MU_NODE_STATE_UNCLEAN);
     ck_assert_uint_eq(after(GATHER_MS - 1, &busy_stand), 0);
-    ck_assert_int_eq(mu_alert_incident_next(&book.incidents, now).ms, now.ms + 1);
+    ck_assert_int_eq(mu_alert_incident_next_update(&book.incidents, now).ms, now.ms + 1);
     ck_assert_uint_eq(after(1, &busy_stand), 1);
     assert_report("quorum:lost", "begin", "critical");
     ck_assert_uint_eq(after(3600000, &busy_stand), 0);
@@ -690,7 +691,8 @@ wait_for(uint32_t node_id, const char *awaited, int64_t ms)
     struct mu_alert_context moment = {node_id, (int64_t)NOON_MS * 1000, &zone, now};
 
     now = moment.now = mu_instant_after(now, ms);
-    ck_assert_uint_eq(mu_alert_queue_wait(&book, &state, awaited, &moment, &scratch), 0);
+    ck_assert_uint_eq(mu_alert_queue_add_startup_events(&book, &state, awaited, &moment, &scratch),
+                      0);
     ck_assert_int_eq(mu_alert_queue_decode(&book, mu_alert_queue_encode(&book, &scratch)), 0);
     return book.runs_count - before;
 }

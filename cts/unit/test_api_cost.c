@@ -343,7 +343,7 @@ START_TEST(events_are_filtered_in_order)
     for (int i = 1; i <= 3; i++) {
         const char *event = mu_text_make(&arena, "{\"id\":\"r%d\"}", i);
 
-        mu_api_access_notify(api, last_client, event, strlen(event));
+        mu_api_access_send_event(api, last_client, event, strlen(event));
     }
     ck_assert_str_eq(await(2), "{\"id\":\"r1\"}{\"id\":\"r3\"}");
 }
@@ -418,7 +418,7 @@ START_TEST(changes_outlast_their_clients_in_order)
         explicit_bzero(groups, sizeof(groups));
     }
     ck_assert_str_eq(await(4), "submitted n1  0submitted n2  0submitted n3  0submitted n4  0");
-    ck_assert_ptr_null(mu_api_access_find(api->access, last_client));
+    ck_assert_ptr_null(mu_api_access_find_credentials(api->access, last_client));
     ck_assert_uint_eq(api->waiters_count, 0);
 }
 END_TEST
@@ -429,7 +429,7 @@ START_TEST(a_response_follows_earlier_events)
 
     (void)ask_worker(&twin, ASK("events", ""));
     mu_text_buffer_init(&output, &arena);
-    mu_api_access_notify(api, last_client, "[1]", 3);
+    mu_api_access_send_event(api, last_client, "[1]", 3);
     mu_api_access_respond_unfiltered(api, last_client, json_true());
     mu_api_request(api, last_client, &twin, version, strlen(version));
     ck_assert_ptr_nonnull(strstr(await(3), "[1]{\"result\":true}{\"result\":{\"program\""));
@@ -516,8 +516,8 @@ START_TEST(an_abridged_status_gives_the_same_access)
     const char *expected;
 
     configure(roles[_i].rules);
-    part = mu_api_access_client(api, &olga).view;
-    whole = mu_api_access_client(direct, &twin).view;
+    part = mu_api_access_get_permissions(api, &olga).view;
+    whole = mu_api_access_get_permissions(direct, &twin).view;
     expected = view_describe(whole, mu_doc_root(whole->cib));
     ck_assert_str_eq(view_describe(part, mu_doc_root(whole->cib)), expected);
     ck_assert(roles[_i].is_abridged ==
@@ -537,8 +537,8 @@ START_TEST(folded_histories_give_the_same_cib)
 
     configure(roles[_i / 2].rules);
     whole = ask(direct, &root, request);
-    expected =
-        mu_acl_view_filter(mu_api_access_client(direct, &twin).view, whole, strlen(whole), false);
+    expected = mu_acl_view_filter(mu_api_access_get_permissions(direct, &twin).view, whole,
+                                  strlen(whole), false);
     ck_assert_int_eq(strcmp(ask(direct, &olga, request), expected), 0);
     free(expected);
 }
@@ -546,7 +546,7 @@ END_TEST
 
 START_TEST(most_histories_bypass_the_filter)
 {
-    const struct mu_acl_view *view = mu_api_access_client(direct, &olga).view;
+    const struct mu_acl_view *view = mu_api_access_get_permissions(direct, &olga).view;
     struct mu_span xml = {0};
 
     json_decref(mu_show_cib_apart(mu_api_sight_look(direct), true, &arena, &xml));

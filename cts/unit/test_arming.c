@@ -475,7 +475,7 @@ terms_make(struct mu_site site, struct mu_lease_policy policy)
     site.nodes = site_nodes;
     site.nodes_count = 3;
     site.detection_ms = 2600;
-    fault = mu_site_make_terms(&world.arena, &site, &policy, 1, &world.terms);
+    fault = mu_site_make_lease_terms(&world.arena, &site, &policy, 1, &world.terms);
     ck_assert_int_eq(fault != NULL, world.terms.voters_count == 0);
     return fault ? fault
                  : mu_text_make(&world.arena, "%u %u %u %u, %u disks, %d ms",

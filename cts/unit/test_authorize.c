@@ -303,11 +303,11 @@ START_TEST(groups_grant_rights)
 {
     struct mu_api_credentials user = {.user = "ann"};
 
-    ck_assert(!mu_credentials_grant(&user, "staff\nmuster-viewer\n"));
-    ck_assert(mu_credentials_grant(&user, "staff\nhaclient\n") && user.may_change);
-    ck_assert(mu_credentials_grant(&user, "muster-view\nmuster-job\n"));
+    ck_assert(!mu_credentials_set_group_rights(&user, "staff\nmuster-viewer\n"));
+    ck_assert(mu_credentials_set_group_rights(&user, "staff\nhaclient\n") && user.may_change);
+    ck_assert(mu_credentials_set_group_rights(&user, "muster-view\nmuster-job\n"));
     ck_assert(!user.may_change && user.may_submit && !user.is_job_only);
-    ck_assert(mu_credentials_grant(&user, "muster-job\n") && user.is_job_only);
+    ck_assert(mu_credentials_set_group_rights(&user, "muster-job\n") && user.is_job_only);
 }
 END_TEST
 
@@ -444,7 +444,7 @@ START_TEST(the_changes_of_a_remote_node_leave_time_for_plans)
             state.is_plan_dropped = false;
             state.plan_number++;
         }
-        if (mu_remote_throttle_admit(&pace, &state, (struct mu_instant){now_ms})) {
+        if (mu_remote_throttle_admit_change(&pace, &state, (struct mu_instant){now_ms})) {
             state.is_plan_dropped = true;
             changed_ms = now_ms;
         }
@@ -483,7 +483,7 @@ START_TEST(a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it)
     (void)mu_state_add_node(&state, 2, "w1");
     mu_state_put_history(&state, &started)->exit_reason = "";
     mu_credentials_make_remote("w1", &(struct mu_api_frame){.is_root = true, .user = "root"}, &who);
-    rc = mu_schedule_remote_read(&reader, &state, &who, request, &entry);
+    rc = mu_schedule_remote_read_request(&reader, &state, &who, request, &entry);
     ck_assert_msg(rc == (_i ? -EPERM : 0), "%d: %s", rc, err.text);
     json_decref(request);
 }

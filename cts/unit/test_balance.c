@@ -42,7 +42,7 @@ decide(void)
 {
     const struct mu_balance_input input = world_input(&world);
 
-    return mu_balance_decide(&world.arena, &input);
+    return mu_balance_choose_moves(&world.arena, &input);
 }
 
 static const struct mu_balance_move *
@@ -224,7 +224,7 @@ START_TEST(jobs_are_no_overload)
     struct mu_balance_input input = world_input(&world);
 
     world.loads[2].cpu_used_milli = world.loads[2].cpu_jobs_milli = 4000;
-    ck_assert_str_eq(mu_balance_decide(&world.arena, &input)->moves[0].to.node, "n3");
+    ck_assert_str_eq(mu_balance_choose_moves(&world.arena, &input)->moves[0].to.node, "n3");
 }
 END_TEST
 
@@ -268,9 +268,10 @@ START_TEST(a_move_is_checked_again)
     const struct mu_balance_move *move = assert_move("web", "n3");
     const struct mu_balance_input input = world_input(&world);
 
-    ck_assert_ptr_null(mu_balance_recheck(&world.arena, &input, move));
+    ck_assert_ptr_null(mu_balance_recheck_move(&world.arena, &input, move));
     world_configure(&world, "order o Mandatory: web db");
-    ck_assert_int_eq(mu_balance_recheck(&world.arena, &input, move)->code, MU_CODE_SIDE_EFFECT);
+    ck_assert_int_eq(mu_balance_recheck_move(&world.arena, &input, move)->code,
+                     MU_CODE_SIDE_EFFECT);
 }
 END_TEST
 
@@ -360,10 +361,10 @@ START_TEST(needs_come_from_measurements)
     ck_assert_int_eq(needs.items[3].proposed[MU_BALANCE_MEMORY], 1000);
     ck_assert_int_eq(needs.items[3].observed_ms, WORLD_HOLD_MS);
     ck_assert_int_eq(needs.items[5].proposed[MU_BALANCE_CPU], 0);
-    ck_assert(mu_balance_needs_exclude(&needs, &needs.items[1], MU_BALANCE_MEMORY));
-    ck_assert(!mu_balance_needs_exclude(&needs, &needs.items[0], MU_BALANCE_MEMORY));
+    ck_assert(mu_balance_needs_lack_capacity(&needs, &needs.items[1], MU_BALANCE_MEMORY));
+    ck_assert(!mu_balance_needs_lack_capacity(&needs, &needs.items[0], MU_BALANCE_MEMORY));
     needs.count = 3; /* Without the resources. */
-    ck_assert(!mu_balance_needs_exclude(&needs, &needs.items[1], MU_BALANCE_MEMORY));
+    ck_assert(!mu_balance_needs_lack_capacity(&needs, &needs.items[1], MU_BALANCE_MEMORY));
 }
 END_TEST
 

@@ -206,7 +206,7 @@ cluster_balance(unsigned seed)
         struct mu_balance_input input = world_input(&world);
 
         input.moves_max = seed % 2 ? 0 : 1;
-        balance = mu_balance_decide(&world.arena, &input);
+        balance = mu_balance_choose_moves(&world.arena, &input);
         for (uint32_t i = 0; i < balance->moves_count; i++) {
             move_check(seed, &input, &balance->moves[i]);
         }

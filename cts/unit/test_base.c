@@ -374,13 +374,13 @@ START_TEST(two_texts_overlap_up_to_what_differs)
         struct mu_span other = {b, sizeof(b)};
 
         b[at] = 1;
-        ck_assert_uint_eq(mu_overlap_start(whole, other), at);
-        ck_assert_uint_eq(mu_overlap_end(whole, other, SIZE_MAX), sizeof(a) - at - 1);
-        ck_assert_uint_eq(mu_overlap_end(whole, other, 3),
+        ck_assert_uint_eq(mu_overlap_common_prefix_size(whole, other), at);
+        ck_assert_uint_eq(mu_overlap_common_suffix_size(whole, other, SIZE_MAX), sizeof(a) - at - 1);
+        ck_assert_uint_eq(mu_overlap_common_suffix_size(whole, other, 3),
                           sizeof(a) - at - 1 < 3 ? sizeof(a) - at - 1 : 3);
         other.size = at;
-        ck_assert_uint_eq(mu_overlap_start(whole, other), at);
-        ck_assert_uint_eq(mu_overlap_end(whole, other, SIZE_MAX), at);
+        ck_assert_uint_eq(mu_overlap_common_prefix_size(whole, other), at);
+        ck_assert_uint_eq(mu_overlap_common_suffix_size(whole, other, SIZE_MAX), at);
         b[at] = 0;
     }
 }

@@ -71,7 +71,8 @@ START_TEST(the_named_schema_decides_what_is_valid)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct mu_doc *doc = cib_make(rows[i].schema, rows[i].resources, "");
 
-        ck_assert_msg(mu_cib_schema_check(&arena, doc, mu_cib_schema_of(doc), NULL) == rows[i].rc,
+        ck_assert_msg(mu_cib_schema_check(&arena, doc, mu_cib_schema_doc_version(doc), NULL) ==
+                          rows[i].rc,
                       "row %zu", i);
         mu_doc_free(doc);
     }
@@ -93,7 +94,7 @@ START_TEST(an_upgrade_keeps_the_rule_of_a_moved_option)
                  "xpath='/cib'/></acl_user></acls>");
 
     ck_assert(mu_cib_upgrade(&arena, doc));
-    ck_assert_int_eq(mu_cib_schema_of(doc), MU_CIB_SCHEMA_LATEST);
+    ck_assert_int_eq(mu_cib_schema_doc_version(doc), MU_CIB_SCHEMA_LATEST);
     ck_assert_int_eq(mu_cib_schema_check(&arena, doc, MU_CIB_SCHEMA_LATEST, NULL), 0);
     ck_assert(contains(doc, "</rule><nvpair id=\"n\""));
     ck_assert(contains(doc, "</rule><nvpair id=\"t\""));
@@ -158,14 +159,14 @@ START_TEST(acls_filter_reads_and_limit_writes)
         cib_make("pacemaker-3.9", mu_text_make(&arena, changed, "priority"), acls),
         cib_make("pacemaker-3.9", "", acls)};
     struct mu_cib_access *ann = mu_cib_access_make(&arena, cib, &(struct mu_acl_user){"ann", ""});
-    struct mu_doc *seen = mu_cib_access_filter(ann);
+    struct mu_doc *seen = mu_cib_access_filter_readable(ann);
 
     ck_assert(contains(seen, "<cib><configuration><resources><primitive id=\"web\" class"));
     ck_assert(!contains(seen, "acls"));
-    ck_assert_ptr_null(
-        mu_cib_access_filter(mu_cib_access_make(&arena, cib, &(struct mu_acl_user){"bob", ""})));
+    ck_assert_ptr_null(mu_cib_access_filter_readable(
+        mu_cib_access_make(&arena, cib, &(struct mu_acl_user){"bob", ""})));
     for (size_t i = 0; i < 3; i++) {
-        ck_assert(mu_cib_access_allows(ann, docs[i], false) == (i == 0));
+        ck_assert(mu_cib_access_allows_change(ann, docs[i], false) == (i == 0));
     }
     for (size_t i = 0; i < 3; i++) {
         mu_doc_free(docs[i]);

@@ -305,7 +305,8 @@ START_TEST(a_part_gives_what_the_whole_gives)
         change(seeds, &others, &prng);
         after = config_write(seeds, others);
         r = whole_read(&whole_arena, after, &whole);
-        is_part = config && mu_config_part_find(&scratch, config, span(before), span(after), &part);
+        is_part = config &&
+                  mu_config_part_find_changed(&scratch, config, span(before), span(after), &part);
         if (r < 0) {
             ck_assert_msg(!is_part, "%s\n%s", before, after);
             memcpy(seeds, former, sizeof(seeds));
@@ -314,7 +315,7 @@ START_TEST(a_part_gives_what_the_whole_gives)
         }
         if (is_part) {
             parts_count++;
-            mu_config_part_take(&arena, config, &part);
+            mu_config_part_apply(&arena, config, &part);
         } else {
             ck_assert_int_eq(whole_read(&arena, after, &config), 0);
         }

@@ -89,7 +89,7 @@ estimate(const char *properties, const char *resources, const char *standby,
 
     ck_assert_msg(r == 0, "%s", err.text);
     plan = mu_sched_plan(&arena, snapshot, 0);
-    return mu_downtime_make(&arena, snapshot, plan);
+    return mu_downtime_estimate(&arena, snapshot, plan);
 }
 
 #define STANDBY \

@@ -99,11 +99,11 @@ START_TEST(evaluation)
 
     world_configure(
         &world, mu_text_make(&world.arena, "%slocation l app 100: n1\n", cases[_i].configuration));
-    site =
-        mu_drill_site_make(mu_drill_scope_make(&world.arena, &world.snapshot),
-                           mu_config_find_resource(world.snapshot.config, "app"), 2, &world.arena);
+    site = mu_drill_node_context_make(mu_drill_scope_make(&world.arena, &world.snapshot),
+                                      mu_config_find_resource(world.snapshot.config, "app"), 2,
+                                      &world.arena);
     test = mu_drill_evaluate(&site, own, active, &world.arena);
-    ck_assert_str_eq(mu_drill_text(test, "result"), cases[_i].result);
+    ck_assert_str_eq(mu_drill_get_text(test, "result"), cases[_i].result);
     json_decref(test);
     json_decref(own);
     json_decref(active);
@@ -143,7 +143,7 @@ START_TEST(the_later_drill_wins_despite_its_clock)
     ck_assert(!mu_drill_results_merge(table, stale));
     ck_assert(mu_drill_results_merge(stale, table));
     ck_assert_uint_eq(json_object_size(stale), 1);
-    ck_assert(mu_drill_is(json_object_get(stale, "k"), "result", "passed"));
+    ck_assert(mu_drill_field_equals(json_object_get(stale, "k"), "result", "passed"));
     json_decref(table);
     json_decref(stale);
     json_decref(rows);

@@ -133,7 +133,7 @@ START_TEST(an_armed_node_fails_its_check_while_fencing_is_disabled)
                                  "armed 1000 1938");
     state.members = &(struct mu_state_member){.node_id = 2};
     state.members_count = 1;
-    mu_fence_lease_check(way, &state);
+    mu_fence_lease_fill_answer(way, &state);
     ck_assert_int_eq(strcmp(json_string_value(json_object_get(way, "state")), "failed") != 0, _i);
     json_decref(way);
     mu_arena_done(&configuration);

@@ -203,7 +203,7 @@ START_TEST(a_remote_node_without_a_device_must_be_armed)
     ck_assert_str_eq(nodes[2].name, "w");
     nodes[2].remote_state = MU_REMOTE_STATE_ONLINE;
     nodes[2].is_armed = _i == 1;
-    view.leases = mu_leases_make(&arena, snapshot, mu_votes_assume(&arena, &status));
+    view.leases = mu_leases_make(&arena, snapshot, mu_votes_make_default(&arena, &status));
     mu_finding_judge_config(&view, &findings);
     ck_assert_int_eq(told("w", "is not armed"), 1 - _i);
 }

@@ -123,7 +123,7 @@ START_TEST(a_search_finds_only_what_matches_and_is_readable)
     struct mu_event_search search;
     char numbers[8] = "";
 
-    ck_assert_int_eq(mu_event_search_read(request, &search, &err),
+    ck_assert_int_eq(mu_event_search_parse_request(request, &search, &err),
                      SEARCHES[_i].numbers ? 0 : -EINVAL);
     if (SEARCHES[_i].numbers) {
         json_t *page =
@@ -149,7 +149,7 @@ END_TEST
 static void
 report(int node, int64_t minute, int32_t percent)
 {
-    struct mu_load load = mu_load_unknown();
+    struct mu_load load = mu_load_make_unknown();
 
     load.node = mu_text_make(&arena, "n%d", node);
     load.cpu_capacity_milli = 1000;
@@ -169,7 +169,7 @@ load_ask(const char *text, int64_t minute, const struct mu_acl_view *limits)
                                                .wall_ms = minute * MINUTE_MS,
                                                .scratch = &arena};
     json_t *result = NULL;
-    int rc = mu_load_series_build(&series, &query, &result, &(struct mu_errbuf){.text = ""});
+    int rc = mu_load_series_build_json(&series, &query, &result, &(struct mu_errbuf){.text = ""});
 
     ck_assert_int_eq(rc, result ? 0 : -EINVAL);
     json_decref(request);

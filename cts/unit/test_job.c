@@ -118,7 +118,7 @@ context_make(void)
 static uint32_t
 pick(struct mu_job_context *scene, struct mu_job_entry **entries)
 {
-    return mu_job_pick(scene, &scratch, 1000, entries);
+    return mu_job_pick_next_entries(scene, &scratch, 1000, entries);
 }
 
 /* One outcome, recorded once: a second report of the same run changes nothing. */
@@ -178,7 +178,7 @@ START_TEST(nodes_refuse)
         if (round == 0) { /* Somebody has mended a node, and says so. */
             ck_assert_int_eq(control(id, MU_JOB_RELEASE, "ann"), 0);
             (void)apply(entries[0]);
-            ck_assert_uint_eq(mu_job_waiting(job), 2);
+            ck_assert_uint_eq(mu_job_count_waiting_tasks(job), 2);
         }
     }
     ck_assert(!jobs.ends[jobs.ends_count - 1].is_final);
@@ -201,7 +201,7 @@ START_TEST(nodes_that_may_still_take_it)
     scene = context_make();
     nodes[2].obstacle = "it is down";
     ck_assert_uint_eq(pick(&scene, &entries), 0);
-    ck_assert_str_eq(mu_job_why(&scene, mu_job_table_find(&jobs, id), &scratch),
+    ck_assert_str_eq(mu_job_explain_wait(&scene, mu_job_table_find(&jobs, id), &scratch),
                      "node3: it is down, and the other nodes cannot run the job");
     rooms[2][0].capacity = 0;
     ck_assert_uint_eq(pick(&scene, &entries), 1);
@@ -245,7 +245,7 @@ START_TEST(node_dies)
     ck_assert_uint_eq(mu_job_table_find(&jobs, second)->counts.lost, 1);
     ck_assert_uint_eq(grant(second, 1, 2), 0);
     ck_assert_int_eq(control(second, MU_JOB_RETRY, "ann"), -EPROTO);
-    ck_assert_uint_eq(mu_job_waiting(mu_job_table_find(&jobs, first)), 1);
+    ck_assert_uint_eq(mu_job_count_waiting_tasks(mu_job_table_find(&jobs, first)), 1);
     end(run, 1, MU_JOB_EXITED, 0); /* Too late: it will be done again. */
     ck_assert_uint_gt(grant(first, 1, 2), run);
     ck_assert_uint_eq(jobs.runs[0].tries, 1);
@@ -321,7 +321,7 @@ START_TEST(cancel_array)
     ck_assert_uint_eq(mu_job_table_find(&jobs, id)->counts.cancelled, 100);
     ck_assert_int_eq(control(id, MU_JOB_CANCEL, "ann"), -EALREADY);
     ck_assert_int_eq(control(id, MU_JOB_RETRY, "ann"), 0);
-    ck_assert_uint_eq(mu_job_waiting(mu_job_table_find(&jobs, id)), 100);
+    ck_assert_uint_eq(mu_job_count_waiting_tasks(mu_job_table_find(&jobs, id)), 100);
 }
 END_TEST
 

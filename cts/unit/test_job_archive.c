@@ -37,21 +37,21 @@ teardown(void)
 static struct mu_job_results
 job_of(uint64_t id, const char *user, uint32_t tasks)
 {
-    return mu_job_results_key(
+    return mu_job_results_make_empty(
         &(struct mu_job){.id = id, .user = user, .series = "", .parts = tasks, .submitted_ms = 5});
 }
 
 static void
 run_add(struct mu_job_results *job, uint32_t part, int32_t rc)
 {
-    mu_job_results_add(job, &arena,
-                       &(struct mu_job_end){.number = next_run,
-                                            .part = part,
-                                            .how = MU_JOB_EXITED,
-                                            .rc = rc,
-                                            .is_final = true,
-                                            .ended_ms = 10 + (int64_t)next_run,
-                                            .text = rc == 0 ? "" : "two\nlines"});
+    mu_job_results_add_run(job, &arena,
+                           &(struct mu_job_end){.number = next_run,
+                                                .part = part,
+                                                .how = MU_JOB_EXITED,
+                                                .rc = rc,
+                                                .is_final = true,
+                                                .ended_ms = 10 + (int64_t)next_run,
+                                                .text = rc == 0 ? "" : "two\nlines"});
     next_run++;
 }
 
@@ -78,10 +78,10 @@ ask(struct mu_job_results_query query)
     const char *answer;
 
     mu_job_archive_read(stage.folder, &query, &local, &arena);
-    answer = mu_job_results_answer(&local, &query, &arena);
+    answer = mu_job_results_format_reply(&local, &query, &arena);
     list = (struct mu_job_results_list){0};
     mu_job_results_read(&list, &arena, answer, strlen(answer));
-    ck_assert_str_eq(mu_job_results_answer(&list, &query, &arena), answer);
+    ck_assert_str_eq(mu_job_results_format_reply(&list, &query, &arena), answer);
     return mu_job_results_find(&list, query.id, query.submitted_ms);
 }
 
@@ -190,7 +190,7 @@ START_TEST(reused_id_does_not_mix_jobs)
     run_add(&new, 1, 2);
     append(new);
     append(old);
-    ck_assert_uint_eq(ask_all(1)->owner, mu_job_results_owner("bob"));
+    ck_assert_uint_eq(ask_all(1)->owner, mu_job_results_hash_owner("bob"));
     ck_assert_uint_eq(ask_all(1)->ends.count, 1);
     ck_assert_int_eq(ask_all(1)->ends.items[0].rc, 2);
 }

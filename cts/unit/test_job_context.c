@@ -145,7 +145,7 @@ END_TEST
 
 START_TEST(measured_capacity_counts_unless_declared)
 {
-    struct mu_load reports[2] = {mu_load_unknown(), mu_load_unknown()};
+    struct mu_load reports[2] = {mu_load_make_unknown(), mu_load_make_unknown()};
 
     ck_assert_int_eq(left(1, "memory"), INT32_MAX);
     for (uint32_t i = 0; i < 2; i++) {
@@ -170,19 +170,19 @@ START_TEST(job_gives_way_to_a_start)
     struct mu_job_context scene = mu_job_context_make(&state, &loads, 1000, &scratch);
     struct mu_job_entry *entries;
 
-    ck_assert_uint_eq(mu_job_pick(&scene, &scratch, 8, &entries), 0);
+    ck_assert_uint_eq(mu_job_pick_next_entries(&scene, &scratch, 8, &entries), 0);
     plan(MU_TASK_START, 1);
     scene = mu_job_context_make(&state, &loads, 1000, &scratch);
-    ck_assert_uint_eq(mu_job_pick(&scene, &scratch, 8, &entries), 1);
+    ck_assert_uint_eq(mu_job_pick_next_entries(&scene, &scratch, 8, &entries), 1);
     ck_assert_int_eq(entries[0].type, MU_JOB_ENTRY_STOP);
     ck_assert_uint_eq(entries[0].number, number);
     (void)apply(entries[0]);
     (void)apply((struct mu_job_entry){
         .type = MU_JOB_ENTRY_END, .number = number, .node_id = 1, .how = MU_JOB_STOPPED});
-    ck_assert_uint_eq(mu_job_waiting(&state.jobs.jobs[0]), 1);
+    ck_assert_uint_eq(mu_job_count_waiting_tasks(&state.jobs.jobs[0]), 1);
     ck_assert_uint_eq(state.jobs.jobs[0].failed.count, 0);
     scene = mu_job_context_make(&state, &loads, 1000, &scratch);
-    ck_assert_str_eq(mu_job_why(&scene, &state.jobs.jobs[0], &scratch),
+    ck_assert_str_eq(mu_job_explain_wait(&scene, &state.jobs.jobs[0], &scratch),
                      "needs cpu=3, but at most 2 is free (on b); resources or other processes "
                      "use too much of it");
 }
@@ -194,15 +194,16 @@ START_TEST(job_leaves_with_its_resource)
     struct mu_job_entry entry;
 
     state.jobs.jobs[0].resource = "shop";
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &entry, 1), 0); /* Not probed. */
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &entry, 1),
+                      0); /* Not probed. */
     record(1, "start");
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &entry, 1), 0);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &entry, 1), 0);
     plan(MU_TASK_STOP, 1);
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &entry, 1), 1);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &entry, 1), 1);
     ck_assert_int_eq(entry.type, MU_JOB_ENTRY_STOP);
     ck_assert_uint_eq(entry.number, number);
     state.jobs.jobs[0].resource = "";
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &entry, 1), 0);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &entry, 1), 0);
 }
 END_TEST
 

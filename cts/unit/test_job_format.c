@@ -150,7 +150,7 @@ START_TEST(order_of_the_release_is_read)
     ck_assert(mu_body_decode(&arena, bytes, mu_job_order_visit, &read));
     ck_assert_uint_eq(read.index, 3);
     ck_assert_str_eq(read.spec.script, "");
-    ck_assert_str_eq(mu_job_order_output(&read, &arena), "/%j");
+    ck_assert_str_eq(mu_job_order_output_path(&read, &arena), "/%j");
     mu_arena_done(&arena);
 }
 END_TEST

@@ -48,7 +48,8 @@ update_on(uint32_t node_id, int64_t span_ms)
     bool is_changed;
 
     now_ms += span_ms;
-    ck_assert_uint_eq(mu_alert_queue_jobs(&queue, &state, &moment, &scratch, &is_changed), 0);
+    ck_assert_uint_eq(mu_alert_queue_add_job_events(&queue, &state, &moment, &scratch, &is_changed),
+                      0);
     ck_assert(is_changed || queue.runs_count == before);
     /* As a restart of the daemon does. */
     ck_assert_int_eq(mu_alert_queue_decode(&queue, mu_alert_queue_encode(&queue, &scratch)), 0);

@@ -129,9 +129,10 @@ job_of(int64_t id)
 static int64_t
 start(int64_t id)
 {
-    return apply((struct mu_job_entry){.type = MU_JOB_ENTRY_GRANT,
-                                       .id = (uint64_t)id,
-                                       .part = mu_job_ready_task(job_of(id), state.wall_ms, 0)});
+    return apply(
+        (struct mu_job_entry){.type = MU_JOB_ENTRY_GRANT,
+                              .id = (uint64_t)id,
+                              .part = mu_job_nth_ready_task(job_of(id), state.wall_ms, 0)});
 }
 
 static void
@@ -185,8 +186,8 @@ START_TEST(tasks_are_cancelled_and_retried_by_index)
     int64_t first = start(id);
 
     ck_assert_uint_eq(mu_job_task_index(job_of(id), 10), 90);
-    ck_assert_uint_eq(mu_job_task_part(job_of(id), 0), 1);
-    ck_assert_uint_eq(mu_job_task_part(job_of(id), 5), 0);
+    ck_assert_uint_eq(mu_job_task_part_from_index(job_of(id), 0), 1);
+    ck_assert_uint_eq(mu_job_task_part_from_index(job_of(id), 5), 0);
     finish(start(id), MU_JOB_EXITED, 1);
     ck_assert_int_eq(control("cancel", id, "5"), -ENOENT);
     ck_assert_int_eq(control("cancel", id, "20-100"), -ENOENT);
@@ -197,13 +198,13 @@ START_TEST(tasks_are_cancelled_and_retried_by_index)
     finish(first, MU_JOB_STOPPED, 0);
     transfer();
     ck_assert_uint_eq(job_of(id)->counts.cancelled, 5);
-    ck_assert_uint_eq(mu_job_ready_task(job_of(id), 0, 1), 4);
-    ck_assert_uint_eq(mu_job_ready_task(job_of(id), 0, 2), 9);
+    ck_assert_uint_eq(mu_job_nth_ready_task(job_of(id), 0, 1), 4);
+    ck_assert_uint_eq(mu_job_nth_ready_task(job_of(id), 0, 2), 9);
     ck_assert_int_eq(control("retry", id, "20"), -EALREADY);
     ck_assert_int_eq(control("retry", id, "10-50:40"), 0);
     ck_assert_uint_eq(job_of(id)->counts.failed, 0);
     ck_assert_uint_eq(job_of(id)->counts.cancelled, 4);
-    ck_assert_uint_eq(mu_job_waiting(job_of(id)), 6);
+    ck_assert_uint_eq(mu_job_count_waiting_tasks(job_of(id)), 6);
     transfer();
 }
 END_TEST
@@ -274,9 +275,9 @@ START_TEST(only_a_failure_is_followed_by_the_pause)
     transfer();
     ready_ms = mu_job_next_ready_ms(job_of(id), state.wall_ms);
     ck_assert_int_ge(ready_ms, state.wall_ms + 60000);
-    ck_assert_uint_eq(mu_job_ready_count(job_of(id), ready_ms - 1), 1);
-    ck_assert_uint_eq(mu_job_ready_task(job_of(id), ready_ms - 1, 0), 2);
-    ck_assert_uint_eq(mu_job_ready_count(job_of(id), ready_ms), 2);
+    ck_assert_uint_eq(mu_job_ready_tasks_count(job_of(id), ready_ms - 1), 1);
+    ck_assert_uint_eq(mu_job_nth_ready_task(job_of(id), ready_ms - 1, 0), 2);
+    ck_assert_uint_eq(mu_job_ready_tasks_count(job_of(id), ready_ms), 2);
 }
 END_TEST
 
@@ -285,8 +286,8 @@ START_TEST(clock_that_is_set_back_does_not_prolong_the_pause)
     int64_t id = submit("'retries':1,'retry_delay_ms':5000");
 
     finish(start(id), MU_JOB_EXITED, 1);
-    ck_assert_uint_eq(mu_job_ready_count(job_of(id), state.wall_ms - 30000), 0);
-    ck_assert_uint_eq(mu_job_ready_count(job_of(id), state.wall_ms - 600000), 1);
+    ck_assert_uint_eq(mu_job_ready_tasks_count(job_of(id), state.wall_ms - 30000), 0);
+    ck_assert_uint_eq(mu_job_ready_tasks_count(job_of(id), state.wall_ms - 600000), 1);
     ck_assert_int_eq(mu_job_next_ready_ms(job_of(id), state.wall_ms - 600000), 0);
 }
 END_TEST
@@ -412,7 +413,7 @@ START_TEST(bytes_arrive_unchanged)
     ck_assert_str_eq(order.spec.folder, "/\377");
     ck_assert_str_eq(order.spec.script, "#!/bin/sh");
     ck_assert_str_eq(job_of(id)->name, "caf?");
-    ck_assert_str_eq(mu_job_order_output(&order, &arena), ".._a.7.0.n1%");
+    ck_assert_str_eq(mu_job_order_output_path(&order, &arena), ".._a.7.0.n1%");
     ck_assert_int_eq(mu_job_declared_need(job_of(id), "cpu"), 0);
     ck_assert_int_eq(mu_job_declared_need(job_of(submit("'needs':{'cpu':1}")), "cpu"), 1);
 }
@@ -466,7 +467,7 @@ START_TEST(downgrade_starts_nothing_differently)
     ck_assert(mu_job_downgrade_has_lost_indexes(job_of(indexed)));
     ck_assert(!mu_job_downgrade_has_lost_indexes(job_of(delayed)));
     finish(running, MU_JOB_STOPPED, 0);
-    ck_assert_uint_eq(mu_job_waiting(job_of(indexed)), 0);
+    ck_assert_uint_eq(mu_job_count_waiting_tasks(job_of(indexed)), 0);
     ck_assert_int_eq(control("retry", indexed, NULL), -EPROTO);
     ck_assert_int_eq(mu_job_outcome(job_of(cleanup)), MU_JOB_OUTCOME_CANCELLED);
     ck_assert(job_of(delayed)->is_held);
@@ -530,7 +531,7 @@ START_TEST(selection_of_every_second_task_is_allocated_once)
     struct mu_job_ranges all = {0};
     size_t used;
 
-    mu_job_ranges_put(&all, &arena, (struct mu_job_range){.first = 1, .count = TASKS});
+    mu_job_ranges_add_tasks(&all, &arena, (struct mu_job_range){.first = 1, .count = TASKS});
     for (unsigned i = 1; i <= TASKS; i += 2) {
         is_selected[i] = true;
     }

@@ -79,7 +79,7 @@ START_TEST(resources_evict_the_lowest_priority)
     ck_assert_uint_eq(world.entries[0].number, run);
     ck_assert_uint_eq(world_pick(), 0);
     world_end(run, MU_JOB_STOPPED, 15);
-    ck_assert_uint_eq(mu_job_waiting(world_find(low)), 1);
+    ck_assert_uint_eq(mu_job_count_waiting_tasks(world_find(low)), 1);
 }
 END_TEST
 
@@ -205,7 +205,7 @@ prefetch_find(struct mu_job_prefetch_node node)
         numbers[node.runs_count++] = world.jobs.runs[i].number;
     }
     node.runs = numbers;
-    return mu_job_prefetch_find(&world.jobs, &node);
+    return mu_job_prefetch_find_runs(&world.jobs, &node);
 }
 
 START_TEST(the_stock_of_tasks_follows_the_recent_rate)

@@ -215,7 +215,7 @@ START_TEST(begins_a_number_once)
     wait_for_end();
     ck_assert_int_eq(end.how, MU_JOB_EXITED);
     ck_assert_int_eq(lines("count"), 1);
-    mu_job_run_acknowledge(runner, 5);
+    mu_job_run_acknowledge_result(runner, 5);
     ck_assert_str_eq(printed(5), "");
 }
 END_TEST
@@ -308,7 +308,7 @@ record_of(uint64_t number)
 START_TEST(leaves_nothing_when_its_supervisor_is_killed)
 {
     struct mu_job_order order = order_make(
-        11, strcmp(mu_job_containment(), "none") != 0
+        11, strcmp(mu_job_containment_name(), "none") != 0
                 ? "env -i setsid sh -c '(while :; do echo x >>alive; sleep 0.01; done) &'; sleep 99"
                 : "setsid sh -c 'while :; do echo x >>alive; sleep 0.01; done' & sleep 99");
     struct mu_job_record_header header;
@@ -318,7 +318,7 @@ START_TEST(leaves_nothing_when_its_supervisor_is_killed)
     mu_job_run_start(runner, &order);
     mu_stage_run(&stage, 100);
     wait_for_lines("alive", 1);
-    supervisor = mu_job_record_holder(record_of(11));
+    supervisor = mu_job_record_lock_holder(record_of(11));
     ck_assert_int_gt(supervisor, 0);
     ck_assert_int_eq(kill(supervisor, SIGKILL), 0);
     if (_i == 1) { /* The next daemon finds it so. */
@@ -332,7 +332,7 @@ START_TEST(leaves_nothing_when_its_supervisor_is_killed)
     count = lines("alive");
     usleep(200000);
     ck_assert_int_eq(lines("alive"), count);
-    ck_assert_int_eq(mu_job_record_read(record_of(11), &header), 0);
+    ck_assert_int_eq(mu_job_record_read_run_state(record_of(11), &header), 0);
     if (!strstr(header.cgroup, ".scope")) {
         ck_assert_int_lt(access(header.cgroup, F_OK), 0);
     }
@@ -372,7 +372,7 @@ START_TEST(a_late_stop_does_not_hit_the_next_run)
     mu_stage_write(&stage, "go", "", 0600);
     for (int i = 0; i < 10000 && !header.has_result; i++) {
         usleep(10000);
-        (void)mu_job_record_read(record_of(1), &header);
+        (void)mu_job_record_read_run_state(record_of(1), &header);
     }
     ck_assert_uint_eq(end.count, count);
     mu_job_run_stop(runner, 1);
@@ -391,12 +391,12 @@ START_TEST(reuses_the_record_of_a_silent_run_and_remembers_it)
 
     run(1, "echo x >>count");
     ck_assert_int_eq(stat(record_of(1), &first), 0);
-    mu_job_run_acknowledge(runner, 1);
+    mu_job_run_acknowledge_result(runner, 1);
     run(2, "echo two; exit 2");
     ck_assert_int_eq(end.rc, 2);
     ck_assert_int_eq(stat(record_of(2), &second), 0);
     ck_assert_uint_eq(second.st_ino, first.st_ino);
-    mu_job_run_acknowledge(runner, 2);
+    mu_job_run_acknowledge_result(runner, 2);
     run(3, "true");
     mu_job_runner_free(runner);
     runner_make();
@@ -517,7 +517,7 @@ START_TEST(serves_and_succeeds_a_daemon_of_the_previous_release)
 
     ck_assert_int_eq(mu_spawn_run(&(struct mu_spawn){.argv = argv}, MU_STAGE_WAIT_MS), 0);
     /* Leave only what 0.2 leaves. */
-    ck_assert_int_eq(unlink(mu_job_directory_record(directory, 1, path)), 0);
+    ck_assert_int_eq(unlink(mu_job_directory_record_path(directory, 1, path)), 0);
     ck_assert_int_ne(mu_spawn_run(&(struct mu_spawn){.argv = argv}, MU_STAGE_WAIT_MS), 0);
     mu_job_run_start(runner, &order);
     wait_for_end();
@@ -542,7 +542,7 @@ record_write(uint64_t number, uint32_t uid, uint64_t job, int32_t rc, bool is_ta
     ck_assert_int_eq(mu_job_record_claim(&record, record_of(number)), 0);
     close(record.fd);
     if (is_taken) {
-        mu_job_run_acknowledge(runner, number);
+        mu_job_run_acknowledge_result(runner, number);
     }
 }
 
@@ -625,7 +625,7 @@ START_TEST(keeps_the_start_and_the_end_of_output_without_end)
     ck_assert_int_lt(kept.st_size, 17 << 20);
     ck_assert_int_eq(mu_job_record_output_size(record_of(16)), (int64_t)total);
     ck_assert_int_eq(strncmp(printed(16), "first\ny\n", 8), 0);
-    ck_assert_int_eq(mu_job_record_output(record_of(16), &offset, text, 7), 7);
+    ck_assert_int_eq(mu_job_record_read_output(record_of(16), &offset, text, 7), 7);
     omitted = offset - MU_JOB_RECORD_HEAD_SIZE;
     ck_assert_uint_gt(omitted, 0);
     snprintf(notice, sizeof(notice), "\n[muster: %d bytes omitted]\n", (int)omitted);
@@ -646,7 +646,8 @@ START_TEST(output_can_be_followed_around_the_ring_buffer)
     char path[MU_JOB_DIRECTORY_PATH_SIZE];
     uint64_t offset = 0;
 
-    ck_assert_int_eq(mu_job_record_claim(&record, mu_job_directory_record(directory, 1, path)), 0);
+    ck_assert_int_eq(mu_job_record_claim(&record, mu_job_directory_record_path(directory, 1, path)),
+                     0);
     while (offset < 26 << 20) {
         uint64_t from = offset;
         int64_t size;
@@ -654,9 +655,9 @@ START_TEST(output_can_be_followed_around_the_ring_buffer)
         for (size_t i = 0; i < 6000; i++) {
             written[i] = offset + i;
         }
-        mu_job_record_append(&record, (const char *)written, sizeof(written));
-        while ((size = mu_job_record_output(path, &offset, (char *)seen + (offset - from),
-                                            sizeof(seen) - (offset - from))) > 0) {
+        mu_job_record_append_output(&record, (const char *)written, sizeof(written));
+        while ((size = mu_job_record_read_output(path, &offset, (char *)seen + (offset - from),
+                                                 sizeof(seen) - (offset - from))) > 0) {
             offset += (uint64_t)size;
         }
         ck_assert_uint_eq(offset, from + sizeof(written));

@@ -211,7 +211,7 @@ waiting_check(void)
         if (job->ended_ms != 0 || job->id == endless) {
             continue;
         }
-        if (mu_job_ready_count(job, world.scene.wall_ms) > 0) {
+        if (mu_job_ready_tasks_count(job, world.scene.wall_ms) > 0) {
             reason_check(job);
         }
         if (*job->series && job->running == 0 &&

@@ -163,7 +163,7 @@ START_TEST(properties_and_devices_enable_it)
     ck_assert_int_eq(apply(policies[_i].text), 0);
     context.config = config_read();
     ck_assert_int_eq(mu_lease_read_policy(&arena, context.config, 0).is_on, policies[_i].is_on);
-    ck_assert_int_eq(mu_lease_covers(&arena, &context), policies[_i].covers_n1);
+    ck_assert_int_eq(mu_lease_covers_node(&arena, &context), policies[_i].covers_n1);
 }
 END_TEST
 

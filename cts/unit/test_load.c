@@ -43,13 +43,14 @@ teardown(void)
 static struct mu_load
 pass(int64_t duration_ms, int64_t cpu, int64_t jobs)
 {
-    struct mu_load load = mu_load_unknown();
+    struct mu_load load = mu_load_make_unknown();
 
     for (int64_t ms = 0; ms < duration_ms; ms += MU_LOAD_SAMPLE_MS) {
         counters.at.ms += MU_LOAD_SAMPLE_MS;
         counters.cpu_us += cpu * MU_LOAD_SAMPLE_MS;
         counters.jobs_cpu_us += jobs * MU_LOAD_SAMPLE_MS;
-        load = mu_load_meter_take(&meter, &counters, (struct mu_load_policy){80, 10 * MINUTE_MS});
+        load = mu_load_meter_add_sample(&meter, &counters,
+                                        (struct mu_load_policy){80, 10 * MINUTE_MS});
     }
     return load;
 }
@@ -71,9 +72,9 @@ START_TEST(a_counter_that_decreases_gives_no_rate)
 {
     const int64_t hour_us = (int64_t)60 * MINUTE_MS * 1000;
 
-    ck_assert_int_eq(mu_load_rate(4 * hour_us, 4 * hour_us + 8000000, 2000), 4000);
+    ck_assert_int_eq(mu_load_cpu_rate(4 * hour_us, 4 * hour_us + 8000000, 2000), 4000);
     /* One of four tasks has ended. */
-    ck_assert_int_eq(mu_load_rate(4 * hour_us, 3 * hour_us, 2000), MU_LOAD_UNKNOWN);
+    ck_assert_int_eq(mu_load_cpu_rate(4 * hour_us, 3 * hour_us, 2000), MU_LOAD_UNKNOWN);
 }
 END_TEST
 
@@ -173,7 +174,7 @@ END_TEST
 START_TEST(only_a_change_of_five_per_cent_is_news)
 {
     struct mu_load sent = example();
-    struct mu_load load = mu_load_age(&sent, 5000);
+    struct mu_load load = mu_load_advance_age(&sent, 5000);
 
     load.cpu_used_milli += 99;
     ck_assert(!mu_load_has_changed(&sent, &load));
@@ -201,7 +202,7 @@ START_TEST(an_unknown_figure_is_never_shown_as_zero)
     answer =
         json_pack("{s:o}", "nodes", mu_show_loads(&(struct mu_loads){.items = &load, .count = 1}));
     ck_assert_ptr_null(mu_load_text_brief(first, &arena));
-    mu_load_text_attach(status, answer);
+    mu_load_text_add_to_status(status, answer);
     ck_assert_str_eq(mu_load_text_overload(first, &arena), "overloaded: cpu 90%, memory 30%");
     ck_assert_str_eq(mu_load_text_brief(old, &arena), "load unknown");
     ck_assert_ptr_null(mu_load_text_overload(old, &arena));
@@ -230,12 +231,12 @@ START_TEST(the_shares_of_a_node_add_up)
                            .resources = resources,
                            .resources_count = 3};
 
-    ck_assert_str_eq(mu_load_text_shares(&load, false, &arena),
+    ck_assert_str_eq(mu_load_text_top_consumers(&load, false, &arena),
                      "db 20%, web 10%, other processes 60%");
-    ck_assert_str_eq(mu_load_text_shares(&load, true, &arena),
+    ck_assert_str_eq(mu_load_text_top_consumers(&load, true, &arena),
                      "web 90%, db 10%, other processes 0%");
     resources[2].cpu_milli = MU_LOAD_UNKNOWN;
-    ck_assert_str_eq(mu_load_text_shares(&load, false, &arena),
+    ck_assert_str_eq(mu_load_text_top_consumers(&load, false, &arena),
                      "web 10%, other resources and processes 80%");
 }
 END_TEST
@@ -245,7 +246,7 @@ record(struct mu_load_history *history, int32_t amount, int64_t wall_ms)
 {
     struct mu_load_resource resource = {.id = "db", .cpu_milli = amount, .memory_mib = amount};
 
-    mu_load_history_add(history, &resource, MINUTE_MS, wall_ms);
+    mu_load_history_add_usage(history, &resource, MINUTE_MS, wall_ms);
     return resource;
 }
 
@@ -289,7 +290,7 @@ END_TEST
 static int32_t
 level_at(struct mu_load_level *level, int32_t figure, int64_t now_ms)
 {
-    mu_load_level_take(level, figure, (struct mu_instant){now_ms}, 100);
+    mu_load_level_update(level, figure, (struct mu_instant){now_ms}, 100);
     return level->is_set ? level->value : MU_LOAD_UNKNOWN;
 }
 

@@ -79,7 +79,7 @@ configure(const char *name)
 static void
 measure(int32_t cpu_milli)
 {
-    struct mu_load load = mu_load_unknown();
+    struct mu_load load = mu_load_make_unknown();
 
     load.cpu_capacity_milli = 1000;
     load.cpu_used_milli = cpu_milli;

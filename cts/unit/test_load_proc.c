@@ -104,8 +104,8 @@ static void
 count(void)
 {
     memset(tallies, 0, sizeof(tallies));
-    ck_assert(mu_load_census_count(&census, &(struct mu_load_targets){targets, TARGETS_COUNT},
-                                   false, tallies));
+    ck_assert(mu_load_census_measure_usage(
+        &census, &(struct mu_load_targets){targets, TARGETS_COUNT}, false, tallies));
 }
 
 START_TEST(processes_are_found_by_environment_parent_unit_and_command)

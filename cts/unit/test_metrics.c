@@ -93,9 +93,9 @@ START_TEST(steps_add_up)
     json_t *failovers = json_pack("[{s:i}]", "settled_after_ms", 350);
     json_t *answer;
 
-    mu_counts_add_notes(&counts, notes);
+    mu_counts_add_events(&counts, notes);
     mu_counts_add_failovers(&counts, failovers);
-    answer = mu_counts_build(&counts);
+    answer = mu_counts_to_json(&counts);
     mu_metrics_live_add_counts(answer, &text);
     json_decref(answer);
     json_decref(failovers);

@@ -133,9 +133,9 @@ START_TEST(only_the_named_node_replies)
     const struct mu_node_query all = {.type = MU_NODE_QUERY_FENCING};
     const struct mu_node_query one = {.type = MU_NODE_QUERY_HISTORY, .node = "n1"};
 
-    ck_assert(mu_node_query_is_for(&all, "n10"));
-    ck_assert(mu_node_query_is_for(&one, "n1"));
-    ck_assert(!mu_node_query_is_for(&one, "n10"));
+    ck_assert(mu_node_query_targets_node(&all, "n10"));
+    ck_assert(mu_node_query_targets_node(&one, "n1"));
+    ck_assert(!mu_node_query_targets_node(&one, "n10"));
 }
 END_TEST
 

@@ -96,7 +96,7 @@ newest_of(const struct mu_notes *notes, size_t limit)
 {
     struct mu_event_search search;
 
-    ck_assert_int_eq(mu_event_search_read(NULL, &search, NULL), 0);
+    ck_assert_int_eq(mu_event_search_parse_request(NULL, &search, NULL), 0);
     search.limit = limit;
     return mu_notes_build(notes, &search, NULL);
 }

@@ -97,7 +97,7 @@ apply_as(const char *text, enum mu_preserve_origin origin)
     options.current = current;
     options.writers = writers;
     options.origin = origin;
-    findings = mu_preserve_run(&arena, &options);
+    findings = mu_preserve_merge_into_proposal(&arena, &options);
     (void)commit(options.proposed, MU_SOURCE_FILE);
     return findings;
 }
@@ -107,7 +107,7 @@ apply(const char *text)
 {
     const struct mu_span span = {(const unsigned char *)text, strlen(text)};
 
-    return apply_as(text, mu_preserve_classify(&arena, span));
+    return apply_as(text, mu_preserve_classify_origin(&arena, span));
 }
 
 static const char *
@@ -217,7 +217,7 @@ START_TEST(an_unknown_writer_matters_only_for_promotions)
     (void)change(MU_SOURCE_BACKUP, "node n2 attributes copy=stale\nlocation home web 5: n1\n"
                                    "property maintenance-mode=true batch-limit=3");
     if (_i) {
-        writers = mu_writers_assume(mu_cib_entry_list(&arena, current));
+        writers = mu_writers_make_default(mu_cib_entry_list(&arena, current));
     }
     ck_assert(apply(print(MU_CRM_BRIEF)).count == 0);
     options.keeps_unknown = true;

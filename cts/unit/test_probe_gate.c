@@ -83,7 +83,7 @@ order(const struct mu_action *actions, uint32_t count, bool is_failed)
                             .nodes_count = 2,
                             .before = &before,
                             .before_count = 1};
-    return mu_probe_gate_order(&arena, &snapshot, &plan);
+    return mu_probe_gate_defer_actions(&arena, &snapshot, &plan);
 }
 
 /* Whether action 'then' waits for 'first', directly or through others. */

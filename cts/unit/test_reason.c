@@ -68,7 +68,7 @@ transfer(int level)
     ck_assert(mu_digest_is_equal(mu_state_digest(&state, state.arena),
                                  mu_state_digest(&joiner, state.arena)));
     ck_assert_str_eq(joiner.fences[0].reason, fence->reason);
-    return mu_evidence_find_last(&joiner, 1, "web");
+    return mu_evidence_find_last_op(&joiner, 1, "web");
 }
 
 START_TEST(an_agent_cannot_forge_a_presumption)

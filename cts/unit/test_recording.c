@@ -91,8 +91,8 @@ teardown(void)
 static void
 record(int64_t after_ms, const char *name)
 {
-    mu_recorder_observe(&recorder, &(struct mu_status_context){.wall_ms = START_MS + after_ms,
-                                                               .cluster_name = name});
+    mu_recorder_record_status(&recorder, &(struct mu_status_context){.wall_ms = START_MS + after_ms,
+                                                                     .cluster_name = name});
     mu_recorder_flush(&recorder, START_MS + after_ms);
 }
 
@@ -104,7 +104,8 @@ name_at(int64_t after_ms)
     const char *name = err.text;
     struct mu_segment segment;
 
-    if (mu_segment_list_find(store.directory, START_MS + after_ms, &arena, &segment, &err) == 0 &&
+    if (mu_segment_list_read_at_time(store.directory, START_MS + after_ms, &arena, &segment,
+                                     &err) == 0 &&
         mu_player_seek(player, segment.entries, START_MS + after_ms, &err) == 0) {
         name = mu_arena_strdup(&arena,
                                json_string_value(json_object_get(player->observed, "cluster")));
@@ -121,7 +122,7 @@ START_TEST(a_change_is_stamped_after_the_status_that_lacked_it)
     int64_t shown_ms;
 
     record(0, "first");
-    shown_ms = mu_recorder_adjust_time(&recorder, START_MS) - START_MS;
+    shown_ms = mu_recorder_get_status_time(&recorder, START_MS) - START_MS;
     record(shown_ms, "second");
     assert_name_at(shown_ms, "second");
     record(1000, "third");
@@ -166,7 +167,7 @@ START_TEST(damage_at_any_byte_leaves_a_true_prefix)
 
     record(0, "first");
     record(1000, "second");
-    mu_recorder_close(&recorder, START_MS + 2000);
+    mu_recorder_close_segment(&recorder, START_MS + 2000);
     file = list_files().items[0];
     ck_assert_int_eq(mu_segment_read(file.path, &arena, &whole, &err), 0);
     ck_assert_int_eq(whole.end, MU_SEGMENT_CLOSED);
@@ -224,7 +225,7 @@ START_TEST(the_oldest_files_give_way)
                 size += files.items[i].size;
             }
             ck_assert_uint_le(size, store.size_max);
-            mu_recorder_close(&recorder, START_MS + second * 1000);
+            mu_recorder_close_segment(&recorder, START_MS + second * 1000);
         }
     }
     assert_name_at(0, "the oldest record");
@@ -251,14 +252,14 @@ START_TEST(a_hung_disk_blocks_no_caller)
 
     is_disk_hung = true;
     ck_assert_int_eq(mu_segment_queue_new(store.directory, store.size_max, &queue), 0);
-    while (mu_segment_queue_add(queue, &batch)) {
+    while (mu_segment_queue_add_batch(queue, &batch)) {
         batch.is_first = false;
         ck_assert_uint_lt(taken++, 1000);
     }
     ck_assert_int_eq(mu_segment_queue_get_error(queue), -EAGAIN);
     is_disk_hung = false;
     batch.is_first = true;
-    while (!mu_segment_queue_add(queue, &batch)) {
+    while (!mu_segment_queue_add_batch(queue, &batch)) {
         (void)poll(NULL, 0, 1);
     }
     ck_assert_int_eq(mu_segment_queue_get_error(queue), 0);
@@ -399,7 +400,7 @@ START_TEST(a_change_is_synced_once_while_the_cluster_is_busy)
     mu_state_add_node(&core->state, 1, "n1")->state = MU_NODE_STATE_PENDING;
     ck_assert(!mu_core_is_idle(core));
     mu_applied_mark_replaced(core);
-    ck_assert(mu_recorder_step(&recorder, START_MS));
+    ck_assert(mu_recorder_record_core_step(&recorder, START_MS));
     mu_recorder_flush(&recorder, START_MS);
     ck_assert_uint_eq(syncs_count, core->state.is_quorate ? 0 : 1);
     for (int64_t second = 2; second < 8; second++) {

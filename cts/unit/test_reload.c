@@ -30,10 +30,10 @@ read_metadata(const char *version, const char *actions)
                      "<actions>%s</actions></resource-agent>",
                      version, PARAMS, actions);
 
-    ck_assert_int_eq(mu_reload_read(&arena,
-                                    (struct mu_span){(const unsigned char *)xml, strlen(xml)},
-                                    &reload, &err),
-                     0);
+    ck_assert_int_eq(
+        mu_reload_parse_metadata(&arena, (struct mu_span){(const unsigned char *)xml, strlen(xml)},
+                                 &reload, &err),
+        0);
     return reload;
 }
 
@@ -73,10 +73,10 @@ START_TEST(what_is_no_metadata_is_refused)
     struct mu_reload reload;
     struct mu_errbuf err;
 
-    ck_assert_int_lt(mu_reload_read(&arena,
-                                    (struct mu_span){(const unsigned char *)text, strlen(text)},
-                                    &reload, &err),
-                     0);
+    ck_assert_int_lt(
+        mu_reload_parse_metadata(
+            &arena, (struct mu_span){(const unsigned char *)text, strlen(text)}, &reload, &err),
+        0);
 }
 END_TEST
 

@@ -54,7 +54,7 @@ step(struct mu_remote_event event)
     struct mu_remote_effects effects;
 
     event.now = now;
-    mu_remote_step(remote, &event, &effects);
+    mu_remote_handle_event(remote, &event, &effects);
     for (uint32_t i = 0; i < effects.count; i++) {
         effect_note(&effects.items[i]);
     }
@@ -438,7 +438,7 @@ START_TEST(only_an_empty_node_tests_its_watchdog_and_takes_no_work_meanwhile)
 
     arm(false);
     step(test);
-    ck_assert(mu_remote_check_test(remote) && mu_remote_is_connected(remote));
+    ck_assert(mu_remote_check_watchdog_test(remote) && mu_remote_is_connected(remote));
     grant(1, true);
     /* The second round tests a device that has failed the first. */
     for (unsigned i = 0; i < 2; i++) {

@@ -42,13 +42,13 @@ START_TEST(state_moves_to_a_private_directory_each_time)
 
     mu_stage_make_folder(&stage, "config");
     mu_stage_write(&stage, "config/1", "one", 0600);
-    ck_assert_int_eq(mu_retire_state(stage.folder, path, NULL), 0);
+    ck_assert_int_eq(mu_retire_archive_state_dir(stage.folder, path, NULL), 0);
     ck_assert(has(path, "config/1") && !has(stage.folder, "config"));
     ck_assert_int_eq(stat(path, &about), 0);
     ck_assert_uint_eq(about.st_mode & 0777, 0700);
 
     mu_stage_write(&stage, "epoch", "two", 0600);
-    ck_assert_int_eq(mu_retire_state(stage.folder, second, NULL), 0);
+    ck_assert_int_eq(mu_retire_archive_state_dir(stage.folder, second, NULL), 0);
     ck_assert(has(second, "epoch") && !has(second, "config") && has(path, "config/1"));
 }
 END_TEST
@@ -57,7 +57,7 @@ START_TEST(an_empty_directory_is_left_alone)
 {
     mu_stage_make_folder(&stage, "lost+found");
     mu_stage_write(&stage, MU_RETIRE_GUARD_NOTES, "refused=/dev/watchdog", 0600);
-    ck_assert_int_eq(mu_retire_state(stage.folder, path, NULL), 0);
+    ck_assert_int_eq(mu_retire_archive_state_dir(stage.folder, path, NULL), 0);
     ck_assert_str_eq(path, "");
     ck_assert(!has(stage.folder, "retired"));
 }
@@ -70,7 +70,7 @@ START_TEST(an_interrupted_call_is_detected_and_completed)
     mu_stage_write(&stage, "retired/incomplete/epoch", "moved", 0600);
     mu_stage_write(&stage, "epoch", "created again", 0600);
     ck_assert(mu_retire_is_interrupted(stage.folder));
-    ck_assert_int_eq(mu_retire_state(stage.folder, path, NULL), 0);
+    ck_assert_int_eq(mu_retire_archive_state_dir(stage.folder, path, NULL), 0);
     ck_assert(has(path, "epoch") && has(path, "epoch.1") && !has(stage.folder, "epoch"));
     ck_assert(!mu_retire_is_interrupted(stage.folder));
 }

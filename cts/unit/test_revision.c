@@ -418,7 +418,7 @@ changes_cut(const char *before, const char *after)
     struct mu_span old = span(before);
     struct mu_span new = span(after);
 
-    mu_doc_cut(&arena, &old, &new);
+    mu_doc_cut_to_difference(&arena, &old, &new);
     return changes(mu_arena_strndup(&arena, (const char *)old.data, old.size),
                    mu_arena_strndup(&arena, (const char *)new.data, new.size));
 }
@@ -467,7 +467,7 @@ START_TEST(what_is_cut_out_has_not_changed)
         struct mu_span old = span(before);
         struct mu_span new = span(after);
 
-        mu_doc_cut(&arena, &old, &new);
+        mu_doc_cut_to_difference(&arena, &old, &new);
         shorter += old.size < strlen(before) / 2 ? 1 : 0;
         ck_assert_msg(changes(before, after) == changes_cut(before, after),
                       "%s\n%s", before, after);

@@ -206,19 +206,19 @@ START_TEST(a_contested_ring_gets_the_links_in_either_order)
     struct mu_event_quorum quorum = {.ring = rings[0].ring, .is_quorate = true};
     struct mu_ring_contest contest = {0};
 
-    ck_assert(!mu_ring_contest_ring(&contest, &rings[0]));
-    ck_assert(mu_ring_contest_quorum(&contest, &quorum));
+    ck_assert(!mu_ring_contest_record_ring(&contest, &rings[0]));
+    ck_assert(mu_ring_contest_record_quorum(&contest, &quorum));
 
     quorum.ring = rings[1].ring;
-    ck_assert(!mu_ring_contest_quorum(&contest, &quorum));
-    ck_assert(mu_ring_contest_ring(&contest, &rings[1]));
-    ck_assert(mu_ring_contest_quorum(&contest, &contest.quorum));
+    ck_assert(!mu_ring_contest_record_quorum(&contest, &quorum));
+    ck_assert(mu_ring_contest_record_ring(&contest, &rings[1]));
+    ck_assert(mu_ring_contest_record_quorum(&contest, &contest.quorum));
 
     quorum.ring = rings[2].ring;
-    ck_assert(!mu_ring_contest_quorum(&contest, &quorum));
-    ck_assert(!mu_ring_contest_ring(&contest, &rings[2]));
+    ck_assert(!mu_ring_contest_record_quorum(&contest, &quorum));
+    ck_assert(!mu_ring_contest_record_ring(&contest, &rings[2]));
     quorum.is_quorate = false;
-    ck_assert(mu_ring_contest_quorum(&contest, &quorum));
+    ck_assert(mu_ring_contest_record_quorum(&contest, &quorum));
 }
 END_TEST
 
@@ -289,7 +289,7 @@ START_TEST(each_link_keeps_its_address_family)
     char text[INET6_ADDRSTRLEN];
 
     mu_arena_init(&arena, 1 << 20);
-    site = mu_ring_site_read(&arena, 0, 0, &map);
+    site = mu_ring_site_read_config(&arena, 0, 0, &map);
     ck_assert_uint_eq(site->nodes[0].addresses_count, 2);
     for (unsigned i = 0; i < 2; i++) {
         ck_assert_pstr_eq(inet_ntop(AF_INET6, site->nodes[0].addresses[i].ip, text, sizeof(text)),

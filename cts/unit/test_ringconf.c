@@ -36,7 +36,7 @@ added(const char *text, const struct mu_ringconf_node *node)
 {
     char *after = NULL;
 
-    ck_assert_int_eq(mu_ringconf_add(&arena, text, node, &after, &err), 0);
+    ck_assert_int_eq(mu_ringconf_add_node(&arena, text, node, &after, &err), 0);
     return after;
 }
 
@@ -45,7 +45,7 @@ removed(const char *text, const char *name)
 {
     char *after = NULL;
 
-    ck_assert_int_eq(mu_ringconf_remove(&arena, text, name, &after, &err), 0);
+    ck_assert_int_eq(mu_ringconf_remove_node(&arena, text, name, &after, &err), 0);
     return after;
 }
 
@@ -56,7 +56,7 @@ fresh(void)
     struct mu_ringconf conf = {.cluster_name = "web", .nodes = &first, .nodes_count = 1};
 
     ck_assert(mu_token_profile_choose("fast", 0, &conf.pace));
-    return mu_ringconf_write(&arena, &conf, false);
+    return mu_ringconf_format(&arena, &conf, false);
 }
 
 START_TEST(a_new_file_says_what_was_asked)
@@ -189,13 +189,13 @@ START_TEST(tie_breakers_follow_the_nodes)
     ck_assert_ptr_nonnull(strstr(added(unnamed("", false, ATB), &gamma_node), "wait_for_all: 1"));
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
         ck_assert_int_eq(
-            mu_ringconf_add(&arena, unnamed("", false, refused[i]), &gamma_node, &after, &err),
+            mu_ringconf_add_node(&arena, unnamed("", false, refused[i]), &gamma_node, &after, &err),
             -ENOTSUP);
     }
     ck_assert_ptr_null(strstr(removed(unnamed("  quorum_votes: 2\n", true, ""), "c"), "two_node"));
-    ck_assert_int_eq(
-        mu_ringconf_remove(&arena, unnamed("  quorum_votes: 0\n", false, ""), "b", &after, &err),
-        -ENOTSUP);
+    ck_assert_int_eq(mu_ringconf_remove_node(&arena, unnamed("  quorum_votes: 0\n", false, ""), "b",
+                                             &after, &err),
+                     -ENOTSUP);
 }
 END_TEST
 
@@ -236,8 +236,8 @@ START_TEST(risks_of_an_edit_are_known)
                          cases[i].is_quorate);
     }
     ck_assert_ptr_nonnull(
-        strstr(mu_ringconf_warning(&arena, unnamed("", true, device)), "ffsplit"));
-    ck_assert_ptr_null(mu_ringconf_warning(&arena, unnamed("", false, device)));
+        strstr(mu_ringconf_quorum_warning(&arena, unnamed("", true, device)), "ffsplit"));
+    ck_assert_ptr_null(mu_ringconf_quorum_warning(&arena, unnamed("", false, device)));
 }
 END_TEST
 
@@ -249,7 +249,7 @@ START_TEST(a_device_is_written_and_read_again)
     const char *text;
 
     ck_assert(mu_token_profile_choose("fast", 0, &conf.pace));
-    text = mu_ringconf_write(&arena, &conf, false);
+    text = mu_ringconf_format(&arena, &conf, false);
     ck_assert_ptr_null(strstr(text, "two_node"));
     mu_ringconf_read(&arena, text, &conf);
     ck_assert(!mu_ringconf_is_example(&conf));
@@ -273,11 +273,12 @@ START_TEST(what_cannot_be_is_refused)
     char *after = NULL;
 
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
-        ck_assert_int_lt(mu_ringconf_add(&arena, fresh(), &wrong[i], &after, &err), 0);
+        ck_assert_int_lt(mu_ringconf_add_node(&arena, fresh(), &wrong[i], &after, &err), 0);
     }
-    ck_assert_int_lt(mu_ringconf_add(&arena, "totem {\n}\n", &beta, &after, &err), 0);
-    ck_assert_int_lt(mu_ringconf_remove(&arena, fresh(), "alpha", &after, &err), 0);
-    ck_assert_int_lt(mu_ringconf_remove(&arena, added(fresh(), &beta), "gamma", &after, &err), 0);
+    ck_assert_int_lt(mu_ringconf_add_node(&arena, "totem {\n}\n", &beta, &after, &err), 0);
+    ck_assert_int_lt(mu_ringconf_remove_node(&arena, fresh(), "alpha", &after, &err), 0);
+    ck_assert_int_lt(mu_ringconf_remove_node(&arena, added(fresh(), &beta), "gamma", &after, &err),
+                     0);
     ck_assert_ptr_null(after);
 }
 END_TEST
@@ -289,9 +290,9 @@ START_TEST(the_network_bounds_the_pace)
 
     ck_assert(!mu_token_profile_choose("brisk", 0, &pace));
     ck_assert(mu_token_profile_choose("fast", 200, &pace));
-    ck_assert_uint_eq(mu_token_profile_lost_ms(&pace, 2), 660);
-    ck_assert_uint_eq(mu_token_profile_lost_ms(&pace, 3), 770);
-    ck_assert_uint_eq(mu_token_profile_device_lost_ms(&pace, 3), 12000);
+    ck_assert_uint_eq(mu_token_profile_detection_ms(&pace, 2), 660);
+    ck_assert_uint_eq(mu_token_profile_detection_ms(&pace, 3), 770);
+    ck_assert_uint_eq(mu_token_profile_qdevice_detect_ms(&pace, 3), 12000);
     ck_assert(mu_token_profile_choose("fast", 20000, &pace));
     ck_assert_uint_eq(mu_token_profile_token_ms(&pace, 2), 1000);
     mu_ringconf_read(&arena, mu_ringconf_set_token_profile(&arena, fresh(), &pace), &conf);
@@ -306,20 +307,20 @@ START_TEST(codes_survive_people)
     char code[MU_INVITE_SIZE];
     char read[MU_INVITE_SIZE];
 
-    mu_invite_write(random, code);
+    mu_invite_format_code(random, code);
     ck_assert_uint_eq(strlen(code), MU_INVITE_SIZE - 1);
-    ck_assert_int_eq(mu_invite_read(code, read), 0);
+    ck_assert_int_eq(mu_invite_parse_code(code, read), 0);
     ck_assert_str_eq(read, code);
     ck_assert_str_eq(code, "0113-TZ60-0000-000A");
-    ck_assert_int_eq(mu_invite_read("oil3 tz6oooooooooa", read), -EINVAL);
-    ck_assert_int_eq(mu_invite_read("oli3 tz60 0000 000a", read), 0);
+    ck_assert_int_eq(mu_invite_parse_code("oil3 tz6oooooooooa", read), -EINVAL);
+    ck_assert_int_eq(mu_invite_parse_code("oli3 tz60 0000 000a", read), 0);
     ck_assert_str_eq(read, code);
     for (size_t i = 0; code[i]; i++) { /* Every single typing error. */
         char typed[MU_INVITE_SIZE];
 
         mu_text_format(typed, sizeof(typed), "%s", code);
         typed[i] = typed[i] == 'X' ? 'Y' : 'X';
-        ck_assert_int_eq(mu_invite_read(typed, read), -EINVAL);
+        ck_assert_int_eq(mu_invite_parse_code(typed, read), -EINVAL);
     }
 }
 END_TEST

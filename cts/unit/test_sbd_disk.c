@@ -102,7 +102,7 @@ receive(int node)
 
     do {
         ck_assert_int_eq(poll(&ready, 1, WAIT_S * 1000), 1);
-    } while (!mu_disks_take(guards[node], &result));
+    } while (!mu_disks_take_result(guards[node], &result));
     return result;
 }
 
@@ -111,7 +111,7 @@ perform(int node, struct mu_guard_disk_request request)
 {
     struct mu_guard_disk_result result;
 
-    mu_disks_submit(guards[node], &request);
+    mu_disks_submit_request(guards[node], &request);
     result = receive(node);
     ck_assert_uint_eq(result.number, request.number);
     return result;
@@ -190,7 +190,7 @@ START_TEST(nodes_that_allocate_at_once_get_a_slot_each)
         for (int i = 0; i < NODES_COUNT; i++) {
             struct mu_guard_disk_request request = beat(i);
 
-            mu_disks_submit(guards[i], &request);
+            mu_disks_submit_request(guards[i], &request);
         }
         for (int i = 0; i < NODES_COUNT; i++) {
             (void)receive(i);
@@ -299,8 +299,8 @@ START_TEST(a_hung_worker_blocks_only_the_heartbeat_of_its_successor)
     ck_assert_int_eq(kill(pid, SIGSTOP), 0);
     ck_assert_int_eq(waitpid(pid, NULL, WUNTRACED), pid);
     request = beat(0);
-    mu_disks_submit(guards[0], &request);
-    ck_assert(!mu_disks_take(guards[0], &result));
+    mu_disks_submit_request(guards[0], &request);
+    ck_assert(!mu_disks_take_result(guards[0], &result));
     mu_disks_free(guards[0]);
     guards[0] = mu_disks_new();
     expect_fault(0, beat(0), "an earlier muster-guard");

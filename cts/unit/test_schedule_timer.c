@@ -33,9 +33,10 @@ configure(const char *when, const char *name, const char *value)
         .arena = &arena, .zones = &mu_zone_database, .err = &err};
 
     ck_assert_msg(mu_schedule_read(&reader, params, 3, &schedule) == 0, "%s", err.text);
-    timer = (struct mu_schedule_timer){.schedule = &schedule,
-                                       .series = "nightly",
-                                       .calendar = mu_schedule_timer_calendar(&schedule, &arena)};
+    timer =
+        (struct mu_schedule_timer){.schedule = &schedule,
+                                   .series = "nightly",
+                                   .calendar = mu_schedule_timer_calendar_text(&schedule, &arena)};
 }
 
 /* The series of a schedule that ran on 1 December and announced the next day. */
@@ -91,8 +92,8 @@ START_TEST(starts_from_what_is_stored)
     ck_assert_int_eq(setenv("TZ", starts[_i].node_zone, 1), 0);
     configure(starts[_i].when, "missed", starts[_i].missed);
     mu_schedule_timer_start(&timer, series_of(starts[_i].stored), at(starts[_i].now));
-    ck_assert_int_eq(mu_schedule_timer_announce(&timer).next_due_ms, at(starts[_i].next));
-    ck_assert(!mu_schedule_timer_review(&timer, at(starts[_i].now)));
+    ck_assert_int_eq(mu_schedule_timer_make_announcement(&timer).next_due_ms, at(starts[_i].next));
+    ck_assert(!mu_schedule_timer_adjust_to_clock(&timer, at(starts[_i].now)));
 }
 END_TEST
 
@@ -137,8 +138,8 @@ START_TEST(follows_a_corrected_clock)
     configure("02:30", "missed", "once");
     mu_schedule_timer_start(&timer, NULL, at("2027-12-01T00:00:00Z"));
     (void)mu_schedule_timer_fire(&timer, at("2027-12-01T02:30:00Z"));
-    ck_assert(!mu_schedule_timer_review(&timer, at("2027-12-01T01:30:00Z")));
-    ck_assert(mu_schedule_timer_review(&timer, at("2026-12-01T01:30:00Z")));
+    ck_assert(!mu_schedule_timer_adjust_to_clock(&timer, at("2027-12-01T01:30:00Z")));
+    ck_assert(mu_schedule_timer_adjust_to_clock(&timer, at("2026-12-01T01:30:00Z")));
     ck_assert_int_eq(timer.next_s * 1000, at("2026-12-01T02:30:00Z"));
 }
 END_TEST

@@ -355,7 +355,7 @@ START_TEST(votes_and_disks_reach_the_problems_and_an_audit)
                      "the quorum device q is not voting for node1");
     ck_assert_str_eq(text_of(find(problems, "what", "state disk"), "node"), "node2");
     ck_assert_uint_eq(mu_show_stand(&sight, &arena).hazards_count, 2);
-    facts = mu_hazard_read(json_object_get(answer, "cluster"), &arena);
+    facts = mu_hazard_read_audit_facts(json_object_get(answer, "cluster"), &arena);
     ck_assert_uint_eq(facts.votes->nodes[0].votes, 2);
     ck_assert_int_eq(facts.votes->device.algorithm, MU_VOTES_LMS);
     ck_assert_uint_eq(facts.votes->tie_ids_count, 2);
@@ -1006,7 +1006,7 @@ lease_fault(void)
     json_t *way = json_pack("{s:s}", "node", "node2");
     const char *text;
 
-    mu_fence_lease_check(way, &state);
+    mu_fence_lease_fill_answer(way, &state);
     text = json_string_value(json_object_get(way, "text"));
     text = mu_arena_strdup(&arena, text ? text : "");
     json_decref(way);

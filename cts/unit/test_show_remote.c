@@ -537,7 +537,7 @@ alert(const char *id, uint32_t node_id, int64_t seconds)
     bool is_changed;
 
     ck_assert_uint_eq(mu_alert_queue_add_events(&book, &state, &moment, arena, &is_changed), 0);
-    ck_assert_uint_eq(mu_alert_queue_compare(&book, &state, &health, &moment, arena), 0);
+    ck_assert_uint_eq(mu_alert_queue_add_health_events(&book, &state, &health, &moment, arena), 0);
     for (uint32_t i = before; i < book.runs_count; i++) {
         count += strcmp(book.runs[i].alert, id) == 0;
     }

@@ -176,7 +176,7 @@ START_TEST(the_queue_for_a_peer_that_does_not_read_is_bounded)
     for (unsigned i = 0; i < 16; i++) {
         mu_tls_stream_send(client.stream, (struct mu_span){pattern, MESSAGE_SIZE_MAX});
     }
-    ck_assert(mu_tls_stream_is_busy(client.stream));
+    ck_assert(mu_tls_stream_has_unsent_data(client.stream));
     mu_tls_stream_free(server.stream);
     server.stream = NULL;
     mu_loop_run(loop);

@@ -219,7 +219,7 @@ START_TEST(test_a_failure_waits_for_a_user)
     finish(1);
     advance(600);
     ck_assert_str_eq(summary(), "failed updating! pending pending 1");
-    ck_assert(mu_update_is_drained(update, "n1"));
+    ck_assert(mu_update_is_node_drained(update, "n1"));
     control(MU_UPDATE_RESUME);
     ck_assert_str_eq(summary(), "running updating pending pending 2");
     finish(1);
@@ -237,10 +237,10 @@ START_TEST(test_pause_and_abort_let_the_command_finish)
     ck_assert_str_eq(summary(), "paused done pending pending 1");
     control(MU_UPDATE_RESUME);
     control(MU_UPDATE_ABORT);
-    ck_assert(mu_update_is_drained(update, "n2"));
+    ck_assert(mu_update_is_node_drained(update, "n2"));
     finish(1);
     ck_assert_str_eq(summary(), "aborted done updating! pending 2");
-    ck_assert(!mu_update_is_drained(update, "n2"));
+    ck_assert(!mu_update_is_node_drained(update, "n2"));
 }
 END_TEST
 
@@ -294,13 +294,13 @@ START_TEST(test_a_command_without_a_result_is_not_repeated)
 
     start("");
     state.nodes[0].state = MU_NODE_STATE_DOWN;
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 0);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &lost, 1), 0);
     advance(62);
     ck_assert_str_eq(summary(), "failed updating! pending pending 1");
     control(MU_UPDATE_RESUME);
     ck_assert_str_eq(summary(), "running updating pending pending 1");
     state.nodes[0].boot_id = "second";
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 1);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &lost, 1), 1);
     ck_assert_int_eq(commit(lost), 0);
     advance(0);
     ck_assert_str_eq(summary(), "failed updating! pending pending 1");
@@ -351,7 +351,7 @@ START_TEST(test_a_node_that_may_not_reboot_returns_to_service)
     finish(0);
     advance(16);
     ck_assert_str_eq(summary(), "failed pending! pending pending 1");
-    ck_assert(!mu_update_is_drained(update, "n1"));
+    ck_assert(!mu_update_is_node_drained(update, "n1"));
     state.nodes[2].state = MU_NODE_STATE_ACTIVE;
     control(MU_UPDATE_RESUME);
     ck_assert_str_eq(summary(), "running rebooting pending pending 2");
@@ -378,7 +378,7 @@ START_TEST(test_an_abort_waits_for_an_ordered_shutdown)
     finish(0);
     finish(0);
     control(MU_UPDATE_ABORT);
-    ck_assert(mu_update_is_drained(update, "n1"));
+    ck_assert(mu_update_is_node_drained(update, "n1"));
     if (_i == 0) {
         state.nodes[0].state = MU_NODE_STATE_DOWN;
     } else if (_i == 1) {
@@ -463,7 +463,7 @@ START_TEST(test_a_job_that_its_own_reboot_ends_raises_no_alarm)
     start(REBOOT);
     finish(0);
     state.nodes[0].boot_id = "second";
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 1);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &lost, 1), 1);
     ck_assert_int_eq(commit(lost), 0);
     ck_assert_uint_eq(state.jobs.jobs[1].counts.lost, 1);
     ck_assert(!mu_job_health_has_failed(&state.jobs.jobs[1]));
@@ -513,7 +513,7 @@ procedure_send(const char *action, const char *kind, unsigned id)
 static const char *
 current_kind(void)
 {
-    return mu_procedure_kind_name(mu_procedure_find(&state.jobs, state.wall_ms).kind);
+    return mu_procedure_kind_name(mu_procedure_find_active(&state.jobs, state.wall_ms).kind);
 }
 
 static void
@@ -579,9 +579,9 @@ START_TEST(test_a_drain_lasts_until_its_tasks_are_gone)
     ck_assert_int_eq(procedure_send("start", "drain", 1), 0);
     (void)mu_state_set_attribute(&state, &state.nodes[0], "standby", "on");
     advance(4);
-    ck_assert(!mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    ck_assert(!mu_procedure_must_evict_tasks(&state.jobs, "n1", state.wall_ms));
     advance(2);
-    ck_assert(mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    ck_assert(mu_procedure_must_evict_tasks(&state.jobs, "n1", state.wall_ms));
     finish(0);
     ck_assert_str_eq(current_kind(), "none");
 }
@@ -627,7 +627,7 @@ START_TEST(test_a_backward_clock_step_ends_a_procedure)
     ck_assert_str_eq(current_kind(), kinds[_i]);
     state.wall_ms = 1000;
     advance(0);
-    ck_assert(!mu_procedure_is_open(&state));
+    ck_assert(!mu_procedure_is_in_progress(&state));
 }
 END_TEST
 
@@ -672,7 +672,7 @@ START_TEST(test_an_expired_drill_ends_with_an_outcome)
     ck_assert_int_eq(progress->outcomes[MU_DRILL_LEAVING].cause, MU_DRILL_CAUSE_TIMEOUT);
     advance(0);
     ck_assert_int_eq(progress->stage, MU_DRILL_DONE);
-    ck_assert(!mu_procedure_is_open(&state));
+    ck_assert(!mu_procedure_is_in_progress(&state));
 }
 END_TEST
 
@@ -736,10 +736,10 @@ START_TEST(test_a_drill_waits_for_the_tasks_of_its_node)
 {
     const struct mu_drill_progress *progress = drill_start();
 
-    ck_assert(!mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    ck_assert(!mu_procedure_must_evict_tasks(&state.jobs, "n1", state.wall_ms));
     drill_advance(1);
     ck_assert_int_eq(progress->stage, MU_DRILL_LEAVING);
-    ck_assert(mu_procedure_must_evict(&state.jobs, "n1", state.wall_ms));
+    ck_assert(mu_procedure_must_evict_tasks(&state.jobs, "n1", state.wall_ms));
     if (_i == 0) {
         finish(0);
     }
@@ -776,7 +776,7 @@ START_TEST(test_root_ends_a_procedure_without_its_owner)
 {
     ck_assert_int_eq(procedure_send("cancel", kinds[_i], 0), -ENOENT);
     ck_assert_int_eq(procedure_send("start", kinds[_i], 2), 0);
-    ck_assert_str_eq(mu_procedure_find(&state.jobs, state.wall_ms).user, "root");
+    ck_assert_str_eq(mu_procedure_find_active(&state.jobs, state.wall_ms).user, "root");
     ck_assert_int_eq(procedure_send("cancel", kinds[_i], 0), 0);
     ck_assert_str_eq(current_kind(), "none");
     ck_assert_int_eq(procedure_send("start", kinds[_i], 2), _i % 2 == 1 ? -ECANCELED : 0);
@@ -836,7 +836,7 @@ START_TEST(test_a_move_is_remembered_by_its_record_and_not_by_a_message)
     state.revisions = (struct mu_revisions){&revision, 1};
     json = mu_show_revisions(&state);
     state.revisions = (struct mu_revisions){0};
-    history = mu_show_balance_history(json, &scratch);
+    history = mu_show_balance_read_history(json, &scratch);
     json_decref(json);
     ck_assert_uint_eq(history.count, _i != 1);
     ck_assert(_i == 1 || mu_balance_has_member(&history.items[0].move, _i == 0 ? "b" : "y"));
@@ -855,7 +855,7 @@ START_TEST(test_a_fencing_without_a_reset_does_not_repeat_the_command)
     if (_i == 1) {
         control(MU_UPDATE_ABORT);
     }
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 0);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &lost, 1), 0);
     state.nodes[0].state = MU_NODE_STATE_ACTIVE;
     if (_i == 1) {
         start("");
@@ -877,7 +877,7 @@ START_TEST(test_an_abandoned_command_is_remembered_across_updates)
     state.nodes[0].was_fenced = true;
     control(MU_UPDATE_ABORT);
     start(", \"start_ms\": 2000");
-    ck_assert_uint_eq(mu_job_context_review(&state, &scratch, &lost, 1), 0);
+    ck_assert_uint_eq(mu_job_context_find_stale_runs(&state, &scratch, &lost, 1), 0);
     state.nodes[0].state = MU_NODE_STATE_ACTIVE;
     ck_assert_ptr_nonnull(
         mu_job_context_make(&state, &(struct mu_loads){0}, state.wall_ms, &scratch)

@@ -321,17 +321,17 @@ START_TEST(a_replica_must_catch_up)
     input.nodes_count = 1;
     scores_set(agents[_i].primary, agents[_i].behind, NULL);
     ck_assert_int_eq(return_check("n2").state, MU_UPDATE_PLAN_WAITING);
-    assert_contains(mu_update_plan_next(&arena, &input).obstacle, "has not caught up");
+    assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle, "has not caught up");
     scores_set(agents[_i].primary, agents[_i].current, NULL);
     ck_assert_int_eq(return_check("n2").state, MU_UPDATE_PLAN_READY);
-    ck_assert_pstr_eq(mu_update_plan_next(&arena, &input).obstacle, NULL);
+    ck_assert_pstr_eq(mu_update_plan_next_batch(&arena, &input).obstacle, NULL);
 }
 END_TEST
 
 START_TEST(no_replica_leaves_during_an_election)
 {
     cluster_start(2, DATABASE("heartbeat:pgsql"));
-    assert_contains(mu_update_plan_next(&arena, &input).obstacle, "has no promoted instance");
+    assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle, "has no promoted instance");
     ck_assert_int_eq(return_check("n1").state, MU_UPDATE_PLAN_WAITING);
     cluster_start(2, DATABASE("heartbeat:pgsql") "rsc_defaults target-role=Unpromoted\n");
     ck_assert_str_eq(course(), "n1; n2; end");
@@ -459,9 +459,9 @@ START_TEST(a_batch_shrinks_to_the_free_capacity)
 {
     remotes_start(6, 4);
     input.batch_size = 4;
-    ck_assert_uint_eq(mu_update_plan_next(&arena, &input).nodes_count, 2);
+    ck_assert_uint_eq(mu_update_plan_next_batch(&arena, &input).nodes_count, 2);
     remotes_start(2, 2);
-    assert_contains(mu_update_plan_next(&arena, &input).obstacle, "would stop");
+    assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle, "would stop");
 }
 END_TEST
 
@@ -549,7 +549,7 @@ START_TEST(a_drain_ends_when_the_services_run_elsewhere)
 
     cluster_start(2, DUMMY("a"));
     input.nodes_count = 1;
-    services = mu_update_plan_next(&arena, &input).services;
+    services = mu_update_plan_next_batch(&arena, &input).services;
     attributes_set(MU_UPDATE_MARK, MU_UPDATE_MARK_DRAINED, NULL, NULL);
     draining = input.snapshot;
     assert_contains(mu_update_plan_check_drain(&arena, &input, &services).text, "has not started");
@@ -574,7 +574,7 @@ START_TEST(a_failed_start_is_no_return)
     ck_assert_int_eq(return_check("n1").state, MU_UPDATE_PLAN_FAILED);
     input.snapshot = mu_inject_node_down(&arena, input.snapshot, 0);
     assert_contains(return_check("n1").text, "not online");
-    assert_contains(mu_update_plan_next(&arena, &input).obstacle, "not online");
+    assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle, "not online");
 }
 END_TEST
 
@@ -631,7 +631,7 @@ START_TEST(replicas_in_guests_are_protected)
     ck_assert_str_eq(course(), "x2; x1 db>x2; end");
     input.nodes_count = 1;
     scores_set(NULL, "10", NULL);
-    assert_contains(mu_update_plan_next(&arena, &input).obstacle, "has not caught up");
+    assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle, "has not caught up");
 }
 END_TEST
 
@@ -650,7 +650,7 @@ END_TEST
 START_TEST(the_only_node_is_refused_as_such)
 {
     cluster_start(1, DUMMY("a"));
-    assert_contains(mu_update_plan_next(&arena, &input).obstacle, "\"n1\" is the only node");
+    assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle, "\"n1\" is the only node");
 }
 END_TEST
 
@@ -695,7 +695,8 @@ START_TEST(stickiness_is_no_remedy_for_a_failback)
     attributes_set(_i ? MU_UPDATE_MARK_RETURN "a" : "fast", NULL, "1", NULL);
     plan = mu_annotate_plan(&arena, input.snapshot, 0);
     ck_assert_uint_eq(plan->after[0].node, 1);
-    ck_assert_int_eq(mu_rebalance_list(&arena, input.snapshot, plan).stickiness, _i ? 0 : 101);
+    ck_assert_int_eq(mu_rebalance_list_moves(&arena, input.snapshot, plan).stickiness,
+                     _i ? 0 : 101);
 }
 END_TEST
 

@@ -53,7 +53,7 @@ cluster(unsigned count, const char *resources, const char *constraints)
                                          (struct mu_span){(const unsigned char *)xml, strlen(xml)},
                                          0, MU_CONFIG_STRICT, &snapshot, &err) == 0,
                   "%s", err.text);
-    votes = *mu_votes_assume(&arena, snapshot->status);
+    votes = *mu_votes_make_default(&arena, snapshot->status);
     memcpy(voters, votes.nodes, count * sizeof(*voters));
     votes.nodes = voters;
     fault = (struct mu_audit_fault){.node = "n1"};

@@ -298,7 +298,7 @@ START_TEST(the_status_has_all_nodes_and_votes_for_voters_only)
     status = mu_state_make_status(&state, &scratch);
     ck_assert_uint_eq(status->nodes_count, MU_NODES_COUNT_MAX);
     ck_assert_str_eq(status->nodes[MU_NODES_COUNT_MAX - 1].name, "r1020");
-    ck_assert_uint_eq(mu_votes_assume(&scratch, status)->expected, 3);
+    ck_assert_uint_eq(mu_votes_make_default(&scratch, status)->expected, 3);
 }
 END_TEST
 
@@ -549,7 +549,7 @@ START_TEST(a_recorded_probe_costs_no_search_of_the_configuration)
         (void)put(id, "web");
     }
     node_lookups_count = 0;
-    mu_apply_remote_plan(&apply);
+    mu_apply_remote_on_new_plan(&apply);
     ck_assert(!mu_state_find_node(&state, REMOTE)->remote.is_unprobed);
     ck_assert_uint_lt(node_lookups_count, NODES);
 }

@@ -28,14 +28,14 @@ static void
 start(uint64_t first, uint64_t last, int64_t now_ms)
 {
     for (uint64_t number = first; number <= last; number++) {
-        mu_wave_add(&wave, &arena, number, (struct mu_instant){now_ms});
+        mu_wave_add_started_run(&wave, &arena, number, (struct mu_instant){now_ms});
     }
 }
 
 static int64_t
 due_ms(uint64_t number, int64_t now_ms)
 {
-    mu_wave_end(&wave, number, PROCESSORS, (struct mu_instant){now_ms});
+    mu_wave_remove_finished_run(&wave, number, PROCESSORS, (struct mu_instant){now_ms});
     return wave.due.ms;
 }
 

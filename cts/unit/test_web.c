@@ -173,13 +173,13 @@ START_TEST(rate_is_of_one_address)
     static struct mu_web_rate rate = {.tokens_max = 5, .tokens_per_minute = 5};
 
     for (unsigned i = 0; i < 5; i++) {
-        ck_assert(mu_web_rate_take(&rate, "192.0.2.1", 1000));
+        ck_assert(mu_web_rate_take_token(&rate, "192.0.2.1", 1000));
     }
-    ck_assert(!mu_web_rate_take(&rate, "192.0.2.1", 1000));
-    ck_assert(mu_web_rate_take(&rate, "192.0.2.2", 1000));
-    ck_assert(!mu_web_rate_take(&rate, "192.0.2.1", 12000));
-    ck_assert(mu_web_rate_take(&rate, "192.0.2.1", 25000));
-    ck_assert(!mu_web_rate_take(&rate, "192.0.2.1", 25000));
+    ck_assert(!mu_web_rate_take_token(&rate, "192.0.2.1", 1000));
+    ck_assert(mu_web_rate_take_token(&rate, "192.0.2.2", 1000));
+    ck_assert(!mu_web_rate_take_token(&rate, "192.0.2.1", 12000));
+    ck_assert(mu_web_rate_take_token(&rate, "192.0.2.1", 25000));
+    ck_assert(!mu_web_rate_take_token(&rate, "192.0.2.1", 25000));
 }
 END_TEST
 

@@ -51,7 +51,7 @@ START_TEST(work_runs_and_finishes_in_order)
     struct mu_worker *worker = worker_new(_i != 0);
 
     for (int i = 0; i < ITEMS_COUNT; i++) {
-        (void)mu_worker_add(worker, &items[i]);
+        (void)mu_worker_submit(worker, &items[i]);
         (void)sem_post(&permits);
         if (i < ITEMS_COUNT / 2) {
             mu_loop_run(loop);
@@ -68,7 +68,7 @@ START_TEST(blocked_work_does_not_block_the_caller)
 {
     struct mu_worker *worker = worker_new(_i != 0);
 
-    (void)mu_worker_add(worker, &items[0]);
+    (void)mu_worker_submit(worker, &items[0]);
     ck_assert(!mu_worker_wait(worker, 0));
     ck_assert(!mu_worker_free(worker, 1) && finishes_count == 0);
     (void)sem_post(&permits);

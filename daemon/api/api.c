@@ -109,7 +109,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
         mu_api_respond_not_ready(api, call->client);
         return;
     }
-    client = mu_api_access_client(api, call->credentials);
+    client = mu_api_access_get_permissions(api, call->credentials);
     rc = mu_authorize_change(&client, call->request, &wish, &api->scratch, &err);
     if (rc == 0 && wish.type == MU_REQUEST_CONFIG && !mu_field_is_true(call->request, "restore")) {
         const struct mu_schedule_reader reader = {
@@ -121,7 +121,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;
     }
-    rc = mu_request_cost_screen(mu_api_state(api), call->request, &wish, &api->scratch, &err);
+    rc = mu_request_cost_prevalidate(mu_api_state(api), call->request, &wish, &api->scratch, &err);
     if (rc < 0) {
         mu_api_respond_error(api, call->client, rc, err.text); /* It can name hidden objects. */
         return;
@@ -131,7 +131,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
             mu_show_changes_count(mu_api_state(api), wish.xml, &api->scratch);
     }
     packed = mu_request_queue_pack(&api->scratch, &wish);
-    mu_api_worker_apply(api,
+    mu_api_worker_run_in_daemon(api,
                         &(struct mu_api_task){change_submit, call->client, packed.data, packed.size,
                                               (const char *)wish.xml.data, wish.xml.size});
 }
@@ -142,7 +142,7 @@ admit(struct mu_api *api, const struct mu_api_call *call,
 {
     const struct mu_authorize_client client =
         kind->is_open ? (struct mu_authorize_client){.who = call->credentials}
-                      : mu_api_access_client(api, call->credentials);
+                      : mu_api_access_get_permissions(api, call->credentials);
 
     return mu_authorize_request(&client, kind, call->request, err);
 }
@@ -152,7 +152,7 @@ static void
 answer_authorize(struct mu_api *api, const struct mu_api_call *call)
 {
     json_t *request = json_object_get(call->request, "change");
-    struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
+    struct mu_authorize_client client = mu_api_access_get_permissions(api, call->credentials);
     struct mu_request change = {.client = call->client};
     const struct mu_request_kind *kind = NULL;
     struct mu_errbuf err = {.text = ""};
@@ -167,7 +167,7 @@ answer_authorize(struct mu_api *api, const struct mu_api_call *call)
     if (rc == 0 && kind->is_work && !call->credentials->remote_node[0]) {
         rc = mu_authorize_job_change(call->credentials, &err);
     }
-    if (rc == 0 && !mu_api_answer_find(kind) && kind->is_change) {
+    if (rc == 0 && !mu_api_answer_find_handler(kind) && kind->is_change) {
         rc = mu_request_read(request, call->credentials->user, &change, &api->scratch, &err);
         rc = rc < 0 ? rc : mu_authorize_change(&client, request, &change, &api->scratch, &err);
     }
@@ -193,7 +193,7 @@ answer_request(struct mu_api *api, const struct mu_api_call *call)
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;
     }
-    handler = strcmp(kind->name, "authorize") == 0 ? answer_authorize : mu_api_answer_find(kind);
+    handler = strcmp(kind->name, "authorize") == 0 ? answer_authorize : mu_api_answer_find_handler(kind);
     mu_assert(handler || kind->is_change);
     (handler ? handler : answer_wish)(api, call);
 }
@@ -202,7 +202,7 @@ static void
 request_run(struct mu_api *api, const struct mu_api_task *task)
 {
     json_t *request = json_loadb(task->text, task->text_size, JSON_REJECT_DUPLICATES, NULL);
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+    const struct mu_api_credentials *who = mu_api_access_find_credentials(api->access, task->client);
 
     if (!json_is_object(request)) {
         mu_api_access_refuse(api, task->client, -EBADMSG,
@@ -230,8 +230,8 @@ answer_cheaply(struct mu_api *api, const struct mu_api_call *call,
     if (mu_api_cache_respond(api, call, kind)) {
         return true;
     }
-    if (!(kind->is_open || mu_api_access_prepare(api, call->credentials)) || !is_cheap ||
-        mu_request_cost_applies_roles(state, call->credentials, kind, call->request)) {
+    if (!(kind->is_open || mu_api_access_precompute_acls(api, call->credentials)) || !is_cheap ||
+        mu_request_cost_has_acl_work(state, call->credentials, kind, call->request)) {
         return false;
     }
     answer_request(api, call);
@@ -242,7 +242,7 @@ answer_cheaply(struct mu_api *api, const struct mu_api_call *call,
 static bool
 request_try(struct mu_api *api, const struct mu_api_task *task, enum mu_api_work *ret_work)
 {
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+    const struct mu_api_credentials *who = mu_api_access_find_credentials(api->access, task->client);
     const struct mu_request_kind *kind = NULL;
     bool is_answered = true;
     json_t *request;
@@ -287,7 +287,7 @@ mu_api_request(struct mu_api *api, uint64_t client,
     } else if (!mu_api_worker_is_available(api)) {
         request_run(api, &task);
     } else if (!request_try(api, &task, &work)) {
-        mu_api_worker_add(api, &task, work);
+        mu_api_worker_add_task(api, &task, work);
     }
 }
 
@@ -301,7 +301,7 @@ waiter_remove(struct mu_api *api, uint32_t index)
 void
 mu_api_client_gone(struct mu_api *api, uint64_t client)
 {
-    if (mu_api_worker_cancel(api, client)) {
+    if (mu_api_worker_cancel_client_tasks(api, client)) {
         mu_api_access_remove_client(api->access, client);
     }
     mu_api_job_remove_client(api, client);
@@ -419,7 +419,7 @@ host_info_collect(struct mu_api *api, const struct mu_api_task *task)
     char *text = api->host_info ? api->host_info : api->host.host_info(api->host.context);
 
     if (text) {
-        mu_api_worker_apply(api, &(struct mu_api_task){host_info_send, task->client, task->data,
+        mu_api_worker_run_in_daemon(api, &(struct mu_api_task){host_info_send, task->client, task->data,
                                                        task->data_size, text, strlen(text)});
     }
     if (api->frozen_ms) {
@@ -437,7 +437,7 @@ mu_api_query_host(struct mu_api *api, const struct mu_effect_node_query *query)
         host_info_collect, MU_API_WORKER_PEERS, &data, sizeof(data), NULL, 0};
 
     mu_text_format(data.node, sizeof(data.node), "%s", query->node);
-    mu_api_worker_add(api, &task, MU_API_WORK_OUTPUT);
+    mu_api_worker_add_task(api, &task, MU_API_WORK_OUTPUT);
 }
 
 /* Keeps each of 'items' for the next daemon; takes the reference. */
@@ -479,7 +479,7 @@ mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts)
     for (uint32_t i = 0; text && i < MU_API_NODE_QUERIES_COUNT; i++) {
         if (api->surveyors[i].client != 0 &&
             api->surveyors[i].request == facts->request) {
-            mu_api_access_notify(api, api->surveyors[i].client, text,
+            mu_api_access_send_event(api, api->surveyors[i].client, text,
                              strlen(text));
         }
     }
@@ -527,7 +527,7 @@ tell_subscribers(struct mu_api *api, json_t *notes)
         char *text = json_dumps(note, JSON_COMPACT);
 
         for (uint32_t j = 0; text && j < api->subscribers_count; j++) {
-            mu_api_access_notify(api, api->subscribers[j], text,
+            mu_api_access_send_event(api, api->subscribers[j], text,
                              strlen(text));
         }
         free(text);
@@ -558,15 +558,15 @@ mu_api_changed(struct mu_api *api)
     json_t *failovers = mu_notes_take_ended(api->history);
 
     mu_api_cache_done(api);
-    mu_api_recorded_observe(api);
-    mu_counts_add_notes(&api->counts, notes);
+    mu_api_recorded_record_status(api);
+    mu_counts_add_events(&api->counts, notes);
     mu_counts_add_failovers(&api->counts, failovers);
     tell_subscribers(api, notes);
     keep(api, "note", notes);
     keep(api, "failover", failovers);
     catch_up(api, sight);
-    mu_api_job_changed(api);
-    mu_api_job_output_changed(api);
+    mu_api_job_answer_waiters(api);
+    mu_api_job_fail_offline_fetches(api);
     if (!core || !mu_core_is_at_rest(core)) {
         return;
     }

@@ -61,7 +61,7 @@ mu_api_access_remove_client(struct mu_api_access *access, uint64_t client)
 }
 
 const struct mu_api_credentials *
-mu_api_access_find(const struct mu_api_access *access, uint64_t client)
+mu_api_access_find_credentials(const struct mu_api_access *access, uint64_t client)
 {
     for (uint32_t i = 0; i < access->clients_count; i++) {
         if (access->clients[i].id == client) {
@@ -77,7 +77,7 @@ mu_api_access_add_client(struct mu_api_access *access, uint64_t client,
 {
     struct client added = {.id = client, .credentials = *credentials};
 
-    if (mu_api_access_find(access, client)) {
+    if (mu_api_access_find_credentials(access, client)) {
         return true;
     }
     if (!MU_HEAP_RESERVE(access->clients, access->clients_count, access->clients_capacity)) {
@@ -93,7 +93,7 @@ mu_api_access_add_client(struct mu_api_access *access, uint64_t client,
 }
 
 struct mu_authorize_client
-mu_api_access_client(struct mu_api *api, const struct mu_api_credentials *who)
+mu_api_access_get_permissions(struct mu_api *api, const struct mu_api_credentials *who)
 {
     const struct mu_state *state = mu_api_state(api);
 
@@ -102,13 +102,13 @@ mu_api_access_client(struct mu_api *api, const struct mu_api_credentials *who)
 }
 
 bool
-mu_api_access_prepare(struct mu_api *api, const struct mu_api_credentials *who)
+mu_api_access_precompute_acls(struct mu_api *api, const struct mu_api_credentials *who)
 {
     struct mu_acl_view *view = &api->access->view;
 
     if (!api->is_waking && mu_request_cost_is_view_cheap(mu_api_state(api), who)) {
         view->is_frugal = true;
-        (void)mu_api_access_client(api, who);
+        (void)mu_api_access_get_permissions(api, who);
         view->is_frugal = false;
     }
     return mu_authorize_is_cached(view, mu_api_state(api), who);
@@ -128,7 +128,7 @@ response_forward(struct mu_api *api, const struct mu_api_task *task)
     struct mu_api_task result = *task;
 
     result.function = response_send;
-    mu_api_worker_apply(api, &result);
+    mu_api_worker_run_in_daemon(api, &result);
 }
 
 void
@@ -137,7 +137,7 @@ mu_api_access_send(struct mu_api *api, uint64_t client, const char *text, size_t
     const struct mu_api_task task = {response_forward, client, NULL, 0, text, size};
 
     if (mu_api_worker_is_available(api) && mu_api_worker_has_output(api, client)) {
-        mu_api_worker_add(api, &task, MU_API_WORK_OUTPUT);
+        mu_api_worker_add_task(api, &task, MU_API_WORK_OUTPUT);
     } else {
         response_forward(api, &task);
     }
@@ -151,7 +151,7 @@ event_send(struct mu_api *api, const struct mu_api_task *task)
 
 /* Takes the reference. */
 static void
-send_open(struct mu_api *api, uint64_t client, json_t *answer)
+json_send_unfiltered(struct mu_api *api, uint64_t client, json_t *answer)
 {
     char *json = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
 
@@ -167,13 +167,13 @@ send_open(struct mu_api *api, uint64_t client, json_t *answer)
 void
 mu_api_access_refuse(struct mu_api *api, uint64_t client, int error, const char *text)
 {
-    send_open(api, client, mu_response_error(error, text));
+    json_send_unfiltered(api, client, mu_response_make_error(error, text));
 }
 
 void
 mu_api_access_respond_unfiltered(struct mu_api *api, uint64_t client, json_t *result)
 {
-    send_open(api, client, mu_response_result(result));
+    json_send_unfiltered(api, client, mu_response_make_result(result));
 }
 
 enum output { OUTPUT_RESPONSE, OUTPUT_STATUS, OUTPUT_EVENT };
@@ -184,8 +184,8 @@ output_filter(struct mu_api *api, struct mu_api_task task, enum output output)
     static const char nothing[] =
         "{\"error\":{\"code\":-13,\"text\":\"permission denied: your roles do "
         "not allow you to read the response\"}}";
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, task.client);
-    struct mu_acl_view *view = who ? mu_api_access_client(api, who).view : NULL;
+    const struct mu_api_credentials *who = mu_api_access_find_credentials(api->access, task.client);
+    struct mu_acl_view *view = who ? mu_api_access_get_permissions(api, who).view : NULL;
     char *clean = NULL;
 
     if (view && !mu_acl_view_is_all_visible(view, task.text, task.text_size)) {
@@ -200,7 +200,7 @@ output_filter(struct mu_api *api, struct mu_api_task task, enum output output)
         mu_api_cache_keep(api, who, task.text);
     }
     task.function = output == OUTPUT_EVENT ? event_send : response_send;
-    mu_api_worker_apply(api, &task);
+    mu_api_worker_run_in_daemon(api, &task);
     free(clean);
 }
 
@@ -219,7 +219,8 @@ event_filter(struct mu_api *api, const struct mu_api_task *task)
 static bool
 needs_worker(struct mu_api *api, const struct mu_api_task *task)
 {
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+    const struct mu_api_credentials *who =
+        mu_api_access_find_credentials(api->access, task->client);
     const struct mu_acl_view *view;
 
     if (!who || !mu_api_worker_is_available(api)) {
@@ -229,16 +230,16 @@ needs_worker(struct mu_api *api, const struct mu_api_task *task)
         !mu_authorize_is_cached(&api->access->view, mu_api_state(api), who)) {
         return true;
     }
-    view = mu_api_access_client(api, who).view;
+    view = mu_api_access_get_permissions(api, who).view;
     return view && task->text_size > MU_REQUEST_COST_TEXT_SIZE_MAX &&
            !mu_acl_view_is_all_visible(view, task->text, task->text_size);
 }
 
 static void
-output_add(struct mu_api *api, const struct mu_api_task *task)
+output_filter_or_queue(struct mu_api *api, const struct mu_api_task *task)
 {
     if (needs_worker(api, task)) {
-        mu_api_worker_add(api, task, MU_API_WORK_OUTPUT);
+        mu_api_worker_add_task(api, task, MU_API_WORK_OUTPUT);
     } else {
         task->function(api, task);
     }
@@ -247,7 +248,8 @@ output_add(struct mu_api *api, const struct mu_api_task *task)
 void
 mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text, size_t size)
 {
-    output_add(api, &(struct mu_api_task){response_filter, client, NULL, 0, text, size});
+    output_filter_or_queue(api,
+                           &(struct mu_api_task){response_filter, client, NULL, 0, text, size});
 }
 
 void
@@ -258,7 +260,7 @@ mu_api_access_respond_status(struct mu_api *api, uint64_t client, const char *te
 }
 
 void
-mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text, size_t size)
+mu_api_access_send_event(struct mu_api *api, uint64_t client, const char *text, size_t size)
 {
-    output_add(api, &(struct mu_api_task){event_filter, client, NULL, 0, text, size});
+    output_filter_or_queue(api, &(struct mu_api_task){event_filter, client, NULL, 0, text, size});
 }

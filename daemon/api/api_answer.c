@@ -26,7 +26,8 @@ answer_hello(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_errbuf err = {.text = ""};
     json_t *result = NULL;
-    int rc = mu_response_hello(call->request, call->credentials, PACKAGE_VERSION, &result, &err);
+    int rc =
+        mu_response_make_hello(call->request, call->credentials, PACKAGE_VERSION, &result, &err);
 
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
@@ -46,7 +47,7 @@ answer_version(struct mu_api *api, const struct mu_api_call *call)
 static void
 answer_permissions(struct mu_api *api, const struct mu_api_call *call)
 {
-    const struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
+    const struct mu_authorize_client client = mu_api_access_get_permissions(api, call->credentials);
 
     if (!client.state) {
         mu_api_access_refuse(api, call->client, -EAGAIN,
@@ -60,7 +61,7 @@ answer_permissions(struct mu_api *api, const struct mu_api_call *call)
 
 /* The cached status names this node as the local one. Returns a text on the heap, or null. */
 static char *
-status_localize(const char *text, const char *node)
+status_set_local_node(const char *text, const char *node)
 {
     json_t *answer = json_loads(text, 0, NULL);
     char *result;
@@ -82,7 +83,7 @@ answer_status(struct mu_api *api, const struct mu_api_call *call)
     mu_api_sight_refresh(api);
     text = mu_api_cache_status(api, &size);
     if (text && call->credentials->remote_node[0]) {
-        text = localized = status_localize(text, call->credentials->remote_node);
+        text = localized = status_set_local_node(text, call->credentials->remote_node);
     }
     if (text) {
         mu_api_access_respond_status(api, call->client, text, strlen(text));
@@ -90,7 +91,7 @@ answer_status(struct mu_api *api, const struct mu_api_call *call)
         mu_api_respond(api, call->client, NULL);
     }
     free(localized);
-    mu_api_recorded_observe(api);
+    mu_api_recorded_record_status(api);
 }
 
 /* Asked by agents while they run: it must not cost a plan. */
@@ -127,8 +128,8 @@ answer_load_history(struct mu_api *api, const struct mu_api_call *call)
     mu_api_record_load(api);
     query.now = mu_clock_now();
     query.wall_ms = api->host.wall_ms(api->host.context);
-    query.view = mu_api_access_client(api, call->credentials).view;
-    rc = mu_load_series_build(&api->load_series, &query, &result, &err);
+    query.view = mu_api_access_get_permissions(api, call->credentials).view;
+    rc = mu_load_series_build_json(&api->load_series, &query, &result, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else {
@@ -159,22 +160,22 @@ answer_history(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_errbuf err = {.text = ""};
     struct mu_event_search search;
-    int rc = mu_event_search_read(call->request, &search, &err);
+    int rc = mu_event_search_parse_request(call->request, &search, &err);
 
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;
     }
-    mu_api_respond(
-        api, call->client,
-        mu_notes_build(api->history, &search, mu_api_access_client(api, call->credentials).view));
+    mu_api_respond(api, call->client,
+                   mu_notes_build(api->history, &search,
+                                  mu_api_access_get_permissions(api, call->credentials).view));
 }
 
 /* Sends the monitoring counters and the number of node failures that would stop a service. */
 static void
-counts_send(struct mu_api *api, const struct mu_api_task *task)
+counters_send(struct mu_api *api, const struct mu_api_task *task)
 {
-    json_t *counts = mu_counts_build(&api->counts);
+    json_t *counts = mu_counts_to_json(&api->counts);
     const struct mu_resilience_answer *resilience =
         api->host.outlook ? api->host.outlook(api->host.context) : NULL;
     json_t *ring = api->host.ring_facts ? api->host.ring_facts(api->host.context) : NULL;
@@ -195,8 +196,8 @@ counts_send(struct mu_api *api, const struct mu_api_task *task)
 static void
 answer_counts(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_worker_apply(api,
-                        &(struct mu_api_task){.function = counts_send, .client = call->client});
+    mu_api_worker_run_in_daemon(
+        api, &(struct mu_api_task){.function = counters_send, .client = call->client});
 }
 
 static void
@@ -215,9 +216,10 @@ idle_await(struct mu_api *api, const struct mu_api_task *task)
 }
 
 static void
-answer_wait(struct mu_api *api, const struct mu_api_call *call)
+answer_wait_for_idle(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_worker_apply(api, &(struct mu_api_task){.function = idle_await, .client = call->client});
+    mu_api_worker_run_in_daemon(
+        api, &(struct mu_api_task){.function = idle_await, .client = call->client});
 }
 
 static void
@@ -235,7 +237,7 @@ events_subscribe(struct mu_api *api, const struct mu_api_task *task)
 static void
 answer_events(struct mu_api *api, const struct mu_api_call *call)
 {
-    mu_api_worker_apply(
+    mu_api_worker_run_in_daemon(
         api, &(struct mu_api_task){.function = events_subscribe, .client = call->client});
 }
 
@@ -308,7 +310,7 @@ static void
 answer_cib(struct mu_api *api, const struct mu_api_call *call)
 {
     bool with_status = !json_is_false(json_object_get(call->request, "status"));
-    struct mu_acl_view *view = mu_api_access_client(api, call->credentials).view;
+    struct mu_acl_view *view = mu_api_access_get_permissions(api, call->credentials).view;
     const struct mu_status_context *context = mu_api_sight_facts(api);
 
     if (!context->state || (!context->state->config && context->phase != MU_CORE_ACTIVE)) {
@@ -339,7 +341,7 @@ answer_timeline(struct mu_api *api, const struct mu_api_call *call)
 
 /* The only response that is not JSON: see replica/state_dump.h. */
 static void
-answer_state(struct mu_api *api, const struct mu_api_call *call)
+answer_state_dump(struct mu_api *api, const struct mu_api_call *call)
 {
     const struct mu_core *core = api->host.core(api->host.context);
     struct mu_span state_dump;
@@ -372,8 +374,8 @@ answer_alert_test(struct mu_api *api, const struct mu_api_call *call)
 {
     const char *id = mu_field_text(call->request, "alert");
 
-    mu_api_worker_apply(api, &(struct mu_api_task){alert_test_start, call->client, NULL, 0, id,
-                                                   id ? strlen(id) : 0});
+    mu_api_worker_run_in_daemon(api, &(struct mu_api_task){alert_test_start, call->client, NULL, 0,
+                                                           id, id ? strlen(id) : 0});
 }
 
 /* ---- Dispatch --------------------------------------------------------------------- */
@@ -390,7 +392,7 @@ static const struct {
     {"load", answer_load},
     {"load-history", answer_load_history},
     {"plan", answer_plan},
-    {"wait", answer_wait},
+    {"wait", answer_wait_for_idle},
     {"events", answer_events},
     {"history", answer_history},
     {"timeline", answer_timeline},
@@ -400,7 +402,7 @@ static const struct {
     {"writers", answer_writers},
     {"revision", answer_revision},
     {"recorded", mu_api_recorded_handle_request},
-    {"state", answer_state},
+    {"state", answer_state_dump},
     {"alert-test", answer_alert_test},
     {"update", mu_api_job_show_update},
     {"procedure-control", mu_api_job_control_procedure},
@@ -413,7 +415,7 @@ static const struct {
 };
 
 mu_api_handler *
-mu_api_answer_find(const struct mu_request_kind *kind)
+mu_api_answer_find_handler(const struct mu_request_kind *kind)
 {
     for (size_t i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++) {
         if (strcmp(handlers[i].name, kind->name) == 0) {

@@ -109,7 +109,7 @@ store(struct mu_api *api, enum mu_api_cache_slot slot, struct mu_api_cache cache
     text_release(&api->caches[slot]);
     api->caches[slot] = cache;
     if (api->frozen_ms && at) {
-        mu_api_worker_apply(api, &(struct mu_api_task){entry_adopt, 0, &(struct entry){slot, cache},
+        mu_api_worker_run_in_daemon(api, &(struct mu_api_task){entry_adopt, 0, &(struct entry){slot, cache},
                                                        sizeof(struct entry), cache.text,
                                                        cache.size});
     }
@@ -151,7 +151,7 @@ mu_api_cache_status(struct mu_api *api, size_t *ret_size)
         json_t *answer;
 
         mu_api_override_look(api);
-        answer = mu_response_result(mu_show_status(sight, &api->scratch));
+        answer = mu_response_make_result(mu_show_status(sight, &api->scratch));
         store(api, MU_API_CACHE_STATUS,
               cache_make(api, false, answer ? json_dumps(answer, JSON_COMPACT) : NULL));
         json_decref(answer);
@@ -225,7 +225,7 @@ mu_api_cache_respond(struct mu_api *api, const struct mu_api_call *call,
     }
     /* A filtered entry proves that these credentials were authorized in this state. */
     if (who->remote_node[0] || !who->may_change ||
-        mu_authorize_find_scope(mu_api_state(api), who) != MU_AUTHORIZE_ALL) {
+        mu_authorize_get_read_scope(mu_api_state(api), who) != MU_AUTHORIZE_ALL) {
         struct mu_digest reader = mu_credentials_digest(&api->scratch, who);
 
         slot = slot_find(api, reader, !is_status);
@@ -240,7 +240,7 @@ mu_api_cache_respond(struct mu_api *api, const struct mu_api_call *call,
     api->host.respond(api->host.context, call->client,
                       (struct mu_mapping_text){api->caches[slot].text, api->caches[slot].size,
                                                api->caches[slot].mapping});
-    mu_api_recorded_observe(api);
+    mu_api_recorded_record_status(api);
     return true;
 }
 

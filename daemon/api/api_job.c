@@ -34,7 +34,7 @@ refuse_not_ready(struct mu_api *api, const struct mu_api_call *call)
 
 /* Whether this client may change anything of jobs, and jobs can be changed. */
 static bool
-is_admitted(struct mu_api *api, const struct mu_api_call *call)
+job_change_authorize(struct mu_api *api, const struct mu_api_call *call)
 {
     struct mu_errbuf err = {.text = ""};
     int rc =
@@ -70,20 +70,21 @@ entry_submit(struct mu_api *api, const struct mu_api_task *task)
 }
 
 static void
-submit(struct mu_api *api, const struct mu_api_call *call, struct mu_job_entry *entry)
+entry_encode_and_submit(struct mu_api *api, const struct mu_api_call *call,
+                        struct mu_job_entry *entry)
 {
     struct mu_writer writer;
 
     mu_writer_init(&writer, &api->scratch);
     mu_job_entry_visit(&(struct mu_archive){.writer = &writer}, entry);
-    mu_api_worker_apply(
+    mu_api_worker_run_in_daemon(
         api, &(struct mu_api_task){entry_submit, call->client, writer.data, writer.size, NULL, 0});
 }
 
 /* Returns whether job 'id' is missing, or hidden and not the client's own. The cluster
  * knows no roles, and its refusal would distinguish the two. */
 static bool
-is_unknown(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
+is_job_missing_or_hidden(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
 {
     const struct mu_job *job = mu_job_table_find(&mu_api_state(api)->jobs, id);
 
@@ -96,17 +97,18 @@ static bool
 names_unknown_job(struct mu_api *api, const struct mu_api_call *call,
                   const struct mu_job_entry *entry)
 {
-    const struct mu_acl_view *view = mu_api_access_client(api, call->credentials).view;
+    const struct mu_acl_view *view = mu_api_access_get_permissions(api, call->credentials).view;
 
     if (!view || view->is_open || view->is_reader || call->credentials->is_job_only) {
         return false;
     }
-    return MU_ANY(item, entry->job.after, entry->job.after_count, is_unknown(api, call, *item)) ||
-           (entry->type == MU_JOB_ENTRY_CONTROL && is_unknown(api, call, entry->id));
+    return MU_ANY(item, entry->job.after, entry->job.after_count,
+                  is_job_missing_or_hidden(api, call, *item)) ||
+           (entry->type == MU_JOB_ENTRY_CONTROL && is_job_missing_or_hidden(api, call, entry->id));
 }
 
 static bool
-was_dropped(struct mu_api *api, json_int_t id)
+was_dropped_from_table(struct mu_api *api, json_int_t id)
 {
     const struct mu_jobs *jobs = &mu_api_state(api)->jobs;
 
@@ -116,8 +118,8 @@ was_dropped(struct mu_api *api, json_int_t id)
 /* Removes from the field 'name' of a submission the dependencies that only the archives can
  * show to be met. Returns false if the request has been refused, or will be handled again. */
 static bool
-dependencies_settle(struct mu_api *api, const struct mu_api_call *call, const char *name,
-                    enum mu_job_after kind)
+archived_dependencies_resolve(struct mu_api *api, const struct mu_api_call *call, const char *name,
+                              enum mu_job_after kind)
 {
     json_t *ids = json_object_get(json_object_get(call->request, "job"), name);
 
@@ -128,7 +130,7 @@ dependencies_settle(struct mu_api *api, const struct mu_api_call *call, const ch
         if (i >= MU_JOB_AFTER_MAX) {
             break; /* The request is invalid. */
         }
-        if (!was_dropped(api, id)) {
+        if (!was_dropped_from_table(api, id)) {
             continue;
         }
         if (!mu_api_job_find(api, call, &found)) {
@@ -172,13 +174,14 @@ remote_submit(struct mu_api *api, const struct mu_api_call *call)
         .arena = &api->scratch, .zones = &mu_zone_database, .err = &err};
     const struct mu_state *state = mu_api_state(api);
     struct mu_job_entry entry;
-    int rc = mu_schedule_remote_read(&reader, state, call->credentials, call->request, &entry);
+    int rc =
+        mu_schedule_remote_read_request(&reader, state, call->credentials, call->request, &entry);
 
     rc = rc < 0 ? rc : mu_job_request_admit(state, &root, &entry, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else {
-        submit(api, call, &entry);
+        entry_encode_and_submit(api, call, &entry);
     }
 }
 
@@ -190,16 +193,16 @@ mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
     struct mu_job_entry entry;
     int rc;
 
-    if (!is_admitted(api, call)) {
+    if (!job_change_authorize(api, call)) {
         return;
     }
     if (call->credentials->remote_node[0]) {
         remote_submit(api, call);
         return;
     }
-    if (!dependencies_settle(api, call, "after", MU_JOB_AFTER_SUCCESS) ||
-        !dependencies_settle(api, call, "after_failure", MU_JOB_AFTER_FAILURE) ||
-        !dependencies_settle(api, call, "after_any", MU_JOB_AFTER_ANY)) {
+    if (!archived_dependencies_resolve(api, call, "after", MU_JOB_AFTER_SUCCESS) ||
+        !archived_dependencies_resolve(api, call, "after_failure", MU_JOB_AFTER_FAILURE) ||
+        !archived_dependencies_resolve(api, call, "after_any", MU_JOB_AFTER_ANY)) {
         return;
     }
     rc = mu_job_request_read(call->request, call->credentials, &api->scratch, &entry, &err);
@@ -208,12 +211,13 @@ mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
     }
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
-    } else if (entry.type == MU_JOB_ENTRY_CONTROL && was_dropped(api, (json_int_t)entry.id)) {
+    } else if (entry.type == MU_JOB_ENTRY_CONTROL &&
+               was_dropped_from_table(api, (json_int_t)entry.id)) {
         refuse_dropped(api, call, entry.id);
     } else if (names_unknown_job(api, call, &entry)) {
         mu_api_job_refuse_unknown(api, call);
     } else {
-        submit(api, call, &entry);
+        entry_encode_and_submit(api, call, &entry);
     }
 }
 
@@ -247,14 +251,14 @@ mu_api_job_control_update(struct mu_api *api, const struct mu_api_call *call)
     struct mu_job_entry entry;
     int rc;
 
-    if (!is_admitted(api, call)) {
+    if (!job_change_authorize(api, call)) {
         return;
     }
     rc = mu_update_request_read(call->request, mu_api_state(api), &api->scratch, &entry, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else {
-        submit(api, call, &entry);
+        entry_encode_and_submit(api, call, &entry);
     }
 }
 
@@ -266,10 +270,10 @@ mu_api_job_control_procedure(struct mu_api *api, const struct mu_api_call *call)
     struct mu_job_entry entry;
     int rc;
 
-    if (!is_admitted(api, call)) {
+    if (!job_change_authorize(api, call)) {
         return;
     }
-    client = mu_api_access_client(api, call->credentials);
+    client = mu_api_access_get_permissions(api, call->credentials);
     rc = mu_procedure_request_read(call->request, &client, &api->scratch, &entry, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
@@ -279,7 +283,7 @@ mu_api_job_control_procedure(struct mu_api *api, const struct mu_api_call *call)
             json_pack("{s:I, s:s*}", "now_ms", (json_int_t)mu_clock_wall_ms(), "drill",
                       mu_procedure_request_find_drill(call->request, &client, &api->scratch)));
     } else {
-        submit(api, call, &entry);
+        entry_encode_and_submit(api, call, &entry);
     }
 }
 
@@ -303,7 +307,8 @@ answer_wait(struct mu_api *api, const struct mu_api_call *call)
 static void
 waiter_add(struct mu_api *api, const struct mu_api_task *task)
 {
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, task->client);
+    const struct mu_api_credentials *who =
+        mu_api_access_find_credentials(api->access, task->client);
 
     /* Remote nodes leave half of the places to local clients. */
     for (size_t i = who->remote_node[0] ? MU_API_JOB_WAITERS_COUNT / 2 : 0;
@@ -321,7 +326,7 @@ void
 mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
 {
     json_int_t id = mu_field_number(call->request, "id");
-    const struct mu_state *state = mu_api_job_state(api, id);
+    const struct mu_state *state = mu_api_job_get_ready_state(api, id);
     struct mu_api_job_waiter waiter;
 
     if (!state) {
@@ -332,12 +337,12 @@ mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call)
         return;
     }
     waiter = (struct mu_api_job_waiter){call->client, (uint64_t)id, state->config_index};
-    mu_api_worker_apply(
+    mu_api_worker_run_in_daemon(
         api, &(struct mu_api_task){waiter_add, call->client, &waiter, sizeof(waiter), NULL, 0});
 }
 
 void
-mu_api_job_changed(struct mu_api *api)
+mu_api_job_answer_waiters(struct mu_api *api)
 {
     const struct mu_state *state = mu_api_state(api);
 
@@ -348,7 +353,7 @@ mu_api_job_changed(struct mu_api *api)
         char request[MU_NAME_SIZE_MAX];
 
         /* Evaluating roles is expensive, and only a new configuration changes them. */
-        if (client == 0 || !mu_api_job_state(api, (json_int_t)waiter->job) ||
+        if (client == 0 || !mu_api_job_get_ready_state(api, (json_int_t)waiter->job) ||
             (job && !job->ended_ms && waiter->config_index == state->config_index)) {
             continue;
         }
@@ -356,7 +361,7 @@ mu_api_job_changed(struct mu_api *api)
         mu_text_format(request, sizeof(request), "{\"request\":\"job-wait\",\"id\":%" PRIu64 "}",
                        waiter->job);
         api->is_waking = true;
-        mu_api_request(api, client, mu_api_access_find(api->access, client), request,
+        mu_api_request(api, client, mu_api_access_find_credentials(api->access, client), request,
                        strlen(request));
         api->is_waking = false;
     }

@@ -19,10 +19,10 @@ void mu_api_job_list(struct mu_api *api, const struct mu_api_call *call);
 void mu_api_job_wait(struct mu_api *api, const struct mu_api_call *call);
 
 /* Responds to the clients whose jobs have ended. */
-void mu_api_job_changed(struct mu_api *api);
+void mu_api_job_answer_waiters(struct mu_api *api);
 
 /* Refuses the requests for output whose node has left before it replied. */
-void mu_api_job_output_changed(struct mu_api *api);
+void mu_api_job_fail_offline_fetches(struct mu_api *api);
 
 void mu_api_job_remove_client(struct mu_api *api, uint64_t client);
 

@@ -21,8 +21,8 @@ mu_api_job_refuse_expired(struct mu_api *api, const struct mu_api_call *call, in
                           const char *what, const char *unasked)
 {
     /* The roles of a client might hide the node. */
-    bool may_name =
-        call->credentials->is_job_only || !mu_api_access_client(api, call->credentials).view;
+    bool may_name = call->credentials->is_job_only ||
+                    !mu_api_access_get_permissions(api, call->credentials).view;
 
     mu_api_access_refuse(
         api, call->client, error,
@@ -45,7 +45,7 @@ mu_api_job_refuse_busy(struct mu_api *api, uint64_t client)
 }
 
 const struct mu_state *
-mu_api_job_state(struct mu_api *api, json_int_t id)
+mu_api_job_get_ready_state(struct mu_api *api, json_int_t id)
 {
     const struct mu_core *core = api->host.core(api->host.context);
     const struct mu_state *state = mu_api_state(api);
@@ -61,16 +61,17 @@ mu_api_job_state(struct mu_api *api, json_int_t id)
 
 /* Returns null if no role hides any job from the client. */
 static const struct mu_acl_view *
-view_of(struct mu_api *api, const struct mu_api_call *call)
+client_acl_view(struct mu_api *api, const struct mu_api_call *call)
 {
-    return call->credentials->is_job_only ? NULL
-                                          : mu_api_access_client(api, call->credentials).view;
+    return call->credentials->is_job_only
+               ? NULL
+               : mu_api_access_get_permissions(api, call->credentials).view;
 }
 
 bool
 mu_api_job_is_hidden(struct mu_api *api, const struct mu_api_call *call, const struct mu_job *job)
 {
-    const struct mu_acl_view *view = view_of(api, call);
+    const struct mu_acl_view *view = client_acl_view(api, call);
     json_t *row = view ? mu_show_job_row(job, false, &api->scratch) : NULL;
     bool is_hidden = view && mu_acl_view_hides(view, row);
 
@@ -91,8 +92,8 @@ search_start(struct mu_api *api, const struct mu_api_task *task)
 }
 
 struct mu_job_search *
-mu_api_job_search(struct mu_api *api, const struct mu_api_call *call,
-                  const struct mu_job_results_query *query)
+mu_api_job_search_archives(struct mu_api *api, const struct mu_api_call *call,
+                           const struct mu_job_results_query *query)
 {
     struct mu_job_search search = {.query = *query, .client = call->client};
     struct mu_job_search *done = api->job_search;
@@ -107,9 +108,9 @@ mu_api_job_search(struct mu_api *api, const struct mu_api_call *call,
         return mu_arena_copy(&api->scratch, &search, sizeof(search));
     }
     request = json_dumps(call->request, JSON_COMPACT);
-    mu_api_worker_apply(api,
-                        &(struct mu_api_task){search_start, call->client, query, sizeof(*query),
-                                              request, request ? strlen(request) : 0});
+    mu_api_worker_run_in_daemon(api, &(struct mu_api_task){search_start, call->client, query,
+                                                           sizeof(*query), request,
+                                                           request ? strlen(request) : 0});
     free(request);
     return NULL;
 }
@@ -117,7 +118,8 @@ mu_api_job_search(struct mu_api *api, const struct mu_api_call *call,
 void
 mu_api_job_found(struct mu_api *api, struct mu_job_search *search)
 {
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, search->client);
+    const struct mu_api_credentials *who =
+        mu_api_access_find_credentials(api->access, search->client);
 
     if (who) {
         api->job_search = search;
@@ -127,29 +129,29 @@ mu_api_job_found(struct mu_api *api, struct mu_job_search *search)
 }
 
 static void
-table_merge(struct mu_api *api, struct mu_api_job *found)
+results_merge_from_table(struct mu_api *api, struct mu_api_job *found)
 {
     const struct mu_jobs *jobs = &mu_api_state(api)->jobs;
-    const struct mu_job_results key = mu_job_results_key(found->job);
+    const struct mu_job_results key = mu_job_results_make_empty(found->job);
 
-    found->results = mu_job_results_get(&found->list, &api->scratch, &key);
+    found->results = mu_job_results_find_or_add(&found->list, &api->scratch, &key);
     found->outcome = mu_job_outcome_name(mu_job_outcome(found->job));
     for (uint32_t i = 0; found->needs_runs && i < jobs->ends_count; i++) {
         if (jobs->ends[i].job == key.id) {
-            mu_job_results_add(found->results, &api->scratch, &jobs->ends[i]);
+            mu_job_results_add_run(found->results, &api->scratch, &jobs->ends[i]);
         }
     }
 }
 
 static bool
-archive_admit(struct mu_api *api, const struct mu_api_call *call, struct mu_api_job *found)
+archived_job_authorize(struct mu_api *api, const struct mu_api_call *call, struct mu_api_job *found)
 {
     const struct mu_api_credentials *who = call->credentials;
     struct mu_job_results *results = mu_job_results_find(&found->list, found->query.id, 0);
-    json_t *row = mu_show_job_load(results);
-    const struct mu_acl_view *view = view_of(api, call);
+    json_t *row = mu_show_job_load_row(results);
+    const struct mu_acl_view *view = client_acl_view(api, call);
 
-    if ((results && who->is_job_only && results->owner != mu_job_results_owner(who->user)) ||
+    if ((results && who->is_job_only && results->owner != mu_job_results_hash_owner(who->user)) ||
         (row && view && mu_acl_view_hides(view, row))) {
         mu_api_job_refuse_unknown(api, call);
     } else if (!row) {
@@ -171,7 +173,7 @@ mu_api_job_find(struct mu_api *api, const struct mu_api_call *call, struct mu_ap
 {
     const struct mu_api_credentials *who = call->credentials;
     struct mu_job_results_query *query = &found->query;
-    const struct mu_state *state = mu_api_job_state(api, (json_int_t)query->id);
+    const struct mu_state *state = mu_api_job_get_ready_state(api, (json_int_t)query->id);
     const struct mu_job *job = state ? mu_job_table_find(&state->jobs, query->id) : NULL;
 
     if (!state) {
@@ -187,7 +189,7 @@ mu_api_job_find(struct mu_api *api, const struct mu_api_call *call, struct mu_ap
     found->job = job;
     query->submitted_ms = job ? job->submitted_ms : 0;
     if (!job || (found->needs_runs && !mu_job_results_are_in_table(&state->jobs, job, query))) {
-        const struct mu_job_search *search = mu_api_job_search(api, call, query);
+        const struct mu_job_search *search = mu_api_job_search_archives(api, call, query);
 
         if (!search) {
             return false;
@@ -196,10 +198,10 @@ mu_api_job_find(struct mu_api *api, const struct mu_api_call *call, struct mu_ap
         found->unasked = search->unasked;
     }
     if (job) {
-        table_merge(api, found);
-    } else if (!archive_admit(api, call, found)) {
+        results_merge_from_table(api, found);
+    } else if (!archived_job_authorize(api, call, found)) {
         return false;
     }
-    (void)mu_job_results_select(found->results, query, &api->scratch);
+    (void)mu_job_results_filter_runs(found->results, query, &api->scratch);
     return true;
 }

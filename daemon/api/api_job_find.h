@@ -18,7 +18,7 @@ struct mu_api_job {
     bool needs_runs;                   /* Set by the caller: all finished runs are wanted. */
     const struct mu_job *job;          /* Null if the table has dropped it. */
     struct mu_job_results_list list;
-    struct mu_job_results *results; /* In 'list', after mu_job_results_select(). */
+    struct mu_job_results *results; /* In 'list', after mu_job_results_filter_runs(). */
     const char *outcome;            /* As mu_job_outcome_name(). */
     const char *unasked;            /* As in struct mu_job_search. */
 };
@@ -28,12 +28,12 @@ struct mu_api_job {
 bool mu_api_job_find(struct mu_api *api, const struct mu_api_call *call, struct mu_api_job *found);
 
 /* Returns the answer to 'query'; or null, as above. */
-struct mu_job_search *mu_api_job_search(struct mu_api *api, const struct mu_api_call *call,
-                                        const struct mu_job_results_query *query);
+struct mu_job_search *mu_api_job_search_archives(struct mu_api *api, const struct mu_api_call *call,
+                                                 const struct mu_job_results_query *query);
 
 /* Returns the state, or null if it cannot answer for job 'id' (0: for all jobs). Until this node
  * is active, its job table may be empty or old: a missing job proves nothing. */
-const struct mu_state *mu_api_job_state(struct mu_api *api, json_int_t id);
+const struct mu_state *mu_api_job_get_ready_state(struct mu_api *api, json_int_t id);
 
 /* Returns whether the client's roles remove 'job' from the answer to "jobs". */
 bool mu_api_job_is_hidden(struct mu_api *api, const struct mu_api_call *call,

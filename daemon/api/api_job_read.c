@@ -11,7 +11,7 @@
 #include "sys/clock.h"
 
 static bool
-has_number(const struct mu_api_call *call, const char *name)
+request_has_integer(const struct mu_api_call *call, const char *name)
 {
     return json_is_integer(json_object_get(call->request, name));
 }
@@ -19,7 +19,7 @@ has_number(const struct mu_api_call *call, const char *name)
 /* Returns the task index in the field 'name'. No task has the index that stands for a value out
  * of range. */
 static uint32_t
-index_of(const struct mu_api_call *call, const char *name)
+request_task_index(const struct mu_api_call *call, const char *name)
 {
     json_int_t index = mu_field_number(call->request, name);
 
@@ -29,8 +29,8 @@ index_of(const struct mu_api_call *call, const char *name)
 /* Refuses the request unless the job has the task that it names. 'is_exact': 0 is an index,
  * and does not stand for the first task. */
 static bool
-task_check(struct mu_api *api, const struct mu_api_call *call, const struct mu_api_job *found,
-           bool is_exact)
+task_index_validate(struct mu_api *api, const struct mu_api_call *call,
+                    const struct mu_api_job *found, bool is_exact)
 {
     const struct mu_job_results *results = found->results;
     uint32_t index = found->query.first;
@@ -68,7 +68,7 @@ jobs_render(struct mu_api *api, const struct mu_api_call *call,
         .found = found,
         .loads = &loads,
         .core = api->host.core(api->host.context),
-        .is_paged = has_number(call, "above"),
+        .is_paged = request_has_integer(call, "above"),
         .above = mu_field_number(call->request, "above") > 0
                      ? (uint64_t)mu_field_number(call->request, "above")
                      : 0,
@@ -99,26 +99,27 @@ job_respond(struct mu_api *api, const struct mu_api_call *call)
     struct mu_api_job found = {
         .query = {.id = (uint64_t)mu_field_number(call->request, "id"), .last = UINT32_MAX},
         .needs_runs = true};
-    bool has_task = has_number(call, "task");
-    bool has_last = has_number(call, "last_task");
+    bool has_task = request_has_integer(call, "task");
+    bool has_last = request_has_integer(call, "last_task");
 
     if (has_task || has_last) {
-        found.query.first = index_of(call, "task");
-        found.query.last = has_last ? index_of(call, "last_task") : found.query.first;
+        found.query.first = request_task_index(call, "task");
+        found.query.last = has_last ? request_task_index(call, "last_task") : found.query.first;
     }
     if (mu_api_job_find(api, call, &found) &&
-        (!has_task || has_last || task_check(api, call, &found, true))) {
+        (!has_task || has_last || task_index_validate(api, call, &found, true))) {
         jobs_respond(api, call, jobs_render(api, call, &found.query, &found.list));
     }
 }
 
 static void
-page_respond(struct mu_api *api, const struct mu_api_call *call, const struct mu_state *state)
+archive_page_respond(struct mu_api *api, const struct mu_api_call *call,
+                     const struct mu_state *state)
 {
     uint64_t wanted = (uint64_t)mu_field_number(call->request, "archive");
     const struct mu_job_results_query query = {
         .is_page = true, .id = wanted < state->jobs.next_job ? wanted : state->jobs.next_job - 1};
-    const struct mu_job_search *search = mu_api_job_search(api, call, &query);
+    const struct mu_job_search *search = mu_api_job_search_archives(api, call, &query);
     json_t *answer;
 
     if (!search) {
@@ -132,7 +133,7 @@ page_respond(struct mu_api *api, const struct mu_api_call *call, const struct mu
 
 /* Whether the archives can add anything to a list of the table. */
 static bool
-has_dropped_any(const struct mu_jobs *jobs)
+table_has_dropped_jobs(const struct mu_jobs *jobs)
 {
     return jobs->jobs_count + 1 < jobs->next_job || jobs->ends_count >= MU_JOB_ENDS_MAX;
 }
@@ -140,18 +141,18 @@ has_dropped_any(const struct mu_jobs *jobs)
 void
 mu_api_job_list(struct mu_api *api, const struct mu_api_call *call)
 {
-    const struct mu_state *state = mu_api_job_state(api, 0);
+    const struct mu_state *state = mu_api_job_get_ready_state(api, 0);
     json_t *answer;
 
     if (mu_field_number(call->request, "id") != 0) {
         job_respond(api, call);
     } else if (!state) {
         mu_api_respond_not_ready(api, call->client);
-    } else if (has_number(call, "archive")) {
-        page_respond(api, call, state);
+    } else if (request_has_integer(call, "archive")) {
+        archive_page_respond(api, call, state);
     } else {
         answer = jobs_render(api, call, NULL, NULL);
-        if (mu_field_is_true(call->request, "all") && has_dropped_any(&state->jobs)) {
+        if (mu_field_is_true(call->request, "all") && table_has_dropped_jobs(&state->jobs)) {
             (void)json_object_set_new(answer, "archive",
                                       json_integer((json_int_t)state->jobs.next_job - 1));
         }
@@ -175,10 +176,11 @@ struct fetch {
 
 /* Finds the run 'number' (0: the newest) of a task (0: the first) in the table. */
 static struct source
-table_find(const struct mu_jobs *jobs, const struct mu_job_results_query *query, uint64_t number)
+run_find_in_table(const struct mu_jobs *jobs, const struct mu_job_results_query *query,
+                  uint64_t number)
 {
     const struct mu_job *job = mu_job_table_find(jobs, query->id);
-    uint32_t part = job && query->first > 0 ? mu_job_task_part(job, query->first) : 1;
+    uint32_t part = job && query->first > 0 ? mu_job_task_part_from_index(job, query->first) : 1;
 
     for (uint32_t i = jobs->runs_count; i-- > 0;) {
         const struct mu_job_run *run = &jobs->runs[i];
@@ -198,7 +200,7 @@ table_find(const struct mu_jobs *jobs, const struct mu_job_results_query *query,
 }
 
 static struct source
-results_find(const struct mu_job_results *results, uint64_t number)
+run_find_in_results(const struct mu_job_results *results, uint64_t number)
 {
     for (size_t i = results->ends.count; i-- > 0;) {
         const struct mu_job_end *end = &results->ends.items[i];
@@ -211,7 +213,7 @@ results_find(const struct mu_job_results *results, uint64_t number)
 }
 
 static const char *
-offline_text(struct mu_api *api, const struct mu_state_node *node)
+node_offline_message(struct mu_api *api, const struct mu_state_node *node)
 {
     return node ? mu_text_make(&api->scratch,
                                "the job's output is stored on node \"%s\", which is offline; try "
@@ -222,7 +224,7 @@ offline_text(struct mu_api *api, const struct mu_state_node *node)
 }
 
 void
-mu_api_job_output_changed(struct mu_api *api)
+mu_api_job_fail_offline_fetches(struct mu_api *api)
 {
     const struct mu_state *state = mu_api_state(api);
 
@@ -232,11 +234,11 @@ mu_api_job_output_changed(struct mu_api *api)
         if (waiter.source_id != 0 &&
             !(mu_state_is_reachable(state, waiter.source_id) &&
               mu_state_find_executor(state, waiter.source_id)->id == waiter.relay_id)) {
-            mu_api_reply(
-                api, &(struct mu_effect_reply){
-                         .request = waiter.request,
-                         .error = -EHOSTDOWN,
-                         .text = offline_text(api, mu_state_find_node(state, waiter.source_id))});
+            mu_api_reply(api, &(struct mu_effect_reply){
+                                  .request = waiter.request,
+                                  .error = -EHOSTDOWN,
+                                  .text = node_offline_message(
+                                      api, mu_state_find_node(state, waiter.source_id))});
         }
     }
 }
@@ -259,7 +261,7 @@ chunk_fetch(struct mu_api *api, const struct mu_api_task *task)
 
     if (!node || node->state != MU_NODE_STATE_ACTIVE || !member) {
         mu_api_access_refuse(api, task->client, node ? -EHOSTDOWN : -ENODATA,
-                             offline_text(api, node));
+                             node_offline_message(api, node));
         return;
     }
     if (fetch->may_skip) {
@@ -281,18 +283,20 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
 {
     const struct mu_api_credentials *who = call->credentials;
     const struct mu_state *state = mu_api_state(api);
-    uint32_t index = mu_field_number(call->request, "part") > 0 ? index_of(call, "part") : 0;
+    uint32_t index =
+        mu_field_number(call->request, "part") > 0 ? request_task_index(call, "part") : 0;
     struct mu_api_job found = {.query = {.id = (uint64_t)mu_field_number(call->request, "id"),
                                          .first = index,
                                          .last = index}};
     uint64_t run = (uint64_t)mu_field_number(call->request, "run");
-    struct source source = state ? table_find(&state->jobs, &found.query, run) : (struct source){0};
+    struct source source =
+        state ? run_find_in_table(&state->jobs, &found.query, run) : (struct source){0};
 
     found.needs_runs = source.run == 0;
     if (!mu_api_job_find(api, call, &found)) {
         return;
     }
-    if (who->uid != 0 && found.results->owner != mu_job_results_owner(who->user)) {
+    if (who->uid != 0 && found.results->owner != mu_job_results_hash_owner(who->user)) {
         mu_api_access_refuse(api, call->client, -EACCES,
                              *who->remote_node
                                  ? "permission denied: a remote node cannot read the output of "
@@ -301,14 +305,14 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
                                    "output");
         return;
     }
-    if (!task_check(api, call, &found, false)) {
+    if (!task_index_validate(api, call, &found, false)) {
         return;
     }
-    source = source.run != 0 ? source : results_find(found.results, run);
+    source = source.run != 0 ? source : run_find_in_results(found.results, run);
     if (source.run != 0) {
         const struct fetch fetch = {source, mu_field_number(call->request, "offset"), run != 0};
 
-        mu_api_worker_apply(
+        mu_api_worker_run_in_daemon(
             api, &(struct mu_api_task){chunk_fetch, call->client, &fetch, sizeof(fetch), NULL, 0});
     } else if (found.unasked) {
         mu_api_job_refuse_expired(api, call, -ENODATA, "the result of the task", found.unasked);

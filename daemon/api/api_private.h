@@ -8,7 +8,7 @@
  * of the state and kept until the state or the time makes another plan.
  *
  * Any handler might run in a worker, and so changes the daemon only through
- * mu_api_worker_apply(). */
+ * mu_api_worker_run_in_daemon(). */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -181,16 +181,16 @@ bool mu_api_access_add_client(struct mu_api_access *access, uint64_t client,
                             const struct mu_api_credentials *credentials);
 
 /* Returns the credentials of 'client', or null if it has sent no request. */
-const struct mu_api_credentials *mu_api_access_find(const struct mu_api_access *access,
+const struct mu_api_credentials *mu_api_access_find_credentials(const struct mu_api_access *access,
                                                     uint64_t client);
 
 /* Returns what restricts 'who' now; valid until the next text is sent to any client. */
-struct mu_authorize_client mu_api_access_client(struct mu_api *api,
+struct mu_authorize_client mu_api_access_get_permissions(struct mu_api *api,
                                                 const struct mu_api_credentials *who);
 
 /* Evaluates the ACLs for 'who' if that is cheap; later workers inherit the result. Returns whether
- * the event loop may call mu_api_access_client(). */
-bool mu_api_access_prepare(struct mu_api *api, const struct mu_api_credentials *who);
+ * the event loop may call mu_api_access_get_permissions(). */
+bool mu_api_access_precompute_acls(struct mu_api *api, const struct mu_api_credentials *who);
 
 /* Tells a client what it may not, and which rule says so: its own name and roles are
  * no secret from it. */
@@ -200,7 +200,7 @@ void mu_api_access_refuse(struct mu_api *api, uint64_t client, int error,
 /* Send a response or an event without what the client may not see. */
 void mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text,
                            size_t size);
-void mu_api_access_notify(struct mu_api *api, uint64_t client, const char *text,
+void mu_api_access_send_event(struct mu_api *api, uint64_t client, const char *text,
                           size_t size);
 
 /* Sends a response that needs no further filtering, after any earlier output. */
@@ -225,10 +225,10 @@ typedef void mu_api_handler(struct mu_api *api, const struct mu_api_call *call);
 mu_api_handler mu_api_recorded_handle_request;
 
 /* Passes the newest sight to the recording. */
-void mu_api_recorded_observe(struct mu_api *api);
+void mu_api_recorded_record_status(struct mu_api *api);
 
 /* Returns null for a request that goes to the core; see lib/api/request.h. */
-mu_api_handler *mu_api_answer_find(const struct mu_request_kind *kind);
+mu_api_handler *mu_api_answer_find_handler(const struct mu_request_kind *kind);
 
 /* Answers a client; takes the reference to 'result'. */
 void mu_api_respond(struct mu_api *api, uint64_t client, json_t *result);

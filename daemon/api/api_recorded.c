@@ -9,7 +9,7 @@
 #include "daemon/api/api_private.h"
 
 void
-mu_api_recorded_observe(struct mu_api *api)
+mu_api_recorded_record_status(struct mu_api *api)
 {
     if (api->host.observe) {
         api->host.observe(api->host.context, &api->sight);
@@ -23,16 +23,16 @@ mu_api_recorded_poll(void *context)
 
     mu_arena_reset(&api->scratch);
     (void)mu_api_sight_facts(api);
-    mu_api_recorded_observe(api);
+    mu_api_recorded_record_status(api);
 }
 
 void
 mu_api_recorded_handle_request(struct mu_api *api, const struct mu_api_call *call)
 {
-    const struct mu_authorize_client client = mu_api_access_client(api, call->credentials);
+    const struct mu_authorize_client client = mu_api_access_get_permissions(api, call->credentials);
     struct mu_recorded_query query;
     struct mu_errbuf err = {0};
-    int rc = mu_recorded_read(call->request, &client, &query, &err);
+    int rc = mu_recorded_parse_query(call->request, &client, &query, &err);
     char *text = rc == 0 && api->host.replay ? api->host.replay(api->host.context, &query) : NULL;
 
     if (text) {

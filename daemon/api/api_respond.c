@@ -29,13 +29,13 @@ respond(struct mu_api *api, uint64_t client, json_t *answer)
 void
 mu_api_respond(struct mu_api *api, uint64_t client, json_t *result)
 {
-    respond(api, client, mu_response_result(result));
+    respond(api, client, mu_response_make_result(result));
 }
 
 void
 mu_api_respond_error(struct mu_api *api, uint64_t client, int error, const char *text)
 {
-    respond(api, client, mu_response_error(error, text ? text : strerror(-error)));
+    respond(api, client, mu_response_make_error(error, text ? text : strerror(-error)));
 }
 
 void

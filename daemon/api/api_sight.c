@@ -125,7 +125,7 @@ mu_api_sight_look(struct mu_api *api)
         sight->plan = mu_annotate_plan(&api->arena, sight->snapshot,
                                        sight->is_idle ? MU_SCHED_IDLE : 0);
         ms = api->host.wall_ms(api->host.context) - begun_ms;
-        mu_api_worker_apply(api, &(struct mu_api_task){
+        mu_api_worker_run_in_daemon(api, &(struct mu_api_task){
                                      .function = plan_count, .data = &ms, .data_size = sizeof(ms)});
         api->has_plan = true;
         api->seen_state = sight->state;
@@ -184,7 +184,7 @@ origins_share(struct mu_api *api)
 
         mu_string_pack_write(&packed, strings.members, ORIGIN_STRINGS_COUNT);
     }
-    mu_api_worker_apply(api, &(struct mu_api_task){origins_adopt, 0, origins, sizeof(*origins),
+    mu_api_worker_run_in_daemon(api, &(struct mu_api_task){origins_adopt, 0, origins, sizeof(*origins),
                                                    packed.data, packed.length});
 }
 

@@ -71,7 +71,7 @@ padded_size(size_t size)
 }
 
 static void
-part_write(int fd, const void *data, size_t size)
+padded_write(int fd, const void *data, size_t size)
 {
     static const unsigned char zeros[sizeof(max_align_t)];
 
@@ -82,7 +82,7 @@ part_write(int fd, const void *data, size_t size)
 }
 
 void
-mu_api_worker_apply(struct mu_api *api, const struct mu_api_task *task)
+mu_api_worker_run_in_daemon(struct mu_api *api, const struct mu_api_task *task)
 {
     int fd = api->workers->result_fd;
 
@@ -90,9 +90,9 @@ mu_api_worker_apply(struct mu_api *api, const struct mu_api_task *task)
         task->function(api, task);
         return;
     }
-    part_write(fd, task, sizeof(*task));
-    part_write(fd, task->data, task->data_size);
-    part_write(fd, task->text, task->text_size);
+    padded_write(fd, task, sizeof(*task));
+    padded_write(fd, task->data, task->data_size);
+    padded_write(fd, task->text, task->text_size);
 }
 
 static bool
@@ -202,7 +202,7 @@ config_index_get(struct mu_api *api)
 
 /* Returns whether a new configuration can revoke the right to run 'batch'. */
 static bool
-is_revocable(const struct batch *batch)
+is_authorization_revocable(const struct batch *batch)
 {
     return batch->work == MU_API_WORK_CHANGE && batch->uid != 0;
 }
@@ -221,7 +221,7 @@ on_worker_exit(void *user, int fd, int events)
     }
     TAILQ_REMOVE(&api->workers->running, batch, entry);
     mu_loop_timer_arm(&api->workers->timer, mu_clock_now());
-    if (batch->client && status == 0 && is_revocable(batch) &&
+    if (batch->client && status == 0 && is_authorization_revocable(batch) &&
         batch->config_index != config_index_get(api)) {
         if (!mu_instant_is_due(batch->deadline, mu_clock_now())) {
             batch_close(batch);
@@ -242,7 +242,7 @@ on_worker_exit(void *user, int fd, int events)
                    "free memory and the log of this node");
     }
     batch_finish(batch);
-    mu_api_job_changed(api); /* A client might now wait for a job that has just ended. */
+    mu_api_job_answer_waiters(api); /* A client might now wait for a job that has just ended. */
 }
 
 static void
@@ -270,7 +270,7 @@ worker_fork(struct batch *batch)
     batch->config_index = config_index_get(batch->api);
     /* A replay for the time in the response must show what the worker sees. */
     (void)mu_api_sight_facts(batch->api);
-    mu_api_recorded_observe(batch->api);
+    mu_api_recorded_record_status(batch->api);
     batch->pid = mu_spawn_fork_confined(
         (struct mu_spawn_worker){.name = "muster-request",
                                  .timeout_s = RUN_SECONDS_MAX,
@@ -333,7 +333,7 @@ may_start(const struct batch *batch)
 
 /* Handles one batch in each turn of the event loop. */
 static void
-on_timer(void *user)
+on_dispatch_timer(void *user)
 {
     struct mu_api_workers *workers = user;
     struct mu_instant now = mu_clock_now();
@@ -360,7 +360,7 @@ on_timer(void *user)
 }
 
 static struct batch *
-output_find(struct batch *batch, uint64_t client)
+output_batch_find(struct batch *batch, uint64_t client)
 {
     while (batch && (batch->client != client || batch->work != MU_API_WORK_OUTPUT)) {
         batch = TAILQ_NEXT(batch, entry);
@@ -371,7 +371,7 @@ output_find(struct batch *batch, uint64_t client)
 static struct batch *
 batch_new(struct mu_api *api, uint64_t client, enum mu_api_work work)
 {
-    const struct mu_api_credentials *who = mu_api_access_find(api->access, client);
+    const struct mu_api_credentials *who = mu_api_access_find_credentials(api->access, client);
     struct batch *batch = malloc(sizeof(*batch));
 
     mu_assert(batch && (who || client == MU_API_WORKER_PEERS));
@@ -388,11 +388,11 @@ batch_new(struct mu_api *api, uint64_t client, enum mu_api_work work)
 }
 
 void
-mu_api_worker_add(struct mu_api *api, const struct mu_api_task *task, enum mu_api_work work)
+mu_api_worker_add_task(struct mu_api *api, const struct mu_api_task *task, enum mu_api_work work)
 {
     struct mu_api_workers *workers = api->workers;
     struct batch *first = TAILQ_FIRST(&workers->waiting);
-    struct batch *open = work == MU_API_WORK_OUTPUT ? output_find(first, task->client) : NULL;
+    struct batch *open = work == MU_API_WORK_OUTPUT ? output_batch_find(first, task->client) : NULL;
     struct batch *batch = open ? open : batch_new(api, task->client, work);
     bool starts = work != MU_API_WORK_OUTPUT && (batch->is_resumed || !first) && may_start(batch);
     struct mu_api_task *copy;
@@ -404,7 +404,7 @@ mu_api_worker_add(struct mu_api *api, const struct mu_api_task *task, enum mu_ap
     copy = mu_vec_add(&batch->arena, &batch->tasks);
     *copy = *task;
     copy->data = mu_arena_copy(&batch->arena, task->data, task->data_size);
-    if (!starts || is_revocable(batch)) {
+    if (!starts || is_authorization_revocable(batch)) {
         copy->text = mu_arena_strndup(&batch->arena, task->text, task->text_size);
     }
     if (starts) {
@@ -427,12 +427,12 @@ mu_api_worker_is_available(const struct mu_api *api)
 bool
 mu_api_worker_has_output(const struct mu_api *api, uint64_t client)
 {
-    return output_find(TAILQ_FIRST(&api->workers->waiting), client) ||
-           output_find(TAILQ_FIRST(&api->workers->running), client);
+    return output_batch_find(TAILQ_FIRST(&api->workers->waiting), client) ||
+           output_batch_find(TAILQ_FIRST(&api->workers->running), client);
 }
 
 static bool
-may_wait_as_orphan(const struct batch *batch)
+may_outlive_client(const struct batch *batch)
 {
     const struct batch *other;
     unsigned count = 0;
@@ -448,7 +448,7 @@ may_wait_as_orphan(const struct batch *batch)
 }
 
 bool
-mu_api_worker_cancel(struct mu_api *api, uint64_t client)
+mu_api_worker_cancel_client_tasks(struct mu_api *api, uint64_t client)
 {
     bool is_cancelled = true;
     struct batch *batch;
@@ -469,7 +469,7 @@ mu_api_worker_cancel(struct mu_api *api, uint64_t client)
             continue;
         }
         batch->is_orphan = batch->work == MU_API_WORK_CHANGE;
-        if (batch->is_orphan && may_wait_as_orphan(batch)) {
+        if (batch->is_orphan && may_outlive_client(batch)) {
             is_cancelled = false;
             continue;
         }
@@ -491,7 +491,7 @@ mu_api_worker_new(struct mu_api *api)
     TAILQ_INIT(&workers->waiting);
     TAILQ_INIT(&workers->running);
     workers->result_fd = -1;
-    mu_loop_timer_init(&workers->timer, api->host.loop, on_timer, workers);
+    mu_loop_timer_init(&workers->timer, api->host.loop, on_dispatch_timer, workers);
     return workers;
 }
 

@@ -7,7 +7,7 @@
  *
  * A worker is a fork, and runs the daemon's own code on the state as of its start. Whatever must
  * outlast it, such as a response or a submitted change, is a task that it hands back with
- * mu_api_worker_apply().
+ * mu_api_worker_run_in_daemon().
  *
  * Invariants: the tasks of one client run in order. A worker that fails has no effect. The number
  * of workers, their time and the wait for one are bounded, and other users cannot occupy root's
@@ -46,10 +46,11 @@ bool mu_api_worker_is_available(const struct mu_api *api);
 
 /* Runs 'task' in a worker. Its client has known credentials; its text and data are copied.
  * While the API borrows the result of a job search, a request starts at once or fails. */
-void mu_api_worker_add(struct mu_api *api, const struct mu_api_task *task, enum mu_api_work work);
+void mu_api_worker_add_task(struct mu_api *api, const struct mu_api_task *task,
+                            enum mu_api_work work);
 
 /* Runs 'task' in the daemon: at once, or when the calling worker has finished. */
-void mu_api_worker_apply(struct mu_api *api, const struct mu_api_task *task);
+void mu_api_worker_run_in_daemon(struct mu_api *api, const struct mu_api_task *task);
 
 /* Returns whether output for 'client' waits, which later output must not overtake. */
 bool mu_api_worker_has_output(const struct mu_api *api, uint64_t client);
@@ -58,6 +59,6 @@ bool mu_api_worker_has_output(const struct mu_api *api, uint64_t client);
 struct mu_mapping *mu_api_worker_find_mapping(const struct mu_api *api, const char *text);
 
 /* Returns false if a change of 'client' continues; mu_api_client_gone() is then called again. */
-bool mu_api_worker_cancel(struct mu_api *api, uint64_t client);
+bool mu_api_worker_cancel_client_tasks(struct mu_api *api, uint64_t client);
 
 #endif /* MU_DAEMON_API_API_WORKER_H */

@@ -33,7 +33,7 @@ struct mu_ipc_peers {
 };
 
 static int
-connection_read(struct connection *connection)
+peer_credentials_read(struct connection *connection)
 {
     socklen_t size = sizeof(connection->ucred);
     int fd = connection->fd;
@@ -105,7 +105,7 @@ user_accept(struct mu_api_credentials *peer, const struct mu_passwd_names *names
         (void)mu_text_format(peer->user, sizeof(peer->user), "%s", names->user);
     }
     peer->is_unnamed = !names->user;
-    if (!mu_credentials_grant(peer, names->groups)) {
+    if (!mu_credentials_set_group_rights(peer, names->groups)) {
         mu_errbuf_set(err,
                       "permission denied: user \"%s\" has no access to the "
                       "cluster; add the user to the group \"%s\" (or \"%s\" "
@@ -119,7 +119,7 @@ user_accept(struct mu_api_credentials *peer, const struct mu_passwd_names *names
 
 /* Passes the connection on. False if its lookup is still running. */
 static bool
-connection_finish(struct mu_ipc_peers *peers, const struct connection *connection)
+connection_try_identify(struct mu_ipc_peers *peers, const struct connection *connection)
 {
     const struct mu_passwd_ids ids = {connection->ucred.uid, connection->gids,
                                       connection->gids_count};
@@ -155,7 +155,7 @@ on_lookup(void *user)
     size_t count = 0;
 
     for (size_t i = 0; i < peers->waiting_count; i++) {
-        if (!connection_finish(peers, &peers->waiting[i])) {
+        if (!connection_try_identify(peers, &peers->waiting[i])) {
             peers->waiting[count++] = peers->waiting[i];
         }
     }
@@ -167,11 +167,11 @@ mu_ipc_peers_identify(struct mu_ipc_peers *peers, int fd)
 {
     struct connection connection = {.fd = fd};
     struct mu_errbuf err;
-    int error = connection_read(&connection);
+    int error = peer_credentials_read(&connection);
 
     if (error) {
         mu_errbuf_set(&err, "cannot read the client's credentials: %s", strerror(-error));
-    } else if (connection_finish(peers, &connection)) {
+    } else if (connection_try_identify(peers, &connection)) {
         return;
     } else if (peers->waiting_count < WAITING_COUNT_MAX) {
         peers->waiting[peers->waiting_count++] = connection;

@@ -48,7 +48,7 @@ conf_read(struct mu_arena *arena, char **ret_text, struct mu_errbuf *err)
 }
 
 char *
-mu_nodelist_failover(void)
+mu_nodelist_read_token_profile(void)
 {
     struct mu_ringconf conf = {0};
     struct mu_arena arena;
@@ -123,7 +123,7 @@ node_add(struct mu_arena *arena, const json_t *add, char **text, struct mu_errbu
     for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
         node.addresses[i] = json_string_value(json_array_get(addresses, i));
     }
-    error = mu_ringconf_add(arena, *text, &node, text, err);
+    error = mu_ringconf_add_node(arena, *text, &node, text, err);
     if (!error) {
         *text = token_profile_adjust(arena, *text, mu_field_number(add, "round_trip_us"));
     }
@@ -132,7 +132,7 @@ node_add(struct mu_arena *arena, const json_t *add, char **text, struct mu_errbu
 
 /* All daemons get here by the same message. */
 static int
-stop(const json_t *change, const char *name, struct mu_errbuf *err)
+shutdown_request_apply(const json_t *change, const char *name, struct mu_errbuf *err)
 {
     const char *except = mu_field_text(change, "destroy_except");
 
@@ -171,7 +171,7 @@ conf_edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
     }
     before = text;
     error = add    ? node_add(arena, add, &text, err)
-            : gone ? mu_ringconf_remove(arena, text, gone, &text, err)
+            : gone ? mu_ringconf_remove_node(arena, text, gone, &text, err)
                    : -ENOSYS;
     if (!error) {
         error = conf_write(arena, text, err);
@@ -181,7 +181,7 @@ conf_edit(struct mu_arena *arena, const json_t *change, struct mu_errbuf *err)
 }
 
 bool
-mu_nodelist_is_stop(const char *json)
+mu_nodelist_is_shutdown_request(const char *json)
 {
     json_t *change = json_loads(json, 0, NULL);
     bool is_stop = mu_field_is_true(change, "stop");
@@ -206,7 +206,7 @@ mu_nodelist_change(const char *json, const char *name)
     if (leaver) {
         error = strcmp(leaver, name) == 0 ? mu_self_destroy_spawn(false, NULL, &err) : 0;
     } else if (json_object_get(change, "stop")) {
-        error = stop(change, name, &err);
+        error = shutdown_request_apply(change, name, &err);
     } else {
         error = conf_edit(&arena, change, &err);
     }

@@ -12,7 +12,7 @@
 #include "base/attr.h"
 
 /* Returns the token profile in corosync.conf (model/token_profile.h) on the heap, or null. */
-char *mu_nodelist_failover(void);
+char *mu_nodelist_read_token_profile(void);
 
 /* Applies 'json', the argument of the query NODELIST, on the node 'name'. Returns the
  * answer as JSON text on the heap, or null without memory: {"nodelist": true}, or
@@ -20,6 +20,6 @@ char *mu_nodelist_failover(void);
 char *mu_nodelist_change(const char *json, const char *name);
 
 /* Returns whether 'json' asks all daemons to shut down. */
-bool mu_nodelist_is_stop(const char *json);
+bool mu_nodelist_is_shutdown_request(const char *json);
 
 #endif /* MU_DAEMON_COROSYNC_NODELIST_H */

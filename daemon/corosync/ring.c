@@ -173,7 +173,7 @@ on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id ring_id,
     is_first = !ring->view.has_ring;
     if (mu_ring_view_ring(&ring->view, ring_id, nodes, nodes_count,
                           &event.ring)) {
-        event.ring.is_contested |= mu_ring_pings_update(
+        event.ring.is_contested |= mu_ring_pings_check_missing_peers(
             &ring->pings, &event.ring, ring->node_id, mu_clock_now());
         (void)mu_ring_queue_keep(&ring->queue, event.ring.ring);
         window_reset(ring);
@@ -541,7 +541,7 @@ ring_read_site(struct mu_ring *ring)
         return;
     }
     mu_arena_init(&arena, 1 << 20);
-    site = mu_ring_site_read(&arena, ring->cmap, ring->cfg, &ring->map);
+    site = mu_ring_site_read_config(&arena, ring->cmap, ring->cfg, &ring->map);
     if (site) {
         ring->handler.site(ring->handler.context, site);
     } else {

@@ -9,14 +9,14 @@ is_contested(const struct mu_ring_contest *contest)
 }
 
 bool
-mu_ring_contest_quorum(struct mu_ring_contest *contest, const struct mu_event_quorum *quorum)
+mu_ring_contest_record_quorum(struct mu_ring_contest *contest, const struct mu_event_quorum *quorum)
 {
     contest->quorum = *quorum;
     return !quorum->is_quorate || is_contested(contest);
 }
 
 bool
-mu_ring_contest_ring(struct mu_ring_contest *contest, const struct mu_event_ring *ring)
+mu_ring_contest_record_ring(struct mu_ring_contest *contest, const struct mu_event_ring *ring)
 {
     if (!ring->is_contested) {
         return false;

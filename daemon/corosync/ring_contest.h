@@ -18,11 +18,12 @@ struct mu_ring_contest {
 };
 
 /* Records a QUORUM event. Returns whether it needs the links. */
-bool mu_ring_contest_quorum(struct mu_ring_contest *contest, const struct mu_event_quorum *quorum);
+bool mu_ring_contest_record_quorum(struct mu_ring_contest *contest,
+                                   const struct mu_event_quorum *quorum);
 
 /* Records a RING event. Returns whether 'contest->quorum' has arrived too early
  * to get the links, and must be repeated. Repeat it before the RING, on which
  * the core sends the HELLO that reports the links. */
-bool mu_ring_contest_ring(struct mu_ring_contest *contest, const struct mu_event_ring *ring);
+bool mu_ring_contest_record_ring(struct mu_ring_contest *contest, const struct mu_event_ring *ring);
 
 #endif /* MU_DAEMON_COROSYNC_RING_CONTEST_H */

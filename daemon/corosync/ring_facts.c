@@ -102,7 +102,7 @@ members_build(votequorum_handle_t handle, const struct members *members)
 
 /* Marks the links by which another member is not reached. */
 static void
-faults_find(const struct members *members, uint32_t node_id, bool faulty[CFG_MAX_LINKS])
+faulty_links_mark(const struct members *members, uint32_t node_id, bool faulty[CFG_MAX_LINKS])
 {
     struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
     corosync_cfg_handle_t handle;
@@ -128,7 +128,7 @@ faults_find(const struct members *members, uint32_t node_id, bool faulty[CFG_MAX
 
 /* Returns the node's index in the nodelist, or -1. */
 static int
-position_find(cmap_handle_t map, uint32_t node_id)
+nodelist_index_find(cmap_handle_t map, uint32_t node_id)
 {
     for (int i = 0; i < MU_MEMBERS_COUNT_MAX; i++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -156,8 +156,8 @@ links_build(const struct members *members, uint32_t node_id)
     if (cmap_initialize(&map) != CS_OK) {
         return links;
     }
-    faults_find(members, node_id, faulty);
-    position = position_find(map, node_id);
+    faulty_links_mark(members, node_id, faulty);
+    position = nodelist_index_find(map, node_id);
     for (int i = 0; position >= 0 && i < CFG_MAX_LINKS; i++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
         char *address = NULL;
@@ -207,7 +207,7 @@ facts_query(uint32_t node_id)
 /* ---- Who could be in the next ring -------------------------------------------------- */
 
 static uint32_t
-linked_count(const struct mu_ring_map *nodes, uint32_t node_id)
+linked_nodes_count(const struct mu_ring_map *nodes, uint32_t node_id)
 {
     struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
     corosync_cfg_handle_t handle;
@@ -229,7 +229,7 @@ linked_count(const struct mu_ring_map *nodes, uint32_t node_id)
 }
 
 static json_t *
-linked_nodes_query(uint32_t node_id)
+linked_nodes_count_query(uint32_t node_id)
 {
     struct mu_ring_map nodes = {0};
     cmap_handle_t map;
@@ -239,7 +239,7 @@ linked_nodes_query(uint32_t node_id)
         return NULL;
     }
     if (mu_ring_map_read(map, &nodes) == 0) {
-        reach = json_integer(linked_count(&nodes, node_id));
+        reach = json_integer(linked_nodes_count(&nodes, node_id));
         mu_ring_map_done(&nodes);
     }
     (void)cmap_finalize(map);
@@ -265,7 +265,7 @@ query_start(struct mu_ring_facts *facts, question_function *question, uint32_t n
         facts->answer = NULL;
         facts->question = question;
         facts->node_id = node_id;
-        (void)mu_worker_add(facts->worker, &facts->work);
+        (void)mu_worker_submit(facts->worker, &facts->work);
     }
 }
 
@@ -313,7 +313,7 @@ mu_ring_facts_get(struct mu_ring_facts *facts, uint32_t node_id)
 uint32_t
 mu_ring_facts_count_linked(struct mu_ring_facts *facts, uint32_t node_id)
 {
-    json_t *reach = answer_await(facts, linked_nodes_query, node_id);
+    json_t *reach = answer_await(facts, linked_nodes_count_query, node_id);
     uint32_t count = (uint32_t)json_integer_value(reach);
 
     json_decref(reach);

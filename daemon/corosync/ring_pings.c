@@ -19,7 +19,7 @@ struct key {
 };
 
 static struct key
-link_key(uint32_t node_id, int link, const char *name)
+link_stats_key(uint32_t node_id, int link, const char *name)
 {
     struct key key;
 
@@ -31,7 +31,7 @@ link_key(uint32_t node_id, int link, const char *name)
 static bool
 is_connected(cmap_handle_t stats, uint32_t node_id, int link)
 {
-    struct key key = link_key(node_id, link, "connected");
+    struct key key = link_stats_key(node_id, link, "connected");
     uint8_t connected = 0;
 
     return cmap_get_uint8(stats, key.text, &connected) == CS_OK && connected;
@@ -39,10 +39,10 @@ is_connected(cmap_handle_t stats, uint32_t node_id, int link)
 
 /* False: there is no such link. */
 static bool
-unanswered_get(cmap_handle_t stats, uint32_t node_id, int link, int64_t *ret_count)
+unanswered_pings_get(cmap_handle_t stats, uint32_t node_id, int link, int64_t *ret_count)
 {
-    struct key pings = link_key(node_id, link, "tx_ping_packets");
-    struct key pongs = link_key(node_id, link, "rx_pong_packets");
+    struct key pings = link_stats_key(node_id, link, "tx_ping_packets");
+    struct key pongs = link_stats_key(node_id, link, "rx_pong_packets");
     uint64_t sent;
     uint64_t received;
 
@@ -61,7 +61,7 @@ peer_answers(cmap_handle_t stats, const struct mu_ring_pings_peer *peer, bool is
         int64_t unanswered;
 
         if (is_connected(stats, peer->id, link) &&
-            (is_settled || (unanswered_get(stats, peer->id, link, &unanswered) &&
+            (is_settled || (unanswered_pings_get(stats, peer->id, link, &unanswered) &&
                             unanswered - peer->unanswered[link] <= PINGS_IN_FLIGHT_MAX))) {
             return true;
         }
@@ -91,8 +91,8 @@ mu_ring_pings_close(struct mu_ring_pings *pings)
 }
 
 bool
-mu_ring_pings_update(struct mu_ring_pings *pings, const struct mu_event_ring *ring,
-                     uint32_t node_id, struct mu_instant now)
+mu_ring_pings_check_missing_peers(struct mu_ring_pings *pings, const struct mu_event_ring *ring,
+                                  uint32_t node_id, struct mu_instant now)
 {
     bool is_settled = mu_instant_is_due(mu_instant_after(pings->counted, LINK_SETTLED_MS), now);
     uint32_t answering = 0;
@@ -114,7 +114,7 @@ mu_ring_pings_update(struct mu_ring_pings *pings, const struct mu_event_ring *ri
 
         for (int link = 0; link < MU_RING_LINKS_COUNT_MAX; link++) {
             peer->unanswered[link] = 0;
-            (void)unanswered_get(pings->stats, peer->id, link, &peer->unanswered[link]);
+            (void)unanswered_pings_get(pings->stats, peer->id, link, &peer->unanswered[link]);
         }
     }
     pings->counted = now;

@@ -42,7 +42,8 @@ void mu_ring_pings_close(struct mu_ring_pings *pings);
 /* Call it for each new ring. Returns whether a node of an earlier ring is
  * missing and has answered ever since; a failed link often causes several rings
  * in a row. 'node_id' is this node. */
-bool mu_ring_pings_update(struct mu_ring_pings *pings, const struct mu_event_ring *ring,
-                          uint32_t node_id, struct mu_instant now);
+bool mu_ring_pings_check_missing_peers(struct mu_ring_pings *pings,
+                                       const struct mu_event_ring *ring, uint32_t node_id,
+                                       struct mu_instant now);
 
 #endif /* MU_DAEMON_COROSYNC_RING_PINGS_H */

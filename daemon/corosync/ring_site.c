@@ -66,8 +66,8 @@ address_parse(char *text, struct mu_guard_address *to)
  * if IPv4 and IPv6 are mixed. A numeric address in the nodelist is therefore preferred, and for a
  * name the address that knet uses. */
 static void
-addresses_correct(cmap_handle_t cmap, corosync_cfg_handle_t cfg, unsigned position,
-                  struct mu_site_node *node)
+address_families_correct(cmap_handle_t cmap, corosync_cfg_handle_t cfg, unsigned position,
+                         struct mu_site_node *node)
 {
     struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
     struct mu_guard_address addresses[MU_GUARD_LINKS_MAX];
@@ -112,7 +112,7 @@ nodelist_read(cmap_handle_t cmap, corosync_cfg_handle_t cfg, struct mu_site_node
         for (uint32_t i = 0; i < count; i++) {
             if (nodes[i].id == id) {
                 (void)cmap_get_uint32(cmap, key, &nodes[i].votes);
-                addresses_correct(cmap, cfg, position, &nodes[i]);
+                address_families_correct(cmap, cfg, position, &nodes[i]);
             }
         }
     }
@@ -142,7 +142,7 @@ tie_breaker_read(cmap_handle_t cmap, const struct mu_ring_map *map)
 }
 
 static const char *
-key_read(struct mu_arena *arena, const char *path, struct mu_digest *ret_key)
+key_derive_from_authkey(struct mu_arena *arena, const char *path, struct mu_digest *ret_key)
 {
     unsigned char *key = mu_arena_new(arena, unsigned char, KEY_SIZE_MAX);
     ssize_t size = mu_file_read(path, O_NONBLOCK, key, KEY_SIZE_MAX);
@@ -161,8 +161,8 @@ key_read(struct mu_arena *arena, const char *path, struct mu_digest *ret_key)
 }
 
 const struct mu_site *
-mu_ring_site_read(struct mu_arena *arena, cmap_handle_t cmap, corosync_cfg_handle_t cfg,
-                  const struct mu_ring_map *map)
+mu_ring_site_read_config(struct mu_arena *arena, cmap_handle_t cmap, corosync_cfg_handle_t cfg,
+                         const struct mu_ring_map *map)
 {
     struct mu_site *site = mu_arena_new(arena, struct mu_site, 1);
     struct mu_site_node *nodes = mu_arena_new(arena, struct mu_site_node, map->nodes_count + 1);
@@ -190,6 +190,6 @@ mu_ring_site_read(struct mu_arena *arena, cmap_handle_t cmap, corosync_cfg_handl
                              .detection_ms = (int64_t)token_ms + consensus_ms,
                              .is_last_man_standing = is_last_man_standing,
                              .cluster = mu_digest_of(identity, strlen(identity)).low};
-    site->fault = key_read(arena, map->identity.key_file, &site->key);
+    site->fault = key_derive_from_authkey(arena, map->identity.key_file, &site->key);
     return site;
 }

@@ -15,7 +15,8 @@
 
 /* Returns the facts for the nodes of 'map', on 'arena'; names are borrowed from 'map'. Null if
  * Corosync does not answer. */
-const struct mu_site *mu_ring_site_read(struct mu_arena *arena, cmap_handle_t cmap,
-                                        corosync_cfg_handle_t cfg, const struct mu_ring_map *map);
+const struct mu_site *mu_ring_site_read_config(struct mu_arena *arena, cmap_handle_t cmap,
+                                               corosync_cfg_handle_t cfg,
+                                               const struct mu_ring_map *map);
 
 #endif /* MU_DAEMON_COROSYNC_RING_SITE_H */

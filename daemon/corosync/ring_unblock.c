@@ -11,7 +11,7 @@
 #include "sys/spawn.h"
 
 static cs_error_t
-key_set(const char *key, const void *value, size_t size, cmap_value_types_t type)
+cmap_key_set(const char *key, const void *value, size_t size, cmap_value_types_t type)
 {
     cmap_handle_t map;
     cs_error_t error = cmap_initialize(&map);
@@ -24,9 +24,9 @@ key_set(const char *key, const void *value, size_t size, cmap_value_types_t type
 }
 
 static cs_error_t
-device_votes_set(uint32_t votes)
+qdevice_votes_set(uint32_t votes)
 {
-    return key_set("quorum.device.votes", &votes, sizeof(votes), CMAP_VALUETYPE_UINT32);
+    return cmap_key_set("quorum.device.votes", &votes, sizeof(votes), CMAP_VALUETYPE_UINT32);
 }
 
 /* A change of any "quorum." key makes Corosync read its configuration again and
@@ -52,14 +52,14 @@ quorum_force(votequorum_handle_t handle, uint32_t node_id, uint32_t *device_vote
         struct votequorum_info after;
 
         *device_votes = info.qdevice_votes;
-        error = device_votes_set(0);
+        error = qdevice_votes_set(0);
         /* If the key was 0 already, only another key makes Corosync read it. */
         must_cancel |=
             votequorum_getinfo(handle, node_id, &after) != CS_OK || after.qdevice_votes > 0;
     }
     if (error == CS_OK && must_cancel) {
-        error = key_set("quorum.cancel_wait_for_all", &(uint8_t){1}, sizeof(uint8_t),
-                        CMAP_VALUETYPE_UINT8);
+        error = cmap_key_set("quorum.cancel_wait_for_all", &(uint8_t){1}, sizeof(uint8_t),
+                             CMAP_VALUETYPE_UINT8);
     }
     if (error == CS_OK && lacks_votes) {
         mu_log(MU_TRACE_WARNING, "lowering Corosync's expected votes from %u to %u",
@@ -70,7 +70,7 @@ quorum_force(votequorum_handle_t handle, uint32_t node_id, uint32_t *device_vote
 }
 
 void
-mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
+mu_ring_unblock_quorum(uint32_t node_id, uint32_t *device_votes)
 {
     votequorum_handle_t handle;
     cs_error_t error = votequorum_initialize(&handle, NULL);
@@ -89,7 +89,7 @@ mu_ring_unblock(uint32_t node_id, uint32_t *device_votes)
  * systemd's start limit. The shell returns at once: the event loop must not
  * wait for systemd. */
 static bool
-device_restart(void)
+qdevice_restart(void)
 {
     static const char script[] = "{ systemctl reset-failed corosync-qdevice; "
                                  "systemctl restart --no-block corosync-qdevice; } &";
@@ -101,15 +101,15 @@ device_restart(void)
 }
 
 void
-mu_ring_unblock_end(uint32_t *device_votes)
+mu_ring_unblock_restore_qdevice(uint32_t *device_votes)
 {
-    if (*device_votes > 0 && device_votes_set(*device_votes) == CS_OK) {
+    if (*device_votes > 0 && qdevice_votes_set(*device_votes) == CS_OK) {
         mu_log(MU_TRACE_WARNING,
                "restored the votes of the quorum device after a forced start; "
                "%s",
-               device_restart() ? "restarting corosync-qdevice"
-                                : "run \"systemctl restart corosync-qdevice\" "
-                                  "on this node");
+               qdevice_restart() ? "restarting corosync-qdevice"
+                                 : "run \"systemctl restart corosync-qdevice\" "
+                                   "on this node");
         *device_votes = 0;
     }
 }

@@ -12,10 +12,10 @@
 /* Cancels wait_for_all and, if that is not enough, lowers the expected votes. A
  * quorum device that does not vote loses its votes, which are saved in
  * '*device_votes'. A failure is logged. 'node_id' is this node's. */
-void mu_ring_unblock(uint32_t node_id, uint32_t *device_votes);
+void mu_ring_unblock_quorum(uint32_t node_id, uint32_t *device_votes);
 
 /* Returns the saved votes, if any, to the quorum device and restarts its unit.
  * Call it when all nodes are back: they have quorum with or without its vote. */
-void mu_ring_unblock_end(uint32_t *device_votes);
+void mu_ring_unblock_restore_qdevice(uint32_t *device_votes);
 
 #endif /* MU_DAEMON_COROSYNC_RING_UNBLOCK_H */

@@ -47,7 +47,7 @@ struct connection {
 /* ---- In the thread ------------------------------------------------------- */
 
 static json_t *
-string_get(cmap_handle_t map, const char *key, const char *otherwise)
+cmap_string_read(cmap_handle_t map, const char *key, const char *otherwise)
 {
     char *text = NULL;
     json_t *value = json_string(cmap_get_string(map, key, &text) == CS_OK ? text : otherwise);
@@ -58,9 +58,9 @@ string_get(cmap_handle_t map, const char *key, const char *otherwise)
 
 /* The device counts as configured even if corosync-qdevice has never run. */
 static json_t *
-device_read(cmap_handle_t map, const struct votequorum_info *own)
+quorum_device_read(cmap_handle_t map, const struct votequorum_info *own)
 {
-    json_t *model = string_get(map, "quorum.device.model", NULL);
+    json_t *model = cmap_string_read(map, "quorum.device.model", NULL);
     uint32_t votes = own->qdevice_votes;
 
     if (!model) {
@@ -70,8 +70,8 @@ device_read(cmap_handle_t map, const struct votequorum_info *own)
         (void)cmap_get_uint32(map, "quorum.device.votes", &votes);
     }
     return json_pack("{s:o, s:o?, s:o?, s:I}", "model", model, "host",
-                     string_get(map, "quorum.device.net.host", NULL), "algorithm",
-                     string_get(map, "quorum.device.net.algorithm", "ffsplit"), "votes",
+                     cmap_string_read(map, "quorum.device.net.host", NULL), "algorithm",
+                     cmap_string_read(map, "quorum.device.net.algorithm", "ffsplit"), "votes",
                      (json_int_t)votes);
 }
 
@@ -86,7 +86,7 @@ addresses_read(cmap_handle_t map, unsigned position)
         json_t *address;
 
         (void)mu_text_format(key, sizeof(key), "nodelist.node.%u.ring%u_addr", position, i);
-        address = string_get(map, key, NULL);
+        address = cmap_string_read(map, key, NULL);
         if (address) {
             (void)json_array_append_new(addresses, address);
         }
@@ -194,20 +194,21 @@ votes_read(struct connection *connection)
     if (!nodes) {
         return NULL;
     }
-    return json_pack("{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o, s:i}", "expected",
-                     (json_int_t)(own.total_votes > own.highest_expected ? own.total_votes
-                                                                         : own.highest_expected),
-                     "total", (json_int_t)own.total_votes, "quorum", (json_int_t)own.quorum,
-                     "two_node", (own.flags & VOTEQUORUM_INFO_TWONODE) != 0, "tie_breaker",
-                     own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER
-                         ? string_get(connection->map, "quorum.auto_tie_breaker_node", "lowest")
-                         : NULL,
-                     "device", device_read(connection->map, &own), "nodes", nodes, "links",
-                     links_count(connection->map));
+    return json_pack(
+        "{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o, s:i}", "expected",
+        (json_int_t)(own.total_votes > own.highest_expected ? own.total_votes
+                                                            : own.highest_expected),
+        "total", (json_int_t)own.total_votes, "quorum", (json_int_t)own.quorum, "two_node",
+        (own.flags & VOTEQUORUM_INFO_TWONODE) != 0, "tie_breaker",
+        own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER
+            ? cmap_string_read(connection->map, "quorum.auto_tie_breaker_node", "lowest")
+            : NULL,
+        "device", quorum_device_read(connection->map, &own), "nodes", nodes, "links",
+        links_count(connection->map));
 }
 
 static json_t *
-disk_read(const char *directory)
+disk_problem_read(const char *directory)
 {
     struct statvfs disk;
     const char *fault = NULL;
@@ -245,7 +246,7 @@ thread_run(void *user)
     for (bool is_stopped = false; !is_stopped;) {
         struct pollfd wake = {.fd = sensor->wake_fd, .events = POLLIN};
         json_t *reading = json_pack("{s:o?, s:o?}", "votes", votes_read(&connection), "disk",
-                                    disk_read(sensor->directory));
+                                    disk_problem_read(sensor->directory));
         eventfd_t count;
 
         if (!json_equal(reading, last)) {
@@ -272,7 +273,7 @@ thread_run(void *user)
 /* ---- In the loop --------------------------------------------------------- */
 
 static void
-on_ready(void *user, int fd, int events)
+on_reading_ready(void *user, int fd, int events)
 {
     struct mu_sensor *sensor = user;
     json_t *reading;
@@ -306,7 +307,7 @@ mu_sensor_new(struct mu_loop *loop, const char *directory, mu_sensor_function *f
                                  .lock = PTHREAD_MUTEX_INITIALIZER};
     error = !sensor->directory || sensor->wake_fd < 0 || sensor->ready_fd < 0
                 ? errno
-                : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_ready, sensor);
+                : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_reading_ready, sensor);
     if (!error) {
         error = -mu_thread_start(thread_run, sensor, MU_THREAD_STACK_NORMAL);
         if (!error) {

@@ -17,8 +17,8 @@ enum {
 };
 
 static json_t *
-subject_make(struct mu_inventory *inventory, const char *check, const char *name,
-             enum mu_drill_need need)
+check_entry_make(struct mu_inventory *inventory, const char *check, const char *name,
+                 enum mu_drill_need need)
 {
     const char *key = mu_text_make(inventory->arena, "%s %s", check, name);
 
@@ -28,16 +28,16 @@ subject_make(struct mu_inventory *inventory, const char *check, const char *name
 }
 
 void
-mu_inventory_skip(struct mu_inventory *inventory, const char *check, const char *name,
-                  const char *cause)
+mu_inventory_add_skipped(struct mu_inventory *inventory, const char *check, const char *name,
+                         const char *cause)
 {
-    mu_drill_set_text(subject_make(inventory, check, name, MU_DRILL_NEED_REQUIRED), "skipped",
+    mu_drill_set_text(check_entry_make(inventory, check, name, MU_DRILL_NEED_REQUIRED), "skipped",
                       cause);
 }
 
 json_t *
-mu_inventory_add(struct mu_inventory *inventory, const char *check, const char *name,
-                 enum mu_drill_need need)
+mu_inventory_add_subject(struct mu_inventory *inventory, const char *check, const char *name,
+                         enum mu_drill_need need)
 {
     json_t *subject =
         json_object_get(inventory->subjects, mu_text_make(inventory->arena, "%s %s", check, name));
@@ -50,12 +50,13 @@ mu_inventory_add(struct mu_inventory *inventory, const char *check, const char *
     }
     if (json_object_size(inventory->subjects) >= SUBJECTS_COUNT_MAX &&
         mu_names_is_among(check, "file program")) {
-        mu_inventory_skip(inventory, "file", "", "the resource refers to more than 300 files");
+        mu_inventory_add_skipped(inventory, "file", "",
+                                 "the resource refers to more than 300 files");
         return NULL;
     }
-    subject = subject_make(inventory, check, name, need);
+    subject = check_entry_make(inventory, check, name, need);
     if (!subject) {
-        mu_inventory_skip(inventory, check, "", "a name is not valid UTF-8");
+        mu_inventory_add_skipped(inventory, check, "", "a name is not valid UTF-8");
     }
     mu_drill_set_text(subject, "origin", inventory->origin);
     return subject;
@@ -64,7 +65,7 @@ mu_inventory_add(struct mu_inventory *inventory, const char *check, const char *
 /* A service's user can replace its files by links at any moment, so the type is checked on the
  * descriptor. Files in /proc have the size 0, and reading one can consume data, as with kmsg. */
 static int
-regular_open(const char *path, bool is_kernel)
+regular_file_open(const char *path, bool is_kernel)
 {
     int handle = open(path, O_PATH | O_CLOEXEC);
     struct stat status;
@@ -84,9 +85,9 @@ regular_open(const char *path, bool is_kernel)
 }
 
 int
-mu_inventory_open(const char *path)
+mu_inventory_open_file(const char *path)
 {
-    return regular_open(path, false);
+    return regular_file_open(path, false);
 }
 
 /* Closes 'fd'. */
@@ -115,23 +116,23 @@ content_read(struct mu_inventory *inventory, int fd, size_t *ret_size)
 }
 
 char *
-mu_inventory_read(struct mu_inventory *inventory, const char *path, size_t *ret_size)
+mu_inventory_read_file(struct mu_inventory *inventory, const char *path, size_t *ret_size)
 {
     struct stat status;
 
     return stat(path, &status) == 0 && status.st_size <= FILE_SIZE_MAX
-               ? content_read(inventory, mu_inventory_open(path), ret_size)
+               ? content_read(inventory, mu_inventory_open_file(path), ret_size)
                : NULL;
 }
 
 char *
-mu_inventory_read_kernel(struct mu_inventory *inventory, const char *path)
+mu_inventory_read_kernel_file(struct mu_inventory *inventory, const char *path)
 {
-    return content_read(inventory, regular_open(path, true), NULL);
+    return content_read(inventory, regular_file_open(path, true), NULL);
 }
 
 int
-mu_inventory_run(struct mu_inventory *inventory, struct mu_spawn spawn, char **ret_output)
+mu_inventory_run_program(struct mu_inventory *inventory, struct mu_spawn spawn, char **ret_output)
 {
     const struct mu_spawn_limits limits = {mu_field_number(inventory->task, "timeout_ms"),
                                            OUTPUT_SIZE_MAX, true};
@@ -157,8 +158,8 @@ requested_subjects_add(struct mu_inventory *inventory)
 
     json_object_foreach(json_object_get(inventory->task, "wanted"), key, wanted)
     {
-        const char *check = mu_drill_text(wanted, "check");
-        const char *name = mu_drill_text(wanted, "name");
+        const char *check = mu_drill_get_text(wanted, "check");
+        const char *name = mu_drill_get_text(wanted, "name");
 
         if (mu_text_equal(check, "file")) {
             (void)mu_inventory_add_file(inventory, name, MU_DRILL_NEED_FOREIGN,
@@ -210,16 +211,17 @@ main(int argc, char **argv)
     mu_arena_init(&arena, (size_t)1 << 30);
     inventory.subjects = json_object();
     inventory.runtime = json_object();
-    files = mu_arena_strdup(&arena, mu_drill_text(inventory.task, "files"));
+    files = mu_arena_strdup(&arena, mu_drill_get_text(inventory.task, "files"));
     for (const char *path; (path = strsep(&files, " ,"));) {
         if (*path == '/') {
             (void)mu_inventory_add_file(&inventory, path, MU_DRILL_NEED_REQUIRED, true);
         } else if (*path) {
-            mu_inventory_skip(&inventory, "file", path, "drill-files requires an absolute path");
+            mu_inventory_add_skipped(&inventory, "file", path,
+                                     "drill-files requires an absolute path");
         }
     }
     mu_inventory_add_agent(&inventory);
-    mu_inventory_follow(&inventory);
+    mu_inventory_add_referenced(&inventory);
     if (mu_field_is_true(inventory.task, "active")) {
         mu_inventory_add_processes(&inventory);
     }

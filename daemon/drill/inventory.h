@@ -41,19 +41,20 @@ struct mu_inventory {
 /* inventory.c */
 
 /* Adds a subject. Returns null if it is already known, or if there are too many. */
-json_t *mu_inventory_add(struct mu_inventory *inventory, const char *check, const char *name,
-                         enum mu_drill_need need);
+json_t *mu_inventory_add_subject(struct mu_inventory *inventory, const char *check,
+                                 const char *name, enum mu_drill_need need);
 /* Records a subject that cannot be tested. */
-void mu_inventory_skip(struct mu_inventory *inventory, const char *check, const char *name,
-                       const char *cause);
+void mu_inventory_add_skipped(struct mu_inventory *inventory, const char *check, const char *name,
+                              const char *cause);
 /* Opens a regular file for reading, and nothing else. Returns the descriptor, or -1. */
-int mu_inventory_open(const char *path);
+int mu_inventory_open_file(const char *path);
 /* Returns the content of a regular file, or null if it is unreadable or exceeds 1 MiB. */
-char *mu_inventory_read(struct mu_inventory *inventory, const char *path, size_t *ret_size);
+char *mu_inventory_read_file(struct mu_inventory *inventory, const char *path, size_t *ret_size);
 /* The same for a file of the drill's own choice in /proc or /sys. */
-char *mu_inventory_read_kernel(struct mu_inventory *inventory, const char *path);
+char *mu_inventory_read_kernel_file(struct mu_inventory *inventory, const char *path);
 /* Runs a program, and returns as mu_spawn_capture(). '*ret_output' is never null. */
-int mu_inventory_run(struct mu_inventory *inventory, struct mu_spawn spawn, char **ret_output);
+int mu_inventory_run_program(struct mu_inventory *inventory, struct mu_spawn spawn,
+                             char **ret_output);
 
 /* inventory_file.c */
 
@@ -70,7 +71,7 @@ json_t *mu_inventory_add_file(struct mu_inventory *inventory, const char *path,
 void mu_inventory_add_program(struct mu_inventory *inventory, const char *name,
                               enum mu_drill_need need);
 /* Adds what the files that were added so far refer to. */
-void mu_inventory_follow(struct mu_inventory *inventory);
+void mu_inventory_add_referenced(struct mu_inventory *inventory);
 
 /* inventory_host.c */
 
@@ -100,21 +101,21 @@ void mu_inventory_add_port(struct mu_inventory *inventory, const char *name);
 void mu_inventory_add_locale(struct mu_inventory *inventory, const char *name,
                              enum mu_drill_need need);
 /* On the active node, adds the host that 'word' refers to, if /etc/hosts lists it. */
-void mu_inventory_find_host(struct mu_inventory *inventory, const char *word);
+void mu_inventory_add_if_in_hosts(struct mu_inventory *inventory, const char *word);
 /* Resolves a host name that the active node has found. */
 void mu_inventory_add_host(struct mu_inventory *inventory, const char *name);
 /* Adds the permission to bind foreign addresses, if this node or the active node has it. */
 void mu_inventory_add_nonlocal_bind(struct mu_inventory *inventory, bool is_wanted);
 /* Records the directories in /run that 'text' names. Unless the text is from a configuration
  * file, the start might create them. */
-void mu_inventory_note_runtime(struct mu_inventory *inventory, const char *text);
+void mu_inventory_record_run_dirs(struct mu_inventory *inventory, const char *text);
 /* Adds the directory in /run of a Unix socket, if only configuration files name it. */
-void mu_inventory_add_socket(struct mu_inventory *inventory, const char *path);
+void mu_inventory_add_socket_directory(struct mu_inventory *inventory, const char *path);
 
 /* inventory_agent.c, inventory_script.c and inventory_unit.c */
 
 void mu_inventory_add_agent(struct mu_inventory *inventory);
-void mu_inventory_add_script(struct mu_inventory *inventory, const char *path);
+void mu_inventory_add_script_paths(struct mu_inventory *inventory, const char *path);
 void mu_inventory_add_unit(struct mu_inventory *inventory);
 
 #endif /* MU_DAEMON_DRILL_INVENTORY_H */

@@ -46,7 +46,7 @@ parameter_add(struct mu_inventory *inventory, const char *name, const char *valu
         mu_inventory_add_account(inventory, "group", value, need);
     } else if (mu_text_equal(name, "nic")) {
         if (need == MU_DRILL_NEED_DIRECT &&
-            !*mu_drill_text(json_object_get(inventory->task, "params"), "network_namespace")) {
+            !*mu_drill_get_text(json_object_get(inventory->task, "params"), "network_namespace")) {
             mu_inventory_add_interface(inventory, value);
         }
     } else if (mu_names_is_among(name, "binary binfile") && !strchr(value, ' ')) {
@@ -61,7 +61,7 @@ parameter_add(struct mu_inventory *inventory, const char *name, const char *valu
 /* Adds the defaults of the parameters that are not set. Returns false if the agent's meta-data
  * are readable and have no validate-all. */
 static bool
-defaults_add(struct mu_inventory *inventory, const struct mu_agent_command *command)
+default_parameters_add(struct mu_inventory *inventory, const struct mu_agent_command *command)
 {
     const json_t *params = json_object_get(inventory->task, "params");
     const struct mu_doc_element *list;
@@ -70,7 +70,7 @@ defaults_add(struct mu_inventory *inventory, const struct mu_agent_command *comm
     bool can_validate;
     char *xml;
 
-    (void)mu_inventory_run(
+    (void)mu_inventory_run_program(
         inventory,
         (struct mu_spawn){.argv = (const char *[]){command->path, "meta-data", NULL},
                           .envp = command->envp},
@@ -99,9 +99,9 @@ defaults_add(struct mu_inventory *inventory, const struct mu_agent_command *comm
 /* In resource-agents 4.12, anything creates directories, slapd changes owners, pgsql with
  * replication edits postgresql.conf, and rabbitmq-server-ha rewrites the Erlang cookie. */
 static bool
-has_side_effects(const struct mu_exec_request *request)
+validation_has_side_effects(const struct mu_exec_request *request)
 {
-    const char *mode = mu_agent_param(request, "rep_mode");
+    const char *mode = mu_agent_get_param(request, "rep_mode");
 
     return mu_names_is_among(request->type, "anything rabbitmq-server-ha slapd") ||
            (mu_text_equal(request->type, "pgsql") && mode && !mu_text_equal(mode, "none"));
@@ -120,7 +120,7 @@ validation_environment(const struct mu_agent_context *context, char **variables)
     mu_agent_env_put(&env, "HA_LOGFACILITY", "none");
     /* The nginx agent rejects its own default for this URL, which only a monitor requests. */
     if (mu_text_equal(context->request->type, "nginx") &&
-        !mu_agent_param(context->request, "status10url")) {
+        !mu_agent_get_param(context->request, "status10url")) {
         mu_agent_env_put_param(&env, "status10url", "http://localhost/");
     }
     return mu_agent_env_finish(&env);
@@ -131,15 +131,16 @@ validation_run(struct mu_inventory *inventory, const struct mu_agent_context *co
                const struct mu_agent_command *command)
 {
     struct mu_arena *arena = inventory->arena;
-    json_t *subject = mu_inventory_add(inventory, "validate-all", "", MU_DRILL_NEED_REQUIRED);
+    json_t *subject =
+        mu_inventory_add_subject(inventory, "validate-all", "", MU_DRILL_NEED_REQUIRED);
     const char *detail;
     char *output;
-    int status =
-        mu_inventory_run(inventory,
-                         (struct mu_spawn){.argv = mu_spawn_argv(command->argv),
-                                           .envp = validation_environment(context, command->envp),
-                                           .options.stderr_fd = STDOUT_FILENO},
-                         &output);
+    int status = mu_inventory_run_program(
+        inventory,
+        (struct mu_spawn){.argv = mu_spawn_const_argv(command->argv),
+                          .envp = validation_environment(context, command->envp),
+                          .options.stderr_fd = STDOUT_FILENO},
+        &output);
     int rc = mu_spawn_exit_status(status);
 
     mu_field_set(subject, "exists", json_true());
@@ -168,17 +169,18 @@ validation_run(struct mu_inventory *inventory, const struct mu_agent_context *co
 
 /* Without backup_suffix, the symlink agent replaces nothing. */
 static void
-link_add(struct mu_inventory *inventory, const json_t *params)
+symlink_add(struct mu_inventory *inventory, const json_t *params)
 {
-    const char *path = mu_drill_text(params, "link");
+    const char *path = mu_drill_get_text(params, "link");
     struct stat status;
     json_t *subject;
 
-    if (mu_field_is_true(inventory->task, "active") || *mu_drill_text(params, "backup_suffix") ||
+    if (mu_field_is_true(inventory->task, "active") ||
+        *mu_drill_get_text(params, "backup_suffix") ||
         mu_inventory_skip_automount(inventory, "file", path) || lstat(path, &status) < 0) {
         return;
     }
-    subject = mu_inventory_add(inventory, "file", path, MU_DRILL_NEED_REQUIRED);
+    subject = mu_inventory_add_subject(inventory, "file", path, MU_DRILL_NEED_REQUIRED);
     mu_field_set(subject, "exists", json_true());
     mu_drill_set_text(subject, S_ISLNK(status.st_mode) ? "risk" : "fault",
                       "already exists, although the resource is not active here");
@@ -199,32 +201,33 @@ ocf_add(struct mu_inventory *inventory, const struct mu_agent_context *context,
             parameter_add(inventory, request->params[i].name, request->params[i].value,
                           MU_DRILL_NEED_DIRECT);
         }
-        obstacle = defaults_add(inventory, command) ? NULL : "the agent does not implement it";
+        obstacle =
+            default_parameters_add(inventory, command) ? NULL : "the agent does not implement it";
     }
     /* This agent's meta-data do not state the default. */
-    if (mu_text_equal(request->type, "nginx") && !mu_agent_param(request, "configfile")) {
+    if (mu_text_equal(request->type, "nginx") && !mu_agent_get_param(request, "configfile")) {
         mu_inventory_add_path(inventory, "/etc/nginx/nginx.conf", MU_DRILL_NEED_POSSIBLE);
     }
     if (mu_names_is_among(request->type, "IPaddr IPaddr2") &&
-        !*mu_drill_text(params, "network_namespace")) {
-        mu_inventory_add_address(inventory, mu_drill_text(params, "ip"),
-                                 mu_drill_text(params, "nic"));
+        !*mu_drill_get_text(params, "network_namespace")) {
+        mu_inventory_add_address(inventory, mu_drill_get_text(params, "ip"),
+                                 mu_drill_get_text(params, "nic"));
     }
     if (mu_text_equal(request->type, "symlink")) {
-        link_add(inventory, params);
+        symlink_add(inventory, params);
     }
-    mu_inventory_follow(inventory);
+    mu_inventory_add_referenced(inventory);
     if (mu_field_is_true(inventory->task, "active")) {
         obstacle = "it is not run beside an active instance";
     } else if (inventory->needs_automount) {
         obstacle = "it might trigger an automount";
-    } else if (has_side_effects(request)) {
+    } else if (validation_has_side_effects(request)) {
         obstacle = "this agent would change files";
     } else if (!mu_field_is_true(inventory->task, "validate")) {
         obstacle = "disabled by drill-accept";
     }
     if (obstacle) {
-        mu_inventory_skip(inventory, "validate-all", "", obstacle);
+        mu_inventory_add_skipped(inventory, "validate-all", "", obstacle);
     } else {
         validation_run(inventory, context, command);
     }
@@ -235,33 +238,33 @@ mu_inventory_add_agent(struct mu_inventory *inventory)
 {
     const json_t *task = inventory->task;
     const json_t *places = json_object_get(task, "host");
-    const struct mu_agent_host host = {.ocf_root = mu_drill_text(places, "ocf"),
-                                       .lsb_folder = mu_drill_text(places, "lsb"),
-                                       .helpers_folder = mu_drill_text(places, "helpers"),
-                                       .secrets_folder = mu_drill_text(places, "secrets"),
+    const struct mu_agent_host host = {.ocf_root = mu_drill_get_text(places, "ocf"),
+                                       .lsb_folder = mu_drill_get_text(places, "lsb"),
+                                       .helpers_folder = mu_drill_get_text(places, "helpers"),
+                                       .secrets_folder = mu_drill_get_text(places, "secrets"),
                                        .log_file = "none",
-                                       .node_name = mu_drill_text(task, "node"),
+                                       .node_name = mu_drill_get_text(task, "node"),
                                        .node_id = (uint32_t)mu_field_number(places, "id")};
     struct mu_exec_request request = {
-        .op = {mu_drill_text(task, "resource"), "validate-all", 0},
-        .agent_class = mu_drill_is(task, "class", "ocf") ? MU_AGENT_OCF : MU_AGENT_LSB,
-        .provider = mu_drill_text(task, "provider"),
-        .type = mu_drill_text(task, "type"),
+        .op = {mu_drill_get_text(task, "resource"), "validate-all", 0},
+        .agent_class = mu_drill_field_equals(task, "class", "ocf") ? MU_AGENT_OCF : MU_AGENT_LSB,
+        .provider = mu_drill_get_text(task, "provider"),
+        .type = mu_drill_get_text(task, "type"),
         .timeout_ms = mu_field_number(task, "timeout_ms")};
     const struct mu_agent_context context = {inventory->arena, &host, &request, NULL, "drill"};
     struct mu_agent_command command;
     struct mu_errbuf err;
     json_t *subject;
 
-    if (mu_drill_is(task, "class", "systemd") ||
-        (mu_drill_is(task, "class", "service") && mu_agent_unit_exists(request.type))) {
+    if (mu_drill_field_equals(task, "class", "systemd") ||
+        (mu_drill_field_equals(task, "class", "service") && mu_agent_unit_exists(request.type))) {
         mu_inventory_add_unit(inventory);
         return;
     }
     request.params =
         pairs_read(context.arena, json_object_get(task, "params"), &request.params_count);
     request.meta = pairs_read(context.arena, json_object_get(task, "meta"), &request.meta_count);
-    subject = mu_inventory_add(inventory, "agent", request.type, MU_DRILL_NEED_REQUIRED);
+    subject = mu_inventory_add_subject(inventory, "agent", request.type, MU_DRILL_NEED_REQUIRED);
     mu_field_set(subject, "exists", json_true());
     if ((request.agent_class == MU_AGENT_OCF
              ? mu_agent_ocf_command(&context, &command, &err)
@@ -270,11 +273,12 @@ mu_inventory_add_agent(struct mu_inventory *inventory)
         return;
     }
     mu_inventory_add_program(inventory, command.path, MU_DRILL_NEED_REQUIRED);
-    mu_inventory_note_runtime(inventory, mu_inventory_read(inventory, command.path, NULL));
+    mu_inventory_record_run_dirs(inventory, mu_inventory_read_file(inventory, command.path, NULL));
     if (request.agent_class == MU_AGENT_OCF) {
         ocf_add(inventory, &context, &command);
     } else {
-        mu_inventory_add_script(inventory, command.path);
-        mu_inventory_skip(inventory, "validate-all", "", "an init script has no such action");
+        mu_inventory_add_script_paths(inventory, command.path);
+        mu_inventory_add_skipped(inventory, "validate-all", "",
+                                 "an init script has no such action");
     }
 }

@@ -52,7 +52,7 @@ digest_set(json_t *subject, const char *field, struct mu_digest digest)
 static void
 bytes_hash(json_t *subject, const char *path, const struct stat *status)
 {
-    int fd = status->st_size <= HASHED_SIZE_MAX ? mu_inventory_open(path) : -1;
+    int fd = status->st_size <= HASHED_SIZE_MAX ? mu_inventory_open_file(path) : -1;
     FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
     struct mu_digest digest = {0};
     char chunk[2048];
@@ -84,7 +84,7 @@ line_next(char **text)
 static void
 lines_hash(const struct mu_inventory *inventory, json_t *subject, char *text)
 {
-    const char *node = mu_drill_text(inventory->task, "node");
+    const char *node = mu_drill_get_text(inventory->task, "node");
     struct mu_digest digest = {0};
     struct mu_digest neutral = {0};
 
@@ -152,7 +152,7 @@ directory_examine(json_t *subject, const char *path)
 }
 
 static void
-pending_add(struct mu_inventory *inventory, json_t *subject)
+subject_enqueue(struct mu_inventory *inventory, json_t *subject)
 {
     *mu_vec_add(inventory->arena, &inventory->pending) =
         (struct mu_inventory_pending){subject, inventory->base};
@@ -162,7 +162,7 @@ json_t *
 mu_inventory_add_file(struct mu_inventory *inventory, const char *path, enum mu_drill_need need,
                       bool is_configuration)
 {
-    json_t *subject = mu_inventory_add(inventory, "file", path, need);
+    json_t *subject = mu_inventory_add_subject(inventory, "file", path, need);
     struct stat status;
     size_t size;
     char *text;
@@ -176,18 +176,18 @@ mu_inventory_add_file(struct mu_inventory *inventory, const char *path, enum mu_
     if (S_ISDIR(status.st_mode)) {
         directory_examine(subject, path);
         if (is_configuration) {
-            pending_add(inventory, subject);
+            subject_enqueue(inventory, subject);
         }
     } else if (S_ISREG(status.st_mode) && is_configuration && !matches_pattern(path, per_host) &&
-               !matches_pattern(mu_drill_text(subject, "real"), "/@(proc|sys)/*")) {
-        text = mu_inventory_read(inventory, path, &size);
+               !matches_pattern(mu_drill_get_text(subject, "real"), "/@(proc|sys)/*")) {
+        text = mu_inventory_read_file(inventory, path, &size);
         if (!text || strlen(text) != size) {
             bytes_hash(subject, path, &status);
             return subject;
         }
         lines_hash(inventory, subject, text);
         if (!matches_pattern(path, opaque)) {
-            pending_add(inventory, subject);
+            subject_enqueue(inventory, subject);
         }
     } else if (S_ISREG(status.st_mode)) {
         /* A running service takes over its data files, as libvirt does with images. */
@@ -235,7 +235,7 @@ interpreter_examine(struct mu_inventory *inventory, json_t *subject, char *line)
 
 /* ldd runs the dynamic loader on the program, which root must not do with a foreign file. */
 static void
-loader_examine(struct mu_inventory *inventory, json_t *subject, const char *path)
+program_dependencies_examine(struct mu_inventory *inventory, json_t *subject, const char *path)
 {
     const struct mu_spawn_user nobody = {NOBODY, NOBODY};
     const struct mu_spawn ldd = {
@@ -243,17 +243,18 @@ loader_examine(struct mu_inventory *inventory, json_t *subject, const char *path
         .envp = mu_spawn_environment(
             inventory->arena, (char *[]){mu_arena_strdup(inventory->arena, "LC_ALL=C"), NULL}),
         .options = {.stderr_fd = STDOUT_FILENO, .user = geteuid() == 0 ? &nobody : NULL}};
-    char *text = mu_inventory_read(inventory, path, NULL);
+    char *text = mu_inventory_read_file(inventory, path, NULL);
 
     if (text && strncmp(text, "#!", 2) == 0) {
         text[strcspn(text, "\n")] = '\0';
         interpreter_examine(inventory, subject, text + 2);
         return;
     }
-    if (mu_inventory_run(inventory, ldd, &text) != 0 && !strstr(text, "not a dynamic executable")) {
-        mu_inventory_skip(inventory, "program",
-                          mu_text_make(inventory->arena, "%s (libraries)", path),
-                          "an unprivileged user cannot run ldd on it");
+    if (mu_inventory_run_program(inventory, ldd, &text) != 0 &&
+        !strstr(text, "not a dynamic executable")) {
+        mu_inventory_add_skipped(inventory, "program",
+                                 mu_text_make(inventory->arena, "%s (libraries)", path),
+                                 "an unprivileged user cannot run ldd on it");
     }
     for (const char *line; (line = line_next(&text));) {
         if (strstr(line, "=> not found") || matches_pattern(line, "*: version * not found*")) {
@@ -267,7 +268,7 @@ loader_examine(struct mu_inventory *inventory, json_t *subject, const char *path
 void
 mu_inventory_add_program(struct mu_inventory *inventory, const char *name, enum mu_drill_need need)
 {
-    json_t *subject = mu_inventory_add(inventory, "program", name, need);
+    json_t *subject = mu_inventory_add_subject(inventory, "program", name, need);
     const char *path = program_locate(inventory, name);
     struct stat status;
 
@@ -284,13 +285,13 @@ mu_inventory_add_program(struct mu_inventory *inventory, const char *name, enum 
         mu_field_set(subject, "tolerable", json_boolean(need < MU_DRILL_NEED_REQUIRED));
         return;
     }
-    loader_examine(inventory, subject, path);
+    program_dependencies_examine(inventory, subject, path);
 }
 
 static void
 pid_file_read(struct mu_inventory *inventory, const char *path)
 {
-    const char *text = mu_inventory_read(inventory, path, NULL);
+    const char *text = mu_inventory_read_file(inventory, path, NULL);
     long pid = text ? strtol(text, NULL, 10) : 0;
 
     if (pid > 1 && pid < INT_MAX) {
@@ -299,7 +300,7 @@ pid_file_read(struct mu_inventory *inventory, const char *path)
 }
 
 static void
-matches_add(struct mu_inventory *inventory, const char *pattern)
+glob_matches_add(struct mu_inventory *inventory, const char *pattern)
 {
     glob_t found = {0};
 
@@ -336,10 +337,11 @@ mu_inventory_add_path(struct mu_inventory *inventory, const char *path, enum mu_
         mu_inventory_add_device(inventory, path, need);
     }
     if (matches_pattern(path, transient)) {
-        mu_inventory_note_runtime(inventory, path);
+        mu_inventory_record_run_dirs(inventory, path);
         if (inventory->origin && !is_wanted && matches_pattern(path, "?(/var)/run/+([!./])") &&
             stat(path, &status) < 0) {
-            mu_inventory_skip(inventory, "file", path, "not found, but the start might create it");
+            mu_inventory_add_skipped(inventory, "file", path,
+                                     "not found, but the start might create it");
         }
         return;
     }
@@ -349,7 +351,7 @@ mu_inventory_add_path(struct mu_inventory *inventory, const char *path, enum mu_
         mu_field_set(mu_inventory_add_file(inventory, parent, need, false), "logs",
                      json_boolean(matches_pattern(path, "*log")));
     } else if (strchr(path, '*')) {
-        matches_add(inventory, path);
+        glob_matches_add(inventory, path);
     } else if (matches_pattern(path, "*@(bin|/libexec)/?*")) {
         mu_inventory_add_program(inventory, path, need);
     } else if (stat(path, &status) == 0) {
@@ -387,7 +389,7 @@ document_root_examine(struct mu_inventory *inventory, const char *path)
 
 /* Adds one path, or each of a list such as a class path. */
 static void
-list_add(struct mu_inventory *inventory, const char *list, enum mu_drill_need need)
+path_list_add(struct mu_inventory *inventory, const char *list, enum mu_drill_need need)
 {
     for (const char *end; (end = strstr(list, ":/")); list = end + 1) {
         /* An entry of a search path might be unused. */
@@ -416,9 +418,9 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
                                 matches_pattern(keyword, "*dir") ? "/*.c*nf" : "");
         }
         if (*word == '/' && !mu_text_equal(keyword, "location")) {
-            list_add(inventory, word,
-                     matches_pattern(keyword, "*@(Optional|if_exists)") ? MU_DRILL_NEED_POSSIBLE
-                                                                        : need);
+            path_list_add(
+                inventory, word,
+                matches_pattern(keyword, "*@(Optional|if_exists)") ? MU_DRILL_NEED_POSSIBLE : need);
         }
         if (mu_names_is_among(keyword, "root DocumentRoot")) {
             document_root_examine(inventory, word);
@@ -426,26 +428,26 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
         if (strncmp(keyword, "lc_", strlen("lc_")) == 0 && matches_pattern(word, "??_??.*")) {
             mu_inventory_add_locale(inventory, word, need);
         }
-        mu_inventory_find_host(inventory, word);
+        mu_inventory_add_if_in_hosts(inventory, word);
         keyword = word;
     }
 }
 
 void
-mu_inventory_follow(struct mu_inventory *inventory)
+mu_inventory_add_referenced(struct mu_inventory *inventory)
 {
     struct mu_arena *arena = inventory->arena;
 
     for (size_t i = 0; i < inventory->pending.count; i++) {
         const struct mu_inventory_pending next = inventory->pending.items[i];
-        char *path = mu_arena_strdup(arena, mu_drill_text(next.subject, "name"));
-        const char *real = mu_drill_text(next.subject, "real");
-        char *text = mu_inventory_read(inventory, path, NULL);
+        char *path = mu_arena_strdup(arena, mu_drill_get_text(next.subject, "name"));
+        const char *real = mu_drill_get_text(next.subject, "real");
+        char *text = mu_inventory_read_file(inventory, path, NULL);
 
         inventory->origin = *real ? real : path;
         if (mu_field_is_true(next.subject, "directory")) {
             inventory->base = path;
-            matches_add(inventory, mu_text_make(arena, "%s/*.{conf,cfg,cnf,pid}", path));
+            glob_matches_add(inventory, mu_text_make(arena, "%s/*.{conf,cfg,cnf,pid}", path));
             continue;
         }
         inventory->base = next.base ? next.base : dirname(mu_arena_strdup(arena, path));

@@ -21,7 +21,7 @@ mu_inventory_add_account(struct mu_inventory *inventory, const char *check, cons
                          enum mu_drill_need need)
 {
     bool is_name = name[strspn(name, "0123456789")] && !mu_text_equal(name, "root");
-    json_t *subject = is_name ? mu_inventory_add(inventory, check, name, need) : NULL;
+    json_t *subject = is_name ? mu_inventory_add_subject(inventory, check, name, need) : NULL;
     bool is_user = mu_text_equal(check, "user");
     struct mu_nss_user user = {0};
 
@@ -59,7 +59,7 @@ mu_inventory_skip_automount(struct mu_inventory *inventory, const char *check, c
     (void)endmntent(file);
     if (is_trigger) {
         inventory->needs_automount = true;
-        mu_inventory_skip(inventory, check, path, "an access would trigger an automount");
+        mu_inventory_add_skipped(inventory, check, path, "an access would trigger an automount");
     }
     return is_trigger;
 }
@@ -68,7 +68,7 @@ mu_inventory_skip_automount(struct mu_inventory *inventory, const char *check, c
 void
 mu_inventory_add_device(struct mu_inventory *inventory, const char *path, enum mu_drill_need need)
 {
-    json_t *subject = mu_inventory_add(inventory, "device", path, need);
+    json_t *subject = mu_inventory_add_subject(inventory, "device", path, need);
     struct stat status;
 
     if (!subject || mu_inventory_skip_automount(inventory, "device", path) ||
@@ -79,7 +79,7 @@ mu_inventory_add_device(struct mu_inventory *inventory, const char *path, enum m
     if (S_ISBLK(status.st_mode) && major(status.st_rdev) != DRBD_MAJOR) {
         path = mu_text_make(inventory->arena, "/sys/dev/block/%u:%u/size", major(status.st_rdev),
                             minor(status.st_rdev));
-        mu_drill_set_text(subject, "size", mu_inventory_read_kernel(inventory, path));
+        mu_drill_set_text(subject, "size", mu_inventory_read_kernel_file(inventory, path));
     }
 }
 
@@ -91,10 +91,10 @@ mu_inventory_add_interface(struct mu_inventory *inventory, const char *name)
 
     name = mu_arena_strndup(inventory->arena, name, strcspn(name, ":"));
     if (getifaddrs(&list) < 0) {
-        mu_inventory_skip(inventory, "interface", name, "the interfaces cannot be listed");
+        mu_inventory_add_skipped(inventory, "interface", name, "the interfaces cannot be listed");
         return;
     }
-    subject = mu_inventory_add(inventory, "interface", name, MU_DRILL_NEED_REQUIRED);
+    subject = mu_inventory_add_subject(inventory, "interface", name, MU_DRILL_NEED_REQUIRED);
     mu_field_set(subject, "exists", json_boolean(if_nametoindex(name) != 0));
     for (const struct ifaddrs *one = list; one; one = one->ifa_next) {
         if (mu_text_equal(one->ifa_name, name) && !(one->ifa_flags & IFF_RUNNING)) {
@@ -144,7 +144,7 @@ mu_inventory_add_address(struct mu_inventory *inventory, const char *text, const
     if (inet_pton(family, text, address) != 1 || getifaddrs(&list) < 0) {
         return;
     }
-    subject = mu_inventory_add(inventory, "interface", text, MU_DRILL_NEED_REQUIRED);
+    subject = mu_inventory_add_subject(inventory, "interface", text, MU_DRILL_NEED_REQUIRED);
     mu_field_set(subject, "exists", json_true());
     for (const struct ifaddrs *one = list; one; one = one->ifa_next) {
         if (!one->ifa_addr || !one->ifa_netmask || one->ifa_addr->sa_family != family ||
@@ -166,7 +166,7 @@ mu_inventory_add_address(struct mu_inventory *inventory, const char *text, const
 }
 
 static void
-source_add(struct mu_inventory *inventory, const char *device)
+mount_source_add(struct mu_inventory *inventory, const char *device)
 {
     static const char *const tags[][2] = {{"UUID=", "uuid"},         {"-U", "uuid"},
                                           {"LABEL=", "label"},       {"-L", "label"},
@@ -186,15 +186,16 @@ source_add(struct mu_inventory *inventory, const char *device)
     if (device[0] == '/' && device[1] != '/') {
         mu_inventory_add_device(inventory, device, MU_DRILL_NEED_REQUIRED);
     } else if (strchr(device, '/')) {
-        mu_inventory_skip(inventory, "device", device, "a drill does not contact file servers");
+        mu_inventory_add_skipped(inventory, "device", device,
+                                 "a drill does not contact file servers");
     }
 }
 
 static void
-type_add(struct mu_inventory *inventory, const char *type)
+fstype_add(struct mu_inventory *inventory, const char *type)
 {
     struct mu_arena *arena = inventory->arena;
-    const char *known = mu_inventory_read_kernel(inventory, "/proc/filesystems");
+    const char *known = mu_inventory_read_kernel_file(inventory, "/proc/filesystems");
     const char *helper = mu_text_make(arena, "/sbin/mount.%.*s", (int)strcspn(type, "."), type);
     const char *const argv[] = {"modprobe", "--dry-run", mu_text_make(arena, "fs-%s", type), NULL};
     json_t *subject;
@@ -204,17 +205,17 @@ type_add(struct mu_inventory *inventory, const char *type)
         mu_inventory_add_program(inventory, helper, MU_DRILL_NEED_DIRECT);
         return;
     }
-    subject = mu_inventory_add(inventory, "mount", type, MU_DRILL_NEED_REQUIRED);
+    subject = mu_inventory_add_subject(inventory, "mount", type, MU_DRILL_NEED_REQUIRED);
     mu_field_set(subject, "exists", json_true());
     if (!(known && strstr(known, mu_text_make(arena, "\t%s\n", type))) &&
         access(helper, X_OK) < 0 &&
-        mu_inventory_run(inventory, (struct mu_spawn){.argv = argv}, &output) != 0) {
+        mu_inventory_run_program(inventory, (struct mu_spawn){.argv = argv}, &output) != 0) {
         mu_drill_set_text(subject, "fault", "the kernel does not support this file system type");
     }
 }
 
 static bool
-is_listed(const char *table, const char *directory)
+is_in_mount_table(const char *table, const char *directory)
 {
     FILE *file = setmntent(table, "re");
     bool is_found = false;
@@ -232,21 +233,21 @@ is_listed(const char *table, const char *directory)
 void
 mu_inventory_add_mount(struct mu_inventory *inventory, const json_t *params)
 {
-    char *directory = mu_arena_strdup(inventory->arena, mu_drill_text(params, "directory"));
-    const char *type = mu_drill_text(params, "fstype");
+    char *directory = mu_arena_strdup(inventory->arena, mu_drill_get_text(params, "directory"));
+    const char *type = mu_drill_get_text(params, "fstype");
     struct stat status;
     json_t *subject;
 
     for (size_t end = strlen(directory); end > 1 && directory[end - 1] == '/'; end--) {
         directory[end - 1] = '\0';
     }
-    subject = mu_inventory_add(inventory, "mount", directory, MU_DRILL_NEED_REQUIRED);
+    subject = mu_inventory_add_subject(inventory, "mount", directory, MU_DRILL_NEED_REQUIRED);
     mu_field_set(subject, "exists", json_true());
     if (mu_inventory_skip_automount(inventory, "file", directory)) {
         mu_drill_set_text(subject, "risk", "is mounted on access; remove the automount");
-    } else if (is_listed("/etc/fstab", directory)) {
+    } else if (is_in_mount_table("/etc/fstab", directory)) {
         mu_drill_set_text(subject, "risk", "is mounted at boot; add noauto in /etc/fstab");
-    } else if (is_listed("/proc/self/mounts", directory)) {
+    } else if (is_in_mount_table("/proc/self/mounts", directory)) {
         if (!mu_field_is_true(inventory->task, "active")) {
             mu_drill_set_text(subject, "risk", "is already mounted");
         }
@@ -254,8 +255,8 @@ mu_inventory_add_mount(struct mu_inventory *inventory, const json_t *params)
                (stat(directory, &status) < 0 || !S_ISDIR(status.st_mode))) {
         mu_drill_set_text(subject, "fault", "is not a directory");
     }
-    source_add(inventory, mu_drill_text(params, "device"));
+    mount_source_add(inventory, mu_drill_get_text(params, "device"));
     if (*type && !mu_names_is_among(type, "none auto")) {
-        type_add(inventory, type);
+        fstype_add(inventory, type);
     }
 }

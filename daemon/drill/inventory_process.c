@@ -76,9 +76,9 @@ sockets_list(struct mu_arena *arena)
 
 /* Adds the paths of Unix sockets. In /proc/net/unix, a path follows the inode. */
 static void
-paths_list(struct mu_inventory *inventory, json_t *sockets)
+unix_socket_paths_list(struct mu_inventory *inventory, json_t *sockets)
 {
-    char *text = mu_inventory_read_kernel(inventory, "/proc/net/unix");
+    char *text = mu_inventory_read_kernel_file(inventory, "/proc/net/unix");
 
     for (char *line; (line = strsep(&text, "\n"));) {
         char *path = strstr(line, " /");
@@ -105,7 +105,7 @@ socket_covers(const char *wide, const char *narrow)
 void
 mu_inventory_add_port(struct mu_inventory *inventory, const char *name)
 {
-    json_t *subject = mu_inventory_add(inventory, "port", name, MU_DRILL_NEED_REQUIRED);
+    json_t *subject = mu_inventory_add_subject(inventory, "port", name, MU_DRILL_NEED_REQUIRED);
     json_t *sockets = sockets_list(inventory->arena);
     const char *port = strrchr(name, ':');
     /* A service that also binds the IPv4 wildcard has set IPV6_V6ONLY. */
@@ -144,8 +144,8 @@ link_read(const char *path, char target[PATH_MAX])
 static char *
 proc_read(struct mu_inventory *inventory, pid_t pid, const char *name)
 {
-    return mu_inventory_read_kernel(inventory,
-                                    mu_text_make(inventory->arena, "/proc/%d/%s", (int)pid, name));
+    return mu_inventory_read_kernel_file(
+        inventory, mu_text_make(inventory->arena, "/proc/%d/%s", (int)pid, name));
 }
 
 static void
@@ -165,15 +165,15 @@ process_add(struct mu_inventory *inventory, pid_t pid, const json_t *sockets)
     (void)glob(mu_text_make(inventory->arena, "/proc/%d/fd/*", (int)pid), GLOB_NOSORT, NULL,
                &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        const char *name = mu_drill_text(sockets, link_read(found.gl_pathv[i], target));
+        const char *name = mu_drill_get_text(sockets, link_read(found.gl_pathv[i], target));
 
         if (fnmatch("??p/[1-9]*", name, 0) == 0 && !strstr(name, "/127.")) {
             mu_inventory_add_nonlocal_bind(inventory, false);
         }
         if (*name == '/') {
-            mu_inventory_add_socket(inventory, name);
+            mu_inventory_add_socket_directory(inventory, name);
         } else if (*name) {
-            mu_field_set(mu_inventory_add(inventory, "port", name, MU_DRILL_NEED_REQUIRED),
+            mu_field_set(mu_inventory_add_subject(inventory, "port", name, MU_DRILL_NEED_REQUIRED),
                          "exists", json_true());
         }
     }
@@ -182,7 +182,7 @@ process_add(struct mu_inventory *inventory, pid_t pid, const json_t *sockets)
 
 /* A library without a version in its name is a plugin, which ldd does not list. */
 static void
-images_add(struct mu_inventory *inventory, pid_t pid)
+executable_and_plugins_add(struct mu_inventory *inventory, pid_t pid)
 {
     char *maps = proc_read(inventory, pid, "maps");
     char *target = mu_arena_new(inventory->arena, char, PATH_MAX);
@@ -206,14 +206,14 @@ mu_inventory_add_processes(struct mu_inventory *inventory)
     json_t *sockets = sockets_list(inventory->arena);
     size_t main_count = inventory->pids.count;
 
-    paths_list(inventory, sockets);
+    unix_socket_paths_list(inventory, sockets);
     for (size_t i = 0; i < inventory->pids.count && i < main_count + CHILDREN_COUNT_MAX; i++) {
         pid_t pid = inventory->pids.items[i];
         char *children =
             proc_read(inventory, pid, mu_text_make(inventory->arena, "task/%d/children", (int)pid));
 
         if (i < main_count) {
-            images_add(inventory, pid);
+            executable_and_plugins_add(inventory, pid);
         }
         process_add(inventory, pid, sockets);
         for (long child; children && (child = strtol(children, &children, 10)) > 0;) {
@@ -221,10 +221,11 @@ mu_inventory_add_processes(struct mu_inventory *inventory)
         }
     }
     if (main_count == 0 &&
-        !mu_names_is_among(mu_drill_text(inventory->task, "type"),
+        !mu_names_is_among(mu_drill_get_text(inventory->task, "type"),
                            "Dummy Stateful Filesystem IPaddr IPaddr2 IPv6addr IPsrcaddr Route LVM "
                            "LVM-activate drbd exportfs symlink portblock ping")) {
-        mu_inventory_skip(inventory, "port", "", "no PID file identifies the active process");
+        mu_inventory_add_skipped(inventory, "port", "",
+                                 "no PID file identifies the active process");
     }
     json_decref(sockets);
 }

@@ -22,7 +22,7 @@ value_expand(struct mu_arena *arena, const char *value, const json_t *variables)
             const bool has_braces = value[1] == '{';
             const char *name = value + 1 + has_braces;
             const size_t length = strspn(name, NAME_CHARACTERS);
-            const char *known = mu_drill_text(variables, mu_arena_strndup(arena, name, length));
+            const char *known = mu_drill_get_text(variables, mu_arena_strndup(arena, name, length));
 
             if (!*known || (has_braces && name[length] != '}') || text.length > VALUE_LENGTH_MAX) {
                 return NULL;
@@ -39,7 +39,7 @@ value_expand(struct mu_arena *arena, const char *value, const json_t *variables)
 static void
 variables_read(struct mu_inventory *inventory, const char *path, json_t *variables)
 {
-    char *text = mu_inventory_read(inventory, path, NULL);
+    char *text = mu_inventory_read_file(inventory, path, NULL);
 
     for (char *line; (line = strsep(&text, "\n"));) {
         const size_t length = strspn(line, NAME_CHARACTERS);
@@ -53,9 +53,9 @@ variables_read(struct mu_inventory *inventory, const char *path, json_t *variabl
 }
 
 void
-mu_inventory_add_script(struct mu_inventory *inventory, const char *path)
+mu_inventory_add_script_paths(struct mu_inventory *inventory, const char *path)
 {
-    const char *type = mu_drill_text(inventory->task, "type");
+    const char *type = mu_drill_get_text(inventory->task, "type");
     const char *defaults = mu_text_make(inventory->arena, "/etc/default/%s", type);
     json_t *variables = json_object();
     const char *name;

@@ -14,7 +14,7 @@
 void
 mu_inventory_add_locale(struct mu_inventory *inventory, const char *name, enum mu_drill_need need)
 {
-    json_t *subject = mu_inventory_add(inventory, "locale", name, need);
+    json_t *subject = mu_inventory_add_subject(inventory, "locale", name, need);
     locale_t locale = subject ? newlocale(LC_ALL_MASK, name, NULL) : NULL;
 
     if (locale) {
@@ -28,7 +28,7 @@ mu_inventory_add_locale(struct mu_inventory *inventory, const char *name, enum m
 static const char *
 hosts_read(struct mu_inventory *inventory)
 {
-    char *text = mu_inventory_read(inventory, "/etc/hosts", NULL);
+    char *text = mu_inventory_read_file(inventory, "/etc/hosts", NULL);
     struct mu_text_buffer names;
 
     mu_text_buffer_init(&names, inventory->arena);
@@ -49,7 +49,7 @@ hosts_read(struct mu_inventory *inventory)
 }
 
 void
-mu_inventory_find_host(struct mu_inventory *inventory, const char *word)
+mu_inventory_add_if_in_hosts(struct mu_inventory *inventory, const char *word)
 {
     const char *scheme_end = strstr(word, "://");
     const char *name = scheme_end ? scheme_end + strlen("://") : word;
@@ -60,16 +60,17 @@ mu_inventory_find_host(struct mu_inventory *inventory, const char *word)
     }
     inventory->hosts = inventory->hosts ? inventory->hosts : hosts_read(inventory);
     name = mu_arena_strndup(inventory->arena, name, strcspn(name, ":/"));
-    if (mu_names_is_among(name, inventory->hosts) && !mu_drill_is(inventory->task, "node", name)) {
-        mu_field_set(mu_inventory_add(inventory, "host", name, MU_DRILL_NEED_POSSIBLE), "exists",
-                     json_true());
+    if (mu_names_is_among(name, inventory->hosts) &&
+        !mu_drill_field_equals(inventory->task, "node", name)) {
+        mu_field_set(mu_inventory_add_subject(inventory, "host", name, MU_DRILL_NEED_POSSIBLE),
+                     "exists", json_true());
     }
 }
 
 void
 mu_inventory_add_host(struct mu_inventory *inventory, const char *name)
 {
-    json_t *subject = mu_inventory_add(inventory, "host", name, MU_DRILL_NEED_POSSIBLE);
+    json_t *subject = mu_inventory_add_subject(inventory, "host", name, MU_DRILL_NEED_POSSIBLE);
     struct addrinfo *addresses;
 
     if (subject && getaddrinfo(name, NULL, &(struct addrinfo){0}, &addresses) == 0) {
@@ -81,11 +82,13 @@ mu_inventory_add_host(struct mu_inventory *inventory, const char *name)
 void
 mu_inventory_add_nonlocal_bind(struct mu_inventory *inventory, bool is_wanted)
 {
-    const char *value = mu_inventory_read_kernel(inventory, "/proc/sys/net/ipv4/ip_nonlocal_bind");
+    const char *value =
+        mu_inventory_read_kernel_file(inventory, "/proc/sys/net/ipv4/ip_nonlocal_bind");
     const bool is_set = value && *value != '0';
-    json_t *subject = is_set || is_wanted ? mu_inventory_add(inventory, "sysctl", NONLOCAL_BIND,
-                                                             MU_DRILL_NEED_POSSIBLE)
-                                          : NULL;
+    json_t *subject =
+        is_set || is_wanted
+            ? mu_inventory_add_subject(inventory, "sysctl", NONLOCAL_BIND, MU_DRILL_NEED_POSSIBLE)
+            : NULL;
 
     mu_field_set(subject, "exists", json_true());
     mu_drill_set_text(subject, "risk", is_set ? NULL : "is 0, but 1 on the active node");
@@ -101,7 +104,7 @@ runtime_directory(struct mu_arena *arena, const char *text)
 }
 
 void
-mu_inventory_note_runtime(struct mu_inventory *inventory, const char *text)
+mu_inventory_record_run_dirs(struct mu_inventory *inventory, const char *text)
 {
     for (; text && (text = strstr(text, "/run/")); text++) {
         const char *directory = runtime_directory(inventory->arena, text);
@@ -113,7 +116,7 @@ mu_inventory_note_runtime(struct mu_inventory *inventory, const char *text)
 }
 
 void
-mu_inventory_add_socket(struct mu_inventory *inventory, const char *path)
+mu_inventory_add_socket_directory(struct mu_inventory *inventory, const char *path)
 {
     const char *directory;
 
@@ -123,7 +126,7 @@ mu_inventory_add_socket(struct mu_inventory *inventory, const char *path)
     }
     directory = runtime_directory(inventory->arena, path);
     if (json_is_false(json_object_get(inventory->runtime, directory))) {
-        mu_field_set(mu_inventory_add(inventory, "file", directory, MU_DRILL_NEED_POSSIBLE),
+        mu_field_set(mu_inventory_add_subject(inventory, "file", directory, MU_DRILL_NEED_POSSIBLE),
                      "exists", json_true());
     }
 }

@@ -14,11 +14,11 @@
 static char *
 unit_load(struct mu_inventory *inventory, const char *name)
 {
-    json_t *subject = mu_inventory_add(inventory, "unit", name, MU_DRILL_NEED_REQUIRED);
+    json_t *subject = mu_inventory_add_subject(inventory, "unit", name, MU_DRILL_NEED_REQUIRED);
     const char *const argv[] = {"systemctl", "show", "--", name, NULL};
     char *text;
 
-    if (mu_inventory_run(inventory, (struct mu_spawn){.argv = argv}, &text) != 0) {
+    if (mu_inventory_run_program(inventory, (struct mu_spawn){.argv = argv}, &text) != 0) {
         mu_drill_set_text(subject, "fault", "systemd does not respond");
         return NULL;
     }
@@ -53,7 +53,7 @@ command_add(struct mu_inventory *inventory, char *value, bool is_main)
     mu_inventory_add_program(inventory, program, MU_DRILL_NEED_REQUIRED);
     if (!is_main) {
         /* Its arguments are often what it creates. */
-        mu_inventory_note_runtime(inventory, arguments + 1);
+        mu_inventory_record_run_dirs(inventory, arguments + 1);
         return;
     }
     arguments += strlen(" ; argv[]=");
@@ -102,7 +102,7 @@ directories_add(struct mu_inventory *inventory, const char *properties)
             const char *path = mu_text_make(inventory->arena, "%s/%s", kinds[i][1], name);
 
             if (!mu_inventory_skip_automount(inventory, "file", path) && access(path, F_OK) < 0) {
-                mu_field_set(mu_inventory_add(inventory, "file", path, MU_DRILL_NEED_NAMED),
+                mu_field_set(mu_inventory_add_subject(inventory, "file", path, MU_DRILL_NEED_NAMED),
                              "exists", json_true());
             }
         }
@@ -113,7 +113,7 @@ directories_add(struct mu_inventory *inventory, const char *properties)
 static void
 conditions_add(struct mu_inventory *inventory, const char *unit_file)
 {
-    char *text = mu_inventory_read(inventory, unit_file, NULL);
+    char *text = mu_inventory_read_file(inventory, unit_file, NULL);
 
     for (char *line; (line = strsep(&text, "\n"));) {
         if (fnmatch(
@@ -129,7 +129,7 @@ conditions_add(struct mu_inventory *inventory, const char *unit_file)
 
 /* Returns why the loaded unit might not behave as the cluster expects, or null. */
 static const char *
-risk_find(const struct mu_inventory *inventory, const char *properties)
+unit_warning_find(const struct mu_inventory *inventory, const char *properties)
 {
     if (strstr(properties, "\nActiveState=active\n") &&
         !mu_field_is_true(inventory->task, "active")) {
@@ -178,10 +178,10 @@ property_add(struct mu_inventory *inventory, const char *properties, const char 
         }
     } else if (mu_text_equal(name, "RuntimeDirectory")) {
         for (const char *one; (one = strsep(&value, " "));) {
-            mu_inventory_note_runtime(inventory, mu_text_make(inventory->arena, "/run/%s", one));
+            mu_inventory_record_run_dirs(inventory, mu_text_make(inventory->arena, "/run/%s", one));
         }
     } else if (mu_text_equal(name, "PIDFile")) {
-        mu_inventory_note_runtime(inventory, value);
+        mu_inventory_record_run_dirs(inventory, value);
     } else if (mu_text_equal(name, "TriggeredBy")) {
         inventory->has_socket_unit = strstr(value, ".socket") != NULL;
     } else if (mu_text_equal(name, "What") && strncmp(value, "/dev/", strlen("/dev/")) == 0) {
@@ -200,7 +200,7 @@ property_add(struct mu_inventory *inventory, const char *properties, const char 
 void
 mu_inventory_add_unit(struct mu_inventory *inventory)
 {
-    const char *type = mu_drill_text(inventory->task, "type");
+    const char *type = mu_drill_get_text(inventory->task, "type");
     char name[2 * MU_NAME_SIZE_MAX];
     const char *unit = mu_unit_name_make(type, name, sizeof(name)) == 0 ? name : type;
     const char *properties = unit_load(inventory, unit);
@@ -211,9 +211,9 @@ mu_inventory_add_unit(struct mu_inventory *inventory)
     }
     mu_drill_set_text(
         json_object_get(inventory->subjects, mu_text_make(inventory->arena, "unit %s", unit)),
-        "risk", risk_find(inventory, properties));
+        "risk", unit_warning_find(inventory, properties));
     if (strstr(properties, "\nRootDirectory=/") || strstr(properties, "\nRootImage=/")) {
-        mu_inventory_skip(inventory, "program", "", "the unit has its own root directory");
+        mu_inventory_add_skipped(inventory, "program", "", "the unit has its own root directory");
         return;
     }
     inventory->has_dynamic_user = strstr(properties, "\nDynamicUser=yes") != NULL;

@@ -67,7 +67,7 @@ on_deadline(void *user)
 }
 
 static int
-slot_start(struct slot *slot, const json_t *task)
+helper_start(struct slot *slot, const json_t *task)
 {
     int input_fd = memfd_create("muster-drill-task", MFD_CLOEXEC);
     int output_fd = memfd_create("muster-drill-inventory", MFD_CLOEXEC);
@@ -93,7 +93,7 @@ slot_start(struct slot *slot, const json_t *task)
         }
         return error;
     }
-    (void)mu_text_format(slot->id, sizeof(slot->id), "%s", mu_drill_text(task, "id"));
+    (void)mu_text_format(slot->id, sizeof(slot->id), "%s", mu_drill_get_text(task, "id"));
     slot->output_fd = output_fd;
     slot->has_timed_out = false;
     mu_loop_timer_arm(
@@ -112,7 +112,7 @@ error_reply(const char *problem, const char *cause)
 }
 
 static char *
-slot_poll(struct slot *slot)
+helper_result_poll(struct slot *slot)
 {
     off_t size;
     char *text;
@@ -145,14 +145,14 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
     int error;
 
     for (struct slot *slot = runner->slots; slot < runner->slots + SLOTS_COUNT; slot++) {
-        if (slot->id[0] && mu_drill_is(task, "id", slot->id)) {
-            return slot_poll(slot);
+        if (slot->id[0] && mu_drill_field_equals(task, "id", slot->id)) {
+            return helper_result_poll(slot);
         }
         if (!slot->id[0] && slot->process.state == MU_EXEC_PROCESS_IDLE) {
             free_slot = slot;
         }
     }
-    if (!*mu_drill_text(task, "id") || !*mu_drill_text(task, "type")) {
+    if (!*mu_drill_get_text(task, "id") || !*mu_drill_get_text(task, "type")) {
         return error_reply("test not found", "the daemon has restarted or the resource is removed");
     }
     if (!free_slot) {
@@ -162,9 +162,9 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
                  json_pack("{s:s, s:s, s:s, s:s, s:I}", "ocf", host->ocf_root, "lsb",
                            host->lsb_folder, "helpers", host->helpers_folder, "secrets",
                            host->secrets_folder, "id", (json_int_t)host->node_id));
-    error = slot_start(free_slot, task);
+    error = helper_start(free_slot, task);
     return error ? error_reply("cannot run muster-inventory", strerror(-error))
-                 : slot_poll(free_slot);
+                 : helper_result_poll(free_slot);
 }
 
 char *

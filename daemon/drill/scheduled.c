@@ -25,7 +25,7 @@ struct session {
 
 /* Each query has its own connection, so that it gets no late reply to an earlier one. */
 static int
-on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
+on_node_query(void *user, const char *node, const json_t *document, json_t **ret_reply)
 {
     const struct session *session = user;
     char *text = json_dumps(document, JSON_COMPACT);
@@ -40,7 +40,9 @@ on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
     request = json_pack("{s:s, s:s}", "request", "survey", "name",
                         mu_node_query_format(&query, session->scratch));
     free(text);
-    error = error ? error : mu_connection_ask(connection, request, REPLY_MS, &answer, session->err);
+    error = error
+                ? error
+                : mu_connection_request_json(connection, request, REPLY_MS, &answer, session->err);
     if (json_object_get(answer, "error")) {
         mu_errbuf_set(session->err, "%s",
                       mu_field_text_or(json_object_get(answer, "error"), "text", ""));
@@ -50,8 +52,9 @@ on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
         mu_connection_next_event(connection, REPLY_MS, &text, &(struct mu_errbuf){0}) == 0) {
         json_t *event = json_loads(text, 0, NULL);
 
-        *ret_reply =
-            mu_field_is(event, "node", node) ? json_incref(json_object_get(event, "facts")) : NULL;
+        *ret_reply = mu_field_text_equals(event, "node", node)
+                         ? json_incref(json_object_get(event, "facts"))
+                         : NULL;
         json_decref(event);
         free(text);
     }
@@ -62,7 +65,7 @@ on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
 }
 
 static int
-on_fetch(void *user, const struct mu_snapshot **ret_snapshot)
+on_state_fetch(void *user, const struct mu_snapshot **ret_snapshot)
 {
     struct session *session = user;
     struct mu_connection *connection = NULL;
@@ -107,14 +110,14 @@ mu_drill_scheduled_run(const struct mu_core *core, struct mu_arena *arena, struc
                               .deadline = mu_instant_after(mu_clock_now(), MU_DRILL_TIMEOUT_MS),
                               .err = err};
     struct mu_drill_collector collector = {
-        .io = {on_ask, on_fetch, on_pause, &session},
+        .io = {on_node_query, on_state_fetch, on_pause, &session},
         .scope = mu_drill_scope_make(arena, mu_core_make_snapshot(core, arena, mu_clock_wall_ms())),
         .id = mu_text_make(arena, "0-%lld", (long long)mu_clock_monotonic_us()),
         .report = json_pack("{s:[], s:[]}", "tests", "without_standby")};
 
     mu_state_init(&session.state, mu_arena_new_child(arena, size_max),
                   mu_arena_new_child(arena, size_max));
-    if (mu_drill_collect(&collector, mu_core_get_state(core)) == 0) {
+    if (mu_drill_collect_results(&collector, mu_core_get_state(core)) == 0) {
         err->text[0] = '\0';
     }
     json_decref(collector.report);

@@ -47,7 +47,7 @@ struct mu_drills {
 };
 
 static void
-tick_within(struct mu_drills *drills, int64_t delay_ms)
+tick_arm_within(struct mu_drills *drills, int64_t delay_ms)
 {
     mu_loop_timer_arm(&drills->tick, mu_instant_min(drills->tick.deadline,
                                                     mu_instant_after(mu_clock_now(), delay_ms)));
@@ -65,7 +65,7 @@ state_get(const struct mu_drills *drills)
 /* ---- Results -------------------------------------------------------------------------- */
 
 static char *
-table_dump(const struct mu_drills *drills)
+results_serialize(const struct mu_drills *drills)
 {
     json_t *document = json_pack("{s:i, s:O}", "format", FORMAT, "table", drills->table);
     char *text = json_dumps(document, JSON_COMPACT);
@@ -76,10 +76,10 @@ table_dump(const struct mu_drills *drills)
 }
 
 static bool
-table_write(void *user, struct mu_arena *arena)
+results_file_write(void *user, struct mu_arena *arena)
 {
     struct mu_drills *drills = user;
-    char *text = table_dump(drills);
+    char *text = results_serialize(drills);
 
     drills->write_error = mu_atomic_file_replace(
         &(struct mu_atomic_file){.directory_fd = AT_FDCWD,
@@ -93,7 +93,7 @@ table_write(void *user, struct mu_arena *arena)
 }
 
 static void
-on_written(void *user, bool has_answer)
+on_results_written(void *user, bool has_answer)
 {
     const struct mu_drills *drills = user;
 
@@ -133,17 +133,17 @@ new_failures_log(const struct mu_drills *drills, json_t *rows)
 
     json_object_foreach(rows, key, row)
     {
-        if (mu_drill_is(row, "result", "failed") &&
-            !mu_drill_is(json_object_get(drills->table, key), "result", "failed")) {
+        if (mu_drill_field_equals(row, "result", "failed") &&
+            !mu_drill_field_equals(json_object_get(drills->table, key), "result", "failed")) {
             mu_log(MU_TRACE_WARNING,
                    "resource \"%s\" failed the drill on node \"%s\"; run \"muster drill\"",
-                   mu_drill_text(row, "resource"), mu_drill_text(row, "node"));
+                   mu_drill_get_text(row, "resource"), mu_drill_get_text(row, "node"));
         }
     }
 }
 
 char *
-mu_drills_receive(struct mu_drills *drills, const char *text)
+mu_drills_receive_results(struct mu_drills *drills, const char *text)
 {
     const struct mu_state *state = state_get(drills);
     json_t *document = json_loads(text, 0, NULL);
@@ -157,19 +157,19 @@ mu_drills_receive(struct mu_drills *drills, const char *text)
         if (json_equal(table, drills->table)) {
             mu_loop_timer_disarm(&drills->announcement);
         }
-        tick_within(drills, 0);
+        tick_arm_within(drills, 0);
     }
     json_decref(document);
     return strdup("{}");
 }
 
 static void
-on_announcement(void *user)
+on_results_broadcast_due(void *user)
 {
     struct mu_drills *drills = user;
 
     if (state_get(drills) && json_object_size(drills->table) > 0) {
-        char *text = table_dump(drills);
+        char *text = results_serialize(drills);
 
         drills->config.send(
             drills->config.user,
@@ -180,7 +180,7 @@ on_announcement(void *user)
 
 /* The members take turns, so that only those with other results than the first one send any. */
 static void
-members_compare(struct mu_drills *drills, const struct mu_state *state)
+results_broadcast_schedule(struct mu_drills *drills, const struct mu_state *state)
 {
     uint64_t sum = 0;
     int64_t turn = 1;
@@ -201,7 +201,7 @@ members_compare(struct mu_drills *drills, const struct mu_state *state)
 /* ---- Schedule ------------------------------------------------------------------------- */
 
 static bool
-scheduled_compute(void *user, struct mu_arena *arena)
+scheduled_drill_run(void *user, struct mu_arena *arena)
 {
     struct mu_drills *drills = user;
 
@@ -210,7 +210,7 @@ scheduled_compute(void *user, struct mu_arena *arena)
 }
 
 static void
-on_scheduled(void *user, bool has_answer)
+on_scheduled_drill_done(void *user, bool has_answer)
 {
     const struct mu_drills *drills = user;
 
@@ -224,7 +224,7 @@ on_scheduled(void *user, bool has_answer)
 
 /* During a cluster update, the nodes differ on purpose. */
 static void
-schedule_run(struct mu_drills *drills, const struct mu_state *state)
+drill_start_if_due(struct mu_drills *drills, const struct mu_state *state)
 {
     const struct mu_core *core = drills->config.core;
     int64_t interval_ms = mu_drill_interval_ms(state->config);
@@ -235,8 +235,8 @@ schedule_run(struct mu_drills *drills, const struct mu_state *state)
     if (interval_ms == 0 || mu_core_get_coordinator(core) != mu_core_get_node_id(core)) {
         return;
     }
-    tick_within(drills, SCHEDULE_TICK_MS);
-    if (!mu_core_is_quorate(core) || !mu_core_is_idle(core) || mu_procedure_is_open(state) ||
+    tick_arm_within(drills, SCHEDULE_TICK_MS);
+    if (!mu_core_is_quorate(core) || !mu_core_is_idle(core) || mu_procedure_is_in_progress(state) ||
         drills->scheduled.pid != 0 ||
         !mu_drill_collect_is_due(drills->summary, interval_ms, rested_ms, mu_clock_wall_ms())) {
         return;
@@ -257,14 +257,14 @@ on_tick(void *user)
     (void)mu_background_reap(&drills->scheduled);
     if (state) {
         summary_update(drills, state, false);
-        members_compare(drills, state);
-        schedule_run(drills, state);
+        results_broadcast_schedule(drills, state);
+        drill_start_if_due(drills, state);
     }
     if (mu_background_reap(&drills->writer) && drills->is_unsaved) {
         drills->is_unsaved = mu_background_start(&drills->writer) < 0;
     }
     if (drills->writer.pid != 0 || drills->scheduled.pid != 0 || drills->is_unsaved) {
-        tick_within(drills, TICK_MS);
+        tick_arm_within(drills, TICK_MS);
     }
 }
 
@@ -273,13 +273,13 @@ on_tick(void *user)
 /* Returns the task for the runner, on the heap. The agent and its parameters come from the
  * configuration, never from the client. */
 static char *
-task_expand(const struct mu_drills *drills, const struct mu_node_query *query,
-            struct mu_arena *arena)
+task_build_from_config(const struct mu_drills *drills, const struct mu_node_query *query,
+                       struct mu_arena *arena)
 {
     const struct mu_state *state = state_get(drills);
     json_t *task = json_loads(query->text, 0, NULL);
     uint32_t resource =
-        state ? mu_config_find_resource(state->config, mu_drill_text(task, "resource"))
+        state ? mu_config_find_resource(state->config, mu_drill_get_text(task, "resource"))
               : MU_CONFIG_NONE;
     const struct mu_snapshot *snapshot = NULL;
     char *text;
@@ -291,7 +291,8 @@ task_expand(const struct mu_drills *drills, const struct mu_node_query *query,
     }
     for (uint32_t i = 0; snapshot && i < snapshot->status->nodes_count; i++) {
         if (mu_text_equal(snapshot->status->nodes[i].name, query->node)) {
-            (void)json_object_update_new(task, mu_drill_describe(snapshot, resource, i, arena));
+            (void)json_object_update_new(task,
+                                         mu_drill_resource_to_json(snapshot, resource, i, arena));
         }
     }
     text = json_dumps(task, JSON_COMPACT);
@@ -300,8 +301,8 @@ task_expand(const struct mu_drills *drills, const struct mu_node_query *query,
 }
 
 char *
-mu_drills_test(struct mu_drills *drills, const struct mu_effect_node_query *effect,
-               const struct mu_node_query *query, struct mu_query_relay *relay)
+mu_drills_handle_query(struct mu_drills *drills, const struct mu_effect_node_query *effect,
+                       const struct mu_node_query *query, struct mu_query_relay *relay)
 {
     const struct mu_state *state = mu_core_get_state(drills->config.core);
     const struct mu_state_node *target = mu_state_find_node_by_name(state, query->node);
@@ -317,11 +318,11 @@ mu_drills_test(struct mu_drills *drills, const struct mu_effect_node_query *effe
         return NULL;
     }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    task = task_expand(drills, query, &arena);
+    task = task_build_from_config(drills, query, &arena);
     expanded.text = task ? task : "{}";
     if (target->is_remote) {
         relayed.facts = mu_node_query_format(&expanded, &arena);
-        mu_query_relay_offer(relay, state, &relayed, &expanded);
+        mu_query_relay_queue_for_remotes(relay, state, &relayed, &expanded);
     } else {
         reply = mu_drill_runner_reply(drills->runner, expanded.text);
     }
@@ -347,18 +348,18 @@ mu_drills_new(const struct mu_drills_config *config)
                                             .name = "muster-drill",
                                             .answer = &drills->write_error,
                                             .answer_size = sizeof(drills->write_error),
-                                            .compute = table_write,
-                                            .done = on_written,
+                                            .compute = results_file_write,
+                                            .done = on_results_written,
                                             .user = drills};
     mu_loop_timer_init(&drills->tick, loop, on_tick, drills);
-    mu_loop_timer_init(&drills->announcement, loop, on_announcement, drills);
+    mu_loop_timer_init(&drills->announcement, loop, on_results_broadcast_due, drills);
     drills->scheduled = (struct mu_background){.loop = loop,
                                                .name = "muster-drill",
                                                .extra_s = MU_DRILL_TIMEOUT_MS / 1000,
                                                .answer = &drills->failure,
                                                .answer_size = sizeof(drills->failure),
-                                               .compute = scheduled_compute,
-                                               .done = on_scheduled,
+                                               .compute = scheduled_drill_run,
+                                               .done = on_scheduled_drill_done,
                                                .user = drills};
     (void)mu_text_format(drills->path, sizeof(drills->path), "%s/drill.json",
                          config->state_directory);
@@ -387,14 +388,14 @@ mu_drills_free(struct mu_drills *drills)
 
 /* Stored results count from the first status on, and outdated ones not a moment longer. */
 void
-mu_drills_changed(struct mu_drills *drills)
+mu_drills_on_state_change(struct mu_drills *drills)
 {
     const struct mu_state *state = state_get(drills);
 
     if (state && !mu_digest_is_equal(drills->summarized, state->config_digest)) {
         summary_update(drills, state, false);
     }
-    tick_within(drills, TICK_MS);
+    tick_arm_within(drills, TICK_MS);
 }
 
 const json_t *

@@ -34,14 +34,14 @@ struct mu_drills *mu_drills_new(const struct mu_drills_config *config);
 void mu_drills_free(struct mu_drills *drills);
 
 /* Is called after the replicated state has changed. */
-void mu_drills_changed(struct mu_drills *drills);
+void mu_drills_on_state_change(struct mu_drills *drills);
 
 /* Handles the query DRILL. Returns the reply on the heap, or null if another node replies. */
-char *mu_drills_test(struct mu_drills *drills, const struct mu_effect_node_query *effect,
-                     const struct mu_node_query *query, struct mu_query_relay *relay);
+char *mu_drills_handle_query(struct mu_drills *drills, const struct mu_effect_node_query *effect,
+                             const struct mu_node_query *query, struct mu_query_relay *relay);
 
 /* Handles the query DRILL_RESULTS, and returns the reply on the heap. */
-char *mu_drills_receive(struct mu_drills *drills, const char *text);
+char *mu_drills_receive_results(struct mu_drills *drills, const char *text);
 
 /* Returns the summary or null, and adds the number of its changes to '*version'. */
 const json_t *mu_drills_get_summary(const struct mu_drills *drills, uint64_t *version);

@@ -36,7 +36,7 @@ command_make(const struct mu_agent_context *context, const char *option,
     struct mu_agent_env env;
     char *path;
     char **argv;
-    int rc = mu_agent_program(context, &path, err);
+    int rc = mu_agent_locate_for_op(context, &path, err);
 
     if (rc < 0) {
         return rc;
@@ -94,13 +94,13 @@ port_add(struct mu_text_buffer *input, const struct mu_exec_request *request,
          const char *port)
 {
     static const char *const names[] = {"plug", "port"};
-    const char *argument = mu_agent_param(request, "pcmk_host_argument");
+    const char *argument = mu_agent_get_param(request, "pcmk_host_argument");
 
-    if (!mu_agent_param(request, "nodename")) {
+    if (!mu_agent_get_param(request, "nodename")) {
         line_add(input, "nodename", request->target);
     }
     if (argument) {
-        const char *value = mu_agent_param(request, argument);
+        const char *value = mu_agent_get_param(request, argument);
 
         if (strcmp(argument, "none") != 0 && (!value || is_dynamic(value))) {
             line_add(input, argument, port);
@@ -108,7 +108,7 @@ port_add(struct mu_text_buffer *input, const struct mu_exec_request *request,
         return;
     }
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *value = mu_agent_param(request, names[i]);
+        const char *value = mu_agent_get_param(request, names[i]);
 
         if (value && !is_dynamic(value)) {
             return;
@@ -160,7 +160,7 @@ setting(const struct mu_exec_request *request, const char *action,
     if (!mu_text_format(name, sizeof(name), "pcmk_%s_%s", action, what)) {
         return NULL;
     }
-    return mu_agent_param(request, name);
+    return mu_agent_get_param(request, name);
 }
 
 int32_t
@@ -188,7 +188,7 @@ mu_agent_fence_timeout_ms(const struct mu_exec_request *request, const char *nam
 uint32_t
 mu_agent_fence_limit(const struct mu_exec_request *request)
 {
-    return mu_device_limit(mu_agent_param(request, "pcmk_action_limit"));
+    return mu_device_limit(mu_agent_get_param(request, "pcmk_action_limit"));
 }
 
 int32_t

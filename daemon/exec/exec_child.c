@@ -134,7 +134,7 @@ birth_give(struct birth *birth, struct mu_exec_child *ret_child)
     const struct mu_exec_child_plan *plan = birth->plan;
     const struct mu_spawn spawn = {
         .path = plan->command->path,
-        .argv = mu_spawn_argv(plan->command->argv),
+        .argv = mu_spawn_const_argv(plan->command->argv),
         .envp = plan->command->envp,
         .options = {.resets_signals = true,
                     .group = MU_SPAWN_NEW_SESSION,

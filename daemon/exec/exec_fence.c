@@ -38,7 +38,7 @@ struct mu_exec_list {
 };
 
 static struct mu_digest
-agent_stamp(struct mu_exec *exec, const char *type)
+agent_file_stamp(struct mu_exec *exec, const char *type)
 {
     const struct mu_agent_name name = {.agent_class = MU_AGENT_FENCE, .type = type};
     struct mu_digest stamp = {0};
@@ -46,14 +46,14 @@ agent_stamp(struct mu_exec *exec, const char *type)
     char *path;
 
     if (mu_agent_locate(&exec->arena, &exec->config.host, &name, &path, &err) == 0) {
-        stamp = mu_agent_read_stamp(path);
+        stamp = mu_agent_file_fingerprint(path);
     }
     mu_arena_reset(&exec->arena);
     return stamp;
 }
 
 static const struct mu_exec_agent *
-agent_find(struct mu_exec *exec, const char *type, struct mu_digest stamp)
+agent_cache_find(struct mu_exec *exec, const char *type, struct mu_digest stamp)
 {
     for (struct mu_exec_agent *agent = exec->agents; agent; agent = agent->next) {
         if (strcmp(agent->type, type) == 0) {
@@ -162,7 +162,7 @@ host_list_from_cache(struct mu_exec_op *op)
 /* Gives the next call its share of the time: a question that hangs must leave
  * some for the deed. */
 static void
-call_prepare(struct mu_exec_op *op)
+call_timeout_assign(struct mu_exec_op *op)
 {
     const struct mu_call *call = &op->calls[op->call];
     int64_t limit_ms = 0;
@@ -232,25 +232,25 @@ calls_start(struct mu_exec_op *op, const struct mu_fence_caps *caps)
         mu_exec_op_result(op, MU_OP_END_EXITED, 0);
         return false;
     }
-    call_prepare(op);
+    call_timeout_assign(op);
     return true;
 }
 
 bool
-mu_exec_fence_start(struct mu_exec_op *op)
+mu_exec_fence_choose_first_call(struct mu_exec_op *op)
 {
     static const struct mu_fence_caps unknown;
     bool is_metadata = strcmp(op->request.op.name, "metadata") == 0;
     const struct mu_exec_agent *agent;
 
-    op->stamp = agent_stamp(op->exec, op->request.type);
-    agent = agent_find(op->exec, op->request.type, op->stamp);
+    op->stamp = agent_file_stamp(op->exec, op->request.type);
+    agent = agent_cache_find(op->exec, op->request.type, op->stamp);
     op->deadline = op->record.deadline;
     op->plug[0] = '\0';
     if (is_metadata || (!agent && (mu_agent_fence_is_power(&op->request) ||
                                    strcmp(op->request.op.name, "check") == 0))) {
         op->is_learning = true;
-        call_prepare(op);
+        call_timeout_assign(op);
         return true;
     }
     return calls_start(op, agent ? &agent->caps : &unknown);
@@ -367,13 +367,13 @@ mu_exec_fence_advance(struct mu_exec_op *op)
     }
     op->call++;
     op->reason[0] = '\0';
-    call_prepare(op);
+    call_timeout_assign(op);
     return true;
 }
 
 int
-mu_exec_fence_command(const struct mu_exec_op *op, const struct mu_agent_context *context,
-                      struct mu_agent_command *ret_command, struct mu_errbuf *err)
+mu_exec_fence_build_command(const struct mu_exec_op *op, const struct mu_agent_context *context,
+                            struct mu_agent_command *ret_command, struct mu_errbuf *err)
 {
     return op->is_learning
                ? mu_agent_fence_metadata(context, ret_command, err)
@@ -383,7 +383,7 @@ mu_exec_fence_command(const struct mu_exec_op *op, const struct mu_agent_context
 }
 
 int32_t
-mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc)
+mu_exec_fence_map_exit_code(const struct mu_exec_op *op, int32_t rc)
 {
     return op->is_learning || op->is_recovered ? rc : mu_agent_fence_rc(&op->calls[op->call], rc);
 }
@@ -397,7 +397,8 @@ mu_exec_fence_fetch_metadata(struct mu_exec_op *op)
                                             .op.name = "metadata",
                                             .timeout_ms = INT64_C(3) * LEARN_MS_MAX};
 
-    if (!agent_find(op->exec, op->request.type, agent_stamp(op->exec, op->request.type))) {
+    if (!agent_cache_find(op->exec, op->request.type,
+                          agent_file_stamp(op->exec, op->request.type))) {
         mu_exec_start_own(op->exec, &request);
     }
 }

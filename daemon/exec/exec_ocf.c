@@ -80,7 +80,7 @@ on_metadata(void *user, const struct mu_exec_result *result)
     agent->is_asked = false;
     agent->until = MU_INSTANT_NEVER;
     if (result->end != MU_OP_END_EXITED || result->rc != 0 ||
-        mu_reload_read(&agent->arena, result->output, &agent->reload, &err) < 0) {
+        mu_reload_parse_metadata(&agent->arena, result->output, &agent->reload, &err) < 0) {
         agent->until = mu_instant_after(mu_clock_now(), AGAIN_MS);
         mu_log(MU_TRACE_WARNING,
                "cannot determine the reloadable parameters of agent \"%s\", so "
@@ -88,7 +88,7 @@ on_metadata(void *user, const struct mu_exec_result *result)
                "agent: %s",
                agent->name, err.text);
     } else {
-        agent->advice = mu_advice_read(result->output);
+        agent->advice = mu_advice_read_from_metadata(result->output);
     }
     for (struct mu_exec_queue *queue = agent->exec->queues; queue; queue = queue->next) {
         struct mu_exec_op *op = queue->head;
@@ -118,7 +118,7 @@ metadata_request(struct mu_exec_ocf *agent, const struct mu_exec_op *op)
 }
 
 bool
-mu_exec_ocf_start(struct mu_exec_op *op)
+mu_exec_ocf_ensure_metadata(struct mu_exec_op *op)
 {
     struct mu_agent_name name = {MU_AGENT_OCF, op->request.provider, op->request.type};
     struct mu_exec_ocf *agent;
@@ -131,7 +131,7 @@ mu_exec_ocf_start(struct mu_exec_op *op)
         mu_agent_locate(&op->exec->arena, &op->exec->config.host, &name, &path, &err) < 0) {
         return true;
     }
-    stamp = mu_agent_read_stamp(path);
+    stamp = mu_agent_file_fingerprint(path);
     agent = agent_find(op);
     if (!agent) {
         agent = calloc(1, sizeof(*agent));
@@ -157,11 +157,11 @@ mu_exec_ocf_advised_timeout_ms(const struct mu_exec_op *op)
 {
     const struct mu_exec_ocf *agent = needs_advised_timeout(&op->request) ? agent_find(op) : NULL;
 
-    return agent ? mu_advice_find_ms(&agent->advice, &op->request) : 0;
+    return agent ? mu_advice_find_timeout_ms(&agent->advice, &op->request) : 0;
 }
 
 const char *
-mu_exec_ocf_action(const struct mu_exec_op *op)
+mu_exec_ocf_action_name(const struct mu_exec_op *op)
 {
     const struct mu_exec_ocf *agent = needs_metadata(&op->request) ? agent_find(op) : NULL;
 

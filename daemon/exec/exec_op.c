@@ -64,11 +64,11 @@ mu_exec_op_run(struct mu_exec_op *op)
     struct mu_exec *exec = op->exec;
     static uint64_t counter;
 
-    if (!mu_exec_ocf_start(op)) {
+    if (!mu_exec_ocf_ensure_metadata(op)) {
         op->state = MU_EXEC_OP_DELAYED;
         return;
     }
-    op->request.timeout_ms = mu_advice_apply_ms(&op->request, mu_exec_ocf_advised_timeout_ms(op));
+    op->request.timeout_ms = mu_advice_effective_timeout_ms(&op->request, mu_exec_ocf_advised_timeout_ms(op));
     op->started = mu_clock_now();
     op->started_wall_ms = mu_clock_wall_ms();
     op->record.deadline =
@@ -88,7 +88,7 @@ mu_exec_op_run(struct mu_exec_op *op)
         return;
     }
     if (op->request.agent_class == MU_AGENT_FENCE) {
-        if (fence_answer(op) || !mu_exec_fence_start(op)) {
+        if (fence_answer(op) || !mu_exec_fence_choose_first_call(op)) {
             mu_exec_op_report_later(op);
             return;
         }
@@ -283,7 +283,7 @@ command_make(struct mu_exec_op *op, struct mu_agent_command *ret_command,
     struct mu_agent_context context = {.arena = &op->exec->arena,
                                        .host = &op->exec->config.host,
                                        .request = &request,
-                                       .action = mu_exec_ocf_action(op),
+                                       .action = mu_exec_ocf_action_name(op),
                                        .marker = op->record.marker};
     int error;
 
@@ -300,7 +300,7 @@ command_make(struct mu_exec_op *op, struct mu_agent_command *ret_command,
     case MU_AGENT_SERVICE:
         return mu_agent_lsb_command(&context, ret_command, err);
     case MU_AGENT_FENCE:
-        return mu_exec_fence_command(op, &context, ret_command, err);
+        return mu_exec_fence_build_command(op, &context, ret_command, err);
     case MU_AGENT_SYSTEMD:
     case MU_AGENT_OTHER:
         break;
@@ -360,7 +360,7 @@ on_timer(void *user)
 {
     struct mu_exec_op *op = user;
     int64_t timeout_ms =
-        mu_advice_apply_ms(&op->request, op->unit_op ? mu_agent_systemd_advice_ms(op->unit_op) : 0);
+        mu_advice_effective_timeout_ms(&op->request, op->unit_op ? mu_agent_systemd_advice_ms(op->unit_op) : 0);
 
     if (timeout_ms > op->request.timeout_ms) {
         op->request.timeout_ms = timeout_ms;
@@ -431,10 +431,10 @@ exit_judge(struct mu_exec_op *op, const struct mu_exec_exit *exit)
     switch (op->request.agent_class) {
     case MU_AGENT_LSB:
     case MU_AGENT_SERVICE:
-        rc = mu_agent_lsb_rc(op->request.op.name, rc);
+        rc = mu_agent_lsb_to_ocf_rc(op->request.op.name, rc);
         break;
     case MU_AGENT_FENCE:
-        rc = mu_exec_fence_rc(op, rc);
+        rc = mu_exec_fence_map_exit_code(op, rc);
         break;
     case MU_AGENT_OCF:
     case MU_AGENT_SYSTEMD:

@@ -136,13 +136,13 @@ void mu_exec_start_own(struct mu_exec *exec, const struct mu_exec_request *reque
 
 /* Returns whether an operation can begin at once. Else its OCF agent is being
  * asked about itself, and the operation is run after that. */
-bool mu_exec_ocf_start(struct mu_exec_op *op);
+bool mu_exec_ocf_ensure_metadata(struct mu_exec_op *op);
 
 /* Returns the timeout that the OCF agent advises for the operation, or 0. */
 int64_t mu_exec_ocf_advised_timeout_ms(const struct mu_exec_op *op);
 
 /* Returns the word with which the OCF agent is called for the operation. */
-const char *mu_exec_ocf_action(const struct mu_exec_op *op);
+const char *mu_exec_ocf_action_name(const struct mu_exec_op *op);
 
 /* Adds to the result what the agent has said about its parameters. */
 void mu_exec_ocf_add_reload_params(const struct mu_exec_op *op,
@@ -153,20 +153,20 @@ void mu_exec_ocf_clear_cache(struct mu_exec *exec);
 
 /* Chooses what an operation on a fence device calls first. False when there is
  * nothing to call: its result is set. */
-bool mu_exec_fence_start(struct mu_exec_op *op);
+bool mu_exec_fence_choose_first_call(struct mu_exec_op *op);
 
 /* Goes on after a call has ended, by itself or at its deadline. Returns whether
  * another one is to be launched; else the operation has ended. */
 bool mu_exec_fence_advance(struct mu_exec_op *op);
 
 /* Builds the command of the call whose turn it is. */
-MU_NODISCARD int mu_exec_fence_command(const struct mu_exec_op *op,
+MU_NODISCARD int mu_exec_fence_build_command(const struct mu_exec_op *op,
                                        const struct mu_agent_context *context,
                                        struct mu_agent_command *ret_command,
                                        struct mu_errbuf *err);
 
 /* Returns the result of the call for the agent's exit code. */
-int32_t mu_exec_fence_rc(const struct mu_exec_op *op, int32_t rc);
+int32_t mu_exec_fence_map_exit_code(const struct mu_exec_op *op, int32_t rc);
 
 /* Asks in the background what the agent can do, unless that is known: when a
  * node must be fenced, there is no time to lose. */

@@ -17,7 +17,7 @@ enum {
 };
 
 static void
-check_schedule(struct mu_exec_process *process, int64_t delay_ms)
+exit_poll_schedule(struct mu_exec_process *process, int64_t delay_ms)
 {
     mu_loop_timer_arm(&process->timer, mu_instant_after(mu_clock_now(), delay_ms));
 }
@@ -71,12 +71,12 @@ kill_tree(struct mu_exec_process *process)
     if (is_gone || mu_instant_is_due(process->kill_end, now)) {
         report_exit(process, !is_gone);
     } else {
-        check_schedule(process, RETRY_MS);
+        exit_poll_schedule(process, RETRY_MS);
     }
 }
 
 static void
-on_change(void *user)
+on_exit_poll(void *user)
 {
     struct mu_exec_process *process = user;
     bool has_exited = has_leader_exited(process);
@@ -88,7 +88,7 @@ on_change(void *user)
     } else if (has_exited) {
         report_exit(process, false); /* Its remaining processes are the service. */
     } else {
-        check_schedule(process, RETRY_MS);
+        exit_poll_schedule(process, RETRY_MS);
     }
 }
 
@@ -99,7 +99,7 @@ on_pidfd(void *user, int fd, int events)
 
     (void)events;
     mu_loop_fd_remove(process->loop, fd); /* It stays readable. */
-    on_change(process);
+    on_exit_poll(process);
 }
 
 /* The process runs already, so this must not fail: it falls back to polling. */
@@ -111,7 +111,7 @@ supervise(struct mu_exec_process *process, const struct mu_exec_tree *tree, int 
     process->tree = *tree;
     process->pidfd = pidfd;
     if (mu_loop_fd_add(process->loop, pidfd, POLLIN, on_pidfd, process) < 0) {
-        check_schedule(process, RETRY_MS);
+        exit_poll_schedule(process, RETRY_MS);
     }
 }
 
@@ -121,7 +121,7 @@ mu_exec_process_init(struct mu_exec_process *process, struct mu_loop *loop,
 {
     *process =
         (struct mu_exec_process){.loop = loop, .function = function, .user = user, .pidfd = -1};
-    mu_loop_timer_init(&process->timer, loop, on_change, process);
+    mu_loop_timer_init(&process->timer, loop, on_exit_poll, process);
 }
 
 static int
@@ -208,7 +208,7 @@ mu_exec_process_kill(struct mu_exec_process *process, int64_t grace_ms)
     if (grace_ms > 0) {
         mu_exec_tree_term(tree);
     }
-    check_schedule(process, grace_ms);
+    exit_poll_schedule(process, grace_ms);
 }
 
 int

@@ -39,7 +39,7 @@ key_store(const char *path, const struct mu_exec_request *request, struct mu_err
 
 /* Replaces every mount of the shared key, also one that the bundle itself asks for. */
 static const char *
-options_make(struct mu_arena *arena, const char *options, const char *path)
+key_mount_options_rewrite(struct mu_arena *arena, const char *options, const char *path)
 {
     static const char shared[] = " -v " MU_BUNDLE_KEY_PATH ":" MU_BUNDLE_KEY_PATH;
     struct mu_text_buffer text;
@@ -119,7 +119,7 @@ mu_exec_replica_prepare(struct mu_arena *arena, const char *run_directory,
             continue;
         }
         if (strcmp(params[i].name, "run_opts") == 0) {
-            params[i].value = options_make(arena, params[i].value, path);
+            params[i].value = key_mount_options_rewrite(arena, params[i].value, path);
         } else if (strcmp(params[i].name, "run_cmd") == 0 &&
                    mu_names_is_among(params[i].value,
                                      MU_BUNDLE_RUN_COMMAND " /usr/sbin/pacemaker_remoted")) {

@@ -58,7 +58,7 @@ guard_request(const struct mu_settings *settings, const char *request, struct mu
 }
 
 static bool
-is_absent(int error)
+is_not_running_error(int error)
 {
     return error == -ENOENT || error == -ECONNREFUSED;
 }
@@ -86,7 +86,7 @@ request_fail(int error)
 {
     char text[LINE_SIZE];
 
-    if (is_absent(error)) {
+    if (is_not_running_error(error)) {
         return fail("no guard is running on this node; run \"systemctl start muster-guard\"");
     }
     (void)mu_text_format(text, sizeof(text), "cannot query the running guard: %s%s",
@@ -126,7 +126,7 @@ mu_guardd_client_status(const struct mu_settings *settings)
 
     if (error) {
         (void)request_fail(error);
-        return is_absent(error) ? MU_GUARDD_EXIT_ABSENT : MU_GUARDD_EXIT_FAILED;
+        return is_not_running_error(error) ? MU_GUARDD_EXIT_ABSENT : MU_GUARDD_EXIT_FAILED;
     }
     field_print("state", mu_guardd_client_state_name(report->state));
     field_print("problem", report->problem);
@@ -135,7 +135,7 @@ mu_guardd_client_status(const struct mu_settings *settings)
         (void)printf("outage: %.2f s\nwait: %.2f s\n", (double)report->outage_ms / 1000,
                      (double)report->wait_ms / 1000);
     }
-    field_print("timing", mu_guard_timing_name(report->timing));
+    field_print("timing", mu_guard_watchdog_timing_name(report->timing));
     field_print("holding", report->is_holding ? "yes" : "no");
     field_print("missing", report->missing);
     field_print("silent-link", report->silent_links);
@@ -145,7 +145,7 @@ mu_guardd_client_status(const struct mu_settings *settings)
 }
 
 int
-mu_guardd_client_test(const struct mu_settings *settings)
+mu_guardd_client_test_watchdog(const struct mu_settings *settings)
 {
     const struct mu_guard_report *report;
     struct mu_span answer = {0};
@@ -168,7 +168,7 @@ mu_guardd_client_test(const struct mu_settings *settings)
 
 /* musterd hands its watchdog over when self-fencing is turned on. */
 static bool
-is_available(struct mu_guardd_device *device)
+is_watchdog_available(struct mu_guardd_device *device)
 {
     char owner[NAME_SIZE] = "";
 
@@ -179,7 +179,8 @@ is_available(struct mu_guardd_device *device)
 }
 
 int
-mu_guardd_client_probe(const struct mu_settings *settings, const struct mu_guardd_choice *choice)
+mu_guardd_client_probe_watchdog(const struct mu_settings *settings,
+                                const struct mu_guardd_choice *choice)
 {
     static struct mu_guardd_notes notes;
     struct mu_guardd_device device = {.fd = -1};
@@ -191,10 +192,10 @@ mu_guardd_client_probe(const struct mu_settings *settings, const struct mu_guard
     mu_guardd_notes_read(&notes, settings->state_folder);
     if (!choice->path && report_fetch(settings, &report) == 0 && report->watchdog[0] != '\0') {
         (void)mu_text_format(device.name, sizeof(device.name), "%s", report->watchdog);
-    } else if (!mu_guardd_device_choose(&device, choice, true) || !is_available(&device)) {
+    } else if (!mu_guardd_device_choose(&device, choice, true) || !is_watchdog_available(&device)) {
         return fail(device.fault);
     }
-    if (!mu_guardd_notes_admit(notes.refused, &device)) {
+    if (!mu_guardd_notes_accept_device(notes.refused, &device)) {
         return fail(device.fault);
     }
     field_print("", device.name);

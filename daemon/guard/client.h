@@ -9,11 +9,11 @@
 #include "sys/settings.h"
 
 int mu_guardd_client_status(const struct mu_settings *settings);
-int mu_guardd_client_test(const struct mu_settings *settings);
+int mu_guardd_client_test_watchdog(const struct mu_settings *settings);
 
 /* Opens no device and loads no module. */
-int mu_guardd_client_probe(const struct mu_settings *settings,
-                           const struct mu_guardd_choice *choice);
+int mu_guardd_client_probe_watchdog(const struct mu_settings *settings,
+                                    const struct mu_guardd_choice *choice);
 
 const char *mu_guardd_client_state_name(enum mu_guard_state state);
 

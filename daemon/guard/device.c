@@ -29,7 +29,7 @@ enum {
 };
 
 bool
-mu_guardd_device_fail(struct mu_guardd_device *device, const char *format, ...)
+mu_guardd_device_set_error(struct mu_guardd_device *device, const char *format, ...)
 {
     va_list args;
 
@@ -42,34 +42,37 @@ mu_guardd_device_fail(struct mu_guardd_device *device, const char *format, ...)
 static bool
 container_refuse(struct mu_guardd_device *device)
 {
-    return mu_guardd_device_fail(device,
-                                 "cannot use watchdog \"%s\" in a container: it would reset the "
-                                 "host; use a fence device, or \"muster-lab up --watchdog\"",
-                                 device->path);
+    return mu_guardd_device_set_error(
+        device,
+        "cannot use watchdog \"%s\" in a container: it would reset the "
+        "host; use a fence device, or \"muster-lab up --watchdog\"",
+        device->path);
 }
 
 bool
-mu_guardd_device_select(struct mu_guardd_device *device, const char *path)
+mu_guardd_device_select_path(struct mu_guardd_device *device, const char *path)
 {
     char number[MU_GUARD_PATH_SIZE];
     struct stat status;
 
     (void)mu_text_format(device->path, sizeof(device->path), "%s", path);
     if (stat(path, &status) < 0) {
-        return mu_guardd_device_fail(device,
-                                     "cannot use watchdog \"%s\": %s; load its driver, or change "
-                                     "\"watchdog\" in muster.conf",
-                                     path, strerror(errno));
+        return mu_guardd_device_set_error(
+            device,
+            "cannot use watchdog \"%s\": %s; load its driver, or change "
+            "\"watchdog\" in muster.conf",
+            path, strerror(errno));
     }
     if (S_ISSOCK(status.st_mode)) {
         device->driver = &mu_guardd_stand_in_driver;
         return true;
     }
     if (!S_ISCHR(status.st_mode)) {
-        return mu_guardd_device_fail(device,
-                                     "cannot use watchdog \"%s\": it is not a character device; "
-                                     "change \"watchdog\" in muster.conf",
-                                     path);
+        return mu_guardd_device_set_error(
+            device,
+            "cannot use watchdog \"%s\": it is not a character device; "
+            "change \"watchdog\" in muster.conf",
+            path);
     }
     if (mu_machine_is_container()) {
         return container_refuse(device);
@@ -126,9 +129,9 @@ softdog_load(struct mu_guardd_device *device, bool is_probe)
         return container_refuse(device);
     }
     if (mu_spawn_run(&spawn, MODPROBE_TIMEOUT_MS) != 0) {
-        return mu_guardd_device_fail(device,
-                                     "this node has no watchdog, and \"modprobe softdog\" fails; "
-                                     "add a watchdog device, or install a kernel that has softdog");
+        return mu_guardd_device_set_error(
+            device, "this node has no watchdog, and \"modprobe softdog\" fails; "
+                    "add a watchdog device, or install a kernel that has softdog");
     }
     (void)mu_text_format(device->name, sizeof(device->name), DEFAULT_PATH " (Software Watchdog)");
     return true;
@@ -148,7 +151,7 @@ mu_guardd_device_choose(struct mu_guardd_device *device, const struct mu_guardd_
             return is_loaded;
         }
     }
-    return mu_guardd_device_select(device, path) && device->driver->inspect(device);
+    return mu_guardd_device_select_path(device, path) && device->driver->inspect(device);
 }
 
 bool
@@ -174,7 +177,7 @@ mu_guardd_device_stop(struct mu_guardd_device *device)
 }
 
 static int
-timeout_search(struct mu_guardd_device *device, int wanted_s)
+supported_timeout_set(struct mu_guardd_device *device, int wanted_s)
 {
     int result = -EINVAL;
     bool has_shorter = false;
@@ -196,22 +199,23 @@ timeout_search(struct mu_guardd_device *device, int wanted_s)
  * knowledge of the kernel's watchdog core, which then skips the stop. So the device runs while its
  * timeout is set. The first stop finds "nowayout" before the timeout is shortened. */
 bool
-mu_guardd_device_configure(struct mu_guardd_device *device, int64_t timeout_ms)
+mu_guardd_device_set_timeout(struct mu_guardd_device *device, int64_t timeout_ms)
 {
     int result;
 
     if (!mu_guardd_device_stop(device) || !mu_guardd_device_feed(device, true)) {
         return false;
     }
-    result = timeout_search(device, (int)((timeout_ms + 999) / 1000));
+    result = supported_timeout_set(device, (int)((timeout_ms + 999) / 1000));
     if (!mu_guardd_device_stop(device)) {
         return false;
     }
     if (result < 0 && result != -EINVAL && result != -EOPNOTSUPP) {
-        return mu_guardd_device_fail(device,
-                                     "cannot set the timeout of watchdog \"%s\": %s; use another "
-                                     "device, such as softdog",
-                                     device->path, strerror(-result));
+        return mu_guardd_device_set_error(
+            device,
+            "cannot set the timeout of watchdog \"%s\": %s; use another "
+            "device, such as softdog",
+            device->path, strerror(-result));
     }
     return true;
 }
@@ -278,12 +282,13 @@ mu_guardd_device_fail_busy(struct mu_guardd_device *device)
     int owner = mu_guardd_device_find_owner(device, name, sizeof(name));
 
     if (owner == 0) {
-        return mu_guardd_device_fail(device,
-                                     "watchdog \"%s\" is busy; stop the program that uses it, or "
-                                     "set another \"watchdog\" in muster.conf",
-                                     device->path);
+        return mu_guardd_device_set_error(
+            device,
+            "watchdog \"%s\" is busy; stop the program that uses it, or "
+            "set another \"watchdog\" in muster.conf",
+            device->path);
     }
-    return mu_guardd_device_fail(
+    return mu_guardd_device_set_error(
         device,
         "watchdog \"%s\" is in use by %s (PID %d); %s, or set another \"watchdog\" in muster.conf",
         device->path, name, owner,

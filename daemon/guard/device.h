@@ -60,10 +60,10 @@ extern const struct mu_guardd_driver mu_guardd_stand_in_driver;
 
 /* Sets the fault, and returns false. */
 MU_PRINTF(2, 3)
-bool mu_guardd_device_fail(struct mu_guardd_device *device, const char *format, ...);
+bool mu_guardd_device_set_error(struct mu_guardd_device *device, const char *format, ...);
 
 /* Selects the closed device at 'path'. */
-bool mu_guardd_device_select(struct mu_guardd_device *device, const char *path);
+bool mu_guardd_device_select_path(struct mu_guardd_device *device, const char *path);
 
 /* Selects and inspects the configured device. If there is none, it loads softdog; for
  * 'is_probe' it only checks that this is possible. Blocks. */
@@ -79,7 +79,7 @@ bool mu_guardd_device_stop(struct mu_guardd_device *device);
 
 /* Sets the smallest timeout of at least 'timeout_ms' that the open device takes, or else its
  * largest. The device runs meanwhile, and is left stopped. Blocks. */
-bool mu_guardd_device_configure(struct mu_guardd_device *device, int64_t timeout_ms);
+bool mu_guardd_device_set_timeout(struct mu_guardd_device *device, int64_t timeout_ms);
 
 /* Returns the process that has the selected kernel device open, and its name; or 0. systemd
  * counts last, because it also keeps descriptors for others. Blocks. */
@@ -89,6 +89,6 @@ int mu_guardd_device_find_owner(const struct mu_guardd_device *device, char *ret
 bool mu_guardd_device_fail_busy(struct mu_guardd_device *device);
 
 /* Lets the open stand-in end this boot. */
-bool mu_guardd_stand_in_reset(struct mu_guardd_device *device, enum mu_guard_action action);
+bool mu_guardd_stand_in_reset_node(struct mu_guardd_device *device, enum mu_guard_action action);
 
 #endif /* MU_DAEMON_GUARD_DEVICE_H */

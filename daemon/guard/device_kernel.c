@@ -19,35 +19,37 @@
 enum { VALUE_SIZE = 40 };
 
 static bool
-call_fail(struct mu_guardd_device *device, const char *verb)
+errno_error_set(struct mu_guardd_device *device, const char *verb)
 {
-    return mu_guardd_device_fail(device,
-                                 "cannot %s watchdog \"%s\": %s; use another device, such as "
-                                 "softdog",
-                                 verb, device->path, strerror(errno));
+    return mu_guardd_device_set_error(device,
+                                      "cannot %s watchdog \"%s\": %s; use another device, such as "
+                                      "softdog",
+                                      verb, device->path, strerror(errno));
 }
 
 static bool
 nowayout_refuse(struct mu_guardd_device *device)
 {
-    return mu_guardd_device_fail(device,
-                                 "watchdog \"%s\" cannot be stopped, so it would reset an idle "
-                                 "node; load its driver with nowayout=0",
-                                 device->path);
+    return mu_guardd_device_set_error(
+        device,
+        "watchdog \"%s\" cannot be stopped, so it would reset an idle "
+        "node; load its driver with nowayout=0",
+        device->path);
 }
 
 static const char IPMI[] = "IPMI";
 
 /* The IPMI driver supports the magic close without announcing it. */
 static bool
-options_check(struct mu_guardd_device *device, unsigned long options, const char *identity)
+magic_close_check(struct mu_guardd_device *device, unsigned long options, const char *identity)
 {
     return (options & WDIOF_MAGICCLOSE) || strcmp(identity, IPMI) == 0 ||
-           mu_guardd_device_fail(device,
-                                 "watchdog \"%s\" would stop if muster-guard were killed, because "
-                                 "its driver has no magic close; use another device, such as "
-                                 "softdog",
-                                 device->path);
+           mu_guardd_device_set_error(
+               device,
+               "watchdog \"%s\" would stop if muster-guard were killed, because "
+               "its driver has no magic close; use another device, such as "
+               "softdog",
+               device->path);
 }
 
 static bool
@@ -61,14 +63,14 @@ kernel_inspect(struct mu_guardd_device *device)
                          is_known ? identity : "unknown driver");
     if (mu_guardd_file_read_line(device->sysfs, "uevent", value, VALUE_SIZE) && !is_known &&
         !strstr(device->sysfs, "watchdog") && !strstr(device->path, "watchdog")) {
-        return mu_guardd_device_fail(
+        return mu_guardd_device_set_error(
             device, "\"%s\" is not a watchdog; change \"watchdog\" in muster.conf", device->path);
     }
     if (mu_guardd_file_read_line(device->sysfs, "nowayout", value, VALUE_SIZE) && value[0] != '0') {
         return nowayout_refuse(device);
     }
     return !mu_guardd_file_read_line(device->sysfs, "options", value, VALUE_SIZE) ||
-           options_check(device, strtoul(value, NULL, 16), identity);
+           magic_close_check(device, strtoul(value, NULL, 16), identity);
 }
 
 static bool
@@ -76,7 +78,7 @@ kernel_open(struct mu_guardd_device *device)
 {
     device->fd = open(device->path, O_WRONLY | O_CLOEXEC | O_NOCTTY);
     device->is_busy = device->fd < 0 && errno == EBUSY;
-    return device->fd >= 0 || call_fail(device, "open");
+    return device->fd >= 0 || errno_error_set(device, "open");
 }
 
 static bool
@@ -85,11 +87,11 @@ kernel_identify(struct mu_guardd_device *device)
     struct mu_watchdog_device_info info;
 
     if (!mu_watchdog_device_identify(device->fd, &info)) {
-        return call_fail(device, "identify");
+        return errno_error_set(device, "identify");
     }
     mu_text_format(device->name, sizeof(device->name), "%s (%s)", device->path, info.identity);
     device->has_fired = mu_watchdog_device_has_fired(device->fd);
-    return options_check(device, info.options, info.identity);
+    return magic_close_check(device, info.options, info.identity);
 }
 
 static int
@@ -119,7 +121,7 @@ has_identity(const struct mu_guardd_device *device, const char *identity)
 
 /* softdog is a timer of the kernel. cts/vm/self_fencing.py times it and QEMU's i6300esb. */
 static bool
-kernel_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
+kernel_has_exact_timeout(struct mu_guardd_device *device, int64_t timeout_ms)
 {
     (void)timeout_ms;
     return has_identity(device, "Software Watchdog") || has_identity(device, "i6300ESB timer");
@@ -147,20 +149,20 @@ static bool
 kernel_feed(struct mu_guardd_device *device, bool must_start)
 {
     if (must_start && !running_set(device, true)) {
-        return call_fail(device, "start");
+        return errno_error_set(device, "start");
     }
     /* Every driver takes a write as a keepalive. It also cancels an earlier magic character. */
-    return write(device->fd, "", 1) == 1 || call_fail(device, "feed");
+    return write(device->fd, "", 1) == 1 || errno_error_set(device, "feed");
 }
 
 static bool
 kernel_stop(struct mu_guardd_device *device)
 {
     if (is_bmc_busy(device)) {
-        return call_fail(device, "stop");
+        return errno_error_set(device, "stop");
     }
     return running_set(device, false) ||
-           (errno == EBUSY ? nowayout_refuse(device) : call_fail(device, "stop"));
+           (errno == EBUSY ? nowayout_refuse(device) : errno_error_set(device, "stop"));
 }
 
 /* A driver that does not know the ioctl stops at the close. */
@@ -183,7 +185,7 @@ const struct mu_guardd_driver mu_guardd_kernel_driver = {
     .identify = kernel_identify,
     .set_timeout = kernel_set_timeout,
     .get_timeout = kernel_get_timeout,
-    .is_exact = kernel_is_exact,
+    .is_exact = kernel_has_exact_timeout,
     .feed = kernel_feed,
     .stop = kernel_stop,
     .release = kernel_release,

@@ -37,8 +37,8 @@ stand_in_request(struct mu_guardd_device *device, const char *request)
         return (int)(strtoul(line + strlen("ok"), NULL, 10) & INT32_MAX);
     }
     device->is_busy = strcmp(line, "error busy") == 0;
-    (void)mu_guardd_device_fail(device, "watchdog \"%s\" fails the request \"%s\": %s",
-                                device->path, request, size > 0 ? line : "no answer");
+    (void)mu_guardd_device_set_error(device, "watchdog \"%s\" fails the request \"%s\": %s",
+                                     device->path, request, size > 0 ? line : "no answer");
     return size > 0 ? -EINVAL : -ETIMEDOUT;
 }
 
@@ -58,8 +58,8 @@ stand_in_open(struct mu_guardd_device *device)
     device->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (device->fd < 0 ||
         connect(device->fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
-        (void)mu_guardd_device_fail(device, "cannot connect to watchdog \"%s\": %s", device->path,
-                                    strerror(errno));
+        (void)mu_guardd_device_set_error(device, "cannot connect to watchdog \"%s\": %s",
+                                         device->path, strerror(errno));
     } else if (stand_in_request(device, "get") >= 0) {
         return true;
     }
@@ -98,7 +98,7 @@ stand_in_get_timeout(struct mu_guardd_device *device)
 }
 
 static bool
-stand_in_is_exact(struct mu_guardd_device *device, int64_t timeout_ms)
+stand_in_has_exact_timeout(struct mu_guardd_device *device, int64_t timeout_ms)
 {
     return stand_in_request(device, "fires") == timeout_ms;
 }
@@ -123,7 +123,7 @@ stand_in_release(struct mu_guardd_device *device)
 }
 
 bool
-mu_guardd_stand_in_reset(struct mu_guardd_device *device, enum mu_guard_action action)
+mu_guardd_stand_in_reset_node(struct mu_guardd_device *device, enum mu_guard_action action)
 {
     static const char *const requests[] = {
         [MU_GUARD_REBOOT] = "reset", [MU_GUARD_OFF] = "off", [MU_GUARD_CRASHDUMP] = "crashdump"};
@@ -137,7 +137,7 @@ const struct mu_guardd_driver mu_guardd_stand_in_driver = {
     .identify = stand_in_identify,
     .set_timeout = stand_in_set_timeout,
     .get_timeout = stand_in_get_timeout,
-    .is_exact = stand_in_is_exact,
+    .is_exact = stand_in_has_exact_timeout,
     .feed = stand_in_feed,
     .stop = stand_in_stop,
     .release = stand_in_release,

@@ -137,7 +137,7 @@ request_pack(const struct mu_guard_disk_request *request)
 }
 
 void
-mu_disks_submit(struct mu_disks *disks, const struct mu_guard_disk_request *request)
+mu_disks_submit_request(struct mu_disks *disks, const struct mu_guard_disk_request *request)
 {
     struct worker *worker;
 
@@ -186,7 +186,7 @@ reply_receive(struct mu_disks *disks, uint32_t index)
 }
 
 bool
-mu_disks_take(struct mu_disks *disks, struct mu_guard_disk_result *ret_result)
+mu_disks_take_result(struct mu_disks *disks, struct mu_guard_disk_result *ret_result)
 {
     struct worker *worker = NULL;
     struct epoll_event event;

@@ -27,10 +27,11 @@ void mu_disks_free(struct mu_disks *disks);
 int mu_disks_fd(const struct mu_disks *disks);
 
 /* Copies 'request'. Each request gets one result, unless its disk hangs for ever. */
-void mu_disks_submit(struct mu_disks *disks, const struct mu_guard_disk_request *request);
+void mu_disks_submit_request(struct mu_disks *disks, const struct mu_guard_disk_request *request);
 
 /* Returns false if no result is ready. The result is borrowed until the next call of this
  * function. */
-MU_NODISCARD bool mu_disks_take(struct mu_disks *disks, struct mu_guard_disk_result *ret_result);
+MU_NODISCARD bool mu_disks_take_result(struct mu_disks *disks,
+                                       struct mu_guard_disk_result *ret_result);
 
 #endif /* MU_DAEMON_GUARD_DISK_H */

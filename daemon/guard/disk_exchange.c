@@ -69,7 +69,7 @@ slot_allocate(struct worker *worker, struct mu_errbuf *err)
         if (r < 0) {
             return r;
         }
-        own = mu_sbd_disk_find(disk, worker->request.node);
+        own = mu_sbd_disk_find_slot(disk, worker->request.node);
         if (own) {
             worker->reply.own = *own;
             return 0;
@@ -85,7 +85,7 @@ slot_allocate(struct worker *worker, struct mu_errbuf *err)
             return -ENOSPC;
         }
         memcpy(claim.name, worker->request.node, sizeof(claim.name));
-        r = mu_sbd_disk_write(disk, &claim, MU_SBD_NAME, err);
+        r = mu_sbd_disk_write_slot(disk, &claim, MU_SBD_NAME, err);
         if (r < 0) {
             return r;
         }
@@ -122,20 +122,21 @@ heartbeat_lock(struct worker *worker, struct mu_errbuf *err)
 }
 
 static int
-pills_write(struct worker *worker, struct mu_errbuf *err)
+poison_pills_write(struct worker *worker, struct mu_errbuf *err)
 {
     const struct mu_disk_exchange_request *request = &worker->request;
     int r = 0;
 
     for (uint32_t i = 0; r == 0 && i < request->pills_count; i++) {
-        const struct mu_sbd_slot *target = mu_sbd_disk_find(worker->disk, request->pills[i].node);
+        const struct mu_sbd_slot *target =
+            mu_sbd_disk_find_slot(worker->disk, request->pills[i].node);
         struct mu_sbd_slot mail = {.pill = request->pills[i].pill, .is_from_guard = true};
 
         /* A node without a slot has no heartbeat, so this disk proves nothing about it. */
         if (target) {
             mail.index = target->index;
             memcpy(mail.sender, request->node, sizeof(mail.sender));
-            r = mu_sbd_disk_write(worker->disk, &mail, MU_SBD_MAILBOX, err);
+            r = mu_sbd_disk_write_slot(worker->disk, &mail, MU_SBD_MAILBOX, err);
         }
     }
     return r;
@@ -151,7 +152,7 @@ heartbeat_write(struct worker *worker, struct mu_errbuf *err)
     own.heartbeat_state = MU_SBD_HEARTBEAT_VALID;
     own.cluster = worker->request.cluster;
     own.heartbeat = worker->request.heartbeat;
-    r = r < 0 ? r : mu_sbd_disk_write(disk, &own, MU_SBD_HEARTBEAT, err);
+    r = r < 0 ? r : mu_sbd_disk_write_slot(disk, &own, MU_SBD_HEARTBEAT, err);
 
     /* With a second heartbeat, under its former name, this node could not be fenced. */
     for (uint32_t i = 0; r == 0 && i < disk->slots_count; i++) {
@@ -159,8 +160,8 @@ heartbeat_write(struct worker *worker, struct mu_errbuf *err)
 
         if (slot->index != own.index && slot->heartbeat_state == MU_SBD_HEARTBEAT_VALID &&
             slot->heartbeat.node_id == own.heartbeat.node_id) {
-            r = mu_sbd_disk_write(disk, &(struct mu_sbd_slot){.index = slot->index},
-                                  MU_SBD_HEARTBEAT, err);
+            r = mu_sbd_disk_write_slot(disk, &(struct mu_sbd_slot){.index = slot->index},
+                                       MU_SBD_HEARTBEAT, err);
         }
     }
     return r;
@@ -168,7 +169,7 @@ heartbeat_write(struct worker *worker, struct mu_errbuf *err)
 
 /* Returns -EAGAIN if the slot or the heartbeat is not there afterwards. */
 static int
-exchange_try(struct worker *worker, struct mu_errbuf *err)
+slots_write_and_read(struct worker *worker, struct mu_errbuf *err)
 {
     const struct mu_disk_exchange_request *request = &worker->request;
     const struct mu_sbd_slot *own;
@@ -179,15 +180,16 @@ exchange_try(struct worker *worker, struct mu_errbuf *err)
         r = heartbeat_write(worker, err);
     }
     if (r == 0 && request->clears_mailbox) {
-        r = mu_sbd_disk_write(worker->disk, &(struct mu_sbd_slot){.index = worker->reply.own.index},
-                              MU_SBD_MAILBOX, err);
+        r = mu_sbd_disk_write_slot(worker->disk,
+                                   &(struct mu_sbd_slot){.index = worker->reply.own.index},
+                                   MU_SBD_MAILBOX, err);
     }
-    r = r < 0 ? r : pills_write(worker, err);
+    r = r < 0 ? r : poison_pills_write(worker, err);
     r = r < 0 ? r : disk_read(worker, err);
     if (r < 0) {
         return r;
     }
-    own = mu_sbd_disk_find(worker->disk, request->node);
+    own = mu_sbd_disk_find_slot(worker->disk, request->node);
     if (!own || own->index != worker->reply.own.index ||
         (request->has_heartbeat && (own->heartbeat_state != MU_SBD_HEARTBEAT_VALID ||
                                     own->heartbeat.session != request->heartbeat.session ||
@@ -211,12 +213,13 @@ disk_close(struct worker *worker)
 }
 
 static int
-exchange(struct worker *worker, struct mu_errbuf *err)
+request_perform(struct worker *worker, struct mu_errbuf *err)
 {
     const struct mu_disk_exchange_request *request = &worker->request;
     int r;
 
-    if (worker->faults_count >= REOPEN_FAULTS || !mu_sbd_disk_is_at(worker->disk, request->path)) {
+    if (worker->faults_count >= REOPEN_FAULTS ||
+        !mu_sbd_disk_matches_path(worker->disk, request->path)) {
         disk_close(worker);
         r = mu_sbd_disk_open(worker->disk, request->path, MU_SBD_DISK_WRITE, err);
         if (r < 0) {
@@ -226,10 +229,10 @@ exchange(struct worker *worker, struct mu_errbuf *err)
     if (mu_text_casecmp(worker->reply.own.name, request->node) != 0) {
         worker->has_slot = false;
     }
-    r = exchange_try(worker, err);
+    r = slots_write_and_read(worker, err);
     /* Another node has won the slot, or the disk was formatted. */
     for (int tries = 0; r == -EAGAIN && tries < 2; tries++) {
-        r = exchange_try(worker, err);
+        r = slots_write_and_read(worker, err);
     }
     worker->faults_count = r < 0 ? worker->faults_count + 1 : 0;
     return r;
@@ -243,7 +246,7 @@ reply_make(struct worker *worker)
     const struct mu_sbd_disk *disk = worker->disk;
 
     reply->rows_count = 0;
-    if (exchange(worker, &reply->fault) == 0) {
+    if (request_perform(worker, &reply->fault) == 0) {
         reply->fault.text[0] = '\0';
         reply->header = disk->header;
         for (uint32_t i = 0; i < disk->slots_count; i++) {

@@ -15,7 +15,7 @@
 enum { FILE_SIZE_MAX = 256 << 10 };
 
 static int
-spare_write(const char *path, struct mu_span content)
+temp_file_write(const char *path, struct mu_span content)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     int error;
@@ -32,7 +32,7 @@ spare_write(const char *path, struct mu_span content)
 }
 
 static void
-spare_reserve(const char *path, size_t size)
+temp_file_preallocate(const char *path, size_t size)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
@@ -43,7 +43,7 @@ spare_reserve(const char *path, size_t size)
 }
 
 static int
-replace(const struct mu_guardd_file *file)
+file_replace(const struct mu_guardd_file *file)
 {
     char spare[MU_GUARDD_PATH_SIZE + sizeof(".spare")];
     int directory_fd;
@@ -55,7 +55,7 @@ replace(const struct mu_guardd_file *file)
     if (directory_fd < 0) {
         return -errno;
     }
-    error = spare_write(spare, file->content);
+    error = temp_file_write(spare, file->content);
     if (!error && renameat2(AT_FDCWD, spare, AT_FDCWD, file->path, RENAME_EXCHANGE) < 0 &&
         rename(spare, file->path) < 0) {
         error = -errno;
@@ -65,16 +65,16 @@ replace(const struct mu_guardd_file *file)
     }
     (void)close(directory_fd);
     if (!error) {
-        spare_reserve(spare, file->content.size);
+        temp_file_preallocate(spare, file->content.size);
     }
     return error;
 }
 
 static void
-file_run(void *context)
+write_task_run(void *context)
 {
     struct mu_guardd_file *file = context;
-    int error = replace(file);
+    int error = file_replace(file);
 
     file->fault[0] = '\0';
     if (error) {
@@ -86,7 +86,7 @@ file_run(void *context)
 void
 mu_guardd_file_init(struct mu_guardd_file *file, const char *directory, const char *name)
 {
-    *file = (struct mu_guardd_file){.worker = {.run = file_run, .context = file}};
+    *file = (struct mu_guardd_file){.worker = {.run = write_task_run, .context = file}};
     (void)mu_text_format(file->directory, sizeof(file->directory), "%s", directory);
     (void)mu_text_format(file->path, sizeof(file->path), "%s/%s", directory, name);
     mu_arena_init(&file->arena, FILE_SIZE_MAX + 1);

@@ -67,7 +67,7 @@ key_add(struct mu_guardd_keys *keys, struct mu_guardd_file *file, const char *na
 }
 
 static int
-is_visible(const struct dirent *entry)
+is_not_dotfile(const struct dirent *entry)
 {
     return entry->d_name[0] != '.';
 }
@@ -90,7 +90,7 @@ void
 mu_guardd_keys_read(struct mu_guardd_keys *keys, const char *directory)
 {
     struct dirent **entries = NULL;
-    int count = scandir(directory, &entries, is_visible, alphasort);
+    int count = scandir(directory, &entries, is_not_dotfile, alphasort);
     int error = count < 0 && errno != ENOENT ? errno : 0;
     struct mu_text_buffer problems;
     struct mu_arena arena;

@@ -55,7 +55,7 @@ line_add(enum mu_trace_level level, enum mu_log_kind kind, const char *format, v
     line[1] = (char)kind;
     (void)mu_text_vformat(line + HEAD_SIZE, LINE_SIZE, format, args);
     filling->size += HEAD_SIZE + strlen(line + HEAD_SIZE) + 1;
-    (void)mu_guardd_log_continue();
+    (void)mu_guardd_log_write_pending();
 }
 
 void
@@ -69,7 +69,7 @@ mu_guardd_log(enum mu_trace_level level, const char *format, ...)
 }
 
 void
-mu_guardd_log_kind(enum mu_log_kind kind, const char *format, ...)
+mu_guardd_log_error_with_id(enum mu_log_kind kind, const char *format, ...)
 {
     va_list args;
 
@@ -79,9 +79,9 @@ mu_guardd_log_kind(enum mu_log_kind kind, const char *format, ...)
 }
 
 bool
-mu_guardd_log_continue(void)
+mu_guardd_log_write_pending(void)
 {
-    (void)mu_guardd_worker_take(&worker);
+    (void)mu_guardd_worker_take_finished(&worker);
     if (!worker.is_busy && filling->size > 0) {
         worker.context = filling;
         filling = &batches[filling == &batches[0]];
@@ -94,6 +94,6 @@ void
 mu_guardd_log_flush(int64_t end_ms)
 {
     while (mu_guardd_worker_wait(&worker, end_ms)) {
-        (void)mu_guardd_log_continue();
+        (void)mu_guardd_log_write_pending();
     }
 }

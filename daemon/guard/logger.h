@@ -15,10 +15,10 @@
 MU_PRINTF(2, 3) void mu_guardd_log(enum mu_trace_level level, const char *format, ...);
 
 /* Logs an error with a MESSAGE_ID. */
-MU_PRINTF(2, 3) void mu_guardd_log_kind(enum mu_log_kind kind, const char *format, ...);
+MU_PRINTF(2, 3) void mu_guardd_log_error_with_id(enum mu_log_kind kind, const char *format, ...);
 
 /* Passes waiting lines on. Returns true if none is left or being written. */
-bool mu_guardd_log_continue(void);
+bool mu_guardd_log_write_pending(void);
 
 /* Blocks until all lines are written, but at most until 'end_ms'. */
 void mu_guardd_log_flush(int64_t end_ms);

@@ -65,7 +65,7 @@ usage_fail(const struct options *options, const char *problem, const char *word)
 
 /* Returns a negative number to go on, or an exit status. */
 static int
-option_take(struct options *options, int code, const char *word)
+option_parse(struct options *options, int code, const char *word)
 {
     int64_t port = 0;
 
@@ -134,7 +134,7 @@ options_read(struct options *options, int argc, char **argv)
         int code = getopt_long(argc, argv, "+:h", known, NULL);
 
         status = code < 0 ? usage_fail(options, "unexpected argument", word)
-                          : option_take(options, code, word);
+                          : option_parse(options, code, word);
     }
     if (status >= 0) {
         return status;
@@ -173,8 +173,8 @@ node_run(const struct options *options, char **argv)
         mu_log(MU_TRACE_WARNING, "%s", err.text);
     }
     return options->mode == STATUS  ? mu_guardd_client_status(&settings)
-           : options->mode == TEST  ? mu_guardd_client_test(&settings)
-           : options->mode == PROBE ? mu_guardd_client_probe(&settings, &options->choice)
+           : options->mode == TEST  ? mu_guardd_client_test_watchdog(&settings)
+           : options->mode == PROBE ? mu_guardd_client_probe_watchdog(&settings, &options->choice)
                                     : mu_guardd_node_run(&settings, &options->choice, argv);
 }
 

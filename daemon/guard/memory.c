@@ -67,7 +67,7 @@ mu_guardd_memory_open(const char *directory, const char *boot_id,
 }
 
 bool
-mu_guardd_memory_get(const struct mu_guardd_memory *memory, struct mu_guard_memory *ret_value)
+mu_guardd_memory_get_lease(const struct mu_guardd_memory *memory, struct mu_guard_memory *ret_value)
 {
     unsigned newest = atomic_load(&memory->newest);
     unsigned slot = newest == 2;
@@ -80,7 +80,7 @@ mu_guardd_memory_get(const struct mu_guardd_memory *memory, struct mu_guard_memo
 }
 
 void
-mu_guardd_memory_set(struct mu_guardd_memory *memory, const struct mu_guard_memory *value)
+mu_guardd_memory_set_lease(struct mu_guardd_memory *memory, const struct mu_guard_memory *value)
 {
     unsigned slot = atomic_load(&memory->newest) == 1;
 

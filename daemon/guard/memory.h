@@ -40,8 +40,10 @@ MU_NODISCARD int mu_guardd_memory_open(const char *directory, const char *boot_i
                                        struct mu_guardd_memory **ret_memory, struct mu_errbuf *err);
 
 /* Returns false if nothing was set in this boot. */
-bool mu_guardd_memory_get(const struct mu_guardd_memory *memory, struct mu_guard_memory *ret_value);
+bool mu_guardd_memory_get_lease(const struct mu_guardd_memory *memory,
+                                struct mu_guard_memory *ret_value);
 
-void mu_guardd_memory_set(struct mu_guardd_memory *memory, const struct mu_guard_memory *value);
+void mu_guardd_memory_set_lease(struct mu_guardd_memory *memory,
+                                const struct mu_guard_memory *value);
 
 #endif /* MU_DAEMON_GUARD_MEMORY_H */

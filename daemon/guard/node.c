@@ -39,7 +39,7 @@ static pid_t crash_pid; /* Disk workers inherit the handler. */
 
 /* The check also brings the program into the page cache. */
 static void
-reload_check(void *context)
+reload_binary_check(void *context)
 {
     struct mu_guardd_reload *reload = context;
     const struct mu_spawn spawn = {
@@ -56,7 +56,7 @@ reload_init(struct mu_guardd_reload *reload, char **argv)
 
     reload->program[size > 0 ? size : 0] = '\0';
     reload->argv = argv;
-    reload->worker = (struct mu_guardd_worker){.run = reload_check, .context = reload};
+    reload->worker = (struct mu_guardd_worker){.run = reload_binary_check, .context = reload};
 }
 
 /* execve() waits for every thread, also for one that hangs on a disk. */
@@ -65,7 +65,7 @@ may_exec(struct mu_guardd_node *node)
 {
     return !node->record.worker.is_busy && !node->notes.file.worker.is_busy &&
            !node->watchdog.worker.is_busy && !node->reload.worker.is_busy && !node->is_testing &&
-           !node->is_leaving && node->notes.danger[0] == '\0' && mu_guardd_log_continue();
+           !node->is_leaving && node->notes.danger[0] == '\0' && mu_guardd_log_write_pending();
 }
 
 static void
@@ -73,7 +73,7 @@ reload_continue(struct mu_guardd_node *node)
 {
     struct mu_guardd_reload *reload = &node->reload;
 
-    if (mu_guardd_worker_take(&reload->worker)) {
+    if (mu_guardd_worker_take_finished(&reload->worker)) {
         reload->is_due = reload->status == 0;
         if (!reload->is_due) {
             mu_guardd_log(MU_TRACE_ERROR,
@@ -86,7 +86,7 @@ reload_continue(struct mu_guardd_node *node)
         mu_guardd_worker_start(&reload->worker);
     }
     if (reload->is_due && node->phase == MU_GUARDD_RUNNING && may_exec(node)) {
-        int error = mu_guardd_watchdog_exec(&node->watchdog, reload->program, reload->argv);
+        int error = mu_guardd_watchdog_reexec(&node->watchdog, reload->program, reload->argv);
 
         reload->is_due = false;
         mu_guardd_log(MU_TRACE_ERROR, "cannot execute \"%s\": %s; the present process continues",
@@ -106,13 +106,13 @@ on_crash(int number)
         !node->watchdog.worker.is_busy && node->watchdog.device.fd >= 0) {
         (void)send(STDERR_FILENO, text, sizeof(text) - 1, MSG_DONTWAIT); /* The journal can hang. */
         (void)poll(NULL, 0, CRASH_PAUSE_MS);
-        (void)mu_guardd_watchdog_exec(&node->watchdog, node->reload.program, node->reload.argv);
+        (void)mu_guardd_watchdog_reexec(&node->watchdog, node->reload.program, node->reload.argv);
     }
     (void)raise(number);
 }
 
 static void
-crashes_catch(struct mu_guardd_node *node)
+crash_handlers_install(struct mu_guardd_node *node)
 {
     static const int numbers[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
     const struct sigaction action = {.sa_handler = on_crash, .sa_flags = (int)SA_RESETHAND};
@@ -129,12 +129,12 @@ crashes_catch(struct mu_guardd_node *node)
 }
 
 static void
-record_continue(struct mu_guardd_node *node)
+record_write_poll(struct mu_guardd_node *node)
 {
     const char *fault = node->record.fault;
     bool is_asked = !node->is_restoring || node->is_store_lost;
 
-    if (!mu_guardd_worker_take(&node->record.worker)) {
+    if (!mu_guardd_worker_take_finished(&node->record.worker)) {
         return;
     }
     fault = node->is_store_lost ? "the file was removed" : fault[0] != '\0' ? fault : NULL;
@@ -146,20 +146,20 @@ record_continue(struct mu_guardd_node *node)
 }
 
 static void
-watchdog_continue(struct mu_guardd_node *node)
+watchdog_poll(struct mu_guardd_node *node)
 {
     struct mu_guard_event event = {.type = MU_GUARD_EVENT_WATCHDOG};
     const char *test_fault;
 
-    if (mu_guardd_watchdog_continue(&node->watchdog, node->process.now, &event.watchdog)) {
+    if (mu_guardd_watchdog_poll(&node->watchdog, node->process.now, &event.watchdog)) {
         if (node->watchdog.has_fired) {
             mu_guardd_notes_set_fired(&node->notes);
         }
-        mu_guardd_notes_apply_test(&node->notes, node->watchdog.name, &event.watchdog);
+        mu_guardd_notes_get_tested_timing(&node->notes, node->watchdog.name, &event.watchdog);
         node->has_report = true;
         mu_guardd_node_step(node, &event);
     }
-    test_fault = mu_guardd_notes_continue(&node->notes, node->process.now);
+    test_fault = mu_guardd_notes_poll_and_save(&node->notes, node->process.now);
     if (test_fault) {
         node->is_testing = false;
         event.watchdog = (struct mu_guard_watchdog){.fault = test_fault};
@@ -168,7 +168,7 @@ watchdog_continue(struct mu_guardd_node *node)
 }
 
 static void
-input_take(struct mu_guardd_node *node, const struct pollfd *fds)
+ready_fds_handle(struct mu_guardd_node *node, const struct pollfd *fds)
 {
     struct mu_guard_event event = {.type = MU_GUARD_EVENT_DATAGRAM};
 
@@ -178,7 +178,7 @@ input_take(struct mu_guardd_node *node, const struct pollfd *fds)
         mu_guardd_node_step(node, &event);
     }
     event.type = MU_GUARD_EVENT_DISK;
-    while (fds[DISKS_FD].revents && mu_disks_take(node->disks, &event.disk)) {
+    while (fds[DISKS_FD].revents && mu_disks_take_result(node->disks, &event.disk)) {
         mu_guardd_node_step(node, &event);
     }
     for (int i = 0; i < MU_GUARDD_CLIENTS_MAX; i++) {
@@ -192,9 +192,9 @@ input_take(struct mu_guardd_node *node, const struct pollfd *fds)
 }
 
 static struct mu_instant
-step_due(const struct mu_guardd_node *node)
+next_deadline(const struct mu_guardd_node *node)
 {
-    return mu_instant_min(mu_guard_deadline(node->guard), node->port_due);
+    return mu_instant_min(mu_guard_next_timer(node->guard), node->port_due);
 }
 
 static void
@@ -205,23 +205,24 @@ loop_iterate(struct mu_guardd_node *node)
         [DISKS_FD] = {.fd = mu_disks_fd(node->disks), .events = POLLIN}};
     struct mu_instant due = mu_instant_min(node->watchdog.stuck_due, node->notes.test_due);
 
-    mu_guardd_server_list(&node->server, node->has_report, fds + SERVER_FD);
-    mu_guardd_process_wait(&node->process, fds, FDS_COUNT, mu_instant_min(due, step_due(node)));
-    input_take(node, fds);
-    record_continue(node);
+    mu_guardd_server_fill_pollfds(&node->server, node->has_report, fds + SERVER_FD);
+    mu_guardd_process_wait(&node->process, fds, FDS_COUNT,
+                           mu_instant_min(due, next_deadline(node)));
+    ready_fds_handle(node, fds);
+    record_write_poll(node);
     if (node->process.has_stop_signal && !node->is_leaving) {
         node->is_leaving = true;
         mu_guardd_systemd_notify("STOPPING=1");
         mu_guardd_node_step(node, &(struct mu_guard_event){.type = MU_GUARD_EVENT_LEAVE});
     }
-    if (mu_instant_is_due(step_due(node), mu_guardd_process_now(&node->process))) {
+    if (mu_instant_is_due(next_deadline(node), mu_guardd_process_now(&node->process))) {
         mu_guardd_node_step(node, &(struct mu_guard_event){.type = MU_GUARD_EVENT_TIMER});
     }
-    watchdog_continue(node);
+    watchdog_poll(node);
     if (node->phase == MU_GUARDD_RUNNING) {
-        mu_guardd_node_publish(node);
+        mu_guardd_node_publish_status(node);
     }
-    (void)mu_guardd_log_continue();
+    (void)mu_guardd_log_write_pending();
     reload_continue(node);
 }
 
@@ -234,7 +235,7 @@ exit_prepare(struct mu_guardd_node *node)
 
     (void)unlink(node->server.address.sun_path);
     if (watchdog->must_close && mu_guardd_worker_wait(&watchdog->worker, end_ms)) {
-        (void)mu_guardd_watchdog_continue(watchdog, node->process.now, &answer);
+        (void)mu_guardd_watchdog_poll(watchdog, node->process.now, &answer);
     }
     if (atomic_load(&node->memory->trail.is_running)) {
         mu_guardd_notes_set_reset_warning(&node->notes,
@@ -256,7 +257,7 @@ reset_await(struct mu_guardd_node *node)
 
     mu_guardd_log_flush(mu_guardd_process_now(&node->process).ms + EXIT_FLUSH_MS);
     (void)sleep((timeout_ms > 0 ? (unsigned)(timeout_ms / 1000) : 0) + RESET_PAUSE_S);
-    mu_guardd_watchdog_reset(&node->watchdog, MU_GUARD_REBOOT);
+    mu_guardd_watchdog_reset_node(&node->watchdog, MU_GUARD_REBOOT);
 }
 
 /* A forced reboot, or one that has timed out, runs no ExecStop: the guard gets only SIGTERM, from
@@ -278,7 +279,7 @@ must_outlast_shutdown(const struct mu_guardd_node *node)
 
     return (node->process.has_shutdown_signal || is_final_shutdown()) &&
            atomic_load(&node->memory->trail.is_running) &&
-           mu_guardd_memory_get(node->memory, &memory) && memory.is_holding;
+           mu_guardd_memory_get_lease(node->memory, &memory) && memory.is_holding;
 }
 
 static int
@@ -329,7 +330,7 @@ mu_guardd_node_run(const struct mu_settings *settings, const struct mu_guardd_ch
     if (status != MU_GUARDD_EXIT_OK) {
         return status;
     }
-    crashes_catch(&node);
+    crash_handlers_install(&node);
     mu_guardd_systemd_ready();
     while (node.phase == MU_GUARDD_RUNNING) {
         loop_iterate(&node);

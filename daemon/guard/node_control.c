@@ -35,9 +35,9 @@ report_make(struct mu_guardd_node *node)
 }
 
 void
-mu_guardd_node_publish(struct mu_guardd_node *node)
+mu_guardd_node_publish_status(struct mu_guardd_node *node)
 {
-    int client = mu_guardd_server_find(&node->server, MU_GUARDD_MUSTERD);
+    int client = mu_guardd_server_find_client(&node->server, MU_GUARDD_MUSTERD);
     const struct mu_guard_report *report = &node->report;
     struct mu_span bytes;
     const char *status;
@@ -66,13 +66,13 @@ answer_send(struct mu_guardd_node *node, int client, enum mu_guardd_exit status,
 
     (void)mu_text_format(answer, sizeof(answer), "%d%s", (int)status, text);
     (void)mu_guardd_server_send(&node->server, client, text_span(answer));
-    mu_guardd_server_drop(&node->server, client);
+    mu_guardd_server_drop_client(&node->server, client);
 }
 
 void
 mu_guardd_node_answer_test(struct mu_guardd_node *node, const char *refusal)
 {
-    int client = mu_guardd_server_find(&node->server, MU_GUARDD_TESTER);
+    int client = mu_guardd_server_find_client(&node->server, MU_GUARDD_TESTER);
     char text[2 * MU_GUARD_TEXT_SIZE];
 
     if (refusal) {
@@ -89,7 +89,7 @@ mu_guardd_node_answer_test(struct mu_guardd_node *node, const char *refusal)
 }
 
 static void
-test_request(struct mu_guardd_node *node, int client)
+watchdog_test_request(struct mu_guardd_node *node, int client)
 {
     if (node->is_testing) {
         answer_send(node, client, MU_GUARDD_EXIT_FAILED,
@@ -106,7 +106,7 @@ client_drop(struct mu_guardd_node *node, int client)
 {
     bool is_musterd = node->server.clients[client].role == MU_GUARDD_MUSTERD;
 
-    mu_guardd_server_drop(&node->server, client);
+    mu_guardd_server_drop_client(&node->server, client);
     if (is_musterd) {
         mu_guardd_node_step(node, &(struct mu_guard_event){.type = MU_GUARD_EVENT_HANGUP});
     }
@@ -115,7 +115,7 @@ client_drop(struct mu_guardd_node *node, int client)
 /* musterd retires the state directory when its node has left the cluster, and the record goes
  * with it. The lookup is served from the kernel's cache. */
 static void
-record_check(struct mu_guardd_node *node)
+deleted_record_handle(struct mu_guardd_node *node)
 {
     struct mu_guardd_file *record = &node->record;
     struct mu_guard_memory memory;
@@ -124,7 +124,7 @@ record_check(struct mu_guardd_node *node)
         node->is_testing || access(record->path, F_OK) == 0 || errno != ENOENT) {
         return;
     }
-    if (mu_guardd_memory_get(node->memory, &memory) && memory.is_holding) {
+    if (mu_guardd_memory_get_lease(node->memory, &memory) && memory.is_holding) {
         mu_guardd_file_write(record, record->content);
         node->is_restoring = true;
         return;
@@ -136,15 +136,15 @@ record_check(struct mu_guardd_node *node)
 }
 
 static void
-order_take(struct mu_guardd_node *node, int client)
+musterd_order_handle(struct mu_guardd_node *node, int client)
 {
-    int former = mu_guardd_server_find(&node->server, MU_GUARDD_MUSTERD);
+    int former = mu_guardd_server_find_client(&node->server, MU_GUARDD_MUSTERD);
 
     if (former != client) {
         if (former >= 0) {
             client_drop(node, former);
         }
-        record_check(node);
+        deleted_record_handle(node);
         node->server.clients[client].role = MU_GUARDD_MUSTERD;
     }
     mu_guardd_node_step(
@@ -165,12 +165,12 @@ mu_guardd_node_receive(struct mu_guardd_node *node, int client)
     if (count < 0) {
         client_drop(node, client);
     } else if (is_stranger && mu_span_is_equal(bytes, text_span(MU_GUARDD_TEST))) {
-        test_request(node, client);
+        watchdog_test_request(node, client);
     } else if (is_stranger && mu_span_is_equal(bytes, text_span(MU_GUARDD_STATUS))) {
         (void)mu_guardd_server_send(&node->server, client, report_make(node));
         client_drop(node, client);
     } else if (mu_guard_decode_order(bytes, &node->scratch, &node->order)) {
-        order_take(node, client);
+        musterd_order_handle(node, client);
     } else {
         mu_guardd_log(MU_TRACE_WARNING, "closing a control connection that sent an invalid order");
         client_drop(node, client);

@@ -34,21 +34,21 @@ watchdog_close(struct mu_guardd_node *node)
 }
 
 static void
-reset(struct mu_guardd_node *node, enum mu_guard_action action, const char *cause)
+node_reset(struct mu_guardd_node *node, enum mu_guard_action action, const char *cause)
 {
     int64_t end_ms = mu_guardd_process_now(&node->process).ms + LAST_WORDS_MS;
 
     node->phase = MU_GUARDD_RESETTING;
-    mu_guardd_log_kind(MU_LOG_SELF_FENCING, "resetting this node: %s", cause);
+    mu_guardd_log_error_with_id(MU_LOG_SELF_FENCING, "resetting this node: %s", cause);
     mu_guardd_notes_cancel_test(&node->notes);
     mu_guardd_notes_set_reset_warning(&node->notes, cause);
     mu_guardd_notes_flush(&node->notes, end_ms);
     mu_guardd_log_flush(end_ms);
-    mu_guardd_watchdog_reset(&node->watchdog, action);
+    mu_guardd_watchdog_reset_node(&node->watchdog, action);
 }
 
 static void
-test_answer(struct mu_guardd_node *node, const char *refusal)
+watchdog_test_answer(struct mu_guardd_node *node, const char *refusal)
 {
     node->is_testing = !refusal;
     if (!refusal) {
@@ -69,7 +69,7 @@ effect_perform(struct mu_guardd_node *node, const struct mu_guard_effect *effect
         mu_guardd_udp_send(&node->udp, &effect->send, is_answer);
         break;
     case MU_GUARD_EFFECT_REMEMBER:
-        mu_guardd_memory_set(node->memory, &effect->memory);
+        mu_guardd_memory_set_lease(node->memory, &effect->memory);
         break;
     case MU_GUARD_EFFECT_STORE:
         node->is_store_lost = node->is_restoring;
@@ -92,19 +92,19 @@ effect_perform(struct mu_guardd_node *node, const struct mu_guard_effect *effect
         watchdog_close(node);
         break;
     case MU_GUARD_EFFECT_RESET:
-        reset(node, effect->reset.action, effect->reset.cause);
+        node_reset(node, effect->reset.action, effect->reset.cause);
         break;
     case MU_GUARD_EFFECT_DANGER:
         mu_guardd_notes_set_reset_warning(&node->notes, effect->text);
         break;
     case MU_GUARD_EFFECT_DISK:
-        mu_disks_submit(node->disks, &effect->disk);
+        mu_disks_submit_request(node->disks, &effect->disk);
         break;
     case MU_GUARD_EFFECT_REPORT:
         node->has_report = true;
         break;
     case MU_GUARD_EFFECT_TEST:
-        test_answer(node, effect->text);
+        watchdog_test_answer(node, effect->text);
         break;
     case MU_GUARD_EFFECT_TRACE:
         mu_guardd_log(effect->trace.level, "%s", effect->trace.text);
@@ -118,7 +118,7 @@ effect_perform(struct mu_guardd_node *node, const struct mu_guard_effect *effect
 
 /* Without its own port the node grants nothing, but from any port it can renew its lease. */
 static void
-port_follow(struct mu_guardd_node *node)
+udp_socket_update(struct mu_guardd_node *node)
 {
     enum { RETRY_MS = 2000 };
     bool had_fault = node->port_fault[0] != '\0';
@@ -163,8 +163,8 @@ mu_guardd_node_step(struct mu_guardd_node *node, struct mu_guard_event *event)
         bool is_datagram = event->type == MU_GUARD_EVENT_DATAGRAM;
 
         event->now = mu_guardd_process_now(&node->process);
-        mu_guard_step(node->guard, event, &effects);
-        port_follow(node);
+        mu_guard_handle_event(node->guard, event, &effects);
+        udp_socket_update(node);
         event = NULL;
         for (uint32_t i = 0; i < effects.count; i++) {
             const char *cause = NULL;
@@ -185,7 +185,7 @@ void
 mu_guardd_node_boot(struct mu_guardd_node *node, struct mu_span record)
 {
     struct mu_guard_memory memory;
-    bool has_memory = mu_guardd_memory_get(node->memory, &memory);
+    bool has_memory = mu_guardd_memory_get_lease(node->memory, &memory);
 
     mu_guard_free(node->guard);
     node->guard = mu_guard_new();

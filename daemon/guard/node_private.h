@@ -62,7 +62,7 @@ void mu_guardd_node_boot(struct mu_guardd_node *node, struct mu_span record);
 
 /* node_control.c */
 void mu_guardd_node_receive(struct mu_guardd_node *node, int client);
-void mu_guardd_node_publish(struct mu_guardd_node *node);
+void mu_guardd_node_publish_status(struct mu_guardd_node *node);
 /* 'refusal' is null if the test has started. */
 void mu_guardd_node_answer_test(struct mu_guardd_node *node, const char *refusal);
 

@@ -74,22 +74,22 @@ notes_write(struct mu_guardd_notes *notes)
 /* Returns how long after a keepalive the watchdog may fire: a keepalive can come as late as
  * MU_GUARD_LATE_MS, and the node must be down before the voters' wait is over. */
 static int64_t
-limit_ms(int64_t timeout_ms)
+firing_max_ms(int64_t timeout_ms)
 {
-    return timeout_ms + mu_guard_wait_ms(timeout_ms) - mu_guard_lease_ms(timeout_ms) -
+    return timeout_ms + mu_guard_fencing_wait_ms(timeout_ms) - mu_guard_lease_ms(timeout_ms) -
            MU_GUARD_LATE_MS;
 }
 
 /* The same for the longer wait of a watchdog that is not exact. */
 static int64_t
-late_limit_ms(int64_t timeout_ms)
+inexact_firing_max_ms(int64_t timeout_ms)
 {
-    return limit_ms(mu_guard_firing_ms(timeout_ms, MU_GUARD_TIMING_LATE));
+    return firing_max_ms(mu_guard_watchdog_firing_ms(timeout_ms, MU_GUARD_TIMING_LATE));
 }
 
 /* An earlier reset has another cause, such as a power cut, and proves nothing about the device. */
 static int64_t
-earliest_ms(int64_t timeout_ms)
+firing_min_ms(int64_t timeout_ms)
 {
     int64_t slack_ms = timeout_ms / 8 > EARLY_MS ? timeout_ms / 8 : EARLY_MS;
 
@@ -99,7 +99,7 @@ earliest_ms(int64_t timeout_ms)
 enum outcome { RUNNING, PASSED, TOLERATED, LATE, NEVER, EARLY, INTERRUPTED };
 
 static void
-test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms)
+test_result_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms)
 {
     static const char *const words[][3] = {
         [RUNNING] = {"running", "no reset after", "so far"},
@@ -116,19 +116,20 @@ test_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t elapsed_ms
                          "%s time=%s timeout_ms=%lld elapsed_ms=%lld limit_ms=%lld: %s %.2f s %s; "
                          "the timeout of watchdog %s is %lld s, and the test allows %.2f s",
                          words[outcome][0], notes->test_time, (long long)timeout_ms,
-                         (long long)elapsed_ms, (long long)limit_ms(timeout_ms), words[outcome][1],
-                         (double)elapsed_ms / 1000, words[outcome][2], notes->tested,
-                         (long long)(timeout_ms / 1000), (double)limit_ms(timeout_ms) / 1000);
+                         (long long)elapsed_ms, (long long)firing_max_ms(timeout_ms),
+                         words[outcome][1], (double)elapsed_ms / 1000, words[outcome][2],
+                         notes->tested, (long long)(timeout_ms / 1000),
+                         (double)firing_max_ms(timeout_ms) / 1000);
     notes->is_dirty = true;
-    if (elapsed_ms > late_limit_ms(timeout_ms)) {
+    if (elapsed_ms > inexact_firing_max_ms(timeout_ms)) {
         memcpy(notes->refused, notes->tested, sizeof(notes->refused));
     } else if ((outcome == PASSED || outcome == TOLERATED) &&
                strcmp(notes->refused, notes->tested) == 0) {
         notes->refused[0] = '\0';
     }
     if (outcome == LATE || outcome == NEVER) {
-        mu_guardd_log_kind(MU_LOG_WATCHDOG_TEST_FAILED, "watchdog test failed: %s",
-                           mu_test_record_decode(notes->last_test).text);
+        mu_guardd_log_error_with_id(MU_LOG_WATCHDOG_TEST_FAILED, "watchdog test failed: %s",
+                                    mu_test_record_decode(notes->last_test).text);
     } else if (outcome != RUNNING) {
         mu_guardd_log(outcome == PASSED ? MU_TRACE_INFO : MU_TRACE_WARNING, "watchdog test: %s",
                       mu_test_record_decode(notes->last_test).text);
@@ -147,20 +148,20 @@ test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
     }
     memcpy(notes->test_time, test.time, MU_TIME_SIZE);
     notes->test_timeout_ms = test.timeout_ms;
-    test_set(notes,
-             !has_rebooted                                        ? INTERRUPTED
-             : elapsed_ms > late_limit_ms(notes->test_timeout_ms) ? LATE
-             : elapsed_ms > limit_ms(notes->test_timeout_ms)      ? TOLERATED
-             : elapsed_ms < earliest_ms(notes->test_timeout_ms)   ? EARLY
-                                                                  : PASSED,
-             elapsed_ms);
+    test_result_set(notes,
+                    !has_rebooted                                                ? INTERRUPTED
+                    : elapsed_ms > inexact_firing_max_ms(notes->test_timeout_ms) ? LATE
+                    : elapsed_ms > firing_max_ms(notes->test_timeout_ms)         ? TOLERATED
+                    : elapsed_ms < firing_min_ms(notes->test_timeout_ms)         ? EARLY
+                                                                                 : PASSED,
+                    elapsed_ms);
 }
 
 /* A pass proves nothing about another timeout: the error of a device can be fixed or
  * proportional. */
 void
-mu_guardd_notes_apply_test(const struct mu_guardd_notes *notes, const char *name,
-                           struct mu_guard_watchdog *answer)
+mu_guardd_notes_get_tested_timing(const struct mu_guardd_notes *notes, const char *name,
+                                  struct mu_guard_watchdog *answer)
 {
     if (answer->fault || strcmp(notes->tested, name) != 0) {
         return;
@@ -175,10 +176,10 @@ mu_guardd_notes_apply_test(const struct mu_guardd_notes *notes, const char *name
 }
 
 static void
-reset_log(const struct mu_guardd_notes *notes)
+last_reset_log(const struct mu_guardd_notes *notes)
 {
-    mu_guardd_log_kind(MU_LOG_WAS_RESET, "this node was reset by self-fencing at %s",
-                       notes->last_reset);
+    mu_guardd_log_error_with_id(MU_LOG_WAS_RESET, "this node was reset by self-fencing at %s",
+                                notes->last_reset);
 }
 
 void
@@ -196,7 +197,7 @@ mu_guardd_notes_review_last_boot(struct mu_guardd_notes *notes, const char *boot
     }
     notes->danger[0] = '\0';
     if (has_rebooted && notes->last_reset[0] != '\0') {
-        reset_log(notes);
+        last_reset_log(notes);
     } else if (notes->was_watched) {
         mu_guardd_log(MU_TRACE_WARNING,
                       "the previous boot ended without warning while this node ran resources: by a "
@@ -245,7 +246,7 @@ mu_guardd_notes_set_fired(struct mu_guardd_notes *notes)
                                         "because muster-guard or the kernel did not run");
         notes->was_watched = false;
         notes->is_dirty = true;
-        reset_log(notes);
+        last_reset_log(notes);
     }
 }
 
@@ -257,7 +258,7 @@ mu_guardd_notes_start_test(struct mu_guardd_notes *notes, const char *name, int6
     mu_time_format(mu_clock_wall_ms(), notes->test_time);
     notes->test_timeout_ms = timeout_ms;
     notes->test_start = notes->test_due = now;
-    test_set(notes, RUNNING, 0);
+    test_result_set(notes, RUNNING, 0);
 }
 
 void
@@ -270,28 +271,29 @@ mu_guardd_notes_cancel_test(struct mu_guardd_notes *notes)
 }
 
 bool
-mu_guardd_notes_admit(const char *refused, struct mu_guardd_device *device)
+mu_guardd_notes_accept_device(const char *refused, struct mu_guardd_device *device)
 {
     return strcmp(device->name, refused) != 0 ||
-           mu_guardd_device_fail(device, "watchdog %s has failed its test; " REMEDY, device->name);
+           mu_guardd_device_set_error(device, "watchdog %s has failed its test; " REMEDY,
+                                      device->name);
 }
 
 const char *
-mu_guardd_notes_continue(struct mu_guardd_notes *notes, struct mu_instant now)
+mu_guardd_notes_poll_and_save(struct mu_guardd_notes *notes, struct mu_instant now)
 {
     int64_t elapsed_ms = now.ms - notes->test_start.ms;
     const char *fault = NULL;
 
-    if (mu_guardd_worker_take(&notes->file.worker) && notes->file.fault[0] != '\0') {
+    if (mu_guardd_worker_take_finished(&notes->file.worker) && notes->file.fault[0] != '\0') {
         mu_guardd_log(MU_TRACE_WARNING, "%s", notes->file.fault);
         fault = notes->test_due.ms != INT64_MAX ? "the watchdog test cannot be recorded" : NULL;
         mu_guardd_notes_cancel_test(notes);
     }
     if (mu_instant_is_due(notes->test_due, now)) {
         bool is_over = elapsed_ms > 2 * notes->test_timeout_ms + PATIENCE_MS &&
-                       elapsed_ms > late_limit_ms(notes->test_timeout_ms);
+                       elapsed_ms > inexact_firing_max_ms(notes->test_timeout_ms);
 
-        test_set(notes, is_over ? NEVER : RUNNING, elapsed_ms);
+        test_result_set(notes, is_over ? NEVER : RUNNING, elapsed_ms);
         notes->test_due = is_over ? MU_INSTANT_NEVER : mu_instant_after(now, PROGRESS_MS);
         fault = is_over ? "the watchdog has not reset this node in its test; " REMEDY : NULL;
     }
@@ -305,7 +307,7 @@ void
 mu_guardd_notes_flush(struct mu_guardd_notes *notes, int64_t end_ms)
 {
     do {
-        (void)mu_guardd_worker_take(&notes->file.worker);
+        (void)mu_guardd_worker_take_finished(&notes->file.worker);
         if (notes->is_dirty && !notes->file.worker.is_busy) {
             notes_write(notes);
         }

@@ -63,16 +63,16 @@ void mu_guardd_notes_start_test(struct mu_guardd_notes *notes, const char *name,
 void mu_guardd_notes_cancel_test(struct mu_guardd_notes *notes);
 
 /* Stores what has changed, without blocking. Returns null, or why a test is now to be ended. */
-const char *mu_guardd_notes_continue(struct mu_guardd_notes *notes, struct mu_instant now);
+const char *mu_guardd_notes_poll_and_save(struct mu_guardd_notes *notes, struct mu_instant now);
 
 /* Blocks until the notes are stored, but at most until 'end_ms'. */
 void mu_guardd_notes_flush(struct mu_guardd_notes *notes, int64_t end_ms);
 
 /* Corrects the timing in 'answer' if the newest test was one of the watchdog 'name'. */
-void mu_guardd_notes_apply_test(const struct mu_guardd_notes *notes, const char *name,
-                                struct mu_guard_watchdog *answer);
+void mu_guardd_notes_get_tested_timing(const struct mu_guardd_notes *notes, const char *name,
+                                       struct mu_guard_watchdog *answer);
 
 /* Sets the fault of a device that is refused, and returns false; else true. */
-bool mu_guardd_notes_admit(const char *refused, struct mu_guardd_device *device);
+bool mu_guardd_notes_accept_device(const char *refused, struct mu_guardd_device *device);
 
 #endif /* MU_DAEMON_GUARD_NOTES_H */

@@ -56,7 +56,7 @@ mu_guardd_process_init(struct mu_guardd_process *process)
 
 /* Code that has never run, such as that of a reset, must not have to come from a disk. */
 static int
-code_lock(struct dl_phdr_info *object, size_t size, void *context)
+code_segments_mlock(struct dl_phdr_info *object, size_t size, void *context)
 {
     (void)size;
     (void)context;
@@ -92,7 +92,7 @@ mu_guardd_process_protect(void)
         mu_log(MU_TRACE_WARNING, "cannot lock memory: %s; swapping can reset this node",
                strerror(errno));
     } else {
-        (void)dl_iterate_phdr(code_lock, NULL);
+        (void)dl_iterate_phdr(code_segments_mlock, NULL);
     }
     if (sched_setscheduler(0, SCHED_RR, &priority) < 0) {
         mu_log(MU_TRACE_WARNING, "cannot set real-time priority: %s; overload can reset this node",
@@ -131,7 +131,7 @@ timer_arm(struct mu_guardd_process *process, struct mu_instant deadline)
 }
 
 static void
-signals_take(struct mu_guardd_process *process)
+signals_read(struct mu_guardd_process *process)
 {
     struct signalfd_siginfo info;
 
@@ -157,7 +157,7 @@ mu_guardd_process_wait(struct mu_guardd_process *process, struct pollfd *fds, nf
     timer_arm(process, deadline);
     (void)poll(fds, count, -1);
     if (fds[0].revents) {
-        signals_take(process);
+        signals_read(process);
     }
     if (fds[1].revents) {
         process->armed.ms = -1; /* The next setting clears the expiration. */

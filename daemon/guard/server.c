@@ -40,8 +40,8 @@ mu_guardd_server_open(struct mu_guardd_server *server, const char *directory, st
 }
 
 void
-mu_guardd_server_list(const struct mu_guardd_server *server, bool has_report,
-                      struct pollfd fds[static MU_GUARDD_SERVER_FDS])
+mu_guardd_server_fill_pollfds(const struct mu_guardd_server *server, bool has_report,
+                              struct pollfd fds[static MU_GUARDD_SERVER_FDS])
 {
     fds[0] = (struct pollfd){.fd = server->fd, .events = POLLIN};
     for (int i = 0; i < MU_GUARDD_CLIENTS_MAX; i++) {
@@ -54,7 +54,7 @@ mu_guardd_server_list(const struct mu_guardd_server *server, bool has_report,
 
 /* Idle connections must not lock musterd out. There is one musterd and one tester at most. */
 static int
-slot_free(struct mu_guardd_server *server)
+slot_find_or_evict(struct mu_guardd_server *server)
 {
     int victim;
 
@@ -66,7 +66,7 @@ slot_free(struct mu_guardd_server *server)
     do {
         victim = (int)(server->next_victim++ % MU_GUARDD_CLIENTS_MAX);
     } while (server->clients[victim].role != MU_GUARDD_STRANGER);
-    mu_guardd_server_drop(server, victim);
+    mu_guardd_server_drop_client(server, victim);
     return victim;
 }
 
@@ -76,7 +76,7 @@ mu_guardd_server_accept(struct mu_guardd_server *server)
     int fd = accept4(server->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
     if (fd >= 0) {
-        server->clients[slot_free(server)].fd = fd;
+        server->clients[slot_find_or_evict(server)].fd = fd;
     }
 }
 
@@ -96,7 +96,7 @@ mu_guardd_server_receive(struct mu_guardd_server *server, int client, struct mu_
 }
 
 int
-mu_guardd_server_find(const struct mu_guardd_server *server, enum mu_guardd_role role)
+mu_guardd_server_find_client(const struct mu_guardd_server *server, enum mu_guardd_role role)
 {
     for (int i = 0; i < MU_GUARDD_CLIENTS_MAX; i++) {
         if (server->clients[i].fd >= 0 && server->clients[i].role == role) {
@@ -114,7 +114,7 @@ mu_guardd_server_send(const struct mu_guardd_server *server, int client, struct 
 }
 
 void
-mu_guardd_server_drop(struct mu_guardd_server *server, int client)
+mu_guardd_server_drop_client(struct mu_guardd_server *server, int client)
 {
     (void)close(server->clients[client].fd);
     server->clients[client].fd = -1;

@@ -50,8 +50,8 @@ MU_NODISCARD bool mu_guardd_server_open(struct mu_guardd_server *server, const c
                                         struct mu_errbuf *err);
 
 /* Fills in the listening socket, and then the clients. */
-void mu_guardd_server_list(const struct mu_guardd_server *server, bool has_report,
-                           struct pollfd fds[static MU_GUARDD_SERVER_FDS]);
+void mu_guardd_server_fill_pollfds(const struct mu_guardd_server *server, bool has_report,
+                                   struct pollfd fds[static MU_GUARDD_SERVER_FDS]);
 
 void mu_guardd_server_accept(struct mu_guardd_server *server);
 
@@ -61,11 +61,11 @@ int mu_guardd_server_receive(struct mu_guardd_server *server, int client,
                              struct mu_span *ret_bytes);
 
 /* Returns the client that has 'role', or -1. */
-int mu_guardd_server_find(const struct mu_guardd_server *server, enum mu_guardd_role role);
+int mu_guardd_server_find_client(const struct mu_guardd_server *server, enum mu_guardd_role role);
 
 /* Returns false if the client has to read before it can get the packet. */
 bool mu_guardd_server_send(const struct mu_guardd_server *server, int client, struct mu_span bytes);
 
-void mu_guardd_server_drop(struct mu_guardd_server *server, int client);
+void mu_guardd_server_drop_client(struct mu_guardd_server *server, int client);
 
 #endif /* MU_DAEMON_GUARD_SERVER_H */

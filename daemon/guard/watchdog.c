@@ -33,7 +33,7 @@ device_acquire(struct mu_guardd_watchdog *watchdog)
     bool was_running = atomic_load(&trail->is_running);
 
     /* The setting might have changed since a former process started its watchdog. */
-    if (was_running ? !mu_guardd_device_select(device, trail->path)
+    if (was_running ? !mu_guardd_device_select_path(device, trail->path)
                     : !mu_guardd_device_choose(device, &watchdog->choice, false)) {
         atomic_store(&trail->is_running, 0);
         return false;
@@ -69,8 +69,8 @@ device_prepare(struct mu_guardd_watchdog *watchdog)
         return true;
     }
     atomic_store(&watchdog->trail->is_running, 1);
-    if (!mu_guardd_notes_admit(request->refused, device) ||
-        !mu_guardd_device_configure(device, request->timeout_ms)) {
+    if (!mu_guardd_notes_accept_device(request->refused, device) ||
+        !mu_guardd_device_set_timeout(device, request->timeout_ms)) {
         return false;
     }
     atomic_store(&watchdog->trail->is_running, 0);
@@ -78,7 +78,7 @@ device_prepare(struct mu_guardd_watchdog *watchdog)
 }
 
 static void
-open_run(void *context)
+open_task_run(void *context)
 {
     struct mu_guardd_watchdog *watchdog = context;
     struct mu_guardd_device *device = &watchdog->device;
@@ -103,7 +103,7 @@ mu_guardd_watchdog_init(struct mu_guardd_watchdog *watchdog, const struct mu_gua
     int64_t fd = mu_guardd_systemd_init();
     struct stat status;
 
-    *watchdog = (struct mu_guardd_watchdog){.worker = {.run = open_run, .context = watchdog},
+    *watchdog = (struct mu_guardd_watchdog){.worker = {.run = open_task_run, .context = watchdog},
                                             .choice = *choice,
                                             .trail = trail,
                                             .sysrq_fd = -1,
@@ -184,8 +184,8 @@ mu_guardd_watchdog_close(struct mu_guardd_watchdog *watchdog)
 }
 
 bool
-mu_guardd_watchdog_continue(struct mu_guardd_watchdog *watchdog, struct mu_instant now,
-                            struct mu_guard_watchdog *ret_answer)
+mu_guardd_watchdog_poll(struct mu_guardd_watchdog *watchdog, struct mu_instant now,
+                        struct mu_guard_watchdog *ret_answer)
 {
     bool is_wanted = !watchdog->must_close && !watchdog->has_next;
 
@@ -193,7 +193,7 @@ mu_guardd_watchdog_continue(struct mu_guardd_watchdog *watchdog, struct mu_insta
         (void)mu_guardd_device_feed(&watchdog->device, false);
         watchdog->stuck_due = mu_instant_after(now, STUCK_PERIOD_MS);
     }
-    if (!mu_guardd_worker_take(&watchdog->worker)) {
+    if (!mu_guardd_worker_take_finished(&watchdog->worker)) {
         return false;
     }
     *ret_answer = watchdog->answer;
@@ -252,13 +252,14 @@ stand_in_reset(struct mu_guardd_watchdog *watchdog, enum mu_guard_action action)
     struct mu_guardd_device *device = &watchdog->device;
 
     (void)mu_guardd_worker_wait(&watchdog->worker, mu_clock_unslewed().ms + RESET_WAIT_MS);
-    (void)mu_guardd_worker_take(&watchdog->worker);
+    (void)mu_guardd_worker_take_finished(&watchdog->worker);
     return !watchdog->worker.is_busy && (device->fd >= 0 || device_acquire(watchdog)) &&
-           device->driver == &mu_guardd_stand_in_driver && mu_guardd_stand_in_reset(device, action);
+           device->driver == &mu_guardd_stand_in_driver &&
+           mu_guardd_stand_in_reset_node(device, action);
 }
 
 void
-mu_guardd_watchdog_reset(struct mu_guardd_watchdog *watchdog, enum mu_guard_action action)
+mu_guardd_watchdog_reset_node(struct mu_guardd_watchdog *watchdog, enum mu_guard_action action)
 {
     static const char letters[] = {
         [MU_GUARD_REBOOT] = 'b', [MU_GUARD_OFF] = 'o', [MU_GUARD_CRASHDUMP] = 'c'};
@@ -280,7 +281,7 @@ mu_guardd_watchdog_reset(struct mu_guardd_watchdog *watchdog, enum mu_guard_acti
 }
 
 int
-mu_guardd_watchdog_exec(struct mu_guardd_watchdog *watchdog, const char *path, char **argv)
+mu_guardd_watchdog_reexec(struct mu_guardd_watchdog *watchdog, const char *path, char **argv)
 {
     enum { VARIABLES_MAX = 1024 };
     static char *variables[VARIABLES_MAX + 1];

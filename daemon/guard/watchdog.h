@@ -49,8 +49,8 @@ void mu_guardd_watchdog_open(struct mu_guardd_watchdog *watchdog,
                              const struct mu_guardd_open *request);
 
 /* Does what is due. Returns true, with the answer to the newest open, once that is known. */
-bool mu_guardd_watchdog_continue(struct mu_guardd_watchdog *watchdog, struct mu_instant now,
-                                 struct mu_guard_watchdog *ret_answer);
+bool mu_guardd_watchdog_poll(struct mu_guardd_watchdog *watchdog, struct mu_instant now,
+                             struct mu_guard_watchdog *ret_answer);
 
 /* Each returns null, or the fault. */
 const char *mu_guardd_watchdog_feed(struct mu_guardd_watchdog *watchdog);
@@ -61,10 +61,11 @@ void mu_guardd_watchdog_close(struct mu_guardd_watchdog *watchdog);
 /* Ends this boot by sysrq or the stand-in, with the watchdog as the backstop. It returns if
  * the end is only requested or impossible; the watchdog must then not be fed again. A second
  * call does not rely on the watchdog. */
-void mu_guardd_watchdog_reset(struct mu_guardd_watchdog *watchdog, enum mu_guard_action action);
+void mu_guardd_watchdog_reset_node(struct mu_guardd_watchdog *watchdog,
+                                   enum mu_guard_action action);
 
 /* Executes 'path' with the device kept open. The worker must be idle. Returns only with a
  * negative errno. */
-int mu_guardd_watchdog_exec(struct mu_guardd_watchdog *watchdog, const char *path, char **argv);
+int mu_guardd_watchdog_reexec(struct mu_guardd_watchdog *watchdog, const char *path, char **argv);
 
 #endif /* MU_DAEMON_GUARD_WATCHDOG_H */

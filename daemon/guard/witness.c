@@ -61,7 +61,7 @@ cluster_step(struct witness *witness, struct cluster *cluster, struct mu_guard_e
         return;
     }
     event->now = mu_guardd_process_now(&witness->process);
-    mu_guard_step(cluster->guard, event, &effects);
+    mu_guard_handle_event(cluster->guard, event, &effects);
     for (const struct mu_guard_effect *effect = effects.items;
          effects.count > 0 && effect < effects.items + effects.count; effect++) {
         if (effect->type == MU_GUARD_EFFECT_SEND) {
@@ -80,7 +80,7 @@ cluster_step(struct witness *witness, struct cluster *cluster, struct mu_guard_e
 }
 
 static void
-cluster_boot(struct witness *witness, struct cluster *cluster)
+cluster_guard_start(struct witness *witness, struct cluster *cluster)
 {
     cluster->guard = mu_guard_new();
     cluster_step(witness, cluster,
@@ -93,7 +93,7 @@ cluster_boot(struct witness *witness, struct cluster *cluster)
 
 /* A record is named after its key, so that renaming the key file loses nothing. */
 static void
-key_serve(struct witness *witness, struct mu_digest key, const char *name)
+cluster_add_for_key(struct witness *witness, struct mu_digest key, const char *name)
 {
     struct cluster *cluster = witness->clusters;
     char record[MU_DIGEST_TEXT_SIZE];
@@ -123,11 +123,11 @@ key_serve(struct witness *witness, struct mu_digest key, const char *name)
                       cluster->record.path, strerror(-error));
     }
     mu_guardd_log(MU_TRACE_INFO, "serving key \"%s\" on UDP port %u", name, witness->options->port);
-    cluster_boot(witness, cluster);
+    cluster_guard_start(witness, cluster);
 }
 
 static void
-keys_follow(struct witness *witness)
+keys_reload(struct witness *witness)
 {
     struct mu_guardd_keys *keys = &witness->keys;
     char status[sizeof("STATUS=keys: 4294967295")];
@@ -146,7 +146,7 @@ keys_follow(struct witness *witness)
         }
     }
     for (uint32_t i = 0; i < keys->count; i++) {
-        key_serve(witness, keys->items[i].key, keys->items[i].name);
+        cluster_add_for_key(witness, keys->items[i].key, keys->items[i].name);
     }
     (void)mu_text_format(status, sizeof(status), "STATUS=keys: %u", keys->count);
     mu_guardd_systemd_notify(status);
@@ -159,7 +159,7 @@ cluster_find(const struct witness *witness, struct mu_span bytes)
 {
     struct cluster *cluster = witness->clusters;
 
-    while (cluster && !(cluster->guard && mu_guard_is_addressed(cluster->guard, bytes))) {
+    while (cluster && !(cluster->guard && mu_guard_has_packet_key(cluster->guard, bytes))) {
         cluster = cluster->next;
     }
     return cluster;
@@ -181,7 +181,7 @@ unknown_peer_log(struct witness *witness, const struct mu_guard_address *peer)
 }
 
 static void
-datagram_take(struct witness *witness, struct mu_guard_event *event)
+datagram_handle(struct witness *witness, struct mu_guard_event *event)
 {
     struct mu_span bytes = event->datagram.bytes;
     struct cluster *cluster = cluster_find(witness, bytes);
@@ -193,7 +193,7 @@ datagram_take(struct witness *witness, struct mu_guard_event *event)
     }
     if (!cluster &&
         mu_instant_is_due(witness->scan_allowed, mu_guardd_process_now(&witness->process))) {
-        keys_follow(witness);
+        keys_reload(witness);
         cluster = cluster_find(witness, bytes);
         if (!cluster) {
             unknown_peer_log(witness, &event->datagram.peer);
@@ -203,11 +203,11 @@ datagram_take(struct witness *witness, struct mu_guard_event *event)
 }
 
 static void
-cluster_continue(struct witness *witness, struct cluster *cluster)
+cluster_poll(struct witness *witness, struct cluster *cluster)
 {
     const char *fault = cluster->record.fault;
 
-    if (mu_guardd_worker_take(&cluster->record.worker)) {
+    if (mu_guardd_worker_take_finished(&cluster->record.worker)) {
         cluster_step(witness, cluster,
                      &(struct mu_guard_event){.type = MU_GUARD_EVENT_STORED,
                                               .store_fault = fault[0] != '\0' ? fault : NULL});
@@ -215,7 +215,7 @@ cluster_continue(struct witness *witness, struct cluster *cluster)
     if (witness->process.has_stop_signal && !witness->is_leaving) {
         cluster_step(witness, cluster, &(struct mu_guard_event){.type = MU_GUARD_EVENT_LEAVE});
     }
-    if (cluster->guard && mu_instant_is_due(mu_guard_deadline(cluster->guard),
+    if (cluster->guard && mu_instant_is_due(mu_guard_next_timer(cluster->guard),
                                             mu_guardd_process_now(&witness->process))) {
         cluster_step(witness, cluster, &(struct mu_guard_event){.type = MU_GUARD_EVENT_TIMER});
     }
@@ -234,22 +234,22 @@ loop_run(struct witness *witness)
         mu_guardd_process_wait(&witness->process, fds, FDS_COUNT, due);
         for (int i = 0; i < DATAGRAMS_MAX && mu_guardd_udp_receive(&witness->udp, &event.datagram);
              i++) {
-            datagram_take(witness, &event);
+            datagram_handle(witness, &event);
         }
         if (witness->process.has_reload_signal && !witness->is_leaving) {
             witness->process.has_reload_signal = false;
             witness->keys.problems_id = 0;
-            keys_follow(witness);
+            keys_reload(witness);
         }
         due = MU_INSTANT_NEVER;
         is_serving = false;
         for (struct cluster *cluster = witness->clusters; cluster; cluster = cluster->next) {
-            cluster_continue(witness, cluster);
-            due = cluster->guard ? mu_instant_min(due, mu_guard_deadline(cluster->guard)) : due;
+            cluster_poll(witness, cluster);
+            due = cluster->guard ? mu_instant_min(due, mu_guard_next_timer(cluster->guard)) : due;
             is_serving = is_serving || cluster->guard;
         }
         witness->is_leaving = witness->process.has_stop_signal;
-        (void)mu_guardd_log_continue();
+        (void)mu_guardd_log_write_pending();
     }
 }
 
@@ -297,8 +297,8 @@ mu_guardd_witness_run(const struct mu_guardd_witness_options *options)
     }
     witness.stranger.key =
         (struct mu_digest){mu_guardd_process_random(), mu_guardd_process_random()};
-    cluster_boot(&witness, &witness.stranger);
-    keys_follow(&witness);
+    cluster_guard_start(&witness, &witness.stranger);
+    keys_reload(&witness);
     mu_guardd_systemd_ready();
     loop_run(&witness);
     mu_guardd_log_flush(mu_guardd_process_now(&witness.process).ms + EXIT_FLUSH_MS);

@@ -64,7 +64,7 @@ mu_guardd_worker_start(struct mu_guardd_worker *worker)
 }
 
 bool
-mu_guardd_worker_take(struct mu_guardd_worker *worker)
+mu_guardd_worker_take_finished(struct mu_guardd_worker *worker)
 {
     if (!worker->is_busy || !atomic_exchange(&worker->is_finished, false)) {
         return false;

@@ -29,7 +29,7 @@ int mu_guardd_worker_fd(void);
 void mu_guardd_worker_start(struct mu_guardd_worker *worker);
 
 /* Returns true once for each call that has finished. */
-bool mu_guardd_worker_take(struct mu_guardd_worker *worker);
+bool mu_guardd_worker_take_finished(struct mu_guardd_worker *worker);
 
 /* Blocks until a busy worker can be taken, but at most until 'end_ms' on the guard's clock.
  * Returns false if it is idle, or still running then. */

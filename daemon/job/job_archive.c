@@ -73,7 +73,7 @@ file_read(const char *directory, uint64_t id, off_t size_max, struct mu_job_resu
 /* ---- Appending ------------------------------------------------------------------------ */
 
 static void
-known_remove(const char *directory, struct mu_job_results *results, struct mu_arena *arena)
+archived_results_skip(const char *directory, struct mu_job_results *results, struct mu_arena *arena)
 {
     struct mu_job_results_list list = {0};
     const struct mu_job_results *known;
@@ -133,7 +133,7 @@ mu_job_archive_append(const char *directory, struct mu_job_results *results, boo
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (skips_known) {
-        known_remove(directory, results, &arena);
+        archived_results_skip(directory, results, &arena);
     }
     if (results->ends.count > 0 || results->ended_ms != 0) {
         mu_text_buffer_init(&text, &arena);
@@ -149,7 +149,7 @@ mu_job_archive_append(const char *directory, struct mu_job_results *results, boo
 
 /* Returns the next entry whose name is a number, or -1. Null is accepted as 'entries'. */
 static int64_t
-number_next(DIR *entries, const char **ret_name)
+numeric_dirent_next(DIR *entries, const char **ret_name)
 {
     const struct dirent *entry;
     int64_t number;
@@ -173,13 +173,13 @@ directory_close(DIR *entries)
 
 /* Returns the highest number below 'bound' in a directory, or -1. */
 static int64_t
-highest_find(const char *path, uint64_t bound)
+highest_number_below(const char *path, uint64_t bound)
 {
     DIR *entries = opendir(path);
     int64_t highest = -1;
     const char *name;
 
-    for (int64_t number; (number = number_next(entries, &name)) >= 0;) {
+    for (int64_t number; (number = numeric_dirent_next(entries, &name)) >= 0;) {
         highest = (uint64_t)number < bound && number > highest ? number : highest;
     }
     directory_close(entries);
@@ -187,13 +187,13 @@ highest_find(const char *path, uint64_t bound)
 }
 
 static uint64_t
-older_find(const char *directory, uint64_t id)
+previous_job_id_find(const char *directory, uint64_t id)
 {
     int64_t bucket = (int64_t)(id / BUCKET_SIZE) + 1;
     char path[PATH_SIZE];
 
-    while ((bucket = highest_find(directory, (uint64_t)bucket)) >= 0) {
-        int64_t older = highest_find(bucket_path(directory, (uint64_t)bucket, path), id);
+    while ((bucket = highest_number_below(directory, (uint64_t)bucket)) >= 0) {
+        int64_t older = highest_number_below(bucket_path(directory, (uint64_t)bucket, path), id);
 
         if (older >= 0) {
             return (uint64_t)older;
@@ -221,12 +221,12 @@ mu_job_archive_read(const char *directory, const struct mu_job_results_query *qu
         mu_arena_init(&scratch, ARENA_SIZE_MAX);
         file_read(directory, id, TAIL_SIZE, &one, &scratch);
         if (one.jobs.count > 0) {
-            text = mu_job_results_answer(&one, query, &scratch);
+            text = mu_job_results_format_reply(&one, query, &scratch);
             mu_job_results_read(list, arena, text, strlen(text));
         }
         mu_arena_done(&scratch);
     }
-    list->older = older_find(directory, first);
+    list->older = previous_job_id_find(directory, first);
 }
 
 /* ---- Tidying -------------------------------------------------------------------------- */
@@ -258,13 +258,13 @@ has_expired(const struct mu_job_archive_limits *limits, const struct mu_job_kept
 }
 
 static void
-bucket_tidy(struct tidy *tidy, uint64_t bucket)
+bucket_delete_expired(struct tidy *tidy, uint64_t bucket)
 {
     char path[PATH_SIZE];
     DIR *entries = opendir(bucket_path(tidy->directory, bucket, path));
     const char *name;
 
-    for (int64_t id; entries && (id = number_next(entries, &name)) >= 0;) {
+    for (int64_t id; entries && (id = numeric_dirent_next(entries, &name)) >= 0;) {
         struct mu_job_kept kept = {.id = (uint64_t)id};
         struct stat file;
 
@@ -285,7 +285,7 @@ bucket_tidy(struct tidy *tidy, uint64_t bucket)
 }
 
 static uint64_t
-account_read(const char *directory, uint64_t id, struct mu_arena *scratch)
+job_account_read(const char *directory, uint64_t id, struct mu_arena *scratch)
 {
     struct mu_job_results_list list = {0};
     int fd = file_open(directory, id, O_RDONLY);
@@ -320,13 +320,14 @@ mu_job_archive_tidy(const char *directory, const struct mu_job_archive_limits *l
 
     mu_arena_init(&tidy.arena, ARENA_SIZE_MAX);
     mu_arena_init(&scratch, ARENA_SIZE_MAX);
-    for (int64_t bucket; (bucket = number_next(buckets, &name)) >= 0;) {
-        bucket_tidy(&tidy, (uint64_t)bucket);
+    for (int64_t bucket; (bucket = numeric_dirent_next(buckets, &name)) >= 0;) {
+        bucket_delete_expired(&tidy, (uint64_t)bucket);
     }
     directory_close(buckets);
     if (tidy.size > limits->size_max) {
         for (size_t i = 0; i < tidy.files.count; i++) {
-            tidy.files.items[i].account = account_read(directory, tidy.files.items[i].id, &scratch);
+            tidy.files.items[i].account =
+                job_account_read(directory, tidy.files.items[i].id, &scratch);
         }
         mu_job_retention_apply(
             tidy.files.items, tidy.files.count,

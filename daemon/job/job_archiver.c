@@ -107,7 +107,7 @@ error_report(struct mu_job_archiver *archiver, int error)
 }
 
 static void
-write_run(struct mu_worker_item *work)
+write_task_run(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
     const char *directory = task->archiver->directory;
@@ -149,37 +149,38 @@ on_flush(void *user)
         task_free(task);
     } else if (task) {
         archiver->pending_size += task->arena.used;
-        mu_worker_add(archiver->worker, &task->work);
+        mu_worker_submit(archiver->worker, &task->work);
     }
 }
 
 /* Collects the run 'end' of 'job', or with null its outcome. */
 static void
-collect(struct mu_job_archiver *archiver, const struct mu_job *job, const struct mu_job_end *end)
+result_collect(struct mu_job_archiver *archiver, const struct mu_job *job,
+               const struct mu_job_end *end)
 {
-    const struct mu_job_results key = mu_job_results_key(job);
+    const struct mu_job_results key = mu_job_results_make_empty(job);
     struct task *task = archiver->collected;
     struct mu_job_results *results;
 
     if (!task) {
-        task = archiver->collected = task_new(archiver, write_run, write_finish);
+        task = archiver->collected = task_new(archiver, write_task_run, write_finish);
         timer_arm_in(&archiver->flush, FLUSH_MS);
     }
     if (!task) {
         return;
     }
-    results = mu_job_results_get(&task->list, &task->arena, &key);
+    results = mu_job_results_find_or_add(&task->list, &task->arena, &key);
     if (end) {
-        mu_job_results_add(results, &task->arena, end);
+        mu_job_results_add_run(results, &task->arena, end);
     } else {
-        mu_show_job_store(results, job, &task->arena);
+        mu_show_job_store_row(results, job, &task->arena);
     }
 }
 
 /* ---- Copying from the job table ------------------------------------------------------- */
 
 static void
-copy_flush(struct mu_job_archiver *archiver)
+table_copy_flush(struct mu_job_archiver *archiver)
 {
     if (archiver->collected) {
         archiver->collected->is_copy = true;
@@ -189,7 +190,7 @@ copy_flush(struct mu_job_archiver *archiver)
 
 /* The table soon drops the runs, so they are copied at once. Rendering a job costs more. */
 static void
-copy_start(struct mu_job_archiver *archiver)
+table_copy_start(struct mu_job_archiver *archiver)
 {
     const struct mu_jobs *jobs = &mu_core_get_state(archiver->core)->jobs;
 
@@ -198,16 +199,16 @@ copy_start(struct mu_job_archiver *archiver)
         const struct mu_job *job = mu_job_table_find(jobs, jobs->ends[i].job);
 
         if (job) {
-            collect(archiver, job, &jobs->ends[i]);
+            result_collect(archiver, job, &jobs->ends[i]);
         }
     }
-    copy_flush(archiver);
+    table_copy_flush(archiver);
     archiver->copy_below = jobs->next_job;
     timer_arm_in(&archiver->copy, COPY_MS);
 }
 
 static void
-on_copy(void *user)
+on_table_copy_timer(void *user)
 {
     struct mu_job_archiver *archiver = user;
     const struct mu_jobs *jobs = &mu_core_get_state(archiver->core)->jobs;
@@ -218,45 +219,45 @@ on_copy(void *user)
         const struct mu_job *job = &jobs->jobs[i];
 
         if (job->id < archiver->copy_below && job->ended_ms != 0) {
-            collect(archiver, job, NULL);
+            result_collect(archiver, job, NULL);
             archiver->copy_below = job->id;
             count++;
         }
     }
-    copy_flush(archiver);
+    table_copy_flush(archiver);
     if (count == COPY_COUNT) {
         timer_arm_in(&archiver->copy, COPY_MS);
     }
 }
 
 void
-mu_job_archiver_applied(struct mu_job_archiver *archiver,
-                        const struct mu_effect_jobs_applied *applied)
+mu_job_archiver_add_finished(struct mu_job_archiver *archiver,
+                             const struct mu_effect_jobs_applied *applied)
 {
     if (applied->batch != archiver->batch + 1) {
-        copy_start(archiver);
+        table_copy_start(archiver);
     }
     archiver->batch = applied->batch;
     for (const struct mu_job_finish *one = applied->finished; one; one = one->next) {
-        collect(archiver, &one->job, one->end);
+        result_collect(archiver, &one->job, one->end);
     }
 }
 
 void
-mu_job_archiver_changed(struct mu_job_archiver *archiver)
+mu_job_archiver_on_state_change(struct mu_job_archiver *archiver)
 {
     uint64_t batch = mu_core_get_state(archiver->core)->jobs.decided;
 
     if (batch != archiver->batch && mu_core_get_phase(archiver->core) == MU_CORE_ACTIVE) {
         archiver->batch = batch;
-        copy_start(archiver);
+        table_copy_start(archiver);
     }
 }
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
 static void
-read_run(struct mu_worker_item *work)
+read_task_run(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
     const struct mu_job_results_query *query = &task->query;
@@ -266,9 +267,9 @@ read_run(struct mu_worker_item *work)
     mu_arena_init(&scratch, ARENA_SIZE_MAX);
     mu_job_archive_read(task->archiver->directory, query, &task->list, &scratch);
     results = mu_job_results_find(&task->list, query->id, query->submitted_ms);
-    task->successes = results ? mu_job_results_select(results, query, &scratch) : 0;
+    task->successes = results ? mu_job_results_filter_runs(results, query, &scratch) : 0;
     task->answer =
-        mu_arena_strdup(&task->arena, mu_job_results_answer(&task->list, query, &scratch));
+        mu_arena_strdup(&task->arena, mu_job_results_format_reply(&task->list, query, &scratch));
     mu_arena_done(&scratch);
 }
 
@@ -286,8 +287,9 @@ bool
 mu_job_archiver_read(struct mu_job_archiver *archiver, const struct mu_job_results_query *query,
                      mu_job_archiver_function *function, void *user)
 {
-    struct task *task =
-        archiver->reads_count < READS_COUNT_MAX ? task_new(archiver, read_run, read_finish) : NULL;
+    struct task *task = archiver->reads_count < READS_COUNT_MAX
+                            ? task_new(archiver, read_task_run, read_finish)
+                            : NULL;
 
     if (!task) {
         return false;
@@ -297,14 +299,14 @@ mu_job_archiver_read(struct mu_job_archiver *archiver, const struct mu_job_resul
     task->user = user;
     archiver->reads_count++;
     on_flush(archiver);
-    mu_worker_add(archiver->worker, &task->work);
+    mu_worker_submit(archiver->worker, &task->work);
     return true;
 }
 
 /* ---- Tidying -------------------------------------------------------------------------- */
 
 static void
-tidy_run(struct mu_worker_item *work)
+tidy_task_run(struct mu_worker_item *work)
 {
     struct task *task = (struct task *)work;
 
@@ -332,7 +334,7 @@ on_tidy(void *user)
     struct mu_job_archiver *archiver = user;
     const struct mu_jobs *jobs = &mu_core_get_state(archiver->core)->jobs;
     bool may_tidy = !archiver->is_tidying && mu_core_get_phase(archiver->core) == MU_CORE_ACTIVE;
-    struct task *task = may_tidy ? task_new(archiver, tidy_run, tidy_finish) : NULL;
+    struct task *task = may_tidy ? task_new(archiver, tidy_task_run, tidy_finish) : NULL;
     uint64_t *live;
 
     timer_arm_in(&archiver->tidy, task ? TIDY_MS : TIDY_FIRST_MS);
@@ -347,7 +349,7 @@ on_tidy(void *user)
         .now_s = mu_clock_wall_ms() / 1000, .live = live, .live_count = jobs->jobs_count};
     archiver->is_tidying = true;
     archiver->written = 0;
-    mu_worker_add(archiver->worker, &task->work);
+    mu_worker_submit(archiver->worker, &task->work);
 }
 
 struct mu_job_archiver *
@@ -368,7 +370,7 @@ mu_job_archiver_new(struct mu_loop *loop, const struct mu_core *core, const char
         return NULL;
     }
     mu_loop_timer_init(&archiver->flush, loop, on_flush, archiver);
-    mu_loop_timer_init(&archiver->copy, loop, on_copy, archiver);
+    mu_loop_timer_init(&archiver->copy, loop, on_table_copy_timer, archiver);
     mu_loop_timer_init(&archiver->tidy, loop, on_tidy, archiver);
     timer_arm_in(&archiver->tidy, TIDY_FIRST_MS);
     return archiver;

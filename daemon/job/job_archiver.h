@@ -21,11 +21,11 @@ struct mu_job_archiver *mu_job_archiver_new(struct mu_loop *loop, const struct m
                                             const char *directory);
 
 /* Takes the effect JOBS_APPLIED. */
-void mu_job_archiver_applied(struct mu_job_archiver *archiver,
-                             const struct mu_effect_jobs_applied *applied);
+void mu_job_archiver_add_finished(struct mu_job_archiver *archiver,
+                                  const struct mu_effect_jobs_applied *applied);
 
 /* Takes the effect CHANGED. */
-void mu_job_archiver_changed(struct mu_job_archiver *archiver);
+void mu_job_archiver_on_state_change(struct mu_job_archiver *archiver);
 
 /* Gets the answer to a query, which is borrowed, and the number of the selected tasks that have
  * succeeded. The answer is null if the archiver is being freed. */

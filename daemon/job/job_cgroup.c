@@ -21,11 +21,11 @@ mu_job_cgroup_hierarchy(enum mu_job_cgroup_role role)
 
     if (!is_searched) {
         is_searched = true;
-        if (mu_cgroup_find(MU_CGROUP_UNIFIED, &hierarchies[MU_JOB_CGROUP_TRACK]) < 0) {
-            (void)!mu_cgroup_find(MU_CGROUP_CPUACCT, &hierarchies[MU_JOB_CGROUP_TRACK]);
+        if (mu_cgroup_find_hierarchy(MU_CGROUP_UNIFIED, &hierarchies[MU_JOB_CGROUP_TRACK]) < 0) {
+            (void)!mu_cgroup_find_hierarchy(MU_CGROUP_CPUACCT, &hierarchies[MU_JOB_CGROUP_TRACK]);
         }
-        (void)!mu_cgroup_find(MU_CGROUP_CPU, &hierarchies[MU_JOB_CGROUP_CPU]);
-        (void)!mu_cgroup_find(MU_CGROUP_MEMORY, &hierarchies[MU_JOB_CGROUP_MEMORY]);
+        (void)!mu_cgroup_find_hierarchy(MU_CGROUP_CPU, &hierarchies[MU_JOB_CGROUP_CPU]);
+        (void)!mu_cgroup_find_hierarchy(MU_CGROUP_MEMORY, &hierarchies[MU_JOB_CGROUP_MEMORY]);
     }
     return &hierarchies[role];
 }
@@ -38,7 +38,7 @@ mu_job_cgroup_has_systemd(void)
 }
 
 static const char *
-last_name(const char *path)
+path_basename(const char *path)
 {
     const char *slash = strrchr(path, '/');
 
@@ -46,17 +46,17 @@ last_name(const char *path)
 }
 
 int
-mu_job_cgroup_parent(enum mu_job_cgroup_role role, bool is_slice,
-                     char ret_directory[static MU_CGROUP_PATH_SIZE])
+mu_job_cgroup_parent_path(enum mu_job_cgroup_role role, bool is_slice,
+                          char ret_directory[static MU_CGROUP_PATH_SIZE])
 {
     const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(role);
     char base[PATH_SIZE];
-    int rc = mu_cgroup_directory_of(hierarchy, is_slice ? 1 : 0, base);
+    int rc = mu_cgroup_directory_of_pid(hierarchy, is_slice ? 1 : 0, base);
 
     if (rc < 0) {
         return rc;
     }
-    if (is_slice && strcmp(last_name(base), "init.scope") == 0) {
+    if (is_slice && strcmp(path_basename(base), "init.scope") == 0) {
         *strrchr(base, '/') = '\0';
     } else if (!is_slice && hierarchy->version == 2 && !mu_job_cgroup_has_systemd() &&
                mu_job_cgroup_hierarchy(MU_JOB_CGROUP_MEMORY)->version == 2) {
@@ -70,11 +70,11 @@ mu_job_cgroup_parent(enum mu_job_cgroup_role role, bool is_slice,
 }
 
 uint64_t
-mu_job_cgroup_job(const char *name)
+mu_job_cgroup_parse_job_id(const char *name)
 {
     size_t length = strlen(MU_JOB_CGROUP_PREFIX);
 
-    name = last_name(name);
+    name = path_basename(name);
     return strncmp(name, MU_JOB_CGROUP_PREFIX, length) == 0 ? strtoull(name + length, NULL, 10) : 0;
 }
 
@@ -131,12 +131,12 @@ mu_job_cgroup_kill(const char *directory)
 {
     int64_t is_populated = 0;
 
-    if (mu_job_cgroup_job(directory) == 0) {
+    if (mu_job_cgroup_parse_job_id(directory) == 0) {
         return 0;
     }
     /* Since Linux 5.14; no fork escapes it. */
     if (mu_cgroup_write(directory, "cgroup.kill", "1") == 0 &&
-        mu_cgroup_counter(directory, "cgroup.events", "populated", &is_populated) == 0) {
+        mu_cgroup_read_counter(directory, "cgroup.events", "populated", &is_populated) == 0) {
         return is_populated != 0;
     }
     return tree_walk(directory, processes_kill);
@@ -151,7 +151,7 @@ directory_remove(const char *directory)
 void
 mu_job_cgroup_remove(const char *directory)
 {
-    if (mu_job_cgroup_job(directory) != 0 && !strstr(last_name(directory), ".scope")) {
+    if (mu_job_cgroup_parse_job_id(directory) != 0 && !strstr(path_basename(directory), ".scope")) {
         (void)tree_walk(directory, directory_remove);
     }
 }
@@ -164,8 +164,8 @@ mu_job_cgroup_remove_everywhere(const char *directory)
         char parent[PATH_SIZE];
         char other[PATH_SIZE];
 
-        if (mu_job_cgroup_parent(role, false, parent) == 0 &&
-            mu_text_format(other, sizeof(other), "%s/%s", parent, last_name(directory))) {
+        if (mu_job_cgroup_parent_path(role, false, parent) == 0 &&
+            mu_text_format(other, sizeof(other), "%s/%s", parent, path_basename(directory))) {
             mu_job_cgroup_remove(other);
         }
     }
@@ -177,7 +177,7 @@ mu_job_cgroup_remove_parents(void)
     for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
         char parent[PATH_SIZE];
 
-        if (mu_job_cgroup_parent(role, false, parent) == 0) {
+        if (mu_job_cgroup_parent_path(role, false, parent) == 0) {
             (void)rmdir(parent);
         }
     }

@@ -33,11 +33,11 @@ const struct mu_cgroup_hierarchy *mu_job_cgroup_hierarchy(enum mu_job_cgroup_rol
 bool mu_job_cgroup_has_systemd(void);
 
 /* Writes the directory of the parent, which need not exist. 0 or negative errno. */
-MU_NODISCARD int mu_job_cgroup_parent(enum mu_job_cgroup_role role, bool is_slice,
-                                      char ret_directory[static MU_CGROUP_PATH_SIZE]);
+MU_NODISCARD int mu_job_cgroup_parent_path(enum mu_job_cgroup_role role, bool is_slice,
+                                           char ret_directory[static MU_CGROUP_PATH_SIZE]);
 
 /* Returns the job of a supervisor's cgroup, given its name or directory; 0 if it is none. */
-uint64_t mu_job_cgroup_job(const char *name);
+uint64_t mu_job_cgroup_parse_job_id(const char *name);
 
 /* Sends SIGKILL to all processes in and below the supervisor's cgroup at 'directory'. Returns
  * 0 if it is empty or gone. */

@@ -15,7 +15,7 @@ mu_job_chunk_read(const char *path, uint64_t *offset, unsigned char *bytes, size
         return mu_job_record_output_abridged(path, *offset, bytes, size);
     }
     *offset &= ~MU_JOB_CHUNK_MAY_SKIP;
-    return mu_job_record_output(path, offset, bytes, size);
+    return mu_job_record_read_output(path, offset, bytes, size);
 }
 
 char *

@@ -329,13 +329,13 @@ failure_describe(const struct launch *launch, int error, struct mu_arena *arena)
 }
 
 static pid_t
-launch_run(struct launch *launch)
+child_spawn(struct launch *launch)
 {
     char **own_environment = environ;
     pid_t pid;
 
     environ = launch->envp; /* execvpe(3) searches the PATH of the caller. */
-    pid = mu_spawn_start(&(struct mu_spawn){.argv = mu_spawn_argv(launch->argv),
+    pid = mu_spawn_start(&(struct mu_spawn){.argv = mu_spawn_const_argv(launch->argv),
                                             .options = {.resets_signals = true,
                                                         .group = MU_SPAWN_NEW_SESSION,
                                                         .stdin_fd = MU_SPAWN_NULL,
@@ -360,13 +360,13 @@ mu_job_command_start(const struct mu_job_command *command, struct mu_arena *aren
     struct launch launch = {.command = command,
                             .envp = environment_make(command, arena),
                             .directory = spec->folder[0] ? spec->folder : command->session->home,
-                            .output = mu_job_order_output(command->order, arena),
+                            .output = mu_job_order_output_path(command->order, arena),
                             .script_fd = spec->script[0] ? script_create(spec->script) : -1};
     pid_t pid = launch.script_fd;
 
     if (!spec->script[0] || launch.script_fd >= 0) {
         launch.argv = arguments_make(spec, launch.script_fd, arena);
-        pid = launch_run(&launch);
+        pid = child_spawn(&launch);
     }
     if (launch.script_fd >= 0) {
         (void)close(launch.script_fd);

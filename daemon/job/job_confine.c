@@ -26,15 +26,15 @@ enum {
 
 /* The file "tasks" of v1 moves one thread, which avoids a lock on all thread groups. */
 static const char *
-members_file(int version)
+procs_file_name(int version)
 {
     return version == 1 ? "tasks" : "cgroup.procs";
 }
 
 static bool
-caller_move(int version, const char *directory)
+cgroup_join(int version, const char *directory)
 {
-    return mu_cgroup_write(directory, members_file(version), "0") == 0;
+    return mu_cgroup_write(directory, procs_file_name(version), "0") == 0;
 }
 
 /* Both or none: with "cpu" alone, a cgroup that has processes would become a threaded domain,
@@ -49,7 +49,7 @@ controllers_enable(int version, const char *directory)
 
 /* Busy tasks share the CPUs in proportion to their needs. */
 static int64_t
-weight_of(int32_t cpu)
+cpu_weight_for(int32_t cpu)
 {
     int64_t weight = (int64_t)(cpu > 0 ? cpu : 1) * WEIGHT_DEFAULT;
 
@@ -65,7 +65,7 @@ weight_set(int version, const char *directory, int64_t weight)
 }
 
 static bool
-child_create(const char *parent, const char *name, char ret_directory[PATH_SIZE])
+child_cgroup_create(const char *parent, const char *name, char ret_directory[PATH_SIZE])
 {
     return mu_text_format(ret_directory, PATH_SIZE, "%s/%s", parent, name) &&
            (mkdir(ret_directory, 0755) == 0 || errno == EEXIST);
@@ -87,8 +87,8 @@ cgroup_create(struct mu_job_confine_place *place, const char *parent, const char
             weight_set(place->version, parent, JOBS_WEIGHT);
         }
         controllers_enable(place->version, parent);
-        if (child_create(parent, name, place->directory)) {
-            if (caller_move(place->version, place->directory)) {
+        if (child_cgroup_create(parent, name, place->directory)) {
+            if (cgroup_join(place->version, place->directory)) {
                 return true;
             }
             (void)rmdir(place->directory);
@@ -107,8 +107,8 @@ cgroups_create(struct mu_job_confinement *confinement, const char *name)
         const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(role);
         struct mu_job_confine_place *place = &confinement->places[role];
 
-        if (mu_cgroup_directory_of(hierarchy, 0, place->origin) == 0 &&
-            mu_job_cgroup_parent(role, false, parents[role]) == 0) {
+        if (mu_cgroup_directory_of_pid(hierarchy, 0, place->origin) == 0 &&
+            mu_job_cgroup_parent_path(role, false, parents[role]) == 0) {
             place->version = hierarchy->version;
         }
     }
@@ -129,7 +129,7 @@ cgroups_find(struct mu_job_confinement *confinement, const char *name)
         const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(role);
         struct mu_job_confine_place *place = &confinement->places[role];
 
-        if (mu_cgroup_directory_of(hierarchy, 0, place->directory) == 0 &&
+        if (mu_cgroup_directory_of_pid(hierarchy, 0, place->directory) == 0 &&
             strcmp(strrchr(place->directory, '/') + 1, name) == 0) {
             place->version = hierarchy->version;
         } else {
@@ -142,26 +142,26 @@ cgroups_find(struct mu_job_confinement *confinement, const char *name)
 static bool
 cgroup_split(const struct mu_job_confine_place *place, char ret_task[PATH_SIZE])
 {
-    if (place->version == 0 || !child_create(place->directory, "supervisor", ret_task) ||
-        !caller_move(place->version, ret_task)) {
+    if (place->version == 0 || !child_cgroup_create(place->directory, "supervisor", ret_task) ||
+        !cgroup_join(place->version, ret_task)) {
         return false;
     }
     controllers_enable(place->version, place->directory);
-    return child_create(place->directory, "task", ret_task);
+    return child_cgroup_create(place->directory, "task", ret_task);
 }
 
 static bool
-task_open(struct mu_job_confine_place *place, const char *task)
+task_cgroup_open(struct mu_job_confine_place *place, const char *task)
 {
     char path[PATH_SIZE + 16];
 
-    (void)mu_text_format(path, sizeof(path), "%s/%s", task, members_file(place->version));
+    (void)mu_text_format(path, sizeof(path), "%s/%s", task, procs_file_name(place->version));
     place->task_fd = open(path, O_WRONLY | O_CLOEXEC);
     return place->task_fd >= 0;
 }
 
 static bool
-cpu_limit(struct mu_job_confine_place *place, int32_t cpu)
+cpu_limit_set(struct mu_job_confine_place *place, int32_t cpu)
 {
     char task[PATH_SIZE];
     int rc;
@@ -171,17 +171,17 @@ cpu_limit(struct mu_job_confine_place *place, int32_t cpu)
     }
     /* The attributes of a scope's own cgroup are systemd's. */
     if (place->origin[0]) {
-        weight_set(place->version, place->directory, weight_of(cpu));
+        weight_set(place->version, place->directory, cpu_weight_for(cpu));
     }
     rc = mu_cgroup_write(task, place->version == 2 ? "cpu.max" : "cpu.cfs_quota_us", "%" PRId64,
                          (int64_t)cpu * PERIOD_US);
     /* v1 rejects a quota that exceeds that of an ancestor, which then is the limit. */
-    return (rc == 0 || (rc == -EINVAL && place->version == 1)) && task_open(place, task);
+    return (rc == 0 || (rc == -EINVAL && place->version == 1)) && task_cgroup_open(place, task);
 }
 
 /* Swap counts, too: otherwise a job would page out its excess instead of failing. */
 static bool
-memory_limit(struct mu_job_confine_place *place, int32_t memory_mib, char ret_task[PATH_SIZE])
+memory_limit_set(struct mu_job_confine_place *place, int32_t memory_mib, char ret_task[PATH_SIZE])
 {
     int64_t bytes = (int64_t)memory_mib << 20;
 
@@ -195,7 +195,7 @@ memory_limit(struct mu_job_confine_place *place, int32_t memory_mib, char ret_ta
     } else if (mu_cgroup_write(ret_task, "memory.memsw.limit_in_bytes", "%" PRId64, bytes) < 0) {
         (void)mu_cgroup_write(ret_task, "memory.swappiness", "0");
     }
-    return task_open(place, ret_task);
+    return task_cgroup_open(place, ret_task);
 }
 
 static bool
@@ -207,7 +207,7 @@ scope_enter(struct mu_job_confinement *confinement, const char *name,
 
     (void)mu_text_format(unit, sizeof(unit), "%s.scope", name);
     (void)mu_text_format(description, sizeof(description), "Muster job %" PRIu64, order->job);
-    if (mu_job_scope_enter(unit, description, (uint64_t)weight_of(order->cpu),
+    if (mu_job_scope_enter(unit, description, (uint64_t)cpu_weight_for(order->cpu),
                            &confinement->scope_error) < 0) {
         return false;
     }
@@ -233,10 +233,10 @@ mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job
         cgroups_create(confinement, name);
     }
     confinement->is_cpu_limited =
-        order->cpu > 0 && cpu_limit(&confinement->places[MU_JOB_CGROUP_CPU], order->cpu);
+        order->cpu > 0 && cpu_limit_set(&confinement->places[MU_JOB_CGROUP_CPU], order->cpu);
     confinement->is_memory_limited =
         order->memory_mib > 0 &&
-        memory_limit(memory, order->memory_mib, confinement->memory_directory);
+        memory_limit_set(memory, order->memory_mib, confinement->memory_directory);
     if (!confinement->is_memory_limited) {
         memcpy(confinement->memory_directory, memory->directory, PATH_SIZE);
     }
@@ -247,11 +247,11 @@ counter_has_grown(const char *directory, const char *file, const char *key, int6
 {
     int64_t before = *count;
 
-    return mu_cgroup_counter(directory, file, key, count) == 0 && *count > before;
+    return mu_cgroup_read_counter(directory, file, key, count) == 0 && *count > before;
 }
 
 enum mu_job_oom
-mu_job_confine_take_oom(struct mu_job_confinement *confinement)
+mu_job_confine_check_oom_kill(struct mu_job_confinement *confinement)
 {
     int version = confinement->places[MU_JOB_CGROUP_MEMORY].version;
     const char *directory = confinement->memory_directory;
@@ -275,8 +275,8 @@ mu_job_confine_is_reusable(const struct mu_job_confinement *confinement)
     int64_t left_bytes = 0;
 
     if (confinement->is_memory_limited) {
-        (void)!mu_cgroup_counter(confinement->memory_directory, "memory.stat", "shmem",
-                                 &left_bytes);
+        (void)!mu_cgroup_read_counter(confinement->memory_directory, "memory.stat", "shmem",
+                                      &left_bytes);
     }
     return left_bytes == 0 && !confinement->scope_error.text[0];
 }
@@ -287,7 +287,7 @@ mu_job_confine_leave(const struct mu_job_confinement *confinement)
     for (enum mu_job_cgroup_role role = 0; role < MU_JOB_CGROUP_ROLES_COUNT; role++) {
         const struct mu_job_confine_place *place = &confinement->places[role];
 
-        if (place->origin[0] && caller_move(place->version, place->origin)) {
+        if (place->origin[0] && cgroup_join(place->version, place->origin)) {
             mu_job_cgroup_remove(place->directory);
         }
     }

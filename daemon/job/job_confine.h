@@ -45,7 +45,7 @@ enum mu_job_oom {
 void mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job_order *order);
 
 /* Returns whether the kernel has killed a process for lack of memory since the last call. */
-enum mu_job_oom mu_job_confine_take_oom(struct mu_job_confinement *confinement);
+enum mu_job_oom mu_job_confine_check_oom_kill(struct mu_job_confinement *confinement);
 
 /* Returns whether the next run would be confined as well as in new cgroups. */
 bool mu_job_confine_is_reusable(const struct mu_job_confinement *confinement);

@@ -25,8 +25,8 @@ mu_job_directory_path(const char *jobs, uint64_t number, const char *file,
 }
 
 const char *
-mu_job_directory_record(const char *jobs, uint64_t number,
-                        char path[static MU_JOB_DIRECTORY_PATH_SIZE])
+mu_job_directory_record_path(const char *jobs, uint64_t number,
+                             char path[static MU_JOB_DIRECTORY_PATH_SIZE])
 {
     (void)mu_text_format(path, PATH_SIZE, "%s/" MU_JOB_RUN_RECORDS "/%" PRIu64, jobs, number);
     return path;
@@ -66,17 +66,19 @@ result_read(const char *path, struct mu_job_record_header *header)
 
 /* The lock is tested first, because a result is written before it is released. */
 pid_t
-mu_job_directory_read(const char *jobs, uint64_t number, struct mu_job_record_header *ret_header)
+mu_job_directory_read_run_state(const char *jobs, uint64_t number,
+                                struct mu_job_record_header *ret_header)
 {
     char path[PATH_SIZE];
     bool has_directory = access(mu_job_directory_path(jobs, number, "", path), F_OK) == 0;
     pid_t rc = 0;
 
     if (has_directory) {
-        rc = mu_job_record_holder(mu_job_directory_path(jobs, number, MU_JOB_RUN_ORDER, path));
+        rc = mu_job_record_lock_holder(mu_job_directory_path(jobs, number, MU_JOB_RUN_ORDER, path));
     }
     if (rc == 0) {
-        rc = mu_job_record_read(mu_job_directory_record(jobs, number, path), ret_header);
+        rc = mu_job_record_read_run_state(mu_job_directory_record_path(jobs, number, path),
+                                          ret_header);
     }
     if (rc != -ENOENT || !has_directory) {
         return rc;
@@ -116,7 +118,7 @@ file_write(uint64_t number, const char *name, struct mu_span content)
 }
 
 int
-mu_job_directory_publish(uint64_t number, struct mu_span order)
+mu_job_directory_write_order(uint64_t number, struct mu_span order)
 {
     char path[PATH_SIZE];
     int rc;
@@ -127,7 +129,7 @@ mu_job_directory_publish(uint64_t number, struct mu_span order)
 }
 
 void
-mu_job_directory_withdraw(uint64_t number, int fd)
+mu_job_directory_remove_order(uint64_t number, int fd)
 {
     char path[PATH_SIZE];
 
@@ -137,7 +139,7 @@ mu_job_directory_withdraw(uint64_t number, int fd)
 }
 
 ssize_t
-mu_job_directory_take(uint64_t number, void *buffer, size_t size)
+mu_job_directory_claim_order(uint64_t number, void *buffer, size_t size)
 {
     char path[PATH_SIZE];
     int fd = order_lock(number);
@@ -177,7 +179,7 @@ output_export(uint64_t number, const char *record)
 }
 
 int
-mu_job_directory_export(uint64_t number)
+mu_job_directory_export_legacy(uint64_t number)
 {
     char record[PATH_SIZE];
     struct mu_job_record_header header;
@@ -186,7 +188,8 @@ mu_job_directory_export(uint64_t number)
     struct mu_archive archive = {.writer = &writer};
     int rc;
 
-    if (mu_job_record_read(mu_job_directory_record(".", number, record), &header) != 0 ||
+    if (mu_job_record_read_run_state(mu_job_directory_record_path(".", number, record), &header) !=
+            0 ||
         !header.has_result) {
         return -EIO;
     }

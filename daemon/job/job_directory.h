@@ -27,27 +27,27 @@ const char *mu_job_directory_path(const char *jobs, uint64_t number, const char 
                                   char path[static MU_JOB_DIRECTORY_PATH_SIZE]);
 
 /* Writes and returns the path of the record of run 'number'. */
-const char *mu_job_directory_record(const char *jobs, uint64_t number,
-                                    char path[static MU_JOB_DIRECTORY_PATH_SIZE]);
+const char *mu_job_directory_record_path(const char *jobs, uint64_t number,
+                                         char path[static MU_JOB_DIRECTORY_PATH_SIZE]);
 
-/* As mu_job_record_read(), for a run that has a record, a directory or both. */
-pid_t mu_job_directory_read(const char *jobs, uint64_t number,
-                            struct mu_job_record_header *ret_header);
+/* As mu_job_record_read_run_state(), for a run that has a record, a directory or both. */
+pid_t mu_job_directory_read_run_state(const char *jobs, uint64_t number,
+                                      struct mu_job_record_header *ret_header);
 
 /* The others are for supervisors, whose working directory is that of all runs. */
 
 /* Writes and locks the order of a run. Returns its descriptor, or negative errno. */
-MU_NODISCARD int mu_job_directory_publish(uint64_t number, struct mu_span order);
+MU_NODISCARD int mu_job_directory_write_order(uint64_t number, struct mu_span order);
 
 /* Undoes that, and closes 'fd'. */
-void mu_job_directory_withdraw(uint64_t number, int fd);
+void mu_job_directory_remove_order(uint64_t number, int fd);
 
 /* Locks the order that 0.2 has written, until the process exits, and reads it into 'buffer'.
  * Returns its size; or a negative errno, also if the run has been started before. */
-MU_NODISCARD ssize_t mu_job_directory_take(uint64_t number, void *buffer, size_t size);
+MU_NODISCARD ssize_t mu_job_directory_claim_order(uint64_t number, void *buffer, size_t size);
 
 /* Copies the output and the result of a finished run from its record to where 0.2 expects them.
  * 0 or negative errno. */
-MU_NODISCARD int mu_job_directory_export(uint64_t number);
+MU_NODISCARD int mu_job_directory_export_legacy(uint64_t number);
 
 #endif /* MU_DAEMON_JOB_JOB_DIRECTORY_H */

@@ -38,7 +38,7 @@ struct mu_job_link {
 };
 
 static void
-on_end(void *user, uint64_t number, const struct mu_job_result *result)
+on_run_finished(void *user, uint64_t number, const struct mu_job_result *result)
 {
     struct mu_job_link *link = user;
     struct mu_event event = {.type = MU_EVENT_JOB_END,
@@ -90,10 +90,11 @@ mu_job_link_new(const struct mu_job_link_config *config, struct mu_job_link **re
     }
     link->config = *config;
     mu_loop_timer_init(&link->timer, config->loop, on_request, link);
-    rc = mu_job_runner_new(
-        &(struct mu_job_run_config){
-            .loop = config->loop, .folder = config->folder, .function = on_end, .user = link},
-        &link->runner, err);
+    rc = mu_job_runner_new(&(struct mu_job_run_config){.loop = config->loop,
+                                                       .folder = config->folder,
+                                                       .function = on_run_finished,
+                                                       .user = link},
+                           &link->runner, err);
     if (rc < 0) {
         free(link);
         return rc;
@@ -103,8 +104,8 @@ mu_job_link_new(const struct mu_job_link_config *config, struct mu_job_link **re
 }
 
 int
-mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
-                const struct mu_job_entry *entry)
+mu_job_link_queue_request(struct mu_job_link *link, uint64_t client, uint64_t request,
+                          const struct mu_job_entry *entry)
 {
     struct mu_job_entry copy = *entry;
     struct mu_arena arena;
@@ -153,7 +154,8 @@ run_start(struct mu_job_link *link, const struct mu_effect_job *effect, const ch
 }
 
 void
-mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect, const char *node)
+mu_job_link_perform_effect(struct mu_job_link *link, const struct mu_effect *effect,
+                           const char *node)
 {
     if (effect->type == MU_EFFECT_JOB_BEGIN) {
         run_start(link, &effect->job, node);
@@ -161,12 +163,12 @@ mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect, co
         mu_job_run_stop(link->runner, effect->job.number);
     } else {
         mu_assert(effect->type == MU_EFFECT_JOB_TAKEN);
-        mu_job_run_acknowledge(link->runner, effect->job.number);
+        mu_job_run_acknowledge_result(link->runner, effect->job.number);
     }
 }
 
 char *
-mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset)
+mu_job_link_output_reply(const struct mu_job_link *link, uint64_t number, uint64_t offset)
 {
     char path[MU_JOB_RUN_PATH_SIZE];
 

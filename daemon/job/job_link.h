@@ -31,15 +31,15 @@ MU_NODISCARD int mu_job_link_new(const struct mu_job_link_config *config,
 
 /* Queues 'request' of 'client'; 'entry' is copied. 0, -E2BIG when the queue is full, or another
  * negative errno. */
-MU_NODISCARD int mu_job_link_add(struct mu_job_link *link, uint64_t client, uint64_t request,
-                                 const struct mu_job_entry *entry);
+MU_NODISCARD int mu_job_link_queue_request(struct mu_job_link *link, uint64_t client,
+                                           uint64_t request, const struct mu_job_entry *entry);
 
 /* Performs a JOB effect on node 'node'. */
-void mu_job_link_perform(struct mu_job_link *link, const struct mu_effect *effect,
-                         const char *node);
+void mu_job_link_perform_effect(struct mu_job_link *link, const struct mu_effect *effect,
+                                const char *node);
 
 /* Returns the reply to the query JOB_OUTPUT as JSON text on the heap, or null. */
-char *mu_job_link_output(const struct mu_job_link *link, uint64_t number, uint64_t offset);
+char *mu_job_link_output_reply(const struct mu_job_link *link, uint64_t number, uint64_t offset);
 
 /* Writes the path of the file that holds the output of a run. */
 void mu_job_link_output_path(const struct mu_job_link *link, uint64_t number,

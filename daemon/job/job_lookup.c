@@ -49,7 +49,7 @@ answer_digest(const char *answer)
 }
 
 static const struct mu_state *
-state_of(const struct lookup *lookup)
+cluster_state_get(const struct lookup *lookup)
 {
     return mu_core_get_state(lookup->owner->config.core);
 }
@@ -60,7 +60,7 @@ is_page_complete(const struct lookup *lookup)
     const struct mu_job_search *search = &lookup->search;
 
     for (uint64_t id = mu_job_results_page_start(&search->query); id <= search->query.id; id++) {
-        const struct mu_job *job = mu_job_table_find(&state_of(lookup)->jobs, id);
+        const struct mu_job *job = mu_job_table_find(&cluster_state_get(lookup)->jobs, id);
         const struct mu_job_results *results = mu_job_results_find(&search->list, id, 0);
         bool lacks_failure = job && mu_job_outcome(job) == MU_JOB_OUTCOME_FAILED &&
                              (!results || results->ends.count == 0);
@@ -77,7 +77,7 @@ static bool
 is_complete(const struct lookup *lookup, uint32_t successes)
 {
     const struct mu_job_results_query *query = &lookup->search.query;
-    const struct mu_job *job = mu_job_table_find(&state_of(lookup)->jobs, query->id);
+    const struct mu_job *job = mu_job_table_find(&cluster_state_get(lookup)->jobs, query->id);
     const struct mu_job_results *results =
         mu_job_results_find(&lookup->search.list, query->id, query->submitted_ms);
     uint32_t tasks = results ? mu_job_results_count_tasks(results, query) : 0;
@@ -107,7 +107,7 @@ lookup_finish(struct lookup *lookup)
 static const struct mu_state_node *
 node_next(const struct lookup *lookup)
 {
-    const struct mu_state *state = state_of(lookup);
+    const struct mu_state *state = cluster_state_get(lookup);
     uint32_t own_id = mu_core_get_node_id(lookup->owner->config.core);
     const struct mu_state_node *next = NULL;
 
@@ -122,9 +122,9 @@ node_next(const struct lookup *lookup)
 }
 
 static void
-unasked_note(struct lookup *lookup, uint32_t node_id)
+unanswered_node_record(struct lookup *lookup, uint32_t node_id)
 {
-    const struct mu_state_node *node = mu_state_find_node(state_of(lookup), node_id);
+    const struct mu_state_node *node = mu_state_find_node(cluster_state_get(lookup), node_id);
 
     if (node) {
         lookup->search.unasked = mu_arena_strdup(&lookup->arena, node->name);
@@ -133,7 +133,7 @@ unasked_note(struct lookup *lookup, uint32_t node_id)
 
 /* Sends the query to the next node that has an archive, or else finishes. */
 static void
-lookup_continue(struct lookup *lookup)
+next_node_query(struct lookup *lookup)
 {
     const struct mu_job_lookup_config *config = &lookup->owner->config;
     struct mu_node_query query = {.type = MU_NODE_QUERY_JOB_RESULTS,
@@ -142,7 +142,8 @@ lookup_continue(struct lookup *lookup)
                                                                       &lookup->arena)};
 
     for (const struct mu_state_node *node; (node = node_next(lookup));) {
-        const struct mu_state_member *member = mu_state_find_member(state_of(lookup), node->id);
+        const struct mu_state_member *member =
+            mu_state_find_member(cluster_state_get(lookup), node->id);
 
         lookup->node_id = node->id;
         mu_text_format(query.node, sizeof(query.node), "%s", node->name);
@@ -153,22 +154,22 @@ lookup_continue(struct lookup *lookup)
             mu_loop_timer_arm(&lookup->deadline, mu_instant_after(mu_clock_now(), SOURCE_MS));
             return;
         }
-        unasked_note(lookup, node->id);
+        unanswered_node_record(lookup, node->id);
     }
     lookup_finish(lookup);
 }
 
 static void
-answer_take(struct lookup *lookup, const char *answer, uint32_t successes)
+answer_merge(struct lookup *lookup, const char *answer, uint32_t successes)
 {
     struct mu_job_search *search = &lookup->search;
 
     if (answer[0]) {
         mu_job_results_read(&search->list, &lookup->arena, answer, strlen(answer));
-        lookup->known = mu_job_results_answer(&search->list, &search->query, &lookup->arena);
+        lookup->known = mu_job_results_format_reply(&search->list, &search->query, &lookup->arena);
     }
     if (!answer[0] || !is_complete(lookup, successes)) {
-        lookup_continue(lookup);
+        next_node_query(lookup);
         return;
     }
     search->unasked = NULL;
@@ -179,13 +180,13 @@ answer_take(struct lookup *lookup, const char *answer, uint32_t successes)
 }
 
 static void
-on_read(void *user, const char *answer, uint32_t successes)
+on_local_archive_read(void *user, const char *answer, uint32_t successes)
 {
     struct lookup *lookup = user;
 
     lookup->is_reading = false;
     if (answer && lookup->is_active && lookup->node_id == 0) {
-        answer_take(lookup, answer, successes);
+        answer_merge(lookup, answer, successes);
     }
 }
 
@@ -194,9 +195,10 @@ on_deadline(void *user)
 {
     struct lookup *lookup = user;
 
-    unasked_note(lookup, lookup->node_id ? lookup->node_id
-                                         : mu_core_get_node_id(lookup->owner->config.core));
-    lookup_continue(lookup);
+    unanswered_node_record(lookup, lookup->node_id
+                                       ? lookup->node_id
+                                       : mu_core_get_node_id(lookup->owner->config.core));
+    next_node_query(lookup);
 }
 
 bool
@@ -208,7 +210,8 @@ mu_job_lookups_start(struct mu_job_lookups *lookups, const struct mu_job_search 
         if (lookup->is_active || lookup->is_reading) {
             continue;
         }
-        if (!mu_job_archiver_read(lookups->config.archiver, &search->query, on_read, lookup)) {
+        if (!mu_job_archiver_read(lookups->config.archiver, &search->query, on_local_archive_read,
+                                  lookup)) {
             return false;
         }
         *lookup = (struct lookup){.owner = lookups,
@@ -242,7 +245,7 @@ mu_job_lookups_take_reply(struct mu_job_lookups *lookups, const struct mu_effect
         }
         json = json_loads(reply->facts, 0, NULL);
         answer = mu_field_text(json, "job_results");
-        answer_take(lookup, answer ? answer : "", (uint32_t)mu_field_number(json, "successes"));
+        answer_merge(lookup, answer ? answer : "", (uint32_t)mu_field_number(json, "successes"));
         json_decref(json);
         return true;
     }
@@ -250,7 +253,7 @@ mu_job_lookups_take_reply(struct mu_job_lookups *lookups, const struct mu_effect
 }
 
 static void
-on_served(void *user, const char *answer, uint32_t successes)
+on_peer_answer_ready(void *user, const char *answer, uint32_t successes)
 {
     struct service *service = user;
     const struct mu_job_lookup_config *config = &service->owner->config;
@@ -272,8 +275,8 @@ on_served(void *user, const char *answer, uint32_t successes)
 }
 
 void
-mu_job_lookups_serve(struct mu_job_lookups *lookups, const struct mu_effect_node_query *effect,
-                     const char *text)
+mu_job_lookups_handle_query(struct mu_job_lookups *lookups,
+                            const struct mu_effect_node_query *effect, const char *text)
 {
     struct service *service = calloc(1, sizeof(*service));
     struct mu_job_results_query query;
@@ -285,7 +288,7 @@ mu_job_lookups_serve(struct mu_job_lookups *lookups, const struct mu_effect_node
     service->request = effect->request;
     mu_text_format(service->node, sizeof(service->node), "%s", effect->node);
     if (!mu_job_results_query_parse(text, &query, &service->known) ||
-        !mu_job_archiver_read(lookups->config.archiver, &query, on_served, service)) {
+        !mu_job_archiver_read(lookups->config.archiver, &query, on_peer_answer_ready, service)) {
         free(service);
     }
 }

@@ -50,8 +50,8 @@ struct mu_job_lookups *mu_job_lookups_new(const struct mu_job_lookup_config *con
 bool mu_job_lookups_start(struct mu_job_lookups *lookups, const struct mu_job_search *search);
 
 /* Handles the query JOB_RESULTS with the argument 'text'; the reply is sent later. */
-void mu_job_lookups_serve(struct mu_job_lookups *lookups, const struct mu_effect_node_query *effect,
-                          const char *text);
+void mu_job_lookups_handle_query(struct mu_job_lookups *lookups,
+                                 const struct mu_effect_node_query *effect, const char *text);
 
 /* Takes each reply to a query of this node. Returns true if it was for a lookup. */
 bool mu_job_lookups_take_reply(struct mu_job_lookups *lookups,

@@ -59,7 +59,7 @@ static struct supervisor self;
 /* ---- Once per supervisor ------------------------------------------------------------- */
 
 static void
-on_lookup_timeout(int signal_number)
+on_user_lookup_timeout(int signal_number)
 {
     static const char text[] = "the name service lookup of the job's user timed out";
 
@@ -69,13 +69,13 @@ on_lookup_timeout(int signal_number)
         self.record.header.how = MU_JOB_REFUSED;
         memcpy(self.record.header.text, text, sizeof(text));
         /* NOLINTNEXTLINE(bugprone-signal-handler,cert-sig30-c): it only calls pwrite(2). */
-        (void)mu_job_record_store(&self.record);
+        (void)mu_job_record_store_header(&self.record);
     }
     _exit(EXIT_FAILURE);
 }
 
 static void
-cgroup_note(void)
+cgroup_path_record(void)
 {
     memcpy(self.record.header.cgroup, self.confinement.places[MU_JOB_CGROUP_TRACK].directory,
            sizeof(self.record.header.cgroup));
@@ -83,7 +83,7 @@ cgroup_note(void)
 
 /* The session comes first, because a PAM module may move this process to another cgroup. */
 static bool
-set_up(struct mu_errbuf *err)
+session_and_cgroup_enter(struct mu_errbuf *err)
 {
     int64_t now_ms = mu_clock_now().ms;
     bool is_allowed;
@@ -92,28 +92,28 @@ set_up(struct mu_errbuf *err)
         return true;
     }
     (void)alarm(LOOKUP_S);
-    is_allowed = self.is_set_up ? mu_job_session_check(&self.session, self.order.node, err)
+    is_allowed = self.is_set_up ? mu_job_session_check_account(&self.session, self.order.node, err)
                                 : mu_job_session_open(&self.session, &self.order, &self.arena, err);
     (void)alarm(0);
     self.checked_ms = now_ms;
     if (is_allowed && !self.is_set_up) {
         mu_job_confine_enter(&self.confinement, &self.order);
         self.is_set_up = true;
-        cgroup_note();
-        (void)mu_job_record_store(&self.record);
+        cgroup_path_record();
+        (void)mu_job_record_store_header(&self.record);
     }
     return is_allowed;
 }
 
 static bool
-start_up(const char *directory)
+supervisor_init(const char *directory)
 {
     sigset_t signals;
 
     (void)mu_file_write_oom_score("0"); /* Not that of musterd. */
     /* Runtimes such as Java read their limits from the cgroups. Files get explicit modes. */
     (void)umask(022);
-    (void)signal(SIGALRM, on_lookup_timeout);
+    (void)signal(SIGALRM, on_user_lookup_timeout);
     (void)signal(SIGXFSZ, SIG_IGN);
     (void)sigemptyset(&signals);
     (void)sigaddset(&signals, SIGTERM);
@@ -134,7 +134,7 @@ start_up(const char *directory)
 }
 
 static void
-shut_down(void)
+session_and_cgroup_leave(void)
 {
     mu_job_confine_leave(&self.confinement);
     (void)alarm(LOOKUP_S);
@@ -188,7 +188,7 @@ command_run(void)
     int ends[2];
     pid_t pid;
 
-    if (!set_up(&err)) {
+    if (!session_and_cgroup_enter(&err)) {
         return refusal_make(err.text);
     }
     if (pipe2(ends, O_CLOEXEC) < 0) {
@@ -198,7 +198,7 @@ command_run(void)
     (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
     /* Only the owner of a pipe can open it as /dev/stdout or /dev/stderr. */
     (void)!fchown(ends[1], self.session.uid, self.session.gid);
-    mu_job_run_marker(self.order.number, marker);
+    mu_job_run_format_env_marker(self.order.number, marker);
     pid = mu_job_command_start(&(struct mu_job_command){.order = &self.order,
                                                         .session = &self.session,
                                                         .confinement = &self.confinement,
@@ -220,7 +220,7 @@ command_run(void)
     (void)close(ends[0]);
     (void)close(ends[1]);
     if (result.how != MU_JOB_REFUSED) {
-        enum mu_job_oom oom = mu_job_confine_take_oom(&self.confinement);
+        enum mu_job_oom oom = mu_job_confine_check_oom_kill(&self.confinement);
 
         result.text = limits_describe(oom);
         /* A script may go on after the kernel has killed the process that does its work. */
@@ -236,12 +236,12 @@ command_run(void)
  * unlocks its file first, and then ends the runs whose orders are locked: one of us sees the
  * other. */
 static struct mu_job_result
-scheduled_run(struct mu_span order)
+scheduled_command_run(struct mu_span order)
 {
     const char *path =
         mu_text_make(&self.run_arena, "%s/%s", MU_JOB_RUN_SCHEDULES, self.order.schedule);
     bool needs_order = self.daemon_fd >= 0; /* 0.2 has written it. */
-    int fd = needs_order ? mu_job_directory_publish(self.order.number, order) : -1;
+    int fd = needs_order ? mu_job_directory_write_order(self.order.number, order) : -1;
     struct mu_job_result result = {.how = MU_JOB_STOPPED, .text = ""};
 
     if (needs_order && fd < 0) {
@@ -249,13 +249,13 @@ scheduled_run(struct mu_span order)
                                          "cannot write the job directory on %s: %s",
                                          self.order.node, strerror(-fd)));
     }
-    if (mu_job_record_holder(path) > 0) {
+    if (mu_job_record_lock_holder(path) > 0) {
         result = command_run();
     } else {
         (void)sleep(1); /* Until the cluster learns of the stop, it may try here again. */
     }
     if (needs_order) {
-        mu_job_directory_withdraw(self.order.number, fd);
+        mu_job_directory_remove_order(self.order.number, fd);
     }
     return result;
 }
@@ -283,17 +283,18 @@ order_execute(size_t size)
         return -EALREADY; /* The order is from a previous musterd, and has been overtaken. */
     }
     *header = (struct mu_job_record_header){.job = self.order.job, .uid = self.order.spec.uid};
-    cgroup_note();
-    rc = mu_job_record_claim(&self.record, mu_job_directory_record(".", self.order.number, path));
+    cgroup_path_record();
+    rc = mu_job_record_claim(&self.record,
+                             mu_job_directory_record_path(".", self.order.number, path));
     if (rc < 0) {
         return rc;
     }
-    result = self.order.schedule[0] ? scheduled_run(bytes) : command_run();
+    result = self.order.schedule[0] ? scheduled_command_run(bytes) : command_run();
     header->has_result = true;
     header->how = (int32_t)result.how;
     header->rc = result.rc;
     (void)mu_text_format(header->text, sizeof(header->text), "%s", result.text);
-    rc = mu_job_record_store(&self.record);
+    rc = mu_job_record_store_header(&self.record);
     (void)close(self.record.fd);
     self.record.fd = -1;
     return rc;
@@ -325,7 +326,7 @@ order_receive(void)
 }
 
 static int
-serve(void)
+orders_serve(void)
 {
     struct mu_job_serve_reply reply = {.is_reusable = true};
     size_t size;
@@ -345,19 +346,20 @@ serve(void)
             break;
         }
     }
-    shut_down();
+    session_and_cgroup_leave();
     return EXIT_SUCCESS;
 }
 
 static int
 serve_old_daemon(uint64_t number)
 {
-    ssize_t size = mu_job_directory_take(number, self.message, sizeof(self.message));
+    ssize_t size = mu_job_directory_claim_order(number, self.message, sizeof(self.message));
     bool is_done;
 
     self.daemon_fd = -1;
-    is_done = size > 0 && order_execute((size_t)size) == 0 && mu_job_directory_export(number) == 0;
-    shut_down();
+    is_done =
+        size > 0 && order_execute((size_t)size) == 0 && mu_job_directory_export_legacy(number) == 0;
+    session_and_cgroup_leave();
     return is_done ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -372,11 +374,11 @@ main(int argc, char **argv)
         return mu_job_tidy(argv[2], MU_JOB_TIDY_SIZE_MAX);
     }
     if (argc == 3 && strcmp(argv[1], "--serve") == 0) {
-        return start_up(argv[2]) ? serve() : EXIT_FAILURE;
+        return supervisor_init(argv[2]) ? orders_serve() : EXIT_FAILURE;
     }
     if (slash && mu_text_parse_int64(slash + 1, &number) == 0) {
         *slash = '\0';
-        return start_up(argv[1]) ? serve_old_daemon((uint64_t)number) : EXIT_FAILURE;
+        return supervisor_init(argv[1]) ? serve_old_daemon((uint64_t)number) : EXIT_FAILURE;
     }
     (void)fputs("usage: muster-job --serve|--tidy DIRECTORY (internal helper of musterd)\n",
                 stderr);

@@ -54,13 +54,13 @@ supervisor_free(struct mu_job_supervisor *supervisor)
 }
 
 static void
-on_idle(void *user)
+on_idle_timeout(void *user)
 {
     disconnect(user);
 }
 
 static void
-scope_warn(struct mu_job_pool *pool, const char *cause)
+scope_failure_warn(struct mu_job_pool *pool, const char *cause)
 {
     int64_t now_ms = mu_clock_now().ms;
 
@@ -98,7 +98,7 @@ on_reply(void *user, int fd, int events)
         disconnect(supervisor);
     }
     reply.scope_error[sizeof(reply.scope_error) - 1] = '\0';
-    scope_warn(supervisor->pool, reply.scope_error);
+    scope_failure_warn(supervisor->pool, reply.scope_error);
     supervisor->pool->function(run, reply.error);
 }
 
@@ -163,7 +163,7 @@ supervisor_new(struct mu_job_pool *pool, uint64_t job, struct mu_job_supervisor 
         (struct mu_job_supervisor){.next = pool->first, .pool = pool, .job = job, .fd = -1};
     pool->first = supervisor;
     mu_exec_process_init(&supervisor->process, pool->loop, on_process_exit, supervisor);
-    mu_loop_timer_init(&supervisor->idle_timer, pool->loop, on_idle, supervisor);
+    mu_loop_timer_init(&supervisor->idle_timer, pool->loop, on_idle_timeout, supervisor);
     rc = process_spawn(supervisor);
     if (rc < 0) {
         supervisor_free(supervisor);
@@ -187,8 +187,8 @@ order_send(struct mu_job_supervisor *supervisor, struct mu_span order)
 }
 
 int
-mu_job_pool_start(struct mu_job_pool *pool, uint64_t job, struct mu_span order, void *run,
-                  struct mu_job_supervisor **ret_supervisor)
+mu_job_pool_start_run(struct mu_job_pool *pool, uint64_t job, struct mu_span order, void *run,
+                      struct mu_job_supervisor **ret_supervisor)
 {
     struct mu_job_supervisor *supervisor = pool->first;
     int rc = 0;
@@ -209,7 +209,7 @@ mu_job_pool_start(struct mu_job_pool *pool, uint64_t job, struct mu_span order, 
 }
 
 void
-mu_job_pool_stop(struct mu_job_supervisor *supervisor)
+mu_job_pool_stop_run(struct mu_job_supervisor *supervisor)
 {
     if (supervisor->fd >= 0) {
         (void)send(supervisor->fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -217,7 +217,7 @@ mu_job_pool_stop(struct mu_job_supervisor *supervisor)
 }
 
 void
-mu_job_pool_abandon(struct mu_job_supervisor *supervisor)
+mu_job_pool_detach_supervisor(struct mu_job_supervisor *supervisor)
 {
     supervisor->run = NULL;
     disconnect(supervisor);

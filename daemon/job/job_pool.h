@@ -30,14 +30,14 @@ struct mu_job_pool {
 };
 
 /* Passes an encoded order of 'job' to a supervisor. 0 or negative errno. */
-MU_NODISCARD int mu_job_pool_start(struct mu_job_pool *pool, uint64_t job, struct mu_span order,
-                                   void *run, struct mu_job_supervisor **ret_supervisor);
+MU_NODISCARD int mu_job_pool_start_run(struct mu_job_pool *pool, uint64_t job, struct mu_span order,
+                                       void *run, struct mu_job_supervisor **ret_supervisor);
 
 /* Asks the supervisor to stop its run. */
-void mu_job_pool_stop(struct mu_job_supervisor *supervisor);
+void mu_job_pool_stop_run(struct mu_job_supervisor *supervisor);
 
 /* Lets the supervisor complete its run and exit, without a call of the function. */
-void mu_job_pool_abandon(struct mu_job_supervisor *supervisor);
+void mu_job_pool_detach_supervisor(struct mu_job_supervisor *supervisor);
 
 /* Abandons all supervisors. */
 void mu_job_pool_done(struct mu_job_pool *pool);

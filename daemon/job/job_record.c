@@ -28,7 +28,7 @@ minimum(uint64_t a, uint64_t b)
 }
 
 static off_t
-position_of(uint64_t offset)
+output_file_position(uint64_t offset)
 {
     return (off_t)(HEADER_SIZE +
                    (offset < HEAD_SIZE ? offset : HEAD_SIZE + (offset - HEAD_SIZE) % RING_SIZE));
@@ -38,7 +38,7 @@ position_of(uint64_t offset)
 static uint64_t
 contiguous_size(uint64_t offset)
 {
-    return (uint64_t)(HEADER_SIZE + HEAD_SIZE + RING_SIZE - position_of(offset));
+    return (uint64_t)(HEADER_SIZE + HEAD_SIZE + RING_SIZE - output_file_position(offset));
 }
 
 /* ---- State --------------------------------------------------------------------------- */
@@ -85,7 +85,7 @@ header_read(int fd, struct mu_job_record_header *header)
 }
 
 int
-mu_job_record_store(const struct mu_job_record *record)
+mu_job_record_store_header(const struct mu_job_record *record)
 {
     ssize_t size = pwrite(record->fd, &record->header, HEADER_SIZE, 0);
 
@@ -104,7 +104,7 @@ mu_job_record_claim(struct mu_job_record *record, const char *path)
     }
     rc = header_read(record->fd, &stored);
     if (rc == -ENOENT) {
-        rc = mu_job_record_store(record);
+        rc = mu_job_record_store_header(record);
     } else if (rc == 0) {
         rc = -EALREADY;
     }
@@ -116,7 +116,7 @@ mu_job_record_claim(struct mu_job_record *record, const char *path)
 }
 
 pid_t
-mu_job_record_holder(const char *path)
+mu_job_record_lock_holder(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     pid_t holder = 0;
@@ -129,7 +129,7 @@ mu_job_record_holder(const char *path)
 }
 
 pid_t
-mu_job_record_read(const char *path, struct mu_job_record_header *ret_header)
+mu_job_record_read_run_state(const char *path, struct mu_job_record_header *ret_header)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     pid_t rc;
@@ -152,7 +152,7 @@ mu_job_record_read(const char *path, struct mu_job_record_header *ret_header)
 }
 
 int
-mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *text)
+mu_job_record_store_result(const char *path, int32_t how, int32_t rc, const char *text)
 {
     struct mu_job_record record = {.fd = lock_take(path)};
     int error = -EALREADY;
@@ -165,7 +165,7 @@ mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *te
         record.header.how = how;
         record.header.rc = rc;
         (void)mu_text_format(record.header.text, sizeof(record.header.text), "%s", text);
-        error = mu_job_record_store(&record);
+        error = mu_job_record_store_header(&record);
     }
     (void)close(record.fd);
     return error;
@@ -176,7 +176,8 @@ int
 mu_job_record_clear(const char *path)
 {
     struct mu_job_record record = {.fd = open(path, O_WRONLY | O_CLOEXEC)};
-    int rc = record.fd < 0 || fchmod(record.fd, 0600) < 0 ? -errno : mu_job_record_store(&record);
+    int rc =
+        record.fd < 0 || fchmod(record.fd, 0600) < 0 ? -errno : mu_job_record_store_header(&record);
 
     if (record.fd >= 0) {
         (void)close(record.fd);
@@ -186,13 +187,13 @@ mu_job_record_clear(const char *path)
 
 /* The mark is in the mode, so that the cleanup does not have to open each file. */
 void
-mu_job_record_mark_taken(const char *path)
+mu_job_record_mark_acknowledged(const char *path)
 {
     (void)chmod(path, S_IRUSR | S_IWUSR | S_IRGRP);
 }
 
 bool
-mu_job_record_is_taken(const struct stat *status)
+mu_job_record_is_acknowledged(const struct stat *status)
 {
     return (status->st_mode & S_IRGRP) != 0;
 }
@@ -200,13 +201,13 @@ mu_job_record_is_taken(const struct stat *status)
 /* ---- Output -------------------------------------------------------------------------- */
 
 void
-mu_job_record_append(struct mu_job_record *record, const char *data, size_t size)
+mu_job_record_append_output(struct mu_job_record *record, const char *data, size_t size)
 {
     uint64_t *offset = &record->header.output_size;
 
     while (size > 0) {
-        ssize_t written =
-            pwrite(record->fd, data, minimum(size, contiguous_size(*offset)), position_of(*offset));
+        ssize_t written = pwrite(record->fd, data, minimum(size, contiguous_size(*offset)),
+                                 output_file_position(*offset));
 
         if (written <= 0) {
             break;
@@ -221,7 +222,7 @@ mu_job_record_append(struct mu_job_record *record, const char *data, size_t size
 }
 
 static bool
-is_plain_file(const char *path)
+is_legacy_output_file(const char *path)
 {
     const char *name = strrchr(path, '/');
 
@@ -229,7 +230,7 @@ is_plain_file(const char *path)
 }
 
 static uint64_t
-size_read(int fd)
+output_size_read(int fd)
 {
     off_t end = lseek(fd, 0, SEEK_END);
     uint64_t in_file = end > HEADER_SIZE ? (uint64_t)(end - HEADER_SIZE) : 0;
@@ -240,7 +241,7 @@ size_read(int fd)
 
 /* Returns the first offset after the head that is kept when 'total' bytes were printed. */
 static uint64_t
-tail_start(uint64_t total)
+kept_tail_offset(uint64_t total)
 {
     return total > HEAD_SIZE + RING_KEPT_SIZE ? total - RING_KEPT_SIZE : HEAD_SIZE;
 }
@@ -258,8 +259,8 @@ static int64_t
 stream_read(int fd, uint64_t *offset, void *buffer, size_t size)
 {
     for (int i = 0; i < READ_TRIES_COUNT; i++) {
-        uint64_t total = size_read(fd);
-        uint64_t start = tail_start(total);
+        uint64_t total = output_size_read(fd);
+        uint64_t start = kept_tail_offset(total);
         uint64_t from = *offset;
         int64_t got;
 
@@ -267,15 +268,16 @@ stream_read(int fd, uint64_t *offset, void *buffer, size_t size)
             return 0;
         }
         if (from < HEAD_SIZE) {
-            return bytes_read(fd, buffer, minimum(size, HEAD_SIZE - from), position_of(from));
+            return bytes_read(fd, buffer, minimum(size, HEAD_SIZE - from),
+                              output_file_position(from));
         }
         if (i > 0 || from < start) {
             start += i > 0 && start > HEAD_SIZE ? RING_SIZE / 2 : 0;
             from = from > start ? from : start;
         }
         got = bytes_read(fd, buffer, minimum(minimum(size, total - from), contiguous_size(from)),
-                         position_of(from));
-        if (from >= tail_start(size_read(fd))) {
+                         output_file_position(from));
+        if (from >= kept_tail_offset(output_size_read(fd))) {
             *offset = from;
             return got;
         }
@@ -292,13 +294,13 @@ mu_job_record_output_size(const char *path)
     if (fd < 0) {
         return -errno;
     }
-    size = is_plain_file(path) ? lseek(fd, 0, SEEK_END) : (int64_t)size_read(fd);
+    size = is_legacy_output_file(path) ? lseek(fd, 0, SEEK_END) : (int64_t)output_size_read(fd);
     (void)close(fd);
     return size;
 }
 
 int64_t
-mu_job_record_output(const char *path, uint64_t *offset, void *buffer, size_t size)
+mu_job_record_read_output(const char *path, uint64_t *offset, void *buffer, size_t size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     int64_t got;
@@ -306,8 +308,8 @@ mu_job_record_output(const char *path, uint64_t *offset, void *buffer, size_t si
     if (fd < 0) {
         return -errno;
     }
-    got = is_plain_file(path) ? bytes_read(fd, buffer, size, (off_t)*offset)
-                              : stream_read(fd, offset, buffer, size);
+    got = is_legacy_output_file(path) ? bytes_read(fd, buffer, size, (off_t)*offset)
+                                      : stream_read(fd, offset, buffer, size);
     (void)close(fd);
     return got;
 }
@@ -320,13 +322,13 @@ mu_job_record_output_abridged(const char *path, uint64_t offset, void *buffer, s
     uint64_t start;
     size_t length;
 
-    if (offset < HEAD_SIZE || is_plain_file(path)) {
-        return mu_job_record_output(path, &offset, buffer, size);
+    if (offset < HEAD_SIZE || is_legacy_output_file(path)) {
+        return mu_job_record_read_output(path, &offset, buffer, size);
     }
-    if (mu_job_record_read(path, &header) > 0) {
+    if (mu_job_record_read_run_state(path, &header) > 0) {
         return 0;
     }
-    start = tail_start(header.output_size);
+    start = kept_tail_offset(header.output_size);
     if (start > HEAD_SIZE) {
         (void)mu_text_format(notice, sizeof(notice), "\n[muster: %" PRIu64 " bytes omitted]\n",
                              start - HEAD_SIZE);
@@ -339,5 +341,5 @@ mu_job_record_output_abridged(const char *path, uint64_t offset, void *buffer, s
         return (int64_t)length;
     }
     offset += start - length;
-    return mu_job_record_output(path, &offset, buffer, size);
+    return mu_job_record_read_output(path, &offset, buffer, size);
 }

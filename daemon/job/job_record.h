@@ -53,28 +53,28 @@ struct mu_job_record {
 MU_NODISCARD int mu_job_record_claim(struct mu_job_record *record, const char *path);
 
 /* Stores record->header. Async-signal-safe. 0 or negative errno. */
-int mu_job_record_store(const struct mu_job_record *record);
+int mu_job_record_store_header(const struct mu_job_record *record);
 
 /* Appends output. If the disk is full, the output is discarded. */
-void mu_job_record_append(struct mu_job_record *record, const char *data, size_t size);
+void mu_job_record_append_output(struct mu_job_record *record, const char *data, size_t size);
 
 /* Returns the process that has locked the file at 'path', or 0. */
-pid_t mu_job_record_holder(const char *path);
+pid_t mu_job_record_lock_holder(const char *path);
 
 /* Reads the state of a run. Returns the process ID of its supervisor; or 0, with the header;
  * or -ENOENT if the run has not started; or another negative errno. */
-pid_t mu_job_record_read(const char *path, struct mu_job_record_header *ret_header);
+pid_t mu_job_record_read_run_state(const char *path, struct mu_job_record_header *ret_header);
 
 /* Stores a result for a run that has no supervisor. 0, or negative errno: -EALREADY if it has
  * a supervisor or a result after all. */
-int mu_job_record_conclude(const char *path, int32_t how, int32_t rc, const char *text);
+int mu_job_record_store_result(const char *path, int32_t how, int32_t rc, const char *text);
 
 /* Clears the record of a run that has finished without output. 0 or negative errno. */
 MU_NODISCARD int mu_job_record_clear(const char *path);
 
 /* Marks that the cluster has stored the result, and tests for that mark. */
-void mu_job_record_mark_taken(const char *path);
-bool mu_job_record_is_taken(const struct stat *status);
+void mu_job_record_mark_acknowledged(const char *path);
+bool mu_job_record_is_acknowledged(const struct stat *status);
 
 /* Returns how many bytes the run has printed, or negative errno: -ENOENT if none is kept. */
 int64_t mu_job_record_output_size(const char *path);
@@ -82,7 +82,7 @@ int64_t mu_job_record_output_size(const char *path);
 /* Reads output from '*offset', which counts all that was printed. If those bytes are no longer
  * kept, '*offset' advances to the next that are. Returns the number of bytes at '*offset', 0 at
  * the present end, or negative errno. */
-int64_t mu_job_record_output(const char *path, uint64_t *offset, void *buffer, size_t size);
+int64_t mu_job_record_read_output(const char *path, uint64_t *offset, void *buffer, size_t size);
 
 /* The same for readers that cannot skip, such as 0.2. They get the first 8 MiB and, once the run
  * has finished, a line that states how much is omitted, and the end. */

@@ -23,7 +23,7 @@ struct mark {
 };
 
 static struct mark
-mark_open(const char *jobs, uint64_t number, int flags)
+silent_bitmap_open(const char *jobs, uint64_t number, int flags)
 {
     struct mark mark = {.position = (off_t)(number % RUNS_PER_FILE / CHAR_BIT),
                         .bit = (unsigned char)(1U << (number % CHAR_BIT))};
@@ -40,9 +40,9 @@ mark_open(const char *jobs, uint64_t number, int flags)
 }
 
 static bool
-mark_set(const char *jobs, uint64_t number)
+silent_bit_set(const char *jobs, uint64_t number)
 {
-    struct mark mark = mark_open(jobs, number, O_RDWR | O_CREAT);
+    struct mark mark = silent_bitmap_open(jobs, number, O_RDWR | O_CREAT);
     bool is_set;
 
     if (mark.fd < 0) {
@@ -57,7 +57,7 @@ mark_set(const char *jobs, uint64_t number)
 bool
 mu_job_recycle_was_silent(const char *jobs, uint64_t number)
 {
-    struct mark mark = mark_open(jobs, number, O_RDONLY);
+    struct mark mark = silent_bitmap_open(jobs, number, O_RDONLY);
 
     if (mark.fd >= 0) {
         (void)close(mark.fd);
@@ -66,7 +66,7 @@ mu_job_recycle_was_silent(const char *jobs, uint64_t number)
 }
 
 bool
-mu_job_recycle_offer(struct mu_job_recycler *recycler, uint64_t number)
+mu_job_recycle_offer_record(struct mu_job_recycler *recycler, uint64_t number)
 {
     if (recycler->count == MU_JOB_RECYCLE_COUNT_MAX) {
         return false;
@@ -76,7 +76,7 @@ mu_job_recycle_offer(struct mu_job_recycler *recycler, uint64_t number)
 }
 
 void
-mu_job_recycle_provide(struct mu_job_recycler *recycler, const char *jobs, uint64_t number)
+mu_job_recycle_reuse_record(struct mu_job_recycler *recycler, const char *jobs, uint64_t number)
 {
     char from[PATH_SIZE];
     char to[PATH_SIZE];
@@ -86,9 +86,9 @@ mu_job_recycle_provide(struct mu_job_recycler *recycler, const char *jobs, uint6
         return;
     }
     silent = recycler->numbers[--recycler->count];
-    if (mark_set(jobs, silent) &&
-        mu_job_record_clear(mu_job_directory_record(jobs, silent, from)) == 0 &&
-        renameat2(AT_FDCWD, from, AT_FDCWD, mu_job_directory_record(jobs, number, to),
+    if (silent_bit_set(jobs, silent) &&
+        mu_job_record_clear(mu_job_directory_record_path(jobs, silent, from)) == 0 &&
+        renameat2(AT_FDCWD, from, AT_FDCWD, mu_job_directory_record_path(jobs, number, to),
                   RENAME_NOREPLACE) < 0) {
         (void)unlink(from);
     }

@@ -22,10 +22,11 @@ struct mu_job_recycler {
 };
 
 /* Offers the record of a silent run. False if there are enough. */
-bool mu_job_recycle_offer(struct mu_job_recycler *recycler, uint64_t number);
+bool mu_job_recycle_offer_record(struct mu_job_recycler *recycler, uint64_t number);
 
 /* Provides a blank record for run 'number', if possible. 'jobs' is the directory of all runs. */
-void mu_job_recycle_provide(struct mu_job_recycler *recycler, const char *jobs, uint64_t number);
+void mu_job_recycle_reuse_record(struct mu_job_recycler *recycler, const char *jobs,
+                                 uint64_t number);
 
 /* Returns whether run 'number' was silent, and its record has been reused. */
 bool mu_job_recycle_was_silent(const char *jobs, uint64_t number);

@@ -41,7 +41,7 @@ is_in_group(const struct mu_job_session *session, gid_t gid)
 
 /* A domain is "*", or NAME, :ID, MIN: or MIN:MAX, after "@" for groups. */
 static bool
-is_in_domain(const struct mu_job_session *session, const char *domain)
+matches_limits_domain(const struct mu_job_session *session, const char *domain)
 {
     bool is_group = domain[0] == '@';
     const char *name = is_group ? domain + 1 : domain;
@@ -64,7 +64,7 @@ is_in_domain(const struct mu_job_session *session, const char *domain)
 }
 
 static void
-entries_read(const struct mu_job_session *session, const char *path, struct entries *entries)
+limits_conf_read(const struct mu_job_session *session, const char *path, struct entries *entries)
 {
     FILE *file = fopen(path, "re");
     char line[LINE_SIZE];
@@ -79,7 +79,7 @@ entries_read(const struct mu_job_session *session, const char *path, struct entr
 
         line[strcspn(line, "#")] = '\0';
         if (sscanf(line, "%1023s %7s %15s", domain, type, item) != 3 ||
-            !is_in_domain(session, domain)) {
+            !matches_limits_domain(session, domain)) {
             continue;
         }
         for (unsigned i = 0; i < RLIM_NLIMITS; i++) {
@@ -120,10 +120,10 @@ mu_job_rlimit_restore(struct mu_job_session *session, const struct rlimit *befor
     struct entries entries = {0};
     glob_t files = {0};
 
-    entries_read(session, "/etc/security/limits.conf", &entries);
+    limits_conf_read(session, "/etc/security/limits.conf", &entries);
     (void)glob("/etc/security/limits.d/*.conf", 0, NULL, &files);
     for (size_t i = 0; i < files.gl_pathc; i++) {
-        entries_read(session, files.gl_pathv[i], &entries);
+        limits_conf_read(session, files.gl_pathv[i], &entries);
     }
     globfree(&files);
     for (unsigned i = 0; i < RLIM_NLIMITS; i++) {

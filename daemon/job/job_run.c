@@ -81,8 +81,9 @@ unsupervised_run_finish(struct run *run, enum mu_job_end_cause how, int32_t rc, 
 {
     char path[PATH_SIZE];
 
-    if (mu_job_record_conclude(mu_job_directory_record(run->runner->folder, run->number, path),
-                               (int32_t)how, rc, text) == -EALREADY) {
+    if (mu_job_record_store_result(
+            mu_job_directory_record_path(run->runner->folder, run->number, path), (int32_t)how, rc,
+            text) == -EALREADY) {
         poll_schedule(run, KILL_PAUSE_MS);
     } else {
         result_report(run, &(struct mu_job_result){.how = how, .rc = rc, .text = text});
@@ -118,10 +119,10 @@ run_start(struct run *run)
         return;
     }
     if (run->order && run->starts_count++ < STARTS_COUNT_MAX) {
-        mu_job_recycle_provide(&runner->recycler, runner->folder, run->number);
-        rc =
-            mu_job_pool_start(&runner->pool, run->job,
-                              (struct mu_span){run->order, run->order_size}, run, &run->supervisor);
+        mu_job_recycle_reuse_record(&runner->recycler, runner->folder, run->number);
+        rc = mu_job_pool_start_run(&runner->pool, run->job,
+                                   (struct mu_span){run->order, run->order_size}, run,
+                                   &run->supervisor);
     }
     if (rc == 0) {
         return;
@@ -145,7 +146,7 @@ orphans_kill(struct run *run, const char *cgroup)
 {
     char marker[MU_JOB_RUN_MARKER_SIZE];
 
-    mu_job_run_marker(run->number, marker);
+    mu_job_run_format_env_marker(run->number, marker);
     if (mu_job_cgroup_kill(cgroup) > 0 ||
         mu_exec_tree_kill(
             &(struct mu_exec_tree){.leader = -1, .marker = marker, .is_leader_gone = true}) > 0) {
@@ -157,7 +158,7 @@ orphans_kill(struct run *run, const char *cgroup)
 }
 
 static void
-on_poll(void *user)
+on_run_state_poll(void *user)
 {
     struct run *run = user;
     struct mu_job_record_header header;
@@ -166,7 +167,7 @@ on_poll(void *user)
     if (run->supervisor || is_adopted(run)) {
         return;
     }
-    holder = mu_job_directory_read(run->runner->folder, run->number, &header);
+    holder = mu_job_directory_read_run_state(run->runner->folder, run->number, &header);
     if (holder > 0) {
         supervisor_adopt(run, holder);
     } else if (holder == -EMFILE || holder == -ENFILE || holder == -ENOMEM) {
@@ -198,7 +199,7 @@ on_supervisor_done(void *user, int error)
 
     run->supervisor = NULL;
     run->start_error = error == -EALREADY ? 0 : error;
-    on_poll(run);
+    on_run_state_poll(run);
 }
 
 static void
@@ -208,7 +209,7 @@ on_adopted_exit(void *user, const struct mu_exec_exit *exit)
 
     (void)exit;
     mu_exec_process_done(&run->adopted);
-    on_poll(run);
+    on_run_state_poll(run);
 }
 
 /* ---- From outside -------------------------------------------------------------------- */
@@ -232,7 +233,7 @@ run_add(struct mu_job_runner *runner, uint64_t number)
     if (run) {
         *run = (struct run){.next = runner->runs, .runner = runner, .number = number};
         mu_exec_process_init(&run->adopted, runner->config.loop, on_adopted_exit, run);
-        mu_loop_timer_init(&run->timer, runner->config.loop, on_poll, run);
+        mu_loop_timer_init(&run->timer, runner->config.loop, on_run_state_poll, run);
         runner->runs = run;
     }
     return run;
@@ -242,7 +243,7 @@ static void
 run_free(struct run *run)
 {
     if (run->supervisor) {
-        mu_job_pool_abandon(run->supervisor);
+        mu_job_pool_detach_supervisor(run->supervisor);
     }
     mu_exec_process_done(&run->adopted);
     mu_loop_timer_disarm(&run->timer);
@@ -294,7 +295,7 @@ mu_job_run_stop(struct mu_job_runner *runner, uint64_t number)
     if (run && !run->is_stopping) {
         run->is_stopping = true;
         if (run->supervisor) {
-            mu_job_pool_stop(run->supervisor);
+            mu_job_pool_stop_run(run->supervisor);
         } else if (is_adopted(run)) {
             mu_exec_process_signal(&run->adopted, SIGTERM);
         } else {
@@ -334,7 +335,7 @@ on_tidy(void *user)
 }
 
 void
-mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number)
+mu_job_run_acknowledge_result(struct mu_job_runner *runner, uint64_t number)
 {
     char path[PATH_SIZE];
     bool is_recycled = false;
@@ -343,7 +344,7 @@ mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number)
         struct run *run = *at;
 
         if (run->number == number) {
-            is_recycled = run->is_silent && mu_job_recycle_offer(&runner->recycler, number);
+            is_recycled = run->is_silent && mu_job_recycle_offer_record(&runner->recycler, number);
             *at = run->next;
             run_free(run);
             break;
@@ -351,7 +352,7 @@ mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number)
     }
     (void)unlink(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_ORDER, path));
     if (!is_recycled) {
-        mu_job_record_mark_taken(mu_job_directory_record(runner->folder, number, path));
+        mu_job_record_mark_acknowledged(mu_job_directory_record_path(runner->folder, number, path));
         runner->growth_size += RECORD_SIZE_MIN;
     }
     if (runner->growth_size >= TIDY_GROWTH_SIZE && runner->tidy.state == MU_EXEC_PROCESS_IDLE) {
@@ -367,7 +368,7 @@ mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
         (void)mu_text_format(path, PATH_SIZE, "/dev/null");
     } else if (access(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_OUTPUT, path),
                       F_OK) < 0) { /* Only a run of 0.2 has this file. */
-        (void)mu_job_directory_record(runner->folder, number, path);
+        (void)mu_job_directory_record_path(runner->folder, number, path);
     }
 }
 

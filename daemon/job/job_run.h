@@ -47,7 +47,7 @@ void mu_job_run_stop(struct mu_job_runner *runner, uint64_t number);
 
 /* Acknowledges that the result is committed. The output is kept for seven days, or less if all
  * output exceeds 1 GiB; see job_tidy.h. */
-void mu_job_run_acknowledge(struct mu_job_runner *runner, uint64_t number);
+void mu_job_run_acknowledge_result(struct mu_job_runner *runner, uint64_t number);
 
 /* Writes the path of the file that holds the output of a run; read it with job_record.h. */
 void mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,

@@ -90,7 +90,8 @@ pam_handle_open(struct mu_job_session *session)
 }
 
 bool
-mu_job_session_check(struct mu_job_session *session, const char *node, struct mu_errbuf *err)
+mu_job_session_check_account(struct mu_job_session *session, const char *node,
+                             struct mu_errbuf *err)
 {
     int rc;
 
@@ -151,7 +152,7 @@ mu_job_session_open(struct mu_job_session *session, const struct mu_job_order *o
     if (rc == PAM_SUCCESS) {
         /* The origin that rules of pam_access and pam_time match. */
         (void)pam_set_item(session->pam, PAM_TTY, SERVICE);
-        if (!mu_job_session_check(session, order->node, err)) {
+        if (!mu_job_session_check_account(session, order->node, err)) {
             return false;
         }
         rc = session_start(session);

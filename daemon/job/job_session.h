@@ -43,8 +43,8 @@ MU_NODISCARD bool mu_job_session_open(struct mu_job_session *session,
                                       struct mu_errbuf *err);
 
 /* Repeats the account check. False if the account may no longer be used. */
-MU_NODISCARD bool mu_job_session_check(struct mu_job_session *session, const char *node,
-                                       struct mu_errbuf *err);
+MU_NODISCARD bool mu_job_session_check_account(struct mu_job_session *session, const char *node,
+                                               struct mu_errbuf *err);
 
 /* Accepts a session that is zeroed or has failed to open. */
 void mu_job_session_close(struct mu_job_session *session);

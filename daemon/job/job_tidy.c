@@ -50,7 +50,7 @@ old_run_remove(const char *jobs, const struct old_run *old)
     char path[PATH_SIZE];
 
     if (!old->is_directory) {
-        (void)unlink(mu_job_directory_record(jobs, old->number, path));
+        (void)unlink(mu_job_directory_record_path(jobs, old->number, path));
         return;
     }
     for (int i = 0; i < FILES_COUNT; i++) {
@@ -80,26 +80,26 @@ old_runs_add(struct old_runs *olds, struct old_run old)
 }
 
 static void
-record_visit(struct old_runs *olds, uint64_t number)
+old_record_collect(struct old_runs *olds, uint64_t number)
 {
     struct old_run old = {.number = number};
     char path[PATH_SIZE];
     struct stat status;
 
-    if (lstat(mu_job_directory_record(olds->jobs, number, path), &status) < 0) {
+    if (lstat(mu_job_directory_record_path(olds->jobs, number, path), &status) < 0) {
         return;
     }
     old.size = (int64_t)status.st_blocks * 512;
-    if (status.st_mtime < olds->expired_s && mu_job_record_holder(path) == 0) {
+    if (status.st_mtime < olds->expired_s && mu_job_record_lock_holder(path) == 0) {
         old_run_remove(olds->jobs, &old);
-    } else if (mu_job_record_is_taken(&status)) {
+    } else if (mu_job_record_is_acknowledged(&status)) {
         old_runs_add(olds, old);
     }
 }
 
 /* The order is removed when the cluster has stored the result. */
 static void
-directory_visit(struct old_runs *olds, uint64_t number)
+old_directory_collect(struct old_runs *olds, uint64_t number)
 {
     struct old_run old = {.number = number, .uid = UINT32_MAX, .is_directory = true};
     char path[PATH_SIZE];
@@ -118,7 +118,7 @@ directory_visit(struct old_runs *olds, uint64_t number)
         changed_s = status.st_mtime;
     }
     (void)mu_job_directory_path(olds->jobs, number, MU_JOB_RUN_ORDER, path);
-    if (changed_s < olds->expired_s && mu_job_record_holder(path) == 0) {
+    if (changed_s < olds->expired_s && mu_job_record_lock_holder(path) == 0) {
         old_run_remove(olds->jobs, &old);
     } else if (old.size > 0 && access(path, F_OK) < 0) {
         old_runs_add(olds, old);
@@ -126,7 +126,7 @@ directory_visit(struct old_runs *olds, uint64_t number)
 }
 
 static void
-bitmap_visit(struct old_runs *olds, uint64_t number)
+expired_bitmap_delete(struct old_runs *olds, uint64_t number)
 {
     char path[PATH_SIZE];
     struct stat status;
@@ -139,7 +139,8 @@ bitmap_visit(struct old_runs *olds, uint64_t number)
 }
 
 static bool
-numbers_visit(struct old_runs *olds, const char *name, void (*visit)(struct old_runs *, uint64_t))
+numeric_dirents_visit(struct old_runs *olds, const char *name,
+                      void (*visit)(struct old_runs *, uint64_t))
 {
     char path[PATH_SIZE];
     const struct dirent *entry;
@@ -185,8 +186,8 @@ old_run_compare(const void *a, const void *b)
 
 /* Returns the end of the user's or job's runs that start at 'first', and their size. */
 static const struct old_run *
-group_end(const struct old_run *first, const struct old_run *end, enum level level,
-          int64_t *ret_size)
+run_group_end_find(const struct old_run *first, const struct old_run *end, enum level level,
+                   int64_t *ret_size)
 {
     const struct old_run *at = first;
 
@@ -206,7 +207,7 @@ capped_size(const struct old_run *first, const struct old_run *end, enum level l
     int64_t size;
 
     while (first < end) {
-        first = group_end(first, end, level, &size);
+        first = run_group_end_find(first, end, level, &size);
         sum += size < share ? size : share;
     }
     return sum;
@@ -214,7 +215,8 @@ capped_size(const struct old_run *first, const struct old_run *end, enum level l
 
 /* Max-min fairness: returns the least share with which the groups use up 'budget'. */
 static int64_t
-share_find(const struct old_run *first, const struct old_run *end, enum level level, int64_t budget)
+fair_share_find(const struct old_run *first, const struct old_run *end, enum level level,
+                int64_t budget)
 {
     int64_t low = 0;
     int64_t high = budget;
@@ -234,15 +236,16 @@ share_find(const struct old_run *first, const struct old_run *end, enum level le
 /* Trims the oldest jobs first, and stops as soon as the rest fits: runs are removed whole, so
  * many jobs with one run each would otherwise all lose it. */
 static void
-user_trim(const char *jobs, const struct old_run *first, const struct old_run *end, int64_t budget)
+user_runs_trim(const char *jobs, const struct old_run *first, const struct old_run *end,
+               int64_t budget)
 {
-    int64_t share = share_find(first, end, LEVEL_JOB, budget);
+    int64_t share = fair_share_find(first, end, LEVEL_JOB, budget);
     int64_t total;
 
-    (void)group_end(first, end, LEVEL_USER, &total);
+    (void)run_group_end_find(first, end, LEVEL_USER, &total);
     while (first < end && total > budget) {
         int64_t size;
-        const struct old_run *next = group_end(first, end, LEVEL_JOB, &size);
+        const struct old_run *next = run_group_end_find(first, end, LEVEL_JOB, &size);
 
         for (; size >= share && size > 0 && total > budget; first++) {
             old_run_remove(jobs, first);
@@ -264,20 +267,20 @@ old_runs_trim(struct old_runs *olds, int64_t size_max)
         struct mu_job_record_header header;
         char path[PATH_SIZE];
 
-        (void)mu_job_directory_record(olds->jobs, old->number, path);
-        if (!old->is_directory && mu_job_record_read(path, &header) == 0) {
+        (void)mu_job_directory_record_path(olds->jobs, old->number, path);
+        if (!old->is_directory && mu_job_record_read_run_state(path, &header) == 0) {
             old->job = header.job;
             old->uid = header.uid;
             old->is_success = header.how == MU_JOB_EXITED && header.rc == 0;
         }
     }
     qsort(olds->items, olds->count, sizeof(olds->items[0]), old_run_compare);
-    share = share_find(olds->items, end, LEVEL_USER, size_max);
+    share = fair_share_find(olds->items, end, LEVEL_USER, size_max);
     for (const struct old_run *first = olds->items; first < end;) {
         int64_t size;
-        const struct old_run *next = group_end(first, end, LEVEL_USER, &size);
+        const struct old_run *next = run_group_end_find(first, end, LEVEL_USER, &size);
 
-        user_trim(olds->jobs, first, next, share);
+        user_runs_trim(olds->jobs, first, next, share);
         first = next;
     }
 }
@@ -288,12 +291,12 @@ mu_job_tidy(const char *path, int64_t size_max)
     struct old_runs olds = {.jobs = path, .expired_s = mu_clock_wall_ms() / 1000 - AGE_MAX_S};
 
     (void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
-    if (!numbers_visit(&olds, "", directory_visit)) {
+    if (!numeric_dirents_visit(&olds, "", old_directory_collect)) {
         (void)fprintf(stderr, "muster-job: %s: %s\n", path, strerror(errno));
         return EXIT_FAILURE;
     }
-    (void)numbers_visit(&olds, MU_JOB_RUN_RECORDS, record_visit);
-    (void)numbers_visit(&olds, MU_JOB_RUN_SILENT, bitmap_visit);
+    (void)numeric_dirents_visit(&olds, MU_JOB_RUN_RECORDS, old_record_collect);
+    (void)numeric_dirents_visit(&olds, MU_JOB_RUN_SILENT, expired_bitmap_delete);
     if (olds.count > 0 && olds.size > size_max) {
         old_runs_trim(&olds, size_max);
     }

@@ -94,7 +94,7 @@ transfer_end(struct transfer *transfer)
 }
 
 static struct transfer *
-unused_find(struct mu_job_transfers *transfers)
+free_slot_find(struct mu_job_transfers *transfers)
 {
     for (size_t i = 0; i < TRANSFERS_COUNT_MAX; i++) {
         if (transfers->transfers[i].stage == UNUSED) {
@@ -225,7 +225,7 @@ chunk_deliver(struct transfer *transfer, const char *text)
 }
 
 static void
-fetch_fall_back(struct transfer *transfer, const char *cause)
+fetch_via_corosync(struct transfer *transfer, const char *cause)
 {
     failure_record(transfer, cause);
     query_send(transfer, MU_NODE_QUERY_JOB_OUTPUT);
@@ -241,7 +241,7 @@ fetch_start(struct transfer *transfer)
     const struct mu_state_node *source = mu_state_find_node_by_name(state, query->node);
 
     if (transfer->fetch.is_local) {
-        char *text = mu_job_link_output(config->jobs, query->run, query->offset);
+        char *text = mu_job_link_output_reply(config->jobs, query->run, query->offset);
 
         chunk_deliver(transfer, text ? text : "");
         free(text);
@@ -256,9 +256,9 @@ fetch_start(struct transfer *transfer)
 }
 
 bool
-mu_job_transfers_fetch(struct mu_job_transfers *transfers, const struct mu_job_fetch *fetch)
+mu_job_transfers_fetch_chunk(struct mu_job_transfers *transfers, const struct mu_job_fetch *fetch)
 {
-    struct transfer *transfer = unused_find(transfers);
+    struct transfer *transfer = free_slot_find(transfers);
 
     if (transfer) {
         transfer->fetch = *fetch;
@@ -285,7 +285,7 @@ receiver_start(struct transfer *transfer, const json_t *offer)
         (void)close(input[0]);
     }
     if (error) {
-        fetch_fall_back(transfer, strerror(-error));
+        fetch_via_corosync(transfer, strerror(-error));
     } else {
         stage_enter(transfer, RECEIVING, HELPER_MS);
     }
@@ -332,10 +332,10 @@ reply_send(const struct transfer *transfer, const char *text)
 }
 
 static void
-offer_fall_back(struct transfer *transfer)
+reply_via_corosync(struct transfer *transfer)
 {
     const struct mu_node_query *query = &transfer->fetch.query;
-    char *text = mu_job_link_output(transfer->owner->config.jobs, query->run, query->offset);
+    char *text = mu_job_link_output_reply(transfer->owner->config.jobs, query->run, query->offset);
 
     if (text) {
         reply_send(transfer, text);
@@ -361,7 +361,7 @@ oldest_queued_find(struct mu_job_transfers *transfers)
 }
 
 static void
-queue_advance(struct mu_job_transfers *transfers)
+queued_sender_start(struct mu_job_transfers *transfers)
 {
     struct transfer *next;
 
@@ -373,7 +373,7 @@ queue_advance(struct mu_job_transfers *transfers)
         error = helper_start(next, transfers->config.port, path, MU_SPAWN_NULL);
         if (error) {
             failure_record(next, strerror(-error));
-            offer_fall_back(next);
+            reply_via_corosync(next);
         } else {
             transfers->sender = next;
             stage_enter(next, STARTING, START_MS);
@@ -386,7 +386,7 @@ mu_job_transfers_offer(struct mu_job_transfers *transfers,
                        const struct mu_effect_node_query *effect, const struct mu_node_query *query,
                        uint32_t own_id)
 {
-    struct transfer *transfer = unused_find(transfers);
+    struct transfer *transfer = free_slot_find(transfers);
     char path[MU_JOB_RUN_PATH_SIZE];
     int64_t size;
 
@@ -394,14 +394,14 @@ mu_job_transfers_offer(struct mu_job_transfers *transfers,
     size = mu_job_record_output_size(path);
     if (!transfer || !is_direct_usable(transfers, own_id) || size <= SMALL_SIZE ||
         (uint64_t)(size - SMALL_SIZE) <= (query->offset & ~MU_JOB_CHUNK_MAY_SKIP)) {
-        return mu_job_link_output(transfers->config.jobs, query->run, query->offset);
+        return mu_job_link_output_reply(transfers->config.jobs, query->run, query->offset);
     }
     transfer->fetch = (struct mu_job_fetch){.request = effect->request, .query = *query};
     mu_text_format(transfer->fetch.query.node, sizeof(transfer->fetch.query.node), "%s",
                    effect->node);
     transfer->source_id = own_id;
     stage_enter(transfer, QUEUED, QUEUE_MS);
-    queue_advance(transfers);
+    queued_sender_start(transfers);
     return NULL;
 }
 
@@ -414,14 +414,14 @@ stage_abort(struct transfer *transfer, const char *cause)
     switch (transfer->stage) {
     case AWAITING_OFFER:
     case RECEIVING:
-        fetch_fall_back(transfer, cause);
+        fetch_via_corosync(transfer, cause);
         break;
     case STARTING:
         failure_record(transfer, cause);
-        offer_fall_back(transfer);
+        reply_via_corosync(transfer);
         break;
     case QUEUED:
-        offer_fall_back(transfer);
+        reply_via_corosync(transfer);
         break;
     case SENDING: /* The receiver notices, and falls back. */
     case KILLED:
@@ -461,7 +461,7 @@ helper_finish(struct transfer *transfer)
     transfer->text = NULL;
     if (transfers->sender == transfer) {
         transfers->sender = NULL;
-        queue_advance(transfers);
+        queued_sender_start(transfers);
     }
 }
 

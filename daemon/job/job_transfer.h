@@ -49,7 +49,8 @@ struct mu_job_transfers *mu_job_transfers_new(const struct mu_job_transfer_confi
 
 /* Starts to fetch a chunk; no callback runs inside this call. Returns false if too many
  * transfers are in progress: the caller then sends the query itself. */
-bool mu_job_transfers_fetch(struct mu_job_transfers *transfers, const struct mu_job_fetch *fetch);
+bool mu_job_transfers_fetch_chunk(struct mu_job_transfers *transfers,
+                                  const struct mu_job_fetch *fetch);
 
 /* Takes each reply to a query of this node. Returns true if it is an offer, which must not
  * be passed on. */

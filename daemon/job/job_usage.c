@@ -19,7 +19,7 @@ struct parent {
 
 /* Looked up once, because the cgroup of musterd does not change. */
 static const struct parent *
-parent_get(enum mu_job_cgroup_role role)
+parent_cgroup_get(enum mu_job_cgroup_role role)
 {
     static struct parent parents[MU_JOB_CGROUP_ROLES_COUNT];
     static bool is_known[MU_JOB_CGROUP_ROLES_COUNT];
@@ -27,7 +27,7 @@ parent_get(enum mu_job_cgroup_role role)
     char base[PATH_SIZE];
 
     if (!is_known[role] &&
-        mu_job_cgroup_parent(role, mu_job_cgroup_has_systemd(), parent->directory) == 0) {
+        mu_job_cgroup_parent_path(role, mu_job_cgroup_has_systemd(), parent->directory) == 0) {
         memcpy(base, parent->directory, sizeof(base));
         *strrchr(base, '/') = '\0';
         parent->version = access(base, W_OK) == 0 ? mu_job_cgroup_hierarchy(role)->version : 0;
@@ -37,9 +37,9 @@ parent_get(enum mu_job_cgroup_role role)
 }
 
 const char *
-mu_job_containment(void)
+mu_job_containment_name(void)
 {
-    if (parent_get(MU_JOB_CGROUP_TRACK)->version == 0) {
+    if (parent_cgroup_get(MU_JOB_CGROUP_TRACK)->version == 0) {
         return "none";
     }
     return mu_job_cgroup_has_systemd() ? "scope" : "cgroup";
@@ -50,7 +50,7 @@ mu_job_containment(void)
 static int64_t
 counter_read(enum mu_job_cgroup_role role, const char *name)
 {
-    const struct parent *parent = parent_get(role);
+    const struct parent *parent = parent_cgroup_get(role);
     char directory[PATH_SIZE];
     int64_t value = 0;
     int rc;
@@ -83,13 +83,13 @@ mu_job_usage_total(void)
 uint32_t
 mu_job_usage_list(struct mu_job_counters *items, uint32_t capacity)
 {
-    const struct parent *parent = parent_get(MU_JOB_CGROUP_TRACK);
+    const struct parent *parent = parent_cgroup_get(MU_JOB_CGROUP_TRACK);
     DIR *entries = parent->version != 0 ? opendir(parent->directory) : NULL;
     const struct dirent *entry;
     uint32_t count = 0;
 
     while (entries && (entry = readdir(entries))) {
-        uint64_t job = mu_job_cgroup_job(entry->d_name);
+        uint64_t job = mu_job_cgroup_parse_job_id(entry->d_name);
         uint32_t at = 0;
 
         while (at < count && items[at].job != job) {

@@ -15,7 +15,7 @@ struct mu_job_counters {
 };
 
 /* Returns how runs are contained on this node: "scope", "cgroup" or "none". */
-const char *mu_job_containment(void);
+const char *mu_job_containment_name(void);
 
 /* Returns the usage of all runs together, finished runs included. Reads two files. */
 struct mu_job_counters mu_job_usage_total(void);

@@ -32,7 +32,7 @@ output_read(struct run *run)
     ssize_t size = read(run->watch.output_fd, chunk, sizeof(chunk));
 
     if (size > 0) {
-        mu_job_record_append(run->watch.record, chunk, (size_t)size);
+        mu_job_record_append_output(run->watch.record, chunk, (size_t)size);
     } else if (size == 0 || errno != EAGAIN) {
         run->watch.output_fd = -1;
     }
@@ -76,7 +76,7 @@ reap(struct run *run)
 
 /* Terminates the run for the reason 'how', unless its command has exited meanwhile. */
 static void
-interrupt(struct run *run, enum mu_job_end_cause how)
+terminate_with_reason(struct run *run, enum mu_job_end_cause how)
 {
     if (!reap(run) && !run->is_ending && !run->watch.tree.is_leader_gone) {
         run->result->how = how;
@@ -100,11 +100,11 @@ events_wait(struct run *run)
     }
     if (fds[1].revents && read(fds[1].fd, &signal, sizeof(signal)) > 0 &&
         signal.ssi_signo == SIGTERM) {
-        interrupt(run, MU_JOB_STOPPED);
+        terminate_with_reason(run, MU_JOB_STOPPED);
     }
     if (fds[2].revents) {
         if (recv(fds[2].fd, &request, 1, MSG_DONTWAIT) > 0) {
-            interrupt(run, MU_JOB_STOPPED);
+            terminate_with_reason(run, MU_JOB_STOPPED);
         } else {
             run->watch.daemon_fd = -1; /* The run outlives the daemon. */
         }
@@ -132,7 +132,7 @@ mu_job_watch_run(const struct mu_job_watch *watch, struct mu_job_result *result)
             (void)mu_exec_tree_kill(&run.watch.tree);
             run.next_ms = mu_clock_now().ms + KILL_PAUSE_MS;
         } else {
-            interrupt(&run, MU_JOB_LATE);
+            terminate_with_reason(&run, MU_JOB_LATE);
         }
     }
     for (int i = 0; i < LAST_CHUNKS_COUNT_MAX && run.watch.output_fd >= 0; i++) {

@@ -41,7 +41,7 @@ struct mu_remote_worker {
 };
 
 static void
-work_send(const struct mu_remote_worker *worker, const struct mu_work *work)
+message_send(const struct mu_remote_worker *worker, const struct mu_work *work)
 {
     struct mu_arena arena;
 
@@ -55,7 +55,7 @@ work_send(const struct mu_remote_worker *worker, const struct mu_work *work)
 static void
 busy_report(struct mu_remote_worker *worker, bool is_wanted)
 {
-    bool is_busy = mu_ledger_is_busy(&worker->ledger);
+    bool is_busy = mu_ledger_has_active_runs(&worker->ledger);
 
     if (is_wanted || is_busy != worker->is_busy) {
         worker->is_busy = is_busy;
@@ -64,12 +64,12 @@ busy_report(struct mu_remote_worker *worker, bool is_wanted)
 }
 
 static void
-on_end(void *user, uint64_t number, const struct mu_job_result *result)
+on_run_finished(void *user, uint64_t number, const struct mu_job_result *result)
 {
     struct mu_remote_worker *worker = user;
-    const struct mu_work work = mu_ledger_end(&worker->ledger, number, result);
+    const struct mu_work work = mu_ledger_record_run_result(&worker->ledger, number, result);
 
-    work_send(worker, &work);
+    message_send(worker, &work);
     busy_report(worker, false);
 }
 
@@ -83,7 +83,7 @@ runner_get(struct mu_remote_worker *worker)
     if (!worker->runner &&
         mu_job_runner_new(&(struct mu_job_run_config){.loop = worker->config.loop,
                                                       .folder = directory,
-                                                      .function = on_end,
+                                                      .function = on_run_finished,
                                                       .user = worker},
                           &worker->runner, &worker->runner_error) < 0) {
         return NULL;
@@ -99,7 +99,7 @@ action_perform(struct mu_remote_worker *worker, struct mu_ledger_action action,
 
     if (!runner) {
         if (action.type != MU_LEDGER_RELEASE) {
-            on_end(
+            on_run_finished(
                 worker, action.number,
                 &(struct mu_job_result){.how = MU_JOB_REFUSED, .text = worker->runner_error.text});
         }
@@ -108,7 +108,7 @@ action_perform(struct mu_remote_worker *worker, struct mu_ledger_action action,
     } else if (action.type == MU_LEDGER_STOP) {
         mu_job_run_stop(runner, action.number);
     } else {
-        mu_job_run_acknowledge(runner, action.number);
+        mu_job_run_acknowledge_result(runner, action.number);
     }
 }
 
@@ -151,12 +151,13 @@ sampler_report(void *user, const struct mu_load *load)
     struct mu_arena arena;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    work_send(user, &(struct mu_work){.type = MU_WORK_LOAD, .bytes = mu_load_encode(load, &arena)});
+    message_send(user,
+                 &(struct mu_work){.type = MU_WORK_LOAD, .bytes = mu_load_encode(load, &arena)});
     mu_arena_done(&arena);
 }
 
 static void
-measure_receive(struct mu_remote_worker *worker, const struct mu_work_measure *measure)
+load_targets_receive(struct mu_remote_worker *worker, const struct mu_work_measure *measure)
 {
     mu_arena_reset(&worker->measure_arena);
     worker->measure = *measure;
@@ -273,11 +274,11 @@ payload_handle(struct mu_remote_worker *worker, struct mu_span payload, struct m
         mu_log(MU_TRACE_WARNING, "ignoring a message about jobs that this version cannot decode; "
                                  "upgrade this node");
     } else if (work.type == MU_WORK_MEASURE) {
-        measure_receive(worker, &work.measure);
+        load_targets_receive(worker, &work.measure);
     } else if (work.type == MU_WORK_QUERY) {
         char *text = reply_make(worker, &work.query);
 
-        work_send(worker, &(struct mu_work){.type = MU_WORK_REPLY, .text = text});
+        message_send(worker, &(struct mu_work){.type = MU_WORK_REPLY, .text = text});
         free(text);
     } else {
         runs_receive(worker, &work, arena);
@@ -285,7 +286,7 @@ payload_handle(struct mu_remote_worker *worker, struct mu_span payload, struct m
 }
 
 static void
-on_timer(void *user)
+on_inbox_timer(void *user)
 {
     struct mu_remote_worker *worker = user;
 
@@ -296,7 +297,7 @@ on_timer(void *user)
         payload_handle(worker, worker->inbox.items[i], &arena);
         mu_arena_done(&arena);
     }
-    mu_remote_worker_taken(worker);
+    mu_remote_worker_clear_inbox(worker);
     if (worker->is_test_due) {
         worker->is_test_due = false;
         worker->config.start_test(worker->config.user);
@@ -312,7 +313,7 @@ mu_remote_worker_receive(struct mu_remote_worker *worker, struct mu_span payload
 }
 
 void
-mu_remote_worker_taken(struct mu_remote_worker *worker)
+mu_remote_worker_clear_inbox(struct mu_remote_worker *worker)
 {
     memset(&worker->inbox, 0, sizeof(worker->inbox));
     mu_arena_reset(&worker->inbox_arena);
@@ -330,7 +331,7 @@ mu_remote_worker_new(const struct mu_remote_worker_config *config)
     mu_arena_init(&worker->ledger_arena, ARENA_SIZE_MAX);
     mu_arena_init(&worker->measure_arena, ARENA_SIZE_MAX);
     worker->ledger.arena = &worker->ledger_arena;
-    mu_loop_timer_init(&worker->timer, config->loop, on_timer, worker);
+    mu_loop_timer_init(&worker->timer, config->loop, on_inbox_timer, worker);
     return worker;
 }
 

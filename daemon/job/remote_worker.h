@@ -37,7 +37,7 @@ struct mu_remote_worker *mu_remote_worker_new(const struct mu_remote_worker_conf
 void mu_remote_worker_receive(struct mu_remote_worker *worker, struct mu_span payload);
 
 /* Discards what was received from the former executor and is not handled yet. */
-void mu_remote_worker_taken(struct mu_remote_worker *worker);
+void mu_remote_worker_clear_inbox(struct mu_remote_worker *worker);
 
 /* Runs go on. Null is accepted. */
 void mu_remote_worker_free(struct mu_remote_worker *worker);

@@ -80,8 +80,9 @@ mu_keyring_save_secret(const struct mu_keyring *keyring)
 }
 
 uint32_t
-mu_keyring_derive(const struct mu_keyring *keyring, const char *node, const char *salt,
-                  struct mu_remote_key ret_keys[static MU_KEYRING_KEYS_MAX], struct mu_errbuf *err)
+mu_keyring_derive_node_keys(const struct mu_keyring *keyring, const char *node, const char *salt,
+                            struct mu_remote_key ret_keys[static MU_KEYRING_KEYS_MAX],
+                            struct mu_errbuf *err)
 {
     struct secrets secrets;
     uint32_t count;

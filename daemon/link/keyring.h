@@ -25,8 +25,9 @@ void mu_keyring_save_secret(const struct mu_keyring *keyring);
 
 /* Returns how many keys 'node' can have; if none, with a message. They are derived from the
  * present authkey, the former ones and Pacemaker's, in that order. */
-uint32_t mu_keyring_derive(const struct mu_keyring *keyring, const char *node, const char *salt,
-                           struct mu_remote_key ret_keys[static MU_KEYRING_KEYS_MAX],
-                           struct mu_errbuf *err);
+uint32_t mu_keyring_derive_node_keys(const struct mu_keyring *keyring, const char *node,
+                                     const char *salt,
+                                     struct mu_remote_key ret_keys[static MU_KEYRING_KEYS_MAX],
+                                     struct mu_errbuf *err);
 
 #endif /* MU_DAEMON_LINK_KEYRING_H */

@@ -69,7 +69,7 @@ struct mu_remote_clients {
 };
 
 static void
-work_arm(struct mu_remote_clients *server, struct mu_instant at)
+work_timer_arm(struct mu_remote_clients *server, struct mu_instant at)
 {
     mu_loop_timer_arm(&server->work, mu_instant_min(server->work.deadline, at));
 }
@@ -88,12 +88,12 @@ answer_pop(struct mu_remote_clients_node *node)
 
 /* A chunk at a time, so that other frames pass a large answer. */
 void
-mu_remote_clients_resume(struct mu_remote_clients_node *node)
+mu_remote_clients_send_queued(struct mu_remote_clients_node *node)
 {
     struct answer *answer;
 
-    for (unsigned count = 0;
-         node && (answer = STAILQ_FIRST(&node->answers)) && !mu_tls_stream_is_busy(node->stream);
+    for (unsigned count = 0; node && (answer = STAILQ_FIRST(&node->answers)) &&
+                             !mu_tls_stream_has_unsent_data(node->stream);
          count++) {
         struct mu_arena *scratch = &node->server->scratch;
         size_t head = answer->size - answer->tail.size;
@@ -103,7 +103,7 @@ mu_remote_clients_resume(struct mu_remote_clients_node *node)
         struct mu_link_frame frame = {.type = MU_LINK_ANSWER, .number = answer->number};
 
         if (count == CHUNKS_COUNT_MAX && !TAILQ_EMPTY(&node->clients)) {
-            work_arm(node->server, mu_clock_now());
+            work_timer_arm(node->server, mu_clock_now());
             return;
         }
         chunk.bytes.data = is_tail
@@ -117,7 +117,7 @@ mu_remote_clients_resume(struct mu_remote_clients_node *node)
         answer->sent += chunk.bytes.size;
         if (chunk.is_last) {
             answer_pop(node);
-            work_arm(node->server, mu_clock_now());
+            work_timer_arm(node->server, mu_clock_now());
         }
     }
 }
@@ -149,7 +149,7 @@ answer_queue(struct mu_remote_clients_node *node, struct client *client, bool is
     server->waiting_size += text.size;
     node->events_size += is_event ? text.size : 0;
     client->is_answer_due = client->is_answer_due && is_event;
-    mu_remote_clients_resume(node);
+    mu_remote_clients_send_queued(node);
 }
 
 bool
@@ -197,7 +197,7 @@ client_free(struct mu_remote_clients_node *node, struct client *client)
     if (TAILQ_EMPTY(&node->clients)) {
         TAILQ_REMOVE(&node->server->nodes, node, entry);
         if (node->stream) {
-            mu_remote_clients_resume(node); /* on_work() no longer visits the node. */
+            mu_remote_clients_send_queued(node); /* on_work() no longer visits the node. */
         } else {
             node_free(node);
         }
@@ -227,7 +227,8 @@ request_handle(struct mu_remote_clients_node *node, struct client *client, struc
 
 /* Returns false if the request of 'client' is a change that must wait. */
 static bool
-request_admit(struct mu_remote_clients_node *node, struct client *client, struct mu_instant now)
+request_passes_throttle(struct mu_remote_clients_node *node, struct client *client,
+                        struct mu_instant now)
 {
     const struct mu_state *state = mu_core_get_state(node->server->core);
 
@@ -237,7 +238,7 @@ request_admit(struct mu_remote_clients_node *node, struct client *client, struct
         client->request_type = kind && kind->is_change ? CHANGE : READ;
     }
     return client->request_type == READ || !state ||
-           mu_remote_throttle_admit(&node->pace, state, now);
+           mu_remote_throttle_admit_change(&node->pace, state, now);
 }
 
 /* Does one thing for the node, or arms the timer for it. The node can be freed if true. */
@@ -258,24 +259,24 @@ node_serve(struct mu_remote_clients_node *node, struct mu_instant now)
         }
         waiting = !waiting && client->request ? client : waiting;
     }
-    if (!STAILQ_EMPTY(&node->answers) && !mu_tls_stream_is_busy(node->stream)) {
-        mu_remote_clients_resume(node);
+    if (!STAILQ_EMPTY(&node->answers) && !mu_tls_stream_has_unsent_data(node->stream)) {
+        mu_remote_clients_send_queued(node);
         return true;
     }
     if (!waiting || !STAILQ_EMPTY(&node->answers)) {
         return false;
     }
     if (!mu_instant_is_due(node->turn, now)) {
-        work_arm(node->server, node->turn);
+        work_timer_arm(node->server, node->turn);
         return false;
     }
     for (client = waiting; client; client = TAILQ_NEXT(client, entry)) {
-        if (client->request && request_admit(node, client, now)) {
+        if (client->request && request_passes_throttle(node, client, now)) {
             request_handle(node, client, now);
             return true;
         }
     }
-    work_arm(node->server, mu_instant_after(now, COST_MIN_MS));
+    work_timer_arm(node->server, mu_instant_after(now, COST_MIN_MS));
     return false;
 }
 
@@ -288,7 +289,7 @@ on_work(void *user)
 
     TAILQ_FOREACH(node, &server->nodes, entry) {
         if (node_serve(node, now)) {
-            work_arm(server, now);
+            work_timer_arm(server, now);
             return;
         }
     }
@@ -351,13 +352,13 @@ mu_remote_clients_receive(struct mu_remote_clients_node *node,
                               : "has sent a malformed request";
 
     mu_arena_reset(&server->scratch);
-    work_arm(server, mu_clock_now());
+    work_timer_arm(server, mu_clock_now());
     return offense;
 }
 
 struct mu_remote_clients_node *
-mu_remote_clients_open(struct mu_remote_clients *server, const char *name,
-                       struct mu_tls_stream *stream)
+mu_remote_clients_add_node(struct mu_remote_clients *server, const char *name,
+                           struct mu_tls_stream *stream)
 {
     struct mu_remote_clients_node *node = malloc(sizeof(*node));
 
@@ -371,7 +372,7 @@ mu_remote_clients_open(struct mu_remote_clients *server, const char *name,
 }
 
 void
-mu_remote_clients_close(struct mu_remote_clients_node *node)
+mu_remote_clients_remove_node(struct mu_remote_clients_node *node)
 {
     struct client *client;
 
@@ -385,7 +386,7 @@ mu_remote_clients_close(struct mu_remote_clients_node *node)
     TAILQ_FOREACH(client, &node->clients, entry) {
         client->is_gone = true;
     }
-    work_arm(node->server, mu_clock_now());
+    work_timer_arm(node->server, mu_clock_now());
     if (TAILQ_EMPTY(&node->clients)) {
         node_free(node);
     }

@@ -29,20 +29,20 @@ struct mu_remote_clients *mu_remote_clients_new(struct mu_loop *loop,
 /* All nodes must be closed. Calls no handler. Null is accepted. */
 void mu_remote_clients_free(struct mu_remote_clients *server);
 
-/* 'stream' is borrowed until mu_remote_clients_close(). */
-struct mu_remote_clients_node *mu_remote_clients_open(struct mu_remote_clients *server,
-                                                      const char *name,
-                                                      struct mu_tls_stream *stream);
+/* 'stream' is borrowed until mu_remote_clients_remove_node(). */
+struct mu_remote_clients_node *mu_remote_clients_add_node(struct mu_remote_clients *server,
+                                                          const char *name,
+                                                          struct mu_tls_stream *stream);
 
 /* Gives up 'node', and lets its clients go. Null is accepted. */
-void mu_remote_clients_close(struct mu_remote_clients_node *node);
+void mu_remote_clients_remove_node(struct mu_remote_clients_node *node);
 
 /* Takes an ASK frame. Returns null, or how the node has broken the protocol. */
 const char *mu_remote_clients_receive(struct mu_remote_clients_node *node,
                                       const struct mu_effect_link_ask *frame);
 
 /* Goes on sending, after the stream has drained. Null is accepted. */
-void mu_remote_clients_resume(struct mu_remote_clients_node *node);
+void mu_remote_clients_send_queued(struct mu_remote_clients_node *node);
 
 /* As mu_ipc_send_mapped(). Returns false if 'client' is the number of a local client. */
 bool mu_remote_clients_send_reply(struct mu_remote_clients *server, uint64_t client,

@@ -102,7 +102,7 @@ lookup_start(struct mu_resolver *resolver, const struct mu_resolver_host *host)
 
 /* Without a thread, an entry waits for the next lookup. */
 static void
-queue_run(struct mu_resolver *resolver)
+queued_lookups_start(struct mu_resolver *resolver)
 {
     while (resolver->queue_first && resolver->threads_count < THREADS_MAX &&
            lookup_start(resolver, &resolver->queue_first->host)) {
@@ -126,7 +126,7 @@ on_result(void *user, int fd, int events)
         resolver->threads_count--;
         resolver->function(resolver->user, host);
     }
-    queue_run(resolver);
+    queued_lookups_start(resolver);
 }
 
 struct mu_resolver *
@@ -199,6 +199,6 @@ mu_resolver_lookup(struct mu_resolver *resolver, const char *name)
         *(resolver->queue_first ? &resolver->queue_last->next : &resolver->queue_first) = entry;
         resolver->queue_last = entry;
     }
-    queue_run(resolver);
+    queued_lookups_start(resolver);
     return &entry->host;
 }

@@ -55,7 +55,7 @@ static void link_connect(struct link *link);
 
 /* Returns the position of the first link whose id is not below 'id'. */
 static size_t
-link_position(const struct mu_transport *transport, uint64_t id)
+link_lower_bound(const struct mu_transport *transport, uint64_t id)
 {
     return MU_LOWER_BOUND(link, transport->links, transport->count, (*link)->id < id);
 }
@@ -63,7 +63,7 @@ link_position(const struct mu_transport *transport, uint64_t id)
 static struct link *
 link_find(const struct mu_transport *transport, uint64_t id)
 {
-    size_t at = link_position(transport, id);
+    size_t at = link_lower_bound(transport, id);
 
     return at < transport->count && transport->links[at]->id == id ? transport->links[at] : NULL;
 }
@@ -71,7 +71,7 @@ link_find(const struct mu_transport *transport, uint64_t id)
 static void
 stream_close(struct link *link)
 {
-    mu_remote_clients_close(link->asker);
+    mu_remote_clients_remove_node(link->asker);
     link->asker = NULL;
     mu_tls_stream_free(link->stream);
     link->stream = NULL;
@@ -91,7 +91,7 @@ static void
 link_free(struct link *link)
 {
     struct mu_transport *transport = link->transport;
-    size_t at = link_position(transport, link->id);
+    size_t at = link_lower_bound(transport, link->id);
 
     address_skip(link);
     stream_close(link);
@@ -160,12 +160,12 @@ on_drained(void *user)
 {
     const struct link *link = user;
 
-    mu_remote_clients_resume(link->asker);
+    mu_remote_clients_send_queued(link->asker);
 }
 
 /* Selects the next key or address. Returns false, and fails the link, if there is none. */
 static bool
-link_advance(struct link *link, enum mu_tls_fault fault, int error)
+next_key_or_address_select(struct link *link, enum mu_tls_fault fault, int error)
 {
     struct mu_errbuf text;
 
@@ -186,7 +186,7 @@ link_advance(struct link *link, enum mu_tls_fault fault, int error)
 static void
 on_failed(void *user, enum mu_tls_fault fault, int error)
 {
-    if (link_advance(user, fault, error)) {
+    if (next_key_or_address_select(user, fault, error)) {
         link_connect(user);
     }
 }
@@ -248,7 +248,7 @@ link_connect(struct link *link)
     }
     do {
         error = stream_open(link);
-    } while (error && link_advance(link, MU_TLS_FAULT_CONNECT, error));
+    } while (error && next_key_or_address_select(link, MU_TLS_FAULT_CONNECT, error));
     /* The node is fenced if two members wait in vain at an address that drops packets. */
     if (link->stream && link->addresses_tried + 1 < host->count) {
         mu_loop_timer_arm(&link->timer, mu_instant_after(mu_clock_now(), ADDRESS_MS));
@@ -299,7 +299,7 @@ link_add(struct mu_transport *transport, const struct mu_effect_link *effect)
 {
     struct link *link = malloc(sizeof(*link));
     size_t size = strlen(effect->node) + strlen(effect->salt) + 2;
-    size_t at = link_position(transport, effect->id);
+    size_t at = link_lower_bound(transport, effect->id);
 
     if (transport->count == transport->capacity) {
         transport->capacity = transport->capacity * 2 + 16;
@@ -326,8 +326,8 @@ link_open(struct mu_transport *transport, const struct mu_effect_link *effect)
     struct mu_errbuf cause = {.text = ""};
     struct mu_errbuf text;
 
-    link->keys_count =
-        mu_keyring_derive(&transport->config.keyring, effect->node, effect->salt, keys, &cause);
+    link->keys_count = mu_keyring_derive_node_keys(&transport->config.keyring, effect->node,
+                                                   effect->salt, keys, &cause);
     for (uint32_t i = 0; i < link->keys_count; i++) {
         link->keys[i] = keys[i].key;
     }
@@ -356,7 +356,7 @@ replica_key_format(const struct mu_transport *transport, const char *node,
 {
     struct mu_remote_key keys[MU_KEYRING_KEYS_MAX];
 
-    if (mu_keyring_derive(&transport->config.keyring, node, "", keys, NULL) == 0) {
+    if (mu_keyring_derive_node_keys(&transport->config.keyring, node, "", keys, NULL) == 0) {
         return 0;
     }
     mu_remote_key_format(&keys[0], text);
@@ -399,13 +399,14 @@ link_send(const struct link *link, const struct mu_effect_link *effect)
 }
 
 static void
-link_ask(struct link *link, const struct mu_effect_link_ask *ask)
+link_receive_api_request(struct link *link, const struct mu_effect_link_ask *ask)
 {
     struct mu_errbuf text;
     const char *offense;
 
     if (!link->asker) {
-        link->asker = mu_remote_clients_open(link->transport->config.asks, ask->node, link->stream);
+        link->asker =
+            mu_remote_clients_add_node(link->transport->config.asks, ask->node, link->stream);
     }
     offense = mu_remote_clients_receive(link->asker, ask);
     if (offense) {
@@ -426,7 +427,7 @@ link_expire(struct link *link)
 }
 
 void
-mu_transport_perform(struct mu_transport *transport, const struct mu_effect *effect)
+mu_transport_perform_effect(struct mu_transport *transport, const struct mu_effect *effect)
 {
     bool is_ask = effect->type == MU_EFFECT_LINK_ASK;
     struct link *link = link_find(transport, is_ask ? effect->link_ask.id : effect->link.id);
@@ -439,7 +440,7 @@ mu_transport_perform(struct mu_transport *transport, const struct mu_effect *eff
     } else if (link && effect->type == MU_EFFECT_LINK_EXPIRE) {
         link_expire(link);
     } else if (link && link->is_open && is_ask) {
-        link_ask(link, &effect->link_ask);
+        link_receive_api_request(link, &effect->link_ask);
     } else if (link && link->is_open) {
         link_send(link, &effect->link);
     }

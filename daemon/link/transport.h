@@ -34,7 +34,7 @@ MU_NODISCARD int mu_transport_new(const struct mu_transport_config *config,
 void mu_transport_free(struct mu_transport *transport);
 
 /* Performs one of the effects MU_EFFECT_LINK_*. */
-void mu_transport_perform(struct mu_transport *transport, const struct mu_effect *effect);
+void mu_transport_perform_effect(struct mu_transport *transport, const struct mu_effect *effect);
 
 /* Calls mu_exec_start(), and adds the key of its node to the start of a replica's container. */
 void mu_transport_start_exec(const struct mu_transport *transport, struct mu_exec *exec,

@@ -56,7 +56,7 @@ mu_load_census_done(struct mu_load_census *census)
 }
 
 static const char *
-directory_of(struct count *count, int64_t pid)
+proc_pid_path(struct count *count, int64_t pid)
 {
     (void)mu_text_format(count->directory, sizeof(count->directory), "%s/%lld", count->next.proc,
                          (long long)pid);
@@ -72,7 +72,7 @@ process_read(struct count *count, struct mu_load_process *process)
     const char *name;
     char *at;
 
-    (void)mu_cgroup_read(directory_of(count, process->pid), "stat", text, sizeof(text));
+    (void)mu_cgroup_read(proc_pid_path(count, process->pid), "stat", text, sizeof(text));
     name = strchr(text, '(');
     at = strrchr(text, ')'); /* The name can contain any character. */
     if (!name || !at || at < name || strlen(at) < 4) {
@@ -142,8 +142,8 @@ same_process_find(const struct mu_load_census *census, const struct mu_load_proc
 }
 
 static uint32_t
-owner_choose(struct count *count, const struct mu_load_process *process,
-             const struct mu_load_process *parent)
+owning_resource_find(struct count *count, const struct mu_load_process *process,
+                     const struct mu_load_process *parent)
 {
     const struct mu_load_process *before = same_process_find(count->last, process);
     uint32_t kept = before && before->owner_id
@@ -161,14 +161,14 @@ owner_choose(struct count *count, const struct mu_load_process *process,
         return NO_OWNER;
     }
     return mu_load_owner_find(count->targets,
-                              &(struct mu_load_suspect){directory_of(count, process->pid),
+                              &(struct mu_load_suspect){proc_pid_path(count, process->pid),
                                                         process->name, process->parent == 1},
                               count->buffer);
 }
 
 /* Decides the ancestors first. */
 static void
-owner_decide(struct count *count, struct mu_load_process *process)
+owning_resource_assign(struct count *count, struct mu_load_process *process)
 {
     struct mu_load_process *line[DEPTH_MAX];
     size_t depth = 0;
@@ -181,7 +181,7 @@ owner_decide(struct count *count, struct mu_load_process *process)
     while (depth > 0) {
         struct mu_load_process *child = line[--depth];
 
-        child->owner = owner_choose(count, child, process);
+        child->owner = owning_resource_find(count, child, process);
         child->owner_id = child->owner != NO_OWNER ? count->ids[child->owner] : NULL;
         child->is_settled = same_process_find(count->last, child) != NULL;
         process = child;
@@ -198,7 +198,7 @@ memory_add(struct count *count, const struct mu_load_process *process, struct mu
     char text[128];
     char *at;
 
-    (void)mu_cgroup_read(directory_of(count, process->pid), "statm", text, sizeof(text));
+    (void)mu_cgroup_read(proc_pid_path(count, process->pid), "statm", text, sizeof(text));
     (void)strtoll(text, &at, 10);
     resident = strtoll(at, &at, 10) * page_size;
     shared = strtoll(at, &at, 10) * page_size;
@@ -228,7 +228,7 @@ live_ancestor_find(const struct count *count, const struct mu_load_process *ende
 }
 
 static void
-tallies_fill(struct count *count, struct mu_load_tally *tallies)
+resource_usage_sum(struct count *count, struct mu_load_tally *tallies)
 {
     int64_t *shared = mu_arena_new(&count->next.arena, int64_t, count->targets->count + 1);
     int64_t tick_us = 1000000 / sysconf(_SC_CLK_TCK);
@@ -261,8 +261,8 @@ tallies_fill(struct count *count, struct mu_load_tally *tallies)
 }
 
 bool
-mu_load_census_count(struct mu_load_census *census, const struct mu_load_targets *targets,
-                     bool has_new_targets, struct mu_load_tally *tallies)
+mu_load_census_measure_usage(struct mu_load_census *census, const struct mu_load_targets *targets,
+                             bool has_new_targets, struct mu_load_tally *tallies)
 {
     struct count count = {.last = census, .targets = targets, .has_new_targets = has_new_targets};
     struct mu_arena scratch;
@@ -278,9 +278,9 @@ mu_load_census_count(struct mu_load_census *census, const struct mu_load_targets
         count.ids[i] = mu_arena_strdup(&count.next.arena, targets->items[i].id);
     }
     for (size_t i = 0; i < count.next.processes.count; i++) {
-        owner_decide(&count, &count.next.processes.items[i]);
+        owning_resource_assign(&count, &count.next.processes.items[i]);
     }
-    tallies_fill(&count, tallies);
+    resource_usage_sum(&count, tallies);
     mu_arena_done(&scratch);
     mu_load_census_done(census);
     *census = count.next;

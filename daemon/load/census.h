@@ -31,7 +31,8 @@ void mu_load_census_done(struct mu_load_census *census);
 
 /* Fills one zeroed tally for each target. With 'has_new_targets', processes that had no owner
  * are examined again. Returns false if the processes cannot be listed. */
-bool mu_load_census_count(struct mu_load_census *census, const struct mu_load_targets *targets,
-                          bool has_new_targets, struct mu_load_tally *tallies);
+bool mu_load_census_measure_usage(struct mu_load_census *census,
+                                  const struct mu_load_targets *targets, bool has_new_targets,
+                                  struct mu_load_tally *tallies);
 
 #endif /* MU_DAEMON_LOAD_CENSUS_H */

@@ -25,11 +25,11 @@ has_file(const char *directory, const char *file)
 }
 
 static void
-container_find(const char *self, enum mu_cgroup_controller controller,
-               struct mu_cgroup_hierarchy *ret)
+container_cgroup_find(const char *self, enum mu_cgroup_controller controller,
+                      struct mu_cgroup_hierarchy *ret)
 {
     /* In v1 only the root has release_agent; in v2 only the root lacks cgroup.type. */
-    if (mu_cgroup_find_in(self, controller, ret) < 0 ||
+    if (mu_cgroup_find_hierarchy_in(self, controller, ret) < 0 ||
         (ret->version == 1 ? has_file(ret->directory, "release_agent")
                            : !has_file(ret->directory, "cgroup.type"))) {
         ret->version = 0;
@@ -44,10 +44,10 @@ mu_load_host_init(struct mu_load_host *host, const char *proc)
     host->proc = proc;
     host->busy_us = 0;
     (void)mu_text_format(self, sizeof(self), "%s/self", proc);
-    container_find(self, MU_CGROUP_UNIFIED, &host->unified);
-    container_find(self, MU_CGROUP_CPU, &host->cpu);
-    container_find(self, MU_CGROUP_CPUACCT, &host->cpuacct);
-    container_find(self, MU_CGROUP_MEMORY, &host->memory);
+    container_cgroup_find(self, MU_CGROUP_UNIFIED, &host->unified);
+    container_cgroup_find(self, MU_CGROUP_CPU, &host->cpu);
+    container_cgroup_find(self, MU_CGROUP_CPUACCT, &host->cpuacct);
+    container_cgroup_find(self, MU_CGROUP_MEMORY, &host->memory);
 }
 
 /* Returns the number after 'label', or -1. */
@@ -57,7 +57,7 @@ number_after(const char *text, const char *label)
     const char *at = strstr(text, label);
     int64_t value;
 
-    return at && mu_cgroup_parse(at + strlen(label), NULL, &value) == 0 ? value : -1;
+    return at && mu_cgroup_parse_value(at + strlen(label), NULL, &value) == 0 ? value : -1;
 }
 
 static int64_t
@@ -65,12 +65,12 @@ number_read(const char *directory, const char *file)
 {
     int64_t value;
 
-    return mu_cgroup_counter(directory, file, NULL, &value) == 0 ? value : -1;
+    return mu_cgroup_read_counter(directory, file, NULL, &value) == 0 ? value : -1;
 }
 
 /* Returns the CPU quota in thousandths of a core, or -1 if there is none. */
 static int64_t
-quota_read(const struct mu_cgroup_hierarchy *cpu)
+cpu_quota_read(const struct mu_cgroup_hierarchy *cpu)
 {
     int64_t quota_us = -1;
     int64_t period_us = -1;
@@ -97,7 +97,7 @@ struct times {
 };
 
 static struct times
-times_read(struct mu_load_host *host, const cpu_set_t *allowed)
+cpu_times_read(struct mu_load_host *host, const cpu_set_t *allowed)
 {
     int64_t tick_us = 1000000 / sysconf(_SC_CLK_TCK);
     struct times times = {0};
@@ -137,7 +137,7 @@ uptime_us(const struct mu_load_host *host)
 static int64_t
 machine_cpu_us(struct mu_load_host *host, const cpu_set_t *allowed)
 {
-    struct times times = times_read(host, allowed);
+    struct times times = cpu_times_read(host, allowed);
     int64_t busy_us = uptime_us(host) * times.cpus_count - times.idle_us;
 
     if (times.cpus_count == 0) {
@@ -161,7 +161,7 @@ cpu_read(struct mu_load_host *host, struct mu_load_counters *counters)
     /* The affinity reflects the cpuset, too. */
     bool has_set = sched_getaffinity(0, sizeof(allowed), &allowed) == 0;
     int64_t capacity = 1000 * (has_set ? CPU_COUNT(&allowed) : sysconf(_SC_NPROCESSORS_ONLN));
-    int64_t quota = quota_read(&host->cpu);
+    int64_t quota = cpu_quota_read(&host->cpu);
 
     counters->cpu_capacity_milli = (int32_t)(quota > 0 && quota < capacity ? quota : capacity);
     if (account->version != 0) {

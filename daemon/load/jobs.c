@@ -17,7 +17,7 @@ job_compare(const void *a, const void *b)
 }
 
 static void
-items_renew(struct mu_load_jobs *jobs, int64_t elapsed_ms)
+per_job_usage_refresh(struct mu_load_jobs *jobs, int64_t elapsed_ms)
 {
     struct mu_job_counters *next = calloc(MU_LOAD_JOBS_COUNT_MAX, sizeof(*next));
     int32_t rates[MU_LOAD_JOBS_COUNT_MAX];
@@ -31,13 +31,14 @@ items_renew(struct mu_load_jobs *jobs, int64_t elapsed_ms)
             old++;
         }
         rates[i] = old < jobs->count && jobs->items[old].id == next[i].job
-                       ? mu_load_rate(jobs->cpu_us[old], next[i].cpu_us, elapsed_ms)
+                       ? mu_load_cpu_rate(jobs->cpu_us[old], next[i].cpu_us, elapsed_ms)
                        : MU_LOAD_UNKNOWN;
     }
     for (uint32_t i = 0; i < count; i++) {
-        jobs->items[i] = (struct mu_load_job){.id = next[i].job,
-                                              .cpu_milli = rates[i],
-                                              .memory_mib = mu_load_mib(next[i].memory_bytes)};
+        jobs->items[i] =
+            (struct mu_load_job){.id = next[i].job,
+                                 .cpu_milli = rates[i],
+                                 .memory_mib = mu_load_bytes_to_mib(next[i].memory_bytes)};
         jobs->cpu_us[i] = next[i].cpu_us;
     }
     jobs->count = count;
@@ -52,11 +53,11 @@ mu_load_jobs_sample(struct mu_load_jobs *jobs, struct mu_load_counters *node)
 
     node->jobs_cpu_us = total.cpu_us;
     node->jobs_memory_bytes = total.memory_bytes;
-    jobs->containment = mu_job_containment();
+    jobs->containment = mu_job_containment_name();
     if (!node->has_jobs) {
         jobs->count = 0;
     } else if (elapsed_ms >= mu_load_interval_jobs_ms(jobs->count)) {
-        items_renew(jobs, elapsed_ms);
+        per_job_usage_refresh(jobs, elapsed_ms);
         jobs->at = node->at;
     }
 }

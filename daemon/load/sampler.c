@@ -50,9 +50,9 @@ is_report_due(struct mu_load_sampler *sampler, const struct mu_load *load, struc
 }
 
 static void
-report(struct mu_load_sampler *sampler, struct mu_instant now)
+report_if_due(struct mu_load_sampler *sampler, struct mu_instant now)
 {
-    struct mu_load load = mu_load_age(&sampler->load, now.ms - sampler->meter.last.at.ms);
+    struct mu_load load = mu_load_advance_age(&sampler->load, now.ms - sampler->meter.last.at.ms);
 
     load.containment = sampler->jobs.containment;
     load.resources = sampler->resources.items;
@@ -81,7 +81,7 @@ on_usage(void *user, const struct mu_load_usage_result *result)
     resources->pace.processes_count = result->processes_count;
     resources->pace.is_changing = result->is_incomplete;
     resources->is_running = false;
-    report(sampler, mu_clock_now());
+    report_if_due(sampler, mu_clock_now());
 }
 
 static void
@@ -126,9 +126,9 @@ on_timer(void *user)
     sampler->context = sampler->config.context(sampler->config.user);
     counters.has_jobs = sampler->context.has_jobs;
     mu_load_jobs_sample(&sampler->jobs, &counters);
-    sampler->load = mu_load_meter_take(&sampler->meter, &counters, sampler->context.policy);
+    sampler->load = mu_load_meter_add_sample(&sampler->meter, &counters, sampler->context.policy);
     resources_sample(sampler, counters.at);
-    report(sampler, counters.at);
+    report_if_due(sampler, counters.at);
     mu_loop_timer_arm(&sampler->timer, mu_instant_after(counters.at, MU_LOAD_SAMPLE_MS));
 }
 

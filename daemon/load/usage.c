@@ -53,12 +53,13 @@ resource_measure(struct mu_load_usage *usage, uint32_t index, const struct mu_lo
 
     *resource = (struct mu_load_resource){
         .id = target->id,
-        .cpu_milli = is_known && before != UINT32_MAX ? mu_load_rate(0, tally->cpu_us, elapsed_ms)
-                                                      : MU_LOAD_UNKNOWN,
-        .memory_mib = is_known ? mu_load_mib(tally->memory_bytes) : MU_LOAD_UNKNOWN};
+        .cpu_milli = is_known && before != UINT32_MAX
+                         ? mu_load_cpu_rate(0, tally->cpu_us, elapsed_ms)
+                         : MU_LOAD_UNKNOWN,
+        .memory_mib = is_known ? mu_load_bytes_to_mib(tally->memory_bytes) : MU_LOAD_UNKNOWN};
     usage->is_incomplete |= before == UINT32_MAX;
-    mu_load_history_add(mu_load_history_file_get(&usage->file), resource, elapsed_ms,
-                        mu_clock_wall_ms());
+    mu_load_history_add_usage(mu_load_history_file_get(&usage->file), resource, elapsed_ms,
+                              mu_clock_wall_ms());
     if (resource->cpu_milli >= 0) {
         int64_t past_ms = usage->last.averaged_ms[before];
 
@@ -70,14 +71,14 @@ resource_measure(struct mu_load_usage *usage, uint32_t index, const struct mu_lo
 }
 
 static void
-round_run(struct mu_worker_item *work)
+measurement_run(struct mu_worker_item *work)
 {
     struct mu_load_usage *usage = (struct mu_load_usage *)work;
     struct round *next = &usage->next;
     uint32_t count = next->targets.count;
     struct mu_load_tally *tallies = mu_arena_new(&next->arena, struct mu_load_tally, count + 1);
-    bool is_counted = mu_load_census_count(&usage->census, &next->targets,
-                                           next->targets_sum != usage->last.targets_sum, tallies);
+    bool is_counted = mu_load_census_measure_usage(
+        &usage->census, &next->targets, next->targets_sum != usage->last.targets_sum, tallies);
 
     next->at = mu_clock_now();
     next->resources = mu_arena_new(&next->arena, struct mu_load_resource, count + 1);
@@ -101,7 +102,7 @@ round_run(struct mu_worker_item *work)
 /* ---- In the loop --------------------------------------------------------------------- */
 
 static void
-round_finish(struct mu_worker_item *work)
+measurement_finish(struct mu_worker_item *work)
 {
     struct mu_load_usage *usage = (struct mu_load_usage *)work;
 
@@ -126,7 +127,7 @@ mu_load_usage_start(struct mu_load_usage *usage, const struct mu_load_targets *t
     usage->next.targets = mu_load_targets_copy(targets, &usage->next.arena);
     usage->next.targets_sum = targets_sum;
     usage->smooth_ms = smooth_ms;
-    usage->is_busy = mu_worker_add(usage->worker, &usage->work);
+    usage->is_busy = mu_worker_submit(usage->worker, &usage->work);
     return usage->is_busy;
 }
 
@@ -137,7 +138,7 @@ mu_load_usage_new(const struct mu_load_usage_config *config)
 
     mu_assert(usage);
     usage->config = *config;
-    usage->work = (struct mu_worker_item){.run = round_run, .finish = round_finish};
+    usage->work = (struct mu_worker_item){.run = measurement_run, .finish = measurement_finish};
     usage->worker =
         mu_worker_new(&(struct mu_worker_config){.loop = config->loop, .is_on_demand = true});
     if (!usage->worker) {

@@ -16,14 +16,14 @@ mu_past_query_answer(const char *state_directory, const struct mu_recorded_query
     int rc;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    rc = mu_segment_list_find(state_directory, query->wall_ms, &arena, &segment, &err);
+    rc = mu_segment_list_read_at_time(state_directory, query->wall_ms, &arena, &segment, &err);
     if (rc < 0) {
-        json_t *error = mu_response_error(rc, err.text);
+        json_t *error = mu_response_make_error(rc, err.text);
 
         text = json_dumps(error, JSON_COMPACT);
         json_decref(error);
     } else {
-        text = mu_recorded_respond(query, segment.entries, &arena);
+        text = mu_recorded_make_response(query, segment.entries, &arena);
     }
     mu_arena_done(&arena);
     return text;

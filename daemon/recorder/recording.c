@@ -28,13 +28,13 @@ struct mu_recording {
 };
 
 static bool
-emit(void *user, const struct mu_recorder_batch *batch)
+batch_enqueue(void *user, const struct mu_recorder_batch *batch)
 {
-    return mu_segment_queue_add(user, batch);
+    return mu_segment_queue_add_batch(user, batch);
 }
 
 static void
-update_notice(struct mu_recording *recording)
+update_disk_warning(struct mu_recording *recording)
 {
     int error = mu_segment_queue_get_error(recording->queue);
     const char *remedy = "check the disk; recording resumes by itself";
@@ -70,7 +70,7 @@ on_flush(void *user)
 {
     struct mu_recording *recording = user;
 
-    update_notice(recording);
+    update_disk_warning(recording);
     recording->config.poll(recording->config.user);
     mu_recorder_flush(&recording->recorder, mu_clock_wall_ms());
     recording->is_flush_early = false;
@@ -99,7 +99,7 @@ mu_recording_new(const struct mu_recording_config *config)
         return NULL;
     }
     recording->recorder =
-        (struct mu_recorder){.core = config->core, .emit = emit, .user = recording->queue};
+        (struct mu_recorder){.core = config->core, .emit = batch_enqueue, .user = recording->queue};
     mu_recorder_init(&recording->recorder);
     mu_loop_timer_init(&recording->flush, config->loop, on_flush, recording);
     mu_loop_timer_arm(&recording->flush, mu_instant_after(mu_clock_now(), MU_RECORDER_FLUSH_MS));
@@ -107,9 +107,9 @@ mu_recording_new(const struct mu_recording_config *config)
 }
 
 void
-mu_recording_step(struct mu_recording *recording, int64_t wall_ms)
+mu_recording_record_step(struct mu_recording *recording, int64_t wall_ms)
 {
-    if (recording && mu_recorder_step(&recording->recorder, wall_ms) &&
+    if (recording && mu_recorder_record_core_step(&recording->recorder, wall_ms) &&
         !recording->is_flush_early) {
         recording->is_flush_early = true;
         mu_loop_timer_arm(&recording->flush, mu_instant_after(mu_clock_now(), CHANGE_FLUSH_MS));
@@ -117,10 +117,10 @@ mu_recording_step(struct mu_recording *recording, int64_t wall_ms)
 }
 
 void
-mu_recording_observe(struct mu_recording *recording, const struct mu_status_context *context)
+mu_recording_record_status(struct mu_recording *recording, const struct mu_status_context *context)
 {
     if (recording) {
-        mu_recorder_observe(&recording->recorder, context);
+        mu_recorder_record_status(&recording->recorder, context);
     }
 }
 
@@ -129,7 +129,7 @@ mu_recording_read_clock(const struct mu_recording *recording)
 {
     int64_t wall_ms = mu_clock_wall_ms();
 
-    return recording ? mu_recorder_adjust_time(&recording->recorder, wall_ms) : wall_ms;
+    return recording ? mu_recorder_get_status_time(&recording->recorder, wall_ms) : wall_ms;
 }
 
 const json_t *
@@ -147,7 +147,7 @@ mu_recording_free(struct mu_recording *recording)
 {
     if (recording) {
         mu_loop_timer_disarm(&recording->flush);
-        mu_recorder_close(&recording->recorder, mu_clock_wall_ms());
+        mu_recorder_close_segment(&recording->recorder, mu_clock_wall_ms());
         mu_recorder_done(&recording->recorder);
         mu_segment_queue_free(recording->queue);
         json_decref(recording->notice);

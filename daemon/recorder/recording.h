@@ -14,7 +14,7 @@ struct mu_recording_config {
     struct mu_loop *loop;
     const struct mu_core *core;
     const struct mu_settings *settings;
-    void (*poll)(void *user); /* Is to call mu_recording_observe(). */
+    void (*poll)(void *user); /* Is to call mu_recording_record_status(). */
     void *user;
 };
 
@@ -23,11 +23,12 @@ struct mu_recording;
 /* Returns null if the settings turn recording off, or after logging why it cannot start. */
 struct mu_recording *mu_recording_new(const struct mu_recording_config *config);
 
-/* As mu_recorder_step() and mu_recorder_observe(). */
-void mu_recording_step(struct mu_recording *recording, int64_t wall_ms);
-void mu_recording_observe(struct mu_recording *recording, const struct mu_status_context *context);
+/* As mu_recorder_record_core_step() and mu_recorder_record_status(). */
+void mu_recording_record_step(struct mu_recording *recording, int64_t wall_ms);
+void mu_recording_record_status(struct mu_recording *recording,
+                                const struct mu_status_context *context);
 
-/* Returns the wall clock; see mu_recorder_adjust_time(). */
+/* Returns the wall clock; see mu_recorder_get_status_time(). */
 int64_t mu_recording_read_clock(const struct mu_recording *recording);
 
 /* Returns {"text", "next"}, borrowed, or null while all is well. Advances '*version' by how often

@@ -74,7 +74,7 @@ mu_segment_queue_free(struct mu_segment_queue *queue)
 }
 
 bool
-mu_segment_queue_add(struct mu_segment_queue *queue, const struct mu_recorder_batch *batch)
+mu_segment_queue_add_batch(struct mu_segment_queue *queue, const struct mu_recorder_batch *batch)
 {
     struct item *item = malloc(sizeof(*item) + batch->entries.size);
     bool is_taken;
@@ -94,7 +94,7 @@ mu_segment_queue_add(struct mu_segment_queue *queue, const struct mu_recorder_ba
         queue->backlog_size += batch->entries.size;
         queue->backlog_count++;
         queue->starts_count += batch->is_first;
-        mu_worker_add(queue->worker, &item->work);
+        mu_worker_submit(queue->worker, &item->work);
     } else {
         free(item);
     }

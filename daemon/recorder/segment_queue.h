@@ -18,7 +18,8 @@ MU_NODISCARD int mu_segment_queue_new(const char *directory, uint64_t size_max,
 void mu_segment_queue_free(struct mu_segment_queue *queue);
 
 /* Copies 'batch'. Returns false if its segment cannot be continued. */
-bool mu_segment_queue_add(struct mu_segment_queue *queue, const struct mu_recorder_batch *batch);
+bool mu_segment_queue_add_batch(struct mu_segment_queue *queue,
+                                const struct mu_recorder_batch *batch);
 
 /* Returns why nothing is being written as a negative errno, or 0. -EAGAIN: the disk is too slow. */
 int mu_segment_queue_get_error(struct mu_segment_queue *queue);

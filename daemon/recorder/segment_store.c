@@ -81,7 +81,7 @@ append(struct mu_segment_store *store, struct mu_span bytes, struct mu_arena *ar
     }
     if (rc == 0 && store->fd < 0) {
         path = mu_text_make(arena, "%s/%s", store->directory,
-                            mu_segment_list_name(arena, ++store->number));
+                            mu_segment_list_file_name(arena, ++store->number));
         store->fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
         rc = store->fd < 0 ? -errno : 0;
     }
@@ -110,7 +110,7 @@ mu_segment_store_write(struct mu_segment_store *store, const struct mu_recorder_
             &(struct mu_segment_header){.start_ms = batch->start_ms, .version = PACKAGE_VERSION});
     }
     mu_arena_init(&arena, SIZE_MAX / 2);
-    rc = append(store, mu_segment_encode(store->encoder, &block, &arena), &arena);
+    rc = append(store, mu_segment_encode_block(store->encoder, &block, &arena), &arena);
     mu_arena_done(&arena);
     if (rc == 0 && batch->wants_sync) {
         (void)fdatasync(store->fd); /* If it fails, a new file would be no safer. */

@@ -66,7 +66,7 @@ orphans_reap(pid_t daemon_pid, const sigset_t *signals)
 }
 
 bool
-mu_remoted_container_enter(void)
+mu_remoted_container_run_as_init(void)
 {
     sigset_t signals;
     pid_t pid;

@@ -10,6 +10,6 @@
  * bundle and forks: the child returns, and the parent reaps orphans, passes signals on, and exits
  * with the child's status. The daemon thus waits only for the processes that it has started.
  * Returns whether the caller was process 1. */
-bool mu_remoted_container_enter(void);
+bool mu_remoted_container_run_as_init(void);
 
 #endif /* MU_DAEMON_REMOTE_CONTAINER_H */

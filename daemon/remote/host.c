@@ -53,7 +53,7 @@ struct host {
 static void
 host_exit(struct host *host, int exit_code)
 {
-    mu_remoted_lease_finish(&host->lease);
+    mu_remoted_lease_await_close(&host->lease);
     /* At the end of a shutdown, systemd would prolong the timeout of a watchdog that is free. */
     if (exit_code != MU_REMOTED_EXIT_OK && mu_remoted_lease_is_watchdog_running(&host->lease)) {
         mu_log(MU_TRACE_ERROR, "self-fencing: waiting for the watchdog to reset this node");
@@ -64,11 +64,11 @@ host_exit(struct host *host, int exit_code)
 }
 
 static void
-executor_take(struct host *host, const struct mu_link_take *take)
+executor_attach(struct host *host, const struct mu_link_take *take)
 {
     mu_exec_node_set(host->exec, take->node, take->node_id);
-    mu_remoted_relay_connect(host->relay);
-    mu_remote_worker_taken(host->worker);
+    mu_remoted_relay_on_connected(host->relay);
+    mu_remote_worker_clear_inbox(host->worker);
     mu_notify_status(&host->notify, "node \"%s\", connected to \"%s\"", take->node, take->executor);
     host->is_connected = true;
 }
@@ -81,7 +81,7 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
         mu_remoted_listener_send(host->listener, &effect->link);
         break;
     case MU_REMOTE_EFFECT_CLOSE:
-        mu_remoted_listener_close(host->listener, effect->link.id);
+        mu_remoted_listener_close_peer(host->listener, effect->link.id);
         break;
     case MU_REMOTE_EFFECT_EXEC:
         mu_exec_watchdog_set(host->exec, mu_remoted_lease_is_watchdog_running(&host->lease));
@@ -94,7 +94,7 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
         mu_remoted_binding_store(&host->binding, effect->text);
         break;
     case MU_REMOTE_EFFECT_TAKEN:
-        executor_take(host, &effect->taken);
+        executor_attach(host, &effect->taken);
         break;
     case MU_REMOTE_EFFECT_JOB:
         mu_remote_worker_receive(host->worker, effect->call.bytes);
@@ -108,7 +108,7 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
     case MU_REMOTE_EFFECT_WATCHDOG_STOP:
     case MU_REMOTE_EFFECT_WATCHDOG_CLOSE:
     case MU_REMOTE_EFFECT_RESET:
-        mu_remoted_lease_perform(&host->lease, effect);
+        mu_remoted_lease_perform_effect(&host->lease, effect);
         break;
     case MU_REMOTE_EFFECT_TRACE:
         mu_log(effect->trace.level, "%s", effect->trace.text);
@@ -149,14 +149,14 @@ host_step(void *user, struct mu_remote_event *event)
         event->link.is_unbound = mu_remoted_binding_is_deleted(&host->binding);
     }
     host->is_stepping = true;
-    mu_remote_step(host->server, event, &effects);
+    mu_remote_handle_event(host->server, event, &effects);
     for (uint32_t i = 0; i < effects.count; i++) {
         effect_perform(host, &effects.items[i]);
     }
     host->is_stepping = false;
     if (host->is_connected && !mu_remote_is_connected(host->server)) {
         host->is_connected = false;
-        mu_remoted_relay_disconnect(host->relay);
+        mu_remoted_relay_on_disconnected(host->relay);
         mu_notify_status(&host->notify, "waiting for the cluster");
     }
     timers_arm(host);
@@ -169,7 +169,7 @@ on_deadline(void *user)
 }
 
 static void
-on_trim(void *user)
+on_malloc_trim(void *user)
 {
     (void)user;
     (void)malloc_trim(0);
@@ -189,13 +189,13 @@ on_jobs_busy(void *user, bool is_busy)
 }
 
 static const char *
-on_check_test(void *user)
+on_watchdog_test_check(void *user)
 {
-    return mu_remote_check_test(((const struct host *)user)->server);
+    return mu_remote_check_watchdog_test(((const struct host *)user)->server);
 }
 
 static void
-on_start_test(void *user)
+on_watchdog_test_start(void *user)
 {
     host_step(user, &(struct mu_remote_event){.type = MU_REMOTE_EVENT_TEST});
 }
@@ -273,7 +273,7 @@ lease_open(struct host *host, struct mu_errbuf *err)
 }
 
 static int
-adapters_open(struct host *host, struct mu_errbuf *err)
+subsystems_open(struct host *host, struct mu_errbuf *err)
 {
     const struct mu_settings *settings = &host->config->settings;
     const struct mu_exec_config exec = {
@@ -316,7 +316,7 @@ server_boot(struct host *host)
                  .cluster = host->binding.cluster,
                  .binding_path = host->binding.path,
                  .memory = mu_remoted_lease_restore(&host->lease, &memory) ? &memory : NULL}};
-    const char **moved = mu_startup_list_moved(host->exec, &event.boot.moved_count);
+    const char **moved = mu_startup_list_moved_resources(host->exec, &event.boot.moved_count);
 
     event.boot.moved = moved;
     mu_remoted_binding_load(&host->binding, host->config->settings.state_folder);
@@ -340,8 +340,8 @@ host_serve(struct host *host)
                                           .exec = mu_exec_get_config(host->exec),
                                           .send = on_job_payload,
                                           .busy = on_jobs_busy,
-                                          .check_test = on_check_test,
-                                          .start_test = on_start_test,
+                                          .check_test = on_watchdog_test_check,
+                                          .start_test = on_watchdog_test_start,
                                           .user = host});
     server_boot(host);
     mu_notify_ready(&host->notify);
@@ -366,13 +366,13 @@ mu_remoted_host_run(const struct mu_remoted_config *config)
         (error || !mu_remoted_lease_is_watchdog_running(&host.lease))) {
         return MU_REMOTED_EXIT_USAGE;
     }
-    error = error ? error : adapters_open(&host, &err);
+    error = error ? error : subsystems_open(&host, &err);
     if (error) {
         mu_log(MU_TRACE_ERROR, "%s", err.text);
         host.exit_code = error == -EBUSY ? MU_REMOTED_EXIT_BUSY : MU_REMOTED_EXIT_FAILED;
     } else {
         mu_loop_timer_init(&host.deadline, host.loop, on_deadline, &host);
-        mu_loop_timer_init(&host.trim, host.loop, on_trim, &host);
+        mu_loop_timer_init(&host.trim, host.loop, on_malloc_trim, &host);
         mu_notify_init(&host.notify, host.loop);
         host_serve(&host);
     }

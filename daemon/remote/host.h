@@ -5,7 +5,7 @@
 /* Host: connects remote/remote.h to the adapters of muster-remoted, as the driver does for the
  * core of musterd. It decides nothing itself.
  *
- * Invariant: mu_remote_step() is never entered while effects are performed. */
+ * Invariant: mu_remote_handle_event() is never entered while effects are performed. */
 
 #include "sys/settings.h"
 

@@ -10,8 +10,8 @@
 
 /* Reads the key of a node, or derives that of 'node' from an authkey that all nodes share. */
 static int
-shared_read(const char *node, const char *salt, struct mu_remote_key *ret_key,
-            struct mu_errbuf *err)
+shared_authkey_read(const char *node, const char *salt, struct mu_remote_key *ret_key,
+                    struct mu_errbuf *err)
 {
     const char *named = getenv("PCMK_authkey_location");
     const char *path = named && *named ? named : MU_REMOTE_KEY_PACEMAKER_PATH;
@@ -39,7 +39,8 @@ mu_remoted_keys_find(const char *path, const char *identity, struct mu_tls_key *
 
     (void)mu_text_format(node, sizeof(node), "%.*s", (int)length, identity);
     if (error == -ENOENT && !path) {
-        error = shared_read(node, identity + length + (identity[length] != '\0'), &key, err);
+        error =
+            shared_authkey_read(node, identity + length + (identity[length] != '\0'), &key, err);
     }
     if (error == -ENOENT) {
         mu_errbuf_set(err,

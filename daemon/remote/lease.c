@@ -20,16 +20,16 @@ timer_arm(struct mu_remoted_lease *lease)
 }
 
 static void
-answer_report(struct mu_remoted_lease *lease, const struct mu_guard_watchdog *answer)
+watchdog_status_report(struct mu_remoted_lease *lease, const struct mu_guard_watchdog *answer)
 {
     const char *name = lease->watchdog.device.name;
-    const struct mu_link_watchdog report = {name, mu_guard_timing_name(answer->timing),
+    const struct mu_link_watchdog report = {name, mu_guard_watchdog_timing_name(answer->timing),
                                             lease->notes.last_test};
     struct mu_remote_event event = {
         .type = MU_REMOTE_EVENT_WATCHDOG,
         .watchdog = {.timeout_ms = answer->timeout_ms,
                      .fault = answer->fault,
-                     .late_ms = mu_guard_firing_ms(answer->timeout_ms, answer->timing) -
+                     .late_ms = mu_guard_watchdog_firing_ms(answer->timeout_ms, answer->timing) -
                                 answer->timeout_ms,
                      .is_refused = *name && mu_text_equal(name, lease->notes.refused),
                      .report = &report}};
@@ -39,29 +39,29 @@ answer_report(struct mu_remoted_lease *lease, const struct mu_guard_watchdog *an
 
 /* A test whose device has not opened is recorded too: the close ends it as interrupted. */
 static void
-open_finish(struct mu_remoted_lease *lease, struct mu_guard_watchdog *answer)
+watchdog_open_finish(struct mu_remoted_lease *lease, struct mu_guard_watchdog *answer)
 {
     const char *name = lease->watchdog.device.name;
 
     if (lease->is_test) {
         mu_guardd_notes_start_test(&lease->notes, name, answer->timeout_ms, mu_clock_now());
     }
-    mu_guardd_notes_apply_test(&lease->notes, name, answer);
-    answer_report(lease, answer);
+    mu_guardd_notes_get_tested_timing(&lease->notes, name, answer);
+    watchdog_status_report(lease, answer);
 }
 
 static void
-on_due(void *user)
+on_watchdog_timer(void *user)
 {
     struct mu_remoted_lease *lease = user;
     struct mu_remote_event event = {.type = MU_REMOTE_EVENT_WATCHDOG};
     struct mu_guard_watchdog answer;
     char fault[sizeof(lease->fault)];
 
-    (void)mu_guardd_log_continue();
+    (void)mu_guardd_log_write_pending();
     if (mu_instant_is_due(lease->reset_due, mu_clock_now())) {
         lease->reset_due = MU_INSTANT_NEVER;
-        mu_guardd_watchdog_reset(&lease->watchdog, MU_GUARD_REBOOT);
+        mu_guardd_watchdog_reset_node(&lease->watchdog, MU_GUARD_REBOOT);
     }
     if (lease->fault[0]) {
         memcpy(fault, lease->fault, sizeof(fault));
@@ -69,26 +69,26 @@ on_due(void *user)
         event.watchdog = (struct mu_remote_watchdog){.fault = fault};
         lease->config.step(lease->config.user, &event);
     }
-    if (mu_guardd_watchdog_continue(&lease->watchdog, mu_clock_now(), &answer)) {
-        open_finish(lease, &answer);
+    if (mu_guardd_watchdog_poll(&lease->watchdog, mu_clock_now(), &answer)) {
+        watchdog_open_finish(lease, &answer);
     }
     answer = (struct mu_guard_watchdog){
-        .fault =
-            lease->has_watchdog ? mu_guardd_notes_continue(&lease->notes, mu_clock_now()) : NULL};
+        .fault = lease->has_watchdog ? mu_guardd_notes_poll_and_save(&lease->notes, mu_clock_now())
+                                     : NULL};
     if (answer.fault) {
-        answer_report(lease, &answer);
+        watchdog_status_report(lease, &answer);
     }
     timer_arm(lease);
 }
 
 static void
-on_worker(void *user, int fd, int events)
+on_worker_done(void *user, int fd, int events)
 {
     eventfd_t count;
 
     (void)events;
     (void)eventfd_read(fd, &count);
-    on_due(user);
+    on_watchdog_timer(user);
 }
 
 int
@@ -100,7 +100,7 @@ mu_remoted_lease_open(struct mu_remoted_lease *lease, const struct mu_remoted_le
 
     lease->config = *config;
     lease->reset_due = lease->notes.test_due = MU_INSTANT_NEVER;
-    mu_loop_timer_init(&lease->timer, config->loop, on_due, lease);
+    mu_loop_timer_init(&lease->timer, config->loop, on_watchdog_timer, lease);
     (void)mu_text_format(directory, sizeof(directory), "%s/remoted", config->run_directory);
     error = mu_guardd_memory_open(directory, config->boot_id, &lease->memory, err);
     if (error) {
@@ -109,7 +109,7 @@ mu_remoted_lease_open(struct mu_remoted_lease *lease, const struct mu_remoted_le
     error = mu_loop_fd_add_with(config->loop, &(struct mu_loop_watch){.fd = mu_guardd_worker_fd(),
                                                                       .events = POLLIN,
                                                                       .priority = MU_LOOP_HIGH,
-                                                                      .function = on_worker,
+                                                                      .function = on_worker_done,
                                                                       .user = lease});
     if (error) {
         mu_errbuf_set(err, "cannot wait for the watchdog's thread: %s", strerror(-error));
@@ -122,7 +122,7 @@ bool
 mu_remoted_lease_restore(const struct mu_remoted_lease *lease, struct mu_remote_memory *ret_memory)
 {
     struct mu_guard_memory kept;
-    bool is_known = mu_guardd_memory_get(lease->memory, &kept);
+    bool is_known = mu_guardd_memory_get_lease(lease->memory, &kept);
 
     *ret_memory =
         (struct mu_remote_memory){.terms = {.lease_ms = (int64_t)(kept.lease_id >> 32),
@@ -144,21 +144,22 @@ state_save(const struct mu_remoted_lease *lease, const struct mu_remote_memory *
                                          .deadline_ms = memory->lease_end_ms,
                                          .is_holding = memory->is_holding};
 
-    mu_guardd_memory_set(lease->memory, &kept);
+    mu_guardd_memory_set_lease(lease->memory, &kept);
 }
 
 static void
-reset(struct mu_remoted_lease *lease)
+node_reset(struct mu_remoted_lease *lease)
 {
     struct mu_remote_memory memory;
 
     (void)mu_remoted_lease_restore(lease, &memory);
-    mu_guardd_watchdog_reset(&lease->watchdog, MU_GUARD_REBOOT);
+    mu_guardd_watchdog_reset_node(&lease->watchdog, MU_GUARD_REBOOT);
     lease->reset_due = mu_instant_after(mu_clock_now(), memory.terms.watchdog_ms + RESET_PAUSE_MS);
 }
 
 void
-mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_effect *effect)
+mu_remoted_lease_perform_effect(struct mu_remoted_lease *lease,
+                                const struct mu_remote_effect *effect)
 {
     struct mu_guardd_watchdog *watchdog = &lease->watchdog;
     const char *fault = NULL;
@@ -192,7 +193,7 @@ mu_remoted_lease_perform(struct mu_remoted_lease *lease, const struct mu_remote_
         mu_guardd_watchdog_close(watchdog);
         mu_guardd_notes_cancel_test(&lease->notes);
     } else {
-        reset(lease);
+        node_reset(lease);
     }
     if (fault) {
         (void)mu_text_format(lease->fault, sizeof(lease->fault), "%s", fault);
@@ -207,7 +208,7 @@ mu_remoted_lease_is_watchdog_running(const struct mu_remoted_lease *lease)
 }
 
 void
-mu_remoted_lease_finish(struct mu_remoted_lease *lease)
+mu_remoted_lease_await_close(struct mu_remoted_lease *lease)
 {
     struct mu_guard_watchdog answer;
 
@@ -219,6 +220,6 @@ mu_remoted_lease_finish(struct mu_remoted_lease *lease)
     }
     if (lease->watchdog.must_close &&
         mu_guardd_worker_wait(&lease->watchdog.worker, mu_clock_unslewed().ms + FINISH_MS)) {
-        (void)mu_guardd_watchdog_continue(&lease->watchdog, mu_clock_now(), &answer);
+        (void)mu_guardd_watchdog_poll(&lease->watchdog, mu_clock_now(), &answer);
     }
 }

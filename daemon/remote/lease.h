@@ -46,13 +46,13 @@ bool mu_remoted_lease_restore(const struct mu_remoted_lease *lease,
                               struct mu_remote_memory *ret_memory);
 
 /* Performs REMEMBER, RESET or one of WATCHDOG_*. */
-void mu_remoted_lease_perform(struct mu_remoted_lease *lease,
-                              const struct mu_remote_effect *effect);
+void mu_remoted_lease_perform_effect(struct mu_remoted_lease *lease,
+                                     const struct mu_remote_effect *effect);
 
 /* Returns whether the watchdog resets the node if no process feeds it. */
 bool mu_remoted_lease_is_watchdog_running(const struct mu_remoted_lease *lease);
 
 /* Waits briefly until a watchdog that was to be closed is stopped. */
-void mu_remoted_lease_finish(struct mu_remoted_lease *lease);
+void mu_remoted_lease_await_close(struct mu_remoted_lease *lease);
 
 #endif /* MU_DAEMON_REMOTE_LEASE_H */

@@ -100,7 +100,7 @@ on_received(void *user, struct mu_span message)
 }
 
 static void
-on_warning(void *user)
+on_refusal_log_timer(void *user)
 {
     struct mu_remoted_listener *listener = user;
     char text[MU_ERRBUF_SIZE];
@@ -205,7 +205,7 @@ peer_add(struct mu_remoted_listener *listener, int fd, const char *address)
 }
 
 static void
-on_pause_over(void *user)
+on_accept_resume(void *user)
 {
     struct mu_remoted_listener *listener = user;
 
@@ -282,8 +282,8 @@ mu_remoted_listener_new(const struct mu_remoted_listener_config *config,
     listener->config = *config;
     listener->fd = fd;
     TAILQ_INIT(&listener->peers);
-    mu_loop_timer_init(&listener->pause, config->loop, on_pause_over, listener);
-    mu_loop_timer_init(&listener->warning_timer, config->loop, on_warning, listener);
+    mu_loop_timer_init(&listener->pause, config->loop, on_accept_resume, listener);
+    mu_loop_timer_init(&listener->warning_timer, config->loop, on_refusal_log_timer, listener);
     error = fd < 0 ? fd : mu_loop_fd_add(config->loop, fd, POLLIN, on_acceptable, listener);
     if (error) {
         mu_errbuf_set(err, "cannot listen on %s%sport %u: %s; %s", config->address,
@@ -341,7 +341,7 @@ mu_remoted_listener_send(struct mu_remoted_listener *listener, const struct mu_r
 }
 
 void
-mu_remoted_listener_close(struct mu_remoted_listener *listener, uint64_t id)
+mu_remoted_listener_close_peer(struct mu_remoted_listener *listener, uint64_t id)
 {
     struct peer *peer = peer_find(listener, id);
 

@@ -35,6 +35,6 @@ void mu_remoted_listener_free(struct mu_remoted_listener *listener);
 /* These perform the effects SEND and CLOSE. */
 void mu_remoted_listener_send(struct mu_remoted_listener *listener,
                               const struct mu_remote_link *link);
-void mu_remoted_listener_close(struct mu_remoted_listener *listener, uint64_t id);
+void mu_remoted_listener_close_peer(struct mu_remoted_listener *listener, uint64_t id);
 
 #endif /* MU_DAEMON_REMOTE_LISTENER_H */

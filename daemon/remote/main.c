@@ -139,7 +139,7 @@ main(int argc, char **argv)
     if (status != GO_ON) {
         return status;
     }
-    config.is_first_process = mu_remoted_container_enter();
+    config.is_first_process = mu_remoted_container_run_as_init();
     config_load(&options, &config);
     (void)mallopt(M_ARENA_MAX, 1);
     mu_startup_prepare_process(&config.settings, "muster-remoted", options.is_foreground);

@@ -94,7 +94,7 @@ client_respond(const struct mu_remoted_relay *relay, struct client *client, cons
 }
 
 static void
-on_work(void *user)
+pending_requests_forward(void *user)
 {
     struct mu_remoted_relay *relay = user;
     struct client *client;
@@ -141,7 +141,7 @@ on_request(void *context, uint64_t id, const struct mu_api_credentials *credenti
     }
     client->request = strdup(json);
     mu_assert(client->request);
-    on_work(relay);
+    pending_requests_forward(relay);
 }
 
 static void
@@ -160,7 +160,7 @@ on_client_closed(void *context, uint64_t id)
 }
 
 static void
-answer_drop(struct mu_remoted_relay *relay)
+answer_buffer_reset(struct mu_remoted_relay *relay)
 {
     mu_arena_done(&relay->arena);
     mu_arena_init(&relay->arena, ARENA_SIZE_MAX);
@@ -212,12 +212,12 @@ mu_remoted_relay_receive(struct mu_remoted_relay *relay, const struct mu_remote_
         answer_deliver(relay, client, chunk.is_event);
     }
     if (chunk.is_last) {
-        answer_drop(relay);
+        answer_buffer_reset(relay);
     }
 }
 
 static void
-executor_change(struct mu_remoted_relay *relay, bool is_connected)
+connection_state_set(struct mu_remoted_relay *relay, bool is_connected)
 {
     struct client *client;
 
@@ -226,23 +226,23 @@ executor_change(struct mu_remoted_relay *relay, bool is_connected)
         client->sent = NOTHING;
         client->is_unknown = client->is_subscribed;
     }
-    answer_drop(relay);
+    answer_buffer_reset(relay);
     relay->is_connected = is_connected;
     relay->wait_deadline = mu_instant_after(mu_clock_now(), TAKEOVER_MS);
     mu_loop_timer_arm(&relay->work, mu_clock_now());
 }
 
 void
-mu_remoted_relay_connect(struct mu_remoted_relay *relay)
+mu_remoted_relay_on_connected(struct mu_remoted_relay *relay)
 {
-    executor_change(relay, true);
+    connection_state_set(relay, true);
 }
 
 void
-mu_remoted_relay_disconnect(struct mu_remoted_relay *relay)
+mu_remoted_relay_on_disconnected(struct mu_remoted_relay *relay)
 {
     if (relay->is_connected) {
-        executor_change(relay, false);
+        connection_state_set(relay, false);
     }
 }
 
@@ -259,8 +259,8 @@ mu_remoted_relay_new(const struct mu_remoted_relay_config *config,
         .config = *config,
         .wait_deadline = mu_instant_after(mu_clock_now(), config->is_awaited ? TAKEOVER_MS : 0)};
     TAILQ_INIT(&relay->clients);
-    mu_loop_timer_init(&relay->work, config->loop, on_work, relay);
-    answer_drop(relay);
+    mu_loop_timer_init(&relay->work, config->loop, pending_requests_forward, relay);
+    answer_buffer_reset(relay);
     (void)mu_text_format(path, sizeof(path), "%s/musterd.sock", config->run_directory);
     error = mu_ipc_new(
         config->loop, path,

@@ -33,10 +33,10 @@ MU_NODISCARD int mu_remoted_relay_new(const struct mu_remoted_relay_config *conf
 void mu_remoted_relay_free(struct mu_remoted_relay *relay);
 
 /* A new executor has taken the node. */
-void mu_remoted_relay_connect(struct mu_remoted_relay *relay);
+void mu_remoted_relay_on_connected(struct mu_remoted_relay *relay);
 
 /* The node has no executor. Repeated calls have no effect. */
-void mu_remoted_relay_disconnect(struct mu_remoted_relay *relay);
+void mu_remoted_relay_on_disconnected(struct mu_remoted_relay *relay);
 
 /* Takes an ANSWER frame. */
 void mu_remoted_relay_receive(struct mu_remoted_relay *relay, const struct mu_remote_call *call);

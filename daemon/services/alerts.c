@@ -77,7 +77,7 @@ queue_read(struct mu_alerts *alerts)
 }
 
 void
-mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE])
+mu_alerts_format_record_name(uint64_t number, char marker[MU_EXEC_MARKER_SIZE])
 {
     mu_text_format(marker, MU_EXEC_MARKER_SIZE, "alert-%llu", (unsigned long long)number);
 }
@@ -102,7 +102,7 @@ queue_save(struct mu_alerts *alerts)
     for (uint32_t i = 0; i < alerts->ended_count; i++) {
         char marker[MU_EXEC_MARKER_SIZE];
 
-        mu_alerts_marker(alerts->ended[i], marker);
+        mu_alerts_format_record_name(alerts->ended[i], marker);
         mu_exec_record_remove(alerts->folder, marker);
     }
     alerts->ended_count = 0;
@@ -147,7 +147,7 @@ on_save_timer(void *user)
 
     alerts->kept = mu_clock_now();
     queue_save(alerts);
-    mu_alerts_start(alerts);
+    mu_alerts_start_due_agents(alerts);
 }
 
 /* ---- Life ---------------------------------------------------------------------- */
@@ -194,7 +194,7 @@ mu_alerts_new(const struct mu_alerts_config *config, struct mu_alerts **ret_aler
         (void)user_find(alerts, user_name_else);
     }
     queue_read(alerts);
-    mu_alerts_recover(alerts);
+    mu_alerts_recover_processes(alerts);
     if (alerts->queue.runs_count > 0) {
         mu_alerts_schedule_save(alerts);
     }
@@ -211,7 +211,7 @@ mu_alerts_free(struct mu_alerts *alerts)
     if (alerts->queue.seen.has_scanned) {
         alerts->test.left = 0;
         queue_save(alerts);
-        mu_alerts_start(alerts);
+        mu_alerts_start_due_agents(alerts);
         queue_save(alerts);
     }
     mu_alerts_detach_processes(alerts);
@@ -246,18 +246,18 @@ overflow_log(struct mu_alerts *alerts, uint32_t lost)
 }
 
 struct mu_instant
-mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core, const struct mu_zone *zone,
-                  const struct mu_alert_health *health)
+mu_alerts_check_health(struct mu_alerts *alerts, const struct mu_core *core,
+                       const struct mu_zone *zone, const struct mu_alert_health *health)
 {
     const struct mu_alert_context moment = context_make(core, zone);
     uint32_t before = alerts->queue.runs_count;
 
     mu_arena_reset(&alerts->scratch);
-    overflow_log(alerts, mu_alert_queue_compare(&alerts->queue, mu_core_get_state(core), health,
-                                                &moment, &alerts->scratch));
+    overflow_log(alerts, mu_alert_queue_add_health_events(&alerts->queue, mu_core_get_state(core),
+                                                          health, &moment, &alerts->scratch));
     save_after_scan(alerts, alerts->queue.runs_count > before);
-    return mu_instant_min(mu_alert_next(&alerts->queue.seen),
-                          mu_alert_incident_next(&alerts->queue.incidents, moment.now));
+    return mu_instant_min(mu_alert_next_scan_time(&alerts->queue.seen),
+                          mu_alert_incident_next_update(&alerts->queue.incidents, moment.now));
 }
 
 struct mu_instant
@@ -273,8 +273,8 @@ mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
         return MU_INSTANT_NEVER;
     }
     mu_arena_reset(&alerts->scratch);
-    overflow_log(
-        alerts, mu_alert_queue_jobs(&alerts->queue, state, &moment, &alerts->scratch, &is_changed));
+    overflow_log(alerts, mu_alert_queue_add_job_events(&alerts->queue, state, &moment,
+                                                       &alerts->scratch, &is_changed));
     if (is_changed) {
         save_after_scan(alerts, alerts->queue.runs_count > before);
     }
@@ -284,7 +284,8 @@ mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
 }
 
 struct mu_instant
-mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core, const struct mu_zone *zone)
+mu_alerts_check_while_inactive(struct mu_alerts *alerts, const struct mu_core *core,
+                               const struct mu_zone *zone)
 {
     const struct mu_alert_context moment = context_make(core, zone);
     const struct mu_state *state = mu_core_get_state(core);
@@ -294,9 +295,9 @@ mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core, const struc
         return MU_INSTANT_NEVER;
     }
     mu_arena_reset(&alerts->scratch);
-    overflow_log(alerts, mu_alert_queue_wait(&alerts->queue, state,
-                                             mu_core_list_awaited(core, &alerts->scratch), &moment,
-                                             &alerts->scratch));
+    overflow_log(alerts, mu_alert_queue_add_startup_events(
+                             &alerts->queue, state, mu_core_list_awaited(core, &alerts->scratch),
+                             &moment, &alerts->scratch));
     save_after_scan(alerts, alerts->queue.runs_count > before);
     return mu_instant_after(moment.now, WAIT_CHECK_MS);
 }
@@ -320,7 +321,7 @@ mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
     if (is_changed) {
         save_after_scan(alerts, alerts->queue.runs_count > before);
     }
-    return mu_alert_incident_next(&alerts->queue.incidents, moment.now);
+    return mu_alert_incident_next_update(&alerts->queue.incidents, moment.now);
 }
 
 uint32_t
@@ -332,8 +333,8 @@ mu_alerts_test(struct mu_alerts *alerts, const struct mu_core *core, const struc
     uint32_t count;
 
     mu_arena_reset(&alerts->scratch);
-    count =
-        mu_alert_queue_test(&alerts->queue, mu_core_get_state(core), id, &moment, &alerts->scratch);
+    count = mu_alert_queue_add_test_event(&alerts->queue, mu_core_get_state(core), id, &moment,
+                                          &alerts->scratch);
     if (count > 0) {
         alerts->test = (struct mu_alerts_trial){
             .id = test, .first = before + 1, .last = alerts->queue.next_number, .left = count};

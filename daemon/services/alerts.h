@@ -47,22 +47,23 @@ MU_NODISCARD int mu_alerts_new(const struct mu_alerts_config *config, struct mu_
                                struct mu_errbuf *err);
 
 /* The state of 'core' has changed; programs run soon after. Returns the time by which
- * mu_alerts_compare() must be called. */
+ * mu_alerts_check_health() must be called. */
 struct mu_instant mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
                                        const struct mu_zone *zone);
 
 /* Reports the cluster's health. Returns when to call again even if nothing changes. */
-struct mu_instant mu_alerts_compare(struct mu_alerts *alerts, const struct mu_core *core,
-                                    const struct mu_zone *zone,
-                                    const struct mu_alert_health *health);
+struct mu_instant mu_alerts_check_health(struct mu_alerts *alerts, const struct mu_core *core,
+                                         const struct mu_zone *zone,
+                                         const struct mu_alert_health *health);
 
 /* Reports failed jobs and overdue schedules. Returns when to call it again. */
 struct mu_instant mu_alerts_check_jobs(struct mu_alerts *alerts, const struct mu_core *core,
                                        const struct mu_zone *zone);
 
-/* Replaces mu_alerts_compare() while the node is not active. */
-struct mu_instant mu_alerts_wait(struct mu_alerts *alerts, const struct mu_core *core,
-                                 const struct mu_zone *zone);
+/* Replaces mu_alerts_check_health() while the node is not active. */
+struct mu_instant mu_alerts_check_while_inactive(struct mu_alerts *alerts,
+                                                 const struct mu_core *core,
+                                                 const struct mu_zone *zone);
 
 /* Runs the alert 'id' (null: all) for each recipient. Returns how many runs there
  * will be. */

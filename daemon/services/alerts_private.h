@@ -45,16 +45,16 @@ struct mu_alerts {
 };
 
 /* Formats the name of a run's process record. */
-void mu_alerts_marker(uint64_t number, char marker[MU_EXEC_MARKER_SIZE]);
+void mu_alerts_format_record_name(uint64_t number, char marker[MU_EXEC_MARKER_SIZE]);
 
 /* Saves the queue, immediately unless it was just saved, and starts the waiting runs. */
 void mu_alerts_schedule_save(struct mu_alerts *alerts);
 
 /* Starts the agents that are due; their calls must be in the saved queue. */
-void mu_alerts_start(struct mu_alerts *alerts);
+void mu_alerts_start_due_agents(struct mu_alerts *alerts);
 
 /* Takes up the programs that a daemon before this one has left. */
-void mu_alerts_recover(struct mu_alerts *alerts);
+void mu_alerts_recover_processes(struct mu_alerts *alerts);
 
 /* Stops tracking all agent processes; they keep running. */
 void mu_alerts_detach_processes(struct mu_alerts *alerts);

@@ -61,7 +61,7 @@ run_end(struct mu_alerts *alerts, uint64_t number, const struct mu_alerts_result
                     result->fault);
     }
     test_result_report(alerts, result, number);
-    mu_alert_queue_remove(&alerts->queue, number);
+    mu_alert_queue_remove_run(&alerts->queue, number);
     if (alerts->ended_count == alerts->ended_capacity) {
         uint32_t capacity = alerts->ended_capacity * 2 + 16;
         uint64_t *grown = reallocarray(alerts->ended, capacity, sizeof(*grown));
@@ -108,7 +108,7 @@ process_end(struct mu_alerts_process *process, const char *fault)
 }
 
 static void
-on_timer(void *user)
+on_agent_timeout(void *user)
 {
     struct mu_alerts_process *process = user;
 
@@ -153,11 +153,11 @@ process_new(struct mu_alerts *alerts, const struct mu_alert_run *run)
     process->recipient = strdup(run->recipient);
     process->path = strdup(run->path);
     mu_assert(process->recipient && process->path);
-    mu_alerts_marker(run->number, process->record.marker);
+    mu_alerts_format_record_name(run->number, process->record.marker);
     mu_text_format(process->record.resource, sizeof(process->record.resource), "%s", run->alert);
     mu_text_format(process->record.op_name, sizeof(process->record.op_name), "alert");
     process->record.deadline = mu_instant_after(process->started, run->timeout_ms);
-    mu_loop_timer_init(&process->timer, alerts->config.loop, on_timer, process);
+    mu_loop_timer_init(&process->timer, alerts->config.loop, on_agent_timeout, process);
     process->next = alerts->processes;
     alerts->processes = process;
     alerts->processes_count++;
@@ -233,7 +233,7 @@ may_start_run(const struct mu_alerts *alerts, const struct mu_alert_run *run)
 }
 
 void
-mu_alerts_start(struct mu_alerts *alerts)
+mu_alerts_start_due_agents(struct mu_alerts *alerts)
 {
     uint32_t i = 0;
 
@@ -269,7 +269,7 @@ run_recover(struct mu_alerts *alerts, const struct mu_alert_run *run,
 }
 
 void
-mu_alerts_recover(struct mu_alerts *alerts)
+mu_alerts_recover_processes(struct mu_alerts *alerts)
 {
     struct mu_exec_record *records = NULL;
     int count = mu_exec_record_load(alerts->folder, &records);
@@ -280,7 +280,7 @@ mu_alerts_recover(struct mu_alerts *alerts)
         for (uint32_t k = 0; k < alerts->queue.runs_count && !run; k++) {
             char marker[MU_EXEC_MARKER_SIZE];
 
-            mu_alerts_marker(alerts->queue.runs[k].number, marker);
+            mu_alerts_format_record_name(alerts->queue.runs[k].number, marker);
             run = strcmp(marker, records[i].marker) == 0 ? &alerts->queue.runs[k] : NULL;
         }
         if (!run) {

@@ -103,7 +103,7 @@ mu_fence_checks_free(struct mu_fence_checks *checks)
 
 /* Gives the answer when it is complete. */
 static void
-check_settle(struct check *check)
+reply_if_complete(struct check *check)
 {
     const struct mu_effect_node_query survey = {.node = check->asker, .request = check->request};
     struct mu_fence_checks *checks = check->checks;
@@ -129,7 +129,7 @@ check_settle(struct check *check)
 }
 
 static void
-on_answer(void *user, const struct mu_exec_result *result)
+on_device_result(void *user, const struct mu_exec_result *result)
 {
     struct device_request *question = user;
     struct check *check = question->check;
@@ -152,7 +152,7 @@ on_answer(void *user, const struct mu_exec_result *result)
                                       : json_string(reason ? reason : "the agent gave no reason"));
     }
     check->waiting--;
-    check_settle(check);
+    reply_if_complete(check);
 }
 
 static void
@@ -192,7 +192,7 @@ device_query(struct check *check, const struct check_input *check_input,
                                           .params_count = params.params_count,
                                           .target = target->name,
                                           .target_port = way->port},
-                on_answer, question);
+                on_device_result, question);
 }
 
 static void
@@ -212,7 +212,7 @@ method_check(struct check *check, const struct check_input *check_input,
     row = json_pack("{s:s, s:s, s:i}", "node", target->name, "device",
                     device ? device->id : MU_LEASE_DEVICE, "level", (int)way->level);
     mu_assert(row);
-    mu_fence_lease_check(row, check_input->state);
+    mu_fence_lease_fill_answer(row, check_input->state);
     (void)json_array_append_new(check->ways, row);
 }
 
@@ -271,5 +271,5 @@ mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *sta
         mu_arena_reset(&arena);
     }
     mu_arena_done(&arena);
-    check_settle(check);
+    reply_if_complete(check);
 }

@@ -26,7 +26,7 @@ on_timer(void *user)
     const struct mu_core *core = watch->config.core(watch->config.user);
     struct mu_fence_schedule_step step;
 
-    if (!core || !mu_fence_schedule_is_active(core)) {
+    if (!core || !mu_fence_schedule_runs_device_checks(core)) {
         return; /* A change can make this node responsible again. */
     }
     step = mu_fence_schedule_step(&watch->schedule, mu_core_get_state(core), mu_core_is_idle(core),
@@ -62,7 +62,7 @@ mu_fence_watch_free(struct mu_fence_watch *watch)
 }
 
 void
-mu_fence_watch_changed(struct mu_fence_watch *watch)
+mu_fence_watch_on_state_change(struct mu_fence_watch *watch)
 {
     struct mu_instant soon = mu_fence_schedule_due_after_change(&watch->schedule, mu_clock_now());
 
@@ -72,14 +72,14 @@ mu_fence_watch_changed(struct mu_fence_watch *watch)
 }
 
 void
-mu_fence_watch_note_query(struct mu_fence_watch *watch)
+mu_fence_watch_record_check_time(struct mu_fence_watch *watch)
 {
     watch->schedule.checked = mu_clock_now();
 }
 
 /* That a node is off was right while it was away, also once it is back. */
 static void
-absent_mark(const struct mu_fence_watch *watch, json_t *ways)
+offline_nodes_mark(const struct mu_fence_watch *watch, json_t *ways)
 {
     const struct mu_core *core = watch->config.core(watch->config.user);
     const struct mu_state *state = core ? mu_core_get_state(core) : NULL;
@@ -98,7 +98,7 @@ absent_mark(const struct mu_fence_watch *watch, json_t *ways)
 static bool
 has_fault(const struct mu_fence_watch *watch)
 {
-    json_t *nodes = mu_fence_watch_evaluate(watch);
+    json_t *nodes = mu_fence_watch_evaluate_replies(watch);
     bool is_found = false;
 
     for (size_t i = 0; i < json_array_size(nodes); i++) {
@@ -117,7 +117,7 @@ mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node, con
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);
 
     if (json_is_array(json_object_get(found, "fencing"))) {
-        absent_mark(watch, json_object_get(found, "fencing"));
+        offline_nodes_mark(watch, json_object_get(found, "fencing"));
         (void)json_object_set(watch->answers, node, found);
         watch->schedule.has_fault = has_fault(watch);
     }
@@ -132,13 +132,13 @@ leases_refresh(json_t *facts, const struct mu_state *state)
 
     for (size_t i = 0; i < json_array_size(ways); i++) {
         if (json_object_get(json_array_get(ways, i), "lease")) {
-            mu_fence_lease_check(json_array_get(ways, i), state);
+            mu_fence_lease_fill_answer(json_array_get(ways, i), state);
         }
     }
 }
 
 json_t *
-mu_fence_watch_evaluate(const struct mu_fence_watch *watch)
+mu_fence_watch_evaluate_replies(const struct mu_fence_watch *watch)
 {
     const struct mu_core *core = watch->config.core(watch->config.user);
     const struct mu_state *state = core ? mu_core_get_state(core) : NULL;

@@ -32,10 +32,10 @@ struct mu_fence_watch *mu_fence_watch_new(const struct mu_fence_watch_config *co
 void mu_fence_watch_free(struct mu_fence_watch *watch);
 
 /* The state has changed. */
-void mu_fence_watch_changed(struct mu_fence_watch *watch);
+void mu_fence_watch_on_state_change(struct mu_fence_watch *watch);
 
 /* Notes that a check of all devices was requested. */
-void mu_fence_watch_note_query(struct mu_fence_watch *watch);
+void mu_fence_watch_record_check_time(struct mu_fence_watch *watch);
 
 /* 'node' has answered with 'facts', JSON as the other daemon made it. */
 void mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node,
@@ -43,6 +43,6 @@ void mu_fence_watch_receive_reply(struct mu_fence_watch *watch, const char *node
 
 /* Returns what the answers of the present members mean, as
  * mu_fence_answers_evaluate() does; a new reference. */
-json_t *mu_fence_watch_evaluate(const struct mu_fence_watch *watch);
+json_t *mu_fence_watch_evaluate_replies(const struct mu_fence_watch *watch);
 
 #endif /* MU_DAEMON_SERVICES_FENCE_WATCH_H */

@@ -62,7 +62,7 @@ struct mu_guard_link {
 /* ---- The site ---- */
 
 static void
-site_event_send(struct mu_guard_link *link)
+local_config_event_send(struct mu_guard_link *link)
 {
     struct mu_site site;
 
@@ -82,20 +82,20 @@ site_event_send(struct mu_guard_link *link)
 }
 
 static void
-sbd_read(struct mu_guard_link *link)
+sbd_settings_read(struct mu_guard_link *link)
 {
     mu_sbd_read_settings(&link->sbd);
     /* That search reads all of /proc, and sbd does not start without its file. */
-    link->is_sbd_running = link->sbd.path && mu_agent_lease_has_sbd();
+    link->is_sbd_running = link->sbd.path && mu_agent_lease_is_sbd_running();
 }
 
 void
-mu_guard_link_take_site(struct mu_guard_link *link, const struct mu_site *site)
+mu_guard_link_set_ring_config(struct mu_guard_link *link, const struct mu_site *site)
 {
     mu_arena_reset(&link->site_arena);
     link->site = mu_site_copy(&link->site_arena, site);
-    sbd_read(link);
-    site_event_send(link);
+    sbd_settings_read(link);
+    local_config_event_send(link);
 }
 
 /* ---- The connection ---- */
@@ -124,8 +124,8 @@ record_read(const struct mu_guard_link *link)
         const struct mu_span content = {bytes, (size_t)size};
 
         mu_arena_init(&arena, ARENA_SIZE_MAX);
-        record.is_bound = mu_guard_is_record_bound(content);
-        record.is_wanted = mu_guard_is_record_wanted(content, &arena);
+        record.is_bound = mu_guard_is_record_armed(content);
+        record.is_wanted = mu_guard_record_wants_arming(content, &arena);
         mu_arena_done(&arena);
     }
     free(bytes);
@@ -210,7 +210,7 @@ order_flush(struct mu_guard_link *link)
 }
 
 static void
-events_update(struct mu_guard_link *link)
+poll_events_update(struct mu_guard_link *link)
 {
     if (mu_loop_fd_modify(link->config.loop, link->fd,
                           link->unsent.size > 0 ? POLLIN | POLLOUT : POLLIN) < 0) {
@@ -220,7 +220,7 @@ events_update(struct mu_guard_link *link)
 
 /* Takes one report, if one is waiting. Returns false if the guard has closed the connection. */
 static bool
-report_take(struct mu_guard_link *link, bool must_notify)
+report_receive(struct mu_guard_link *link, bool must_notify)
 {
     static unsigned char bytes[MU_GUARD_CONTROL_SIZE_MAX]; /* Too large for the stack. */
     ssize_t size = recv(link->fd, bytes, sizeof(bytes), 0);
@@ -247,16 +247,16 @@ report_take(struct mu_guard_link *link, bool must_notify)
 }
 
 static void
-on_ready(void *user, int fd, int events)
+on_socket_ready(void *user, int fd, int events)
 {
     struct mu_guard_link *link = user;
 
     (void)fd;
     if (events & POLLOUT) {
         order_flush(link);
-        events_update(link);
+        poll_events_update(link);
     }
-    if (report_take(link, true)) {
+    if (report_receive(link, true)) {
         return;
     }
     if (mu_core_get_guarding(link->config.core).is_gated) {
@@ -268,14 +268,14 @@ on_ready(void *user, int fd, int events)
 }
 
 static void
-on_retry(void *user)
+on_reconnect_timer(void *user)
 {
     struct mu_guard_link *link = user;
     int fd = socket_connect(link);
     int error = fd < 0 ? fd
-                       : mu_loop_fd_add_with(
-                             link->config.loop,
-                             &(struct mu_loop_watch){fd, POLLIN, MU_LOOP_HIGH, on_ready, link});
+                       : mu_loop_fd_add_with(link->config.loop,
+                                             &(struct mu_loop_watch){fd, POLLIN, MU_LOOP_HIGH,
+                                                                     on_socket_ready, link});
 
     if (error && fd >= 0) {
         (void)close(fd);
@@ -290,7 +290,7 @@ on_retry(void *user)
 }
 
 void
-mu_guard_link_send(struct mu_guard_link *link, const struct mu_guard_order *order)
+mu_guard_link_send_order(struct mu_guard_link *link, const struct mu_guard_order *order)
 {
     if (link->fd < 0) {
         return;
@@ -305,14 +305,14 @@ mu_guard_link_send(struct mu_guard_link *link, const struct mu_guard_order *orde
     link->is_obeyed = false;
     order_flush(link);
     if (link->unsent.size > 0) {
-        events_update(link);
+        poll_events_update(link);
     }
 }
 
 /* ---- Life cycle ---- */
 
 static bool
-is_watchdog_due(const struct mu_guard_link *link)
+must_reopen_watchdog(const struct mu_guard_link *link)
 {
     struct mu_core_guarding guarding = mu_core_get_guarding(link->config.core);
 
@@ -326,11 +326,11 @@ on_poll(void *user)
     struct mu_guard_link *link = user;
     struct mu_errbuf err;
 
-    if (is_watchdog_due(link) && mu_watchdog_open(link->config.watchdog, &err) < 0) {
+    if (must_reopen_watchdog(link) && mu_watchdog_open(link->config.watchdog, &err) < 0) {
         mu_log(MU_TRACE_DEBUG, "%s", err.text);
     }
-    sbd_read(link);
-    site_event_send(link);
+    sbd_settings_read(link);
+    local_config_event_send(link);
 }
 
 void
@@ -346,7 +346,8 @@ mu_guard_link_update(struct mu_guard_link *link)
         if (link->fd < 0) {
             mu_loop_timer_arm(&link->retry, mu_clock_now());
         }
-    } else if (link->poll.deadline.ms == INT64_MAX && (guarding.is_on || is_watchdog_due(link))) {
+    } else if (link->poll.deadline.ms == INT64_MAX &&
+               (guarding.is_on || must_reopen_watchdog(link))) {
         mu_loop_timer_arm(&link->poll, mu_instant_after(mu_clock_now(), POLL_MS));
     }
     link->was_on = guarding.is_on;
@@ -381,7 +382,7 @@ mu_guard_link_new(const struct mu_guard_link_config *config, struct mu_guard_lin
     link->retry_ms = RETRY_MS_MIN;
     mu_arena_init(&link->order_arena, ARENA_SIZE_MAX);
     mu_arena_init(&link->site_arena, ARENA_SIZE_MAX);
-    mu_loop_timer_init(&link->retry, config->loop, on_retry, link);
+    mu_loop_timer_init(&link->retry, config->loop, on_reconnect_timer, link);
     mu_loop_timer_init(&link->poll, config->loop, on_poll, link);
     error = watchdog_open(link, err);
     if (error) {
@@ -396,13 +397,13 @@ void
 mu_guard_link_start(struct mu_guard_link *link)
 {
     link->is_started = true;
-    on_retry(link);
-    site_event_send(link);
+    on_reconnect_timer(link);
+    local_config_event_send(link);
 }
 
 /* The guard could lose an order that is followed by a hangup, and is stopped next. */
 static void
-order_await(struct mu_guard_link *link)
+last_order_ack_await(struct mu_guard_link *link)
 {
     struct mu_instant deadline = mu_instant_after(mu_clock_now(), EXIT_MS);
 
@@ -418,7 +419,7 @@ order_await(struct mu_guard_link *link)
         }
         (void)poll(&ready, 1, (int)left_ms);
         order_flush(link);
-        if (!report_take(link, false)) {
+        if (!report_receive(link, false)) {
             return;
         }
     }
@@ -432,7 +433,7 @@ mu_guard_link_free(struct mu_guard_link *link)
     }
     if (link->fd >= 0) {
         if (mu_core_get_guarding(link->config.core).is_gated) {
-            order_await(link);
+            last_order_ack_await(link);
         }
         link_close(link);
     }

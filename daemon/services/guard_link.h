@@ -35,10 +35,10 @@ MU_NODISCARD int mu_guard_link_new(const struct mu_guard_link_config *config,
 void mu_guard_link_start(struct mu_guard_link *link);
 
 /* Takes Corosync's part of the site, which is borrowed. Called outside a step. */
-void mu_guard_link_take_site(struct mu_guard_link *link, const struct mu_site *site);
+void mu_guard_link_set_ring_config(struct mu_guard_link *link, const struct mu_site *site);
 
 /* Performs MU_EFFECT_GUARD_ORDER. */
-void mu_guard_link_send(struct mu_guard_link *link, const struct mu_guard_order *order);
+void mu_guard_link_send_order(struct mu_guard_link *link, const struct mu_guard_order *order);
 
 /* Called after each step. */
 void mu_guard_link_update(struct mu_guard_link *link);

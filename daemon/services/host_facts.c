@@ -51,7 +51,7 @@ agent_is_missing(struct mu_arena *arena, const struct mu_host_facts_context *con
 
 /* Agents of the configuration that cannot be run here. */
 static json_t *
-agents_build(const struct mu_host_facts_context *context)
+missing_agents_list(const struct mu_host_facts_context *context)
 {
     json_t *agents = json_array();
     struct mu_arena arena;
@@ -73,7 +73,7 @@ agents_build(const struct mu_host_facts_context *context)
 }
 
 static json_t *
-disks_build(const struct mu_host_facts_context *context)
+disk_space_list(const struct mu_host_facts_context *context)
 {
     const char *const directories[] = {context->state_directory, context->exec->run_folder,
                                        "/var/log"};
@@ -175,7 +175,7 @@ contains_string(const json_t *array, const char *text)
 
 /* Adds 'unit' if it starts at boot. */
 static void
-unit_add(json_t *units, const char *unit)
+unit_add_if_enabled(json_t *units, const char *unit)
 {
     if (mu_host_facts_starts_at_boot(unit) && !contains_string(units, unit)) {
         (void)json_array_append_new(units, json_string(unit));
@@ -184,7 +184,7 @@ unit_add(json_t *units, const char *unit)
 
 /* Units that the cluster manages and systemd would start at boot as well. */
 static json_t *
-units_build(const struct mu_host_facts_context *context)
+boot_enabled_units_list(const struct mu_host_facts_context *context)
 {
     json_t *units = json_array();
 
@@ -198,11 +198,11 @@ units_build(const struct mu_host_facts_context *context)
         if ((primitive->agent_class == MU_AGENT_SYSTEMD ||
              primitive->agent_class == MU_AGENT_SERVICE) &&
             mu_unit_name_make(primitive->type, unit, sizeof(unit)) == 0) {
-            unit_add(units, unit);
+            unit_add_if_enabled(units, unit);
         }
         for (const char *const *conflict = mu_unit_conflict_list(primitive->type);
              primitive->agent_class == MU_AGENT_OCF && *conflict; conflict++) {
-            unit_add(units, *conflict);
+            unit_add_if_enabled(units, *conflict);
         }
     }
     return units;
@@ -232,7 +232,7 @@ service_name(struct mu_arena *arena, const struct mu_config_resource *primitive)
 
 /* What systemd reports of the services that the cluster manages. */
 static json_t *
-services_build(const struct mu_host_facts_context *context)
+service_properties_list(const struct mu_host_facts_context *context)
 {
     MU_VEC(struct mu_agent_unit_facts) units = {0};
     MU_VEC(const char *) ids = {0};
@@ -286,12 +286,13 @@ mu_host_facts_make(const struct mu_host_facts_context *context)
 {
     struct timex clock = {0};
     struct utsname system;
-    json_t *facts = json_pack(
-        "{s:s, s:I, s:b, s:o, s:o, s:o, s:o, s:o}", "version", PACKAGE_VERSION, "wall_ms",
-        (json_int_t)context->wall_ms, "clock_synchronized",
-        adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) == 0, "agents", agents_build(context),
-        "disks", disks_build(context), "addresses", addresses_build(), "units",
-        units_build(context), "services", services_build(context));
+    json_t *facts =
+        json_pack("{s:s, s:I, s:b, s:o, s:o, s:o, s:o, s:o}", "version", PACKAGE_VERSION, "wall_ms",
+                  (json_int_t)context->wall_ms, "clock_synchronized",
+                  adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) == 0, "agents",
+                  missing_agents_list(context), "disks", disk_space_list(context), "addresses",
+                  addresses_build(), "units", boot_enabled_units_list(context), "services",
+                  service_properties_list(context));
 
     (void)json_object_set_new(facts, "broken_hooks", broken_hooks_build(context));
     (void)json_object_set_new(facts, "exports_logs", json_true());

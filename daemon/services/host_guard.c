@@ -37,7 +37,7 @@ runtime_watchdog_read(const char *path, char value[VALUE_SIZE])
 
 /* Returns the setting if it makes systemd open the watchdog; else null. */
 static json_t *
-runtime_watchdog_build(void)
+runtime_watchdog_to_json(void)
 {
     static const char *const patterns[] = {
         "/etc/systemd/system.conf", "/usr/lib/systemd/system.conf.d/*.conf",
@@ -71,7 +71,7 @@ is_crash_kernel_loaded(void)
 
 /* Only the settings that all nodes should share; device names can differ between nodes. */
 static json_t *
-sbd_build(void)
+sbd_settings_to_json(void)
 {
     static const char *const actions[] = {
         [MU_GUARD_REBOOT] = "reboot", [MU_GUARD_OFF] = "off", [MU_GUARD_CRASHDUMP] = "crashdump"};
@@ -95,9 +95,9 @@ sbd_build(void)
 }
 
 json_t *
-mu_host_guard_build(void)
+mu_host_guard_collect_facts(void)
 {
     return json_pack("{s:b, s:b, s:o?, s:o?}", "virtual_machine", mu_hypervisor_is_present(),
                      "kdump", is_crash_kernel_loaded(), "runtime_watchdog",
-                     runtime_watchdog_build(), "sbd", sbd_build());
+                     runtime_watchdog_to_json(), "sbd", sbd_settings_to_json());
 }

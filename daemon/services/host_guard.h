@@ -9,6 +9,6 @@
 #include <jansson.h>
 
 /* Returns a new object; muster(8) describes its fields under "check". */
-json_t *mu_host_guard_build(void);
+json_t *mu_host_guard_collect_facts(void);
 
 #endif /* MU_DAEMON_SERVICES_HOST_GUARD_H */

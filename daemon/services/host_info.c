@@ -205,7 +205,7 @@ ring_add(json_t *facts, uint32_t node_id)
         (void)json_object_set_new(facts, "token_ms",
                                   json_integer((json_int_t)token_ms));
     }
-    failover = mu_nodelist_failover();
+    failover = mu_nodelist_read_token_profile();
     if (failover) {
         (void)json_object_set_new(facts, "failover", json_string(failover));
     }
@@ -221,7 +221,7 @@ ring_add(json_t *facts, uint32_t node_id)
 static json_t *
 self_fencing_build(void)
 {
-    json_t *facts = mu_host_guard_build();
+    json_t *facts = mu_host_guard_collect_facts();
     char target[PATH_SIZE] = "";
 
     (void)!readlink("/etc/systemd/system/muster-guard.service", target, sizeof(target) - 1);

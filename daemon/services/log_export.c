@@ -71,7 +71,7 @@ slot_discard(void *user)
 
 /* Returns 0 or a negative errno. */
 static int
-slot_start(struct slot *slot, const struct query *query)
+export_helper_start(struct slot *slot, const struct query *query)
 {
     char since[24];
     char size[24];
@@ -106,7 +106,7 @@ slot_start(struct slot *slot, const struct query *query)
 
 /* Returns the slot of the export 'id', or else a free one, or null. */
 static struct slot *
-slot_find(struct mu_log_exports *exports, json_int_t id)
+slot_find_or_unused(struct mu_log_exports *exports, json_int_t id)
 {
     struct slot *unused = NULL;
 
@@ -170,12 +170,12 @@ mu_log_exports_reply(struct mu_log_exports *exports, const char *text)
     if (!query_parse(text, &query)) {
         return error_reply("invalid query", "expected id, since, size and offset");
     }
-    slot = slot_find(exports, query.id);
+    slot = slot_find_or_unused(exports, query.id);
     if (query.offset > 0 && (!slot || slot->id == 0)) {
         return error_reply("transfer interrupted", "it has expired, or the daemon has restarted");
     }
     if (slot) {
-        int error = slot->id == 0 ? slot_start(slot, &query) : 0;
+        int error = slot->id == 0 ? export_helper_start(slot, &query) : 0;
 
         if (error) {
             return error_reply("cannot run " MU_LOGS_PROGRAM, strerror(-error));

@@ -25,7 +25,7 @@ fencing_reply(const struct call *call)
 {
     const struct mu_node_reply_context *context = call->context;
 
-    mu_fence_watch_note_query(context->fence_watch);
+    mu_fence_watch_record_check_time(context->fence_watch);
     mu_fence_checks_start(context->fence_checks, context->state, context->node_id, call->effect);
     return NULL;
 }
@@ -51,14 +51,14 @@ history_reply(const struct call *call)
 static char *
 nodelist_reply(const struct call *call)
 {
-    *call->context->has_cluster_shutdown |= mu_nodelist_is_stop(call->query.text);
+    *call->context->has_cluster_shutdown |= mu_nodelist_is_shutdown_request(call->query.text);
     return mu_nodelist_change(call->query.text, call->context->node);
 }
 
 static char *
 job_output_reply(const struct call *call)
 {
-    return mu_job_link_output(call->context->jobs, call->query.run, call->query.offset);
+    return mu_job_link_output_reply(call->context->jobs, call->query.run, call->query.offset);
 }
 
 static char *
@@ -71,7 +71,7 @@ job_transfer_reply(const struct call *call)
 static char *
 job_results_reply(const struct call *call)
 {
-    mu_job_lookups_serve(call->context->lookups, call->effect, call->query.text);
+    mu_job_lookups_handle_query(call->context->lookups, call->effect, call->query.text);
     return NULL;
 }
 
@@ -84,13 +84,14 @@ logs_reply(const struct call *call)
 static char *
 drill_reply(const struct call *call)
 {
-    return mu_drills_test(call->context->drills, call->effect, &call->query, call->context->relay);
+    return mu_drills_handle_query(call->context->drills, call->effect, &call->query,
+                                  call->context->relay);
 }
 
 static char *
 drill_results_reply(const struct call *call)
 {
-    return mu_drills_receive(call->context->drills, call->query.text);
+    return mu_drills_receive_results(call->context->drills, call->query.text);
 }
 
 /* Only remote nodes are dismissed. */
@@ -121,7 +122,7 @@ mu_node_reply_make(const struct mu_node_reply_context *context,
     if (call.query.type == MU_NODE_QUERY_DRILL) {
         return drill_reply(&call); /* It adds the parameters before it relays the query. */
     }
-    mu_query_relay_offer(context->relay, context->state, effect, &call.query);
-    return mu_node_query_is_for(&call.query, context->node) ? handlers[call.query.type](&call)
-                                                            : NULL;
+    mu_query_relay_queue_for_remotes(context->relay, context->state, effect, &call.query);
+    return mu_node_query_targets_node(&call.query, context->node) ? handlers[call.query.type](&call)
+                                                                  : NULL;
 }

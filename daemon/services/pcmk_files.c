@@ -94,7 +94,7 @@ writer_run(const struct mu_pcmk_files *files, bool is_input)
         context.snapshot = mu_core_make_snapshot(files->core, &arena, context.wall_ms);
     }
     json_decref(mu_show_cib_apart(&context, is_input, &arena, &xml));
-    return abs(is_input ? mu_pcmk_disk_write_input(MU_PCMK_DISK_TOP, files->next_input, xml)
+    return abs(is_input ? mu_pcmk_disk_write_pe_input(MU_PCMK_DISK_TOP, files->next_input, xml)
                         : mu_pcmk_disk_write_cib(MU_PCMK_DISK_TOP, status_strip(&arena, xml)));
 }
 
@@ -183,7 +183,7 @@ cib_update(struct mu_pcmk_files *files)
 }
 
 static void
-input_save(struct mu_pcmk_files *files)
+pe_input_save(struct mu_pcmk_files *files)
 {
     const struct mu_state *state = mu_core_get_state(files->core);
     int64_t count_max = state->config ? state->config->options.inputs_max : 0;
@@ -213,7 +213,7 @@ input_save(struct mu_pcmk_files *files)
 
 /* "crm history" finds the end of a transition by this form. */
 static void
-transition_end(struct mu_pcmk_files *files)
+transition_end_log(struct mu_pcmk_files *files)
 {
     const struct mu_state *state = mu_core_get_state(files->core);
     uint32_t finished = 0;
@@ -251,7 +251,7 @@ mu_pcmk_files_new(struct mu_loop *loop, const struct mu_core *core)
 
     mu_assert(files);
     files->core = core;
-    files->next_input = mu_pcmk_disk_next_input(MU_PCMK_DISK_TOP);
+    files->next_input = mu_pcmk_disk_next_input_number(MU_PCMK_DISK_TOP);
     mu_loop_timer_init(&files->timer, loop, on_timer, files);
     return files;
 }
@@ -278,7 +278,7 @@ mu_pcmk_files_free(struct mu_pcmk_files *files)
 }
 
 void
-mu_pcmk_files_note(struct mu_pcmk_files *files, const struct mu_effect *effect)
+mu_pcmk_files_track_effect(struct mu_pcmk_files *files, const struct mu_effect *effect)
 {
     struct mu_body_decide decide = {0};
     struct mu_arena arena;
@@ -306,10 +306,10 @@ mu_pcmk_files_update(struct mu_pcmk_files *files)
     if (files->open_plan &&
         (files->has_plan || (mu_core_get_state(files->core)->plan_number >= files->open_plan &&
                              mu_core_is_idle(files->core)))) {
-        transition_end(files);
+        transition_end_log(files);
     }
     if (files->has_actions) {
-        input_save(files);
+        pe_input_save(files);
     }
     files->has_plan = false;
     files->has_actions = false;

@@ -22,7 +22,7 @@ struct mu_pcmk_files *mu_pcmk_files_new(struct mu_loop *loop, const struct mu_co
 void mu_pcmk_files_free(struct mu_pcmk_files *files);
 
 /* Takes note of an effect of the current step. */
-void mu_pcmk_files_note(struct mu_pcmk_files *files, const struct mu_effect *effect);
+void mu_pcmk_files_track_effect(struct mu_pcmk_files *files, const struct mu_effect *effect);
 
 /* Writes what the step has made necessary. Call it before the next step, while
  * the state is still the input of a plan that was sent. */

@@ -135,7 +135,7 @@ child_finish(struct mu_procedure_runner *runner, const char *failure)
 }
 
 static void
-on_answer(void *user, bool has_answer)
+on_step_computed(void *user, bool has_answer)
 {
     struct mu_procedure_runner *runner = user;
     struct mu_arena arena;
@@ -190,11 +190,11 @@ on_timer(void *user)
 }
 
 void
-mu_procedure_runner_changed(struct mu_procedure_runner *runner)
+mu_procedure_runner_on_change(struct mu_procedure_runner *runner)
 {
     const struct mu_state *state = mu_core_get_state(runner->config.core);
     const uint64_t index = mu_core_is_quorate(runner->config.core) ? state->config_index + 1 : 0;
-    const bool is_open = mu_procedure_is_open(state);
+    const bool is_open = mu_procedure_is_in_progress(state);
 
     if (is_open || index != runner->config_index) {
         const struct mu_instant soon =
@@ -225,7 +225,7 @@ mu_procedure_runner_new(const struct mu_procedure_runner_config *config)
                                            .answer = &runner->step_size,
                                            .answer_size = sizeof(runner->step_size),
                                            .compute = step_compute,
-                                           .done = on_answer,
+                                           .done = on_step_computed,
                                            .user = runner};
     mu_loop_timer_init(&runner->timer, config->loop, on_timer, runner);
     return runner;

@@ -35,7 +35,7 @@ mu_procedure_runner_new(const struct mu_procedure_runner_config *config);
 void mu_procedure_runner_free(struct mu_procedure_runner *runner);
 
 /* The cluster state has changed. */
-void mu_procedure_runner_changed(struct mu_procedure_runner *runner);
+void mu_procedure_runner_on_change(struct mu_procedure_runner *runner);
 
 /* Returns {"node", "text", "next"}, borrowed, or null if there is nothing to report.
  * Advances '*version' by how often the notice has changed. */

@@ -50,8 +50,9 @@ mu_query_relay_new(struct mu_loop *loop, void (*step)(void *user, struct mu_even
 }
 
 void
-mu_query_relay_offer(struct mu_query_relay *relay, const struct mu_state *state,
-                     const struct mu_effect_node_query *effect, const struct mu_node_query *query)
+mu_query_relay_queue_for_remotes(struct mu_query_relay *relay, const struct mu_state *state,
+                                 const struct mu_effect_node_query *effect,
+                                 const struct mu_node_query *query)
 {
     const struct mu_state_node *asker = mu_state_find_node_by_name(state, effect->node);
     const struct mu_state_node *target = mu_state_find_node_by_name(state, query->node);

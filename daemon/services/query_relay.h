@@ -18,9 +18,9 @@ struct mu_query_relay *mu_query_relay_new(struct mu_loop *loop,
                                           void *user);
 
 /* Takes every query that arrives. If too many wait, the remote nodes stay silent. */
-void mu_query_relay_offer(struct mu_query_relay *relay, const struct mu_state *state,
-                          const struct mu_effect_node_query *effect,
-                          const struct mu_node_query *query);
+void mu_query_relay_queue_for_remotes(struct mu_query_relay *relay, const struct mu_state *state,
+                                      const struct mu_effect_node_query *effect,
+                                      const struct mu_node_query *query);
 
 /* Null is accepted. */
 void mu_query_relay_free(struct mu_query_relay *relay);

@@ -35,7 +35,7 @@ version_advance(struct mu_readings_keeper *keeper)
 
 /* Takes the reference to 'value'. Returns whether '*field' has changed. */
 static bool
-replace(json_t **field, json_t *value)
+json_field_replace(json_t **field, json_t *value)
 {
     bool is_changed = !json_equal(*field, value);
 
@@ -46,7 +46,7 @@ replace(json_t **field, json_t *value)
 
 /* Returns null unless this node is a full member. */
 static const char *
-own_name(const struct mu_readings_keeper *keeper)
+local_node_name(const struct mu_readings_keeper *keeper)
 {
     const struct mu_core *core = keeper->config.core;
     const struct mu_state_node *node =
@@ -58,10 +58,10 @@ own_name(const struct mu_readings_keeper *keeper)
 }
 
 static void
-disk_announce(void *user)
+disk_health_announce(void *user)
 {
     struct mu_readings_keeper *keeper = user;
-    const char *name = own_name(keeper);
+    const char *name = local_node_name(keeper);
     const char *announced = name ? mu_field_text(keeper->disks, name) : NULL;
     const char *fault = mu_field_text(keeper->local, "disk");
     json_t *facts;
@@ -89,21 +89,22 @@ on_reading(void *user, json_t *reading)
 {
     struct mu_readings_keeper *keeper = user;
 
-    if (replace(&keeper->local, json_incref(reading))) {
+    if (json_field_replace(&keeper->local, json_incref(reading))) {
         version_advance(keeper);
-        disk_announce(keeper);
+        disk_health_announce(keeper);
     }
 }
 
 /* Returns whether the results of the fence checks have changed. */
 static bool
-fencing_update(struct mu_readings_keeper *keeper)
+fence_check_results_update(struct mu_readings_keeper *keeper)
 {
-    return replace(&keeper->fencing, mu_fence_watch_evaluate(keeper->config.fence_watch));
+    return json_field_replace(&keeper->fencing,
+                              mu_fence_watch_evaluate_replies(keeper->config.fence_watch));
 }
 
 void
-mu_readings_update(struct mu_readings_keeper *keeper)
+mu_readings_update_members(struct mu_readings_keeper *keeper)
 {
     const struct mu_state *state = mu_core_get_state(keeper->config.core);
     bool is_active = mu_core_get_phase(keeper->config.core) == MU_CORE_ACTIVE;
@@ -132,12 +133,12 @@ mu_readings_update(struct mu_readings_keeper *keeper)
             (void)json_object_del(keeper->disks, name);
         }
     }
-    (void)replace(&keeper->members, members);
-    (void)fencing_update(keeper);
+    (void)json_field_replace(&keeper->members, members);
+    (void)fence_check_results_update(keeper);
     keeper->must_repeat = true;
     mu_sensor_wake(keeper->sensor);
     version_advance(keeper);
-    disk_announce(keeper);
+    disk_health_announce(keeper);
 }
 
 void
@@ -145,7 +146,7 @@ mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, c
 {
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);
     json_t *fault = json_object_get(found, "state_disk");
-    const char *own = own_name(keeper);
+    const char *own = local_node_name(keeper);
 
     if (json_is_string(fault)) {
         (void)json_object_set(keeper->disks, node, fault);
@@ -155,20 +156,20 @@ mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, c
     if (fault && own && strcmp(node, own) == 0) {
         keeper->must_repeat = false;
     }
-    if (fencing_update(keeper) || fault) {
+    if (fence_check_results_update(keeper) || fault) {
         version_advance(keeper);
     }
     json_decref(found);
 }
 
 void
-mu_readings_stored(struct mu_readings_keeper *keeper, int error)
+mu_readings_record_write_result(struct mu_readings_keeper *keeper, int error)
 {
     /* The sensor reports a full disk, and also when it has space again. */
     error = error == -ENOSPC || error == -EROFS ? 0 : error;
     if (error != keeper->store_error) {
         keeper->store_error = error;
-        disk_announce(keeper);
+        disk_health_announce(keeper);
     }
 }
 
@@ -191,7 +192,7 @@ mu_readings_new(const struct mu_readings_config *config)
     mu_assert(keeper);
     keeper->config = *config;
     keeper->disks = json_object();
-    mu_loop_timer_init(&keeper->retry, config->loop, disk_announce, keeper);
+    mu_loop_timer_init(&keeper->retry, config->loop, disk_health_announce, keeper);
     keeper->sensor = mu_sensor_new(config->loop, config->state_directory, on_reading, keeper);
     if (!keeper->sensor) {
         int error = errno;

@@ -35,14 +35,14 @@ struct mu_readings_keeper *mu_readings_new(const struct mu_readings_config *conf
 void mu_readings_free(struct mu_readings_keeper *keeper);
 
 /* Is called after the replicated state has changed. */
-void mu_readings_update(struct mu_readings_keeper *keeper);
+void mu_readings_update_members(struct mu_readings_keeper *keeper);
 
 /* Takes the reply of 'node' to any survey, after the fence watch has. */
 void mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node,
                                const char *facts);
 
 /* Takes the result of a write to the state directory: 0 or a negative errno. */
-void mu_readings_stored(struct mu_readings_keeper *keeper, int error);
+void mu_readings_record_write_result(struct mu_readings_keeper *keeper, int error);
 
 /* The result is valid until control returns to the loop. */
 struct mu_readings mu_readings_get(const struct mu_readings_keeper *keeper);

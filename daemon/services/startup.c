@@ -63,7 +63,7 @@ mu_startup_make_directories(const struct mu_settings *settings, struct mu_errbuf
 
 /* Empty settings mean the executor's own defaults. */
 static const char *
-or_null(const char *setting)
+null_if_empty(const char *setting)
 {
     return setting[0] == '\0' ? NULL : setting;
 }
@@ -77,10 +77,10 @@ mu_startup_open_exec(const struct mu_settings *settings, const struct mu_exec_co
     int error;
 
     config.run_folder = settings->run_folder;
-    config.host.ocf_root = or_null(settings->ocf_root);
-    config.host.lsb_folder = or_null(settings->lsb_folder);
-    config.host.fence_folder = or_null(settings->fence_folder);
-    config.host.helpers_folder = or_null(settings->helpers_folder);
+    config.host.ocf_root = null_if_empty(settings->ocf_root);
+    config.host.lsb_folder = null_if_empty(settings->lsb_folder);
+    config.host.fence_folder = null_if_empty(settings->fence_folder);
+    config.host.helpers_folder = null_if_empty(settings->helpers_folder);
     config.host.is_debug = settings->log_level == MU_TRACE_DEBUG;
     error = mu_exec_new(&config, ret_exec, err);
     count = error ? 0 : mu_exec_recover(*ret_exec);
@@ -95,7 +95,7 @@ mu_startup_open_exec(const struct mu_settings *settings, const struct mu_exec_co
 }
 
 const char **
-mu_startup_list_moved(const struct mu_exec *exec, uint32_t *ret_count)
+mu_startup_list_moved_resources(const struct mu_exec *exec, uint32_t *ret_count)
 {
     const char **moved;
     uint32_t count = 0;

@@ -28,7 +28,7 @@ MU_NODISCARD int mu_startup_open_exec(const struct mu_settings *settings,
                                       struct mu_errbuf *err);
 
 /* Returns all of mu_exec_get_moved(), in an array that the caller frees. */
-const char **mu_startup_list_moved(const struct mu_exec *exec, uint32_t *ret_count);
+const char **mu_startup_list_moved_resources(const struct mu_exec *exec, uint32_t *ret_count);
 
 /* Returns a random number other than 0, which means "never seen" in the replicated state. */
 uint64_t mu_startup_generate_incarnation(void);

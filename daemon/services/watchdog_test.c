@@ -48,7 +48,7 @@ reply(const struct mu_watchdog_test *test, const struct mu_effect_node_query *qu
 
 /* Returns the exit status of the command. */
 static int
-command_end(struct mu_watchdog_test *test)
+command_reap(struct mu_watchdog_test *test)
 {
     int status = mu_spawn_exit_status(mu_spawn_wait(test->pid, REAP_MS));
 
@@ -67,7 +67,7 @@ on_exit_or_timeout(void *user)
     const struct mu_effect_node_query query = {.node = test->asker, .request = test->request};
     char text[TEXT_SIZE];
     ssize_t size = read(test->output_fd, text, sizeof(text) - 1);
-    int status = command_end(test);
+    int status = command_reap(test);
 
     text[size > 0 ? size : 0] = '\0';
     text[strcspn(text, "\n")] = '\0';
@@ -97,7 +97,7 @@ void
 mu_watchdog_test_free(struct mu_watchdog_test *test)
 {
     if (test && test->pid > 0) {
-        (void)command_end(test);
+        (void)command_reap(test);
     }
     free(test);
 }
@@ -126,7 +126,7 @@ command_start(struct mu_watchdog_test *test)
     test->output_fd = pipes[0];
     error = mu_loop_fd_add(test->loop, test->pidfd, POLLIN, on_pidfd, test);
     if (error) {
-        (void)command_end(test);
+        (void)command_reap(test);
     }
     return error;
 }

@@ -161,7 +161,7 @@ mu_event_log_add(struct mu_event_log *journal, const char *line, size_t size)
         memcpy(copy->text, line, size);
         copy->text[size] = '\n';
         journal->waiting_size += copy->size;
-        mu_worker_add(journal->worker, &copy->work);
+        mu_worker_submit(journal->worker, &copy->work);
     }
 }
 

@@ -30,7 +30,7 @@ enum { KEY_SIZE_MAX = 256, LINE_SIZE = MU_NAME_SIZE_MAX + 16, FILE_SIZE = 5 * LI
 static const char file_name[] = "identity";
 
 static void
-key_read(struct mu_identity *identity)
+authkey_digest_read(struct mu_identity *identity)
 {
     unsigned char key[KEY_SIZE_MAX];
     ssize_t size = mu_file_read(identity->key_file, O_NONBLOCK, key, sizeof(key));
@@ -62,7 +62,7 @@ mu_identity_is_same(const struct mu_identity *a, const struct mu_identity *b, bo
 }
 
 static void
-mark_create(void)
+cib_marker_file_create(void)
 {
     int fd;
 
@@ -180,12 +180,13 @@ mu_identity_store(const char *directory, const struct mu_identity *identity)
 void
 mu_identity_refresh(const char *directory, struct mu_identity *identity)
 {
-    key_read(identity);
+    authkey_digest_read(identity);
     mu_identity_store(directory, identity);
 }
 
 int
-mu_identity_bind(const char *directory, struct mu_identity *identity, struct mu_errbuf *err)
+mu_identity_bind_state_dir(const char *directory, struct mu_identity *identity,
+                           struct mu_errbuf *err)
 {
     struct mu_identity stored;
 
@@ -193,7 +194,7 @@ mu_identity_bind(const char *directory, struct mu_identity *identity, struct mu_
         mu_errbuf_set(err, "the stored state is left over from a previous cluster");
         return -ESTALE;
     }
-    key_read(identity);
+    authkey_digest_read(identity);
     if (mu_identity_load(directory, &stored) &&
         !mu_identity_is_same(&stored, identity, access(MARK_FILE, F_OK) == 0)) {
         mu_errbuf_set(err,
@@ -202,7 +203,7 @@ mu_identity_bind(const char *directory, struct mu_identity *identity, struct mu_
                       stored.name);
         return -ESTALE;
     }
-    mark_create();
+    cib_marker_file_create();
     mu_identity_store(directory, identity);
     return 0;
 }

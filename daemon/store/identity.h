@@ -27,8 +27,8 @@ struct mu_identity { /* A string is empty when it is not configured. */
 
 /* Fills in the key of 'identity' and binds 'directory' to that cluster. Returns
  * -ESTALE, with the reason, if the state in it must be retired instead. */
-MU_NODISCARD int mu_identity_bind(const char *directory, struct mu_identity *identity,
-                                  struct mu_errbuf *err);
+MU_NODISCARD int mu_identity_bind_state_dir(const char *directory, struct mu_identity *identity,
+                                            struct mu_errbuf *err);
 
 /* Rereads and stores the key. Call it only on a member of the cluster, where a
  * replaced key is still that cluster's. */

@@ -153,7 +153,7 @@ static void
 job_answer(struct mu_store *store, struct job *job, int error)
 {
     job->answer->stored.error = error;
-    mu_worker_post(store->worker, &job->answer->work);
+    mu_worker_post_result(store->worker, &job->answer->work);
     job->answer = NULL;
 }
 
@@ -279,7 +279,7 @@ drop_perform(struct mu_store *store, struct job *job)
     int error = -EINVAL;
 
     if (mu_store_revision_is_valid(job->revision)) {
-        error = mu_store_journal_drop(store->steps_fd, job->revision);
+        error = mu_store_journal_truncate_at(store->steps_fd, job->revision);
         error = error == 0 ? record_remove(store->steps_fd, job->revision) : error;
         error = error == 0 ? record_remove(store->config_fd, job->revision) : error;
     }
@@ -625,7 +625,7 @@ mu_store_persist(struct mu_store *store, const struct mu_effect_persist *effect)
                         effect->revision)) {
         job->revision[0] = '\0'; /* Refused as a name. */
     }
-    mu_worker_add(store->worker, &job->work);
+    mu_worker_submit(store->worker, &job->work);
 }
 
 void

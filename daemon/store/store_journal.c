@@ -24,7 +24,7 @@ struct header {
 };
 
 static size_t
-blocks_size(size_t step_size)
+step_padded_size(size_t step_size)
 {
     return (sizeof(struct header) + step_size + BLOCK_SIZE - 1) / BLOCK_SIZE * BLOCK_SIZE;
 }
@@ -41,7 +41,7 @@ step_digest(const unsigned char *blocks, size_t step_size)
 static unsigned char *
 step_encode(const char *name, struct mu_span bytes)
 {
-    unsigned char *blocks = calloc(1, blocks_size(bytes.size));
+    unsigned char *blocks = calloc(1, step_padded_size(bytes.size));
     struct header header = {.size = bytes.size};
 
     if (!blocks) {
@@ -115,7 +115,7 @@ mu_store_journal_append(struct mu_store_journal *journal, int directory, const c
     if (!data) {
         return -ENOMEM;
     }
-    blocks = (struct mu_span){data, blocks_size(bytes.size)};
+    blocks = (struct mu_span){data, step_padded_size(bytes.size)};
     rc = journal->fd < 0 ? file_create(journal, directory, name, blocks)
                          : file_extend(journal, blocks);
     free(data);
@@ -162,7 +162,7 @@ steps_visit(struct mu_span file, mu_store_journal_visit *visit, void *user)
     struct header header;
     size_t offset = 0;
 
-    for (; step_decode(file, offset, &header); offset += blocks_size(header.size)) {
+    for (; step_decode(file, offset, &header); offset += step_padded_size(header.size)) {
         int rc = visit(user, &(struct mu_store_journal_step){
                                  .name = header.name,
                                  .bytes = {file.data + offset + sizeof(header), header.size},
@@ -245,7 +245,7 @@ step_find(void *user, const struct mu_store_journal_step *step)
 }
 
 static int
-file_drop(int directory, const char *file, const char *name)
+file_truncate_at_step(int directory, const char *file, const char *name)
 {
     struct search search = {.name = name};
     int fd = openat(directory, file, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
@@ -263,7 +263,7 @@ file_drop(int directory, const char *file, const char *name)
 }
 
 int
-mu_store_journal_drop(int directory, const char *name)
+mu_store_journal_truncate_at(int directory, const char *name)
 {
     char(*files)[MU_STORE_REVISION_SIZE] = NULL;
     int count = mu_store_record_list(directory, &files);
@@ -273,7 +273,7 @@ mu_store_journal_drop(int directory, const char *name)
         count--;
     }
     if (count > 0) {
-        rc = file_drop(directory, files[count - 1], name);
+        rc = file_truncate_at_step(directory, files[count - 1], name);
     }
     free(files);
     return rc;

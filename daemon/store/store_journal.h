@@ -47,6 +47,6 @@ MU_NODISCARD int mu_store_journal_read(int directory, const char *file,
 
 /* Removes the step 'name' and all later ones from the journal that has it behind its first
  * step. Returns 0, also if there is none, or a negative errno. */
-MU_NODISCARD int mu_store_journal_drop(int directory, const char *name);
+MU_NODISCARD int mu_store_journal_truncate_at(int directory, const char *name);
 
 #endif /* MU_DAEMON_STORE_STORE_JOURNAL_H */

@@ -59,7 +59,7 @@ on_pam_conversation(int count, const struct pam_message **messages,
 
 /* PAM's own delay follows only a wrong password, and would reveal a right one. */
 static void
-skip_delay(int result, unsigned delay_us, void *user)
+skip_pam_fail_delay(int result, unsigned delay_us, void *user)
 {
     (void)result;
     (void)delay_us;
@@ -74,7 +74,7 @@ authenticate_with_pam(struct mu_web_account *account, char *password)
     const union {
         void (*function)(int, unsigned, void *);
         const void *item;
-    } delay = {skip_delay};
+    } delay = {skip_pam_fail_delay};
     const void *name = NULL;
     pam_handle_t *pam = NULL;
     int result = pam_start("muster-web", account->name, &conversation, &pam);
@@ -108,8 +108,8 @@ mu_web_account_become(struct mu_web_account *account)
     struct mu_nss_user user;
 
     explicit_bzero(account->hash, sizeof(account->hash));
-    return mu_nss_find_user(account->name, &user) && user.uid != 0 && mu_nss_become(&user) == 0 &&
-           setuid(0) < 0;
+    return mu_nss_find_user(account->name, &user) && user.uid != 0 &&
+           mu_nss_switch_user(&user) == 0 && setuid(0) < 0;
 }
 
 static bool
@@ -175,7 +175,7 @@ is_root(const char *name)
 }
 
 static bool
-deny(const struct mu_web_account *account, const char *reason)
+log_denial(const struct mu_web_account *account, const char *reason)
 {
     (void)fprintf(stderr, "access denied for user \"%s\" from %s: %s\n", account->name,
                   account->from, reason);
@@ -184,12 +184,12 @@ deny(const struct mu_web_account *account, const char *reason)
 
 /* PAM logs its own refusals. If it maps the name to root, no rights are found. */
 static bool
-admit(struct mu_web_account *account, char *password)
+check_login(struct mu_web_account *account, char *password)
 {
     const struct spwd *shadow;
 
     if (is_root(account->name)) {
-        return deny(account, "root cannot log in");
+        return log_denial(account, "root cannot log in");
     }
     if (!authenticate_with_pam(account, password)) {
         return false;
@@ -197,8 +197,8 @@ admit(struct mu_web_account *account, char *password)
     shadow = getspnam(account->name);
     mu_text_format(account->hash, sizeof(account->hash), "%s", shadow ? shadow->sp_pwdp : "");
     return find_rights(account) == RIGHTS_SOME ||
-           deny(account, "the user has no cluster permissions; see "
-                         "muster-web(8)");
+           log_denial(account, "the user has no cluster permissions; see "
+                               "muster-web(8)");
 }
 
 bool
@@ -210,7 +210,7 @@ mu_web_account_log_in(const char *user, char *password, const char *from,
 
     if (mu_text_format(ret_account->name, sizeof(ret_account->name), "%s", user) &&
         mu_text_format(ret_account->from, sizeof(ret_account->from), "%s", from) &&
-        admit(ret_account, password)) {
+        check_login(ret_account, password)) {
         return true;
     }
     left_ms = end.ms - mu_clock_now().ms;
@@ -225,10 +225,10 @@ mu_web_account_is_valid(struct mu_web_account *account)
     const struct spwd *shadow = getspnam(account->name);
 
     if (strcmp(account->hash, shadow ? shadow->sp_pwdp : "") != 0) {
-        return deny(account, "the account was locked or deleted, or its password changed");
+        return log_denial(account, "the account was locked or deleted, or its password changed");
     }
     if (shadow && shadow->sp_expire >= 0 && shadow->sp_expire <= mu_clock_wall_ms() / DAY_MS) {
-        return deny(account, "the account has expired");
+        return log_denial(account, "the account has expired");
     }
     /* PAM's account check makes pam_faillock clear failed logins, so it is repeated only for an
      * account that has no local password to watch. */
@@ -236,8 +236,8 @@ mu_web_account_is_valid(struct mu_web_account *account)
         mu_instant_is_due(mu_instant_after(account->pam_checked, PAM_INTERVAL_MS),
                           mu_clock_now()) &&
         !authenticate_with_pam(account, NULL)) {
-        return deny(account, "PAM no longer accepts the account");
+        return log_denial(account, "PAM no longer accepts the account");
     }
     return find_rights(account) != RIGHTS_NONE ||
-           deny(account, "the user no longer has any cluster permissions");
+           log_denial(account, "the user no longer has any cluster permissions");
 }

@@ -66,7 +66,7 @@ static const struct field revision_field = VALUE("revision", "--if-revision");
 
 /* Appends "prefix=text", or the first 'length' bytes of 'text' if 'prefix' is null. */
 static bool
-add(struct mu_web_action *action, const char *prefix, const char *text, size_t length)
+add_argument(struct mu_web_action *action, const char *prefix, const char *text, size_t length)
 {
     char *word = action->text + action->text_size;
     size_t space = sizeof(action->text) - action->text_size;
@@ -84,7 +84,7 @@ add(struct mu_web_action *action, const char *prefix, const char *text, size_t l
 static bool
 add_literal(struct mu_web_action *action, const char *word)
 {
-    return add(action, NULL, word, strlen(word));
+    return add_argument(action, NULL, word, strlen(word));
 }
 
 static bool
@@ -93,7 +93,7 @@ add_literals(struct mu_web_action *action, const char *words)
     while (*words) {
         size_t length = strcspn(words, " ");
 
-        if (!add(action, NULL, words, length)) {
+        if (!add_argument(action, NULL, words, length)) {
             return false;
         }
         words += length + strspn(words + length, " ");
@@ -104,7 +104,7 @@ add_literals(struct mu_web_action *action, const char *words)
 /* Whether 'name' can only be taken for one name: not for an option, and not for a path, which
  * the parts of an agent's name become. */
 static bool
-is_name(const char *name)
+is_safe_name(const char *name)
 {
     for (const char *at = name; *at; at++) {
         if ((unsigned char)*at <= ' ' || *at == '/' ||
@@ -124,9 +124,9 @@ add_string(struct mu_web_action *action, const struct field *field, const json_t
         return false;
     }
     if (field->option) {
-        return add(action, field->option, text, strlen(text));
+        return add_argument(action, field->option, text, strlen(text));
     }
-    return is_name(text) && (field->kind != KIND_KEYWORD || add_literal(action, field->key)) &&
+    return is_safe_name(text) && (field->kind != KIND_KEYWORD || add_literal(action, field->key)) &&
            add_literal(action, text);
 }
 
@@ -165,7 +165,7 @@ add_field(struct mu_web_action *action, const struct field *field, const json_t 
 
 /* Release 0.2 accepted the field "stay" with each of its actions. It matters only for a move. */
 static bool
-ignores_stay(const char *verb)
+ignores_stay_field(const char *verb)
 {
     static const char *const verbs[] = {"why",  "audit",   "clear",   "start",
                                         "stop", "cleanup", "standby", "online"};
@@ -174,7 +174,7 @@ ignores_stay(const char *verb)
 }
 
 static bool
-is_declared(const struct row *row, const char *key)
+is_known_field(const struct row *row, const char *key)
 {
     for (const struct field *field = row->fields; field->key; field++) {
         if (strcmp(field->key, key) == 0) {
@@ -182,7 +182,7 @@ is_declared(const struct row *row, const char *key)
         }
     }
     if (strcmp(key, "stay") == 0) {
-        return ignores_stay(row->verb);
+        return ignores_stay_field(row->verb);
     }
     return strcmp(key, "do") == 0 || strcmp(key, "preview") == 0 || strcmp(key, "nonce") == 0 ||
            (row->effect == EFFECT_CHANGE &&
@@ -191,14 +191,14 @@ is_declared(const struct row *row, const char *key)
 
 /* Returns a field of 'request' that would not be obeyed, or null. */
 static const char *
-find_undeclared(const struct row *row, json_t *request)
+find_unknown_field(const struct row *row, json_t *request)
 {
     const char *key;
     const json_t *value;
 
     json_object_foreach(request, key, value)
     {
-        if (!json_is_null(value) && !json_is_false(value) && !is_declared(row, key)) {
+        if (!json_is_null(value) && !json_is_false(value) && !is_known_field(row, key)) {
             return key;
         }
     }
@@ -207,7 +207,7 @@ find_undeclared(const struct row *row, json_t *request)
 
 /* Adds the reason that the revision records: the user's, or a description of the action. */
 static bool
-add_message(struct mu_web_action *action, const struct row *row, const json_t *request)
+add_revision_message(struct mu_web_action *action, const struct row *row, const json_t *request)
 {
     const json_t *message = json_object_get(request, "message");
     const char *resource = mu_field_text(request, "resource");
@@ -242,7 +242,7 @@ add_arguments(struct mu_web_action *action, const struct row *row, const json_t 
         (row->effect != EFFECT_READ && !add_literal(action, is_preview ? "--dry-run" : "--yes"))) {
         return "do";
     }
-    if (row->effect == EFFECT_CHANGE && !add_message(action, row, request)) {
+    if (row->effect == EFFECT_CHANGE && !add_revision_message(action, row, request)) {
         return "message";
     }
     if (!add_literals(action, row->command)) {
@@ -276,12 +276,12 @@ mu_web_action_read(json_t *request, struct mu_web_action *ret_action, struct mu_
                            "use the muster command on a node");
         return -EINVAL;
     }
-    key = find_undeclared(row, request);
+    key = find_unknown_field(row, request);
     if (key) {
         mu_errbuf_set(err,
                       "invalid request: action \"%s\" has no field \"%s\"; see "
                       "muster-web-api(7)",
-                      verb, is_name(key) ? key : "?");
+                      verb, is_safe_name(key) ? key : "?");
         return -EINVAL;
     }
     memset(ret_action, 0, sizeof(*ret_action));

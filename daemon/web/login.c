@@ -105,7 +105,7 @@ answer_write(int fd, json_t *answer)
 
 /* Replaces each byte that JSON cannot hold with a question mark. 'text' ends with NUL. */
 static char *
-text_repair(char *text, size_t size)
+invalid_utf8_replace(char *text, size_t size)
 {
     for (size_t i = 0; i < size;) {
         uint32_t code;
@@ -126,7 +126,7 @@ refuse(int fd, int code, const char *text)
 
     mu_text_format(copy, sizeof(copy), "%s", text);
     return answer_write(fd, json_pack("{s:{s:i, s:s}}", "error", "code", code, "text",
-                                      text_repair(copy, strlen(copy))));
+                                      invalid_utf8_replace(copy, strlen(copy))));
 }
 
 /* ---- What do they want? -------------------------------------------------------- */
@@ -182,7 +182,7 @@ action_run(int fd, json_t *request)
     if (error) {
         return refuse(fd, error, err.text);
     }
-    error = mu_web_run(action.words, action.input, RUN_MS, &answer);
+    error = mu_web_run_muster(action.words, action.input, RUN_MS, &answer);
     if (error == -E2BIG) {
         return refuse(fd, error,
                       "the output of the command is too large; check the cluster status, and use "
@@ -193,11 +193,12 @@ action_run(int fd, json_t *request)
                       "the command timed out or could not be run; "
                       "check the cluster status before you retry");
     }
-    messages = json_loadb(text_repair(answer.out, answer.out_size), answer.out_size,
+    messages = json_loadb(invalid_utf8_replace(answer.out, answer.out_size), answer.out_size,
                           JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
-    error = answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code", answer.code,
-                                       "answer", messages ? messages : json_null(), "said",
-                                       text_repair(answer.messages, strlen(answer.messages))));
+    error =
+        answer_write(fd, json_pack("{s:{s:i, s:o, s:s}}", "result", "code", answer.code, "answer",
+                                   messages ? messages : json_null(), "said",
+                                   invalid_utf8_replace(answer.messages, strlen(answer.messages))));
     free(answer.out);
     free(answer.messages);
     return error;
@@ -229,7 +230,7 @@ serve(int fd)
 /* Waits for the next socket. Returns it, -1 for none within IDLE_CHECK_MS,
  * or -ECONNRESET at the end. */
 static int
-next_socket(void)
+request_socket_receive(void)
 {
     char byte;
     struct iovec bytes = {&byte, 1};
@@ -307,7 +308,7 @@ main(int argc, char **argv)
         return 0;
     }
     (void)alarm(0);
-    while ((fd = next_socket()) != -ECONNRESET) {
+    while ((fd = request_socket_receive()) != -ECONNRESET) {
         (void)alarm(LOGIN_S);
         if (!mu_web_account_is_valid(&account)) {
             break;

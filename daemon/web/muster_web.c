@@ -125,7 +125,7 @@ options_validate(const struct options *options)
     if (!options->certificate != !options->key) {
         return "--certificate and --key must be used together";
     }
-    if (options->page && !options->certificate && !mu_web_server_is_local(options->page)) {
+    if (options->page && !options->certificate && !mu_web_server_is_loopback(options->page)) {
         return "TLS is required on a non-loopback address, to protect "
                "passwords; specify --certificate and --key, or use --page "
                "127.0.0.1:7630 with an SSH tunnel";
@@ -137,7 +137,7 @@ options_validate(const struct options *options)
  * by hand can get its socket later. Health checks do not depend on logins, so with them the
  * problem is only reported. */
 static int
-login_check(const struct options *options, struct mu_errbuf *err)
+login_socket_check(const struct options *options, struct mu_errbuf *err)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int error = 0;
@@ -194,7 +194,7 @@ serve(const struct options *options, struct mu_errbuf *err)
         .key = options->key ? pem_read(options->key) : NULL,
         .connections_count_max = PAGE_CONNECTIONS,
         .body_size_max = mu_web_site_body_size_max,
-        .is_exempt = mu_web_site_is_exempt,
+        .is_exempt = mu_web_site_is_rate_exempt,
         .handle = mu_web_site_handle,
     };
     struct mu_web_watch *watch = mu_web_watch_new();
@@ -202,8 +202,8 @@ serve(const struct options *options, struct mu_errbuf *err)
     struct mu_web_server_options open = {
         .address = options->metrics,
         .connections_count_max = OPEN_CONNECTIONS,
-        .is_vital = mu_web_open_is_health,
-        .handle = mu_web_open_handle,
+        .is_vital = mu_web_open_is_health_path,
+        .handle = mu_web_open_handle_request,
         .context = watch,
     };
     struct mu_web_server *server;
@@ -256,7 +256,7 @@ main(int argc, char **argv)
     (void)sigaddset(&ends, SIGTERM);
     (void)sigaddset(&ends, SIGINT);
     (void)sigprocmask(SIG_BLOCK, &ends, NULL);
-    if (login_check(&options, &err) < 0 || serve(&options, &err) < 0) {
+    if (login_socket_check(&options, &err) < 0 || serve(&options, &err) < 0) {
         (void)fprintf(stderr, "muster-web: %s\n", err.text);
         return 1;
     }

@@ -31,7 +31,7 @@ struct query {
 
 /* A check that ignored a mistyped parameter would report every node as ready. */
 static enum MHD_Result
-parameter_take(void *context, enum MHD_ValueKind kind, const char *name, const char *value)
+query_parameter_parse(void *context, enum MHD_ValueKind kind, const char *name, const char *value)
 {
     struct query *query = context;
     bool is_role = strcmp(name, "role") == 0;
@@ -66,15 +66,15 @@ answer_health(struct mu_web_watch *watch, const struct mu_web_request *request, 
     enum mu_web_ready_result word = MU_WEB_READY_NO;
     char text[MU_WEB_READY_TEXT_SIZE];
 
-    (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND, parameter_take,
-                                    &query);
+    (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND,
+                                    query_parameter_parse, &query);
     if (!query.error && query.question.role && !query.question.resource) {
         query.error = "missing parameter: role requires resource=RESOURCE";
     }
     if (query.error) {
         return respond_text(request, MHD_HTTP_BAD_REQUEST, query.error);
     }
-    if (mu_web_watch_ready(watch, &query.question, &word, text) < 0) {
+    if (mu_web_watch_check_health(watch, &query.question, &word, text) < 0) {
         return respond_text(request, MHD_HTTP_SERVICE_UNAVAILABLE, text);
     }
     return respond_text(request, statuses[word], text);
@@ -85,7 +85,7 @@ answer_metrics(struct mu_web_watch *watch, const struct mu_web_request *request)
 {
     size_t size = 0;
     char why[MU_WEB_READY_TEXT_SIZE];
-    char *text = mu_web_watch_metrics(watch, &size, why);
+    char *text = mu_web_watch_get_metrics(watch, &size, why);
 
     if (!text) {
         return respond_text(request, MHD_HTTP_SERVICE_UNAVAILABLE, why);
@@ -101,7 +101,7 @@ answer_metrics(struct mu_web_watch *watch, const struct mu_web_request *request)
 static const char health[] = "/health";
 
 bool
-mu_web_open_is_health(const char *path)
+mu_web_open_is_health_path(const char *path)
 {
     size_t length = strlen(health);
 
@@ -109,7 +109,7 @@ mu_web_open_is_health(const char *path)
 }
 
 enum MHD_Result
-mu_web_open_handle(void *context, const struct mu_web_request *request)
+mu_web_open_handle_request(void *context, const struct mu_web_request *request)
 {
     /* Load balancers use OPTIONS by default. */
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0 &&
@@ -121,7 +121,7 @@ mu_web_open_handle(void *context, const struct mu_web_request *request)
     if (strcmp(request->path, "/metrics") == 0) {
         return answer_metrics(context, request);
     }
-    if (mu_web_open_is_health(request->path)) {
+    if (mu_web_open_is_health_path(request->path)) {
         const char *node = request->path + strlen(health);
 
         return answer_health(context, request, *node ? node + 1 : node);

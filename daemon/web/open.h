@@ -9,9 +9,9 @@
 #include "daemon/web/server.h"
 
 /* Handles a request; 'context' is a struct mu_web_watch. */
-enum MHD_Result mu_web_open_handle(void *context, const struct mu_web_request *request);
+enum MHD_Result mu_web_open_handle_request(void *context, const struct mu_web_request *request);
 
 /* Returns whether 'path' is that of a health check. */
-bool mu_web_open_is_health(const char *path);
+bool mu_web_open_is_health_path(const char *path);
 
 #endif /* MU_DAEMON_WEB_OPEN_H */

@@ -40,7 +40,7 @@ static const char *const headers[] = {
 };
 
 static const char *
-text_find(const char *path)
+embedded_file_find(const char *path)
 {
     for (const struct mu_web_console_file *file = mu_web_console_files; file->path; file++) {
         if (strcmp(file->path, path) == 0) {
@@ -65,13 +65,13 @@ library_find(const char *path)
 }
 
 bool
-mu_web_page_has(const char *path)
+mu_web_page_has_file(const char *path)
 {
-    return text_find(path) || library_find(path);
+    return embedded_file_find(path) || library_find(path);
 }
 
 static const char *
-type_of(const char *path)
+content_type_of(const char *path)
 {
     const char *extension = strrchr(path, '.');
 
@@ -100,12 +100,12 @@ library_open(const char *path)
 }
 
 enum MHD_Result
-mu_web_page_answer(const struct mu_web_request *request)
+mu_web_page_send_file(const struct mu_web_request *request)
 {
     const union {
         const char *text;
         void *buffer; /* The library only reads it. */
-    } file = {.text = text_find(request->path)};
+    } file = {.text = embedded_file_find(request->path)};
     struct MHD_Response *response =
         file.text ? MHD_create_response_from_buffer(strlen(file.text), file.buffer,
                                                     MHD_RESPMEM_PERSISTENT)
@@ -117,7 +117,7 @@ mu_web_page_answer(const struct mu_web_request *request)
     return mu_web_server_send(
         request, response,
         &(struct mu_web_answer){.status = MHD_HTTP_OK,
-                                .type = type_of(request->path),
+                                .type = content_type_of(request->path),
                                 .headers = headers,
                                 .is_immutable = file.text && strcmp(request->path, "/") != 0});
 }

@@ -12,9 +12,9 @@
 #include "daemon/web/server.h"
 
 /* Returns whether 'path' is that of a file. */
-bool mu_web_page_has(const char *path);
+bool mu_web_page_has_file(const char *path);
 
-/* Sends the file of a request whose path mu_web_page_has() accepts. */
-enum MHD_Result mu_web_page_answer(const struct mu_web_request *request);
+/* Sends the file of a request whose path mu_web_page_has_file() accepts. */
+enum MHD_Result mu_web_page_send_file(const struct mu_web_request *request);
 
 #endif /* MU_DAEMON_WEB_PAGE_H */

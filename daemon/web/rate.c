@@ -6,7 +6,7 @@
 #include "base/text.h"
 
 static struct mu_web_rate_row *
-row_get(struct mu_web_rate *rate, const char *address, int64_t now_ms)
+token_bucket_get(struct mu_web_rate *rate, const char *address, int64_t now_ms)
 {
     struct mu_web_rate_row *oldest = &rate->rows[0];
 
@@ -26,9 +26,9 @@ row_get(struct mu_web_rate *rate, const char *address, int64_t now_ms)
 }
 
 bool
-mu_web_rate_take(struct mu_web_rate *rate, const char *address, int64_t now_ms)
+mu_web_rate_take_token(struct mu_web_rate *rate, const char *address, int64_t now_ms)
 {
-    struct mu_web_rate_row *row = row_get(rate, address, now_ms);
+    struct mu_web_rate_row *row = token_bucket_get(rate, address, now_ms);
     int64_t most = rate->tokens_max * 1000;
 
     row->tokens_milli += (now_ms - row->at_ms) * rate->tokens_per_minute / 60;

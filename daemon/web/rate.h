@@ -28,6 +28,6 @@ struct mu_web_rate {
 };
 
 /* Returns whether 'address' may ask at 'now_ms', and counts it. */
-bool mu_web_rate_take(struct mu_web_rate *rate, const char *address, int64_t now_ms);
+bool mu_web_rate_take_token(struct mu_web_rate *rate, const char *address, int64_t now_ms);
 
 #endif /* MU_DAEMON_WEB_RATE_H */

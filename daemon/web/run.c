@@ -18,7 +18,7 @@
 enum { ANSWER_SIZE_MAX = 32 << 20 };
 
 static int
-run(const char *const *words, int64_t timeout_ms, const int fds[3], int *ret_code)
+muster_spawn(const char *const *words, int64_t timeout_ms, const int fds[3], int *ret_code)
 {
     const char *argv[MU_WEB_RUN_WORDS_MAX + 2] = {"muster"};
     static char bare[] = "MUSTER_BARE_MESSAGES=1";
@@ -72,8 +72,8 @@ output_read(int fd, char **ret_text, size_t *ret_size)
 }
 
 int
-mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
-           struct mu_web_run_answer *ret_answer)
+mu_web_run_muster(const char *const *words, const char *input, int64_t timeout_ms,
+                  struct mu_web_run_answer *ret_answer)
 {
     struct mu_web_run_answer answer = {0};
     int in = mu_file_open_memory(input ? input : "", input ? strlen(input) : 0);
@@ -82,7 +82,7 @@ mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
     size_t messages_size;
     int error = in < 0 || out < 0 || messages < 0
                     ? -errno
-                    : run(words, timeout_ms, (int[]){in, out, messages}, &answer.code);
+                    : muster_spawn(words, timeout_ms, (int[]){in, out, messages}, &answer.code);
 
     if (!error) {
         error = output_read(out, &answer.out, &answer.out_size);

@@ -23,7 +23,7 @@ struct mu_web_run_answer {
 
 /* Runs muster with 'words', which end with null, and with 'input' (may be null) on its
  * standard input, and waits for it. 0, -ETIMEDOUT (it was ended), or another negative errno. */
-MU_NODISCARD int mu_web_run(const char *const *words, const char *input, int64_t timeout_ms,
-                            struct mu_web_run_answer *ret_answer);
+MU_NODISCARD int mu_web_run_muster(const char *const *words, const char *input, int64_t timeout_ms,
+                                   struct mu_web_run_answer *ret_answer);
 
 #endif /* MU_DAEMON_WEB_RUN_H */

@@ -77,7 +77,7 @@ deadline_set(struct MHD_Connection *connection, int64_t after_ms)
 }
 
 static void
-address_of(struct MHD_Connection *connection, char *text, size_t size)
+client_address_format(struct MHD_Connection *connection, char *text, size_t size)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
@@ -144,7 +144,7 @@ on_connection_change(void *user, struct MHD_Connection *connection, void **conte
                 place->fd = info->connect_fd;
                 place->deadline_ms = mu_clock_now().ms + REQUEST_MS;
                 place->number = ++server->accepted_count;
-                address_of(connection, place->address, sizeof(place->address));
+                client_address_format(connection, place->address, sizeof(place->address));
                 *context = place;
             }
         }
@@ -157,7 +157,7 @@ on_connection_change(void *user, struct MHD_Connection *connection, void **conte
 
 /* Ends connections that are over their time, however busy they look. */
 static void *
-sweep_run(void *user)
+timeout_thread_run(void *user)
 {
     const struct timespec pause = {.tv_sec = 1};
     struct mu_web_server *server = user;
@@ -199,7 +199,7 @@ is_request_allowed(struct mu_web_server *server, const char *address)
     bool may;
 
     (void)pthread_mutex_lock(&server->lock);
-    may = mu_web_rate_take(&server->rate, address, mu_clock_now().ms);
+    may = mu_web_rate_take_token(&server->rate, address, mu_clock_now().ms);
     (void)pthread_mutex_unlock(&server->lock);
     return may;
 }
@@ -221,7 +221,7 @@ body_new(const struct mu_web_server *server, const struct mu_web_request *reques
 
 /* A small body needs no reservation, so large ones cannot keep a user from acting. */
 static bool
-body_reserve(struct mu_web_server *server, struct body_buffer *body_buffer, size_t size)
+body_memory_reserve(struct mu_web_server *server, struct body_buffer *body_buffer, size_t size)
 {
     size_t wanted = size > MU_WEB_SERVER_BODY_SIZE ? size : 0;
     bool is_reserved;
@@ -251,7 +251,7 @@ body_append(struct mu_web_server *server, const struct mu_web_request *request,
     size = size > body_buffer->size + data.size ? size : body_buffer->size + data.size;
     body_buffer->is_too_long = size > body_buffer->size_max;
     body_buffer->is_over_budget =
-        !body_buffer->is_too_long && !body_reserve(server, body_buffer, (size_t)size);
+        !body_buffer->is_too_long && !body_memory_reserve(server, body_buffer, (size_t)size);
     if (!body_buffer->is_too_long && !body_buffer->is_over_budget) {
         memcpy(body_buffer->body + body_buffer->size, data.data, data.size);
         body_buffer->size += data.size;
@@ -308,7 +308,7 @@ on_request(void *user, struct MHD_Connection *connection, const char *path, cons
         return MHD_YES;
     }
     deadline_set(connection, ANSWER_MS);
-    address_of(connection, request.address, sizeof(request.address));
+    client_address_format(connection, request.address, sizeof(request.address));
     request.body = body_buffer->body;
     return body_deliver(server, &request, body_buffer);
 }
@@ -321,7 +321,7 @@ on_request_completed(void *user, struct MHD_Connection *connection, void **conte
 
     (void)code;
     if (body_buffer) {
-        (void)body_reserve(user, body_buffer, 0);
+        (void)body_memory_reserve(user, body_buffer, 0);
         explicit_bzero(body_buffer->body, body_buffer->size); /* It may be a password. */
         free(body_buffer);
         *context = NULL;
@@ -331,7 +331,7 @@ on_request_completed(void *user, struct MHD_Connection *connection, void **conte
 }
 
 void
-mu_web_server_is_endless(const struct mu_web_request *request)
+mu_web_server_clear_deadline(const struct mu_web_request *request)
 {
     deadline_set(request->connection, -1);
 }
@@ -393,7 +393,7 @@ address_read(const char *text)
 }
 
 bool
-mu_web_server_is_local(const char *address)
+mu_web_server_is_loopback(const char *address)
 {
     struct addrinfo *found = address_read(address);
     bool is_local = false;
@@ -442,7 +442,7 @@ listen_at(const char *text, struct mu_errbuf *err)
 }
 
 static struct MHD_Daemon *
-daemon_start(struct mu_web_server *server, int fd)
+microhttpd_start(struct mu_web_server *server, int fd)
 {
     const struct mu_web_server_options *options = &server->options;
     char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
@@ -489,8 +489,9 @@ mu_web_server_new(const struct mu_web_server_options *options, struct mu_web_ser
         server->places[i].fd = -1;
     }
     (void)pthread_mutex_init(&server->lock, NULL);
-    server->daemon = daemon_start(server, fd);
-    if (!server->daemon || mu_thread_start(sweep_run, server, MU_THREAD_STACK_NORMAL) != 0) {
+    server->daemon = microhttpd_start(server, fd);
+    if (!server->daemon ||
+        mu_thread_start(timeout_thread_run, server, MU_THREAD_STACK_NORMAL) != 0) {
         mu_errbuf_set(err, "cannot start the HTTP server on %s%s", options->address,
                       options->certificate ? "; check that the key matches the "
                                              "certificate"

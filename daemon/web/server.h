@@ -54,7 +54,7 @@ MU_NODISCARD int mu_web_server_new(const struct mu_web_server_options *options,
                                    struct mu_web_server **ret_server, struct mu_errbuf *err);
 
 /* Returns whether 'address' can be reached from this machine alone. */
-bool mu_web_server_is_local(const char *address);
+bool mu_web_server_is_loopback(const char *address);
 
 struct mu_web_answer {
     unsigned status;
@@ -75,6 +75,6 @@ enum MHD_Result mu_web_server_send(const struct mu_web_request *request,
                                    const struct mu_web_answer *answer);
 
 /* Lets the answer to this request take as long as it likes: it is a stream. */
-void mu_web_server_is_endless(const struct mu_web_request *request);
+void mu_web_server_clear_deadline(const struct mu_web_request *request);
 
 #endif /* MU_DAEMON_WEB_SERVER_H */

@@ -60,7 +60,7 @@ session_end(struct session *session)
 
 /* Whether the process at the other end still lives. */
 static bool
-is_alive(const struct session *session)
+is_process_alive(const struct session *session)
 {
     char byte;
     ssize_t count = recv(mu_connection_get_fd(session->process), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
@@ -74,8 +74,9 @@ sessions_expire(struct mu_web_sessions *session_table, int64_t now_ms)
     for (unsigned i = 0; i < SESSIONS_COUNT_MAX; i++) {
         struct session *session = &session_table->sessions[i];
 
-        if (session->process && (now_ms - session->asked_ms >= SILENCE_MS ||
-                                 now_ms - session->began_ms >= SESSION_MS || !is_alive(session))) {
+        if (session->process &&
+            (now_ms - session->asked_ms >= SILENCE_MS || now_ms - session->began_ms >= SESSION_MS ||
+             !is_process_alive(session))) {
             session_end(session);
         }
     }
@@ -179,7 +180,7 @@ session_start(struct mu_web_sessions *session_table, struct mu_connection *proce
 
 /* Takes the name out of the answer to a login, or the sentence that refuses it. */
 static int
-answer_read(const char *text, struct mu_web_user *web_user, struct mu_errbuf *err)
+login_response_parse(const char *text, struct mu_web_user *web_user, struct mu_errbuf *err)
 {
     json_t *answer = json_loads(text, 0, NULL);
     const json_t *error = json_object_get(answer, "error");
@@ -216,7 +217,7 @@ mu_web_sessions_log_in(struct mu_web_sessions *session_table, const json_t *requ
         mu_errbuf_set(err, "the login service is unavailable; on the node, run "
                            "\"systemctl status muster-web-login.socket\"");
     } else {
-        error = answer_read(answer, &web_user, err);
+        error = login_response_parse(answer, &web_user, err);
     }
     if (text) {
         explicit_bzero(text, strlen(text));

@@ -206,7 +206,7 @@ struct stream {
 };
 
 static ssize_t
-stream_read(void *user, uint64_t position, char *buffer, size_t size)
+event_stream_read(void *user, uint64_t position, char *buffer, size_t size)
 {
     struct stream *stream = user;
     uint64_t now = mu_web_watch_wait(stream->site->watch, stream->seen, TICK_MS);
@@ -227,7 +227,7 @@ stream_read(void *user, uint64_t position, char *buffer, size_t size)
 }
 
 static void
-stream_free(void *user)
+event_stream_free(void *user)
 {
     free(user);
 }
@@ -247,13 +247,13 @@ answer_events(struct mu_web_site *site, const struct mu_web_request *request,
     if (seen) {
         stream->seen = strtoull(seen, NULL, 10);
     }
-    response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_SIZE, stream_read,
-                                                 stream, stream_free);
+    response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_SIZE,
+                                                 event_stream_read, stream, event_stream_free);
     if (!response) {
         free(stream);
         return MHD_NO;
     }
-    mu_web_server_is_endless(request);
+    mu_web_server_clear_deadline(request);
     return mu_web_server_send(
         request, response,
         &(struct mu_web_answer){.status = MHD_HTTP_OK, .type = "text/event-stream"});
@@ -270,7 +270,7 @@ is_within_rate(struct mu_web_site *site, struct mu_web_rate *rate, const char *n
     /* A name that does not fit would never be found again. */
     mu_text_format(key, sizeof(key), "%.*s", (int)sizeof(key) - 1, name);
     (void)pthread_mutex_lock(&site->lock);
-    is_within = mu_web_rate_take(rate, key, mu_clock_now().ms);
+    is_within = mu_web_rate_take_token(rate, key, mu_clock_now().ms);
     (void)pthread_mutex_unlock(&site->lock);
     return is_within;
 }
@@ -302,7 +302,7 @@ cookie_name(const struct mu_web_request *request, char name[COOKIE_NAME_SIZE])
 /* Some browsers keep no "secure" cookie of a page without TLS, be it on their own
  * machine. */
 static const char *
-cookie_end(const struct mu_web_request *request)
+cookie_attributes(const struct mu_web_request *request)
 {
     return MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)
                ? "; Path=/; HttpOnly; SameSite=Strict; Secure"
@@ -325,7 +325,7 @@ send_session(const struct mu_web_request *request, const struct mu_web_user *web
         return send_json(request, MHD_HTTP_OK, answer, NULL);
     }
     mu_text_format(text, sizeof(text), "%s=%s%s", cookie_name(request, name), web_user->secret,
-                   cookie_end(request));
+                   cookie_attributes(request));
     return send_json(request, MHD_HTTP_OK, answer, headers);
 }
 
@@ -377,7 +377,7 @@ answer_logout(struct mu_web_site *site, const struct mu_web_request *request,
     const char *const headers[] = {"Set-Cookie", cookie, NULL};
 
     mu_text_format(cookie, sizeof(cookie), "%s=; Max-Age=0%s", cookie_name(request, name),
-                   cookie_end(request));
+                   cookie_attributes(request));
     mu_web_sessions_log_out(site->session_table, web_user);
     return send_json(request, MHD_HTTP_OK, json_object(), headers);
 }
@@ -479,11 +479,11 @@ mu_web_site_body_size_max(void *context, const struct mu_web_request *request)
 }
 
 bool
-mu_web_site_is_exempt(void *context, const struct mu_web_request *request)
+mu_web_site_is_rate_exempt(void *context, const struct mu_web_request *request)
 {
     struct mu_web_user web_user;
 
-    return mu_web_page_has(request->path) || find_user(context, request, &web_user);
+    return mu_web_page_has_file(request->path) || find_user(context, request, &web_user);
 }
 
 enum MHD_Result
@@ -502,8 +502,8 @@ mu_web_site_handle(void *context, const struct mu_web_request *request)
             route = &routes[i];
         }
     }
-    if (!route && strcmp(request->method, "GET") == 0 && mu_web_page_has(request->path)) {
-        return mu_web_page_answer(request);
+    if (!route && strcmp(request->method, "GET") == 0 && mu_web_page_has_file(request->path)) {
+        return mu_web_page_send_file(request);
     }
     if (!route) {
         return send_error(request, MHD_HTTP_NOT_FOUND, "page not found");

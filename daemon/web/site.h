@@ -25,6 +25,6 @@ size_t mu_web_site_body_size_max(void *context, const struct mu_web_request *req
 
 /* For mu_web_server_options.is_exempt. Users can share an address, so their requests are
  * limited by name, and the files of the console are not limited. */
-bool mu_web_site_is_exempt(void *context, const struct mu_web_request *request);
+bool mu_web_site_is_rate_exempt(void *context, const struct mu_web_request *request);
 
 #endif /* MU_DAEMON_WEB_SITE_H */

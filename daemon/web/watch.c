@@ -171,7 +171,7 @@ events_follow(struct mu_web_watch *watch, struct mu_connection *ipc)
 /* Listens to events as long as there is a daemon. A refused subscription is repeated,
  * because a role can be assigned at any time. */
 static void *
-listen_run(void *user)
+event_thread_run(void *user)
 {
     static const char subscribe[] = "{\"request\":\"events\"}";
     struct mu_web_watch *watch = user;
@@ -204,7 +204,7 @@ listen_run(void *user)
 
 /* Asks musterd; the caller has the lock. Null when it does not answer. */
 static json_t *
-request(struct mu_web_watch *watch, const char *question)
+daemon_request(struct mu_web_watch *watch, const char *question)
 {
     struct mu_errbuf err = {0};
     json_t *answer = NULL;
@@ -259,20 +259,20 @@ status_refresh(struct mu_web_watch *watch)
         return;
     }
     json_decref(watch->status);
-    watch->status = request(watch, "{\"request\":\"status\"}");
+    watch->status = daemon_request(watch, "{\"request\":\"status\"}");
     watch->status_ms = mu_clock_now().ms;
     if (!watch->status || watch->node[0]) {
         return;
     }
-    nodes = request(watch, "{\"request\":\"nodes\"}");
+    nodes = daemon_request(watch, "{\"request\":\"nodes\"}");
     name = mu_field_text(nodes, "local");
     mu_text_format(watch->node, sizeof(watch->node), "%s", name ? name : "");
     json_decref(nodes);
 }
 
 int
-mu_web_watch_ready(struct mu_web_watch *watch, const struct mu_web_ready_query *question,
-                   enum mu_web_ready_result *ret_word, char text[MU_WEB_READY_TEXT_SIZE])
+mu_web_watch_check_health(struct mu_web_watch *watch, const struct mu_web_ready_query *question,
+                          enum mu_web_ready_result *ret_word, char text[MU_WEB_READY_TEXT_SIZE])
 {
     struct mu_web_ready_query asked = *question;
     int error = 0;
@@ -306,7 +306,7 @@ is_responding(struct mu_web_watch *watch, char text[MU_WEB_READY_TEXT_SIZE])
     if (is_status_fresh(watch)) {
         has_response = watch->status != NULL;
     } else {
-        version = request(watch, "{\"request\":\"version\"}");
+        version = daemon_request(watch, "{\"request\":\"version\"}");
         has_response = version != NULL;
         if (!has_response) {
             json_decref(watch->status);
@@ -324,7 +324,7 @@ is_responding(struct mu_web_watch *watch, char text[MU_WEB_READY_TEXT_SIZE])
 
 /* A run that waited for musterd is long but costs nothing, and must not delay the next. */
 static int64_t
-pause_after(int code, int64_t took_ms)
+metrics_pause_ms(int code, int64_t took_ms)
 {
     int64_t share_ms = took_ms * METRICS_SHARE;
 
@@ -336,7 +336,7 @@ pause_after(int code, int64_t took_ms)
 
 /* Whether it is time to make them again; the caller has the lock. */
 static bool
-is_due(const struct mu_web_watch *watch, int64_t now_ms)
+is_metrics_refresh_due(const struct mu_web_watch *watch, int64_t now_ms)
 {
     return watch->wanted_ms != 0 && now_ms - watch->wanted_ms < METRICS_WANTED_MS &&
            (!watch->metrics || watch->metrics_changes != watch->changes ||
@@ -345,7 +345,7 @@ is_due(const struct mu_web_watch *watch, int64_t now_ms)
 
 /* Takes what the command has printed, if it has. */
 static void
-metrics_take(struct mu_web_watch *watch, struct mu_web_run_answer *answer, uint64_t changes)
+metrics_output_store(struct mu_web_watch *watch, struct mu_web_run_answer *answer, uint64_t changes)
 {
     (void)pthread_mutex_lock(&watch->lock);
     free(watch->metrics);
@@ -368,7 +368,7 @@ metrics_take(struct mu_web_watch *watch, struct mu_web_run_answer *answer, uint6
 }
 
 static void *
-metrics_run(void *user)
+metrics_thread_run(void *user)
 {
     static const char *const words[] = {"metrics", NULL};
     struct mu_web_watch *watch = user;
@@ -380,23 +380,24 @@ metrics_run(void *user)
         int64_t took_ms;
 
         (void)pthread_mutex_lock(&watch->lock);
-        while (!is_due(watch, monotonic_ms())) {
+        while (!is_metrics_refresh_due(watch, monotonic_ms())) {
             wait_until(watch, monotonic_ms() + METRICS_AGE_MS);
         }
         changes = watch->changes;
         (void)pthread_mutex_unlock(&watch->lock);
         began_ms = monotonic_ms();
-        (void)!mu_web_run(words, NULL, METRICS_MS, &answer); /* The exit status shows a failure. */
+        (void)!mu_web_run_muster(words, NULL, METRICS_MS,
+                                 &answer); /* The exit status shows a failure. */
         took_ms = monotonic_ms() - began_ms;
-        metrics_take(watch, &answer, changes);
-        pause_ms(pause_after(answer.code, took_ms));
+        metrics_output_store(watch, &answer, changes);
+        pause_ms(metrics_pause_ms(answer.code, took_ms));
     }
     return NULL;
 }
 
 char *
-mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
-                     char text[MU_WEB_READY_TEXT_SIZE])
+mu_web_watch_get_metrics(struct mu_web_watch *watch, size_t *ret_size,
+                         char text[MU_WEB_READY_TEXT_SIZE])
 {
     int64_t now_ms = monotonic_ms();
     int64_t deadline_ms = now_ms + METRICS_MS;
@@ -453,9 +454,9 @@ mu_web_watch_new(void)
     (void)pthread_condattr_init(&clock);
     (void)pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
     (void)pthread_cond_init(&watch->changed, &clock);
-    error = mu_thread_start(listen_run, watch, MU_THREAD_STACK_SMALL);
+    error = mu_thread_start(event_thread_run, watch, MU_THREAD_STACK_SMALL);
     if (!error) {
-        error = mu_thread_start(metrics_run, watch, MU_THREAD_STACK_SMALL);
+        error = mu_thread_start(metrics_thread_run, watch, MU_THREAD_STACK_SMALL);
     }
     return error ? NULL : watch;
 }

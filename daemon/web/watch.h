@@ -25,14 +25,14 @@ uint64_t mu_web_watch_wait(struct mu_web_watch *watch, uint64_t seen, int64_t ti
 
 /* Answers a question about health; of the node "local" it is this one. -ENOTCONN when
  * musterd does not answer or refuses, with a message in 'text'. */
-MU_NODISCARD int mu_web_watch_ready(struct mu_web_watch *watch,
-                                    const struct mu_web_ready_query *question,
-                                    enum mu_web_ready_result *ret_word,
-                                    char text[MU_WEB_READY_TEXT_SIZE]);
+MU_NODISCARD int mu_web_watch_check_health(struct mu_web_watch *watch,
+                                           const struct mu_web_ready_query *question,
+                                           enum mu_web_ready_result *ret_word,
+                                           char text[MU_WEB_READY_TEXT_SIZE]);
 
 /* Returns the newest metrics, on the heap; null when there are none or musterd does not
  * respond, with a message in 'text'. */
-char *mu_web_watch_metrics(struct mu_web_watch *watch, size_t *ret_size,
-                           char text[MU_WEB_READY_TEXT_SIZE]);
+char *mu_web_watch_get_metrics(struct mu_web_watch *watch, size_t *ret_size,
+                               char text[MU_WEB_READY_TEXT_SIZE]);
 
 #endif /* MU_DAEMON_WEB_WATCH_H */

@@ -38,13 +38,13 @@ struct draft {
 /* ---- Events --------------------------------------------------------------- */
 
 static struct draft
-draft_init(struct mu_arena *arena)
+event_draft_init(struct mu_arena *arena)
 {
     return (struct draft){arena, mu_arena_new(arena, struct mu_pair, FACTS_COUNT_MAX), 0};
 }
 
 static void
-draft_text(struct draft *draft, const char *name, const char *value)
+event_add_text(struct draft *draft, const char *name, const char *value)
 {
     mu_assert(draft->count < FACTS_COUNT_MAX);
     draft->facts[draft->count++] =
@@ -52,20 +52,21 @@ draft_text(struct draft *draft, const char *name, const char *value)
 }
 
 static void
-draft_number(struct draft *draft, const char *name, int64_t value)
+event_add_number(struct draft *draft, const char *name, int64_t value)
 {
-    draft_text(draft, name, mu_text_make(draft->arena, "%lld", (long long)value));
+    event_add_text(draft, name, mu_text_make(draft->arena, "%lld", (long long)value));
 }
 
 static struct mu_alert_event
-draft_end(const struct draft *draft, enum mu_alert_kind kind, enum mu_alert_severity severity)
+event_draft_finish(const struct draft *draft, enum mu_alert_kind kind,
+                   enum mu_alert_severity severity)
 {
     return (struct mu_alert_event){
         .kind = kind, .severity = severity, .facts = draft->facts, .facts_count = draft->count};
 }
 
 static struct mu_alert_event *
-emit(struct scan *scan, struct mu_alert_event event)
+emit_event(struct scan *scan, struct mu_alert_event event)
 {
     struct mu_alert_event *added = mu_vec_add(scan->arena, &scan->events);
 
@@ -76,38 +77,39 @@ emit(struct scan *scan, struct mu_alert_event event)
 /* ---- Nodes ---------------------------------------------------------------- */
 
 struct mu_alert_event
-mu_alert_describe_node(const struct mu_state_node *node, bool is_member, struct mu_arena *arena)
+mu_alert_make_node_event(const struct mu_state_node *node, bool is_member, struct mu_arena *arena)
 {
-    struct draft draft = draft_init(arena);
+    struct draft draft = event_draft_init(arena);
 
-    draft_text(&draft, "node", node->name);
-    draft_number(&draft, "nodeid", node->id);
-    draft_text(&draft, "desc", is_member ? "member" : "lost");
-    return draft_end(&draft, MU_ALERT_NODE, is_member ? MU_ALERT_INFO : MU_ALERT_WARNING);
+    event_add_text(&draft, "node", node->name);
+    event_add_number(&draft, "nodeid", node->id);
+    event_add_text(&draft, "desc", is_member ? "member" : "lost");
+    return event_draft_finish(&draft, MU_ALERT_NODE, is_member ? MU_ALERT_INFO : MU_ALERT_WARNING);
 }
 
 /* ---- Fencing -------------------------------------------------------------- */
 
 struct mu_alert_event
-mu_alert_describe_fence(const struct mu_state *state, const struct mu_state_fence *fence,
-                        bool is_done, struct mu_arena *arena)
+mu_alert_make_fence_event(const struct mu_state *state, const struct mu_state_fence *fence,
+                          bool is_done, struct mu_arena *arena)
 {
     const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
     const struct mu_state_node *by = mu_state_find_node(state, fence->executor_id);
-    struct draft draft = draft_init(arena);
+    struct draft draft = event_draft_init(arena);
     const char *name = target ? target->name : "?";
 
-    draft_text(&draft, "node", name);
-    draft_text(&draft, "task", fence->action);
-    draft_number(&draft, "rc", is_done ? 0 : FENCING_FAILED_RC);
-    draft_text(&draft, "desc",
-               mu_text_make(arena, "Operation %s of %s by %s: %s%s%s", fence->action, name,
-                            by               ? by->name
-                            : *fence->device ? fence->device
-                                             : "nobody",
-                            is_done ? "OK" : "Error", is_done || !*fence->reason ? "" : ": ",
-                            is_done ? "" : fence->reason));
-    return draft_end(&draft, MU_ALERT_FENCING, is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
+    event_add_text(&draft, "node", name);
+    event_add_text(&draft, "task", fence->action);
+    event_add_number(&draft, "rc", is_done ? 0 : FENCING_FAILED_RC);
+    event_add_text(&draft, "desc",
+                   mu_text_make(arena, "Operation %s of %s by %s: %s%s%s", fence->action, name,
+                                by               ? by->name
+                                : *fence->device ? fence->device
+                                                 : "nobody",
+                                is_done ? "OK" : "Error", is_done || !*fence->reason ? "" : ": ",
+                                is_done ? "" : fence->reason));
+    return event_draft_finish(&draft, MU_ALERT_FENCING,
+                              is_done ? MU_ALERT_INFO : MU_ALERT_CRITICAL);
 }
 
 /* ---- Attributes ----------------------------------------------------------- */
@@ -116,20 +118,20 @@ static void
 emit_attribute_event(struct scan *scan, const struct mu_state_node *node, const char *name,
                      const char *value)
 {
-    struct draft draft = draft_init(scan->arena);
+    struct draft draft = event_draft_init(scan->arena);
 
-    draft_text(&draft, "node", node->name);
-    draft_number(&draft, "nodeid", node->id);
-    draft_text(&draft, "attribute_name", name);
-    draft_text(&draft, "attribute_value", value);
-    emit(scan, draft_end(&draft, MU_ALERT_ATTRIBUTE, MU_ALERT_INFO))->attribute =
+    event_add_text(&draft, "node", node->name);
+    event_add_number(&draft, "nodeid", node->id);
+    event_add_text(&draft, "attribute_name", name);
+    event_add_text(&draft, "attribute_value", value);
+    emit_event(scan, event_draft_finish(&draft, MU_ALERT_ATTRIBUTE, MU_ALERT_INFO))->attribute =
         mu_arena_strdup(scan->arena, name);
 }
 
 /* ---- Operations ----------------------------------------------------------- */
 
 static struct mu_alert_seen_run *
-run_find(struct mu_alert_seen *seen, const struct mu_state_history *row)
+seen_result_find(struct mu_alert_seen *seen, const struct mu_state_history *row)
 {
     return MU_FIND(run, seen->runs, seen->runs_count,
                    run->interval_ms == row->op.interval_ms &&
@@ -147,7 +149,7 @@ results_clear(struct mu_alert_seen *seen, const char *resource)
 static void
 result_record(struct mu_alert_seen *seen, const struct mu_state_history *row, int32_t rc)
 {
-    struct mu_alert_seen_run *run = run_find(seen, row);
+    struct mu_alert_seen_run *run = seen_result_find(seen, row);
 
     if (!run) {
         MU_ROWS_ROOM(seen->arena, seen->runs, seen->runs_count, seen->runs_capacity);
@@ -163,9 +165,9 @@ result_record(struct mu_alert_seen *seen, const struct mu_state_history *row, in
 /* Records a result and returns whether it is new. A restarted daemon probes everything again; an
  * unchanged state is not an event. */
 static bool
-is_new_result(struct mu_alert_seen *seen, const struct mu_state_history *row)
+record_result_and_check_new(struct mu_alert_seen *seen, const struct mu_state_history *row)
 {
-    const struct mu_alert_seen_run *before = run_find(seen, row);
+    const struct mu_alert_seen_run *before = seen_result_find(seen, row);
     bool is_known = before && before->rc == row->rc && before->status == (int32_t)row->status;
     bool is_done = row->status == MU_OP_STATUS_DONE;
     bool is_good = is_done && row->rc == row->expected_rc;
@@ -197,23 +199,24 @@ mu_alert_describe_outcome(const struct mu_state_history *row)
 }
 
 struct mu_alert_event
-mu_alert_describe_result(const struct mu_state *state, const struct mu_state_history *row,
-                         struct mu_arena *arena)
+mu_alert_make_result_event(const struct mu_state *state, const struct mu_state_history *row,
+                           struct mu_arena *arena)
 {
     const struct mu_state_node *node = mu_state_find_node(state, row->node_id);
     bool is_good = row->status == MU_OP_STATUS_DONE && row->rc == row->expected_rc;
-    struct draft draft = draft_init(arena);
+    struct draft draft = event_draft_init(arena);
 
-    draft_text(&draft, "node", node ? node->name : "");
-    draft_text(&draft, "rsc", row->op.resource);
-    draft_text(&draft, "task", row->op.name);
-    draft_number(&draft, "interval", row->op.interval_ms);
-    draft_number(&draft, "target_rc", row->expected_rc);
-    draft_number(&draft, "status", row->status);
-    draft_number(&draft, "rc", row->rc);
-    draft_number(&draft, "exec_time", row->exec_ms);
-    draft_text(&draft, "desc", mu_alert_describe_outcome(row));
-    return draft_end(&draft, MU_ALERT_RESOURCE, is_good ? MU_ALERT_INFO : MU_ALERT_WARNING);
+    event_add_text(&draft, "node", node ? node->name : "");
+    event_add_text(&draft, "rsc", row->op.resource);
+    event_add_text(&draft, "task", row->op.name);
+    event_add_number(&draft, "interval", row->op.interval_ms);
+    event_add_number(&draft, "target_rc", row->expected_rc);
+    event_add_number(&draft, "status", row->status);
+    event_add_number(&draft, "rc", row->rc);
+    event_add_number(&draft, "exec_time", row->exec_ms);
+    event_add_text(&draft, "desc", mu_alert_describe_outcome(row));
+    return event_draft_finish(&draft, MU_ALERT_RESOURCE,
+                              is_good ? MU_ALERT_INFO : MU_ALERT_WARNING);
 }
 
 /* No results of remote nodes are recorded here, so a probe there is an event only if it fails. */
@@ -229,10 +232,11 @@ is_result_event(struct scan *scan, const struct mu_result_change *change)
     }
     if (change->kind == MU_RESULT_CHANGE_REPLACED) { /* Only the last stop of a deleted resource. */
         return is_local && scan->seen->has_scanned && strcmp(row->op.name, "stop") == 0 &&
-               !mu_state_find_history(scan->state, row) && is_new_result(scan->seen, row);
+               !mu_state_find_history(scan->state, row) &&
+               record_result_and_check_new(scan->seen, row);
     }
     if (is_local) {
-        return is_new_result(scan->seen, row);
+        return record_result_and_check_new(scan->seen, row);
     }
     return row->op.interval_ms != 0 || strcmp(row->op.name, "monitor") != 0 ||
            row->status != MU_OP_STATUS_DONE ||
@@ -247,7 +251,7 @@ emit_results_and_attributes(struct scan *scan, const struct mu_state_diff *diff,
 
         if ((change->row->node_id == scan->node_id) == is_local && is_result_event(scan, change) &&
             scan->seen->has_scanned) {
-            emit(scan, mu_alert_describe_result(scan->state, change->row, scan->arena));
+            emit_event(scan, mu_alert_make_result_event(scan->state, change->row, scan->arena));
         }
     }
     for (size_t i = 0; i < diff->attributes.count && scan->seen->has_scanned; i++) {
@@ -286,7 +290,7 @@ mu_alert_find_events(struct mu_alert_seen *seen, const struct mu_state *state, u
         const bool is_member = change->kind == MU_NODE_CHANGE_JOINED;
 
         if (is_member || change->kind == MU_NODE_CHANGE_LEFT) {
-            emit(&scan, mu_alert_describe_node(change->node, is_member, arena));
+            emit_event(&scan, mu_alert_make_node_event(change->node, is_member, arena));
         }
     }
     for (size_t i = 0; i < diff.fences.count && seen->has_scanned; i++) {
@@ -294,7 +298,7 @@ mu_alert_find_events(struct mu_alert_seen *seen, const struct mu_state *state, u
         const bool is_done = change->kind == MU_FENCE_CHANGE_DONE;
 
         if (is_done || change->kind == MU_FENCE_CHANGE_FAILED) {
-            emit(&scan, mu_alert_describe_fence(state, change->fence, is_done, arena));
+            emit_event(&scan, mu_alert_make_fence_event(state, change->fence, is_done, arena));
         }
     }
     seen->has_scanned = true;
@@ -304,7 +308,7 @@ mu_alert_find_events(struct mu_alert_seen *seen, const struct mu_state *state, u
 /* ---- How things stand ------------------------------------------------------- */
 
 static struct mu_index
-index_of(struct mu_arena *arena, const char *const *names, uint32_t count)
+name_index_make(struct mu_arena *arena, const char *const *names, uint32_t count)
 {
     struct mu_index index;
 
@@ -316,23 +320,24 @@ index_of(struct mu_arena *arena, const char *const *names, uint32_t count)
 }
 
 static void
-compare_down(struct scan *scan, const struct mu_alert_health *health)
+scan_down_resources(struct scan *scan, const struct mu_alert_health *health)
 {
     struct mu_alert_seen *seen = scan->seen;
-    const struct mu_index known = index_of(scan->arena, seen->down, seen->down_count);
+    const struct mu_index known = name_index_make(scan->arena, seen->down, seen->down_count);
     bool is_changed = health->down_count != seen->down_count;
 
     for (uint32_t i = 0; i < health->down_count; i++) {
         if (mu_index_find(&known, health->down[i].resource) == MU_INDEX_NONE) {
-            struct draft draft = draft_init(scan->arena);
+            struct draft draft = event_draft_init(scan->arena);
 
-            draft_text(&draft, "rsc", health->down[i].resource);
-            draft_text(&draft, "desc",
-                       mu_text_make(scan->arena,
-                                    "%s is down and will not recover "
-                                    "automatically: %s",
-                                    health->down[i].resource, health->down[i].text));
-            emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name = "service";
+            event_add_text(&draft, "rsc", health->down[i].resource);
+            event_add_text(&draft, "desc",
+                           mu_text_make(scan->arena,
+                                        "%s is down and will not recover "
+                                        "automatically: %s",
+                                        health->down[i].resource, health->down[i].text));
+            emit_event(scan, event_draft_finish(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))
+                ->name = "service";
             is_changed = true;
         }
     }
@@ -356,19 +361,20 @@ find_no_primary(const struct mu_alert_seen *seen, const char *resource)
 static void
 emit_no_primary(struct scan *scan, const struct mu_alert_down *vacant)
 {
-    struct draft draft = draft_init(scan->arena);
+    struct draft draft = event_draft_init(scan->arena);
 
-    draft_text(&draft, "rsc", vacant->resource);
-    draft_text(&draft, "desc",
-               mu_text_make(scan->arena,
-                            "%s is running, but has had no promoted instance "
-                            "for a minute%s%s",
-                            vacant->resource, *vacant->text ? ": " : "", vacant->text));
-    emit(scan, draft_end(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name = "service";
+    event_add_text(&draft, "rsc", vacant->resource);
+    event_add_text(&draft, "desc",
+                   mu_text_make(scan->arena,
+                                "%s is running, but has had no promoted instance "
+                                "for a minute%s%s",
+                                vacant->resource, *vacant->text ? ": " : "", vacant->text));
+    emit_event(scan, event_draft_finish(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))->name =
+        "service";
 }
 
 static void
-compare_no_primary(struct scan *scan, const struct mu_alert_health *health, struct mu_instant now)
+scan_no_primary(struct scan *scan, const struct mu_alert_health *health, struct mu_instant now)
 {
     struct mu_alert_seen *seen = scan->seen;
     struct mu_alert_seen_no_primary *rows;
@@ -396,7 +402,7 @@ compare_no_primary(struct scan *scan, const struct mu_alert_health *health, stru
 }
 
 struct mu_instant
-mu_alert_next(const struct mu_alert_seen *seen)
+mu_alert_next_scan_time(const struct mu_alert_seen *seen)
 {
     struct mu_instant next = MU_INSTANT_NEVER;
 
@@ -409,18 +415,19 @@ mu_alert_next(const struct mu_alert_seen *seen)
 }
 
 static void
-compare_hazards(struct scan *scan, const struct mu_alert_health *health)
+scan_hazards(struct scan *scan, const struct mu_alert_health *health)
 {
     struct mu_alert_seen *seen = scan->seen;
-    const struct mu_index known = index_of(scan->arena, seen->hazards, seen->hazards_count);
+    const struct mu_index known = name_index_make(scan->arena, seen->hazards, seen->hazards_count);
     bool is_changed = health->hazards_count != seen->hazards_count;
 
     for (uint32_t i = 0; i < health->hazards_count; i++) {
         if (mu_index_find(&known, health->hazards[i].object) == MU_INDEX_NONE) {
-            struct draft draft = draft_init(scan->arena);
+            struct draft draft = event_draft_init(scan->arena);
 
-            draft_text(&draft, "desc", health->hazards[i].message);
-            emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name = "resilience";
+            event_add_text(&draft, "desc", health->hazards[i].message);
+            emit_event(scan, event_draft_finish(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
+                "resilience";
             is_changed = true;
         }
     }
@@ -435,7 +442,7 @@ compare_hazards(struct scan *scan, const struct mu_alert_health *health)
 }
 
 static void
-compare_survival(struct scan *scan, const struct mu_alert_health *health)
+scan_resilience(struct scan *scan, const struct mu_alert_health *health)
 {
     struct mu_alert_seen *seen = scan->seen;
     bool is_known = seen->survives && *seen->survives;
@@ -451,14 +458,15 @@ compare_survival(struct scan *scan, const struct mu_alert_health *health)
         return;
     }
     if (is_worse) {
-        struct draft draft = draft_init(scan->arena);
+        struct draft draft = event_draft_init(scan->arena);
 
-        draft_text(&draft, "desc",
-                   mu_text_make(scan->arena,
-                                "the cluster now %s (previously: "
-                                "%s)",
-                                health->survives, seen->survives));
-        emit(scan, draft_end(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name = "resilience";
+        event_add_text(&draft, "desc",
+                       mu_text_make(scan->arena,
+                                    "the cluster now %s (previously: "
+                                    "%s)",
+                                    health->survives, seen->survives));
+        emit_event(scan, event_draft_finish(&draft, MU_ALERT_NODE, MU_ALERT_WARNING))->name =
+            "resilience";
     }
     seen->survives = mu_arena_strdup(seen->arena, health->survives);
     seen->lost_nodes = health->lost_nodes;
@@ -466,16 +474,16 @@ compare_survival(struct scan *scan, const struct mu_alert_health *health)
 }
 
 struct mu_alert_events
-mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_health *health,
-                 struct mu_instant now, struct mu_arena *arena)
+mu_alert_find_health_events(struct mu_alert_seen *seen, const struct mu_alert_health *health,
+                            struct mu_instant now, struct mu_arena *arena)
 {
     struct scan scan = {.seen = seen, .arena = arena};
 
-    compare_no_primary(&scan, health, now);
+    scan_no_primary(&scan, health, now);
     if (!health->is_busy) {
-        compare_down(&scan, health);
-        compare_hazards(&scan, health);
-        compare_survival(&scan, health);
+        scan_down_resources(&scan, health);
+        scan_hazards(&scan, health);
+        scan_resilience(&scan, health);
     }
     return (struct mu_alert_events){scan.events.items, (uint32_t)scan.events.count};
 }
@@ -483,7 +491,7 @@ mu_alert_compare(struct mu_alert_seen *seen, const struct mu_alert_health *healt
 /* ---- As bytes ------------------------------------------------------------- */
 
 static void
-visit_run(struct mu_archive *archive, struct mu_alert_seen_run *run)
+visit_seen_result(struct mu_archive *archive, struct mu_alert_seen_run *run)
 {
     mu_archive_text(archive, &run->resource);
     mu_archive_text(archive, &run->op_name);
@@ -493,11 +501,11 @@ visit_run(struct mu_archive *archive, struct mu_alert_seen_run *run)
 }
 
 void
-mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen)
+mu_alert_visit_seen(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
     mu_archive_bool(archive, &seen->has_scanned);
     mu_state_visit_baseline(archive, &seen->baseline);
-    MU_ARCHIVE_ROWS(archive, seen->runs, seen->runs_count, seen->runs_capacity, visit_run);
+    MU_ARCHIVE_ROWS(archive, seen->runs, seen->runs_count, seen->runs_capacity, visit_seen_result);
 }
 
 void

@@ -9,7 +9,7 @@
  * Events therefore do not depend on the coordinator.
  *
  * Invariant: an event is detected once, even if the daemon restarts and finds the same services
- * running, provided that the caller preserves 'struct mu_alert_seen' with mu_alert_visit(). */
+ * running, provided that the caller preserves 'struct mu_alert_seen' with mu_alert_visit_seen(). */
 
 #include "base/diagnostic.h"
 #include "base/instant.h"
@@ -117,14 +117,14 @@ struct mu_alert_seen {
 };
 
 /* Return the event for a change of membership, a fencing and an operation's result. */
-struct mu_alert_event mu_alert_describe_node(const struct mu_state_node *node, bool is_member,
-                                             struct mu_arena *arena);
-struct mu_alert_event mu_alert_describe_fence(const struct mu_state *state,
-                                              const struct mu_state_fence *fence, bool is_done,
-                                              struct mu_arena *arena);
-struct mu_alert_event mu_alert_describe_result(const struct mu_state *state,
-                                               const struct mu_state_history *row,
+struct mu_alert_event mu_alert_make_node_event(const struct mu_state_node *node, bool is_member,
                                                struct mu_arena *arena);
+struct mu_alert_event mu_alert_make_fence_event(const struct mu_state *state,
+                                                const struct mu_state_fence *fence, bool is_done,
+                                                struct mu_arena *arena);
+struct mu_alert_event mu_alert_make_result_event(const struct mu_state *state,
+                                                 const struct mu_state_history *row,
+                                                 struct mu_arena *arena);
 
 /* Returns Pacemaker's description of an operation's result, such as "not running". */
 const char *mu_alert_describe_outcome(const struct mu_state_history *row);
@@ -138,16 +138,16 @@ struct mu_alert_events mu_alert_find_events(struct mu_alert_seen *seen,
 /* The same for the cluster's health at 'now' of the boot-time clock: a service that went down
  * permanently, one without a promoted instance for a minute, a new hazard, and a cluster that
  * tolerates fewer failures than before, are events for every node. */
-struct mu_alert_events mu_alert_compare(struct mu_alert_seen *seen,
-                                        const struct mu_alert_health *health, struct mu_instant now,
-                                        struct mu_arena *arena);
+struct mu_alert_events mu_alert_find_health_events(struct mu_alert_seen *seen,
+                                                   const struct mu_alert_health *health,
+                                                   struct mu_instant now, struct mu_arena *arena);
 
 /* Returns when to compare again though nothing changes. */
-struct mu_instant mu_alert_next(const struct mu_alert_seen *seen);
+struct mu_instant mu_alert_next_scan_time(const struct mu_alert_seen *seen);
 
 /* Write or read what was seen; see archive.h. The second is for the cluster's health, the third for
  * clones without a promoted instance, the fourth for hazards. */
-void mu_alert_visit(struct mu_archive *archive, struct mu_alert_seen *seen);
+void mu_alert_visit_seen(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_health(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_no_primary(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_hazards(struct mu_archive *archive, struct mu_alert_seen *seen);

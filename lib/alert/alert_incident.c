@@ -85,7 +85,7 @@ is_hazard(const struct mu_alert_fault *fault)
 
 /* A wait or a slow hazard that has not been reported is no fault once it is over. */
 static void
-discard_short_wait(struct mu_alert_incidents *all)
+discard_transient_faults(struct mu_alert_incidents *all)
 {
     uint32_t kept = 0;
 
@@ -186,8 +186,8 @@ raise_fault(struct update *update, enum mu_alert_fault_type type, const char *su
 }
 
 static void
-describe(struct update *update, struct mu_alert_fault *fault, const char *text,
-         struct mu_alert_event event)
+set_fault_details(struct update *update, struct mu_alert_fault *fault, const char *text,
+                  struct mu_alert_event event)
 {
     fault->text = mu_arena_strdup(update->arena, text);
     fault->facts = mu_arena_new(update->arena, struct mu_pair, event.facts_count);
@@ -200,22 +200,23 @@ describe(struct update *update, struct mu_alert_fault *fault, const char *text,
 
 /* For the faults whose only facts are a description and perhaps a resource. */
 static void
-raise_plain(struct update *update, enum mu_alert_fault_type type, const char *subject,
-            const char *text)
+raise_simple_fault(struct update *update, enum mu_alert_fault_type type, const char *subject,
+                   const char *text)
 {
     struct mu_alert_fault *fault = raise_fault(update, type, subject);
     const struct mu_pair facts[] = {{"desc", text}, {"rsc", subject}};
 
     if (fault) {
-        describe(update, fault, text,
-                 (struct mu_alert_event){.facts = facts,
-                                         .facts_count = type == MU_ALERT_FAULT_SERVICE ? 2 : 1});
+        set_fault_details(
+            update, fault, text,
+            (struct mu_alert_event){.facts = facts,
+                                    .facts_count = type == MU_ALERT_FAULT_SERVICE ? 2 : 1});
     }
 }
 
 /* An empty remote node is lost without a fencing. The container of a guest stands for it. */
 static bool
-is_lost(const struct mu_state_node *node)
+is_node_lost(const struct mu_state_node *node)
 {
     if (!mu_state_is_voter(node) && node->remote.kind != MU_REMOTE_KIND_REMOTE) {
         return node->state == MU_NODE_STATE_UNCLEAN && node->remote.kind == MU_REMOTE_KIND_GUEST;
@@ -225,34 +226,34 @@ is_lost(const struct mu_state_node *node)
 }
 
 static void
-find_membership(struct update *update)
+raise_membership_faults(struct update *update)
 {
     const struct mu_state *state = update->input->state;
 
     /* The last nodes of a cluster that is being stopped lose quorum, too. */
     if (state->had_quorum && !has_quorum(state) && has_active_member(state)) {
-        raise_plain(update, MU_ALERT_FAULT_QUORUM, "lost", "the partition has no quorum");
+        raise_simple_fault(update, MU_ALERT_FAULT_QUORUM, "lost", "the partition has no quorum");
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         struct mu_alert_fault *fault =
-            is_lost(node) ? raise_fault(update, MU_ALERT_FAULT_NODE, node->name) : NULL;
+            is_node_lost(node) ? raise_fault(update, MU_ALERT_FAULT_NODE, node->name) : NULL;
 
         if (fault) {
-            describe(update, fault,
-                     mu_text_make(update->scratch,
-                                  node->state == MU_NODE_STATE_UNCLEAN &&
-                                          mu_state_find_member(state, node->id)
-                                      ? "node %s must be fenced"
-                                      : "node %s is lost",
-                                  node->name),
-                     mu_alert_describe_node(node, false, update->scratch));
+            set_fault_details(update, fault,
+                              mu_text_make(update->scratch,
+                                           node->state == MU_NODE_STATE_UNCLEAN &&
+                                                   mu_state_find_member(state, node->id)
+                                               ? "node %s must be fenced"
+                                               : "node %s is lost",
+                                           node->name),
+                              mu_alert_make_node_event(node, false, update->scratch));
         }
     }
 }
 
 static void
-find_fencing(struct update *update)
+raise_fencing_faults(struct update *update)
 {
     const struct mu_state *state = update->input->state;
 
@@ -264,17 +265,18 @@ find_fencing(struct update *update)
                                            : NULL;
 
         if (fault) {
-            describe(update, fault,
-                     mu_text_make(update->scratch, "fencing (%s) of %s failed%s%s", fence->action,
-                                  node->name, *fence->reason ? ": " : "", fence->reason),
-                     mu_alert_describe_fence(state, fence, false, update->scratch));
+            set_fault_details(update, fault,
+                              mu_text_make(update->scratch, "fencing (%s) of %s failed%s%s",
+                                           fence->action, node->name, *fence->reason ? ": " : "",
+                                           fence->reason),
+                              mu_alert_make_fence_event(state, fence, false, update->scratch));
         }
     }
 }
 
 /* Without a device no fencing is tried, so none fails; recovery waits all the same. */
 static void
-find_unfenceable(struct update *update)
+raise_unfenceable_faults(struct update *update)
 {
     const struct mu_state *state = update->input->state;
 
@@ -294,8 +296,8 @@ find_unfenceable(struct update *update)
                                             node->name);
             const struct mu_pair facts[] = {{"desc", text}, {"node", node->name}};
 
-            describe(update, fault, text,
-                     (struct mu_alert_event){.facts = facts, .facts_count = 2});
+            set_fault_details(update, fault, text,
+                              (struct mu_alert_event){.facts = facts, .facts_count = 2});
         }
     }
 }
@@ -314,7 +316,7 @@ is_failure(const struct mu_state_history *row)
 }
 
 static void
-find_failures(struct update *update)
+raise_operation_faults(struct update *update)
 {
     const struct mu_state *state = update->input->state;
     int32_t first = update->incidents->next_call_id;
@@ -333,25 +335,26 @@ find_failures(struct update *update)
         node = mu_state_find_node(state, row->node_id);
         fault = node ? raise_fault(update, MU_ALERT_FAULT_OPERATION, row->op.resource) : NULL;
         if (fault) {
-            describe(update, fault,
-                     mu_text_make(update->scratch, "%s of %s on %s failed: %s", row->op.name,
-                                  row->op.resource, node->name,
-                                  *row->exit_reason
-                                      ? mu_names_exit_reason(update->scratch,
-                                                             row->status == MU_OP_STATUS_TIMEOUT,
-                                                             mu_old_reason_reword_exit(row))
-                                      : mu_alert_describe_outcome(row)),
-                     mu_alert_describe_result(state, row, update->scratch));
+            set_fault_details(
+                update, fault,
+                mu_text_make(update->scratch, "%s of %s on %s failed: %s", row->op.name,
+                             row->op.resource, node->name,
+                             *row->exit_reason
+                                 ? mu_names_exit_reason(update->scratch,
+                                                        row->status == MU_OP_STATUS_TIMEOUT,
+                                                        mu_old_reason_reword_exit(row))
+                                 : mu_alert_describe_outcome(row)),
+                mu_alert_make_result_event(state, row, update->scratch));
         }
     }
     update->incidents->next_call_id = state->next_call_id;
 }
 
 static void
-raise_down(struct update *update, const struct mu_alert_down *down, uint32_t count)
+raise_resource_down_faults(struct update *update, const struct mu_alert_down *down, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        raise_plain(
+        raise_simple_fault(
             update, MU_ALERT_FAULT_SERVICE, down[i].resource,
             mu_text_make(update->scratch, "%s is down: %s", down[i].resource, down[i].text));
     }
@@ -364,35 +367,35 @@ raise_hazard(struct update *update, const struct mu_diagnostic *hazard)
     const struct mu_pair fact = {"desc", hazard->message};
     struct mu_alert_fault *slow;
 
-    raise_plain(update,
-                hazard->code == MU_CODE_SELF_FENCING ? MU_ALERT_FAULT_SLOW_HAZARD
-                                                     : MU_ALERT_FAULT_HAZARD,
-                hazard->object, hazard->message);
+    raise_simple_fault(update,
+                       hazard->code == MU_CODE_SELF_FENCING ? MU_ALERT_FAULT_SLOW_HAZARD
+                                                            : MU_ALERT_FAULT_HAZARD,
+                       hazard->object, hazard->message);
     slow = find_fault(update, MU_ALERT_FAULT_SLOW_HAZARD, hazard->object);
     if (slow && !*slow->summary && strcmp(slow->text, hazard->message) != 0) {
-        describe(update, slow, hazard->message,
-                 (struct mu_alert_event){.facts = &fact, .facts_count = 1});
+        set_fault_details(update, slow, hazard->message,
+                          (struct mu_alert_event){.facts = &fact, .facts_count = 1});
     }
 }
 
 static void
-find_services(struct update *update)
+raise_service_faults(struct update *update)
 {
     const struct mu_alert_health *health = update->stand;
     const struct mu_alert_seen *seen = update->input->seen;
 
     for (uint32_t i = 0; i < seen->no_primary_count; i++) {
         if (seen->vacant[i].is_reported) {
-            raise_plain(update, MU_ALERT_FAULT_SERVICE, seen->vacant[i].resource,
-                        mu_text_make(update->scratch, "%s has no promoted instance",
-                                     seen->vacant[i].resource));
+            raise_simple_fault(update, MU_ALERT_FAULT_SERVICE, seen->vacant[i].resource,
+                               mu_text_make(update->scratch, "%s has no promoted instance",
+                                            seen->vacant[i].resource));
         }
     }
     if (health->is_busy) {
         return;
     }
-    raise_down(update, health->down, health->down_count);
-    raise_down(update, health->retried, health->retried_count);
+    raise_resource_down_faults(update, health->down, health->down_count);
+    raise_resource_down_faults(update, health->retried, health->retried_count);
     for (uint32_t i = 0; i < health->hazards_count; i++) {
         raise_hazard(update, &health->hazards[i]);
     }
@@ -400,7 +403,7 @@ find_services(struct update *update)
 
 /* A node reports its reset for the whole boot, so each node's newest one stays on record. */
 static void
-find_resets(struct update *update)
+raise_node_reset_faults(struct update *update)
 {
     struct mu_alert_incidents *all = update->incidents;
 
@@ -417,7 +420,7 @@ find_resets(struct update *update)
             *known = all->faults[--all->faults_count];
             update->indexed = 0;
         }
-        raise_plain(update, MU_ALERT_FAULT_RESET, reset->node, text);
+        raise_simple_fault(update, MU_ALERT_FAULT_RESET, reset->node, text);
     }
 }
 
@@ -429,7 +432,7 @@ is_unresolved(const struct mu_alert_health *health, const char *resource)
 }
 
 static bool
-is_down(const struct update *update, const char *resource)
+is_resource_down(const struct update *update, const char *resource)
 {
     const struct mu_alert_incidents *all = update->incidents;
 
@@ -449,7 +452,7 @@ fault_persists(const struct update *update, const struct mu_alert_fault *fault)
         return !has_quorum(update->input->state);
     }
     if (fault->type == MU_ALERT_FAULT_OPERATION) {
-        return update->stand->no_primary_count > 0 || is_down(update, fault->subject) ||
+        return update->stand->no_primary_count > 0 || is_resource_down(update, fault->subject) ||
                is_unresolved(update->stand, fault->subject);
     }
     if (fault->type == MU_ALERT_FAULT_SERVICE) {
@@ -464,24 +467,25 @@ fault_persists(const struct update *update, const struct mu_alert_fault *fault)
 
 /* Only an idle cluster shows that a fault is gone. */
 static void
-find_faults(struct update *update)
+update_faults(struct update *update)
 {
     struct mu_alert_incidents *all = update->incidents;
 
     for (uint32_t i = 0; i < all->faults_count && !update->stand->is_busy; i++) {
         all->faults[i].cleared = mu_instant_min(all->faults[i].cleared, update->input->now);
     }
-    find_membership(update);
+    raise_membership_faults(update);
     if (update->stand->pause && has_quorum(update->input->state)) {
-        raise_plain(update, MU_ALERT_FAULT_FENCING, pause_subject,
-                    mu_text_make(update->scratch, "%s; to fence them, run: muster fence release",
-                                 update->stand->pause));
+        raise_simple_fault(update, MU_ALERT_FAULT_FENCING, pause_subject,
+                           mu_text_make(update->scratch,
+                                        "%s; to fence them, run: muster fence release",
+                                        update->stand->pause));
     }
-    find_fencing(update);
-    find_unfenceable(update);
-    find_failures(update);
-    find_services(update);
-    find_resets(update);
+    raise_fencing_faults(update);
+    raise_unfenceable_faults(update);
+    raise_operation_faults(update);
+    raise_service_faults(update);
+    raise_node_reset_faults(update);
     for (uint32_t i = 0; i < all->faults_count && !update->stand->is_busy; i++) {
         struct mu_alert_fault *fault = &all->faults[i];
 
@@ -517,7 +521,7 @@ replace_lost_owners(struct update *update)
 
 /* Returns the value that a fact has once the fault is gone. */
 static const char *
-resolve_fact(const struct mu_alert_fault *lead, const struct mu_pair *fact)
+fact_value_when_resolved(const struct mu_alert_fault *lead, const struct mu_pair *fact)
 {
     if (strcmp(fact->name, "desc") == 0) {
         return lead->type == MU_ALERT_FAULT_NODE ? "member" : "ok";
@@ -534,7 +538,8 @@ resolve_fact(const struct mu_alert_fault *lead, const struct mu_pair *fact)
 }
 
 static void
-report(struct update *update, const struct mu_alert_fault *lead, bool is_end, const char *summary)
+report_incident(struct update *update, const struct mu_alert_fault *lead, bool is_end,
+                const char *summary)
 {
     struct mu_pair *facts;
     uint32_t count = 0;
@@ -546,7 +551,7 @@ report(struct update *update, const struct mu_alert_fault *lead, bool is_end, co
     for (; count < lead->facts_count; count++) {
         facts[count] = lead->facts[count];
         if (is_end) {
-            facts[count].value = resolve_fact(lead, &lead->facts[count]);
+            facts[count].value = fact_value_when_resolved(lead, &lead->facts[count]);
         }
     }
     facts[count++] = (struct mu_pair){"incident", lead->incident};
@@ -561,7 +566,7 @@ report(struct update *update, const struct mu_alert_fault *lead, bool is_end, co
 }
 
 static void
-attribute_hazards(struct update *update)
+assign_hazards_to_incident(struct update *update)
 {
     struct mu_alert_incidents *all = update->incidents;
     const char *incident = "";
@@ -582,7 +587,7 @@ attribute_hazards(struct update *update)
 }
 
 static bool
-is_of_remote_node(const struct update *update, const struct mu_alert_fault *fault)
+is_remote_node_fault(const struct update *update, const struct mu_alert_fault *fault)
 {
     const struct mu_state *state = update->input->state;
     const struct mu_state_node *node =
@@ -596,7 +601,7 @@ is_of_remote_node(const struct update *update, const struct mu_alert_fault *faul
 /* Remote nodes that fail together are found out, fenced and reset one after the other. Such a
  * fault joins the incident of a recent one of its type; a reset joins that of any. */
 static void
-join_outages(struct update *update)
+group_remote_node_faults(struct update *update)
 {
     struct mu_alert_incidents *all = update->incidents;
     const char *recent[MU_ALERT_FAULT_TYPES_COUNT] = {NULL};
@@ -606,7 +611,7 @@ join_outages(struct update *update)
 
         if (*one->incident && strcmp(one->incident, reported) != 0 &&
             update->input->now.ms - one->since.ms < AFTERMATH_MS &&
-            is_of_remote_node(update, one)) {
+            is_remote_node_fault(update, one)) {
             recent[one->type] = one->incident;
         }
     }
@@ -617,7 +622,7 @@ join_outages(struct update *update)
         if (!incident && one->type == MU_ALERT_FAULT_RESET) {
             incident = recent[MU_ALERT_FAULT_NODE];
         }
-        if (incident && !*one->incident && is_of_remote_node(update, one)) {
+        if (incident && !*one->incident && is_remote_node_fault(update, one)) {
             one->incident = incident;
         }
     }
@@ -677,7 +682,7 @@ open_incident(struct update *update, struct mu_alert_fault *lead)
             one->incident = id;
             one->since = update->input->now;
             lead->kinds |= types[type].kinds;
-            if (type == MU_ALERT_FAULT_NODE && is_of_remote_node(update, one)) {
+            if (type == MU_ALERT_FAULT_NODE && is_remote_node_fault(update, one)) {
                 *mu_vec_add(update->scratch, &lost) = one->subject;
             } else if (count++ < NAMED_FAULTS_MAX) {
                 mu_text_buffer_add(&text, "%s%s", text.length > 0 ? "; " : "", one->text);
@@ -696,8 +701,9 @@ open_incident(struct update *update, struct mu_alert_fault *lead)
     lead->summary = mu_arena_strdup(update->arena, text.data);
     lead->owner = is_startup_fault(lead) ? update->input->node_id
                                          : mu_alert_incident_owner(update->input->state);
-    report(update, lead, false,
-           mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
+    report_incident(
+        update, lead, false,
+        mu_text_make(update->scratch, "%s%s", text.data, describe_recovery(update, lead)));
 }
 
 static struct mu_instant
@@ -727,12 +733,12 @@ is_incident_resolved(const struct update *update, const struct mu_alert_fault *l
 
 /* Faults that outlast their incident begin a new one. */
 static void
-end_incident(struct update *update, struct mu_alert_fault lead)
+close_incident(struct update *update, struct mu_alert_fault lead)
 {
     struct mu_alert_incidents *all = update->incidents;
     uint32_t kept = 0;
 
-    report(update, &lead, true, lead.summary);
+    report_incident(update, &lead, true, lead.summary);
     for (uint32_t i = 0; i < all->faults_count; i++) {
         struct mu_alert_fault one = all->faults[i];
         bool is_part = strcmp(one.incident, lead.incident) == 0;
@@ -750,13 +756,13 @@ end_incident(struct update *update, struct mu_alert_fault lead)
 }
 
 static void
-end_incidents(struct update *update)
+close_resolved_incidents(struct update *update)
 {
     struct mu_alert_incidents *all = update->incidents;
 
     for (uint32_t i = 0; i < all->faults_count;) {
         if (*all->faults[i].summary && is_incident_resolved(update, &all->faults[i])) {
-            end_incident(update, all->faults[i]);
+            close_incident(update, all->faults[i]);
             i = 0;
         } else {
             i++;
@@ -786,15 +792,16 @@ track_incidents(struct mu_alert_incidents *incidents, const struct mu_state *sta
 }
 
 void
-mu_alert_incident_record(struct mu_alert_incidents *incidents,
-                         const struct mu_alert_incident_input *input, struct mu_arena *scratch)
+mu_alert_incident_record_losses(struct mu_alert_incidents *incidents,
+                                const struct mu_alert_incident_input *input,
+                                struct mu_arena *scratch)
 {
     struct update update = {
         .incidents = incidents, .input = input, .arena = input->seen->arena, .scratch = scratch};
 
     if (track_incidents(incidents, input->state)) {
-        discard_short_wait(incidents);
-        find_membership(&update);
+        discard_transient_faults(incidents);
+        raise_membership_faults(&update);
         replace_lost_owners(&update);
     }
 }
@@ -814,14 +821,14 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
     if (!track_incidents(incidents, input->state)) {
         return (struct mu_alert_events){0};
     }
-    discard_short_wait(incidents);
-    find_faults(&update);
+    discard_transient_faults(incidents);
+    update_faults(&update);
     replace_lost_owners(&update);
     if (!health->is_busy) {
-        end_incidents(&update);
+        close_resolved_incidents(&update);
     }
-    join_outages(&update);
-    attribute_hazards(&update);
+    group_remote_node_faults(&update);
+    assign_hazards_to_incident(&update);
     lead = choose_main_fault(&update);
     if (lead) {
         open_incident(&update, lead);
@@ -830,7 +837,7 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
 }
 
 static bool
-is_first_waiting(const struct update *update, const char *awaited)
+is_lowest_waiting_node(const struct update *update, const char *awaited)
 {
     const struct mu_state *state = update->input->state;
     const char *list = mu_text_make(update->scratch, ", %s,", awaited);
@@ -841,9 +848,9 @@ is_first_waiting(const struct update *update, const char *awaited)
 }
 
 struct mu_alert_events
-mu_alert_incident_wait(struct mu_alert_incidents *incidents,
-                       const struct mu_alert_incident_input *input, const char *awaited,
-                       struct mu_arena *scratch)
+mu_alert_incident_check_startup(struct mu_alert_incidents *incidents,
+                                const struct mu_alert_incident_input *input, const char *awaited,
+                                struct mu_arena *scratch)
 {
     struct update update = {
         .incidents = incidents, .input = input, .arena = input->seen->arena, .scratch = scratch};
@@ -860,14 +867,15 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
                         *awaited ? awaited
                                  : "quorum or a writable state "
                                    "directory");
-    raise_plain(&update, MU_ALERT_FAULT_QUORUM, start_subject, text);
+    raise_simple_fault(&update, MU_ALERT_FAULT_QUORUM, start_subject, text);
     for (uint32_t i = 0; i < incidents->faults_count; i++) {
         struct mu_alert_fault *one = &incidents->faults[i];
         const struct mu_pair facts[] = {{"desc", text}, {"node", node->name}};
 
-        if (is_startup_fault(one) && !*one->incident && is_first_waiting(&update, awaited) &&
+        if (is_startup_fault(one) && !*one->incident && is_lowest_waiting_node(&update, awaited) &&
             mu_instant_is_due(mu_instant_after(one->since, START_MS), input->now)) {
-            describe(&update, one, text, (struct mu_alert_event){.facts = facts, .facts_count = 2});
+            set_fault_details(&update, one, text,
+                              (struct mu_alert_event){.facts = facts, .facts_count = 2});
             open_incident(&update, one);
         }
     }
@@ -875,7 +883,8 @@ mu_alert_incident_wait(struct mu_alert_incidents *incidents,
 }
 
 static bool
-has_lasted(const struct mu_alert_incidents *incidents, const char *id, struct mu_instant now)
+has_hazard_persisted(const struct mu_alert_incidents *incidents, const char *id,
+                     struct mu_instant now)
 {
     for (uint32_t i = 0; i < incidents->faults_count; i++) {
         const struct mu_alert_fault *one = &incidents->faults[i];
@@ -889,9 +898,9 @@ has_lasted(const struct mu_alert_incidents *incidents, const char *id, struct mu
 }
 
 struct mu_alert_health
-mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
-                         const struct mu_alert_health *health, struct mu_instant now,
-                         struct mu_arena *scratch)
+mu_alert_incident_filter_hazards(const struct mu_alert_incidents *incidents,
+                                 const struct mu_alert_health *health, struct mu_instant now,
+                                 struct mu_arena *scratch)
 {
     struct mu_diagnostic *hazards =
         mu_arena_new(scratch, struct mu_diagnostic, health->hazards_count + 1);
@@ -901,7 +910,7 @@ mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
     settled.hazards_count = 0;
     for (uint32_t i = 0; i < health->hazards_count; i++) {
         if (health->hazards[i].code != MU_CODE_SELF_FENCING ||
-            has_lasted(incidents, health->hazards[i].object, now)) {
+            has_hazard_persisted(incidents, health->hazards[i].object, now)) {
             hazards[settled.hazards_count++] = health->hazards[i];
         }
     }
@@ -909,7 +918,7 @@ mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
 }
 
 struct mu_instant
-mu_alert_incident_next(const struct mu_alert_incidents *incidents, struct mu_instant now)
+mu_alert_incident_next_update(const struct mu_alert_incidents *incidents, struct mu_instant now)
 {
     struct mu_instant next = MU_INSTANT_NEVER;
 

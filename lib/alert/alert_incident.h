@@ -65,9 +65,9 @@ uint32_t mu_alert_incident_owner(const struct mu_state *state);
 
 /* Records lost nodes and a lost quorum, which might be back before the next update.
  * Call it after each change of the state. */
-void mu_alert_incident_record(struct mu_alert_incidents *incidents,
-                              const struct mu_alert_incident_input *input,
-                              struct mu_arena *scratch);
+void mu_alert_incident_record_losses(struct mu_alert_incidents *incidents,
+                                     const struct mu_alert_incident_input *input,
+                                     struct mu_arena *scratch);
 
 /* Begins and ends incidents; returns the reports that this node must send. */
 struct mu_alert_events mu_alert_incident_update(struct mu_alert_incidents *incidents,
@@ -78,18 +78,20 @@ struct mu_alert_events mu_alert_incident_update(struct mu_alert_incidents *incid
 /* For a node that cannot start the cluster: begins an incident once it has waited for a
  * minute. 'awaited' is as mu_core_list_awaited() returns it. Of the nodes that wait
  * together only the first reports it, and only that node knows of it. */
-struct mu_alert_events mu_alert_incident_wait(struct mu_alert_incidents *incidents,
-                                              const struct mu_alert_incident_input *input,
-                                              const char *awaited, struct mu_arena *scratch);
+struct mu_alert_events mu_alert_incident_check_startup(struct mu_alert_incidents *incidents,
+                                                       const struct mu_alert_incident_input *input,
+                                                       const char *awaited,
+                                                       struct mu_arena *scratch);
 
 /* Returns 'health' without the hazards that must last and have not lasted yet; on 'scratch'. */
-struct mu_alert_health mu_alert_incident_settle(const struct mu_alert_incidents *incidents,
-                                                const struct mu_alert_health *health,
-                                                struct mu_instant now, struct mu_arena *scratch);
+struct mu_alert_health mu_alert_incident_filter_hazards(const struct mu_alert_incidents *incidents,
+                                                        const struct mu_alert_health *health,
+                                                        struct mu_instant now,
+                                                        struct mu_arena *scratch);
 
 /* Returns the next time after 'now' at which an update is due without any change. */
-struct mu_instant mu_alert_incident_next(const struct mu_alert_incidents *incidents,
-                                         struct mu_instant now);
+struct mu_instant mu_alert_incident_next_update(const struct mu_alert_incidents *incidents,
+                                                struct mu_instant now);
 
 /* Writes or reads the incidents; see archive.h. */
 void mu_alert_incident_visit(struct mu_archive *archive, struct mu_alert_incidents *incidents);

@@ -39,7 +39,7 @@ struct message {
 
 /* Alerts that want single events get the beginning too, without the facts of an incident. */
 static void
-report(struct update *update, const struct message *message)
+emit_job_alert(struct update *update, const struct message *message)
 {
     struct mu_arena *scratch = update->scratch;
     const char *series = message->series ? message->series : "";
@@ -72,14 +72,14 @@ static void
 report_incident(struct update *update, const struct mu_alert_job_incident *incident, uint64_t job,
                 bool is_end)
 {
-    report(update,
-           &(struct message){.incident = mu_text_make(update->scratch, "%s:%s",
-                                                      incident->is_overdue ? "overdue" : "schedule",
-                                                      incident->series),
-                             .summary = incident->summary,
-                             .series = incident->series,
-                             .job = job,
-                             .is_end = is_end});
+    emit_job_alert(update, &(struct message){.incident = mu_text_make(
+                                                 update->scratch, "%s:%s",
+                                                 incident->is_overdue ? "overdue" : "schedule",
+                                                 incident->series),
+                                             .summary = incident->summary,
+                                             .series = incident->series,
+                                             .job = job,
+                                             .is_end = is_end});
 }
 
 static struct mu_alert_job_incident *
@@ -120,7 +120,7 @@ add_failure(struct update *update, const struct mu_job *job)
         if (update->jobs->unreported++ == 0) {
             update->jobs->first_unreported = job->id;
             update->jobs->first_text = mu_arena_strdup(
-                update->arena, mu_job_health_describe(state, job, update->scratch).text);
+                update->arena, mu_job_health_describe_failure(state, job, update->scratch).text);
         }
         return;
     }
@@ -128,8 +128,9 @@ add_failure(struct update *update, const struct mu_job *job)
     incident->failed_ms = job->ended_ms;
     if (!*incident->summary || has_elapsed(update, incident->since, REMIND_MS)) {
         incident->since = update->input->now;
-        incident->summary = mu_text_make(update->arena, "schedule %s: %s", job->series,
-                                         mu_job_health_describe(state, job, update->scratch).text);
+        incident->summary =
+            mu_text_make(update->arena, "schedule %s: %s", job->series,
+                         mu_job_health_describe_failure(state, job, update->scratch).text);
         report_incident(update, incident, job->id, false);
     }
 }
@@ -176,22 +177,22 @@ report_failures(struct update *update)
         (jobs->reported.ms != 0 && !has_elapsed(update, jobs->reported, GATHER_MS))) {
         return;
     }
-    report(update,
-           &(struct message){
-               .incident = mu_text_make(update->scratch, "job:%" PRIu64, jobs->first_unreported),
-               .summary = others == 0
-                              ? jobs->first_text
-                              : mu_text_make(update->scratch,
-                                             "%s; %" PRIu32 " more job%s failed; run "
-                                             "\"muster job list --all\"",
-                                             jobs->first_text, others, others == 1 ? "" : "s"),
-               .job = jobs->first_unreported});
+    emit_job_alert(
+        update,
+        &(struct message){
+            .incident = mu_text_make(update->scratch, "job:%" PRIu64, jobs->first_unreported),
+            .summary = others == 0 ? jobs->first_text
+                                   : mu_text_make(update->scratch,
+                                                  "%s; %" PRIu32 " more job%s failed; run "
+                                                  "\"muster job list --all\"",
+                                                  jobs->first_text, others, others == 1 ? "" : "s"),
+            .job = jobs->first_unreported});
     jobs->unreported = 0;
     jobs->reported = update->input->now;
 }
 
 static void
-find_overdue(struct update *update, const struct mu_schedule_healths *schedules)
+find_overdue_schedules(struct update *update, const struct mu_schedule_healths *schedules)
 {
     for (uint32_t i = 0; i < schedules->count; i++) {
         const struct mu_schedule_health *one = &schedules->items[i];
@@ -224,7 +225,7 @@ incident_persists(const struct mu_alert_job_incident *incident,
 }
 
 static void
-end_incidents(struct update *update, const struct mu_schedule_healths *schedules)
+close_resolved_incidents(struct update *update, const struct mu_schedule_healths *schedules)
 {
     struct mu_alert_jobs *jobs = update->jobs;
     uint32_t kept = 0;
@@ -258,8 +259,8 @@ mu_alert_job_update(struct mu_alert_jobs *jobs, const struct mu_alert_incident_i
         find_failures(&update);
         jobs->is_tracking = true;
         report_failures(&update);
-        find_overdue(&update, &schedules);
-        end_incidents(&update, &schedules);
+        find_overdue_schedules(&update, &schedules);
+        close_resolved_incidents(&update, &schedules);
     }
     *ret_is_changed = update.is_changed;
     return (struct mu_alert_events){update.events.items, (uint32_t)update.events.count};

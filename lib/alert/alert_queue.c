@@ -76,7 +76,7 @@ env_add(struct mu_arena *arena, env_vec *env, const char *name, const char *valu
 
 /* Programs that were written for ocf:pacemaker:ClusterMon know the other name. */
 static void
-fact_add(struct mu_arena *arena, env_vec *env, const char *name, const char *value)
+env_add_alert_variable(struct mu_arena *arena, env_vec *env, const char *name, const char *value)
 {
     static const char *const prefixes[] = {"CRM_alert_", "CRM_notify_"};
 
@@ -87,8 +87,8 @@ fact_add(struct mu_arena *arena, env_vec *env, const char *name, const char *val
 
 /* From the weakest block to the strongest: the last value counts. */
 static void
-params_add(struct mu_arena *arena, env_vec *env, const struct mu_config_blocks *blocks,
-           const struct mu_rule_input *input)
+env_add_params(struct mu_arena *arena, env_vec *env, const struct mu_config_blocks *blocks,
+               const struct mu_rule_input *input)
 {
     for (uint32_t i = blocks->count; i > 0; i--) {
         const struct mu_config_block *block = &blocks->blocks[i - 1];
@@ -118,30 +118,30 @@ kind_name(enum mu_alert_kind kind)
 }
 
 static void
-time_add(struct delivery *delivery, env_vec *env, const char *format)
+env_add_timestamps(struct delivery *delivery, env_vec *env, const char *format)
 {
     struct mu_arena *arena = delivery->queue->seen.arena;
     struct mu_arena *scratch = delivery->scratch;
     int64_t wall_ms = delivery->moment->wall_ms;
 
-    fact_add(arena, env, "timestamp",
-             mu_time_format_custom(scratch, format ? format : default_format, wall_ms,
-                                   delivery->moment->zone));
-    fact_add(arena, env, "timestamp_epoch",
-             mu_text_make(scratch, "%lld", (long long)(wall_ms / 1000)));
-    fact_add(arena, env, "timestamp_usec",
-             mu_text_make(scratch, "%06lld", (long long)(wall_ms % 1000 * 1000)));
+    env_add_alert_variable(arena, env, "timestamp",
+                           mu_time_format_custom(scratch, format ? format : default_format, wall_ms,
+                                                 delivery->moment->zone));
+    env_add_alert_variable(arena, env, "timestamp_epoch",
+                           mu_text_make(scratch, "%lld", (long long)(wall_ms / 1000)));
+    env_add_alert_variable(arena, env, "timestamp_usec",
+                           mu_text_make(scratch, "%06lld", (long long)(wall_ms % 1000 * 1000)));
 }
 
 static struct mu_alert_run *
-run_add(struct mu_alert_queue *queue)
+agent_run_append(struct mu_alert_queue *queue)
 {
     MU_ROWS_ROOM(queue->seen.arena, queue->runs, queue->runs_count, queue->runs_capacity);
     return &queue->runs[queue->runs_count++];
 }
 
 static int64_t
-timeout_of(const char *text)
+timeout_parse_ms(const char *text)
 {
     int64_t timeout_ms;
 
@@ -165,7 +165,7 @@ collect_secrets(struct delivery *delivery, const struct mu_config_blocks *params
 
 /* Alerts leave the cluster, and free text can quote an agent or its parameters. */
 static const char *
-mask_fact(struct delivery *delivery, const struct mu_pair *fact)
+mask_fact_secrets(struct delivery *delivery, const struct mu_pair *fact)
 {
     const char *attribute = delivery->event->attribute;
 
@@ -236,26 +236,29 @@ recipient_enqueue(struct delivery *delivery, const struct mu_config_alert *alert
         delivery->lost++;
         return;
     }
-    fact_add(arena, &env, "version", peer_version);
-    fact_add(arena, &env, "kind", event->name ? event->name : kind_name(event->kind));
-    fact_add(arena, &env, "severity", severity_names[event->severity]);
-    fact_add(arena, &env, "node_sequence",
-             mu_text_make(delivery->scratch, "%llu", (unsigned long long)queue->sequence));
+    env_add_alert_variable(arena, &env, "version", peer_version);
+    env_add_alert_variable(arena, &env, "kind", event->name ? event->name : kind_name(event->kind));
+    env_add_alert_variable(arena, &env, "severity", severity_names[event->severity]);
+    env_add_alert_variable(
+        arena, &env, "node_sequence",
+        mu_text_make(delivery->scratch, "%llu", (unsigned long long)queue->sequence));
     for (uint32_t i = 0; i < event->facts_count; i++) {
-        fact_add(arena, &env, event->facts[i].name, mask_fact(delivery, &event->facts[i]));
+        env_add_alert_variable(arena, &env, event->facts[i].name,
+                               mask_fact_secrets(delivery, &event->facts[i]));
     }
-    time_add(delivery, &env, mu_config_lookup(&recipient->meta, "timestamp-format", &input, NULL));
+    env_add_timestamps(delivery, &env,
+                       mu_config_lookup(&recipient->meta, "timestamp-format", &input, NULL));
     if (recipient->value) {
-        fact_add(arena, &env, "recipient", recipient->value);
+        env_add_alert_variable(arena, &env, "recipient", recipient->value);
     }
-    params_add(arena, &env, &recipient->params, &input);
-    run = run_add(queue);
+    env_add_params(arena, &env, &recipient->params, &input);
+    run = agent_run_append(queue);
     *run = (struct mu_alert_run){
         .number = ++queue->next_number,
         .alert = mu_arena_strdup(arena, alert->id),
         .recipient = mu_arena_strdup(arena, recipient->value ? recipient->value : ""),
         .path = mu_arena_strdup(arena, alert->path),
-        .timeout_ms = timeout_of(mu_config_lookup(&recipient->meta, "timeout", &input, NULL)),
+        .timeout_ms = timeout_parse_ms(mu_config_lookup(&recipient->meta, "timeout", &input, NULL)),
         .env = env.items,
         .env_count = (uint32_t)env.count};
 }
@@ -290,26 +293,26 @@ events_enqueue(struct delivery *delivery, const struct mu_state *state,
 }
 
 uint32_t
-mu_alert_queue_compare(struct mu_alert_queue *queue, const struct mu_state *state,
-                       const struct mu_alert_health *health, const struct mu_alert_context *moment,
-                       struct mu_arena *scratch)
+mu_alert_queue_add_health_events(struct mu_alert_queue *queue, const struct mu_state *state,
+                                 const struct mu_alert_health *health,
+                                 const struct mu_alert_context *moment, struct mu_arena *scratch)
 {
     const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
     const struct mu_alert_health settled =
-        mu_alert_incident_settle(&queue->incidents, health, moment->now, scratch);
+        mu_alert_incident_filter_hazards(&queue->incidents, health, moment->now, scratch);
     struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
 
     (void)events_enqueue(&delivery, state,
-                         mu_alert_compare(&queue->seen, &settled, moment->now, scratch));
+                         mu_alert_find_health_events(&queue->seen, &settled, moment->now, scratch));
     return events_enqueue(&delivery, state,
                           mu_alert_incident_update(&queue->incidents, &input, health, scratch));
 }
 
 uint32_t
-mu_alert_queue_jobs(struct mu_alert_queue *queue, const struct mu_state *state,
-                    const struct mu_alert_context *moment, struct mu_arena *scratch,
-                    bool *ret_is_changed)
+mu_alert_queue_add_job_events(struct mu_alert_queue *queue, const struct mu_state *state,
+                              const struct mu_alert_context *moment, struct mu_arena *scratch,
+                              bool *ret_is_changed)
 {
     const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
@@ -321,15 +324,17 @@ mu_alert_queue_jobs(struct mu_alert_queue *queue, const struct mu_state *state,
 }
 
 uint32_t
-mu_alert_queue_wait(struct mu_alert_queue *queue, const struct mu_state *state, const char *awaited,
-                    const struct mu_alert_context *moment, struct mu_arena *scratch)
+mu_alert_queue_add_startup_events(struct mu_alert_queue *queue, const struct mu_state *state,
+                                  const char *awaited, const struct mu_alert_context *moment,
+                                  struct mu_arena *scratch)
 {
     const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
     struct delivery delivery = {.queue = queue, .moment = moment, .scratch = scratch};
 
-    return events_enqueue(&delivery, state,
-                          mu_alert_incident_wait(&queue->incidents, &input, awaited, scratch));
+    return events_enqueue(
+        &delivery, state,
+        mu_alert_incident_check_startup(&queue->incidents, &input, awaited, scratch));
 }
 
 uint32_t
@@ -345,15 +350,16 @@ mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu_state *s
     const struct mu_alert_incident_input input = {state, &queue->seen, moment->node_id,
                                                   moment->now};
 
-    mu_alert_incident_record(&queue->incidents, &input, scratch);
+    mu_alert_incident_record_losses(&queue->incidents, &input, scratch);
     *ret_is_changed =
         events.count > 0 || !had_scanned || next_call_id != queue->seen.baseline.next_call_id;
     return events_enqueue(&delivery, state, events);
 }
 
 uint32_t
-mu_alert_queue_test(struct mu_alert_queue *queue, const struct mu_state *state, const char *id,
-                    const struct mu_alert_context *moment, struct mu_arena *scratch)
+mu_alert_queue_add_test_event(struct mu_alert_queue *queue, const struct mu_state *state,
+                              const char *id, const struct mu_alert_context *moment,
+                              struct mu_arena *scratch)
 {
     const struct mu_state_node *node = mu_state_find_node(state, moment->node_id);
     const struct mu_pair facts[] = {
@@ -384,7 +390,7 @@ mu_alert_queue_test(struct mu_alert_queue *queue, const struct mu_state *state, 
 }
 
 void
-mu_alert_queue_remove(struct mu_alert_queue *queue, uint64_t number)
+mu_alert_queue_remove_run(struct mu_alert_queue *queue, uint64_t number)
 {
     MU_KEEP_IF(run, queue->runs, queue->runs_count, run->number != number);
 }
@@ -407,7 +413,7 @@ visit_queue(struct mu_archive *archive, struct mu_alert_queue *queue)
 {
     mu_archive_u64(archive, &queue->sequence);
     mu_archive_u64(archive, &queue->next_number);
-    mu_alert_visit(archive, &queue->seen);
+    mu_alert_visit_seen(archive, &queue->seen);
     MU_ARCHIVE_ROWS(archive, queue->runs, queue->runs_count, queue->runs_capacity, visit_run);
     if (mu_archive_more(archive, true)) {
         mu_alert_visit_health(archive, &queue->seen);

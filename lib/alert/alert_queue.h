@@ -58,28 +58,31 @@ uint32_t mu_alert_queue_add_events(struct mu_alert_queue *queue, const struct mu
                                    bool *ret_is_changed);
 
 /* The same for the cluster's health. */
-uint32_t mu_alert_queue_compare(struct mu_alert_queue *queue, const struct mu_state *state,
-                                const struct mu_alert_health *health,
-                                const struct mu_alert_context *moment, struct mu_arena *scratch);
+uint32_t mu_alert_queue_add_health_events(struct mu_alert_queue *queue,
+                                          const struct mu_state *state,
+                                          const struct mu_alert_health *health,
+                                          const struct mu_alert_context *moment,
+                                          struct mu_arena *scratch);
 
 /* The same for jobs and schedules; see mu_alert_job_update(). */
-uint32_t mu_alert_queue_jobs(struct mu_alert_queue *queue, const struct mu_state *state,
-                             const struct mu_alert_context *moment, struct mu_arena *scratch,
-                             bool *ret_is_changed);
+uint32_t mu_alert_queue_add_job_events(struct mu_alert_queue *queue, const struct mu_state *state,
+                                       const struct mu_alert_context *moment,
+                                       struct mu_arena *scratch, bool *ret_is_changed);
 
-/* The same for a node that cannot start the cluster; see mu_alert_incident_wait(). */
-uint32_t mu_alert_queue_wait(struct mu_alert_queue *queue, const struct mu_state *state,
-                             const char *awaited, const struct mu_alert_context *moment,
-                             struct mu_arena *scratch);
+/* The same for a node that cannot start the cluster; see mu_alert_incident_check_startup(). */
+uint32_t mu_alert_queue_add_startup_events(struct mu_alert_queue *queue,
+                                           const struct mu_state *state, const char *awaited,
+                                           const struct mu_alert_context *moment,
+                                           struct mu_arena *scratch);
 
 /* Adds the runs of a test: each recipient of the alert 'id' (null: of all) is notified that the
  * node of 'moment' is a member, which it is. Returns the number of runs. */
-uint32_t mu_alert_queue_test(struct mu_alert_queue *queue, const struct mu_state *state,
-                             const char *id, const struct mu_alert_context *moment,
-                             struct mu_arena *scratch);
+uint32_t mu_alert_queue_add_test_event(struct mu_alert_queue *queue, const struct mu_state *state,
+                                       const char *id, const struct mu_alert_context *moment,
+                                       struct mu_arena *scratch);
 
 /* Removes a run that has been; unknown numbers are ignored. */
-void mu_alert_queue_remove(struct mu_alert_queue *queue, uint64_t number);
+void mu_alert_queue_remove_run(struct mu_alert_queue *queue, uint64_t number);
 
 /* Encodes the queue on 'arena'. */
 struct mu_span mu_alert_queue_encode(struct mu_alert_queue *queue, struct mu_arena *arena);

@@ -23,7 +23,7 @@ mu_authorize_has_acls(const struct mu_state *state)
 }
 
 enum mu_authorize_scope
-mu_authorize_find_scope(const struct mu_state *state, const struct mu_api_credentials *who)
+mu_authorize_get_read_scope(const struct mu_state *state, const struct mu_api_credentials *who)
 {
     if (who->uid == 0 || !state || !state->config) {
         return MU_AUTHORIZE_ALL;
@@ -38,7 +38,7 @@ mu_authorize_find_scope(const struct mu_state *state, const struct mu_api_creden
 }
 
 static struct mu_acl_user
-user_get(const struct mu_api_credentials *who)
+acl_user_from_credentials(const struct mu_api_credentials *who)
 {
     return who->remote_node[0] ? (struct mu_acl_user){"", ""}
                                : (struct mu_acl_user){who->user, who->groups ? who->groups : ""};
@@ -48,8 +48,8 @@ bool
 mu_authorize_is_cached(const struct mu_acl_view *cache, const struct mu_state *state,
                        const struct mu_api_credentials *who)
 {
-    const struct mu_acl_user user = user_get(who);
-    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+    const struct mu_acl_user user = acl_user_from_credentials(who);
+    enum mu_authorize_scope scope = mu_authorize_get_read_scope(state, who);
 
     return scope == MU_AUTHORIZE_ALL ||
            mu_acl_view_is_current(cache, state, &user, scope == MU_AUTHORIZE_NO_SECRETS);
@@ -60,8 +60,8 @@ mu_authorize_client(struct mu_acl_view *cache, const struct mu_state *state,
                     const struct mu_api_credentials *who, int64_t wall_ms)
 {
     struct mu_authorize_client client = {.who = who, .state = state};
-    const struct mu_acl_user user = user_get(who);
-    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+    const struct mu_acl_user user = acl_user_from_credentials(who);
+    enum mu_authorize_scope scope = mu_authorize_get_read_scope(state, who);
 
     if (scope != MU_AUTHORIZE_ALL) {
         client.view =
@@ -114,8 +114,8 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
         return -EACCES;
     }
     if (kind->is_work && !view->is_reader && !who->may_submit &&
-        mu_acl_get(view->acl, mu_doc_first_named(mu_doc_root(view->cib), "configuration"), NULL) !=
-            MU_ACL_WRITE) {
+        mu_acl_get_access(view->acl, mu_doc_first_named(mu_doc_root(view->cib), "configuration"),
+                          NULL) != MU_ACL_WRITE) {
         mu_errbuf_set(err,
                       "permission denied: user \"%s\" cannot submit jobs; this "
                       "requires a role with write access to the whole "
@@ -221,8 +221,8 @@ patch_make(const struct mu_doc *seen, const struct mu_doc_element *configuration
 /* Adds the parts that are hidden from the client to its configuration 'xml'. Returns a new
  * document, or null with a message. */
 static struct mu_doc *
-config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct mu_span xml,
-                struct mu_arena *scratch, struct mu_errbuf *err)
+config_restore_hidden(struct mu_acl_view *view, const struct mu_doc *current, struct mu_span xml,
+                      struct mu_arena *scratch, struct mu_errbuf *err)
 {
     struct mu_doc *full = mu_doc_copy(current);
     struct mu_doc *wanted = NULL;
@@ -235,7 +235,7 @@ config_complete(struct mu_acl_view *view, const struct mu_doc *current, struct m
     }
     if (rc == 0) {
         struct mu_doc *seen =
-            mu_acl_filter(mu_acl_make(scratch, view->cib, current, &view->user), scratch);
+            mu_acl_filter_cib(mu_acl_evaluate(scratch, view->cib, current, &view->user), scratch);
 
         if (mu_doc_first(mu_doc_root(seen))) {
             patch = patch_make(seen, mu_doc_root(wanted), scratch);
@@ -272,12 +272,12 @@ config_authorize(struct mu_acl_view *view, struct mu_request *change, struct mu_
     struct mu_text_buffer text;
     int rc = -EACCES;
 
-    wanted = config_complete(view, current, change->xml, scratch, err);
+    wanted = config_restore_hidden(view, current, change->xml, scratch, err);
     if (wanted) {
         rc = mu_acl_override_check(scratch, current, wanted, &view->user, err);
     }
     if (rc == 0) {
-        rc = mu_acl_root_check(scratch, current, wanted, &view->user, err);
+        rc = mu_acl_root_check_escalation(scratch, current, wanted, &view->user, err);
     }
     if (rc == 0) {
         mu_text_buffer_init(&text, scratch);
@@ -296,7 +296,7 @@ config_authorize(struct mu_acl_view *view, struct mu_request *change, struct mu_
 
 /* Returns the XPath of the status elements that 'change' modifies, or null. */
 static const char *
-path_of(const struct mu_request *change, struct mu_arena *arena)
+change_status_xpath(const struct mu_request *change, struct mu_arena *arena)
 {
     const char *node =
         change->node ? mu_text_make(arena, "node_state[@uname='%s']", change->node) : "node_state";
@@ -370,7 +370,7 @@ request_authorize(const struct mu_authorize_client *client, struct mu_request *c
         return 0;
     }
     if (change->resource) {
-        mu_acl_view_include(view, change->resource);
+        mu_acl_view_add_resource_history(view, change->resource);
     }
     if (!view->cib) {
         mu_errbuf_set(err, "cannot evaluate the access control lists at the "
@@ -384,7 +384,7 @@ request_authorize(const struct mu_authorize_client *client, struct mu_request *c
         mu_acl_override_may_set(scratch, view->cib, &view->user, change->node, change->name)) {
         return 0;
     }
-    path = path_of(change, scratch);
+    path = change_status_xpath(change, scratch);
     status = mu_doc_first_named(mu_doc_root(view->cib), "status");
     if (!path || (change->node && strchr(change->node, '\'')) ||
         (change->resource && strchr(change->resource, '\'')) ||
@@ -422,8 +422,8 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
 
 /* Once the placeholders are restored, a correct guess would look like no change. */
 static int
-guesses_check(const struct mu_acl_view *view, const struct mu_request *change,
-              struct mu_arena *scratch, struct mu_errbuf *err)
+secret_guessing_check(const struct mu_acl_view *view, const struct mu_request *change,
+                      struct mu_arena *scratch, struct mu_errbuf *err)
 {
     struct mu_doc *configuration;
     struct mu_doc *sent;
@@ -436,7 +436,7 @@ guesses_check(const struct mu_acl_view *view, const struct mu_request *change,
     sent = mu_doc_new("cib");
     mu_doc_append(mu_doc_edit(sent, mu_doc_root(sent)),
                   mu_doc_make_copy(sent, mu_doc_root(configuration)));
-    rc = mu_acl_check_guesses(view->acl, sent, scratch, err);
+    rc = mu_acl_check_secret_guesses(view->acl, sent, scratch, err);
     mu_doc_free(sent);
     mu_doc_free(configuration);
     return rc;
@@ -451,8 +451,8 @@ mu_authorize_change(const struct mu_authorize_client *client, const json_t *requ
         client->state && !client->view ? client->state->config_xml : (struct mu_span){0};
     int rc = mu_request_complete(request, in_force, change, scratch, err);
 
-    rc = rc < 0 ? rc : guesses_check(client->view, change, scratch, err);
-    rc = rc < 0 ? rc : mu_acl_view_restore(client->state, change, scratch, err);
+    rc = rc < 0 ? rc : secret_guessing_check(client->view, change, scratch, err);
+    rc = rc < 0 ? rc : mu_acl_view_restore_hidden(client->state, change, scratch, err);
     return rc < 0 ? rc : change_authorize(client, change, scratch, err);
 }
 

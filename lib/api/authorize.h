@@ -34,8 +34,8 @@ enum mu_authorize_scope {
 };
 
 /* Returns what 'who' may read in 'state', which may be null. */
-enum mu_authorize_scope mu_authorize_find_scope(const struct mu_state *state,
-                                                const struct mu_api_credentials *who);
+enum mu_authorize_scope mu_authorize_get_read_scope(const struct mu_state *state,
+                                                    const struct mu_api_credentials *who);
 
 /* Evaluates the ACLs of 'state', which may be null, for 'who'. The result is valid until
  * 'cache' is used again. */

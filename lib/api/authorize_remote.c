@@ -70,8 +70,8 @@ is_host_attribute(const struct mu_state *state, const char *asker, const struct 
     if (index == MU_CONFIG_NONE || config->nodes[index].remote_kind != MU_REMOTE_KIND_BUNDLE) {
         return false;
     }
-    last = mu_evidence_find_last(state, host->id,
-                                 config->resources[config->nodes[index].container].id);
+    last = mu_evidence_find_last_op(state, host->id,
+                                    config->resources[config->nodes[index].container].id);
     context.resource = mu_config_bundle_primitive(
         config, mu_config_bundle_of(config, config->nodes[index].container));
     target = mu_params_meta(&context, "container-attribute-target", NULL);

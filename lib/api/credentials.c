@@ -23,16 +23,16 @@ mu_credentials_make_remote(const char *node, const struct mu_api_frame *ask,
 }
 
 bool
-mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups)
+mu_credentials_set_group_rights(struct mu_api_credentials *credentials, const char *groups)
 {
     const struct mu_acl_user user = {.groups = groups};
     bool may_view;
 
-    credentials->may_change = mu_acl_is_member(&user, MU_GROUP_CHANGE) ||
-                              mu_acl_is_member(&user, MU_GROUP_PACEMAKER) ||
+    credentials->may_change = mu_acl_is_group_member(&user, MU_GROUP_CHANGE) ||
+                              mu_acl_is_group_member(&user, MU_GROUP_PACEMAKER) ||
                               strcmp(credentials->user, MU_USER_CLUSTER) == 0;
-    may_view = credentials->may_change || mu_acl_is_member(&user, MU_GROUP_VIEW);
-    credentials->may_submit = mu_acl_is_member(&user, MU_GROUP_JOB);
+    may_view = credentials->may_change || mu_acl_is_group_member(&user, MU_GROUP_VIEW);
+    credentials->may_submit = mu_acl_is_group_member(&user, MU_GROUP_JOB);
     credentials->is_job_only = credentials->may_submit && !may_view;
     return may_view || credentials->is_job_only;
 }

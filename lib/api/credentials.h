@@ -47,7 +47,7 @@ void mu_credentials_make_remote(const char *node, const struct mu_api_frame *ask
 
 /* Sets the rights of 'credentials' from its user name and from 'groups', which are names
  * that each end in a newline. Returns false if it has no rights at all. */
-bool mu_credentials_grant(struct mu_api_credentials *credentials, const char *groups);
+bool mu_credentials_set_group_rights(struct mu_api_credentials *credentials, const char *groups);
 
 /* Returns a digest of everything in 'who' that an authorization depends on. */
 struct mu_digest mu_credentials_digest(struct mu_arena *scratch,

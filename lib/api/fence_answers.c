@@ -7,14 +7,14 @@
 #include <string.h>
 
 static json_int_t
-level_of(const json_t *way)
+device_fencing_level(const json_t *way)
 {
     return mu_field_number(way, "level");
 }
 
 /* What is wrong with one device for one node, or null. */
 static const char *
-fault_of(const json_t *way, bool is_member)
+device_problem_describe(const json_t *way, bool is_member)
 {
     const char *state = mu_field_text(way, "state");
     const char *text = mu_field_text(way, "text");
@@ -40,14 +40,14 @@ static void
 device_result_add(json_t *ways, const json_t *way, const char *node, const char *by, bool is_member)
 {
     const char *target = mu_field_text(way, "node");
-    const char *fault = fault_of(way, is_member);
+    const char *fault = device_problem_describe(way, is_member);
 
     if (target && strcmp(target, node) == 0) {
         (void)json_array_append_new(
             ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*}", "device",
-                            mu_field_text(way, "device"), "level", level_of(way), "by", by, "state",
-                            mu_field_text(way, "state"), "good", !fault, "text", fault, "lease",
-                            json_object_get(way, "lease")));
+                            mu_field_text(way, "device"), "level", device_fencing_level(way), "by",
+                            by, "state", mu_field_text(way, "state"), "good", !fault, "text", fault,
+                            "lease", json_object_get(way, "lease")));
     }
 }
 
@@ -88,8 +88,8 @@ can_be_fenced(const json_t *ways)
 
         json_array_foreach(ways, k, other)
         {
-            is_good =
-                is_good && (level_of(other) != level_of(one) || mu_field_is_true(other, "good"));
+            is_good = is_good && (device_fencing_level(other) != device_fencing_level(one) ||
+                                  mu_field_is_true(other, "good"));
         }
         if (is_good) {
             return true;
@@ -100,7 +100,7 @@ can_be_fenced(const json_t *ways)
 
 /* Returns a new string with the remedy for a node without a device, or null. */
 static json_t *
-hint_of(const json_t *machines, const char *node)
+missing_device_hint(const json_t *machines, const char *node)
 {
     const json_t *machine;
     size_t i;
@@ -141,9 +141,11 @@ mu_fence_answers_evaluate(const json_t *machines)
             device_results_collect(machines, name ? name : "", mu_field_is_true(machine, "member"));
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s?, s:b, s:o, s:o*}", "node", name, "can_be_fenced",
-                             can_be_fenced(ways), "devices", ways, "hint",
-                             json_array_size(ways) ? NULL : hint_of(machines, name ? name : "")));
+            nodes,
+            json_pack("{s:s?, s:b, s:o, s:o*}", "node", name, "can_be_fenced", can_be_fenced(ways),
+                      "devices", ways, "hint",
+                      json_array_size(ways) ? NULL
+                                            : missing_device_hint(machines, name ? name : "")));
     }
     return nodes;
 }

@@ -11,7 +11,7 @@
 static const size_t arena_size_max = 16 << 20;
 
 static json_t *
-lines_json(struct mu_lease_list list, struct mu_arena *arena)
+absences_to_json(struct mu_lease_list list, struct mu_arena *arena)
 {
     const struct mu_absences entries = mu_lease_decode_list(arena, list);
     json_t *lines = json_array();
@@ -23,7 +23,7 @@ lines_json(struct mu_lease_list list, struct mu_arena *arena)
 }
 
 static json_t *
-text_json(const char *text)
+nonempty_text_to_json(const char *text)
 {
     return *text ? json_string(text) : NULL;
 }
@@ -43,19 +43,21 @@ lease_json(const struct mu_state *state, const struct mu_lease_status *status,
     bool is_delayed = status->wait_ms > 0 && policy.least_ms > status->wait_ms;
 
     return json_pack("{s:s, s:o?, s:o?, s:o?, s:o?, s:s?, s:o, s:o, s:o?, s:o?, s:o}", "state",
-                     mu_lease_state_name(status->state), "problem", text_json(status->problem),
-                     "watchdog", text_json(status->watchdog), "outage_ms",
+                     mu_lease_state_name(status->state), "problem",
+                     nonempty_text_to_json(status->problem), "watchdog",
+                     nonempty_text_to_json(status->watchdog), "outage_ms",
                      time_json(status->outage_ms), "wait_ms",
                      time_json(is_delayed ? policy.least_ms : status->wait_ms), "witness",
-                     policy.witness, "disks", lines_json(status->disks, arena), "missing",
-                     lines_json(status->missing, arena), "last_test", text_json(status->last_test),
-                     "timing", text_json(mu_guard_timing_name(status->timing)), "silent_links",
-                     lines_json(status->silent_links, arena));
+                     policy.witness, "disks", absences_to_json(status->disks, arena), "missing",
+                     absences_to_json(status->missing, arena), "last_test",
+                     nonempty_text_to_json(status->last_test), "timing",
+                     nonempty_text_to_json(mu_guard_watchdog_timing_name(status->timing)),
+                     "silent_links", absences_to_json(status->silent_links, arena));
 }
 
 /* Returns why self-fencing is off, or null. */
 static const char *
-off_explain(const struct mu_state *state, struct mu_arena *arena)
+disabled_explain(const struct mu_state *state, struct mu_arena *arena)
 {
     struct mu_config_options options;
 
@@ -81,7 +83,7 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
               const struct mu_lease_status *status, struct mu_arena *arena)
 {
     const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
-    const char *off = off_explain(state, arena);
+    const char *off = disabled_explain(state, arena);
 
     if (off) {
         return off;
@@ -113,7 +115,7 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
 }
 
 void
-mu_fence_lease_check(json_t *way, const struct mu_state *state)
+mu_fence_lease_fill_answer(json_t *way, const struct mu_state *state)
 {
     const char *name = mu_field_text(way, "node");
     const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;

@@ -13,6 +13,6 @@
 
 /* Sets "state", "text" and "lease" in 'way', an answer about its "node"; see fence_answers.h.
  * What was set before is replaced, so an old answer can be brought up to date. */
-void mu_fence_lease_check(json_t *way, const struct mu_state *state);
+void mu_fence_lease_fill_answer(json_t *way, const struct mu_state *state);
 
 #endif /* MU_API_FENCE_LEASE_H */

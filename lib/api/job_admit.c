@@ -18,7 +18,8 @@ static const int64_t CLOCK_SKEW_MS = 60000;
 
 /* Such a job would wait for ever. */
 static int
-bundle_check(const struct mu_config *config, const struct mu_job *job, struct mu_errbuf *err)
+bundle_target_reject(const struct mu_config *config, const struct mu_job *job,
+                     struct mu_errbuf *err)
 {
     const struct mu_config_node *node = mu_config_find_node(config, job->node);
     uint32_t resource = mu_config_find_resource(config, job->resource);
@@ -50,7 +51,7 @@ submission_check(const struct mu_state *state, const struct mu_job *job, struct 
                            "in the future, in milliseconds since 1970");
         return -EINVAL;
     }
-    return state->config ? bundle_check(state->config, job, err) : 0;
+    return state->config ? bundle_target_reject(state->config, job, err) : 0;
 }
 
 /* Whether only the format with options can record all of the job. */
@@ -65,7 +66,7 @@ needs_options_format(const struct mu_job *job)
 
 /* The job that the entry would add to the unfinished ones, or null. */
 static const struct mu_job *
-job_opened(const struct mu_state *state, const struct mu_job_entry *entry)
+job_queued_by_entry(const struct mu_state *state, const struct mu_job_entry *entry)
 {
     const struct mu_job *job;
 
@@ -83,11 +84,11 @@ mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentia
                      struct mu_job_entry *entry, struct mu_errbuf *err)
 {
     bool is_submission = entry->type == MU_JOB_ENTRY_SUBMIT;
-    const struct mu_job *limited = credentials->uid != 0 ? job_opened(state, entry) : NULL;
+    const struct mu_job *limited = credentials->uid != 0 ? job_queued_by_entry(state, entry) : NULL;
     int r = is_submission ? submission_check(state, &entry->job, err) : 0;
 
     if (r == 0 && limited) {
-        r = mu_job_totals_check_user(&state->jobs.totals, limited, err);
+        r = mu_job_totals_check_user_quota(&state->jobs.totals, limited, err);
     }
     if (r == 0) {
         entry->job.is_priority_granted = is_submission && credentials->uid == 0 &&

@@ -24,7 +24,7 @@ MU_NODISCARD int mu_job_request_read(const json_t *request,
 
 /* Returns a new JSON value for an argument, path, script or value of a variable: a string,
  * or {"hex": DIGITS} if 'bytes' is not UTF-8. */
-json_t *mu_job_request_bytes(const char *bytes, struct mu_arena *scratch);
+json_t *mu_job_request_encode_bytes(const char *bytes, struct mu_arena *scratch);
 
 /* Checks such an entry against the cluster (job_admit.c): its queues and the limits of the user.
  * Adds the options that the job needs. Returns 0, or a negative errno with a message. */

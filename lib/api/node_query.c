@@ -23,7 +23,7 @@ static const struct row {
  * It returns null if the value is missing or invalid, or if 'at' is null. */
 
 static const char *
-take_number(const char *at, uint64_t *ret_number)
+parse_number(const char *at, uint64_t *ret_number)
 {
     uint64_t number = 0;
 
@@ -43,7 +43,7 @@ take_number(const char *at, uint64_t *ret_number)
 }
 
 static const char *
-take_node(const char *at, const char *delimiters, char node[MU_NAME_SIZE_MAX])
+parse_node_name(const char *at, const char *delimiters, char node[MU_NAME_SIZE_MAX])
 {
     size_t length = at && at[0] == ' ' ? strcspn(at + 1, delimiters) : 0;
 
@@ -56,7 +56,7 @@ take_node(const char *at, const char *delimiters, char node[MU_NAME_SIZE_MAX])
 }
 
 static const char *
-take_text(const char *at, const char **ret_text)
+parse_trailing_text(const char *at, const char **ret_text)
 {
     if (!at || at[0] != ' ') {
         return NULL;
@@ -66,18 +66,18 @@ take_text(const char *at, const char **ret_text)
 }
 
 static const char *
-take_argument(const char *at, enum mu_node_query_argument argument, struct mu_node_query *query)
+parse_argument(const char *at, enum mu_node_query_argument argument, struct mu_node_query *query)
 {
     switch (argument) {
     case MU_NODE_ARGUMENT_NONE:
         return at;
     case MU_NODE_ARGUMENT_TEXT:
-        return take_text(at, &query->text);
+        return parse_trailing_text(at, &query->text);
     case MU_NODE_ARGUMENT_NODE_TEXT:
-        return take_text(take_node(at, " ", query->node), &query->text);
+        return parse_trailing_text(parse_node_name(at, " ", query->node), &query->text);
     case MU_NODE_ARGUMENT_RUN:
-        at = take_number(take_number(at, &query->run), &query->offset);
-        return take_node(at, "", query->node);
+        at = parse_number(parse_number(at, &query->run), &query->offset);
+        return parse_node_name(at, "", query->node);
     }
     mu_unreachable();
 }
@@ -92,7 +92,7 @@ mu_node_query_parse(const char *wire, struct mu_node_query *ret_query, struct mu
         struct mu_node_query query = {.type = (enum mu_node_query_type)i};
         size_t length = strlen(rows[i].name);
         const char *rest = strncmp(wire, rows[i].name, length) == 0
-                               ? take_argument(wire + length, rows[i].argument, &query)
+                               ? parse_argument(wire + length, rows[i].argument, &query)
                                : NULL;
 
         if (rest && *rest == '\0') {
@@ -139,7 +139,7 @@ mu_node_query_permission(const char *wire)
 }
 
 bool
-mu_node_query_is_for(const struct mu_node_query *query, const char *node)
+mu_node_query_targets_node(const struct mu_node_query *query, const char *node)
 {
     return query->node[0] == '\0' || strcmp(query->node, node) == 0;
 }

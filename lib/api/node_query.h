@@ -75,7 +75,7 @@ const char *mu_node_query_format(const struct mu_node_query *query, struct mu_ar
 enum mu_node_query_permission mu_node_query_permission(const char *wire);
 
 /* Returns whether the node called 'node' replies to 'query'. */
-bool mu_node_query_is_for(const struct mu_node_query *query, const char *node);
+bool mu_node_query_targets_node(const struct mu_node_query *query, const char *node);
 
 /* Returns whether remote and guest nodes get 'query'; see daemon/job/remote_worker.c. */
 bool mu_node_query_reaches_remotes(const struct mu_node_query *query);

@@ -48,7 +48,7 @@ struct evaluation {
 };
 
 static bool
-may_send(const struct mu_authorize_client *client, const char *name)
+may_send_request(const struct mu_authorize_client *client, const char *name)
 {
     json_t *request = json_pack("{s:s, s:s}", "request", name, "name", "fencing");
     const struct mu_request_kind *kind = NULL;
@@ -75,8 +75,8 @@ permission_record(struct evaluation *work, const char *key, const char *name, bo
 }
 
 static struct probe *
-probe_add(struct evaluation *work, const char *key, const char *name,
-          const struct mu_doc_element *element)
+trial_edit_add(struct evaluation *work, const char *key, const char *name,
+               const struct mu_doc_element *element)
 {
     struct probe *probe = mu_vec_add(work->scratch, &work->probes);
 
@@ -91,9 +91,9 @@ section_get(struct evaluation *work, const char *name)
 }
 
 static enum mu_acl_access
-access_now(const struct evaluation *work, const struct mu_doc_element *element)
+element_access_get(const struct evaluation *work, const struct mu_doc_element *element)
 {
-    return mu_acl_get(work->client->view->acl, element, NULL);
+    return mu_acl_get_access(work->client->view->acl, element, NULL);
 }
 
 static bool
@@ -104,7 +104,7 @@ is_visible(const struct evaluation *work, const char *name)
 
 /* Asking mu_authorize_change() would search the whole status once for each resource. */
 static void
-histories_collect(struct evaluation *work, const struct mu_doc_element *status)
+history_access_collect(struct evaluation *work, const struct mu_doc_element *status)
 {
     mu_index_init(&work->histories, work->scratch);
     mu_index_init(&work->guarded, work->scratch);
@@ -115,33 +115,33 @@ histories_collect(struct evaluation *work, const struct mu_doc_element *status)
         if (id) {
             (void)mu_index_add(&work->histories, id, 0);
         }
-        if (id && access_now(work, one) != MU_ACL_WRITE) {
+        if (id && element_access_get(work, one) != MU_ACL_WRITE) {
             (void)mu_index_add(&work->guarded, id, 0);
         }
     }
 }
 
 static void
-resource_probe(struct evaluation *work, struct mu_doc_element *resource, const char *id)
+resource_rights_test(struct evaluation *work, struct mu_doc_element *resource, const char *id)
 {
     struct mu_doc_element *location = mu_doc_add(section_get(work, "constraints"), "rsc_location");
 
     mu_doc_set(location, "id", mu_text_make(work->scratch, "cli-prefer-%s", id));
     mu_doc_set(location, "rsc", id);
-    probe_add(work, "move", id, location);
-    probe_add(work, "resource", id, resource);
-    probe_add(work, "start", id,
-              mu_acl_override_attribute(resource, "meta_attributes", "target-role"));
-    probe_add(work, "resource_maintenance", id,
-              mu_acl_override_attribute(resource, "meta_attributes", "maintenance"));
+    trial_edit_add(work, "move", id, location);
+    trial_edit_add(work, "resource", id, resource);
+    trial_edit_add(work, "start", id,
+                   mu_acl_override_ensure_nvpair(resource, "meta_attributes", "target-role"));
+    trial_edit_add(work, "resource_maintenance", id,
+                   mu_acl_override_ensure_nvpair(resource, "meta_attributes", "maintenance"));
 }
 
 static void
-resources_probe(struct evaluation *work, const struct mu_doc_element *status)
+all_resource_rights_test(struct evaluation *work, const struct mu_doc_element *status)
 {
     struct mu_doc_element *resources = section_get(work, "resources");
 
-    histories_collect(work, status);
+    history_access_collect(work, status);
     MU_DOC_FOREACH_IN_TREE(one, resources)
     {
         const char *id = mu_doc_get(one, "id");
@@ -150,17 +150,17 @@ resources_probe(struct evaluation *work, const struct mu_doc_element *status)
             !is_visible(work, id)) {
             continue;
         }
-        resource_probe(work, one, id);
+        resource_rights_test(work, one, id);
         permission_record(work, "cleanup", id,
                           mu_index_find(&work->histories, id) == MU_INDEX_NONE
-                              ? access_now(work, status) == MU_ACL_WRITE
+                              ? element_access_get(work, status) == MU_ACL_WRITE
                               : mu_index_find(&work->guarded, id) == MU_INDEX_NONE);
     }
-    probe_add(work, "new_resource", NULL, mu_doc_add(resources, "primitive"));
+    trial_edit_add(work, "new_resource", NULL, mu_doc_add(resources, "primitive"));
 }
 
 static void
-node_probe(struct evaluation *work, struct mu_doc_element *node, bool is_new)
+node_rights_test(struct evaluation *work, struct mu_doc_element *node, bool is_new)
 {
     const char *name = mu_doc_get(node, "uname");
     struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = name};
@@ -171,23 +171,23 @@ node_probe(struct evaluation *work, struct mu_doc_element *node, bool is_new)
     }
     permission_record(work, "fence", name,
                       mu_authorize_change(work->client, NULL, &fence, work->scratch, &err) == 0);
-    probe_add(work, "node", name, node);
-    probe_add(work, "standby", name,
-              mu_acl_override_attribute(node, "instance_attributes", "standby"))
+    trial_edit_add(work, "node", name, node);
+    trial_edit_add(work, "standby", name,
+                   mu_acl_override_ensure_nvpair(node, "instance_attributes", "standby"))
         ->created = is_new ? node : NULL;
-    probe_add(work, "node_maintenance", name,
-              mu_acl_override_attribute(node, "instance_attributes", "maintenance"))
+    trial_edit_add(work, "node_maintenance", name,
+                   mu_acl_override_ensure_nvpair(node, "instance_attributes", "maintenance"))
         ->created = is_new ? node : NULL;
 }
 
 static void
-nodes_probe(struct evaluation *work, const struct mu_doc_element *status)
+all_node_rights_test(struct evaluation *work, const struct mu_doc_element *status)
 {
     struct mu_doc_element *nodes = section_get(work, "nodes");
 
     MU_DOC_FOREACH(one, nodes)
     {
-        node_probe(work, one, false);
+        node_rights_test(work, one, false);
     }
     /* A remote node is in the section only once it has an attribute. */
     MU_DOC_FOREACH(one, status)
@@ -199,21 +199,24 @@ nodes_probe(struct evaluation *work, const struct mu_doc_element *status)
 
             mu_doc_set(node, "id", name);
             mu_doc_set(node, "uname", name);
-            node_probe(work, node, true);
+            node_rights_test(work, node, true);
         }
     }
 }
 
 static void
-cluster_probe(struct evaluation *work)
+cluster_rights_test(struct evaluation *work)
 {
     struct mu_doc_element *options = section_get(work, "crm_config");
 
-    probe_add(work, "constraints", NULL, mu_doc_add(section_get(work, "constraints"), "rsc_order"));
-    probe_add(work, "options", NULL,
-              mu_acl_override_attribute(options, "cluster_property_set", "no-quorum-policy"));
-    probe_add(work, "maintenance", NULL,
-              mu_acl_override_attribute(options, "cluster_property_set", "maintenance-mode"));
+    trial_edit_add(work, "constraints", NULL,
+                   mu_doc_add(section_get(work, "constraints"), "rsc_order"));
+    trial_edit_add(
+        work, "options", NULL,
+        mu_acl_override_ensure_nvpair(options, "cluster_property_set", "no-quorum-policy"));
+    trial_edit_add(
+        work, "maintenance", NULL,
+        mu_acl_override_ensure_nvpair(options, "cluster_property_set", "maintenance-mode"));
 }
 
 static void
@@ -230,21 +233,21 @@ acls_evaluate(struct evaluation *work)
         mu_doc_remove(mu_doc_first_named(root, "status"));
     }
     work->configuration = mu_doc_first_named(root, "configuration");
-    resources_probe(work, status);
-    nodes_probe(work, status);
-    cluster_probe(work);
-    acl = mu_acl_make(work->scratch, view->is_reader ? NULL : view->cib, trial, &view->user);
+    all_resource_rights_test(work, status);
+    all_node_rights_test(work, status);
+    cluster_rights_test(work);
+    acl = mu_acl_evaluate(work->scratch, view->is_reader ? NULL : view->cib, trial, &view->user);
     for (size_t i = 0; i < work->probes.count; i++) {
         const struct probe *probe = &work->probes.items[i];
 
         permission_record(
             work, probe->key, probe->name,
-            mu_acl_get(acl, probe->element, NULL) == MU_ACL_WRITE &&
-                (!probe->created || mu_acl_get(acl, probe->created, NULL) == MU_ACL_WRITE));
+            mu_acl_get_access(acl, probe->element, NULL) == MU_ACL_WRITE &&
+                (!probe->created || mu_acl_get_access(acl, probe->created, NULL) == MU_ACL_WRITE));
     }
     MU_DOC_FOREACH_IN_TREE(one, work->configuration)
     {
-        if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE) {
+        if (mu_acl_get_access(acl, one, NULL) == MU_ACL_WRITE) {
             is_any_writable = true;
         } else {
             permission_record(work, "rollback", NULL, false);
@@ -256,11 +259,11 @@ acls_evaluate(struct evaluation *work)
 }
 
 static json_t *
-value_make(const struct evaluation *work, const char *key, const char *request)
+permission_to_json(const struct evaluation *work, const char *key, const char *request)
 {
     json_t *names = json_object_get(work->granted, key);
 
-    if (!may_send(work->client, request)) {
+    if (!may_send_request(work->client, request)) {
         return json_false();
     }
     if (json_object_get(work->denied, key)) {
@@ -278,12 +281,13 @@ mu_permissions_list(const struct mu_authorize_client *client, struct mu_arena *s
         .client = client, .scratch = scratch, .granted = json_object(), .denied = json_object()};
     json_t *result = work.granted && work.denied ? json_object() : NULL;
 
-    if (result && client->view && client->view->cib && may_send(client, "config")) {
+    if (result && client->view && client->view->cib && may_send_request(client, "config")) {
         acls_evaluate(&work);
     }
     for (size_t i = 0; result && i < sizeof(permissions) / sizeof(permissions[0]); i++) {
-        (void)json_object_set_new(result, permissions[i].key,
-                                  value_make(&work, permissions[i].key, permissions[i].request));
+        (void)json_object_set_new(
+            result, permissions[i].key,
+            permission_to_json(&work, permissions[i].key, permissions[i].request));
     }
     json_decref(work.granted);
     json_decref(work.denied);

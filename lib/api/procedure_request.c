@@ -126,11 +126,11 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
         .change = {.config_epoch = client->state->config_epoch + 1,
                    .user = client->who->user,
                    .balance = mu_show_balance_read_change(json_object_get(json, "move"), arena)}};
-    while (action >= 0 && !mu_field_is(json, "action", actions[action])) {
+    while (action >= 0 && !mu_field_text_equals(json, "action", actions[action])) {
         action--;
     }
     while (request->kind > MU_PROCEDURE_UPDATE &&
-           !mu_field_is(json, "kind", mu_procedure_kind_name(request->kind))) {
+           !mu_field_text_equals(json, "kind", mu_procedure_kind_name(request->kind))) {
         request->kind--;
     }
     if (action < 0 || request->kind == MU_PROCEDURE_UPDATE ||
@@ -149,10 +149,10 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
 
 /* A fencing is part of the plan only for a drill. */
 static int
-start_admit(const struct mu_state *state, const struct mu_procedure_request *request,
-            struct mu_arena *arena, struct mu_errbuf *err)
+start_conflicts_check(const struct mu_state *state, const struct mu_procedure_request *request,
+                      struct mu_arena *arena, struct mu_errbuf *err)
 {
-    const struct mu_procedure first = mu_procedure_find(&state->jobs, state->wall_ms);
+    const struct mu_procedure first = mu_procedure_find_active(&state->jobs, state->wall_ms);
     const char *conflict = mu_procedure_find_conflict(&state->jobs, request, state->wall_ms, arena);
     const char *fencing = first.owner == request->owner && first.kind != MU_PROCEDURE_DRILL
                               ? mu_procedure_find_fencing(arena, state, first.started_ms)
@@ -195,12 +195,12 @@ may_start_drill(const struct mu_authorize_client *client, struct mu_drill_record
 
 /* A record makes other work wait, so it needs the right to make the change that it announces. */
 static bool
-may_record(const struct mu_authorize_client *client, const struct mu_procedure_request *request,
-           struct mu_arena *arena)
+may_record_procedure(const struct mu_authorize_client *client,
+                     const struct mu_procedure_request *request, struct mu_arena *arena)
 {
     const struct mu_acl_view *view = client->view;
     const struct mu_procedure first =
-        mu_procedure_find(&client->state->jobs, client->state->wall_ms);
+        mu_procedure_find_active(&client->state->jobs, client->state->wall_ms);
 
     if (!view || view->is_writer) {
         return true;
@@ -226,7 +226,7 @@ cancel_resolve(const struct mu_authorize_client *client, struct mu_procedure_req
                struct mu_errbuf *err)
 {
     const struct mu_procedure first =
-        mu_procedure_find(&client->state->jobs, client->state->wall_ms);
+        mu_procedure_find_active(&client->state->jobs, client->state->wall_ms);
 
     if (first.kind != request->kind || (*request->node && strcmp(first.node, request->node) != 0)) {
         mu_errbuf_set(err, "no such procedure is in progress; see \"muster status\"");
@@ -279,15 +279,18 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
     if (drill && !client->who->remote_node[0]) {
         *ret_entry = mu_procedure_make_entry(request, arena);
     }
-    error = request.action == MU_PROCEDURE_START ? start_admit(state, &request, arena, err) : 0;
+    error = request.action == MU_PROCEDURE_START
+                ? start_conflicts_check(state, &request, arena, err)
+                : 0;
     if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_DRILL &&
-        mu_procedure_has_drill(&state->jobs.procedures) && may_record(client, &request, arena)) {
+        mu_procedure_has_drill(&state->jobs.procedures) &&
+        may_record_procedure(client, &request, arena)) {
         return 1; /* If an abort cannot be stored, its client must get the error. */
     }
     if (error) {
         return error;
     }
-    return action != ACTION_CHECK && may_record(client, &request, arena) &&
+    return action != ACTION_CHECK && may_record_procedure(client, &request, arena) &&
            mu_state_level(state) >= MU_FEATURE_PROCEDURE &&
-           !mu_job_context_why_unstored(state, arena);
+           !mu_job_context_explain_read_only(state, arena);
 }

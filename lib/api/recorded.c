@@ -10,8 +10,8 @@
 #include "recording/past.h"
 
 int
-mu_recorded_read(const json_t *request, const struct mu_authorize_client *client,
-                 struct mu_recorded_query *ret_query, struct mu_errbuf *err)
+mu_recorded_parse_query(const json_t *request, const struct mu_authorize_client *client,
+                        struct mu_recorded_query *ret_query, struct mu_errbuf *err)
 {
     const char *at = mu_field_text(request, "at");
     const char *name = mu_field_text(request, "name");
@@ -56,8 +56,8 @@ hide_secrets(char *text, const struct mu_status_context *context, const char *us
 }
 
 char *
-mu_recorded_respond(const struct mu_recorded_query *query, struct mu_span entries,
-                    struct mu_arena *arena)
+mu_recorded_make_response(const struct mu_recorded_query *query, struct mu_span entries,
+                          struct mu_arena *arena)
 {
     struct mu_player *player = mu_player_new(arena);
     struct mu_past past = {.arena = arena, .user = query->user};
@@ -68,11 +68,11 @@ mu_recorded_respond(const struct mu_recorded_query *query, struct mu_span entrie
     char *text;
 
     if (rc == 0) {
-        mu_past_open(&past, player, query->wall_ms);
-        result = mu_past_answer(&past, query->name, &err);
+        mu_past_init_context(&past, player, query->wall_ms);
+        result = mu_past_answer_request(&past, query->name, &err);
         rc = result ? 0 : -EINVAL;
     }
-    response = rc == 0 ? mu_response_result(result) : mu_response_error(rc, err.text);
+    response = rc == 0 ? mu_response_make_result(result) : mu_response_make_error(rc, err.text);
     text = json_dumps(response, JSON_COMPACT);
     json_decref(response);
     if (text && rc == 0 && query->hides_secrets) {

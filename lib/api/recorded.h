@@ -17,11 +17,13 @@ struct mu_recorded_query {
 };
 
 /* Returns 0, or a negative errno with a message. */
-MU_NODISCARD int mu_recorded_read(const json_t *request, const struct mu_authorize_client *client,
-                                  struct mu_recorded_query *ret_query, struct mu_errbuf *err);
+MU_NODISCARD int mu_recorded_parse_query(const json_t *request,
+                                         const struct mu_authorize_client *client,
+                                         struct mu_recorded_query *ret_query,
+                                         struct mu_errbuf *err);
 
 /* Returns the text of the response on the heap, or null. */
-char *mu_recorded_respond(const struct mu_recorded_query *query, struct mu_span entries,
-                          struct mu_arena *arena);
+char *mu_recorded_make_response(const struct mu_recorded_query *query, struct mu_span entries,
+                                struct mu_arena *arena);
 
 #endif /* MU_API_RECORDED_H */

@@ -2,8 +2,8 @@
 #include "api/remote_throttle.h"
 
 bool
-mu_remote_throttle_admit(struct mu_remote_throttle *throttle, const struct mu_state *state,
-                         struct mu_instant now)
+mu_remote_throttle_admit_change(struct mu_remote_throttle *throttle, const struct mu_state *state,
+                                struct mu_instant now)
 {
     if (!state->is_plan_dropped || state->plan_number != throttle->plan_number) {
         throttle->plan_number = state->plan_number;

@@ -23,7 +23,7 @@ struct mu_remote_throttle {
 };
 
 /* Returns whether the node may submit a change now, and counts it if so. */
-bool mu_remote_throttle_admit(struct mu_remote_throttle *throttle, const struct mu_state *state,
-                              struct mu_instant now);
+bool mu_remote_throttle_admit_change(struct mu_remote_throttle *throttle,
+                                     const struct mu_state *state, struct mu_instant now);
 
 #endif /* MU_API_REMOTE_THROTTLE_H */

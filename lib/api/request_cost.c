@@ -23,13 +23,13 @@ enum {
 };
 
 bool
-mu_request_cost_applies_roles(const struct mu_state *state, const struct mu_api_credentials *who,
-                              const struct mu_request_kind *kind, const json_t *request)
+mu_request_cost_has_acl_work(const struct mu_state *state, const struct mu_api_credentials *who,
+                             const struct mu_request_kind *kind, const json_t *request)
 {
     /* A partial update by a restricted client is refused at once. */
     bool is_partial = json_string_length(json_object_get(request, "digest")) > 0 &&
                       mu_field_number(request, "head") != 0;
-    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+    enum mu_authorize_scope scope = mu_authorize_get_read_scope(state, who);
 
     /* A frugal view has shown that the rules are cheap for the configuration. */
     if (scope != MU_AUTHORIZE_ALL && strcmp(kind->name, "cib") == 0) {
@@ -59,7 +59,7 @@ are_nodes_small(const struct mu_state *state)
 bool
 mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_credentials *who)
 {
-    enum mu_authorize_scope scope = mu_authorize_find_scope(state, who);
+    enum mu_authorize_scope scope = mu_authorize_get_read_scope(state, who);
     size_t rows = 0;
 
     if (scope != MU_AUTHORIZE_BY_ROLES) {
@@ -113,8 +113,8 @@ mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_k
 }
 
 static int
-config_screen(const struct mu_state *state, struct mu_span xml, struct mu_arena *scratch,
-              struct mu_errbuf *err)
+config_prevalidate(const struct mu_state *state, struct mu_span xml, struct mu_arena *scratch,
+                   struct mu_errbuf *err)
 {
     const struct mu_config *config;
     struct mu_doc *doc;
@@ -132,7 +132,7 @@ config_screen(const struct mu_state *state, struct mu_span xml, struct mu_arena 
 }
 
 static bool
-has_document(const struct mu_request *change)
+query_has_document(const struct mu_request *change)
 {
     struct mu_node_query query;
     json_t *document;
@@ -149,9 +149,9 @@ has_document(const struct mu_request *change)
 }
 
 int
-mu_request_cost_screen(const struct mu_state *state, json_t *request,
-                       const struct mu_request *change, struct mu_arena *scratch,
-                       struct mu_errbuf *err)
+mu_request_cost_prevalidate(const struct mu_state *state, json_t *request,
+                            const struct mu_request *change, struct mu_arena *scratch,
+                            struct mu_errbuf *err)
 {
     const char *key;
     json_t *value;
@@ -160,13 +160,13 @@ mu_request_cost_screen(const struct mu_state *state, json_t *request,
     json_object_foreach(request, key, value)
     {
         if (json_string_length(value) > MU_VALUE_SIZE_MAX &&
-            !mu_names_is_among(key, "xml message program") && !has_document(change)) {
+            !mu_names_is_among(key, "xml message program") && !query_has_document(change)) {
             mu_errbuf_set(err, "invalid value for field \"%s\": expected at most %d bytes", key,
                           MU_VALUE_SIZE_MAX);
             return -E2BIG;
         }
     }
     return state && change->xml.size > state->config_xml.size + CONFIG_SIZE_MAX
-               ? config_screen(state, change->xml, scratch, err)
+               ? config_prevalidate(state, change->xml, scratch, err)
                : 0;
 }

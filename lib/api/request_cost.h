@@ -19,9 +19,9 @@ enum { MU_REQUEST_COST_TEXT_SIZE_MAX = 32 << 10 };
 
 /* Returns whether a request applies the roles of 'who' or the masking of secrets to more than a
  * small present configuration, which is never cheap. */
-bool mu_request_cost_applies_roles(const struct mu_state *state,
-                                   const struct mu_api_credentials *who,
-                                   const struct mu_request_kind *kind, const json_t *request);
+bool mu_request_cost_has_acl_work(const struct mu_state *state,
+                                  const struct mu_api_credentials *who,
+                                  const struct mu_request_kind *kind, const json_t *request);
 
 /* For mu_authorize_client() with a frugal view. */
 bool mu_request_cost_is_view_cheap(const struct mu_state *state,
@@ -33,8 +33,8 @@ bool mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_requ
 
 /* Refuses a large invalid change, which every member would otherwise read in its event loop.
  * 'change' was decoded from 'request'. Returns 0, or a negative errno with a message. */
-MU_NODISCARD int mu_request_cost_screen(const struct mu_state *state, json_t *request,
-                                        const struct mu_request *change, struct mu_arena *scratch,
-                                        struct mu_errbuf *err);
+MU_NODISCARD int mu_request_cost_prevalidate(const struct mu_state *state, json_t *request,
+                                             const struct mu_request *change,
+                                             struct mu_arena *scratch, struct mu_errbuf *err);
 
 #endif /* MU_API_REQUEST_COST_H */

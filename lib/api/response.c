@@ -8,20 +8,20 @@
 #include "api/request_kind.h"
 
 json_t *
-mu_response_result(json_t *result)
+mu_response_make_result(json_t *result)
 {
     return json_pack("{s:o}", "result", result);
 }
 
 json_t *
-mu_response_error(int error, const char *text)
+mu_response_make_error(int error, const char *text)
 {
     return json_pack("{s:{s:i, s:s}}", "error", "code", error, "text", text);
 }
 
 int
-mu_response_hello(const json_t *request, const struct mu_api_credentials *who, const char *version,
-                  json_t **ret_result, struct mu_errbuf *err)
+mu_response_make_hello(const json_t *request, const struct mu_api_credentials *who,
+                       const char *version, json_t **ret_result, struct mu_errbuf *err)
 {
     const json_t *wanted = json_object_get(request, "api");
 
@@ -41,7 +41,7 @@ mu_response_hello(const json_t *request, const struct mu_api_credentials *who, c
 
 /* Returns the JSON escape of a character; XML contains no other control characters. */
 static char
-escape_of(unsigned char c)
+json_escape_char(unsigned char c)
 {
     switch (c) {
     case '"':
@@ -67,7 +67,7 @@ escaped_write(char *to, struct mu_span text)
         char escape = '\0';
 
         if (c <= '"' || c == '\\') {
-            escape = escape_of(c); /* Most need no second look. */
+            escape = json_escape_char(c); /* Most need no second look. */
         }
         if (escape) {
             *to++ = '\\';

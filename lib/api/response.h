@@ -13,15 +13,16 @@
 #include "base/span.h"
 
 /* Returns a new response with 'result', whose reference it takes. */
-json_t *mu_response_result(json_t *result);
+json_t *mu_response_make_result(json_t *result);
 
 /* Returns a new response with the negative errno 'error'. */
-json_t *mu_response_error(int error, const char *text);
+json_t *mu_response_make_error(int error, const char *text);
 
 /* Builds the result of "hello" for musterd 'version'. Returns 0, or -EPROTONOSUPPORT with a
  * message if the client asks for an unsupported version of the interface. */
-MU_NODISCARD int mu_response_hello(const json_t *request, const struct mu_api_credentials *who,
-                                   const char *version, json_t **ret_result, struct mu_errbuf *err);
+MU_NODISCARD int mu_response_make_hello(const json_t *request, const struct mu_api_credentials *who,
+                                        const char *version, json_t **ret_result,
+                                        struct mu_errbuf *err);
 
 /* Returns the text of a response whose result has "xml" and then the fields of 'rest', on
  * the heap, or null. Takes the reference to 'rest'. For a large configuration this is much

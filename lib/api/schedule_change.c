@@ -35,7 +35,8 @@ mu_schedule_change_check(const struct mu_schedule_reader *reader, const struct m
     if (!mentions_schedule(xml)) {
         return 0;
     }
-    if (former && mu_config_part_find(reader->arena, former, state->config_xml, xml, &part)) {
+    if (former &&
+        mu_config_part_find_changed(reader->arena, former, state->config_xml, xml, &part)) {
         xml = part.xml;
     }
     if (mu_doc_parse(xml, &doc, NULL) < 0) {

@@ -48,7 +48,7 @@ is_active_on(const struct mu_state *state, const struct mu_state_node *node, uin
 }
 
 static int
-timing_check(const struct mu_state *state, const struct mu_job *job, struct mu_errbuf *err)
+due_time_check(const struct mu_state *state, const struct mu_job *job, struct mu_errbuf *err)
 {
     uint32_t open = 0;
 
@@ -79,7 +79,7 @@ schedule_read(const struct mu_schedule_reader *reader, const struct mu_state *st
         .node = mu_state_node_status(state, node->id, reader->arena),
         .now_ms = state->wall_ms};
 
-    if (!mu_exposure_may_run(&context)) {
+    if (!mu_exposure_may_run_on_remote(&context)) {
         mu_errbuf_set(reader->err,
                       "permission denied: schedule \"%s\" may not run on remote node \"%s\"; see "
                       "its location constraints",
@@ -96,8 +96,9 @@ schedule_read(const struct mu_schedule_reader *reader, const struct mu_state *st
 
 /* Each node refuses a task whose user has another ID there, so the remote node may name it. */
 static int
-entry_make(const struct mu_schedule_reader *reader, const struct mu_schedule *schedule,
-           const struct mu_series_name *name, const json_t *asked, struct mu_job_entry *ret_entry)
+job_entry_make(const struct mu_schedule_reader *reader, const struct mu_schedule *schedule,
+               const struct mu_series_name *name, const json_t *asked,
+               struct mu_job_entry *ret_entry)
 {
     static const char *const trusted[] = {"uid",           "due_ms",   "left_out",
                                           "not_before_ms", "calendar", "next_due_ms"};
@@ -120,9 +121,9 @@ entry_make(const struct mu_schedule_reader *reader, const struct mu_schedule *sc
 }
 
 int
-mu_schedule_remote_read(const struct mu_schedule_reader *reader, const struct mu_state *state,
-                        const struct mu_api_credentials *who, const json_t *request,
-                        struct mu_job_entry *ret_entry)
+mu_schedule_remote_read_request(const struct mu_schedule_reader *reader,
+                                const struct mu_state *state, const struct mu_api_credentials *who,
+                                const json_t *request, struct mu_job_entry *ret_entry)
 {
     const json_t *asked = json_object_get(request, "job");
     const char *series = mu_field_text(asked, "series");
@@ -144,6 +145,6 @@ mu_schedule_remote_read(const struct mu_schedule_reader *reader, const struct mu
         return -EPERM;
     }
     r = schedule_read(reader, state, node, resource, &schedule);
-    r = r < 0 ? r : entry_make(reader, &schedule, &name, asked, ret_entry);
-    return r < 0 ? r : timing_check(state, &ret_entry->job, reader->err);
+    r = r < 0 ? r : job_entry_make(reader, &schedule, &name, asked, ret_entry);
+    return r < 0 ? r : due_time_check(state, &ret_entry->job, reader->err);
 }

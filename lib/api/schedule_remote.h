@@ -14,9 +14,10 @@
 
 /* Turns 'request' of the client 'who' into an entry on the reader's arena. Returns 0, or a
  * negative errno with a message. */
-MU_NODISCARD int mu_schedule_remote_read(const struct mu_schedule_reader *reader,
-                                         const struct mu_state *state,
-                                         const struct mu_api_credentials *who,
-                                         const json_t *request, struct mu_job_entry *ret_entry);
+MU_NODISCARD int mu_schedule_remote_read_request(const struct mu_schedule_reader *reader,
+                                                 const struct mu_state *state,
+                                                 const struct mu_api_credentials *who,
+                                                 const json_t *request,
+                                                 struct mu_job_entry *ret_entry);
 
 #endif /* MU_API_SCHEDULE_REMOTE_H */

@@ -115,7 +115,7 @@ limits_check(const struct reader *reader, const struct mu_update_options *option
 }
 
 static int
-start_read(const struct reader *reader, json_t *json, struct mu_update *update)
+start_request_read(const struct reader *reader, json_t *json, struct mu_update *update)
 {
     json_t *command = NULL;
     json_t *reboot = NULL;
@@ -217,9 +217,9 @@ mu_update_request_read(const json_t *request, const struct mu_state *state, stru
     *ret_entry =
         (struct mu_job_entry){.type = MU_JOB_ENTRY_UPDATE, .action = (enum mu_update_action)action};
     if (action == MU_UPDATE_START) {
-        r = start_read(&(struct reader){state, arena, err}, json, &update);
+        r = start_request_read(&(struct reader){state, arena, err}, json, &update);
         ret_entry->update = mu_body_encode(arena, mu_update_visit, &update);
-    } else if (json_object_size(json) > 0 && mu_update_is_open(&state->jobs.update)) {
+    } else if (json_object_size(json) > 0 && mu_update_is_unfinished(&state->jobs.update)) {
         r = timeouts_read(&(struct reader){state, arena, err}, json, &update);
         ret_entry->update = mu_body_encode(arena, mu_update_visit, &update);
     }

@@ -14,7 +14,7 @@ mu_diagnostic_code_name(enum mu_code code)
 }
 
 void
-mu_diagnostic_classify(struct mu_diagnostics *list, enum mu_code code)
+mu_diagnostic_set_default_code(struct mu_diagnostics *list, enum mu_code code)
 {
     for (size_t i = 0; i < list->count; i++) {
         if (list->items[i].code == MU_CODE_NONE) {

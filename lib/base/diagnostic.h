@@ -64,7 +64,7 @@ struct mu_diagnostics {
 const char *mu_diagnostic_code_name(enum mu_code code);
 
 /* Gives 'code' to the diagnostics that have none. */
-void mu_diagnostic_classify(struct mu_diagnostics *list, enum mu_code code);
+void mu_diagnostic_set_default_code(struct mu_diagnostics *list, enum mu_code code);
 
 /* Returns the advice, or else the command, or null. */
 const char *mu_diagnostic_get_remedy(const struct mu_diagnostic *diagnostic);

@@ -28,7 +28,7 @@ static const uint16_t latin_9[][2] = {
 };
 
 size_t
-mu_encoding_character(const unsigned char *text, size_t size, uint32_t *ret_code)
+mu_encoding_decode_utf8_char(const unsigned char *text, size_t size, uint32_t *ret_code)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
     uint32_t code = size > 0 ? text[0] : 0;
@@ -108,7 +108,7 @@ mu_encoding_check(struct mu_span text, struct mu_errbuf *err)
             i += sizeof(uint64_t);
             continue;
         }
-        length = mu_encoding_character(text.data + i, text.size - i, &code);
+        length = mu_encoding_decode_utf8_char(text.data + i, text.size - i, &code);
         if (length == 0) {
             unsigned byte = text.data[i];
 
@@ -138,7 +138,7 @@ mu_encoding_check(struct mu_span text, struct mu_errbuf *err)
 }
 
 static void
-character_append(struct mu_text_buffer *buffer, uint32_t code)
+utf8_append(struct mu_text_buffer *buffer, uint32_t code)
 {
     char bytes[4] = {(char)code};
     size_t length = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
@@ -155,7 +155,7 @@ character_append(struct mu_text_buffer *buffer, uint32_t code)
 
 /* Returns UTF-16 as UTF-8. */
 static struct mu_span
-wide_read(struct mu_arena *arena, struct mu_span bytes, bool is_big)
+utf16_to_utf8(struct mu_arena *arena, struct mu_span bytes, bool is_big)
 {
     struct mu_text_buffer buffer;
 
@@ -177,7 +177,7 @@ wide_read(struct mu_arena *arena, struct mu_span bytes, bool is_big)
             code = REPLACEMENT;
         }
         if (i > 1 || code != BYTE_ORDER_MARK) {
-            character_append(&buffer, code);
+            utf8_append(&buffer, code);
         }
     }
     return (struct mu_span){(const unsigned char *)buffer.data, buffer.length};
@@ -211,7 +211,7 @@ declared_encoding_read(struct mu_span xml, char *name)
 }
 
 static bool
-is_among(const char *name, const char *const *names)
+is_name_in_list(const char *name, const char *const *names)
 {
     while (*names && mu_text_casecmp(name, *names) != 0) {
         names++;
@@ -240,10 +240,10 @@ declared_encoding_apply(struct mu_arena *arena, struct mu_span xml, struct mu_sp
 
     declared_encoding_read(xml, name);
     *ret_text = xml;
-    if (is_among(name, own) || is_ascii(xml)) {
+    if (is_name_in_list(name, own) || is_ascii(xml)) {
         return 0;
     }
-    if (!is_among(name, latin)) {
+    if (!is_name_in_list(name, latin)) {
         mu_errbuf_set(err,
                       "encoding \"%s\" is not supported; convert the file with "
                       "\"iconv -f %s -t UTF-8\" and declare it as UTF-8",
@@ -264,7 +264,7 @@ declared_encoding_apply(struct mu_arena *arena, struct mu_span xml, struct mu_sp
              strcmp(name, "ISO-8859-15") == 0 && j < sizeof(latin_9) / sizeof(latin_9[0]); j++) {
             code = code == latin_9[j][0] ? latin_9[j][1] : code;
         }
-        character_append(&buffer, code);
+        utf8_append(&buffer, code);
     }
     *ret_text = (struct mu_span){(const unsigned char *)buffer.data, buffer.length};
     return 0;
@@ -315,7 +315,7 @@ mu_encoding_decode(struct mu_arena *arena, struct mu_span bytes, struct mu_span 
         return -EBADMSG;
     }
     if (is_big || is_little) {
-        bytes = wide_read(arena, bytes, is_big);
+        bytes = utf16_to_utf8(arena, bytes, is_big);
     }
     while (bytes.size >= 3 && memcmp(bytes.data, "\xEF\xBB\xBF", 3) == 0) {
         bytes = (struct mu_span){bytes.data + 3, bytes.size - 3};

@@ -29,6 +29,6 @@ MU_NODISCARD int mu_encoding_check(struct mu_span text, struct mu_errbuf *err);
 
 /* Returns the length of the UTF-8 character at 'text' and sets '*ret_code' to its number; 0 when it
  * is invalid, or not allowed in XML. */
-size_t mu_encoding_character(const unsigned char *text, size_t size, uint32_t *ret_code);
+size_t mu_encoding_decode_utf8_char(const unsigned char *text, size_t size, uint32_t *ret_code);
 
 #endif /* MU_BASE_ENCODING_H */

@@ -28,7 +28,7 @@ mu_field_text_or(const json_t *object, const char *name, const char *fallback)
 }
 
 static inline bool
-mu_field_is(const json_t *object, const char *name, const char *text)
+mu_field_text_equals(const json_t *object, const char *name, const char *text)
 {
     const char *own = mu_field_text(object, name);
 

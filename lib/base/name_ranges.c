@@ -19,7 +19,7 @@ struct name {
 };
 
 static struct name
-name_split(struct mu_arena *arena, const char *whole)
+name_split_at_number(struct mu_arena *arena, const char *whole)
 {
     struct name name = {.whole = whole, .prefix = whole, .digits = "", .suffix = ""};
     size_t end = strcspn(whole, ".");
@@ -44,7 +44,7 @@ name_split(struct mu_arena *arena, const char *whole)
 }
 
 static int
-compare_families(const struct name *a, const struct name *b)
+compare_prefix_suffix(const struct name *a, const struct name *b)
 {
     int order = mu_text_natural_cmp(a->prefix, b->prefix);
 
@@ -57,7 +57,7 @@ compare_names(const void *left, const void *right)
 {
     const struct name *a = left;
     const struct name *b = right;
-    int order = compare_families(a, b);
+    int order = compare_prefix_suffix(a, b);
 
     order = order ? order : (a->number > b->number) - (a->number < b->number);
     return order ? order : strcmp(a->digits, b->digits);
@@ -67,17 +67,18 @@ compare_names(const void *left, const void *right)
 static bool
 is_consecutive(const struct name *a, const struct name *b)
 {
-    return compare_families(a, b) == 0 && b->number == a->number + 1 &&
+    return compare_prefix_suffix(a, b) == 0 && b->number == a->number + 1 &&
            (strlen(a->digits) == strlen(b->digits) || (*a->digits != '0' && *b->digits != '0'));
 }
 
 /* Writes names of the family of names[0] until the text is full; returns how many. */
 static size_t
-write_family(struct mu_text_buffer *text, const struct name *names, size_t count, size_t length_max)
+write_bracketed_ranges(struct mu_text_buffer *text, const struct name *names, size_t count,
+                       size_t length_max)
 {
     size_t at = 0;
 
-    if (count == 1 || compare_families(&names[0], &names[1]) != 0) {
+    if (count == 1 || compare_prefix_suffix(&names[0], &names[1]) != 0) {
         mu_text_buffer_add(text, "%s", names->whole);
         return 1;
     }
@@ -91,7 +92,8 @@ write_family(struct mu_text_buffer *text, const struct name *names, size_t count
         mu_text_buffer_add(text, "%s%s%s%s", at > 0 ? "," : "", names[at].digits,
                            last > at ? "-" : "", last > at ? names[last].digits : "");
         at = last + 1;
-    } while (at < count && compare_families(names, &names[at]) == 0 && text->length < length_max);
+    } while (at < count && compare_prefix_suffix(names, &names[at]) == 0 &&
+             text->length < length_max);
     mu_text_buffer_add(text, "]%s", names->suffix);
     return at;
 }
@@ -106,7 +108,7 @@ mu_name_ranges_format(struct mu_arena *arena, const char *const *names, size_t c
     size_t at = 0;
 
     for (size_t i = 0; i < count; i++) {
-        sorted[i] = name_split(arena, names[i]);
+        sorted[i] = name_split_at_number(arena, names[i]);
     }
     qsort(sorted, count, sizeof(*sorted), compare_names);
     for (size_t i = 0; i < count; i++) {
@@ -117,7 +119,7 @@ mu_name_ranges_format(struct mu_arena *arena, const char *const *names, size_t c
     mu_text_buffer_init(&text, arena);
     while (at < distinct && (at == 0 || text.length < length_max)) {
         mu_text_buffer_add(&text, "%s", at > 0 ? ", " : "");
-        at += write_family(&text, &sorted[at], distinct - at, length_max);
+        at += write_bracketed_ranges(&text, &sorted[at], distinct - at, length_max);
     }
     if (at < distinct) {
         mu_text_buffer_add(&text, " and %zu more", distinct - at);

@@ -6,15 +6,15 @@
 enum { BLOCK_SIZE = 256 }; /* Compared at once. */
 
 static size_t
-shorter_of(struct mu_span a, struct mu_span b)
+min_span_size(struct mu_span a, struct mu_span b)
 {
     return a.size < b.size ? a.size : b.size;
 }
 
 size_t
-mu_overlap_start(struct mu_span a, struct mu_span b)
+mu_overlap_common_prefix_size(struct mu_span a, struct mu_span b)
 {
-    size_t size = shorter_of(a, b);
+    size_t size = min_span_size(a, b);
     size_t at = 0;
 
     while (size - at >= BLOCK_SIZE && memcmp(a.data + at, b.data + at, BLOCK_SIZE) == 0) {
@@ -27,9 +27,9 @@ mu_overlap_start(struct mu_span a, struct mu_span b)
 }
 
 size_t
-mu_overlap_end(struct mu_span a, struct mu_span b, size_t size_max)
+mu_overlap_common_suffix_size(struct mu_span a, struct mu_span b, size_t size_max)
 {
-    size_t shorter = shorter_of(a, b);
+    size_t shorter = min_span_size(a, b);
     size_t size = size_max < shorter ? size_max : shorter;
     size_t at = 0;
 

@@ -27,7 +27,7 @@ mu_scan_has_prefix(const char *text, const char *prefix)
 
 /* Advances '*at' past 'prefix', if that comes next. */
 static inline bool
-mu_scan_skip(const char **at, const char *prefix)
+mu_scan_skip_prefix(const char **at, const char *prefix)
 {
     bool is_next = mu_scan_has_prefix(*at, prefix);
 

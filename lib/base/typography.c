@@ -53,7 +53,7 @@ mu_typography_detect(const char *text, size_t size, struct mu_typography *ret_fo
     if (size == 0 || (unsigned char)*text < 0x80) {
         return false;
     }
-    length = mu_encoding_character((const unsigned char *)text, size, &code);
+    length = mu_encoding_decode_utf8_char((const unsigned char *)text, size, &code);
     for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++) {
         if (length > 0 && code >= ranges[i].first && code <= ranges[i].last) {
             *ret_found = (struct mu_typography){.kind = ranges[i].kind,

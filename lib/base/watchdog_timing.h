@@ -15,7 +15,7 @@ enum mu_guard_timing {
 };
 
 static inline const char *
-mu_guard_timing_name(enum mu_guard_timing timing)
+mu_guard_watchdog_timing_name(enum mu_guard_timing timing)
 {
     static const char *const names[] = {[MU_GUARD_TIMING_EXACT] = "",
                                         [MU_GUARD_TIMING_UNTESTED] = "untested",
@@ -31,8 +31,9 @@ mu_guard_parse_timing(const char *name)
     if (!name || !*name) {
         return MU_GUARD_TIMING_EXACT;
     }
-    return strcmp(name, mu_guard_timing_name(MU_GUARD_TIMING_LATE)) == 0 ? MU_GUARD_TIMING_LATE
-                                                                         : MU_GUARD_TIMING_UNTESTED;
+    return strcmp(name, mu_guard_watchdog_timing_name(MU_GUARD_TIMING_LATE)) == 0
+               ? MU_GUARD_TIMING_LATE
+               : MU_GUARD_TIMING_UNTESTED;
 }
 
 #endif /* MU_BASE_WATCHDOG_TIMING_H */

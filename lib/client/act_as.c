@@ -11,14 +11,14 @@ static const char *pending_name;
 static const char *pending_origin;
 
 int
-mu_act_as_now(const char *name)
+mu_act_as_switch_user(const char *name)
 {
     struct mu_nss_user user;
 
     if (!mu_nss_find_user(name, &user)) {
         return -ENOENT;
     }
-    if (user.uid != geteuid() && mu_nss_become(&user) < 0) {
+    if (user.uid != geteuid() && mu_nss_switch_user(&user) < 0) {
         return -EPERM;
     }
     mu_connection_set_open_hook(NULL);
@@ -26,9 +26,9 @@ mu_act_as_now(const char *name)
 }
 
 static int
-on_connect(struct mu_errbuf *err)
+switch_user_on_connect(struct mu_errbuf *err)
 {
-    int error = mu_act_as_now(pending_name);
+    int error = mu_act_as_switch_user(pending_name);
 
     if (error == -ENOENT) {
         mu_errbuf_set(err, "user \"%s\" not found; unset %s to act as yourself", pending_name,
@@ -47,5 +47,5 @@ mu_act_as_on_connect(const char *name, const char *origin)
 {
     pending_name = name;
     pending_origin = origin;
-    mu_connection_set_open_hook(on_connect);
+    mu_connection_set_open_hook(switch_user_on_connect);
 }

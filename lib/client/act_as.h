@@ -11,7 +11,7 @@
 
 /* Switches to user 'name' and cancels mu_act_as_on_connect(). Returns 0, -ENOENT (no
  * such user) or -EPERM (the caller is not root). */
-MU_NODISCARD int mu_act_as_now(const char *name);
+MU_NODISCARD int mu_act_as_switch_user(const char *name);
 
 /* Makes mu_connection_open() switch to user 'name' first, or fail with -EACCES and a
  * message that begins with 'origin'. Until then, files are read with the caller's

@@ -25,13 +25,13 @@ struct muster_value {
 };
 
 static const json_t *
-json_of(const struct muster_value *value)
+value_to_json(const struct muster_value *value)
 {
     return value ? &value->json : NULL;
 }
 
 static int
-fail(struct muster *muster, int error, const char *text)
+error_set(struct muster *muster, int error, const char *text)
 {
     (void)snprintf(muster->text, sizeof(muster->text), "%s", text);
     return error;
@@ -49,7 +49,7 @@ muster_open(struct muster **ret_muster, const char *socket, int timeout_ms)
         return -ENOMEM;
     }
     error = mu_connection_open(socket, timeout_ms, &muster->ipc, &err);
-    return error ? fail(muster, error, err.text) : 0;
+    return error ? error_set(muster, error, err.text) : 0;
 }
 
 void
@@ -117,28 +117,29 @@ muster_ask(struct muster *muster, const struct muster_value *request, int timeou
     int error;
 
     if (!muster->ipc) {
-        return fail(muster, -ENOTCONN, "not connected to musterd");
+        return error_set(muster, -ENOTCONN, "not connected to musterd");
     }
     if (!request) {
-        return fail(muster, -EINVAL,
-                    "the request is null; the program might have run out of "
-                    "memory while building the request");
+        return error_set(muster, -EINVAL,
+                         "the request is null; the program might have run out of "
+                         "memory while building the request");
     }
-    error = mu_connection_ask(muster->ipc, json_of(request), timeout_ms, &answer, &err);
+    error =
+        mu_connection_request_json(muster->ipc, value_to_json(request), timeout_ms, &answer, &err);
     if (error) {
-        return fail(muster, error, err.text);
+        return error_set(muster, error, err.text);
     }
     refusal = json_object_get(answer, "error");
     if (refusal) {
         text = json_string_value(json_object_get(refusal, "text"));
         error = (int)json_integer_value(json_object_get(refusal, "code"));
-        error = fail(muster, error < 0 ? error : -EPROTO, text ? text : "refused");
+        error = error_set(muster, error < 0 ? error : -EPROTO, text ? text : "refused");
     } else if (json_object_get(answer, "result")) {
         *ret_answer = (struct muster_value *)json_incref(json_object_get(answer, "result"));
     } else {
-        error = fail(muster, -EBADMSG,
-                     "the response contains no result; "
-                     "musterd might be a different version");
+        error = error_set(muster, -EBADMSG,
+                          "the response contains no result; "
+                          "musterd might be a different version");
     }
     json_decref(answer);
     return error;
@@ -153,16 +154,16 @@ muster_next_event(struct muster *muster, int timeout_ms, struct muster_value **r
     int error;
 
     if (!muster->ipc) {
-        return fail(muster, -ENOTCONN, "not connected to musterd");
+        return error_set(muster, -ENOTCONN, "not connected to musterd");
     }
     error = mu_connection_next_event(muster->ipc, timeout_ms, &text, &err);
     if (error) {
-        return fail(muster, error, err.text);
+        return error_set(muster, error, err.text);
     }
     event = json_loads(text, JSON_ALLOW_NUL, NULL);
     free(text);
     if (!event) {
-        return fail(muster, -EBADMSG, "received an event that is not valid JSON");
+        return error_set(muster, -EBADMSG, "received an event that is not valid JSON");
     }
     *ret_event = (struct muster_value *)event;
     return 0;
@@ -194,7 +195,7 @@ child_get(const json_t *at, const char *word)
 const struct muster_value *
 muster_get(const struct muster_value *value, const char *path)
 {
-    const json_t *at = json_of(value);
+    const json_t *at = value_to_json(value);
     char word[NAME_SIZE];
 
     while (at && path && *path) {
@@ -214,25 +215,25 @@ muster_get(const struct muster_value *value, const char *path)
 const char *
 muster_text(const struct muster_value *value, const char *path)
 {
-    return json_string_value(json_of(muster_get(value, path)));
+    return json_string_value(value_to_json(muster_get(value, path)));
 }
 
 long long
 muster_number(const struct muster_value *value, const char *path)
 {
-    return json_integer_value(json_of(muster_get(value, path)));
+    return json_integer_value(value_to_json(muster_get(value, path)));
 }
 
 bool
 muster_is_true(const struct muster_value *value, const char *path)
 {
-    return json_is_true(json_of(muster_get(value, path)));
+    return json_is_true(value_to_json(muster_get(value, path)));
 }
 
 size_t
 muster_count(const struct muster_value *value, const char *path)
 {
-    const json_t *json = json_of(muster_get(value, path));
+    const json_t *json = value_to_json(muster_get(value, path));
 
     return json_is_array(json) ? json_array_size(json) : json_object_size(json);
 }
@@ -240,11 +241,11 @@ muster_count(const struct muster_value *value, const char *path)
 const struct muster_value *
 muster_member(const struct muster_value *value, const char *name)
 {
-    return (const struct muster_value *)json_object_get(json_of(value), name);
+    return (const struct muster_value *)json_object_get(value_to_json(value), name);
 }
 
 char *
 muster_write(const struct muster_value *value)
 {
-    return json_dumps(json_of(value), JSON_COMPACT | JSON_ENCODE_ANY);
+    return json_dumps(value_to_json(value), JSON_COMPACT | JSON_ENCODE_ANY);
 }

@@ -49,14 +49,14 @@ now_ms(void)
 
 /* Negative timeouts are for ever. */
 static int64_t
-deadline_of(int64_t timeout_ms)
+deadline_from_timeout(int64_t timeout_ms)
 {
     return timeout_ms < 0 ? INT64_MAX : now_ms() + timeout_ms;
 }
 
 /* Waits for 'events' on the connection. 0, -ETIMEDOUT or another errno. */
 static int
-wait_for(const struct mu_connection *connection, short events, int64_t deadline_ms)
+poll_until_deadline(const struct mu_connection *connection, short events, int64_t deadline_ms)
 {
     for (;;) {
         struct pollfd poll_fd = {.fd = connection->fd, .events = events};
@@ -82,7 +82,7 @@ wait_for(const struct mu_connection *connection, short events, int64_t deadline_
 /* ---- Connecting ---------------------------------------------------------- */
 
 static int
-connect_error(int error, const char *path, struct mu_errbuf *err)
+connect_error_explain(int error, const char *path, struct mu_errbuf *err)
 {
     if (error == -ENOENT && access(RING_CONF, F_OK) < 0) {
         mu_errbuf_set(err, "this machine is not part of a cluster (" RING_CONF " "
@@ -104,7 +104,8 @@ connect_error(int error, const char *path, struct mu_errbuf *err)
 }
 
 static int
-connect_to(struct mu_connection *connection, const struct sockaddr_un *address, int64_t deadline_ms)
+connect_with_retry(struct mu_connection *connection, const struct sockaddr_un *address,
+                   int64_t deadline_ms)
 {
     while (connect(connection->fd, (const struct sockaddr *)address, sizeof(*address)) < 0) {
         struct timespec pause = {.tv_nsec = 10 * 1000000L};
@@ -150,19 +151,21 @@ mu_connection_open(const char *path, int64_t timeout_ms, struct mu_connection **
         path = MU_FRAME_SOCKET_PATH;
     }
     if (strlen(path) >= sizeof(address.sun_path)) {
-        return connect_error(-ENAMETOOLONG, path, err);
+        return connect_error_explain(-ENAMETOOLONG, path, err);
     }
     memcpy(address.sun_path, path, strlen(path));
     connection = calloc(1, sizeof(*connection));
     if (!connection) {
-        return connect_error(-ENOMEM, path, err);
+        return connect_error_explain(-ENOMEM, path, err);
     }
     mu_frame_reader_init(&connection->reader, MU_FRAME_RESPONSE_SIZE_MAX);
     connection->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    error = connection->fd < 0 ? -errno : connect_to(connection, &address, deadline_of(timeout_ms));
+    error = connection->fd < 0
+                ? -errno
+                : connect_with_retry(connection, &address, deadline_from_timeout(timeout_ms));
     if (error) {
         mu_connection_close(connection);
-        return connect_error(error, path, err);
+        return connect_error_explain(error, path, err);
     }
     *ret_connection = connection;
     return 0;
@@ -190,7 +193,7 @@ mu_connection_adopt(int fd, struct mu_connection **ret_connection)
 /* ---- Requests and events ------------------------------------------------- */
 
 static int
-connection_error(int error, struct mu_errbuf *err)
+io_error_explain(int error, struct mu_errbuf *err)
 {
     if (error == -ETIMEDOUT) {
         mu_errbuf_set(err, "timed out waiting for musterd; %s", reconnect_hint);
@@ -219,7 +222,7 @@ send_all(struct mu_connection *connection, const void *data, size_t size, int64_
             bytes += count;
             size -= (size_t)count;
         } else if (errno == EAGAIN) {
-            error = wait_for(connection, POLLOUT, deadline_ms);
+            error = poll_until_deadline(connection, POLLOUT, deadline_ms);
         } else if (errno == EPIPE) {
             error = -ECONNRESET;
         } else if (errno != EINTR) {
@@ -252,7 +255,7 @@ frame_next(struct mu_connection *connection, int64_t deadline_ms, struct mu_fram
         } else if (count == 0) {
             return -ECONNRESET;
         } else if (errno == EAGAIN) {
-            int error = wait_for(connection, POLLIN, deadline_ms);
+            int error = poll_until_deadline(connection, POLLIN, deadline_ms);
 
             if (error) {
                 return error;
@@ -265,7 +268,7 @@ frame_next(struct mu_connection *connection, int64_t deadline_ms, struct mu_fram
 }
 
 static char *
-copy_text(const struct mu_frame *frame)
+frame_copy_text(const struct mu_frame *frame)
 {
     char *text = malloc(frame->size + 1);
 
@@ -283,7 +286,7 @@ event_enqueue(struct mu_connection *connection, const struct mu_frame *frame)
     struct waiting_event *event = calloc(1, sizeof(*event));
 
     if (event) {
-        event->json = copy_text(frame);
+        event->json = frame_copy_text(frame);
     }
     if (!event || !event->json) {
         free(event);
@@ -312,7 +315,7 @@ frame_wait(struct mu_connection *connection, enum mu_frame_kind kind, int64_t de
             return -EACCES;
         }
         if (!error && frame.kind == kind) {
-            json = copy_text(&frame);
+            json = frame_copy_text(&frame);
             if (json) {
                 *ret_reply = (struct mu_connection_reply){json, frame.size};
                 return 0;
@@ -324,7 +327,7 @@ frame_wait(struct mu_connection *connection, enum mu_frame_kind kind, int64_t de
             error = -EBADMSG;
         }
         if (error) {
-            return connection_error(error, err);
+            return io_error_explain(error, err);
         }
     }
 }
@@ -334,7 +337,7 @@ mu_connection_request_bytes(struct mu_connection *connection, const char *json, 
                             struct mu_connection_reply *ret_reply, struct mu_errbuf *err)
 {
     unsigned char header[MU_FRAME_HEADER_SIZE];
-    int64_t deadline_ms = deadline_of(timeout_ms);
+    int64_t deadline_ms = deadline_from_timeout(timeout_ms);
     size_t size = strlen(json);
     int error;
 
@@ -352,7 +355,7 @@ mu_connection_request_bytes(struct mu_connection *connection, const char *json, 
     }
     /* A refused client finds the reason in the response. */
     if (error && error != -ECONNRESET) {
-        return connection_error(error, err);
+        return io_error_explain(error, err);
     }
     return frame_wait(connection, MU_FRAME_RESPONSE, deadline_ms, ret_reply, err);
 }
@@ -373,14 +376,14 @@ mu_connection_request(struct mu_connection *connection, const char *json, int64_
 /* The daemon refuses because it has not joined the cluster yet, and expects to do so
  * within seconds. */
 static bool
-is_soon_ready(const json_t *answer)
+is_daemon_joining(const json_t *answer)
 {
     return json_is_true(json_object_get(json_object_get(answer, "error"), "soon"));
 }
 
 int
-mu_connection_ask(struct mu_connection *connection, const json_t *request, int64_t timeout_ms,
-                  json_t **ret_answer, struct mu_errbuf *err)
+mu_connection_request_json(struct mu_connection *connection, const json_t *request,
+                           int64_t timeout_ms, json_t **ret_answer, struct mu_errbuf *err)
 {
     const struct timespec pause = {.tv_nsec = JOIN_PAUSE_MS * 1000000L};
     int64_t left_ms = timeout_ms < 0 || timeout_ms > JOIN_MS ? (int64_t)JOIN_MS : timeout_ms;
@@ -398,7 +401,7 @@ mu_connection_ask(struct mu_connection *connection, const json_t *request, int64
         error = mu_connection_request(connection, text, timeout_ms, &received, err);
         answer = error ? NULL : json_loads(received, JSON_ALLOW_NUL, NULL);
         free(received);
-        if (error || left_ms <= 0 || !is_soon_ready(answer)) {
+        if (error || left_ms <= 0 || !is_daemon_joining(answer)) {
             break;
         }
         json_decref(answer);
@@ -431,7 +434,7 @@ mu_connection_next_event(struct mu_connection *connection, int64_t timeout_ms, c
         free(event);
         return 0;
     }
-    error = frame_wait(connection, MU_FRAME_EVENT, deadline_of(timeout_ms), &reply, err);
+    error = frame_wait(connection, MU_FRAME_EVENT, deadline_from_timeout(timeout_ms), &reply, err);
     if (!error) {
         *ret_json = reply.data;
     }

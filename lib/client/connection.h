@@ -41,8 +41,9 @@ MU_NODISCARD int mu_connection_adopt(int fd, struct mu_connection **ret_connecti
 /* Sends 'request' and returns a new reference to the response, an object with "result"
  * or "error". Retries while the daemon is joining the cluster. -EINVAL: the request
  * cannot be encoded. -EPROTO: the response cannot be decoded. */
-MU_NODISCARD int mu_connection_ask(struct mu_connection *connection, const json_t *request,
-                                   int64_t timeout_ms, json_t **ret_answer, struct mu_errbuf *err);
+MU_NODISCARD int mu_connection_request_json(struct mu_connection *connection, const json_t *request,
+                                            int64_t timeout_ms, json_t **ret_answer,
+                                            struct mu_errbuf *err);
 
 /* Sends JSON text once and returns the response as text, which the caller frees.
  * -ECONNRESET: the daemon closed the connection. -E2BIG: the request is too long. */

@@ -11,7 +11,7 @@
 #include "model/names.h"
 
 static bool
-mentions_root(const struct mu_doc_element *element)
+description_mentions_root(const struct mu_doc_element *element)
 {
     const char *description = element ? mu_doc_get(element, "description") : NULL;
 
@@ -19,32 +19,33 @@ mentions_root(const struct mu_doc_element *element)
 }
 
 static bool
-is_acknowledged(const struct mu_doc_element *holder)
+is_root_acknowledged(const struct mu_doc_element *holder)
 {
     for (const struct mu_doc_element *one = mu_doc_first(holder); one; one = mu_doc_next(one)) {
         const char *id = mu_doc_get(one, "id");
 
-        if (id && mentions_root(mu_doc_first_with(mu_doc_parent(holder), "acl_role", "id", id))) {
+        if (id && description_mentions_root(
+                      mu_doc_first_with(mu_doc_parent(holder), "acl_role", "id", id))) {
             return true;
         }
     }
-    return mentions_root(holder);
+    return description_mentions_root(holder);
 }
 
 static void
-holder_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
-             struct mu_report *report)
+implied_root_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
+                   struct mu_report *report)
 {
     const struct mu_doc_element *configuration = mu_doc_parent(mu_doc_parent(holder));
     struct mu_acl_user user;
     const char *reason;
 
-    if (!mu_acl_summary_make_user(holder, &user) || is_acknowledged(holder)) {
+    if (!mu_acl_summary_make_user(holder, &user) || is_root_acknowledged(holder)) {
         return;
     }
     reason = mu_acl_root_reason(report->arena, cib, &user);
-    if (reason && mu_acl_get(mu_acl_make(report->arena, cib, cib, &user), configuration, NULL) !=
-                      MU_ACL_WRITE) {
+    if (reason && mu_acl_get_access(mu_acl_evaluate(report->arena, cib, cib, &user), configuration,
+                                    NULL) != MU_ACL_WRITE) {
         mu_report_warning(report, NULL, mu_doc_get(holder, "id"),
                           "%s \"%s%s\" is effectively root: it %s; grant only meta "
                           "attributes, or add description=\"root access\" to the role; "
@@ -55,7 +56,7 @@ holder_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
 
 /* Returns the resource that a short name such as meta:ID lacks in 'cib', or null. */
 static const char *
-find_missing(struct mu_arena *arena, const struct mu_doc *cib, const char *word)
+find_missing_resource(struct mu_arena *arena, const struct mu_doc *cib, const char *word)
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
     const char *colon = strchr(word, ':');
@@ -80,7 +81,7 @@ xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struc
 {
     const char *quoted = mu_acl_paths_quote(report->arena, xpath);
     const char *word = mu_acl_paths_compress(report->arena, xpath);
-    const char *missing = word ? find_missing(report->arena, cib, word) : NULL;
+    const char *missing = word ? find_missing_resource(report->arena, cib, word) : NULL;
     struct mu_errbuf err = {.text = ""};
     struct mu_doc_path found;
 
@@ -117,13 +118,13 @@ role_check(const struct mu_doc *cib, const struct mu_doc_element *role, struct m
 }
 
 void
-mu_acl_check(const struct mu_doc *cib, struct mu_report *report)
+mu_acl_check_warn_of_risks(const struct mu_doc *cib, struct mu_report *report)
 {
-    for (const struct mu_doc_element *one = mu_acl_first(cib); one; one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_acl_first_entry(cib); one; one = mu_doc_next(one)) {
         if (mu_doc_is(one, "acl_role")) {
             role_check(cib, one, report);
         } else {
-            holder_check(cib, one, report);
+            implied_root_check(cib, one, report);
         }
     }
 }

@@ -11,6 +11,6 @@
  * the whole configuration, unless its acl_target or acl_group, or one of its roles, has
  * "root" in its description. Also warns of invalid XPaths, of XPath values without quotes,
  * and of short names for resources that do not exist. */
-void mu_acl_check(const struct mu_doc *cib, struct mu_report *report);
+void mu_acl_check_warn_of_risks(const struct mu_doc *cib, struct mu_report *report);
 
 #endif /* MU_CRM_ACL_CHECK_H */

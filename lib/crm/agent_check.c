@@ -37,7 +37,8 @@ static const struct {
 };
 
 static const char *
-param_of(const struct mu_params_context *context, const char *name, struct mu_arena *arena)
+resource_param_get(const struct mu_params_context *context, const char *name,
+                   struct mu_arena *arena)
 {
     struct mu_params params;
 
@@ -46,8 +47,8 @@ param_of(const struct mu_params_context *context, const char *name, struct mu_ar
 }
 
 static void
-ignored_warn(const struct mu_params_context *context, const char *op_name, const char *consequence,
-             struct mu_report *report)
+on_fail_ignore_warn(const struct mu_params_context *context, const char *op_name,
+                    const char *consequence, struct mu_report *report)
 {
     const char *id = context->config->resources[context->resource].id;
     struct mu_params params;
@@ -63,24 +64,24 @@ ignored_warn(const struct mu_params_context *context, const char *op_name, const
 
 /* Warns where on-fail=ignore is risky or has no effect. */
 static void
-ignored_check(const struct mu_params_context *context, struct mu_report *report)
+on_fail_ignore_check(const struct mu_params_context *context, struct mu_report *report)
 {
     static const char held[] = "no other instance is promoted, because the "
                                "failed instance might still be promoted";
 
     if (mu_params_is_promotable(context->config, context->resource, context->now_ms)) {
-        ignored_warn(context, "demote", held, report);
-        ignored_warn(context, "stop", held, report);
+        on_fail_ignore_warn(context, "demote", held, report);
+        on_fail_ignore_warn(context, "stop", held, report);
     } else {
-        ignored_warn(context, "stop",
-                     "the resource is started elsewhere while "
-                     "it might still be running",
-                     report);
+        on_fail_ignore_warn(context, "stop",
+                            "the resource is started elsewhere while "
+                            "it might still be running",
+                            report);
     }
 }
 
 void
-mu_agent_check(const struct mu_config *config, int64_t now_ms, struct mu_report *report)
+mu_agent_check_settings(const struct mu_config *config, int64_t now_ms, struct mu_report *report)
 {
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
@@ -88,7 +89,7 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms, struct mu_report 
             .config = config, .resource = i, .now_ms = now_ms};
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE) {
-            ignored_check(&context, report);
+            on_fail_ignore_check(&context, report);
         }
         for (size_t k = 0; k < sizeof(rows) / sizeof(rows[0]); k++) {
             const char *value;
@@ -101,7 +102,7 @@ mu_agent_check(const struct mu_config *config, int64_t now_ms, struct mu_report 
                 continue;
             }
             value = rows[k].is_meta ? mu_params_meta(&context, rows[k].name, NULL)
-                                    : param_of(&context, rows[k].name, report->arena);
+                                    : resource_param_get(&context, rows[k].name, report->arena);
             value = value ? value : rows[k].value;
             end = strrchr(value, '/');
             if (mu_names_is_among(end ? end + 1 : value, rows[k].harmful)) {

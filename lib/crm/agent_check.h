@@ -13,7 +13,8 @@
 #include "model/config.h"
 
 /* Warns of all such settings. 'now_ms' is for rules. */
-void mu_agent_check(const struct mu_config *config, int64_t now_ms, struct mu_report *report);
+void mu_agent_check_settings(const struct mu_config *config, int64_t now_ms,
+                             struct mu_report *report);
 
 /* Reports if op_defaults gives the resource 'index' less time to stop than its agent advises. */
 void mu_agent_check_stop_timeout(const struct mu_config *config, uint32_t index,

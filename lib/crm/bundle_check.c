@@ -20,7 +20,7 @@ struct check {
 };
 
 static void
-refuse(const struct check *check, const char *text)
+error_report(const struct check *check, const char *text)
 {
     struct mu_report *report = check->report;
 
@@ -29,15 +29,17 @@ refuse(const struct check *check, const char *text)
 }
 
 static void
-value_refuse(const struct check *check, const char *name, const char *value, const char *expected)
+invalid_value_report(const struct check *check, const char *name, const char *value,
+                     const char *expected)
 {
-    refuse(check, mu_text_make(check->report->arena, "invalid value \"%.80s\" for %s: expected %s",
-                               value, name, expected));
+    error_report(check,
+                 mu_text_make(check->report->arena, "invalid value \"%.80s\" for %s: expected %s",
+                              value, name, expected));
 }
 
 /* Takes a number of at most 'most' from the front of '*text'. Returns it, or -1. */
 static int32_t
-number_take(const char **text, int32_t most)
+number_parse(const char **text, int32_t most)
 {
     int32_t number = 0;
     size_t length = strspn(*text, DIGITS);
@@ -53,7 +55,7 @@ static bool
 is_ipv4(const char *text)
 {
     for (int i = 1; i <= OCTETS_COUNT; i++) {
-        if (number_take(&text, OCTET_MAX) < 0 || *text++ != (i < OCTETS_COUNT ? '.' : '\0')) {
+        if (number_parse(&text, OCTET_MAX) < 0 || *text++ != (i < OCTETS_COUNT ? '.' : '\0')) {
             return false;
         }
     }
@@ -64,11 +66,11 @@ is_ipv4(const char *text)
 static bool
 is_port(const char *text, bool may_be_range)
 {
-    int32_t first = number_take(&text, PORT_MAX);
+    int32_t first = number_parse(&text, PORT_MAX);
 
     if (first > 0 && may_be_range && *text == '-') {
         text++;
-        first = number_take(&text, PORT_MAX) >= first ? first : -1;
+        first = number_parse(&text, PORT_MAX) >= first ? first : -1;
     }
     return first > 0 && (!*text || strcmp(text, "/tcp") == 0 || strcmp(text, "/udp") == 0);
 }
@@ -82,10 +84,11 @@ addresses_check(const struct check *check)
 
     /* A bundle without replicas has a warning of the reader already. */
     if (address && bundle->replicas > 0 && !is_ipv4(address)) {
-        value_refuse(check, "ip-range-start", address, "an IPv4 address");
+        invalid_value_report(check, "ip-range-start", address, "an IPv4 address");
     }
-    if (mask && !is_ipv4(mask) && (number_take(&mask, PREFIX_MAX) < 1 || *mask)) {
-        value_refuse(check, "host-netmask", bundle->host_netmask, "a prefix length such as 24");
+    if (mask && !is_ipv4(mask) && (number_parse(&mask, PREFIX_MAX) < 1 || *mask)) {
+        invalid_value_report(check, "host-netmask", bundle->host_netmask,
+                             "a prefix length such as 24");
     }
     if (!address && (bundle->host_netmask || bundle->host_interface)) {
         mu_report_warning(check->report, NULL, check->id,
@@ -96,7 +99,7 @@ addresses_check(const struct check *check)
 
 /* Constraints may keep the two bundles apart, so this is only a warning. */
 static void
-port_claim(struct check *check, const char *port)
+port_conflict_check(struct check *check, const char *port)
 {
     const char *other;
 
@@ -121,26 +124,29 @@ ports_check(struct check *check)
         const struct mu_config_port *one = &bundle->ports[i];
 
         if (one->port && !is_port(one->port, false)) {
-            value_refuse(check, "port", one->port,
-                         "a number from 1 to 65535; for the port in the container, set "
-                         "internal-port");
+            invalid_value_report(check, "port", one->port,
+                                 "a number from 1 to 65535; for the port in the container, set "
+                                 "internal-port");
         }
         if (one->range && !is_port(one->range, true)) {
-            value_refuse(check, "range", one->range, "ports such as 8000-8010");
+            invalid_value_report(check, "range", one->range, "ports such as 8000-8010");
         }
         if (one->internal_port && one->range) {
-            refuse(check, "internal-port is not supported with range; map each port by itself");
+            error_report(check,
+                         "internal-port is not supported with range; map each port by itself");
         } else if (one->internal_port && !is_port(one->internal_port, false)) {
-            value_refuse(check, "internal-port", one->internal_port, "a number from 1 to 65535");
+            invalid_value_report(check, "internal-port", one->internal_port,
+                                 "a number from 1 to 65535");
         }
-        port_claim(check, one->port ? one->port : one->range);
+        port_conflict_check(check, one->port ? one->port : one->range);
     }
     if (mu_config_bundle_primitive(check->config, check->index) != MU_CONFIG_NONE) {
-        port_claim(check, bundle->control_port);
+        port_conflict_check(check, bundle->control_port);
     }
     if (bundle->ports_count > 0 && !bundle->ip_range_start && bundle->replicas_per_host > 1) {
-        refuse(check, "the replicas on a host would share the mapped ports; set ip-range-start, "
-                      "or remove replicas-per-host");
+        error_report(check,
+                     "the replicas on a host would share the mapped ports; set ip-range-start, "
+                     "or remove replicas-per-host");
     }
 }
 
@@ -150,7 +156,8 @@ directory_check(const struct check *check, const char *name, const char *path, b
 {
     if (path && ((*path != '/' && (!may_be_volume || strchr(path, '/'))) ||
                  path[strcspn(path, " \t\n:,")])) {
-        value_refuse(check, name, path, "an absolute path without spaces, colons and commas");
+        invalid_value_report(check, name, path,
+                             "an absolute path without spaces, colons and commas");
     }
 }
 
@@ -165,13 +172,14 @@ storages_check(const struct check *check)
                         !one->is_source_root);
         directory_check(check, "target-dir", one->target, false);
         if (!one->target) {
-            refuse(check, "a storage-mapping has no target-dir; set the path in the container");
+            error_report(check,
+                         "a storage-mapping has no target-dir; set the path in the container");
         }
     }
 }
 
 static void
-contents_check(const struct check *check)
+inner_primitive_check(const struct check *check)
 {
     const struct mu_config_bundle *bundle = check->bundle;
     uint32_t index = mu_config_bundle_primitive(check->config, check->index);
@@ -179,8 +187,9 @@ contents_check(const struct check *check)
         index == MU_CONFIG_NONE ? NULL : &check->config->resources[index];
 
     if (!inner && bundle->promoted_max > 0) {
-        refuse(check, "promoted-max requires a primitive, because containers are not promoted; add "
-                      "a primitive, or set replicas instead");
+        error_report(check,
+                     "promoted-max requires a primitive, because containers are not promoted; add "
+                     "a primitive, or set replicas instead");
     } else if (bundle->replicas > 0 && bundle->promoted_max > bundle->replicas) {
         mu_report_warning(check->report, NULL, check->id,
                           "bundle \"%.80s\": promoted-max=%d is more than replicas=%d; lower it",
@@ -188,18 +197,19 @@ contents_check(const struct check *check)
     }
     if (inner && (inner->agent_class == MU_AGENT_FENCE ||
                   mu_config_is_connection(inner->provider, inner->type))) {
-        refuse(check,
-               mu_text_make(check->report->arena,
-                            "resource \"%.80s\" is a %s, which runs only on cluster nodes; "
-                            "remove it from the bundle",
-                            inner->id,
-                            inner->agent_class == MU_AGENT_FENCE ? "fence device" : "connection"));
+        error_report(
+            check,
+            mu_text_make(check->report->arena,
+                         "resource \"%.80s\" is a %s, which runs only on cluster nodes; "
+                         "remove it from the bundle",
+                         inner->id,
+                         inner->agent_class == MU_AGENT_FENCE ? "fence device" : "connection"));
     }
 }
 
 /* Returns whether 'id' has the form of the id of a part of the bundle. */
 static bool
-is_part_id(const struct check *check, const char *id)
+is_implicit_resource_id(const struct check *check, const char *id)
 {
     const char *runtime = check->bundle->runtime ? check->bundle->runtime : "";
     size_t length = strlen(check->id);
@@ -221,14 +231,14 @@ is_part_id(const struct check *check, const char *id)
 /* The reader has taken all replicas from a bundle whose ids are in use. Its warning is about the
  * bundle, and so is not shown when the other resource is added. */
 static void
-ids_check(const struct check *check)
+id_collisions_check(const struct check *check)
 {
     struct mu_report *report = check->report;
 
     for (uint32_t i = 0; check->bundle->replicas == 0 && i < check->config->resources_count; i++) {
         const char *id = check->config->resources[i].id;
 
-        if (is_part_id(check, id)) {
+        if (is_implicit_resource_id(check, id)) {
             (void)mu_report_error(report, MU_CODE_VALUE, NULL,
                                   "resource \"%.80s\": bundle \"%.80s\" uses such ids for its "
                                   "parts; choose another id",
@@ -251,8 +261,8 @@ mu_bundle_check(const struct mu_config *config, struct mu_report *report)
             addresses_check(&check);
             ports_check(&check);
             storages_check(&check);
-            contents_check(&check);
-            ids_check(&check);
+            inner_primitive_check(&check);
+            id_collisions_check(&check);
         }
     }
 }

@@ -244,7 +244,7 @@ op_find(struct mu_doc_element *object, const char *name, const char *interval,
     struct mu_doc_element *found = NULL;
 
     MU_DOC_FOREACH (op, operations) {
-        if (mu_doc_has(op, "name", name) && (!interval || mu_doc_has(op, "interval", interval))) {
+        if (mu_doc_attribute_equals(op, "name", name) && (!interval || mu_doc_attribute_equals(op, "interval", interval))) {
             found = op;
             (*count)++;
         }

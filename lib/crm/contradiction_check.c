@@ -82,7 +82,7 @@ orders_check(const struct mu_config *config, struct mu_report *report)
 }
 
 void
-mu_contradiction_check(const struct mu_config *config, struct mu_report *report)
+mu_contradiction_check_constraints(const struct mu_config *config, struct mu_report *report)
 {
     colocations_check(config, report);
     orders_check(config, report);

@@ -11,6 +11,6 @@
 #include "model/config.h"
 
 /* Warns of all such pairs. */
-void mu_contradiction_check(const struct mu_config *config, struct mu_report *report);
+void mu_contradiction_check_constraints(const struct mu_config *config, struct mu_report *report);
 
 #endif /* MU_CRM_CONTRADICTION_CHECK_H */

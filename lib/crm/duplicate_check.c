@@ -29,7 +29,7 @@ has_conflicting_value(const struct mu_option *option, const char *owner,
 }
 
 static const char *
-set_noun(enum mu_option_scope scope)
+attribute_set_kind_name(enum mu_option_scope scope)
 {
     return scope == MU_SCOPE_CLUSTER     ? "property set"
            : scope == MU_SCOPE_OPERATION ? "op_defaults set"
@@ -38,8 +38,8 @@ set_noun(enum mu_option_scope scope)
 
 /* Reports two values of an option; 'first' comes before 'second' in the order of precedence. */
 static void
-pair_check(struct mu_report *report, const struct mu_option *option, const char *owner,
-           struct place first, struct place second)
+conflicting_values_report(struct mu_report *report, const struct mu_option *option,
+                          const char *owner, struct place first, struct place second)
 {
     bool is_second = option->scope != MU_SCOPE_CLUSTER &&
                      strcmp(first.pair->name, second.pair->name) != 0 &&
@@ -54,8 +54,9 @@ pair_check(struct mu_report *report, const struct mu_option *option, const char 
                       "%s \"%.80s\": %s=%.80s has no effect, because "
                       "%s=%.80s%s%.80s sets the same option and takes "
                       "precedence; remove one of the two settings",
-                      owner ? "resource" : set_noun(option->scope), owner ? owner : loser.block->id,
-                      loser.pair->name, loser.pair->value, winner.pair->name, winner.pair->value,
+                      owner ? "resource" : attribute_set_kind_name(option->scope),
+                      owner ? owner : loser.block->id, loser.pair->name, loser.pair->value,
+                      winner.pair->name, winner.pair->value,
                       owner || winner.block == loser.block ? "" : " in ",
                       owner || winner.block == loser.block ? "" : winner.block->id);
 }
@@ -75,15 +76,15 @@ duplicates_find(struct mu_report *report, enum mu_option_scope scope, const char
         const struct mu_pair *pair = block == place.block ? place.pair + 1 : block->pairs;
 
         for (; is_unconditional(block) && pair < block->pairs + block->pairs_count; pair++) {
-            pair_check(report, option, owner, place, (struct place){block, pair});
+            conflicting_values_report(report, option, owner, place, (struct place){block, pair});
         }
     }
 }
 
 /* 'owner' is null for options that stand alone. */
 static void
-blocks_check(struct mu_report *report, enum mu_option_scope scope, const char *owner,
-             const struct mu_config_blocks *blocks)
+attribute_sets_check(struct mu_report *report, enum mu_option_scope scope, const char *owner,
+                     const struct mu_config_blocks *blocks)
 {
     for (uint32_t i = 0; i < blocks->count; i++) {
         const struct mu_config_block *block = &blocks->blocks[i];
@@ -95,13 +96,13 @@ blocks_check(struct mu_report *report, enum mu_option_scope scope, const char *o
 }
 
 void
-mu_duplicate_check(const struct mu_config *config, struct mu_report *report)
+mu_duplicate_check_options(const struct mu_config *config, struct mu_report *report)
 {
-    blocks_check(report, MU_SCOPE_CLUSTER, NULL, &config->properties);
-    blocks_check(report, MU_SCOPE_RESOURCE, NULL, &config->resource_defaults);
-    blocks_check(report, MU_SCOPE_OPERATION, NULL, &config->op_defaults);
+    attribute_sets_check(report, MU_SCOPE_CLUSTER, NULL, &config->properties);
+    attribute_sets_check(report, MU_SCOPE_RESOURCE, NULL, &config->resource_defaults);
+    attribute_sets_check(report, MU_SCOPE_OPERATION, NULL, &config->op_defaults);
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        blocks_check(report, MU_SCOPE_RESOURCE, config->resources[i].id,
-                     &config->resources[i].meta);
+        attribute_sets_check(report, MU_SCOPE_RESOURCE, config->resources[i].id,
+                             &config->resources[i].meta);
     }
 }

@@ -11,6 +11,6 @@
 #include "model/config.h"
 
 /* Warns of all such options. */
-void mu_duplicate_check(const struct mu_config *config, struct mu_report *report);
+void mu_duplicate_check_options(const struct mu_config *config, struct mu_report *report);
 
 #endif /* MU_CRM_DUPLICATE_CHECK_H */

@@ -408,7 +408,7 @@ static int
 node_change(struct mu_edit *edit, const char *uname, const struct mu_edit_value *value)
 {
     int r = 0;
-    struct mu_doc_element *node = mu_edit_node_get(edit, uname, &r);
+    struct mu_doc_element *node = mu_edit_node_find_or_add(edit, uname, &r);
 
     mu_assert(value->set != MU_EDIT_META);
     if (node) {
@@ -500,7 +500,7 @@ int
 mu_edit_node_standby_in(struct mu_edit *edit, const char *uname, bool is_on)
 {
     int r = 0;
-    struct mu_doc_element *node = mu_edit_node_get(edit, uname, &r);
+    struct mu_doc_element *node = mu_edit_node_find_or_add(edit, uname, &r);
 
     if (node) {
         const char *id = mu_doc_get(node, "id");
@@ -596,7 +596,7 @@ place_begin(struct mu_edit *edit, const struct mu_edit_place *place,
                                     place->resource);
     }
     r = mu_edit_node_refuse_replica(edit, place->node);
-    if (r || !mu_edit_node_get(edit, place->node, &r)) {
+    if (r || !mu_edit_node_find_or_add(edit, place->node, &r)) {
         return r;
     }
     if (place->until && !mu_doc_can_hold(place->until)) {
@@ -630,7 +630,7 @@ is_place_of(const struct mu_doc_element *location, const char *resource,
     const char *id = mu_doc_get(location, "id");
     const char *named;
 
-    if (!id || !mu_doc_is(location, "rsc_location") || !mu_doc_has(location, "rsc", resource)) {
+    if (!id || !mu_doc_is(location, "rsc_location") || !mu_doc_attribute_equals(location, "rsc", resource)) {
         return false;
     }
     if (strncmp(id, "cli-prefer-", 11) != 0 &&

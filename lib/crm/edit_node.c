@@ -10,7 +10,7 @@
 
 /* Returns the remote node 'uname' if a resource connects to it; else null. */
 static const struct mu_config_node *
-connected_find(struct mu_edit *edit, const char *uname)
+remote_node_find(struct mu_edit *edit, const char *uname)
 {
     const struct mu_config_node *node;
 
@@ -26,7 +26,7 @@ connected_find(struct mu_edit *edit, const char *uname)
 int
 mu_edit_node_refuse_replica(struct mu_edit *edit, const char *uname)
 {
-    const struct mu_config_node *node = connected_find(edit, uname);
+    const struct mu_config_node *node = remote_node_find(edit, uname);
 
     if (!node || node->remote_kind != MU_REMOTE_KIND_BUNDLE) {
         return 0;
@@ -39,7 +39,7 @@ mu_edit_node_refuse_replica(struct mu_edit *edit, const char *uname)
 }
 
 struct mu_doc_element *
-mu_edit_node_get(struct mu_edit *edit, const char *uname, int *ret_result)
+mu_edit_node_find_or_add(struct mu_edit *edit, const char *uname, int *ret_result)
 {
     struct mu_doc_element *nodes = mu_workspace_section_find(&edit->workspace, "nodes");
     struct mu_doc_element *node = nodes ? mu_doc_first_with(nodes, "node", "uname", uname) : NULL;
@@ -48,7 +48,7 @@ mu_edit_node_get(struct mu_edit *edit, const char *uname, int *ret_result)
     if (mu_doc_is(node, "node") && mu_doc_get(node, "id")) {
         return node;
     }
-    if (!connected_find(edit, uname)) {
+    if (!remote_node_find(edit, uname)) {
         *ret_result = mu_workspace_missing(&edit->workspace, NULL, "node", uname);
         return NULL;
     }
@@ -62,12 +62,12 @@ mu_edit_node_get(struct mu_edit *edit, const char *uname, int *ret_result)
 /* Standby with an end is a set of its own, and takes the place of one without; to end one is
  * all that "online" then has to do. */
 static int
-standby_switch(struct mu_edit *edit, const struct mu_edit_switch *change, const char *uname)
+standby_set(struct mu_edit *edit, const struct mu_edit_switch *change, const char *uname)
 {
     struct mu_edit_timed timed = {.kind = MU_EDIT_TIMED_STANDBY, .node = uname};
     bool was_timed = false;
     int r = mu_edit_timed_in(edit, &timed, &was_timed);
-    const struct mu_doc_element *node = r == 0 ? mu_edit_node_get(edit, uname, &r) : NULL;
+    const struct mu_doc_element *node = r == 0 ? mu_edit_node_find_or_add(edit, uname, &r) : NULL;
     const char *old = node ? mu_edit_get_in(node, MU_EDIT_PARAMS, "standby") : NULL;
     bool was_on = old && strcmp(old, "on") == 0;
     bool was_set_elsewhere = was_timed || (change->was_transient && !old);
@@ -80,7 +80,7 @@ standby_switch(struct mu_edit *edit, const struct mu_edit_switch *change, const 
 }
 
 static int
-maintenance_switch(struct mu_edit *edit, const struct mu_edit_switch *change, const char *uname)
+maintenance_set(struct mu_edit *edit, const struct mu_edit_switch *change, const char *uname)
 {
     const struct mu_edit_timed timed = {.kind = MU_EDIT_TIMED_MAINTENANCE, .node = uname};
     bool was_timed;
@@ -98,14 +98,14 @@ mu_edit_nodes_switch(struct mu_doc *cib, const struct mu_edit_switch *change,
 
     for (size_t i = 0; i < change->nodes_count && r == 0; i++) {
         const struct mu_config_node *remote =
-            change->is_on ? NULL : connected_find(&edit, change->nodes[i]);
+            change->is_on ? NULL : remote_node_find(&edit, change->nodes[i]);
 
         /* Without an entry there is nothing to switch off. */
         if (remote && remote->is_implied) {
             continue;
         }
-        r = (change->is_maintenance ? maintenance_switch : standby_switch)(&edit, change,
-                                                                           change->nodes[i]);
+        r = (change->is_maintenance ? maintenance_set : standby_set)(&edit, change,
+                                                                     change->nodes[i]);
     }
     return mu_edit_end(&edit, r);
 }
@@ -118,7 +118,7 @@ mu_edit_node_delete(struct mu_doc *cib, const char *uname, struct mu_report *rep
     struct mu_doc_element *node;
     int r = mu_edit_begin(&edit, cib, report);
 
-    remote = r == 0 ? connected_find(&edit, uname) : NULL;
+    remote = r == 0 ? remote_node_find(&edit, uname) : NULL;
     if (remote) {
         uint32_t owner = remote->container == MU_CONFIG_NONE ? remote->connection
                          : remote->remote_kind == MU_REMOTE_KIND_BUNDLE
@@ -133,7 +133,7 @@ mu_edit_node_delete(struct mu_doc *cib, const char *uname, struct mu_report *rep
                                 ? "the meta attribute remote-node of that resource"
                                 : "that resource");
     }
-    node = r == 0 ? mu_edit_node_get(&edit, uname, &r) : NULL;
+    node = r == 0 ? mu_edit_node_find_or_add(&edit, uname, &r) : NULL;
     if (node) {
         mu_refs_remove_node(&edit.workspace, node);
     }

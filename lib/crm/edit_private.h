@@ -30,7 +30,7 @@ struct mu_doc_element *mu_edit_topmost(struct mu_doc_element *resource);
 
 /* Returns the node, which is added if only a resource defines it; or null with
  * '*ret_result' set. */
-struct mu_doc_element *mu_edit_node_get(struct mu_edit *edit, const char *uname,
+struct mu_doc_element *mu_edit_node_find_or_add(struct mu_edit *edit, const char *uname,
                                         int *ret_result);
 
 /* As the functions of edit.h without "_in", within a change that is open. */

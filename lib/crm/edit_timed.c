@@ -84,7 +84,7 @@ set_choose(struct mu_edit *edit, const struct mu_edit_timed *timed,
         bool is_standby = timed->kind == MU_EDIT_TIMED_STANDBY;
 
         mu_assert(timed->kind != MU_EDIT_TIMED_RESTART);
-        set->object = mu_edit_node_get(edit, timed->node, &r);
+        set->object = mu_edit_node_find_or_add(edit, timed->node, &r);
         set->tag = "instance_attributes";
         set->id = mu_text_make(&edit->arena, "cli-%s-on-%s",
                                is_standby ? "standby" : "maintenance",

@@ -5,7 +5,7 @@
 #include "doc/doc_query.h"
 
 void
-mu_graft_remove(const struct mu_graft *graft, const struct mu_cib_entry *entry)
+mu_graft_remove_cib_entry(const struct mu_graft *graft, const struct mu_cib_entry *entry)
 {
     for (; entry; entry = entry->next) {
         struct mu_doc_element *element = mu_doc_edit(graft->workspace->doc, entry->element);
@@ -19,7 +19,7 @@ mu_graft_remove(const struct mu_graft *graft, const struct mu_cib_entry *entry)
 }
 
 static struct mu_doc_element *
-tag_copy(struct mu_doc *doc, const struct mu_doc_element *original)
+element_shallow_copy(struct mu_doc *doc, const struct mu_doc_element *original)
 {
     struct mu_doc_element *copy = mu_doc_make(doc, mu_doc_name(original));
 
@@ -29,7 +29,7 @@ tag_copy(struct mu_doc *doc, const struct mu_doc_element *original)
 
 /* A part that a text gives no id can have inherited this one; it gets its usual id instead. */
 static void
-id_claim(struct mu_workspace *workspace, struct mu_doc_element *element)
+id_collision_resolve(struct mu_workspace *workspace, struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
     struct mu_doc_element *other = id ? mu_workspace_find(workspace, id) : NULL;
@@ -69,7 +69,7 @@ copy_insert(struct mu_workspace *workspace, struct mu_doc_element *parent,
 
     MU_DOC_FOREACH_IN_TREE(one, copy)
     {
-        id_claim(workspace, one);
+        id_collision_resolve(workspace, one);
     }
     while (!next && (original = mu_doc_next(original))) {
         next = mu_doc_get(original, "id") ? counterpart_find(workspace, parent, original)
@@ -83,7 +83,7 @@ copy_insert(struct mu_workspace *workspace, struct mu_doc_element *parent,
 }
 
 static struct mu_doc_element *
-holder_get(const struct mu_graft *graft, const struct mu_doc_element *original)
+parent_element_ensure(const struct mu_graft *graft, const struct mu_doc_element *original)
 {
     struct mu_workspace *workspace = graft->workspace;
     struct mu_doc_element *holder =
@@ -97,7 +97,7 @@ holder_get(const struct mu_graft *graft, const struct mu_doc_element *original)
     nodes = mu_workspace_section_get(workspace, "nodes");
     holder = name ? mu_doc_first_with(nodes, "node", "uname", name) : NULL;
     if (!holder) {
-        holder = tag_copy(workspace->doc, original);
+        holder = element_shallow_copy(workspace->doc, original);
         mu_doc_append(nodes, holder);
     }
     return holder;
@@ -106,8 +106,8 @@ holder_get(const struct mu_graft *graft, const struct mu_doc_element *original)
 /* Property sets have names that agents use. Any other plain set will do, because a second set
  * would appear in the next saved file. */
 static struct mu_doc_element *
-set_get(struct mu_workspace *workspace, struct mu_doc_element *holder,
-        const struct mu_doc_element *original)
+attribute_set_ensure(struct mu_workspace *workspace, struct mu_doc_element *holder,
+                     const struct mu_doc_element *original)
 {
     struct mu_doc_element *set = counterpart_find(workspace, holder, original);
 
@@ -116,22 +116,22 @@ set_get(struct mu_workspace *workspace, struct mu_doc_element *holder,
         set = mu_doc_first_named(holder, mu_doc_name(original));
     }
     if (!set || mu_doc_first_named(set, "rule") || mu_doc_get(set, "id-ref")) {
-        set = tag_copy(workspace->doc, original);
+        set = element_shallow_copy(workspace->doc, original);
         copy_insert(workspace, holder, set, original);
     }
     return set;
 }
 
 void
-mu_graft_add(const struct mu_graft *graft, const struct mu_cib_entry *entry)
+mu_graft_copy_cib_entry(const struct mu_graft *graft, const struct mu_cib_entry *entry)
 {
     struct mu_workspace *workspace = graft->workspace;
 
     for (; entry; entry = entry->next) {
-        struct mu_doc_element *parent = holder_get(graft, entry->holder);
+        struct mu_doc_element *parent = parent_element_ensure(graft, entry->holder);
 
         if (mu_doc_parent(entry->element) != entry->holder) {
-            parent = set_get(workspace, parent, mu_doc_parent(entry->element));
+            parent = attribute_set_ensure(workspace, parent, mu_doc_parent(entry->element));
         }
         copy_insert(workspace, parent, mu_doc_make_copy(workspace->doc, entry->element),
                     entry->element);

@@ -16,10 +16,10 @@ struct mu_graft {
 };
 
 /* Removes 'entry' of the changed configuration, with its duplicates. Accepts null. */
-void mu_graft_remove(const struct mu_graft *graft, const struct mu_cib_entry *entry);
+void mu_graft_remove_cib_entry(const struct mu_graft *graft, const struct mu_cib_entry *entry);
 
 /* Adds 'entry' of another configuration, with its duplicates. Accepts null. If the holder of
  * the entry is a resource, it must exist. */
-void mu_graft_add(const struct mu_graft *graft, const struct mu_cib_entry *entry);
+void mu_graft_copy_cib_entry(const struct mu_graft *graft, const struct mu_cib_entry *entry);
 
 #endif /* MU_CRM_GRAFT_H */

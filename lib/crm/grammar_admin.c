@@ -65,7 +65,7 @@ level_add(struct mu_grammar *grammar, struct mu_doc_element *topology,
 
     MU_DOC_FOREACH (other, topology) {
         index +=
-            mu_doc_has(other, target->name ? "target-value" : target->attribute, target->value) &&
+            mu_doc_attribute_equals(other, target->name ? "target-value" : target->attribute, target->value) &&
             mu_text_equal_or_null(mu_doc_get(other, "target-attribute"), target->name);
     }
     level = mu_doc_add(topology, "fencing-level");

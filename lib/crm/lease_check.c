@@ -84,7 +84,7 @@ mu_lease_check_device(const struct mu_config *config, uint32_t index, int64_t no
                           "node; remove provides=unfencing",
                           resource->id);
     }
-    if (mu_lease_classify(resource->type) != MU_LEASE_AGENT_SBD) {
+    if (mu_lease_classify_agent(resource->type) != MU_LEASE_AGENT_SBD) {
         return;
     }
     disks_check(&device, report);
@@ -99,7 +99,8 @@ mu_lease_check_device(const struct mu_config *config, uint32_t index, int64_t no
 
 /* An invalid witness is reported as a value, not here. */
 static void
-address_check(const char *witness, const char *node, const char *address, struct mu_report *report)
+witness_address_check(const char *witness, const char *node, const char *address,
+                      struct mu_report *report)
 {
     struct mu_witness_address one;
     struct mu_witness_address other;
@@ -117,7 +118,7 @@ static void
 witness_check(const struct mu_config *config, const char *witness, struct mu_report *report)
 {
     for (uint32_t i = 0; i < config->nodes_count; i++) {
-        address_check(witness, config->nodes[i].name, config->nodes[i].name, report);
+        witness_address_check(witness, config->nodes[i].name, config->nodes[i].name, report);
     }
 }
 
@@ -127,17 +128,18 @@ mu_lease_check_witness(const struct mu_ringconf *conf, const char *witness,
 {
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         for (uint32_t k = 0; k < MU_RINGCONF_LINKS_COUNT_MAX; k++) {
-            address_check(witness, conf->nodes[i].name, conf->nodes[i].addresses[k], report);
+            witness_address_check(witness, conf->nodes[i].name, conf->nodes[i].addresses[k],
+                                  report);
         }
     }
 }
 
 static void
-timeout_check(const struct mu_lease_policy *policy, struct mu_report *report)
+watchdog_timeout_check(const struct mu_lease_policy *policy, struct mu_report *report)
 {
     /* The default outage depends on Corosync, and is at least one second. */
     int64_t outage_ms = policy->outage_ms > 0 ? policy->outage_ms : 1000;
-    int64_t wait_ms = mu_guard_wait_ms(outage_ms);
+    int64_t wait_ms = mu_guard_fencing_wait_ms(outage_ms);
 
     if (policy->least_ms > 0 && policy->least_ms < wait_ms) {
         mu_report_warning(report, NULL, NULL,
@@ -164,7 +166,7 @@ topology_check(const struct mu_config *config, int64_t now_ms, struct mu_report 
 
         if (config->nodes[i].kind == MU_NODE_MEMBER &&
             mu_lease_allows_target(report->arena, &context, node.name, &device) &&
-            !mu_lease_covers(report->arena, &context)) {
+            !mu_lease_covers_node(report->arena, &context)) {
             mu_report_warning(report, NULL, NULL,
                               "node \"%.80s\" does not fence itself, because no usable level of "
                               "its fencing topology names the lease; add a last level with the "
@@ -177,8 +179,8 @@ topology_check(const struct mu_config *config, int64_t now_ms, struct mu_report 
 }
 
 static void
-voters_check(const struct mu_config *config, const struct mu_lease_policy *policy,
-             struct mu_report *report)
+third_voter_check(const struct mu_config *config, const struct mu_lease_policy *policy,
+                  struct mu_report *report)
 {
     uint32_t count = 0;
 
@@ -194,14 +196,14 @@ voters_check(const struct mu_config *config, const struct mu_lease_policy *polic
 }
 
 static bool
-has_lease_level(const struct mu_config *config)
+has_lease_fencing_level(const struct mu_config *config)
 {
     for (uint32_t i = 0; i < config->levels_count; i++) {
         for (uint32_t k = 0; k < config->levels[i].devices_count; k++) {
             const char *name = config->levels[i].devices[k];
 
             if (mu_config_find_resource(config, name) == MU_CONFIG_NONE &&
-                mu_lease_is_named(config, name)) {
+                mu_lease_is_device_name(config, name)) {
                 return true;
             }
         }
@@ -210,13 +212,14 @@ has_lease_level(const struct mu_config *config)
 }
 
 static void
-off_check(const struct mu_config *config, const struct mu_config_options *options,
-          const struct mu_lease_policy *policy, struct mu_report *report)
+disabled_settings_check(const struct mu_config *config, const struct mu_config_options *options,
+                        const struct mu_lease_policy *policy, struct mu_report *report)
 {
     const char *const idle[] = {
         policy->witness ? "self-fencing-witness" : NULL,
         policy->outage_ms > 0 ? "self-fencing-outage" : NULL,
-        has_lease_level(config) ? "the fencing level with device \"" MU_LEASE_DEVICE "\"" : NULL,
+        has_lease_fencing_level(config) ? "the fencing level with device \"" MU_LEASE_DEVICE "\""
+                                        : NULL,
     };
 
     if (!options->fencing_enabled) {
@@ -238,8 +241,8 @@ off_check(const struct mu_config *config, const struct mu_config_options *option
 
 /* Only a warning: "cluster init" stores self-fencing=false, and a device may be added later. */
 static void
-still_on_check(const struct mu_config *config, const struct mu_config_options *options,
-               int64_t now_ms, struct mu_report *report)
+implicit_enabling_check(const struct mu_config *config, const struct mu_config_options *options,
+                        int64_t now_ms, struct mu_report *report)
 {
     const struct mu_rule_input input = {.now_ms = now_ms};
     const char *value = mu_config_lookup(&config->properties, "self-fencing", &input, NULL);
@@ -275,12 +278,12 @@ mu_lease_check_cluster(const struct mu_config *config, int64_t now_ms, struct mu
         witness_check(config, policy.witness, report);
     }
     if (!policy.is_on) {
-        off_check(config, &options, &policy, report);
+        disabled_settings_check(config, &options, &policy, report);
         return;
     }
-    still_on_check(config, &options, now_ms, report);
-    timeout_check(&policy, report);
-    voters_check(config, &policy, report);
+    implicit_enabling_check(config, &options, now_ms, report);
+    watchdog_timeout_check(&policy, report);
+    third_voter_check(config, &policy, report);
     topology_check(config, now_ms, report);
     if (strcmp(options.fencing_action, "off") == 0 && policy.disk_device == MU_CONFIG_NONE) {
         mu_report_warning(report, NULL, NULL,

@@ -53,7 +53,7 @@ beats_stickiness(const struct mu_doc_element *location, int64_t score)
 
 /* Returns what is wrong with the use of a load attribute in 'expression', or null. */
 static const char *
-fault_find(const struct mu_doc_element *expression, const char *name)
+expression_problem_find(const struct mu_doc_element *expression, const char *name)
 {
     const char *value = mu_doc_get(expression, "value");
     const struct mu_doc_element *rule = mu_doc_parent(expression);
@@ -87,7 +87,8 @@ fault_find(const struct mu_doc_element *expression, const char *name)
 }
 
 static void
-pause_check(const struct mu_doc_element *pair, const char *id, struct mu_report *report)
+balance_pause_time_check(const struct mu_doc_element *pair, const char *id,
+                         struct mu_report *report)
 {
     const char *value = mu_doc_get(pair, "value");
     int64_t wall_ms;
@@ -102,20 +103,22 @@ pause_check(const struct mu_doc_element *pair, const char *id, struct mu_report 
 }
 
 void
-mu_load_check(const struct mu_doc_element *object, const char *subject, struct mu_report *report)
+mu_load_check_rules(const struct mu_doc_element *object, const char *subject,
+                    struct mu_report *report)
 {
     MU_DOC_FOREACH_IN_TREE(one, object)
     {
         const char *name = mu_doc_is(one, "expression") ? mu_doc_get(one, "attribute") : NULL;
-        const char *fault =
-            name && strncmp(name, "#load", strlen("#load")) == 0 ? fault_find(one, name) : NULL;
+        const char *fault = name && strncmp(name, "#load", strlen("#load")) == 0
+                                ? expression_problem_find(one, name)
+                                : NULL;
 
         if (fault) {
             mu_report_warning(report, NULL, mu_doc_get(object, "id"), "%s: \"%.40s\" %s", subject,
                               name, fault);
         }
         if (mu_doc_is(object, "cluster_property_set")) {
-            pause_check(one, mu_doc_get(object, "id"), report);
+            balance_pause_time_check(one, mu_doc_get(object, "id"), report);
         }
     }
 }

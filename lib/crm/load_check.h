@@ -9,7 +9,7 @@
 #include "doc/doc.h"
 
 /* Checks the rules and properties within 'object', which messages call 'subject'. */
-void mu_load_check(const struct mu_doc_element *object, const char *subject,
-                   struct mu_report *report);
+void mu_load_check_rules(const struct mu_doc_element *object, const char *subject,
+                         struct mu_report *report);
 
 #endif /* MU_CRM_LOAD_CHECK_H */

@@ -156,9 +156,9 @@ mu_merge_config(const struct mu_merge *merge, struct mu_report *report)
     struct work work = {.doc = mu_doc_copy(merge->current),
                         .report = report,
                         .is_forced = merge->is_forced};
-    struct sides sides = {.current = mu_cib_request_section(work.doc, "configuration"),
-                          .before = mu_cib_request_section(merge->before, "configuration"),
-                          .after = mu_cib_request_section(merge->after, "configuration")};
+    struct sides sides = {.current = mu_cib_request_find_section(work.doc, "configuration"),
+                          .before = mu_cib_request_find_section(merge->before, "configuration"),
+                          .after = mu_cib_request_find_section(merge->after, "configuration")};
     size_t errors_count = report->errors_count;
 
     if (!sides.current || !sides.before || !sides.after) {
@@ -168,7 +168,7 @@ mu_merge_config(const struct mu_merge *merge, struct mu_report *report)
         children_merge(&work, &sides);
     }
     if (report->errors_count == errors_count) {
-        const struct mu_doc_element *old = mu_cib_request_section(merge->current, "configuration");
+        const struct mu_doc_element *old = mu_cib_request_find_section(merge->current, "configuration");
 
         struct mu_doc_element *merged =
             mu_doc_make_copy(merge->current, sides.current);

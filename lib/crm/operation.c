@@ -73,7 +73,7 @@ mu_operation_advise(struct mu_doc *cib, const char *id,
             }
         }
         for (; op && action->timeout; op = mu_doc_next(op)) {
-            if (mu_doc_has(op, "name", action->name)) {
+            if (mu_doc_attribute_equals(op, "name", action->name)) {
                 mu_doc_set(op, "timeout", action->timeout);
             }
         }

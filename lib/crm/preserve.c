@@ -106,8 +106,8 @@ may_affect_promotion(const struct merge *merge, const struct mu_cib_entry *entry
 
 /* Returns a resource of 'own' that its entry 'entry' needs and 'other' lacks, or null. */
 static const struct mu_doc_element *
-missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *own,
-                 const struct mu_cib_entries *other)
+find_missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *own,
+                      const struct mu_cib_entries *other)
 {
     static const char *const references[] = {"rsc", "with-rsc", "first", "then", "id"};
 
@@ -133,7 +133,7 @@ missing_resource(const struct mu_cib_entry *entry, const struct mu_cib_entries *
 
 /* Returns true if a primitive stays, but leaves the group or clone 'top'. Accepts null. */
 static bool
-loses_member(const struct merge *merge, const struct mu_doc_element *top)
+group_loses_member(const struct merge *merge, const struct mu_doc_element *top)
 {
     const struct mu_doc_element *holder =
         top ? mu_cib_entry_find_holder(merge->proposed, top) : NULL;
@@ -156,7 +156,7 @@ loses_member(const struct merge *merge, const struct mu_doc_element *top)
 
 /* Agents name their records after the primitive, and find none after it has been renamed. */
 static void
-renamed_find(struct merge *merge)
+renamed_primitives_find(struct merge *merge)
 {
     for (size_t i = 0; i < merge->current->holders.count; i++) {
         const struct mu_doc_element *one = merge->current->holders.items[i];
@@ -172,7 +172,7 @@ renamed_find(struct merge *merge)
 
 /* Returns the resource that the current entry 'entry' is about, or null. */
 static const struct mu_doc_element *
-subject_find(const struct merge *merge, const struct mu_cib_entry *entry)
+entry_resource_find(const struct merge *merge, const struct mu_cib_entry *entry)
 {
     return mu_cib_entry_is_resource(entry->holder)
                ? entry->holder
@@ -180,7 +180,7 @@ subject_find(const struct merge *merge, const struct mu_cib_entry *entry)
 }
 
 static bool
-is_record_lost(const struct merge *merge, const struct versions *one)
+is_agent_record_lost(const struct merge *merge, const struct versions *one)
 {
     const struct mu_cib_entry *entry = one->current;
 
@@ -190,27 +190,28 @@ is_record_lost(const struct merge *merge, const struct versions *one)
         }
     }
     /* The last case is "erase". */
-    return missing_resource(entry, merge->current, merge->proposed) ||
-           loses_member(merge, subject_find(merge, entry)) ||
+    return find_missing_resource(entry, merge->current, merge->proposed) ||
+           group_loses_member(merge, entry_resource_find(merge, entry)) ||
            (merge->scope == MU_PRESERVE_NAMED && !one->proposed && merge->had_promotable &&
             !merge->has_promotable);
 }
 
 /* Reports a protection that the proposal evades by deleting, renaming or regrouping resources. */
 static void
-orphan_report(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
+lost_protection_report(struct merge *merge, const struct versions *one,
+                       const struct mu_writers_row *row)
 {
     const struct mu_cib_entry *entry = one->current;
-    const struct mu_doc_element *subject = subject_find(merge, entry);
+    const struct mu_doc_element *subject = entry_resource_find(merge, entry);
 
     if (entry->kind == MU_CIB_ENTRY_RECORD) {
         if ((merge->scope < MU_PRESERVE_NAMED || row->writer == MU_WRITER_AGENT ||
              mu_cib_entry_has_agent_name(entry)) &&
-            is_record_lost(merge, one)) {
+            is_agent_record_lost(merge, one)) {
             finding_add(merge, MU_PRESERVE_ORPHANED, one);
         }
     } else if (entry->is_active && merge->scope < MU_PRESERVE_OVERRIDES &&
-               loses_member(merge, subject)) {
+               group_loses_member(merge, subject)) {
         /* A group is stopped in order to be renamed. A ban can be that of a stale replica. */
         const bool is_dangerous = entry->kind == MU_CIB_ENTRY_OVERRIDE &&
                                   (subject == entry->holder || contains_promotable(subject));
@@ -221,12 +222,12 @@ orphan_report(struct merge *merge, const struct versions *one, const struct mu_w
 
 /* A leftover such as target-role=Started would defeat what a file declares for the group. */
 static bool
-is_declared_above(const struct merge *merge, const struct mu_cib_entry *entry)
+is_declared_on_ancestor(const struct merge *merge, const struct mu_cib_entry *entry)
 {
     const struct mu_doc_element *holder = mu_cib_entry_find_holder(merge->proposed, entry->holder);
 
     while (holder && mu_cib_entry_is_resource(holder = mu_doc_parent(holder))) {
-        const uint64_t key = mu_cib_entry_key_in(merge->arena, entry, holder);
+        const uint64_t key = mu_cib_entry_key_in_holder(merge->arena, entry, holder);
         const struct mu_cib_entry *proposed = mu_cib_entry_find(merge->proposed, key);
         const struct mu_cib_entry *current = mu_cib_entry_find(merge->current, key);
 
@@ -259,7 +260,8 @@ is_new_declaration(const struct merge *merge, const struct mu_cib_entry *propose
 }
 
 static bool
-keeps_override(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
+should_keep_override(struct merge *merge, const struct versions *one,
+                     const struct mu_writers_row *row)
 {
     const bool is_role = one->entry->kind == MU_CIB_ENTRY_TARGET_ROLE;
     const bool is_on = one->current && one->current->is_active;
@@ -276,7 +278,7 @@ keeps_override(struct merge *merge, const struct versions *one, const struct mu_
         return false;
     }
     if (!is_on && !one->proposed) {
-        return !is_declared_above(merge, one->entry);
+        return !is_declared_on_ancestor(merge, one->entry);
     }
     if (is_on || wants_on || (is_role && one->current)) {
         finding_add(merge, MU_PRESERVE_KEPT_OVERRIDE, one);
@@ -285,7 +287,7 @@ keeps_override(struct merge *merge, const struct versions *one, const struct mu_
 }
 
 static bool
-keeps_unknown(struct merge *merge, const struct versions *one, bool is_new)
+should_keep_unattributed(struct merge *merge, const struct versions *one, bool is_new)
 {
     if (!may_affect_promotion(merge, one->current) && !may_affect_promotion(merge, one->proposed)) {
         return false;
@@ -309,22 +311,22 @@ may_be_saved_record(const struct merge *merge, const struct mu_cib_entry *entry)
 
 /* Decides about an entry that the operator has not declared. */
 static bool
-keeps_entry(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
+should_keep_entry(struct merge *merge, const struct versions *one, const struct mu_writers_row *row)
 {
     const struct mu_cib_entry *base = merge->base ? mu_cib_entry_find(merge->base, row->key) : NULL;
     const bool is_named =
         merge->scope == MU_PRESERVE_NAMED && mu_cib_entry_is_equal(base, one->current);
 
     if (one->current) {
-        orphan_report(merge, one, row);
+        lost_protection_report(merge, one, row);
     }
-    if (missing_resource(one->current, merge->current, merge->proposed)) {
+    if (find_missing_resource(one->current, merge->current, merge->proposed)) {
         return false;
     }
     if (!one->current && row->writer != MU_WRITER_AGENT &&
-        missing_resource(one->proposed, merge->proposed, merge->current)) {
+        find_missing_resource(one->proposed, merge->proposed, merge->current)) {
         return !is_named && may_be_saved_record(merge, one->entry) &&
-               keeps_unknown(merge, one, true);
+               should_keep_unattributed(merge, one, true);
     }
     if (mu_cib_entry_is_equal(one->current, one->proposed) ||
         (merge->base && mu_cib_entry_is_equal(base, one->proposed))) {
@@ -334,19 +336,19 @@ keeps_entry(struct merge *merge, const struct versions *one, const struct mu_wri
         return false;
     }
     if (row->writer == MU_WRITER_OVERRIDE) {
-        return keeps_override(merge, one, row);
+        return should_keep_override(merge, one, row);
     }
     if (row->writer == MU_WRITER_UNKNOWN) {
-        return keeps_unknown(merge, one,
-                             !one->current && !merge->had_promotable &&
-                                 !mu_map_find(&merge->rows, row->key));
+        return should_keep_unattributed(merge, one,
+                                        !one->current && !merge->had_promotable &&
+                                            !mu_map_find(&merge->rows, row->key));
     }
     finding_add(merge, MU_PRESERVE_KEPT_AGENT, one);
     return true;
 }
 
 static void
-entries_decide(struct merge *merge, const struct mu_cib_entries *side)
+preserved_entries_select(struct merge *merge, const struct mu_cib_entries *side)
 {
     for (size_t i = 0; i < side->list.count; i++) {
         const struct mu_cib_entry *entry = side->list.items[i];
@@ -358,8 +360,8 @@ entries_decide(struct merge *merge, const struct mu_cib_entries *side)
 
         if ((!one.proposed || one.proposed == entry) &&
             (position > 0 || may_be_saved_record(merge, entry)) &&
-            keeps_entry(merge, &one,
-                        position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
+            should_keep_entry(merge, &one,
+                              position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
             *mu_vec_add(merge->arena, &merge->kept) = one;
             *mu_map_at(&merge->kept_keys, entry->key) = 1;
         }
@@ -367,29 +369,30 @@ entries_decide(struct merge *merge, const struct mu_cib_entries *side)
 }
 
 static void
-entries_copy(const struct merge *merge, struct mu_workspace *workspace)
+preserved_entries_copy(const struct merge *merge, struct mu_workspace *workspace)
 {
     const struct mu_graft graft = {workspace, merge->proposed};
 
     for (size_t i = 0; i < merge->kept.count; i++) {
-        mu_graft_remove(&graft, merge->kept.items[i].proposed);
+        mu_graft_remove_cib_entry(&graft, merge->kept.items[i].proposed);
     }
     /* Backwards, so that each copy finds its successor at once. */
     for (size_t i = merge->current->list.count; i-- > 0;) {
         const struct mu_cib_entry *entry = merge->current->list.items[i];
 
         if (mu_map_find(&merge->kept_keys, entry->key)) {
-            mu_graft_add(&graft, entry);
+            mu_graft_copy_cib_entry(&graft, entry);
         }
     }
-    if (mu_cib_entry_is_rest_equal(merge->current, mu_cib_entry_list(merge->arena, workspace->doc),
-                                   &merge->kept_keys, true)) {
+    if (mu_cib_entry_is_equal_except(merge->current,
+                                     mu_cib_entry_list(merge->arena, workspace->doc),
+                                     &merge->kept_keys, true)) {
         workspace->configuration = mu_doc_make_copy(workspace->doc, merge->current->configuration);
     }
 }
 
 static enum mu_preserve_origin
-doc_classify(struct mu_arena *arena, const struct mu_doc *doc)
+doc_classify_origin(struct mu_arena *arena, const struct mu_doc *doc)
 {
     const struct mu_cib_entries *entries = mu_cib_entry_list(arena, doc);
     bool is_switch = entries->list.count > 0;
@@ -410,7 +413,7 @@ doc_classify(struct mu_arena *arena, const struct mu_doc *doc)
 }
 
 enum mu_preserve_origin
-mu_preserve_classify(struct mu_arena *arena, struct mu_span text)
+mu_preserve_classify_origin(struct mu_arena *arena, struct mu_span text)
 {
     const struct mu_crm_options options = {.mode = MU_CRM_UPDATE};
     enum mu_preserve_origin origin;
@@ -423,7 +426,7 @@ mu_preserve_classify(struct mu_arena *arena, struct mu_span text)
         /* A text that refers to other objects leaves the document empty. */
         (void)!mu_crm_apply(doc, text, &options, &report);
     }
-    origin = doc_classify(arena, doc);
+    origin = doc_classify_origin(arena, doc);
     mu_doc_free(doc);
     return origin;
 }
@@ -455,11 +458,11 @@ changes_only_overrides(const struct merge *merge)
     mu_map_init(&keys, merge->arena);
     override_keys_add(&keys, base);
     override_keys_add(&keys, merge->proposed);
-    return mu_cib_entry_is_rest_equal(base, merge->proposed, &keys, false);
+    return mu_cib_entry_is_equal_except(base, merge->proposed, &keys, false);
 }
 
 mu_preserve_findings
-mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve)
+mu_preserve_merge_into_proposal(struct mu_arena *arena, const struct mu_preserve *preserve)
 {
     struct merge merge = {.arena = arena,
                           .input = preserve,
@@ -475,17 +478,17 @@ mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve)
         merge.scope = preserve->scope == MU_PRESERVE_EDITED && changes_only_overrides(&merge)
                           ? MU_PRESERVE_OVERRIDES
                           : preserve->scope;
-        merge.writers =
-            preserve->writers.is_tracked ? preserve->writers : mu_writers_assume(merge.current);
+        merge.writers = preserve->writers.is_tracked ? preserve->writers
+                                                     : mu_writers_make_default(merge.current);
         merge.rows = mu_writers_index(arena, &merge.writers);
         merge.had_promotable = contains_promotable(merge.current->configuration);
         merge.has_promotable = contains_promotable(merge.proposed->configuration);
         mu_map_init(&merge.kept_keys, arena);
-        renamed_find(&merge);
-        entries_decide(&merge, merge.proposed);
-        entries_decide(&merge, merge.current);
+        renamed_primitives_find(&merge);
+        preserved_entries_select(&merge, merge.proposed);
+        preserved_entries_select(&merge, merge.current);
         if (merge.kept.count > 0 || merge.writers.count > 0) {
-            entries_copy(&merge, &workspace);
+            preserved_entries_copy(&merge, &workspace);
             mu_workspace_save(&workspace, preserve->proposed);
         }
     }

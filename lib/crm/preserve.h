@@ -58,12 +58,13 @@ struct mu_preserve_finding {
 typedef MU_VEC(struct mu_preserve_finding) mu_preserve_findings;
 
 /* Returns the origin of 'text', which is XML or in the crm syntax. */
-enum mu_preserve_origin mu_preserve_classify(struct mu_arena *arena, struct mu_span text);
+enum mu_preserve_origin mu_preserve_classify_origin(struct mu_arena *arena, struct mu_span text);
 
 /* Returns the scope of a rollback that undoes these numbers of changes by operators. */
 enum mu_preserve_scope mu_preserve_rollback_scope(size_t declarations, size_t overrides);
 
 /* Changes 'preserve->proposed', and returns what the operator should know, on 'arena'. */
-mu_preserve_findings mu_preserve_run(struct mu_arena *arena, const struct mu_preserve *preserve);
+mu_preserve_findings mu_preserve_merge_into_proposal(struct mu_arena *arena,
+                                                     const struct mu_preserve *preserve);
 
 #endif /* MU_CRM_PRESERVE_H */

@@ -130,7 +130,7 @@ is_taken(const struct mu_doc_element *part, const char *id)
     const struct mu_doc_element *other = mu_doc_first(mu_doc_parent(part));
 
     while (other != part) {
-        if (mu_doc_has(other, "id", id)) {
+        if (mu_doc_attribute_equals(other, "id", id)) {
             return true;
         }
         other = mu_doc_next(other);
@@ -287,8 +287,8 @@ mu_print_rule(const struct mu_print *print, const struct mu_doc_element *rule,
 static void
 set_append(const struct mu_doc_element *set, struct mu_text_buffer *line)
 {
-    bool is_sequential = !mu_doc_has(set, "sequential", "false");
-    bool requires_all = !mu_doc_has(set, "require-all", "false");
+    bool is_sequential = !mu_doc_attribute_equals(set, "sequential", "false");
+    bool requires_all = !mu_doc_attribute_equals(set, "require-all", "false");
     const char *qualifier = mu_doc_get_or(set, "role", mu_doc_get(set, "action"));
 
     if (!requires_all) {
@@ -322,7 +322,7 @@ sets_append(const struct mu_doc_element *constraint,
 
     MU_DOC_FOREACH_NAMED (set, constraint, "resource_set") {
         has_bracket |=
-            mu_doc_has(set, "sequential", "false") || mu_doc_has(set, "require-all", "false");
+            mu_doc_attribute_equals(set, "sequential", "false") || mu_doc_attribute_equals(set, "require-all", "false");
         MU_DOC_FOREACH (child, set) {
             count++;
         }

@@ -165,7 +165,7 @@ references_replace(struct mu_doc_element *object, const char *from,
     MU_DOC_FOREACH_IN_TREE (element, object) {
         for (size_t i = 0; i < REFERENCES_COUNT; i++) {
             if (mu_doc_is(element, references[i].tag) &&
-                mu_doc_has(element, references[i].attribute, from)) {
+                mu_doc_attribute_equals(element, references[i].attribute, from)) {
                 mu_doc_set(element, references[i].attribute, to);
                 is_changed = true;
             }
@@ -179,7 +179,7 @@ static bool
 is_pair(const struct mu_doc_element *const sets[2])
 {
     /* Members of an unordered set do not depend on each other. */
-    return sets[0] != sets[1] || !mu_doc_has(sets[0], "sequential", "false");
+    return sets[0] != sets[1] || !mu_doc_attribute_equals(sets[0], "sequential", "false");
 }
 
 static void
@@ -273,7 +273,7 @@ constraint_tidy(struct mu_workspace *workspace,
     struct mu_doc_element *element = constraint;
 
     for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
-        if (mu_doc_has(constraint, pairs[i][0], id) && mu_doc_has(constraint, pairs[i][1], id)) {
+        if (mu_doc_attribute_equals(constraint, pairs[i][0], id) && mu_doc_attribute_equals(constraint, pairs[i][1], id)) {
             mu_report_info(workspace->report, mu_doc_get(constraint, "id"),
                            "constraint \"%.80s\" is removed: \"%.80s\" cannot "
                            "depend on itself",
@@ -391,7 +391,7 @@ references_forget(struct mu_doc_element *object, const char *id)
 
         for (size_t i = 0; i < REFERENCES_COUNT; i++) {
             if (!mu_doc_is(element, references[i].tag) ||
-                !mu_doc_has(element, references[i].attribute, id)) {
+                !mu_doc_attribute_equals(element, references[i].attribute, id)) {
                 continue;
             }
             is_changed = true;

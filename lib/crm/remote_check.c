@@ -19,7 +19,7 @@ enum { PORT_MAX = 65535, NAMES_LENGTH_MAX = 80, PROBES_MANY = 5000 };
 typedef MU_VEC(const char *) name_vec;
 
 static const char *
-value_of(const struct mu_config_blocks *blocks, const char *name)
+nvpair_value_find(const struct mu_config_blocks *blocks, const char *name)
 {
     for (uint32_t i = 0; i < blocks->count; i++) {
         const char *value =
@@ -33,12 +33,13 @@ value_of(const struct mu_config_blocks *blocks, const char *name)
 }
 
 bool
-mu_remote_check_refuses(const struct mu_config *config, const struct mu_diagnostic *warning)
+mu_remote_check_is_fatal_warning(const struct mu_config *config,
+                                 const struct mu_diagnostic *warning)
 {
     uint32_t index = mu_config_find_resource(config, warning->object);
     const struct mu_config_resource *one =
         index == MU_CONFIG_NONE ? NULL : &config->resources[index];
-    const char *guest = one ? value_of(&one->meta, "remote-node") : NULL;
+    const char *guest = one ? nvpair_value_find(&one->meta, "remote-node") : NULL;
 
     return one && (one->kind == MU_RESOURCE_BUNDLE ||
                    (mu_config_is_connection(one->provider, one->type) &&
@@ -47,7 +48,7 @@ mu_remote_check_refuses(const struct mu_config *config, const struct mu_diagnost
 }
 
 static void
-refuse(struct mu_report *report, const char *id, const char *text)
+error_report(struct mu_report *report, const char *id, const char *text)
 {
     (void)mu_report_error(report, MU_CODE_VALUE, NULL, "resource \"%.80s\": %s", id, text);
     report->items[report->count - 1].object = id;
@@ -59,31 +60,32 @@ port_check(const char *id, const char *name, const char *value, struct mu_report
     int64_t port;
 
     if (value && (mu_text_parse_int64(value, &port) < 0 || port < 1 || port > PORT_MAX)) {
-        refuse(report, id,
-               mu_text_make(report->arena,
-                            "invalid value \"%.40s\" for %s: expected a TCP port, "
-                            "1 to %d",
-                            value, name, PORT_MAX));
+        error_report(report, id,
+                     mu_text_make(report->arena,
+                                  "invalid value \"%.40s\" for %s: expected a TCP port, "
+                                  "1 to %d",
+                                  value, name, PORT_MAX));
     }
 }
 
 /* The cluster answers the loss of a connection by itself, and counts no failure for it. */
 static void
-recovery_check(const struct mu_config_resource *connection, struct mu_report *report)
+recovery_options_check(const struct mu_config_resource *connection, struct mu_report *report)
 {
-    const char *requires = value_of(&connection->meta, "requires");
+    const char *requires = nvpair_value_find(&connection->meta, "requires");
 
     for (uint32_t i = 0; i < connection->ops_count; i++) {
         const struct mu_config_op *op = &connection->ops[i];
-        const char *on_fail = value_of(&op->meta, "on-fail");
+        const char *on_fail = nvpair_value_find(&op->meta, "on-fail");
 
         if (op->interval_ms > 0 && on_fail && strcmp(on_fail, "restart") != 0) {
-            refuse(report, connection->id,
-                   mu_text_make(report->arena,
-                                "on-fail=%.40s is not supported for the monitor of a connection: "
-                                "a lost connection is restored, or its node is fenced; remove "
-                                "on-fail, and put the node in maintenance to prevent fencing",
-                                on_fail));
+            error_report(
+                report, connection->id,
+                mu_text_make(report->arena,
+                             "on-fail=%.40s is not supported for the monitor of a connection: "
+                             "a lost connection is restored, or its node is fenced; remove "
+                             "on-fail, and put the node in maintenance to prevent fencing",
+                             on_fail));
         }
     }
     if (mu_text_equal_or_null(requires, "fencing")) {
@@ -97,17 +99,17 @@ recovery_check(const struct mu_config_resource *connection, struct mu_report *re
 static void
 connection_check(const struct mu_config_resource *connection, struct mu_report *report)
 {
-    const char *interval = value_of(&connection->params, "reconnect_interval");
+    const char *interval = nvpair_value_find(&connection->params, "reconnect_interval");
     int64_t interval_ms;
 
-    port_check(connection->id, "port", value_of(&connection->params, "port"), report);
-    recovery_check(connection, report);
+    port_check(connection->id, "port", nvpair_value_find(&connection->params, "port"), report);
+    recovery_options_check(connection, report);
     if (interval && (mu_text_parse_duration(interval, &interval_ms) < 0 || interval_ms < 0)) {
-        refuse(report, connection->id,
-               mu_text_make(report->arena,
-                            "invalid value \"%.40s\" for reconnect_interval: "
-                            "expected a duration such as 60s",
-                            interval));
+        error_report(report, connection->id,
+                     mu_text_make(report->arena,
+                                  "invalid value \"%.40s\" for reconnect_interval: "
+                                  "expected a duration such as 60s",
+                                  interval));
     }
 }
 
@@ -117,7 +119,7 @@ guest_check(const struct mu_config_resource *resource, struct mu_report *report)
 {
     static const char options[] =
         "remote-node remote-addr remote-port remote-connect-timeout remote-allow-migrate";
-    const char *guest = value_of(&resource->meta, "remote-node");
+    const char *guest = nvpair_value_find(&resource->meta, "remote-node");
 
     for (uint32_t i = 0; i < resource->meta.count; i++) {
         const struct mu_config_block *block = &resource->meta.blocks[i];
@@ -129,11 +131,12 @@ guest_check(const struct mu_config_resource *resource, struct mu_report *report)
                 continue;
             }
             if (block->rule || resource->kind != MU_RESOURCE_PRIMITIVE) {
-                refuse(report, resource->id,
-                       mu_text_make(report->arena, "%s is not supported %s", name,
-                                    block->rule ? "in a set with a rule; remove the rule"
-                                                : "here; set it on the primitive that runs the "
-                                                  "guest"));
+                error_report(report, resource->id,
+                             mu_text_make(report->arena, "%s is not supported %s", name,
+                                          block->rule
+                                              ? "in a set with a rule; remove the rule"
+                                              : "here; set it on the primitive that runs the "
+                                                "guest"));
             } else if (!guest) {
                 mu_report_warning(report, NULL, resource->id,
                                   "resource \"%.80s\": %s has no effect without remote-node; for a "
@@ -142,12 +145,13 @@ guest_check(const struct mu_config_resource *resource, struct mu_report *report)
             }
         }
     }
-    port_check(resource->id, "remote-port", value_of(&resource->meta, "remote-port"), report);
+    port_check(resource->id, "remote-port", nvpair_value_find(&resource->meta, "remote-port"),
+               report);
 }
 
 /* A daemon serves one node, so one of two connections to it never comes up. */
 static void
-addresses_check(const struct mu_config *config, struct mu_report *report)
+duplicate_addresses_check(const struct mu_config *config, struct mu_report *report)
 {
     struct mu_index owners;
 
@@ -163,9 +167,9 @@ addresses_check(const struct mu_config *config, struct mu_report *report)
             continue;
         }
         connection = &config->resources[node->connection];
-        host = value_of(&connection->params, "addr");
-        host = host ? host : value_of(&connection->params, "server");
-        port = value_of(&connection->params, "port");
+        host = nvpair_value_find(&connection->params, "addr");
+        host = host ? host : nvpair_value_find(&connection->params, "server");
+        port = nvpair_value_find(&connection->params, "port");
         address = mu_text_make(report->arena, "%s port %s", host ? host : node->name,
                                port ? port : MU_BUNDLE_CONTROL_PORT);
         if (!mu_index_add(&owners, address, i)) {
@@ -217,12 +221,12 @@ mu_remote_check(const struct mu_config *config, struct mu_report *report)
         }
         guest_check(resource, report);
     }
-    if (value_of(&config->resource_defaults, "remote-node")) {
+    if (nvpair_value_find(&config->resource_defaults, "remote-node")) {
         mu_report_warning(report, NULL, NULL,
                           "remote-node has no effect in rsc_defaults; set it on the primitive "
                           "that runs the guest");
     }
-    addresses_check(config, report);
+    duplicate_addresses_check(config, report);
     quorum_option_check(config, report);
 }
 
@@ -257,7 +261,7 @@ mu_remote_check_fencing(const struct mu_config *config, int64_t now_ms, struct m
 
 /* Returns, by top-level resource, whether a constraint limits where it is probed. */
 static bool *
-limits_find(const struct mu_config *config, struct mu_arena *arena)
+discovery_limits_find(const struct mu_config *config, struct mu_arena *arena)
 {
     bool *is_limited = mu_arena_new(arena, bool, (size_t)config->resources_count + 1);
 
@@ -283,14 +287,15 @@ limits_find(const struct mu_config *config, struct mu_arena *arena)
 }
 
 const char *
-mu_remote_check_probes(const struct mu_config *config, struct mu_arena *arena)
+mu_remote_check_probe_count(const struct mu_config *config, struct mu_arena *arena)
 {
-    const bool *is_limited = limits_find(config, arena);
+    const bool *is_limited = discovery_limits_find(config, arena);
     name_vec names = {0};
     size_t nodes = 0;
 
     for (uint32_t i = 0; i < config->nodes_count; i++) {
-        const char *enabled = value_of(&config->nodes[i].attributes, "resource-discovery-enabled");
+        const char *enabled =
+            nvpair_value_find(&config->nodes[i].attributes, "resource-discovery-enabled");
 
         nodes +=
             config->nodes[i].remote_kind == MU_REMOTE_KIND_REMOTE && mu_value_bool(enabled, true);

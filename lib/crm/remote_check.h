@@ -12,7 +12,8 @@
 
 /* Returns whether a warning of the reader is about a connection, a guest node or a bundle that
  * cannot be run as it is written. */
-bool mu_remote_check_refuses(const struct mu_config *config, const struct mu_diagnostic *warning);
+bool mu_remote_check_is_fatal_warning(const struct mu_config *config,
+                                      const struct mu_diagnostic *warning);
 
 /* Reports invalid and ineffective options, and connections to the same address. */
 void mu_remote_check(const struct mu_config *config, struct mu_report *report);
@@ -22,6 +23,6 @@ void mu_remote_check_fencing(const struct mu_config *config, int64_t now_ms,
                              struct mu_report *report);
 
 /* Returns a sentence if resources are probed on remote nodes very many times, else null. */
-const char *mu_remote_check_probes(const struct mu_config *config, struct mu_arena *arena);
+const char *mu_remote_check_probe_count(const struct mu_config *config, struct mu_arena *arena);
 
 #endif /* MU_CRM_REMOTE_CHECK_H */

@@ -115,7 +115,7 @@ stranger_find(const char *word)
     while (*word && (unsigned char)*word < 0x80) {
         word++;
     }
-    (void)mu_encoding_character((const unsigned char *)word, strlen(word),
+    (void)mu_encoding_decode_utf8_char((const unsigned char *)word, strlen(word),
                                 &code);
     return code;
 }

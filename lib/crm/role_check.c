@@ -18,8 +18,8 @@ struct check {
 
 /* Returns whether the operation recurs, and in which role. */
 static bool
-role_of(const struct check *check, uint32_t index, const struct mu_config_op *op,
-        enum mu_role *ret_role)
+recurring_op_role_get(const struct check *check, uint32_t index, const struct mu_config_op *op,
+                      enum mu_role *ret_role)
 {
     struct mu_params_context context = {
         .config = check->config,
@@ -34,14 +34,15 @@ role_of(const struct check *check, uint32_t index, const struct mu_config_op *op
 }
 
 static void
-plain_ops_check(const struct check *check, uint32_t index)
+unpromotable_ops_check(const struct check *check, uint32_t index)
 {
     const struct mu_config_resource *resource = &check->config->resources[index];
 
     for (uint32_t i = 0; i < resource->ops_count; i++) {
         enum mu_role role;
 
-        if (role_of(check, index, &resource->ops[i], &role) && role >= MU_ROLE_UNPROMOTED) {
+        if (recurring_op_role_get(check, index, &resource->ops[i], &role) &&
+            role >= MU_ROLE_UNPROMOTED) {
             mu_report_warning(check->report, NULL, resource->id,
                               "resource \"%.80s\": the %.80s operation for "
                               "role %s never runs, because the resource is not "
@@ -64,7 +65,7 @@ promotable_ops_check(const struct check *check, uint32_t index)
         const struct mu_config_op *op = &resource->ops[i];
         enum mu_role role;
 
-        if (!role_of(check, index, op, &role)) {
+        if (!recurring_op_role_get(check, index, op, &role)) {
             continue;
         }
         if (role == MU_ROLE_STARTED) {
@@ -91,7 +92,7 @@ promotable_ops_check(const struct check *check, uint32_t index)
 
 /* Returns whether a set of meta attributes asks for the role Promoted. */
 static bool
-wants_promoted(const struct mu_config_block *block)
+has_target_role_promoted(const struct mu_config_block *block)
 {
     enum mu_role role = MU_ROLE_UNKNOWN;
 
@@ -106,12 +107,12 @@ wants_promoted(const struct mu_config_block *block)
 }
 
 static void
-target_check(const struct check *check, uint32_t index)
+target_role_check(const struct check *check, uint32_t index)
 {
     const struct mu_config_resource *resource = &check->config->resources[index];
 
     for (uint32_t i = 0; i < resource->meta.count; i++) {
-        if (wants_promoted(&resource->meta.blocks[i])) {
+        if (has_target_role_promoted(&resource->meta.blocks[i])) {
             mu_report_warning(check->report, NULL, resource->id,
                               "resource \"%.80s\" has target-role=Promoted but is not "
                               "promotable; " REMEDY,
@@ -122,7 +123,8 @@ target_check(const struct check *check, uint32_t index)
 
 /* 'resource' may be none. */
 static void
-role_check(const struct check *check, const char *constraint, uint32_t resource, enum mu_role role)
+constraint_role_check(const struct check *check, const char *constraint, uint32_t resource,
+                      enum mu_role role)
 {
     if (resource != MU_CONFIG_NONE && role >= MU_ROLE_UNPROMOTED &&
         !mu_params_is_promotable(check->config, resource, check->now_ms)) {
@@ -134,7 +136,8 @@ role_check(const struct check *check, const char *constraint, uint32_t resource,
 }
 
 static void
-action_check(const struct check *check, const char *order, uint32_t resource, const char *action)
+order_action_check(const struct check *check, const char *order, uint32_t resource,
+                   const char *action)
 {
     if (resource != MU_CONFIG_NONE && action && mu_names_is_among(action, "promote demote") &&
         !mu_params_is_promotable(check->config, resource, check->now_ms)) {
@@ -149,13 +152,13 @@ action_check(const struct check *check, const char *order, uint32_t resource, co
 }
 
 static void
-sets_check(const struct check *check, const char *constraint, const struct mu_config_set *sets,
-           uint32_t count)
+resource_sets_check(const struct check *check, const char *constraint,
+                    const struct mu_config_set *sets, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t k = 0; k < sets[i].resources_count; k++) {
-            role_check(check, constraint, sets[i].resources[k], sets[i].role);
-            action_check(check, constraint, sets[i].resources[k], sets[i].action);
+            constraint_role_check(check, constraint, sets[i].resources[k], sets[i].role);
+            order_action_check(check, constraint, sets[i].resources[k], sets[i].action);
         }
     }
 }
@@ -168,32 +171,32 @@ constraints_check(const struct check *check)
     for (uint32_t i = 0; i < config->locations_count; i++) {
         const struct mu_config_location *one = &config->locations[i];
 
-        role_check(check, one->id, one->resource, one->role);
+        constraint_role_check(check, one->id, one->resource, one->role);
         for (uint32_t k = 0; k < one->rules_count; k++) {
-            role_check(check, one->id, one->resource, one->rules[k].role);
+            constraint_role_check(check, one->id, one->resource, one->rules[k].role);
         }
-        sets_check(check, one->id, one->sets, one->sets_count);
+        resource_sets_check(check, one->id, one->sets, one->sets_count);
     }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
         const struct mu_config_colocation *one = &config->colocations[i];
 
-        role_check(check, one->id, one->dependent, one->dependent_role);
-        role_check(check, one->id, one->primary, one->primary_role);
-        sets_check(check, one->id, one->sets, one->sets_count);
+        constraint_role_check(check, one->id, one->dependent, one->dependent_role);
+        constraint_role_check(check, one->id, one->primary, one->primary_role);
+        resource_sets_check(check, one->id, one->sets, one->sets_count);
     }
     for (uint32_t i = 0; i < config->orders_count; i++) {
         const struct mu_config_order *one = &config->orders[i];
 
-        action_check(check, one->id, one->first, one->first_action);
-        action_check(check, one->id, one->then,
-                     one->then_action ? one->then_action : one->first_action);
-        sets_check(check, one->id, one->sets, one->sets_count);
+        order_action_check(check, one->id, one->first, one->first_action);
+        order_action_check(check, one->id, one->then,
+                           one->then_action ? one->then_action : one->first_action);
+        resource_sets_check(check, one->id, one->sets, one->sets_count);
     }
     for (uint32_t i = 0; i < config->tickets_count; i++) {
         const struct mu_config_ticket *one = &config->tickets[i];
 
-        role_check(check, one->id, one->resource, one->role);
-        sets_check(check, one->id, one->sets, one->sets_count);
+        constraint_role_check(check, one->id, one->resource, one->role);
+        resource_sets_check(check, one->id, one->sets, one->sets_count);
     }
 }
 
@@ -206,8 +209,8 @@ mu_role_check(const struct mu_config *config, int64_t now_ms, struct mu_report *
         if (mu_params_is_promotable(config, i, now_ms)) {
             promotable_ops_check(&check, i);
         } else {
-            plain_ops_check(&check, i);
-            target_check(&check, i);
+            unpromotable_ops_check(&check, i);
+            target_role_check(&check, i);
         }
     }
     constraints_check(&check);

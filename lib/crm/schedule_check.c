@@ -26,7 +26,7 @@ is_critical(const struct mu_config_resource *resource)
 
 /* Returns what a schedule that fails takes along, or null. */
 static const char *
-companion_of(const struct mu_config *config, uint32_t index)
+affected_resource_find(const struct mu_config *config, uint32_t index)
 {
     uint32_t parent = config->resources[index].parent;
 
@@ -53,7 +53,7 @@ mu_schedule_check(const struct mu_config *config, struct mu_report *report)
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
         const char *companion = mu_schedule_config_is_schedule(resource) && is_critical(resource)
-                                    ? companion_of(config, i)
+                                    ? affected_resource_find(config, i)
                                     : NULL;
 
         if (companion) {
@@ -82,8 +82,8 @@ has_capacity(const struct mu_config *config, const char *name)
 }
 
 static void
-needs_check(const struct mu_schedule *schedule, const char *id, const struct mu_config *config,
-            struct mu_report *report)
+capacity_needs_check(const struct mu_schedule *schedule, const char *id,
+                     const struct mu_config *config, struct mu_report *report)
 {
     for (uint32_t i = 0; i < schedule->needs_count; i++) {
         const char *name = schedule->needs[i].name;
@@ -127,7 +127,8 @@ suspicious_values_check(const struct mu_schedule *schedule, const char *id,
 
 /* Text that a crontab or a shell would change, but a schedule takes literally. */
 static void
-literals_check(const struct mu_schedule *schedule, const char *id, struct mu_report *report)
+unexpanded_syntax_check(const struct mu_schedule *schedule, const char *id,
+                        struct mu_report *report)
 {
     if (strstr(schedule->command, "\\%")) {
         mu_report_warning(report, NULL, id,
@@ -171,7 +172,7 @@ mu_schedule_check_values(const struct mu_config *config, uint32_t index,
     }
     if (mu_schedule_config_read(&reader, &place, &schedule) == 0) {
         suspicious_values_check(&schedule, config->resources[index].id, options, report);
-        literals_check(&schedule, config->resources[index].id, report);
-        needs_check(&schedule, config->resources[index].id, config, report);
+        unexpanded_syntax_check(&schedule, config->resources[index].id, report);
+        capacity_needs_check(&schedule, config->resources[index].id, config, report);
     }
 }

@@ -332,7 +332,7 @@ mu_values_check(struct mu_report *report, enum mu_kind kind,
     if (kind == MU_KIND_ALERT) {
         result = alert_check(report, object);
     }
-    if (mu_doc_has(object, "class", "stonith")) {
+    if (mu_doc_attribute_equals(object, "class", "stonith")) {
         result = device_check(report, object);
     }
     for (struct mu_doc_element *element = object; element && has_meta;

@@ -134,11 +134,11 @@ findings_check(struct verify *verify, const struct mu_doc *cib,
     if (verify->options->roles != MU_VERIFY_ROLES_LATER) {
         mu_role_check(config, verify->options->now_ms, &found);
     }
-    mu_agent_check(config, verify->options->now_ms, &found);
-    mu_duplicate_check(config, &found);
-    mu_contradiction_check(config, &found);
+    mu_agent_check_settings(config, verify->options->now_ms, &found);
+    mu_duplicate_check_options(config, &found);
+    mu_contradiction_check_constraints(config, &found);
     mu_schedule_check(config, &found);
-    mu_acl_check(cib, &found);
+    mu_acl_check_warn_of_risks(cib, &found);
     mu_remote_check(config, &found);
     mu_bundle_check(config, &found);
     for (size_t i = 0; i < found.count; i++) {
@@ -262,7 +262,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     for (uint32_t i = 0; i < config->warnings_count; i++) {
         const struct mu_diagnostic *warning = &config->warnings[i];
 
-        if (is_name_wanted(verify, warning->object) && mu_remote_check_refuses(config, warning)) {
+        if (is_name_wanted(verify, warning->object) && mu_remote_check_is_fatal_warning(config, warning)) {
             verify->is_wrong |= mu_report_error(verify->report, MU_CODE_VALUE, NULL, "%s",
                                                 warning->message) < 0;
         } else if (is_name_wanted(verify, warning->object) ||
@@ -507,7 +507,7 @@ device_params_check(struct verify *verify,
 {
     const char *id = mu_doc_get(primitive, "id");
 
-    if (!mu_doc_has(primitive, "class", "stonith")) {
+    if (!mu_doc_attribute_equals(primitive, "class", "stonith")) {
         return;
     }
     MU_DOC_FOREACH_NAMED (set, primitive, "instance_attributes") {
@@ -847,7 +847,7 @@ is_lease_device(struct verify *verify, const struct mu_doc_element *primitive)
     const char *type = source ? mu_doc_get(source, "type") : NULL;
 
     return type && mu_text_equal_or_null(mu_doc_get(source, "class"), "stonith") &&
-           mu_lease_classify(type) != MU_LEASE_AGENT_NONE;
+           mu_lease_classify_agent(type) != MU_LEASE_AGENT_NONE;
 }
 
 static void
@@ -1225,7 +1225,7 @@ object_check(struct verify *verify, struct mu_doc_element *object)
     values_check(verify, kind, object);
     sets_check(verify, object);
     utilization_check(verify, object);
-    mu_load_check(object, verify->subject, verify->report);
+    mu_load_check_rules(object, verify->subject, verify->report);
     if (kind == MU_KIND_PRIMITIVE || kind == MU_KIND_GROUP) {
         clone_options_check(verify, object);
     }

@@ -224,7 +224,7 @@ const struct mu_doc_element *
 mu_doc_find(const struct mu_doc_element *top, const char *id)
 {
     MU_DOC_FOREACH_IN_TREE (element, top) {
-        if (mu_doc_has(element, "id", id)) {
+        if (mu_doc_attribute_equals(element, "id", id)) {
             return element;
         }
     }

@@ -19,7 +19,7 @@ struct place {
 
 /* Returns where the tag ends that begins at 'at'; 0: nowhere. */
 static size_t
-tag_end(struct mu_span text, size_t at)
+tag_end_find(struct mu_span text, size_t at)
 {
     unsigned char quote = 0;
 
@@ -44,7 +44,7 @@ tag_skip(struct mu_span text, struct place *place)
     const unsigned char *open =
         place->at < text.size ? memchr(text.data + place->at, '<', text.size - place->at) : NULL;
     size_t begin = open ? (size_t)(open - text.data) + 1 : 0;
-    size_t end = open ? tag_end(text, begin) : 0;
+    size_t end = open ? tag_end_find(text, begin) : 0;
 
     if (end == 0 || text.data[begin] == '!' || text.data[begin] == '?') {
         return false;
@@ -91,7 +91,7 @@ common_suffix_start(struct mu_span text, size_t rest, struct place *place)
 
 /* The name at 'at', in a tag that is whole. */
 static const char *
-name_copy(struct mu_arena *arena, struct mu_span text, size_t at)
+tag_name_copy(struct mu_arena *arena, struct mu_span text, size_t at)
 {
     const char *name = (const char *)text.data + at;
 
@@ -99,10 +99,11 @@ name_copy(struct mu_arena *arena, struct mu_span text, size_t at)
 }
 
 static struct mu_span
-part_make(struct mu_arena *arena, struct mu_span text, const struct place *from, size_t to)
+section_fragment_make(struct mu_arena *arena, struct mu_span text, const struct place *from,
+                      size_t to)
 {
-    const char *root = name_copy(arena, text, from->root);
-    const char *section = name_copy(arena, text, from->section);
+    const char *root = tag_name_copy(arena, text, from->root);
+    const char *section = tag_name_copy(arena, text, from->section);
     struct mu_text_buffer part;
 
     mu_text_buffer_init(&part, arena);
@@ -113,11 +114,11 @@ part_make(struct mu_arena *arena, struct mu_span text, const struct place *from,
 }
 
 void
-mu_doc_cut(struct mu_arena *arena, struct mu_span *before, struct mu_span *after)
+mu_doc_cut_to_difference(struct mu_arena *arena, struct mu_span *before, struct mu_span *after)
 {
     size_t shorter = before->size < after->size ? before->size : after->size;
-    size_t head = mu_overlap_start(*before, *after);
-    size_t tail = mu_overlap_end(*before, *after, shorter - head);
+    size_t head = mu_overlap_common_prefix_size(*before, *after);
+    size_t tail = mu_overlap_common_suffix_size(*before, *after, shorter - head);
     struct place from;
     struct place old;
     struct place new;
@@ -128,7 +129,7 @@ mu_doc_cut(struct mu_arena *arena, struct mu_span *before, struct mu_span *after
     old = new = from;
     if (common_suffix_start(*before, tail, &old) && common_suffix_start(*after, tail, &new) &&
         before->size - old.at == after->size - new.at) {
-        *before = part_make(arena, *before, &from, old.at);
-        *after = part_make(arena, *after, &from, new.at);
+        *before = section_fragment_make(arena, *before, &from, old.at);
+        *after = section_fragment_make(arena, *after, &from, new.at);
     }
 }

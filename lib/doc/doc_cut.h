@@ -13,6 +13,7 @@
 /* Reduces two documents to the differing children of the one section (a child of the root) in which
  * they differ. The results are documents of the same form, on 'arena'. Changes nothing if there is
  * no such section. */
-void mu_doc_cut(struct mu_arena *arena, struct mu_span *before, struct mu_span *after);
+void mu_doc_cut_to_difference(struct mu_arena *arena, struct mu_span *before,
+                              struct mu_span *after);
 
 #endif /* MU_DOC_CUT_H */

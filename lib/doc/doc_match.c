@@ -12,7 +12,8 @@ has_name_and_id(const struct mu_doc_element *node, const char *name, const char 
 }
 
 const struct mu_doc_element *
-mu_doc_match_counterpart(const struct mu_doc_element *parent, const struct mu_doc_element *element)
+mu_doc_match_find_counterpart(const struct mu_doc_element *parent,
+                              const struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
     unsigned number = 0;

@@ -8,8 +8,8 @@
 
 /* Returns the child of 'parent' that has the name and id of 'element', and the
  * same number of siblings with that name and id before it; or null. */
-const struct mu_doc_element *mu_doc_match_counterpart(const struct mu_doc_element *parent,
-                                                      const struct mu_doc_element *element);
+const struct mu_doc_element *mu_doc_match_find_counterpart(const struct mu_doc_element *parent,
+                                                           const struct mu_doc_element *element);
 
 /* Returns whether two elements have the same attributes, in any order. */
 bool mu_doc_match_attributes(const struct mu_doc_element *a, const struct mu_doc_element *b);

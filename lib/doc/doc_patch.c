@@ -37,7 +37,7 @@ struct row {
 /* Which of its namesakes an element is, from 1; of those with its id, as two of
  * a status may have the same, or of all. */
 static unsigned
-number_of(const struct mu_doc_element *element, bool is_of_all)
+sibling_position(const struct mu_doc_element *element, bool is_of_all)
 {
     const struct mu_doc_element *parent = mu_doc_parent(element);
     const char *name = mu_doc_name(element);
@@ -54,22 +54,22 @@ number_of(const struct mu_doc_element *element, bool is_of_all)
 }
 
 static const char *
-path_of(struct mu_arena *arena, const char *parent, const struct mu_doc_element *element)
+child_xpath_make(struct mu_arena *arena, const char *parent, const struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
     const char *name = mu_doc_name(element);
     unsigned number;
 
-    if (id && number_of(element, false) == 1) {
+    if (id && sibling_position(element, false) == 1) {
         return mu_text_make(arena, "%s/%s[@id='%s']", parent, name, id);
     }
-    number = number_of(element, true);
+    number = sibling_position(element, true);
     return number == 1 ? mu_text_make(arena, "%s/%s", parent, name)
                        : mu_text_make(arena, "%s/%s[%u]", parent, name, number);
 }
 
 const char *
-mu_doc_patch_path(struct mu_arena *arena, const struct mu_doc_element *element)
+mu_doc_patch_element_xpath(struct mu_arena *arena, const struct mu_doc_element *element)
 {
     const struct mu_doc_element *steps[MU_DOCUMENT_DEPTH_MAX + 1];
     const char *path = "";
@@ -79,7 +79,7 @@ mu_doc_patch_path(struct mu_arena *arena, const struct mu_doc_element *element)
         steps[count++] = element;
     }
     while (count > 0) {
-        path = path_of(arena, path, steps[--count]);
+        path = child_xpath_make(arena, path, steps[--count]);
     }
     return path;
 }
@@ -96,7 +96,7 @@ change_add(struct maker *maker, const char *operation, const char *path)
 }
 
 static void
-attribute_add(struct mu_doc_element *list, const char *name, const char *value)
+attribute_change_add(struct mu_doc_element *list, const char *name, const char *value)
 {
     struct mu_doc_element *one = mu_doc_add(list, "change-attr");
 
@@ -108,7 +108,7 @@ attribute_add(struct mu_doc_element *list, const char *name, const char *value)
 }
 
 static size_t
-position_of(const struct row *row, const struct slot *slot)
+slot_position(const struct row *row, const struct slot *slot)
 {
     size_t position = 0;
 
@@ -120,10 +120,10 @@ position_of(const struct row *row, const struct slot *slot)
 
 /* Marks 'slot' of 'after' as moved if it is not where its twin was. */
 static void
-move_note(const struct row *before, const struct row *after, struct slot *slot)
+slot_mark_if_moved(const struct row *before, const struct row *after, struct slot *slot)
 {
-    size_t old_position = position_of(before, slot->counterpart);
-    size_t position = position_of(after, slot);
+    size_t old_position = slot_position(before, slot->counterpart);
+    size_t position = slot_position(after, slot);
 
     slot->is_moved = old_position != position;
     if (slot->is_moved) {
@@ -133,8 +133,8 @@ move_note(const struct row *before, const struct row *after, struct slot *slot)
 
 /* Returns a slot for each attribute of 'to'. */
 static struct row
-attribute_moves(const struct maker *maker, const struct mu_doc_element *from,
-                const struct mu_doc_element *to)
+moved_attributes_find(const struct maker *maker, const struct mu_doc_element *from,
+                      const struct mu_doc_element *to)
 {
     struct row before = {.count = mu_doc_attributes_count(from)};
     struct row after = {.count = mu_doc_attributes_count(to)};
@@ -146,7 +146,7 @@ attribute_moves(const struct maker *maker, const struct mu_doc_element *from,
             if (mu_text_equal(mu_doc_attribute_name(from, i), mu_doc_attribute_name(to, k)) &&
                 mu_text_equal(mu_doc_attribute_value(from, i), mu_doc_attribute_value(to, k))) {
                 after.items[k].counterpart = &before.items[i];
-                move_note(&before, &after, &after.items[k]);
+                slot_mark_if_moved(&before, &after, &after.items[k]);
             }
         }
     }
@@ -158,7 +158,7 @@ attributes_compare(struct maker *maker, const struct mu_doc_element *from,
                    const struct mu_doc_element *to, const char *path)
 {
     struct mu_doc_element *list = mu_doc_make(maker->patch, "change-list");
-    struct row moves = attribute_moves(maker, from, to);
+    struct row moves = moved_attributes_find(maker, from, to);
     struct mu_doc_element *change;
     struct mu_doc_element *result;
 
@@ -167,14 +167,14 @@ attributes_compare(struct maker *maker, const struct mu_doc_element *from,
         const char *value = mu_doc_attribute_value(to, i);
 
         if (moves.items[i].is_moved || !mu_text_equal_or_null(mu_doc_get(from, name), value)) {
-            attribute_add(list, name, value);
+            attribute_change_add(list, name, value);
         }
     }
     for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
         const char *name = mu_doc_attribute_name(from, i);
 
         if (!mu_doc_get(to, name)) {
-            attribute_add(list, name, NULL);
+            attribute_change_add(list, name, NULL);
         }
     }
     if (!mu_doc_first(list)) {
@@ -187,7 +187,7 @@ attributes_compare(struct maker *maker, const struct mu_doc_element *from,
 }
 
 static struct row
-row_make(const struct maker *maker, const struct mu_doc_element *parent)
+child_slots_make(const struct maker *maker, const struct mu_doc_element *parent)
 {
     struct row row = {.count = 0};
 
@@ -202,7 +202,7 @@ row_make(const struct maker *maker, const struct mu_doc_element *parent)
 }
 
 static const char *
-key_make(struct mu_arena *arena, const struct mu_doc_element *node)
+element_key_make(struct mu_arena *arena, const struct mu_doc_element *node)
 {
     const char *id = mu_doc_get(node, "id");
 
@@ -211,13 +211,13 @@ key_make(struct mu_arena *arena, const struct mu_doc_element *node)
 
 /* Returns an index from each name and id to the last slot of 'row' that has them. */
 static struct mu_index
-duplicates_link(struct mu_arena *arena, const struct row *row)
+slots_index_by_key(struct mu_arena *arena, const struct row *row)
 {
     struct mu_index index;
 
     mu_index_init(&index, arena);
     for (size_t i = row->count; i-- > 0;) {
-        const char *key = key_make(arena, row->items[i].node);
+        const char *key = element_key_make(arena, row->items[i].node);
         struct slot *last;
 
         (void)mu_index_add(&index, key, (uint32_t)i);
@@ -231,8 +231,8 @@ duplicates_link(struct mu_arena *arena, const struct row *row)
 /* Namesakes are matched in order. A comment has no name, so its twin has the same text at the same
  * position. */
 static struct slot *
-counterpart_take(const struct row *after, const struct mu_index *index,
-                 const struct mu_doc_element *node, size_t position)
+matching_slot_claim(const struct row *after, const struct mu_index *index,
+                    const struct mu_doc_element *node, size_t position)
 {
     struct slot *counterpart;
     uint32_t last;
@@ -243,7 +243,7 @@ counterpart_take(const struct row *after, const struct mu_index *index,
                    ? &after->items[position]
                    : NULL;
     }
-    last = mu_index_find(index, key_make(index->arena, node));
+    last = mu_index_find(index, element_key_make(index->arena, node));
     counterpart = last < after->count ? after->items[last].first_unmatched : NULL;
     if (counterpart) {
         after->items[last].first_unmatched = counterpart->next_namesake;
@@ -265,7 +265,7 @@ deletion_add(struct maker *maker, const struct mu_doc_element *node, const char 
     struct mu_doc_element *change =
         change_add(maker, "delete",
                    is_comment ? mu_text_make(maker->arena, "%s/comment", parent)
-                              : path_of(maker->arena, parent, node));
+                              : child_xpath_make(maker->arena, parent, node));
 
     if (is_comment) {
         position_set(maker, change, position);
@@ -273,7 +273,7 @@ deletion_add(struct maker *maker, const struct mu_doc_element *node, const char 
 }
 
 static void
-moves_note(const struct maker *maker, const struct row *before, const struct row *after)
+moved_children_mark(const struct maker *maker, const struct row *before, const struct row *after)
 {
     const struct slot *passed = before->items; /* The last that kept its place. */
 
@@ -283,7 +283,7 @@ moves_note(const struct maker *maker, const struct row *before, const struct row
         if (!slot->counterpart) {
             slot->is_skipped = true;
         } else if (maker->is_exact) {
-            move_note(before, after, slot);
+            slot_mark_if_moved(before, after, slot);
         } else {
             slot->is_moved = slot->counterpart < passed;
             passed = slot->is_moved ? passed : slot->counterpart;
@@ -298,14 +298,14 @@ static void
 elements_compare(struct maker *maker, const struct mu_doc_element *from,
                  const struct mu_doc_element *to, const char *path, bool is_deleting)
 {
-    struct row before = row_make(maker, from);
-    struct row after = row_make(maker, to);
+    struct row before = child_slots_make(maker, from);
+    struct row after = child_slots_make(maker, to);
     size_t kept = 0;
-    const struct mu_index index = duplicates_link(maker->arena, &after);
+    const struct mu_index index = slots_index_by_key(maker->arena, &after);
 
     for (size_t i = 0; i < before.count; i++) {
         const struct mu_doc_element *node = before.items[i].node;
-        struct slot *counterpart = counterpart_take(&after, &index, node, kept);
+        struct slot *counterpart = matching_slot_claim(&after, &index, node, kept);
 
         before.items[i].is_skipped = !counterpart;
         if (counterpart) {
@@ -316,15 +316,15 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
             deletion_add(maker, node, path, kept);
         } else if (is_deleting && mu_doc_first_node(node) &&
                    !mu_doc_match_trees(node, counterpart->node, true)) {
-            elements_compare(maker, node, counterpart->node, path_of(maker->arena, path, node),
-                             true);
+            elements_compare(maker, node, counterpart->node,
+                             child_xpath_make(maker->arena, path, node), true);
         }
     }
     if (is_deleting) {
         return;
     }
     attributes_compare(maker, from, to, path);
-    moves_note(maker, &before, &after);
+    moved_children_mark(maker, &before, &after);
     for (size_t i = 0; i < after.count; i++) {
         const struct slot *slot = &after.items[i];
 
@@ -336,7 +336,7 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
         } else if (mu_doc_kind(slot->node) == MU_DOC_ELEMENT &&
                    (slot->is_moved ||
                     !mu_doc_match_trees(slot->counterpart->node, slot->node, true))) {
-            const char *own = path_of(maker->arena, path, slot->counterpart->node);
+            const char *own = child_xpath_make(maker->arena, path, slot->counterpart->node);
 
             elements_compare(maker, slot->counterpart->node, slot->node, own, false);
             if (slot->is_moved) {
@@ -349,7 +349,7 @@ elements_compare(struct maker *maker, const struct mu_doc_element *from,
 static struct mu_doc *
 patch_make(struct maker maker, const struct mu_doc *from, const struct mu_doc *to)
 {
-    const char *path = path_of(maker.arena, "", mu_doc_root(from));
+    const char *path = child_xpath_make(maker.arena, "", mu_doc_root(from));
     struct mu_doc_element *root;
 
     maker.patch = mu_doc_new("diff");

@@ -35,6 +35,7 @@ MU_NODISCARD int mu_doc_patch_apply_exact(struct mu_arena *arena, struct mu_doc 
 
 /* Returns the path of an element as patches have it, on 'arena':
  * /cib/configuration/resources/primitive[@id='web']. */
-const char *mu_doc_patch_path(struct mu_arena *arena, const struct mu_doc_element *element);
+const char *mu_doc_patch_element_xpath(struct mu_arena *arena,
+                                       const struct mu_doc_element *element);
 
 #endif /* MU_DOC_DOC_PATCH_H */

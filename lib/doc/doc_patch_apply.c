@@ -138,7 +138,7 @@ step_apply(struct mu_doc *doc, struct step *step, struct mu_errbuf *err)
 }
 
 static void
-step_place(const struct step *step)
+step_insert_element(const struct step *step)
 {
     struct mu_doc_element *next = child_at(step, step->parent);
 
@@ -163,8 +163,8 @@ step_cmp(const void *a, const void *b)
 }
 
 static int
-apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch, bool is_exact,
-      struct mu_errbuf *err)
+patch_apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch, bool is_exact,
+            struct mu_errbuf *err)
 {
     const struct mu_doc_element *root = mu_doc_root(patch);
     struct mu_doc_path_finder finder = {.doc = doc};
@@ -200,7 +200,7 @@ apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch, bo
     qsort(steps, count, sizeof(*steps), step_cmp);
     for (size_t i = 0; i < count && rc == 0; i++) {
         if (steps[i].parent) {
-            step_place(&steps[i]);
+            step_insert_element(&steps[i]);
         }
     }
     return rc;
@@ -210,12 +210,12 @@ int
 mu_doc_patch_apply(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
                    struct mu_errbuf *err)
 {
-    return apply(arena, doc, patch, false, err);
+    return patch_apply(arena, doc, patch, false, err);
 }
 
 int
 mu_doc_patch_apply_exact(struct mu_arena *arena, struct mu_doc *doc, const struct mu_doc *patch,
                          struct mu_errbuf *err)
 {
-    return apply(arena, doc, patch, true, err);
+    return patch_apply(arena, doc, patch, true, err);
 }

@@ -156,10 +156,10 @@ mu_doc_path_finder_run(struct mu_doc_path_finder *finder, const char *path,
 {
     struct mu_doc_pattern pattern;
 
-    if (!mu_doc_pattern_supports(finder->doc) || !mu_doc_pattern_parse(arena, path, &pattern)) {
+    if (!mu_doc_pattern_supports_doc(finder->doc) || !mu_doc_pattern_parse(arena, path, &pattern)) {
         return xpath_run(finder, path, arena, ret_found, err);
     }
-    *ret_found = mu_doc_pattern_find(arena, &pattern, finder->doc);
+    *ret_found = mu_doc_pattern_find_elements(arena, &pattern, finder->doc);
     return 0;
 }
 

@@ -25,14 +25,14 @@ name_parse(struct mu_arena *arena, const char **at, const char **ret_name)
 }
 
 static bool
-test_parse(struct mu_arena *arena, const char **at, struct mu_doc_pattern_test *test)
+predicate_parse(struct mu_arena *arena, const char **at, struct mu_doc_pattern_test *test)
 {
     const char *end;
 
-    if (!mu_scan_skip(at, "@") || !name_parse(arena, at, &test->attribute)) {
+    if (!mu_scan_skip_prefix(at, "@") || !name_parse(arena, at, &test->attribute)) {
         return false;
     }
-    if (!mu_scan_skip(at, "=") && !mu_scan_skip(at, " = ")) {
+    if (!mu_scan_skip_prefix(at, "=") && !mu_scan_skip_prefix(at, " = ")) {
         return true;
     }
     end = **at == '\'' || **at == '"' ? strchr(*at + 1, **at) : NULL;
@@ -49,23 +49,23 @@ step_parse(struct mu_arena *arena, const char **at, struct mu_doc_pattern_step *
 {
     bool is_alternative = false;
 
-    *step = (struct mu_doc_pattern_step){.is_descendant = mu_scan_skip(at, "/")};
-    if (!mu_scan_skip(at, "*") && !name_parse(arena, at, &step->name)) {
+    *step = (struct mu_doc_pattern_step){.is_descendant = mu_scan_skip_prefix(at, "/")};
+    if (!mu_scan_skip_prefix(at, "*") && !name_parse(arena, at, &step->name)) {
         return false;
     }
-    if (!mu_scan_skip(at, "[")) {
+    if (!mu_scan_skip_prefix(at, "[")) {
         return true;
     }
     do {
         struct mu_doc_pattern_test test = {.is_alternative = is_alternative};
 
-        if (!test_parse(arena, at, &test)) {
+        if (!predicate_parse(arena, at, &test)) {
             return false;
         }
         *mu_vec_add(arena, &step->tests) = test;
-        is_alternative = mu_scan_skip(at, " or ");
-    } while (is_alternative || mu_scan_skip(at, " and "));
-    return mu_scan_skip(at, "]");
+        is_alternative = mu_scan_skip_prefix(at, " or ");
+    } while (is_alternative || mu_scan_skip_prefix(at, " and "));
+    return mu_scan_skip_prefix(at, "]");
 }
 
 bool
@@ -75,14 +75,14 @@ mu_doc_pattern_parse(struct mu_arena *arena, const char *xpath, struct mu_doc_pa
 
     *ret_pattern = (struct mu_doc_pattern){0};
     while (is_valid && *xpath) {
-        is_valid = ret_pattern->steps.count < STEPS_COUNT_MAX && mu_scan_skip(&xpath, "/") &&
+        is_valid = ret_pattern->steps.count < STEPS_COUNT_MAX && mu_scan_skip_prefix(&xpath, "/") &&
                    step_parse(arena, &xpath, mu_vec_add(arena, &ret_pattern->steps));
     }
     return is_valid;
 }
 
 static bool
-is_match(const struct mu_doc_pattern_step *step, const struct mu_doc_element *element)
+step_matches_element(const struct mu_doc_pattern_step *step, const struct mu_doc_element *element)
 {
     bool holds = true;
 
@@ -104,22 +104,23 @@ is_match(const struct mu_doc_pattern_step *step, const struct mu_doc_element *el
 
 /* 'active' has a bit for each step that 'element' may match. Returns those for its children. */
 static uint32_t
-advance(const struct mu_doc_pattern *pattern, uint32_t active, const struct mu_doc_element *element)
+advance_active_steps(const struct mu_doc_pattern *pattern, uint32_t active,
+                     const struct mu_doc_element *element)
 {
     uint32_t next = 0;
 
     for (size_t i = 0; i < pattern->steps.count; i++) {
         if (active & (1U << i)) {
             next |= pattern->steps.items[i].is_descendant ? 1U << i : 0;
-            next |= is_match(&pattern->steps.items[i], element) ? 2U << i : 0;
+            next |= step_matches_element(&pattern->steps.items[i], element) ? 2U << i : 0;
         }
     }
     return next;
 }
 
 struct mu_doc_path
-mu_doc_pattern_find(struct mu_arena *arena, const struct mu_doc_pattern *pattern,
-                    const struct mu_doc *doc)
+mu_doc_pattern_find_elements(struct mu_arena *arena, const struct mu_doc_pattern *pattern,
+                             const struct mu_doc *doc)
 {
     const uint32_t matched = 1U << pattern->steps.count;
     MU_VEC(const struct mu_doc_element *) found = {0};
@@ -127,7 +128,8 @@ mu_doc_pattern_find(struct mu_arena *arena, const struct mu_doc_pattern *pattern
     uint32_t active = 1;
 
     for (const struct mu_doc_element *one = doc->root; one;) {
-        uint32_t next = one->kind == MU_DOC_ELEMENT ? advance(pattern, active, one) : 0;
+        uint32_t next =
+            one->kind == MU_DOC_ELEMENT ? advance_active_steps(pattern, active, one) : 0;
 
         if (next & matched) {
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
@@ -151,7 +153,7 @@ mu_doc_pattern_find(struct mu_arena *arena, const struct mu_doc_pattern *pattern
 }
 
 bool
-mu_doc_pattern_supports(const struct mu_doc *doc)
+mu_doc_pattern_supports_doc(const struct mu_doc *doc)
 {
     return !MU_ANY(name, doc->names.items, doc->names.count,
                    strcmp(*name, "xmlns") == 0 || strchr(*name, ':'));

@@ -33,10 +33,11 @@ struct mu_doc_pattern {
 bool mu_doc_pattern_parse(struct mu_arena *arena, const char *xpath,
                           struct mu_doc_pattern *ret_pattern);
 
-struct mu_doc_path mu_doc_pattern_find(struct mu_arena *arena, const struct mu_doc_pattern *pattern,
-                                       const struct mu_doc *doc);
+struct mu_doc_path mu_doc_pattern_find_elements(struct mu_arena *arena,
+                                                const struct mu_doc_pattern *pattern,
+                                                const struct mu_doc *doc);
 
 /* Returns whether 'doc' declares no namespace. */
-bool mu_doc_pattern_supports(const struct mu_doc *doc);
+bool mu_doc_pattern_supports_doc(const struct mu_doc *doc);
 
 #endif /* MU_DOC_DOC_PATTERN_H */

@@ -41,7 +41,7 @@
 
 /* Returns whether the attribute 'name' is present and equal to 'value'. */
 static inline bool
-mu_doc_has(const struct mu_doc_element *element, const char *name, const char *value)
+mu_doc_attribute_equals(const struct mu_doc_element *element, const char *name, const char *value)
 {
     const char *own = mu_doc_get(element, name);
 

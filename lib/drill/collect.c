@@ -29,7 +29,7 @@ struct round {
 
 /* Starts the test, or polls it. */
 static int
-probe_step(const struct round *round, struct probe *probe)
+probe_start_or_poll(const struct round *round, struct probe *probe)
 {
     struct mu_drill_collector *collector = round->collector;
     const char **absence = &collector->absences[probe->node];
@@ -37,7 +37,7 @@ probe_step(const struct round *round, struct probe *probe)
                        ? json_pack("{s:s}", "id", round->id)
                        : json_pack("{s:s, s:s, s:b, s:b, s:O*}", "id", round->id, "resource",
                                    round->resource, "active", probe->site.is_active, "validate",
-                                   !mu_drill_is_accepted(&probe->site, "validate-all", ""),
+                                   !mu_drill_is_finding_accepted(&probe->site, "validate-all", ""),
                                    "wanted", round->wanted);
     json_t *reply = NULL;
     int code = 0;
@@ -66,7 +66,7 @@ probes_run(const struct round *round, struct probe *probes, size_t count)
 
         for (size_t i = 0; i < count; i++) {
             int code = !probes[i].reply || mu_field_is_true(probes[i].reply, "running")
-                           ? probe_step(round, &probes[i])
+                           ? probe_start_or_poll(round, &probes[i])
                            : 0;
 
             if (code) {
@@ -83,18 +83,19 @@ probes_run(const struct round *round, struct probe *probes, size_t count)
 
 /* A resource that has moved would be validated while it runs, and reported for its own port. */
 static int
-placement_check(struct round *round, uint32_t resource, struct mu_arena *arena)
+resource_move_detect(struct round *round, uint32_t resource, struct mu_arena *arena)
 {
     const struct mu_snapshot *now;
     const int code = round->collector->io.fetch(round->collector->io.user, &now);
 
-    round->has_moved = code || !mu_drill_is_current(round->collector->scope, resource, now, arena);
+    round->has_moved =
+        code || !mu_drill_is_placement_current(round->collector->scope, resource, now, arena);
     return code;
 }
 
 /* Checksums stay here; the standby nodes get only names. */
 static json_t *
-wanted_build(json_t *reference)
+subject_names_build(json_t *reference)
 {
     json_t *wanted = json_object();
     const char *key;
@@ -104,8 +105,8 @@ wanted_build(json_t *reference)
     {
         if (mu_field_is_true(subject, "exists")) {
             mu_field_set(wanted, key,
-                         json_pack("{s:s, s:s, s:b}", "check", mu_drill_text(subject, "check"),
-                                   "name", mu_drill_text(subject, "name"), "compared",
+                         json_pack("{s:s, s:s, s:b}", "check", mu_drill_get_text(subject, "check"),
+                                   "name", mu_drill_get_text(subject, "name"), "compared",
                                    json_object_get(subject, "digest") != NULL));
         }
     }
@@ -114,8 +115,8 @@ wanted_build(json_t *reference)
 
 /* Without the inventory of the active node, a result could clear a finding that still applies. */
 static json_t *
-test_build(const struct round *round, const struct probe *probe, const struct probe *active,
-           struct mu_arena *arena)
+test_result_build(const struct round *round, const struct probe *probe, const struct probe *active,
+                  struct mu_arena *arena)
 {
     json_t *inventory = json_object_get(probe->reply, "inventory");
     json_t *reference = json_object_get(active->reply, "inventory");
@@ -130,25 +131,26 @@ test_build(const struct round *round, const struct probe *probe, const struct pr
     } else if (active->reply && !reference) {
         mu_drill_set_text(test, "text",
                           mu_text_make(arena, "cannot examine the active node \"%s\": %s",
-                                       active->site.node, mu_drill_text(active->reply, "error")));
+                                       active->site.node,
+                                       mu_drill_get_text(active->reply, "error")));
     } else if (inventory) {
         (void)json_object_update_new(test,
                                      mu_drill_evaluate(&probe->site, inventory, reference, arena));
     } else {
-        mu_drill_set_text(test, "text", mu_drill_text(probe->reply, "error"));
+        mu_drill_set_text(test, "text", mu_drill_get_text(probe->reply, "error"));
     }
-    round->collector->is_incomplete |= mu_drill_is(test, "result", "not tested");
+    round->collector->is_incomplete |= mu_drill_field_equals(test, "result", "not tested");
     return test;
 }
 
 static int
-round_run(struct mu_drill_collector *collector, uint32_t resource, const bool *is_tested,
-          json_t *tests)
+resource_round_run(struct mu_drill_collector *collector, uint32_t resource, const bool *is_tested,
+                   json_t *tests)
 {
     const struct mu_drill_scope *scope = collector->scope;
     struct round round = {.collector = collector,
                           .resource = scope->snapshot->config->resources[resource].id};
-    struct probe active = {.node = mu_drill_find_reference(scope, resource)};
+    struct probe active = {.node = mu_drill_find_reference_node(scope, resource)};
     MU_VEC(struct probe) probes = {0};
     struct mu_arena arena;
     int code = 0;
@@ -158,23 +160,24 @@ round_run(struct mu_drill_collector *collector, uint32_t resource, const bool *i
     for (uint32_t i = 0; i < scope->snapshot->status->nodes_count; i++) {
         if (is_tested[i]) {
             *mu_vec_add(&arena, &probes) =
-                (struct probe){i, mu_drill_site_make(scope, resource, i, &arena), NULL};
+                (struct probe){i, mu_drill_node_context_make(scope, resource, i, &arena), NULL};
         }
     }
     if (probes.count > 0 && active.node != MU_CONFIG_NONE) {
-        active.site = mu_drill_site_make(scope, resource, active.node, &arena);
+        active.site = mu_drill_node_context_make(scope, resource, active.node, &arena);
         code = probes_run(&round, &active, 1);
-        round.wanted = wanted_build(json_object_get(active.reply, "inventory"));
+        round.wanted = subject_names_build(json_object_get(active.reply, "inventory"));
     }
     if (!code && probes.count > 0) {
-        code = placement_check(&round, resource, &arena);
+        code = resource_move_detect(&round, resource, &arena);
     }
     if (!code && probes.count > 0 && !round.has_moved) {
         code = probes_run(&round, probes.items, probes.count);
-        code = code ? code : placement_check(&round, resource, &arena);
+        code = code ? code : resource_move_detect(&round, resource, &arena);
     }
     for (size_t i = 0; i < probes.count; i++) {
-        (void)json_array_append_new(tests, test_build(&round, &probes.items[i], &active, &arena));
+        (void)json_array_append_new(tests,
+                                    test_result_build(&round, &probes.items[i], &active, &arena));
         json_decref(probes.items[i].reply);
     }
     json_decref(active.reply);
@@ -184,7 +187,7 @@ round_run(struct mu_drill_collector *collector, uint32_t resource, const bool *i
 }
 
 static json_t *
-untested_build(const char *resource, const char *node, const char *result, const char *cause)
+untested_result_build(const char *resource, const char *node, const char *result, const char *cause)
 {
     return json_pack("{s:s, s:s, s:n, s:s, s:s?, s:[]}", "resource", resource, "node", node,
                      "compared_with", "result", result, "text", cause, "checks");
@@ -205,14 +208,14 @@ bans_report(const struct mu_drill_collector *drill, uint32_t resource, json_t *t
 
         if (ban->kind == MU_OVERRIDE_BAN && node != MU_CONFIG_NONE &&
             (!drill->nodes || drill->nodes[node]) &&
-            mu_drill_is_within(config, resource, ban->resource)) {
+            mu_drill_is_within_resource(config, resource, ban->resource)) {
             const char *text = mu_text_make(
                 drill->scope->arena,
                 "a ban excludes this node; if it is left over, run \"muster resource clear %s\"",
                 config->resources[ban->resource].id);
 
-            (void)json_array_append_new(
-                tests, untested_build(config->resources[resource].id, ban->node, "warning", text));
+            (void)json_array_append_new(tests, untested_result_build(config->resources[resource].id,
+                                                                     ban->node, "warning", text));
         }
     }
 }
@@ -224,7 +227,7 @@ resource_test(struct mu_drill_collector *drill, uint32_t resource, json_t *rows)
     const struct mu_config_resource *one = &snapshot->config->resources[resource];
     struct mu_arena *arena = drill->scope->arena;
     bool *is_tested = mu_arena_new(arena, bool, snapshot->status->nodes_count + 1);
-    uint32_t active = mu_drill_find_reference(drill->scope, resource);
+    uint32_t active = mu_drill_find_reference_node(drill->scope, resource);
     json_t *tests = json_object_get(drill->report, "tests");
     size_t first = json_array_size(tests);
     int code;
@@ -232,8 +235,8 @@ resource_test(struct mu_drill_collector *drill, uint32_t resource, json_t *rows)
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const char *node = snapshot->status->nodes[i].name;
 
-        if (!mu_drill_is_candidate(drill->scope, resource, i)) {
-            json_t *none = untested_build(one->id, node, "none", NULL);
+        if (!mu_drill_is_standby_candidate(drill->scope, resource, i)) {
+            json_t *none = untested_result_build(one->id, node, "none", NULL);
 
             mu_drill_results_add(rows, none, snapshot, arena);
             json_decref(none);
@@ -241,13 +244,14 @@ resource_test(struct mu_drill_collector *drill, uint32_t resource, json_t *rows)
             continue;
         } else if (one->bundle || drill->is_dry_run) {
             (void)json_array_append_new(
-                tests, untested_build(one->id, node, "not tested",
+                tests,
+                untested_result_build(one->id, node, "not tested",
                                       one->bundle ? "bundles are not supported" : "dry run"));
         } else {
             is_tested[i] = true;
         }
     }
-    code = round_run(drill, resource, is_tested, tests);
+    code = resource_round_run(drill, resource, is_tested, tests);
     for (size_t i = first; i < json_array_size(tests); i++) {
         mu_drill_results_add(rows, json_array_get(tests, i), snapshot, arena);
     }
@@ -279,7 +283,7 @@ mu_drill_collect_publish(const struct mu_drill_io *io, json_t *rows)
 }
 
 int
-mu_drill_collect(struct mu_drill_collector *collector, const struct mu_state *state)
+mu_drill_collect_results(struct mu_drill_collector *collector, const struct mu_state *state)
 {
     const struct mu_config *config = collector->scope->snapshot->config;
     const struct mu_status *status = collector->scope->snapshot->status;
@@ -298,7 +302,7 @@ mu_drill_collect(struct mu_drill_collector *collector, const struct mu_state *st
         }
     }
     for (uint32_t i = 0; !code && i < config->resources_count; i++) {
-        if (collector->resources ? collector->resources[i] : mu_drill_is_covered(config, i)) {
+        if (collector->resources ? collector->resources[i] : mu_drill_covers_resource(config, i)) {
             code = resource_test(collector, i, rows);
         }
         if (!code && !collector->is_dry_run &&

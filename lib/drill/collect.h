@@ -34,7 +34,7 @@ struct mu_drill_collector {
     bool is_dry_run;
     json_t *report; /* Its arrays "tests" and "without_standby" are filled as in muster-drill(8). */
 
-    /* Set by mu_drill_collect(). */
+    /* Set by mu_drill_collect_results(). */
     struct mu_overrides overrides;
     const char **absences; /* By node: why it cannot be asked, or null. */
     bool *is_active;       /* By node: it runs a resource that is tested. */
@@ -42,8 +42,8 @@ struct mu_drill_collector {
 };
 
 /* Runs the drill. Returns 0, or the result of the I/O function that has failed. */
-MU_NODISCARD int mu_drill_collect(struct mu_drill_collector *collector,
-                                  const struct mu_state *state);
+MU_NODISCARD int mu_drill_collect_results(struct mu_drill_collector *collector,
+                                          const struct mu_state *state);
 
 /* Sends 'rows' to all members, and clears them. Without rows, this only checks the permission. */
 MU_NODISCARD int mu_drill_collect_publish(const struct mu_drill_io *io, json_t *rows);

@@ -27,7 +27,7 @@ matrix_index(const struct mu_drill_scope *scope, uint32_t resource, uint32_t nod
 }
 
 bool
-mu_drill_is_within(const struct mu_config *config, uint32_t resource, uint32_t outer)
+mu_drill_is_within_resource(const struct mu_config *config, uint32_t resource, uint32_t outer)
 {
     while (resource != MU_CONFIG_NONE && resource != outer) {
         resource = config->resources[resource].parent;
@@ -36,7 +36,7 @@ mu_drill_is_within(const struct mu_config *config, uint32_t resource, uint32_t o
 }
 
 bool
-mu_drill_is_covered(const struct mu_config *config, uint32_t resource)
+mu_drill_covers_resource(const struct mu_config *config, uint32_t resource)
 {
     const struct mu_config_resource *one = &config->resources[resource];
 
@@ -47,7 +47,7 @@ mu_drill_is_covered(const struct mu_config *config, uint32_t resource)
 }
 
 static void
-edge_add(struct mu_drill_scope *scope, struct mu_drill_edge edge)
+dependency_edge_add(struct mu_drill_scope *scope, struct mu_drill_edge edge)
 {
     if (edge.dependent != MU_CONFIG_NONE && edge.primary != MU_CONFIG_NONE) {
         *mu_vec_add(scope->arena, &scope->edges) = edge;
@@ -56,8 +56,8 @@ edge_add(struct mu_drill_scope *scope, struct mu_drill_edge edge)
 
 /* A set is ordered after the previous set, but colocated with the next one. */
 static void
-sets_add(struct mu_drill_scope *scope, const struct mu_config_set *sets, uint32_t count,
-         bool is_order)
+set_dependencies_add(struct mu_drill_scope *scope, const struct mu_config_set *sets, uint32_t count,
+                     bool is_order)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint32_t other = is_order ? i - 1 : i + 1;
@@ -67,43 +67,44 @@ sets_add(struct mu_drill_scope *scope, const struct mu_config_set *sets, uint32_
 
             if (k > 0 && sets[i].is_sequential) {
                 edge.primary = sets[i].resources[k - 1];
-                edge_add(scope, edge);
+                dependency_edge_add(scope, edge);
             }
             for (uint32_t m = 0; other < count && m < sets[other].resources_count; m++) {
                 edge.primary = sets[other].resources[m];
-                edge_add(scope, edge);
+                dependency_edge_add(scope, edge);
             }
         }
     }
 }
 
 static void
-edges_make(struct mu_drill_scope *scope)
+dependency_graph_build(struct mu_drill_scope *scope)
 {
     const struct mu_config *config = scope->snapshot->config;
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         uint32_t parent = config->resources[i].parent;
 
-        edge_add(scope, (struct mu_drill_edge){i, parent, true, false});
+        dependency_edge_add(scope, (struct mu_drill_edge){i, parent, true, false});
         if (parent != MU_CONFIG_NONE && config->resources[parent].kind == MU_RESOURCE_GROUP &&
             i > config->resources[parent].first_child) {
-            edge_add(scope, (struct mu_drill_edge){i, i - 1, true, true});
+            dependency_edge_add(scope, (struct mu_drill_edge){i, i - 1, true, true});
         }
     }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
         const struct mu_config_colocation *one = &config->colocations[i];
 
         if (one->score >= MU_SCORE_INFINITY && !one->node_attribute) {
-            edge_add(scope, (struct mu_drill_edge){one->dependent, one->primary, true, false});
-            sets_add(scope, one->sets, one->sets_count, false);
+            dependency_edge_add(scope,
+                                (struct mu_drill_edge){one->dependent, one->primary, true, false});
+            set_dependencies_add(scope, one->sets, one->sets_count, false);
         }
     }
     for (uint32_t i = 0; i < config->orders_count; i++) {
         const struct mu_config_order *one = &config->orders[i];
 
-        edge_add(scope, (struct mu_drill_edge){one->then, one->first, false, true});
-        sets_add(scope, one->sets, one->sets_count, true);
+        dependency_edge_add(scope, (struct mu_drill_edge){one->then, one->first, false, true});
+        set_dependencies_add(scope, one->sets, one->sets_count, true);
     }
 }
 
@@ -173,7 +174,7 @@ mu_drill_scope_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
             scope->roles[matrix_index(scope, place->primitive, place->node)] = place->role;
         }
     }
-    edges_make(scope);
+    dependency_graph_build(scope);
     bans_read(scope, plan);
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         bans_propagate(scope, i);
@@ -182,8 +183,8 @@ mu_drill_scope_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 }
 
 bool
-mu_drill_is_current(const struct mu_drill_scope *scope, uint32_t resource,
-                    const struct mu_snapshot *now, struct mu_arena *arena)
+mu_drill_is_placement_current(const struct mu_drill_scope *scope, uint32_t resource,
+                              const struct mu_snapshot *now, struct mu_arena *arena)
 {
     const struct mu_drill_scope *next = mu_drill_scope_make(arena, now);
     const char *id = scope->snapshot->config->resources[resource].id;
@@ -205,7 +206,7 @@ mu_drill_is_current(const struct mu_drill_scope *scope, uint32_t resource,
 }
 
 uint32_t
-mu_drill_find_reference(const struct mu_drill_scope *scope, uint32_t resource)
+mu_drill_find_reference_node(const struct mu_drill_scope *scope, uint32_t resource)
 {
     enum mu_role highest = MU_ROLE_STOPPED;
     uint32_t found = MU_CONFIG_NONE;
@@ -220,7 +221,7 @@ mu_drill_find_reference(const struct mu_drill_scope *scope, uint32_t resource)
 }
 
 bool
-mu_drill_is_candidate(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node)
+mu_drill_is_standby_candidate(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node)
 {
     const struct mu_config *config = scope->snapshot->config;
     uint32_t index = scope->snapshot->status->nodes[node].config_node;
@@ -236,11 +237,11 @@ mu_drill_is_candidate(const struct mu_drill_scope *scope, uint32_t resource, uin
 
 /* Advances '*index' to the next unmarked part of 'outer'. Returns false if there is none. */
 static bool
-unmarked_find(const struct mu_config *config, const bool *is_marked, uint32_t outer,
-              uint32_t *index)
+unmarked_member_find(const struct mu_config *config, const bool *is_marked, uint32_t outer,
+                     uint32_t *index)
 {
     while (*index < config->resources_count &&
-           (is_marked[*index] || !mu_drill_is_within(config, *index, outer))) {
+           (is_marked[*index] || !mu_drill_is_within_resource(config, *index, outer))) {
         ++*index;
     }
     return *index < config->resources_count;
@@ -258,10 +259,11 @@ prerequisites_mark(const struct mu_drill_scope *scope, uint32_t resource, struct
     for (size_t at = 0; at < queue.count; at++) {
         for (size_t i = 0; i < scope->edges.count; i++) {
             const struct mu_drill_edge *edge = &scope->edges.items[i];
-            bool applies =
-                edge->is_ordered && mu_drill_is_within(config, queue.items[at], edge->dependent);
+            bool applies = edge->is_ordered &&
+                           mu_drill_is_within_resource(config, queue.items[at], edge->dependent);
 
-            for (uint32_t k = 0; applies && unmarked_find(config, is_marked, edge->primary, &k);) {
+            for (uint32_t k = 0;
+                 applies && unmarked_member_find(config, is_marked, edge->primary, &k);) {
                 is_marked[k] = true;
                 *mu_vec_add(arena, &queue) = k;
             }
@@ -271,7 +273,7 @@ prerequisites_mark(const struct mu_drill_scope *scope, uint32_t resource, struct
 }
 
 static struct mu_params_context
-context_of(const struct mu_snapshot *snapshot, uint32_t resource, uint32_t node)
+params_context_make(const struct mu_snapshot *snapshot, uint32_t resource, uint32_t node)
 {
     return (struct mu_params_context){.config = snapshot->config,
                                       .resource = resource,
@@ -281,7 +283,7 @@ context_of(const struct mu_snapshot *snapshot, uint32_t resource, uint32_t node)
 
 /* Returns the path that a resource provides, or null. A mount unit is named after its path. */
 static const char *
-mount_of(const struct mu_params_context *context, struct mu_arena *arena)
+resource_mount_path(const struct mu_params_context *context, struct mu_arena *arena)
 {
     const char *type = context->config->resources[context->resource].type;
     const char *suffix = strrchr(type, '.');
@@ -323,10 +325,10 @@ provides_dependency(const struct mu_config_resource *first, const struct mu_conf
 }
 
 static const char *
-supplier_find(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node,
-              struct mu_arena *arena)
+dependency_provider_find(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node,
+                         struct mu_arena *arena)
 {
-    const struct mu_params_context context = context_of(scope->snapshot, resource, node);
+    const struct mu_params_context context = params_context_make(scope->snapshot, resource, node);
     const struct mu_config_resource *resources = context.config->resources;
     const bool *is_prerequisite = prerequisites_mark(scope, resource, arena);
     const char *device = mu_params_lookup_param(&context, "device");
@@ -347,12 +349,12 @@ supplier_find(const struct mu_drill_scope *scope, uint32_t resource, uint32_t no
 }
 
 struct mu_drill_site
-mu_drill_site_make(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node,
-                   struct mu_arena *arena)
+mu_drill_node_context_make(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node,
+                           struct mu_arena *arena)
 {
-    struct mu_params_context context = context_of(scope->snapshot, resource, node);
+    struct mu_params_context context = params_context_make(scope->snapshot, resource, node);
     const char *accepted = mu_params_meta(&context, "drill-accept", NULL);
-    struct mu_drill_site site = {.supplier = supplier_find(scope, resource, node, arena),
+    struct mu_drill_site site = {.supplier = dependency_provider_find(scope, resource, node, arena),
                                  .accepted = accepted ? accepted : "",
                                  .node = context.node->name,
                                  .is_active = scope->roles[matrix_index(scope, resource, node)] >
@@ -367,7 +369,7 @@ mu_drill_site_make(const struct mu_drill_scope *scope, uint32_t resource, uint32
             continue;
         }
         context.resource = i;
-        value = mount_of(&context, arena);
+        value = resource_mount_path(&context, arena);
         if (value && *value) {
             *mu_vec_add(arena, &site.mounts) = value;
         }
@@ -383,7 +385,7 @@ mu_drill_site_make(const struct mu_drill_scope *scope, uint32_t resource, uint32
 }
 
 static json_t *
-pairs_build(const struct mu_pair *pairs, uint32_t count)
+pairs_to_json(const struct mu_pair *pairs, uint32_t count)
 {
     json_t *object = json_object();
 
@@ -394,10 +396,10 @@ pairs_build(const struct mu_pair *pairs, uint32_t count)
 }
 
 json_t *
-mu_drill_describe(const struct mu_snapshot *snapshot, uint32_t resource, uint32_t node,
-                  struct mu_arena *arena)
+mu_drill_resource_to_json(const struct mu_snapshot *snapshot, uint32_t resource, uint32_t node,
+                          struct mu_arena *arena)
 {
-    const struct mu_params_context context = context_of(snapshot, resource, node);
+    const struct mu_params_context context = params_context_make(snapshot, resource, node);
     const struct mu_config_resource *one = &snapshot->config->resources[resource];
     struct mu_params params;
 
@@ -407,8 +409,8 @@ mu_drill_describe(const struct mu_snapshot *snapshot, uint32_t resource, uint32_
     }
     return json_pack("{s:s, s:s, s:s?, s:s, s:o, s:o, s:I, s:s?}", "node", context.node->name,
                      "class", one->class_name, "provider", one->provider, "type", one->type,
-                     "params", pairs_build(params.params, params.params_count), "meta",
-                     pairs_build(params.meta, params.meta_count), "timeout_ms",
+                     "params", pairs_to_json(params.params, params.params_count), "meta",
+                     pairs_to_json(params.meta, params.meta_count), "timeout_ms",
                      (json_int_t)params.timeout_ms, "files",
                      mu_params_meta(&context, "drill-files", NULL));
 }

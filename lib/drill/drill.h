@@ -43,30 +43,32 @@ struct mu_drill_scope *mu_drill_scope_make(struct mu_arena *arena,
 
 /* Returns whether 'resource' is in 'now' where it is in 'scope', and is not starting or
  * stopping. */
-bool mu_drill_is_current(const struct mu_drill_scope *scope, uint32_t resource,
-                         const struct mu_snapshot *now, struct mu_arena *arena);
+bool mu_drill_is_placement_current(const struct mu_drill_scope *scope, uint32_t resource,
+                                   const struct mu_snapshot *now, struct mu_arena *arena);
 
 /* Returns whether a drill has results for 'resource': a bundle, or a primitive outside of one
  * that is neither a fence device nor a connection. */
-bool mu_drill_is_covered(const struct mu_config *config, uint32_t resource);
+bool mu_drill_covers_resource(const struct mu_config *config, uint32_t resource);
 
 /* Returns whether 'resource' is 'outer' or a part of it. */
-bool mu_drill_is_within(const struct mu_config *config, uint32_t resource, uint32_t outer);
+bool mu_drill_is_within_resource(const struct mu_config *config, uint32_t resource, uint32_t outer);
 
 /* Returns the node that the others are compared with: the first one with the highest role. It is
  * MU_CONFIG_NONE if the resource is stopped. */
-uint32_t mu_drill_find_reference(const struct mu_drill_scope *scope, uint32_t resource);
+uint32_t mu_drill_find_reference_node(const struct mu_drill_scope *scope, uint32_t resource);
 
 /* Returns whether 'node' could start or promote 'resource', and has not done so. */
-bool mu_drill_is_candidate(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node);
+bool mu_drill_is_standby_candidate(const struct mu_drill_scope *scope, uint32_t resource,
+                                   uint32_t node);
 
-struct mu_drill_site mu_drill_site_make(const struct mu_drill_scope *scope, uint32_t resource,
-                                        uint32_t node, struct mu_arena *arena);
+struct mu_drill_site mu_drill_node_context_make(const struct mu_drill_scope *scope,
+                                                uint32_t resource, uint32_t node,
+                                                struct mu_arena *arena);
 
 /* Returns the agent, parameters and timeout of the primitive 'resource' on 'node', as the helper
  * of daemon/drill reads them; a new reference. It contains secrets. */
-json_t *mu_drill_describe(const struct mu_snapshot *snapshot, uint32_t resource, uint32_t node,
-                          struct mu_arena *arena);
+json_t *mu_drill_resource_to_json(const struct mu_snapshot *snapshot, uint32_t resource,
+                                  uint32_t node, struct mu_arena *arena);
 
 /* Returns the interval of scheduled drills, or 0 if there are none. */
 int64_t mu_drill_interval_ms(const struct mu_config *config);

@@ -23,7 +23,7 @@ struct evaluation {
 };
 
 static bool
-matches(const char *pattern, size_t length, const char *text)
+wildcard_matches(const char *pattern, size_t length, const char *text)
 {
     if (length > 0 && pattern[length - 1] == '*') {
         return strncmp(pattern, text, length - 1) == 0;
@@ -32,12 +32,13 @@ matches(const char *pattern, size_t length, const char *text)
 }
 
 bool
-mu_drill_is_accepted(const struct mu_drill_site *site, const char *check, const char *name)
+mu_drill_is_finding_accepted(const struct mu_drill_site *site, const char *check, const char *name)
 {
     for (const char *at = site->accepted; *at; at += strspn(at, " ,")) {
         size_t length = strcspn(at, " ,");
 
-        if (length > 0 && (matches(at, length, check) || matches(at, length, name))) {
+        if (length > 0 &&
+            (wildcard_matches(at, length, check) || wildcard_matches(at, length, name))) {
             return true;
         }
         at += length;
@@ -63,15 +64,15 @@ mount_find(const struct mu_drill_site *site, const char *path)
 }
 
 static const char *
-mount_of(const struct mu_drill_site *site, const json_t *subject)
+subject_mount_find(const struct mu_drill_site *site, const json_t *subject)
 {
-    const char *mount = mount_find(site, mu_drill_text(subject, "name"));
+    const char *mount = mount_find(site, mu_drill_get_text(subject, "name"));
 
-    return mount ? mount : mount_find(site, mu_drill_text(subject, "real"));
+    return mount ? mount : mount_find(site, mu_drill_get_text(subject, "real"));
 }
 
 static bool
-differs(const json_t *own, const json_t *active, const char *field)
+field_differs(const json_t *own, const json_t *active, const char *field)
 {
     const json_t *left = json_object_get(own, field);
     const json_t *right = json_object_get(active, field);
@@ -80,7 +81,7 @@ differs(const json_t *own, const json_t *active, const char *field)
 }
 
 static bool
-is_in_name(char c)
+is_name_char(char c)
 {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' ||
            c == '_';
@@ -88,7 +89,7 @@ is_in_name(char c)
 
 /* Returns whether 'text' has the address or directory 'word', and not as a part of another. */
 static bool
-mentions(const char *text, const char *word)
+contains_whole_token(const char *text, const char *word)
 {
     size_t length = strlen(word);
 
@@ -96,8 +97,8 @@ mentions(const char *text, const char *word)
         length--;
     }
     for (const char *at = text; *at; at++) {
-        if (strncmp(at, word, length) == 0 && !is_in_name(at[length]) &&
-            (at == text || !is_in_name(at[-1]))) {
+        if (strncmp(at, word, length) == 0 && !is_name_char(at[length]) &&
+            (at == text || !is_name_char(at[-1]))) {
             return true;
         }
     }
@@ -111,12 +112,12 @@ validation_dependency_find(const struct evaluation *evaluation, const char *outp
     const struct mu_drill_site *site = evaluation->site;
 
     for (size_t i = 0; i < site->mounts.count; i++) {
-        if (mentions(output, site->mounts.items[i])) {
+        if (contains_whole_token(output, site->mounts.items[i])) {
             return site->mounts.items[i];
         }
     }
     for (size_t i = 0; i < site->addresses.count; i++) {
-        if (mentions(output, site->addresses.items[i])) {
+        if (contains_whole_token(output, site->addresses.items[i])) {
             return site->addresses.items[i];
         }
     }
@@ -132,17 +133,17 @@ static const char *
 absent_dependency_find(const struct evaluation *evaluation, const json_t *own, const json_t *active)
 {
     const struct mu_drill_site *site = evaluation->site;
-    const char *mount = mount_of(site, own);
+    const char *mount = subject_mount_find(site, own);
 
-    if (mu_drill_is(own, "check", "validate-all")) {
-        return *mu_drill_text(own, "fault")
-                   ? validation_dependency_find(evaluation, mu_drill_text(own, "detail"))
+    if (mu_drill_field_equals(own, "check", "validate-all")) {
+        return *mu_drill_get_text(own, "fault")
+                   ? validation_dependency_find(evaluation, mu_drill_get_text(own, "detail"))
                    : NULL;
     }
-    mount = mount ? mount : mount_of(site, active);
+    mount = mount ? mount : subject_mount_find(site, active);
     if (!mount && !mu_field_is_true(own, "exists") &&
         (mu_field_is_true(active, "pooled") ||
-         mu_names_is_among(mu_drill_text(own, "check"), "device interface"))) {
+         mu_names_is_among(mu_drill_get_text(own, "check"), "device interface"))) {
         return site->supplier;
     }
     return mount;
@@ -152,9 +153,9 @@ absent_dependency_find(const struct evaluation *evaluation, const json_t *own, c
 static const char *
 missing_group_find(struct mu_arena *arena, const json_t *own, const json_t *active)
 {
-    const char *groups = mu_text_make(arena, "\n%s", mu_drill_text(own, "groups"));
+    const char *groups = mu_text_make(arena, "\n%s", mu_drill_get_text(own, "groups"));
 
-    for (const char *at = mu_drill_text(active, "groups"); *at; at += strspn(at, "\n")) {
+    for (const char *at = mu_drill_get_text(active, "groups"); *at; at += strspn(at, "\n")) {
         const char *group = mu_arena_strndup(arena, at, strcspn(at, "\n"));
 
         if (!strstr(groups, mu_text_make(arena, "\n%s\n", group))) {
@@ -169,7 +170,7 @@ missing_group_find(struct mu_arena *arena, const json_t *own, const json_t *acti
 static struct outcome
 port_evaluate(const struct mu_drill_site *site, const json_t *own)
 {
-    const char *name = mu_drill_text(own, "name");
+    const char *name = mu_drill_get_text(own, "name");
     bool is_portable = strstr(name, "/0.0.0.0:") || strstr(name, "/[::]:") ||
                        strstr(name, "/127.") || strstr(name, "/[::1]:");
 
@@ -180,47 +181,51 @@ port_evaluate(const struct mu_drill_site *site, const json_t *own)
         return (struct outcome){FAILED, "is already in use; \"ss -lntup\" shows the process"};
     }
     for (size_t i = 0; i < site->addresses.count; i++) {
-        is_portable |= mentions(name, site->addresses.items[i]);
+        is_portable |= contains_whole_token(name, site->addresses.items[i]);
     }
     return is_portable ? (struct outcome){PASSED, NULL}
                        : (struct outcome){UNTESTED, "the address does not move with the resource"};
 }
 
 static struct outcome
-presence_compare(const struct evaluation *evaluation, const json_t *own, const json_t *active)
+subject_compare_with_active(const struct evaluation *evaluation, const json_t *own,
+                            const json_t *active)
 {
     struct mu_arena *arena = evaluation->arena;
     const char *group = missing_group_find(arena, own, active);
 
-    if (differs(own, active, "id") && evaluation->used_mount) {
+    if (field_differs(own, active, "id") && evaluation->used_mount) {
         return (struct outcome){
             FAILED,
-            mu_text_make(
-                arena, "has the ID %s, but %s on the active node, which owns the files in %s",
-                mu_drill_text(own, "id"), mu_drill_text(active, "id"), evaluation->used_mount)};
+            mu_text_make(arena,
+                         "has the ID %s, but %s on the active node, which owns the files in %s",
+                         mu_drill_get_text(own, "id"), mu_drill_get_text(active, "id"),
+                         evaluation->used_mount)};
     }
-    if (differs(own, active, "owner") || differs(own, active, "mode")) {
+    if (field_differs(own, active, "owner") || field_differs(own, active, "mode")) {
         return (struct outcome){
-            WARNING, mu_text_make(arena, "has owner and mode %s %s, but %s %s on the active node",
-                                  mu_drill_text(own, "owner"), mu_drill_text(own, "mode"),
-                                  mu_drill_text(active, "owner"), mu_drill_text(active, "mode"))};
+            WARNING,
+            mu_text_make(arena, "has owner and mode %s %s, but %s %s on the active node",
+                         mu_drill_get_text(own, "owner"), mu_drill_get_text(own, "mode"),
+                         mu_drill_get_text(active, "owner"), mu_drill_get_text(active, "mode"))};
     }
-    if (differs(own, active, "group")) {
-        return (struct outcome){
-            WARNING, mu_text_make(arena, "has the group %s, but %s on the active node",
-                                  mu_drill_text(own, "group"), mu_drill_text(active, "group"))};
+    if (field_differs(own, active, "group")) {
+        return (struct outcome){WARNING,
+                                mu_text_make(arena, "has the group %s, but %s on the active node",
+                                             mu_drill_get_text(own, "group"),
+                                             mu_drill_get_text(active, "group"))};
     }
     if (group) {
         return (struct outcome){
             WARNING, mu_text_make(arena, "is in the group %s only on the active node", group)};
     }
-    if (differs(own, active, "empty") && mu_field_is_true(own, "empty")) {
+    if (field_differs(own, active, "empty") && mu_field_is_true(own, "empty")) {
         return (struct outcome){WARNING, "is empty, but has files on the active node"};
     }
-    if (differs(own, active, "size")) {
+    if (field_differs(own, active, "size")) {
         return (struct outcome){WARNING, "has another size than on the active node"};
     }
-    if (differs(own, active, "digest") &&
+    if (field_differs(own, active, "digest") &&
         !json_equal(json_object_get(own, "neutral"), json_object_get(active, "neutral"))) {
         return (struct outcome){WARNING, "differs from the active node's"};
     }
@@ -230,9 +235,10 @@ presence_compare(const struct evaluation *evaluation, const json_t *own, const j
     }
     /* The active node does not prove that this fault is harmless: it might be newer than the start.
      */
-    if (*mu_drill_text(own, "fault") && (!evaluation->reference || *mu_drill_text(own, "detail"))) {
+    if (*mu_drill_get_text(own, "fault") &&
+        (!evaluation->reference || *mu_drill_get_text(own, "detail"))) {
         return (struct outcome){UNTESTED, mu_text_make(arena, "%s, which might be intended",
-                                                       mu_drill_text(own, "fault"))};
+                                                       mu_drill_get_text(own, "fault"))};
     }
     return (struct outcome){PASSED, NULL};
 }
@@ -241,12 +247,12 @@ static struct outcome
 subject_evaluate(const struct evaluation *evaluation, const json_t *own, const json_t *active)
 {
     const char *excuse = absent_dependency_find(evaluation, own, active);
-    const char *fault = mu_drill_text(own, "fault");
+    const char *fault = mu_drill_get_text(own, "fault");
     int64_t need = mu_field_number(own, "need");
 
     /* A file on shared storage will be the same file here, with the same references. */
     if (need == MU_DRILL_NEED_FOREIGN &&
-        mount_find(evaluation->site, mu_drill_text(active, "origin"))) {
+        mount_find(evaluation->site, mu_drill_get_text(active, "origin"))) {
         need = mu_field_number(active, "need");
     }
     if (need < MU_DRILL_NEED_REQUIRED && !mu_field_is_true(own, "exists") &&
@@ -255,22 +261,22 @@ subject_evaluate(const struct evaluation *evaluation, const json_t *own, const j
                    ? (struct outcome){UNTESTED, "not found, but the start might create it"}
                    : (struct outcome){IRRELEVANT, NULL};
     }
-    if (*mu_drill_text(own, "skipped")) {
-        return (struct outcome){UNTESTED, mu_drill_text(own, "skipped")};
+    if (*mu_drill_get_text(own, "skipped")) {
+        return (struct outcome){UNTESTED, mu_drill_get_text(own, "skipped")};
     }
     if (excuse) {
         return (struct outcome){
             UNTESTED,
             mu_text_make(evaluation->arena, "depends on %s, which is not active here", excuse)};
     }
-    if (mu_drill_is(own, "check", "port")) {
+    if (mu_drill_field_equals(own, "check", "port")) {
         return port_evaluate(evaluation->site, own);
     }
     if (*fault && !mu_field_is_true(own, "tolerable")) {
         return (struct outcome){need >= MU_DRILL_NEED_NAMED ? FAILED : WARNING, fault};
     }
     /* A service can have its own library path, or only read a directory. */
-    if (*fault && evaluation->reference && !mu_drill_is(active, "fault", fault)) {
+    if (*fault && evaluation->reference && !mu_drill_field_equals(active, "fault", fault)) {
         return (struct outcome){need >= MU_DRILL_NEED_NAMED ? FAILED : WARNING, fault};
     }
     if (!mu_field_is_true(own, "exists")) {
@@ -283,24 +289,25 @@ subject_evaluate(const struct evaluation *evaluation, const json_t *own, const j
 
         return (struct outcome){is_certain ? FAILED : WARNING, "not found"};
     }
-    return *mu_drill_text(own, "risk") ? (struct outcome){WARNING, mu_drill_text(own, "risk")}
-                                       : presence_compare(evaluation, own, active);
+    return *mu_drill_get_text(own, "risk")
+               ? (struct outcome){WARNING, mu_drill_get_text(own, "risk")}
+               : subject_compare_with_active(evaluation, own, active);
 }
 
 static void
-mounts_note(struct evaluation *evaluation, json_t *inventory)
+used_mounts_record(struct evaluation *evaluation, json_t *inventory)
 {
     const char *key;
     json_t *subject;
 
     json_object_foreach(inventory, key, subject)
     {
-        const char *mount = mount_of(evaluation->site, subject);
+        const char *mount = subject_mount_find(evaluation->site, subject);
 
         /* An agent reads the paths of its parameters, and follows symbolic links. */
         if (mount &&
             (!json_object_get(subject, "origin") ||
-             !mount_find(evaluation->site, mu_drill_text(subject, "name"))) &&
+             !mount_find(evaluation->site, mu_drill_get_text(subject, "name"))) &&
             mu_field_number(subject, "need") != MU_DRILL_NEED_FOREIGN) {
             evaluation->direct_mount = mount;
         }
@@ -309,7 +316,7 @@ mounts_note(struct evaluation *evaluation, json_t *inventory)
 }
 
 static json_t *
-check_build(const char *check, const char *name, struct outcome outcome, const char *detail)
+check_result_build(const char *check, const char *name, struct outcome outcome, const char *detail)
 {
     static const char *const results[] = {[PASSED] = "passed",
                                           [ACCEPTED] = "accepted",
@@ -337,14 +344,14 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
     json_t *own;
 
     evaluation.is_invalid =
-        *mu_drill_text(json_object_get(inventory, "validate-all "), "fault") != '\0';
-    mounts_note(&evaluation, inventory);
-    mounts_note(&evaluation, reference);
+        *mu_drill_get_text(json_object_get(inventory, "validate-all "), "fault") != '\0';
+    used_mounts_record(&evaluation, inventory);
+    used_mounts_record(&evaluation, reference);
     /* What could not be found on the active node was not checked here. */
     json_object_foreach(reference, key, own)
     {
         if (json_object_get(own, "skipped") && !json_object_get(inventory, key) &&
-            !mu_drill_is(own, "check", "validate-all")) {
+            !mu_drill_field_equals(own, "check", "validate-all")) {
             mu_field_set(inventory, key, json_incref(own));
         }
     }
@@ -352,10 +359,10 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
     {
         struct outcome outcome =
             subject_evaluate(&evaluation, own, json_object_get(reference, key));
-        const char *check = mu_drill_text(own, "check");
-        const char *name = mu_drill_text(own, "name");
+        const char *check = mu_drill_get_text(own, "check");
+        const char *name = mu_drill_get_text(own, "name");
 
-        if (outcome.level >= WARNING && mu_drill_is_accepted(site, check, name)) {
+        if (outcome.level >= WARNING && mu_drill_is_finding_accepted(site, check, name)) {
             outcome.level = ACCEPTED;
         }
         if (outcome.level == FAILED && mu_field_is_true(own, "fatal")) {
@@ -366,7 +373,7 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
         }
         if (outcome.level != IRRELEVANT) {
             (void)json_array_append_new(
-                checks, check_build(check, name, outcome, mu_drill_text(own, "detail")));
+                checks, check_result_build(check, name, outcome, mu_drill_get_text(own, "detail")));
         }
         worst = outcome.level > worst ? outcome.level : worst;
     }
@@ -374,7 +381,7 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
         const struct outcome outcome = {
             UNTESTED, "there is no active node; a failure of an earlier comparison stays"};
 
-        (void)json_array_append_new(checks, check_build("comparison", "", outcome, ""));
+        (void)json_array_append_new(checks, check_result_build("comparison", "", outcome, ""));
         worst = worst > UNTESTED ? worst : UNTESTED;
     }
     return json_pack("{s:s, s:b, s:o}", "result", results[worst], "fatal", is_fatal, "checks",

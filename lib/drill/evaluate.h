@@ -41,6 +41,7 @@ json_t *mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, j
                           struct mu_arena *arena);
 
 /* Returns whether drill-accept covers the subject 'name' of 'check'. */
-bool mu_drill_is_accepted(const struct mu_drill_site *site, const char *check, const char *name);
+bool mu_drill_is_finding_accepted(const struct mu_drill_site *site, const char *check,
+                                  const char *name);
 
 #endif /* MU_DRILL_EVALUATE_H */

@@ -8,15 +8,15 @@
 #include "base/field.h"
 
 static inline const char *
-mu_drill_text(const json_t *object, const char *name)
+mu_drill_get_text(const json_t *object, const char *name)
 {
     return mu_field_text_or(object, name, "");
 }
 
 static inline bool
-mu_drill_is(const json_t *object, const char *name, const char *text)
+mu_drill_field_equals(const json_t *object, const char *name, const char *text)
 {
-    return strcmp(mu_drill_text(object, name), text) == 0;
+    return strcmp(mu_drill_get_text(object, name), text) == 0;
 }
 
 static inline void

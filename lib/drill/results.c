@@ -16,9 +16,10 @@ static const char *const check_names[] = {"agent",     "validate-all", "unit", "
                                           "interface", "locale",       "host", "sysctl"};
 
 static bool
-is_finding(const json_t *row)
+is_failure_or_warning(const json_t *row)
 {
-    return mu_drill_is(row, "result", "failed") || mu_drill_is(row, "result", "warning");
+    return mu_drill_field_equals(row, "result", "failed") ||
+           mu_drill_field_equals(row, "result", "warning");
 }
 
 static void
@@ -33,7 +34,8 @@ pairs_write(const struct mu_pair *pairs, uint32_t count, struct mu_text_buffer *
 
 /* Returns a checksum of the part of the configuration that a result depends on. */
 static const char *
-definition_of(const struct mu_config *config, uint32_t resource, struct mu_arena *arena)
+resource_definition_digest(const struct mu_config *config, uint32_t resource,
+                           struct mu_arena *arena)
 {
     const struct mu_config_resource *one = &config->resources[resource];
     const struct mu_params_context context = {.config = config, .resource = resource};
@@ -59,7 +61,7 @@ definition_of(const struct mu_config *config, uint32_t resource, struct mu_arena
 
 /* Returns a checksum of drill-files. Further files outdate a pass, but cannot cure a finding. */
 static const char *
-files_of(const struct mu_config *config, uint32_t resource, struct mu_arena *arena)
+drill_files_digest(const struct mu_config *config, uint32_t resource, struct mu_arena *arena)
 {
     const struct mu_params_context context = {.config = config, .resource = resource};
     const char *files = mu_params_meta(&context, "drill-files", NULL);
@@ -74,18 +76,19 @@ files_of(const struct mu_config *config, uint32_t resource, struct mu_arena *are
 }
 
 static const char *
-checks_name(const json_t *test, struct mu_arena *arena)
+check_names_join(const json_t *test, struct mu_arena *arena)
 {
     const json_t *checks = json_object_get(test, "checks");
     struct mu_text_buffer names;
 
     mu_text_buffer_init(&names, arena);
-    for (size_t i = 0; is_finding(test) && i < sizeof(check_names) / sizeof(check_names[0]); i++) {
+    for (size_t i = 0;
+         is_failure_or_warning(test) && i < sizeof(check_names) / sizeof(check_names[0]); i++) {
         for (size_t k = 0; k < json_array_size(checks); k++) {
             const json_t *check = json_array_get(checks, k);
 
-            if (mu_drill_is(check, "check", check_names[i]) &&
-                mu_drill_is(check, "result", mu_drill_text(test, "result"))) {
+            if (mu_drill_field_equals(check, "check", check_names[i]) &&
+                mu_drill_field_equals(check, "result", mu_drill_get_text(test, "result"))) {
                 mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", check_names[i]);
                 break;
             }
@@ -98,22 +101,22 @@ void
 mu_drill_results_add(json_t *table, const json_t *test, const struct mu_snapshot *snapshot,
                      struct mu_arena *arena)
 {
-    const char *resource = mu_drill_text(test, "resource");
-    const char *node = mu_drill_text(test, "node");
+    const char *resource = mu_drill_get_text(test, "resource");
+    const char *node = mu_drill_get_text(test, "node");
     uint32_t index = mu_config_find_resource(snapshot->config, resource);
 
     mu_field_set(table, mu_text_make(arena, "%s %s", resource, node),
                  json_pack("{s:s, s:s, s:s, s:s*, s:I, s:s, s:b, s:b, s:s}", "resource", resource,
-                           "node", node, "result", mu_drill_text(test, "result"), "checks",
-                           checks_name(test, arena), "at", (json_int_t)snapshot->now_ms,
-                           "definition", definition_of(snapshot->config, index, arena), "compared",
-                           *mu_drill_text(test, "compared_with") != '\0', "fatal",
+                           "node", node, "result", mu_drill_get_text(test, "result"), "checks",
+                           check_names_join(test, arena), "at", (json_int_t)snapshot->now_ms,
+                           "definition", resource_definition_digest(snapshot->config, index, arena),
+                           "compared", *mu_drill_get_text(test, "compared_with") != '\0', "fatal",
                            mu_field_is_true(test, "fatal"), "files",
-                           files_of(snapshot->config, index, arena)));
+                           drill_files_digest(snapshot->config, index, arena)));
 }
 
 static bool
-is_valid(const json_t *row)
+is_row_valid(const json_t *row)
 {
     return mu_field_number(row, "at") > 0 && mu_field_number(row, "at") < TIME_MAX_MS &&
            mu_field_number(row, "serial") < TIME_MAX_MS;
@@ -123,10 +126,10 @@ is_valid(const json_t *row)
 static bool
 is_less_thorough(const json_t *row, const json_t *old)
 {
-    return mu_drill_is(row, "result", "not tested") ||
-           (mu_drill_is(old, "result", "failed") && mu_field_is_true(old, "compared") &&
-            !mu_field_is_true(row, "compared") && !mu_drill_is(row, "result", "none") &&
-            mu_drill_is(row, "definition", mu_drill_text(old, "definition")));
+    return mu_drill_field_equals(row, "result", "not tested") ||
+           (mu_drill_field_equals(old, "result", "failed") && mu_field_is_true(old, "compared") &&
+            !mu_field_is_true(row, "compared") && !mu_drill_field_equals(row, "result", "none") &&
+            mu_drill_field_equals(row, "definition", mu_drill_get_text(old, "definition")));
 }
 
 void
@@ -141,7 +144,7 @@ mu_drill_results_record(json_t *table, json_t *rows)
         int64_t serial = mu_field_number(old, "serial") + 1;
         int64_t at_ms = mu_field_number(row, "at");
 
-        if (is_valid(row) && !(is_finding(old) && is_less_thorough(row, old))) {
+        if (is_row_valid(row) && !(is_failure_or_warning(old) && is_less_thorough(row, old))) {
             mu_field_set(row, "serial", json_integer(serial > at_ms ? serial : at_ms));
             mu_field_set(table, key, json_incref(row));
         }
@@ -157,8 +160,8 @@ mu_drill_results_merge(json_t *table, json_t *other)
 
     json_object_foreach(other, key, row)
     {
-        if (is_valid(row) && mu_field_number(row, "serial") >
-                                 mu_field_number(json_object_get(table, key), "serial")) {
+        if (is_row_valid(row) && mu_field_number(row, "serial") >
+                                     mu_field_number(json_object_get(table, key), "serial")) {
             mu_field_set(table, key, json_incref(row));
             is_changed = true;
         }
@@ -171,7 +174,7 @@ has_started_since(const struct mu_state *state, const struct mu_state_node *node
 {
     const struct mu_state_history *last = mu_state_find_history(
         state, &(struct mu_state_history){.node_id = node->id,
-                                          .op.resource = mu_drill_text(row, "resource"),
+                                          .op.resource = mu_drill_get_text(row, "resource"),
                                           .slot = MU_SLOT_LAST});
 
     return last && mu_names_is_among(last->op.name, "start promote migrate_from") &&
@@ -190,13 +193,14 @@ mu_drill_results_expire(json_t *table, const struct mu_state *state)
     json_object_foreach_safe(table, next, key, row)
     {
         const struct mu_state_node *node =
-            mu_state_find_node_by_name(state, mu_drill_text(row, "node"));
+            mu_state_find_node_by_name(state, mu_drill_get_text(row, "node"));
 
-        if (!node || mu_config_find_resource(state->config, mu_drill_text(row, "resource")) ==
+        if (!node || mu_config_find_resource(state->config, mu_drill_get_text(row, "resource")) ==
                          MU_CONFIG_NONE) {
             (void)json_object_del(table, key);
             is_changed = true;
-        } else if (mu_drill_is(row, "result", "failed") && has_started_since(state, node, row)) {
+        } else if (mu_drill_field_equals(row, "result", "failed") &&
+                   has_started_since(state, node, row)) {
             mu_drill_set_text(row, "result", "outdated");
             mu_field_set(row, "serial", json_integer(mu_field_number(row, "serial") + 1));
             is_changed = true;
@@ -206,7 +210,7 @@ mu_drill_results_expire(json_t *table, const struct mu_state *state)
 }
 
 static json_t *
-time_build(int64_t wall_ms)
+time_to_json(int64_t wall_ms)
 {
     char text[MU_TIME_SIZE];
 
@@ -215,7 +219,7 @@ time_build(int64_t wall_ms)
 }
 
 static void
-count_raise(json_t *counts, const char *name)
+count_increment(json_t *counts, const char *name)
 {
     if (json_object_get(counts, name)) {
         mu_field_set(counts, name, json_integer(mu_field_number(counts, name) + 1));
@@ -224,8 +228,8 @@ count_raise(json_t *counts, const char *name)
 
 /* A node was added since, or a drill was limited to other nodes. */
 static bool
-lacks_node(const json_t *table, const struct mu_config *config, uint32_t resource,
-           struct mu_arena *arena)
+has_untested_node(const json_t *table, const struct mu_config *config, uint32_t resource,
+                  struct mu_arena *arena)
 {
     for (uint32_t i = 0; i < config->nodes_count; i++) {
         const struct mu_config_node *node = &config->nodes[i];
@@ -254,37 +258,38 @@ mu_drill_results_summarize(json_t *table, const struct mu_config *config, struct
 
     json_object_foreach(table, key, row)
     {
-        uint32_t index = mu_config_find_resource(config, mu_drill_text(row, "resource"));
+        uint32_t index = mu_config_find_resource(config, mu_drill_get_text(row, "resource"));
         int64_t at_ms = mu_field_number(row, "at");
 
         if (index == MU_CONFIG_NONE) {
             continue;
         }
         if (!definitions[index]) {
-            definitions[index] = definition_of(config, index, arena);
-            files[index] = files_of(config, index, arena);
+            definitions[index] = resource_definition_digest(config, index, arena);
+            files[index] = drill_files_digest(config, index, arena);
         }
         oldest_ms = at_ms < oldest_ms ? at_ms : oldest_ms;
-        if ((!mu_drill_is(row, "definition", definitions[index]) ||
-             (!is_finding(row) && !mu_drill_is(row, "files", files[index]))) &&
-            !mu_drill_is(row, "result", "none")) {
-            count_raise(counts, "outdated");
+        if ((!mu_drill_field_equals(row, "definition", definitions[index]) ||
+             (!is_failure_or_warning(row) && !mu_drill_field_equals(row, "files", files[index]))) &&
+            !mu_drill_field_equals(row, "result", "none")) {
+            count_increment(counts, "outdated");
             continue;
         }
-        count_raise(counts, mu_drill_text(row, "result"));
-        if (is_finding(row)) {
+        count_increment(counts, mu_drill_get_text(row, "result"));
+        if (is_failure_or_warning(row)) {
             (void)json_array_append_new(
                 findings,
                 json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "resource", config->resources[index].id,
-                          "node", mu_drill_text(row, "node"), "result",
-                          mu_drill_text(row, "result"), "text", mu_drill_text(row, "checks"), "at",
-                          time_build(at_ms), "fatal", mu_field_is_true(row, "fatal")));
+                          "node", mu_drill_get_text(row, "node"), "result",
+                          mu_drill_get_text(row, "result"), "text",
+                          mu_drill_get_text(row, "checks"), "at", time_to_json(at_ms), "fatal",
+                          mu_field_is_true(row, "fatal")));
         }
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (mu_drill_is_covered(config, i) &&
-            (!definitions[i] || lacks_node(table, config, i, arena))) {
-            count_raise(counts, "not tested");
+        if (mu_drill_covers_resource(config, i) &&
+            (!definitions[i] || has_untested_node(table, config, i, arena))) {
+            count_increment(counts, "not tested");
         }
     }
     if (oldest_ms == INT64_MAX) {
@@ -292,6 +297,6 @@ mu_drill_results_summarize(json_t *table, const struct mu_config *config, struct
         json_decref(findings);
         return NULL;
     }
-    return json_pack("{s:o, s:o, s:o}", "at", time_build(oldest_ms), "counts", counts, "findings",
+    return json_pack("{s:o, s:o, s:o}", "at", time_to_json(oldest_ms), "counts", counts, "findings",
                      findings);
 }

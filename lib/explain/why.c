@@ -437,7 +437,7 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     const char *node =
         about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
-    const char *bundle = mu_why_bundle_of(why, instance);
+    const char *bundle = mu_why_bundle_find_id(why, instance);
 
     if (why->plan->lacks_fence_device) {
         return (struct mu_why_remedies){
@@ -505,7 +505,7 @@ mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
     const char *between = "";
     bool has_failure = false;
 
-    state = state ? state : mu_why_bundle_obstacle(why, instance, node);
+    state = state ? state : mu_why_bundle_explain_exclusion(why, instance, node);
     if (state) {
         return state;
     }
@@ -720,7 +720,7 @@ obstacles_list(const struct mu_why *why, uint32_t instance, uint32_t node,
         mu_arena_new(why->arena, const char *, why->plan->nodes_count + 1);
 
     for (uint32_t i = 0; i < why->plan->nodes_count; i++) {
-        texts[i] = i == node || i == other || mu_why_bundle_obstacle(why, instance, i)
+        texts[i] = i == node || i == other || mu_why_bundle_explain_exclusion(why, instance, i)
                        ? NULL
                        : mu_why_not(why, instance, i);
     }
@@ -825,7 +825,7 @@ company_text(const struct mu_why *why, uint32_t instance)
         bool is_company = false;
 
         if (node == about->node || mu_why_node(why, node) ||
-            mu_why_bundle_obstacle(why, instance, node)) {
+            mu_why_bundle_explain_exclusion(why, instance, node)) {
             continue;
         }
         mu_why_list(why, instance, node, &reasons);
@@ -1383,7 +1383,7 @@ own_obstacle(const struct mu_why *why, uint32_t instance, uint32_t node,
 static const char *
 nodes_obstacle(const struct mu_why *why, uint32_t instance)
 {
-    bool is_replica = mu_why_bundle_of(why, instance) != NULL;
+    bool is_replica = mu_why_bundle_find_id(why, instance) != NULL;
     const char *first = NULL;
     uint32_t first_node = 0;
     bool is_shared = true;
@@ -1391,7 +1391,7 @@ nodes_obstacle(const struct mu_why *why, uint32_t instance)
     for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
         const char *text;
 
-        if (mu_why_node(why, node) || mu_why_bundle_obstacle(why, instance, node)) {
+        if (mu_why_node(why, node) || mu_why_bundle_explain_exclusion(why, instance, node)) {
             continue;
         }
         text = own_obstacle(why, instance, node, false);

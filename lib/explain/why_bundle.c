@@ -8,7 +8,7 @@
 #include "model/config_bundle.h"
 
 const char *
-mu_why_bundle_of(const struct mu_why *why, uint32_t instance)
+mu_why_bundle_find_id(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_config *config = why->snapshot->config;
     uint32_t index = why->plan->instances[instance].config;
@@ -18,7 +18,7 @@ mu_why_bundle_of(const struct mu_why *why, uint32_t instance)
 }
 
 const char *
-mu_why_bundle_obstacle(const struct mu_why *why, uint32_t instance, uint32_t node)
+mu_why_bundle_explain_exclusion(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
     const struct mu_config *config = why->snapshot->config;
     const struct mu_plan_instance *about = &why->plan->instances[instance];

@@ -10,10 +10,11 @@
 #include "explain/why.h"
 
 /* Returns the id of the bundle that 'instance' is, or is part of; or null. */
-const char *mu_why_bundle_of(const struct mu_why *why, uint32_t instance);
+const char *mu_why_bundle_find_id(const struct mu_why *why, uint32_t instance);
 
 /* Returns why 'node' is out of the question for 'instance' because of a bundle, or null. */
-const char *mu_why_bundle_obstacle(const struct mu_why *why, uint32_t instance, uint32_t node);
+const char *mu_why_bundle_explain_exclusion(const struct mu_why *why, uint32_t instance,
+                                            uint32_t node);
 
 /* If 'instance' is a bundle, returns the first of its containers that will run or, with
  * 'is_inside', the first such instance of its primitive. Otherwise returns NONE. */

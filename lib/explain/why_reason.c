@@ -294,7 +294,7 @@ is_group_of(const struct mu_why *why, const struct mu_plan_reason *reason)
 static const char *
 source_kind(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
-    if (mu_text_equal_or_null(mu_why_bundle_of(why, reason->instance), reason->source)) {
+    if (mu_text_equal_or_null(mu_why_bundle_find_id(why, reason->instance), reason->source)) {
         return "bundle";
     }
     return is_group_of(why, reason) ? "group" : "colocation";
@@ -341,7 +341,7 @@ will_be_promoted(const struct mu_why *why, uint32_t instance)
     for (uint32_t i = 0; inside != MU_CONFIG_NONE && i < why->plan->instances_count; i++) {
         if (all[i].role_after == MU_ROLE_PROMOTED && all[i].node != MU_PLAN_NONE &&
             strcmp(node_name(why, all[i].node), config->nodes[inside].name) == 0) {
-            return mu_why_bundle_of(why, i) != NULL;
+            return mu_why_bundle_find_id(why, i) != NULL;
         }
     }
     return all[instance].role_after == MU_ROLE_PROMOTED;
@@ -507,7 +507,7 @@ enough_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
     const char *plural = reason->numbers[0] == 1 ? "" : "s";
 
-    if (reason->kind == MU_REASON_CLONE_NODE_MAX && mu_why_bundle_of(why, reason->instance)) {
+    if (reason->kind == MU_REASON_CLONE_NODE_MAX && mu_why_bundle_find_id(why, reason->instance)) {
         return mu_text_make(why->arena,
                             "the node is at the limit of %d replica%s (replicas-per-host)",
                             (int)reason->numbers[0], plural);
@@ -548,7 +548,7 @@ clone_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                             (int)mu_why_score(reason, node));
     }
     return mu_text_make(why->arena, "%s %s avoids this node%s%s",
-                        mu_why_bundle_of(why, reason->other) ? "bundle" : "clone",
+                        mu_why_bundle_find_id(why, reason->other) ? "bundle" : "clone",
                         instance_name(why, reason->other), worst ? ": " : "",
                         worst ? mu_why_reason(why, worst, node) : "");
 }
@@ -717,7 +717,7 @@ replica_text(const struct mu_why *why, const struct mu_plan_reason *reason, uint
 {
     return score > 0 ? mu_text_make(why->arena, "this node is its replica of bundle %s",
                                     instance_name(why, reason->other))
-                     : mu_why_bundle_obstacle(why, reason->instance, node);
+                     : mu_why_bundle_explain_exclusion(why, reason->instance, node);
 }
 
 const char *
@@ -846,7 +846,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
 {
     const char *id = why->plan->instances[instance].id;
     const char *where = node == MU_PLAN_NONE ? "" : node_name(why, node);
-    const char *bundle = mu_why_bundle_of(why, instance);
+    const char *bundle = mu_why_bundle_find_id(why, instance);
 
     switch (reason->kind) {
     case MU_REASON_LOCATION:

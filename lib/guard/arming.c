@@ -13,14 +13,14 @@
 static const int64_t THIRD_LOST_MS = 10000;
 
 struct mu_guard_binding
-mu_guard_arming_announcement(const struct mu_guard *guard)
+mu_guard_arming_get_binding(const struct mu_guard *guard)
 {
     return guard->arming.phase == MU_GUARD_BOUND ? guard->arming.binding
                                                  : (struct mu_guard_binding){0};
 }
 
 int64_t
-mu_guard_arming_asked_ms(const struct mu_guard *guard)
+mu_guard_arming_wanted_outage_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_policy *policy = &guard->policy;
     int64_t header_ms = 0;
@@ -33,7 +33,7 @@ mu_guard_arming_asked_ms(const struct mu_guard *guard)
             guard->disks[i].watchdog_ms > header_ms ? guard->disks[i].watchdog_ms : header_ms;
     }
     if (header_ms == 0) {
-        return mu_guard_is_bound(guard) ? guard->arming.asked_ms : policy->terms.outage_ms;
+        return mu_guard_is_armed(guard) ? guard->arming.asked_ms : policy->terms.outage_ms;
     }
     return header_ms < MU_GUARD_OUTAGE_MS_MAX ? header_ms : MU_GUARD_OUTAGE_MS_MAX;
 }
@@ -46,12 +46,12 @@ mu_guard_arming_is_wanted(const struct mu_guard *guard)
 }
 
 int64_t
-mu_guard_arming_third_voter_ms(const struct mu_guard *guard)
+mu_guard_arming_third_grant_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     int witness = mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID);
     int64_t witness_ms = witness < 0 ? 0 : guard->holder.links[witness].granted_ms;
-    int64_t disks_ms = mu_guard_disks_granted_ms(guard);
+    int64_t disks_ms = mu_guard_disks_last_grant_ms(guard);
 
     if (terms->voters_count - (witness >= 0) > 2) {
         return guard->now_ms;
@@ -60,20 +60,20 @@ mu_guard_arming_third_voter_ms(const struct mu_guard *guard)
 }
 
 static int64_t
-outage_ms(const struct mu_guard *guard)
+effective_outage_ms(const struct mu_guard *guard)
 {
-    int64_t asked_ms = mu_guard_arming_asked_ms(guard);
+    int64_t asked_ms = mu_guard_arming_wanted_outage_ms(guard);
 
     return guard->device.timeout_ms > asked_ms ? guard->device.timeout_ms : asked_ms;
 }
 
 static int64_t
-wait_ms(const struct mu_guard *guard)
+fencing_wait_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_device *device = &guard->device;
-    int64_t firing_ms = mu_guard_firing_ms(device->timeout_ms, device->timing);
+    int64_t firing_ms = mu_guard_watchdog_firing_ms(device->timeout_ms, device->timing);
 
-    return mu_guard_wait_ms(outage_ms(guard) + firing_ms - device->timeout_ms) +
+    return mu_guard_fencing_wait_ms(effective_outage_ms(guard) + firing_ms - device->timeout_ms) +
            (device->is_unkept ? firing_ms + firing_ms / 8 : 0);
 }
 
@@ -83,7 +83,8 @@ static struct mu_guard_binding
 binding_make(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
-    struct mu_guard_binding binding = {.set_id = mu_guard_set_id(terms), .wait_ms = wait_ms(guard)};
+    struct mu_guard_binding binding = {.set_id = mu_guard_voter_set_digest(terms),
+                                       .wait_ms = fencing_wait_ms(guard)};
     struct mu_digest digest = {binding.set_id, (uint64_t)binding.wait_ms};
     int witness = mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID);
 
@@ -109,16 +110,16 @@ phase_announce(struct mu_guard *guard, enum mu_guard_phase phase)
 }
 
 static void
-unbind(struct mu_guard *guard)
+node_disarm(struct mu_guard *guard)
 {
     guard->arming.phase = MU_GUARD_FREE;
     guard->memory.deadline_ms = INT64_MAX;
-    (void)mu_guard_record_touch(guard);
+    (void)mu_guard_record_mark_dirty(guard);
     mu_guard_holder_renew_now(guard);
 }
 
 static void
-terms_follow(struct mu_guard *guard)
+policy_terms_adopt(struct mu_guard *guard)
 {
     if (mu_guard_terms_equal(&guard->arming.terms, &guard->policy.terms)) {
         return;
@@ -127,25 +128,27 @@ terms_follow(struct mu_guard *guard)
     mu_guard_revoker_clear_votes(guard);
     memset(guard->holder.links, 0, sizeof(guard->holder.links));
     mu_guard_copy_terms(&guard->arming.terms, &guard->policy.terms);
-    (void)mu_guard_record_touch(guard);
+    (void)mu_guard_record_mark_dirty(guard);
     mu_guard_holder_renew_now(guard);
 }
 
 /* musterd starts work without asking while the node is free and the guard is not connected, so only
  * a connected musterd can report whether the node holds any. */
 static bool
-may_bind(const struct mu_guard *guard)
+may_arm(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
-    int64_t deadline_ms = mu_guard_holder_granted_ms(guard) + mu_guard_lease_ms(outage_ms(guard));
+    int64_t deadline_ms =
+        mu_guard_holder_last_grant_ms(guard) + mu_guard_lease_ms(effective_outage_ms(guard));
 
     return mu_guard_arming_is_wanted(guard) && guard->policy.is_connected && guard->leave_ms == 0 &&
            (guard->memory.is_holding || guard->policy.work == MU_GUARD_WORK_NONE) &&
            guard->device.test == MU_GUARD_NO_TEST &&
-           guard->device.asked_ms == mu_guard_arming_asked_ms(guard) &&
-           mu_guard_watchdog_fits(guard, deadline_ms) && mu_guard_holder_is_viable(guard, 0) &&
-           mu_guard_is_fresh(guard, mu_guard_arming_third_voter_ms(guard)) &&
-           (terms->disks_count == 0 || mu_guard_is_fresh(guard, mu_guard_disks_granted_ms(guard)));
+           guard->device.asked_ms == mu_guard_arming_wanted_outage_ms(guard) &&
+           mu_guard_watchdog_fires_by(guard, deadline_ms) && mu_guard_holder_can_renew(guard, 0) &&
+           mu_guard_is_timestamp_fresh(guard, mu_guard_arming_third_grant_ms(guard)) &&
+           (terms->disks_count == 0 ||
+            mu_guard_is_timestamp_fresh(guard, mu_guard_disks_last_grant_ms(guard)));
 }
 
 static bool
@@ -154,7 +157,7 @@ has_leaving_voter(const struct mu_guard *guard)
     for (uint32_t i = 0; i < guard->arming.terms.voters_count; i++) {
         const struct mu_guard_link *link = &guard->holder.links[i];
 
-        if (link->is_leaving && mu_guard_is_fresh(guard, link->replied_ms)) {
+        if (link->is_leaving && mu_guard_is_timestamp_fresh(guard, link->replied_ms)) {
             return true;
         }
     }
@@ -164,10 +167,10 @@ has_leaving_voter(const struct mu_guard *guard)
 /* Returns why the binding is to end, or null. A mere lack of grants is no reason: a node that
  * receives nothing from its voters would announce to them that it cannot be fenced. */
 static const char *
-release_cause(const struct mu_guard *guard)
+disarm_reason(const struct mu_guard *guard)
 {
     const struct mu_guard_arming *arming = &guard->arming;
-    int64_t third_ms = mu_guard_arming_third_voter_ms(guard);
+    int64_t third_ms = mu_guard_arming_third_grant_ms(guard);
 
     if (!mu_guard_arming_is_wanted(guard)) {
         return "self-fencing is not wanted on this node now";
@@ -176,24 +179,25 @@ release_cause(const struct mu_guard *guard)
         return guard->device.fault;
     }
     if (!mu_guard_terms_equal(&arming->terms, &guard->policy.terms) ||
-        arming->asked_ms != mu_guard_arming_asked_ms(guard) ||
-        (guard->device.state == MU_GUARD_OPEN && arming->binding.wait_ms != wait_ms(guard))) {
+        arming->asked_ms != mu_guard_arming_wanted_outage_ms(guard) ||
+        (guard->device.state == MU_GUARD_OPEN &&
+         arming->binding.wait_ms != fencing_wait_ms(guard))) {
         return "the voters, the disks or the timeouts have changed";
     }
     if (guard->memory.is_holding && has_leaving_voter(guard) &&
-        !mu_guard_holder_is_viable(guard, 0)) {
+        !mu_guard_holder_can_renew(guard, 0)) {
         return "a voter that its lease depends on is shutting down";
     }
     third_ms = third_ms > guard->started_ms ? third_ms : guard->started_ms;
     if (guard->now_ms - third_ms > THIRD_LOST_MS &&
-        mu_guard_is_fresh(guard, mu_guard_holder_peers_ms(guard))) {
+        mu_guard_is_timestamp_fresh(guard, mu_guard_holder_voter_grant_ms(guard))) {
         return "the third voter does not answer, so the loss of the other node would reset it";
     }
     return NULL;
 }
 
 static bool
-is_release_known(const struct mu_guard *guard)
+is_disarm_acknowledged(const struct mu_guard *guard)
 {
     const struct mu_guard_arming *arming = &guard->arming;
     bool marks[MU_GUARD_VOTERS_MAX];
@@ -202,37 +206,37 @@ is_release_known(const struct mu_guard *guard)
         marks[i] = guard->holder.links[i].recorded_ms >= arming->announced_ms;
     }
     return mu_guard_is_majority(&arming->terms, marks) ||
-           mu_guard_disks_granted_ms(guard) >= arming->announced_ms;
+           mu_guard_disks_last_grant_ms(guard) >= arming->announced_ms;
 }
 
 static void
-bound_consider(struct mu_guard *guard)
+armed_phase_advance(struct mu_guard *guard)
 {
     struct mu_guard_arming *arming = &guard->arming;
-    const char *cause = arming->phase == MU_GUARD_BOUND ? release_cause(guard) : NULL;
+    const char *cause = arming->phase == MU_GUARD_BOUND ? disarm_reason(guard) : NULL;
 
     if (cause) {
         mu_guard_trace(guard, MU_TRACE_INFO, "disarming this node: %s", cause);
         phase_announce(guard, MU_GUARD_RELEASING);
     }
-    if ((arming->phase == MU_GUARD_RELEASING && is_release_known(guard)) ||
+    if ((arming->phase == MU_GUARD_RELEASING && is_disarm_acknowledged(guard)) ||
         (guard->policy.may_drop && !guard->memory.is_holding && !mu_guard_has_lease(guard))) {
-        unbind(guard);
+        node_disarm(guard);
         mu_guard_trace(guard, MU_TRACE_INFO, "this node is disarmed");
     }
 }
 
 static void
-binding_consider(struct mu_guard *guard)
+arming_phase_advance(struct mu_guard *guard)
 {
     struct mu_guard_arming *arming = &guard->arming;
 
-    if (release_cause(guard) || guard->store.fault[0] != '\0' || !guard->policy.is_connected) {
-        unbind(guard);
-    } else if (guard->store.stored >= arming->version && may_bind(guard)) {
+    if (disarm_reason(guard) || guard->store.fault[0] != '\0' || !guard->policy.is_connected) {
+        node_disarm(guard);
+    } else if (guard->store.stored >= arming->version && may_arm(guard)) {
         phase_announce(guard, MU_GUARD_BOUND);
         guard->memory.deadline_ms = 0;
-        mu_guard_holder_extend(guard);
+        mu_guard_holder_extend_lease(guard);
         mu_guard_trace(guard, MU_TRACE_INFO,
                        "this node is armed: if it runs resources, it resets after a network "
                        "outage of %lld s",
@@ -241,24 +245,24 @@ binding_consider(struct mu_guard *guard)
 }
 
 void
-mu_guard_arming_consider(struct mu_guard *guard)
+mu_guard_arming_advance_phase(struct mu_guard *guard)
 {
     struct mu_guard_arming *arming = &guard->arming;
 
-    if (mu_guard_is_bound(guard)) {
-        bound_consider(guard);
+    if (mu_guard_is_armed(guard)) {
+        armed_phase_advance(guard);
     } else if (arming->phase == MU_GUARD_BINDING) {
-        binding_consider(guard);
+        arming_phase_advance(guard);
     }
     if (arming->phase != MU_GUARD_FREE) {
         return;
     }
-    terms_follow(guard);
-    if (guard->store.fault[0] == '\0' && may_bind(guard)) {
+    policy_terms_adopt(guard);
+    if (guard->store.fault[0] == '\0' && may_arm(guard)) {
         arming->phase = MU_GUARD_BINDING;
-        arming->asked_ms = mu_guard_arming_asked_ms(guard);
-        arming->outage_ms = outage_ms(guard);
+        arming->asked_ms = mu_guard_arming_wanted_outage_ms(guard);
+        arming->outage_ms = effective_outage_ms(guard);
         arming->binding = binding_make(guard);
-        arming->version = mu_guard_record_touch(guard);
+        arming->version = mu_guard_record_mark_dirty(guard);
     }
 }

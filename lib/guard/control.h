@@ -18,7 +18,7 @@
 
 /* In the run directory. */
 #define MU_GUARD_SOCKET "guard.sock"
-/* In the state directory; see mu_guard_is_record_bound(). */
+/* In the state directory; see mu_guard_is_record_armed(). */
 #define MU_GUARD_RECORD "guard"
 
 enum {
@@ -119,10 +119,10 @@ MU_NODISCARD bool mu_guard_decode_report(struct mu_span bytes, struct mu_arena *
 
 /* Returns whether the guard's record, as it is on disk, binds this node. If it does, or if
  * it is unreadable, musterd starts no work while the guard does not answer. */
-bool mu_guard_is_record_bound(struct mu_span record);
+bool mu_guard_is_record_armed(struct mu_span record);
 
 /* Returns whether the record shows that the node is to be armed, so that the watchdog is the
  * guard's. */
-bool mu_guard_is_record_wanted(struct mu_span record, struct mu_arena *arena);
+bool mu_guard_record_wants_arming(struct mu_span record, struct mu_arena *arena);
 
 #endif /* MU_GUARD_CONTROL_H */

@@ -29,7 +29,7 @@ enum mu_guard_pill {
 /* The terms by which a node is bound, as its voters and its disks record them. */
 struct mu_guard_binding {
     uint64_t id;     /* The id of all that decides when its lease expires; 0: it is not bound. */
-    uint64_t set_id; /* See mu_guard_set_id(). */
+    uint64_t set_id; /* See mu_guard_voter_set_digest(). */
     int64_t wait_ms;
 };
 

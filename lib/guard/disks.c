@@ -31,7 +31,7 @@ mu_guard_disks_reset(struct mu_guard *guard, const struct mu_guard_terms *next)
 }
 
 int64_t
-mu_guard_disks_granted_ms(const struct mu_guard *guard)
+mu_guard_disks_last_grant_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     int64_t best_ms = 0;
@@ -51,7 +51,7 @@ mu_guard_disks_granted_ms(const struct mu_guard *guard)
 }
 
 bool
-mu_guard_disks_refuse_start(const struct mu_guard *guard)
+mu_guard_disks_is_start_refused(const struct mu_guard *guard)
 {
     for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
         if (guard->disks[i].is_start_refused) {
@@ -64,15 +64,15 @@ mu_guard_disks_refuse_start(const struct mu_guard *guard)
 /* A node that fences this one also withholds its own grant, so a majority of grants shows
  * that the fencing is over. */
 static bool
-may_clear(const struct mu_guard *guard, const struct mu_guard_disk *disk)
+may_clear_pill(const struct mu_guard *guard, const struct mu_guard_disk *disk)
 {
     return disk->pill != MU_GUARD_PILL_NONE && !disk->is_start_refused &&
            (disk->is_pill_stale || guard->policy.may_drop ||
-            mu_guard_holder_peers_ms(guard) > disk->pill_ms);
+            mu_guard_holder_voter_grant_ms(guard) > disk->pill_ms);
 }
 
 void
-mu_guard_disks_submit(struct mu_guard *guard)
+mu_guard_disks_submit_io(struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
 
@@ -85,7 +85,7 @@ mu_guard_disks_submit(struct mu_guard *guard)
         }
         disk->number = ++guard->disk_requests_count;
         disk->submitted_ms = guard->now_ms;
-        disk->is_clearing = disk->fault[0] == '\0' && may_clear(guard, disk);
+        disk->is_clearing = disk->fault[0] == '\0' && may_clear_pill(guard, disk);
         disk->is_beating =
             disk->read_ms != 0 && disk->fault[0] == '\0' && disk->pill == MU_GUARD_PILL_NONE;
         request = (struct mu_guard_disk_request){
@@ -96,11 +96,11 @@ mu_guard_disks_submit(struct mu_guard *guard)
             .node = terms->voters[mu_guard_find_voter(terms, terms->self_id)].name,
             .has_heartbeat = disk->is_beating,
             .heartbeat = {terms->self_id, guard->session, disk->number,
-                          mu_guard_arming_announcement(guard)},
+                          mu_guard_arming_get_binding(guard)},
             .clears_mailbox = disk->is_clearing};
         /* Of two nodes that fence each other, the one that was poisoned first gives up. */
         if (disk->is_beating) {
-            request.pills_count = mu_guard_revoker_pills(guard, disk, &request.pills);
+            request.pills_count = mu_guard_revoker_list_pills(guard, disk, &request.pills);
         }
         mu_guard_add_effect(guard, MU_GUARD_EFFECT_DISK)->disk = request;
     }
@@ -119,16 +119,17 @@ user_pill_execute(struct mu_guard *guard, const char *path,
         guard->arming.is_suspended = true;
         mu_guard_trace(guard, MU_TRACE_WARNING, "received the message \"exit\" %s", from);
     } else {
-        mu_guard_reset(guard,
-                       result->pill == MU_GUARD_PILL_OFF         ? MU_GUARD_OFF
-                       : result->pill == MU_GUARD_PILL_CRASHDUMP ? MU_GUARD_CRASHDUMP
-                                                                 : MU_GUARD_REBOOT,
-                       mu_text_make(&guard->scratch, "it received a poison pill %s", from));
+        mu_guard_reset_node(guard,
+                            result->pill == MU_GUARD_PILL_OFF         ? MU_GUARD_OFF
+                            : result->pill == MU_GUARD_PILL_CRASHDUMP ? MU_GUARD_CRASHDUMP
+                                                                      : MU_GUARD_REBOOT,
+                            mu_text_make(&guard->scratch, "it received a poison pill %s", from));
     }
 }
 
 static void
-mailbox_take(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_result *result)
+mailbox_pill_handle(struct mu_guard *guard, uint32_t index,
+                    const struct mu_guard_disk_result *result)
 {
     struct mu_guard_disk *disk = &guard->disks[index];
     bool is_new = result->pill != disk->pill || disk->is_clearing;
@@ -185,7 +186,7 @@ heartbeats_record(struct mu_guard *guard, struct mu_guard_disk *disk,
 
 /* One disk under two paths would count twice. */
 static const char *
-fault_find(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_result *result)
+disk_fault_find(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_result *result)
 {
     for (uint32_t i = 0; !result->fault && i < guard->arming.terms.disks_count; i++) {
         if (i != index && guard->disks[i].read_ms != 0 &&
@@ -199,7 +200,7 @@ fault_find(struct mu_guard *guard, uint32_t index, const struct mu_guard_disk_re
 }
 
 void
-mu_guard_disks_result(struct mu_guard *guard, const struct mu_guard_disk_result *result)
+mu_guard_disks_handle_result(struct mu_guard *guard, const struct mu_guard_disk_result *result)
 {
     uint32_t index = 0;
     struct mu_guard_disk *disk;
@@ -216,7 +217,7 @@ mu_guard_disks_result(struct mu_guard *guard, const struct mu_guard_disk_result 
     if (disk->submitted_ms == 0) {
         return;
     }
-    fault = fault_find(guard, index, result);
+    fault = disk_fault_find(guard, index, result);
     if (fault && !mu_text_equal(fault, disk->fault)) {
         mu_guard_trace(guard, MU_TRACE_ERROR, "cannot use disk \"%s\": %s",
                        guard->arming.terms.disks[index], fault);
@@ -232,9 +233,9 @@ mu_guard_disks_result(struct mu_guard *guard, const struct mu_guard_disk_result 
         disk->granted_ms = disk->submitted_ms;
     }
     heartbeats_record(guard, disk, result);
-    mailbox_take(guard, index, result);
-    if (guard->was_start_refused != mu_guard_disks_refuse_start(guard)) {
+    mailbox_pill_handle(guard, index, result);
+    if (guard->was_start_refused != mu_guard_disks_is_start_refused(guard)) {
         guard->was_start_refused = !guard->was_start_refused;
-        (void)mu_guard_record_touch(guard);
+        (void)mu_guard_record_mark_dirty(guard);
     }
 }

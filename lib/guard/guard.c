@@ -74,7 +74,7 @@ mu_guard_trace(struct mu_guard *guard, enum mu_trace_level level, const char *fo
 }
 
 void
-mu_guard_reset(struct mu_guard *guard, enum mu_guard_action action, const char *cause)
+mu_guard_reset_node(struct mu_guard *guard, enum mu_guard_action action, const char *cause)
 {
     struct mu_guard_effect *effect = mu_guard_add_effect(guard, MU_GUARD_EFFECT_RESET);
 
@@ -84,7 +84,7 @@ mu_guard_reset(struct mu_guard *guard, enum mu_guard_action action, const char *
 }
 
 static void
-boot(struct mu_guard *guard, const struct mu_guard_boot *event)
+boot_handle(struct mu_guard *guard, const struct mu_guard_boot *event)
 {
     guard->started_ms = guard->now_ms;
     guard->session = event->session;
@@ -103,15 +103,15 @@ boot(struct mu_guard *guard, const struct mu_guard_boot *event)
         guard->memory.lease_id = event->session;
     }
     /* The record lags behind a release, and is ahead of a binding. */
-    if (mu_guard_is_bound(guard) && guard->memory.deadline_ms == INT64_MAX) {
+    if (mu_guard_is_armed(guard) && guard->memory.deadline_ms == INT64_MAX) {
         guard->arming.phase = MU_GUARD_FREE;
-        (void)mu_guard_record_touch(guard);
+        (void)mu_guard_record_mark_dirty(guard);
     }
-    if (!mu_guard_is_bound(guard)) {
+    if (!mu_guard_is_armed(guard)) {
         guard->memory.deadline_ms = INT64_MAX;
     }
     guard->arming.announced_ms = guard->now_ms;
-    mu_guard_holder_check(guard);
+    mu_guard_holder_check_expiry(guard);
     if (!guard->has_ended) {
         mu_guard_watchdog_boot(guard);
         mu_guard_holder_renew_now(guard);
@@ -119,7 +119,7 @@ boot(struct mu_guard *guard, const struct mu_guard_boot *event)
 }
 
 static void
-policy_take(struct mu_guard *guard, const struct mu_guard_order *order)
+policy_apply(struct mu_guard *guard, const struct mu_guard_order *order)
 {
     struct mu_guard_policy *policy = &guard->policy;
     bool is_on = order->terms.voters_count > 0;
@@ -148,13 +148,13 @@ policy_take(struct mu_guard *guard, const struct mu_guard_order *order)
     policy->is_outage_default = order->is_outage_default;
     policy->is_start_clean = order->is_start_clean;
     policy->action = order->action;
-    (void)mu_guard_record_touch(guard);
+    (void)mu_guard_record_mark_dirty(guard);
     mu_guard_holder_renew_now(guard);
 }
 
 /* Null stands for a musterd that has gone. */
 static void
-order_take(struct mu_guard *guard, const struct mu_guard_order *order)
+musterd_order_handle(struct mu_guard *guard, const struct mu_guard_order *order)
 {
     struct mu_guard_policy *policy = &guard->policy;
 
@@ -167,14 +167,14 @@ order_take(struct mu_guard *guard, const struct mu_guard_order *order)
     policy->work = order ? order->work : MU_GUARD_WORK_UNKNOWN;
     policy->lease_id = order ? order->lease_id : 0;
     if (order && order->has_policy) {
-        policy_take(guard, order);
+        policy_apply(guard, order);
     }
-    mu_guard_revoker_order(guard, order ? order->revocations : NULL,
-                           order ? order->revocations_count : 0);
+    mu_guard_revoker_set_requests(guard, order ? order->revocations : NULL,
+                                  order ? order->revocations_count : 0);
 }
 
 static void
-datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
+datagram_handle(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
 {
     uint32_t self_id = guard->is_witness ? MU_GUARD_WITNESS_ID : guard->arming.terms.self_id;
     const struct mu_digest *key;
@@ -189,7 +189,7 @@ datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
         return;
     }
     if (packet.type != MU_GUARD_RENEW) {
-        mu_guard_holder_reply(guard, &packet, &datagram->peer);
+        mu_guard_holder_handle_reply(guard, &packet, &datagram->peer);
         return;
     }
     if (!key) {
@@ -198,13 +198,13 @@ datagram_take(struct mu_guard *guard, const struct mu_guard_datagram *datagram)
         reply.type = MU_GUARD_WRONG_KEY;
         reply.entries_count = 0;
     } else if (packet.voter_id != self_id || packet.holder_id == self_id ||
-               !mu_guard_voter_renew(guard, &packet, &reply)) {
+               !mu_guard_voter_handle_renewal(guard, &packet, &reply)) {
         return;
     }
     mu_guard_add_effect(guard, MU_GUARD_EFFECT_SEND)->send = (struct mu_guard_datagram){
         mu_guard_encode_packet(&reply, key ? *key : (struct mu_digest){0}, &guard->scratch),
         datagram->peer};
-    mu_guard_keys_retire(guard);
+    mu_guard_keys_retire_previous(guard);
 }
 
 static void
@@ -212,30 +212,30 @@ event_dispatch(struct mu_guard *guard, const struct mu_guard_event *event)
 {
     switch (event->type) {
     case MU_GUARD_EVENT_BOOT:
-        boot(guard, &event->boot);
+        boot_handle(guard, &event->boot);
         break;
     case MU_GUARD_EVENT_TIMER:
         break;
     case MU_GUARD_EVENT_DATAGRAM:
-        datagram_take(guard, &event->datagram);
+        datagram_handle(guard, &event->datagram);
         break;
     case MU_GUARD_EVENT_ORDER:
-        order_take(guard, event->order);
+        musterd_order_handle(guard, event->order);
         break;
     case MU_GUARD_EVENT_HANGUP:
-        order_take(guard, NULL);
+        musterd_order_handle(guard, NULL);
         break;
     case MU_GUARD_EVENT_STORED:
-        mu_guard_record_stored(guard, event->store_fault);
+        mu_guard_record_write_done(guard, event->store_fault);
         break;
     case MU_GUARD_EVENT_WATCHDOG:
-        mu_guard_watchdog_answer(guard, &event->watchdog);
+        mu_guard_watchdog_handle_opened(guard, &event->watchdog);
         break;
     case MU_GUARD_EVENT_FED:
-        mu_guard_watchdog_fed(guard);
+        mu_guard_watchdog_handle_fed(guard);
         break;
     case MU_GUARD_EVENT_DISK:
-        mu_guard_disks_result(guard, &event->disk);
+        mu_guard_disks_handle_result(guard, &event->disk);
         break;
     case MU_GUARD_EVENT_LEAVE:
         guard->leave_ms = guard->leave_ms != 0 ? guard->leave_ms : guard->now_ms + LINGER_MS;
@@ -247,7 +247,7 @@ event_dispatch(struct mu_guard *guard, const struct mu_guard_event *event)
 }
 
 static void
-report_consider(struct mu_guard *guard)
+report_send_if_changed(struct mu_guard *guard)
 {
     struct mu_guard_report *report = mu_arena_new(&guard->scratch, struct mu_guard_report, 1);
     struct mu_span bytes;
@@ -268,7 +268,7 @@ may_exit(const struct mu_guard *guard)
 {
     bool must_watch = mu_guard_needs_watchdog(guard);
 
-    if (must_watch && !mu_guard_watchdog_fits(guard, guard->memory.deadline_ms)) {
+    if (must_watch && !mu_guard_watchdog_fires_by(guard, guard->memory.deadline_ms)) {
         return false;
     }
     return guard->now_ms >= guard->leave_ms ||
@@ -277,67 +277,67 @@ may_exit(const struct mu_guard *guard)
 }
 
 static void
-leave_consider(struct mu_guard *guard)
+exit_if_safe(struct mu_guard *guard)
 {
     if (guard->leave_ms != 0 && may_exit(guard)) {
-        mu_guard_watchdog_leave(guard);
+        mu_guard_watchdog_close_on_exit(guard);
         (void)mu_guard_add_effect(guard, MU_GUARD_EFFECT_EXIT);
         guard->has_ended = true;
     }
 }
 
 static void
-consider(struct mu_guard *guard)
+state_machines_advance(struct mu_guard *guard)
 {
     if (!guard->is_witness) {
-        mu_guard_holder_extend(guard);
-        mu_guard_holder_take_work(guard);
-        mu_guard_arming_consider(guard);
-        mu_guard_watchdog_check(guard);
+        mu_guard_holder_extend_lease(guard);
+        mu_guard_holder_track_workload(guard);
+        mu_guard_arming_advance_phase(guard);
+        mu_guard_watchdog_check_late_feed(guard);
         if (guard->has_ended) {
             return;
         }
-        mu_guard_watchdog_consider(guard);
+        mu_guard_watchdog_update_device(guard);
         /* Nothing is announced or reported before the watchdog is known to run. */
         if (guard->device.is_feeding) {
             return;
         }
-        mu_guard_revoker_consider(guard);
-        mu_guard_holder_consider(guard);
-        report_consider(guard);
+        mu_guard_revoker_advance_ops(guard);
+        mu_guard_holder_renew_if_due(guard);
+        report_send_if_changed(guard);
     }
-    mu_guard_record_consider(guard);
-    leave_consider(guard);
+    mu_guard_record_write_if_dirty(guard);
+    exit_if_safe(guard);
 }
 
 void
-mu_guard_step(struct mu_guard *guard, const struct mu_guard_event *event,
-              struct mu_guard_effects *ret_effects)
+mu_guard_handle_event(struct mu_guard *guard, const struct mu_guard_event *event,
+                      struct mu_guard_effects *ret_effects)
 {
     mu_assert(event->now.ms > 0 && event->now.ms >= guard->now_ms);
     mu_arena_reset(&guard->scratch);
     guard->effects = (__typeof__(guard->effects)){0};
     guard->now_ms = event->now.ms;
     if (!guard->has_ended) {
-        mu_guard_holder_check(guard);
+        mu_guard_holder_check_expiry(guard);
     }
     if (!guard->has_ended) {
         event_dispatch(guard, event);
     }
     if (!guard->has_ended) {
-        consider(guard);
+        state_machines_advance(guard);
         state_save(guard);
     }
     *ret_effects = (struct mu_guard_effects){guard->effects.items, (uint32_t)guard->effects.count};
 }
 
 struct mu_instant
-mu_guard_deadline(const struct mu_guard *guard)
+mu_guard_next_timer(const struct mu_guard *guard)
 {
     const struct mu_guard_store *store = &guard->store;
     const int64_t times_ms[] = {
-        mu_guard_holder_due_ms(guard), mu_guard_watchdog_due_ms(guard),
-        guard->memory.deadline_ms != 0 ? mu_guard_holder_end_ms(guard) : INT64_MAX,
+        mu_guard_holder_next_renewal_ms(guard), mu_guard_watchdog_due_ms(guard),
+        guard->memory.deadline_ms != 0 ? mu_guard_holder_expiry_ms(guard) : INT64_MAX,
         store->writing == 0 && store->stored != store->version ? store->retry_ms : INT64_MAX,
         guard->leave_ms != 0 ? guard->now_ms + MU_GUARD_RETRY_MS : INT64_MAX};
     struct mu_instant due = MU_INSTANT_NEVER;
@@ -355,7 +355,7 @@ mu_guard_is_listening(const struct mu_guard *guard)
 }
 
 bool
-mu_guard_is_addressed(const struct mu_guard *guard, struct mu_span bytes)
+mu_guard_has_packet_key(const struct mu_guard *guard, struct mu_span bytes)
 {
     struct mu_guard_packet packet;
 

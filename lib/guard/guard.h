@@ -31,7 +31,7 @@ struct mu_guard_memory {
 
 enum mu_guard_event_type {
     MU_GUARD_EVENT_BOOT,  /* First and once. */
-    MU_GUARD_EVENT_TIMER, /* The time of mu_guard_deadline() has come. */
+    MU_GUARD_EVENT_TIMER, /* The time of mu_guard_next_timer() has come. */
     MU_GUARD_EVENT_DATAGRAM,
     MU_GUARD_EVENT_ORDER,    /* From musterd, which is thereby connected. */
     MU_GUARD_EVENT_HANGUP,   /* musterd has closed the connection. */
@@ -144,11 +144,11 @@ struct mu_guard *mu_guard_new(void);
 /* Null is accepted. */
 void mu_guard_free(struct mu_guard *guard);
 
-void mu_guard_step(struct mu_guard *guard, const struct mu_guard_event *event,
-                   struct mu_guard_effects *ret_effects);
+void mu_guard_handle_event(struct mu_guard *guard, const struct mu_guard_event *event,
+                           struct mu_guard_effects *ret_effects);
 
 /* Returns when the next TIMER is due, or MU_INSTANT_NEVER. */
-struct mu_instant mu_guard_deadline(const struct mu_guard *guard);
+struct mu_instant mu_guard_next_timer(const struct mu_guard *guard);
 
 /* Describes the guard as of the newest step. The strings are on 'arena'. */
 void mu_guard_make_report(const struct mu_guard *guard, struct mu_arena *arena,
@@ -160,6 +160,6 @@ bool mu_guard_is_listening(const struct mu_guard *guard);
 /* A witness has one guard for each key. Returns whether 'bytes' name the key of 'guard'. A
  * datagram that names no known key can be given to any guard, which answers that the key
  * is wrong. */
-bool mu_guard_is_addressed(const struct mu_guard *guard, struct mu_span bytes);
+bool mu_guard_has_packet_key(const struct mu_guard *guard, struct mu_span bytes);
 
 #endif /* MU_GUARD_GUARD_H */

@@ -223,7 +223,7 @@ struct mu_guard {
 };
 
 static inline bool
-mu_guard_is_bound(const struct mu_guard *guard)
+mu_guard_is_armed(const struct mu_guard *guard)
 {
     return guard->arming.phase == MU_GUARD_BOUND || guard->arming.phase == MU_GUARD_RELEASING;
 }
@@ -232,7 +232,7 @@ mu_guard_is_bound(const struct mu_guard *guard)
 static inline bool
 mu_guard_needs_watchdog(const struct mu_guard *guard)
 {
-    return mu_guard_is_bound(guard) && guard->memory.is_holding;
+    return mu_guard_is_armed(guard) && guard->memory.is_holding;
 }
 
 static inline bool
@@ -242,7 +242,7 @@ mu_guard_has_lease(const struct mu_guard *guard)
 }
 
 static inline bool
-mu_guard_is_fresh(const struct mu_guard *guard, int64_t at_ms)
+mu_guard_is_timestamp_fresh(const struct mu_guard *guard, int64_t at_ms)
 {
     return at_ms > 0 && guard->now_ms - at_ms <= MU_GUARD_FRESH_MS;
 }
@@ -251,33 +251,34 @@ mu_guard_is_fresh(const struct mu_guard *guard, int64_t at_ms)
 struct mu_guard_effect *mu_guard_add_effect(struct mu_guard *guard, enum mu_guard_effect_type type);
 MU_PRINTF(3, 4)
 void mu_guard_trace(struct mu_guard *guard, enum mu_trace_level level, const char *format, ...);
-void mu_guard_reset(struct mu_guard *guard, enum mu_guard_action action, const char *cause);
+void mu_guard_reset_node(struct mu_guard *guard, enum mu_guard_action action, const char *cause);
 
 /* record.c */
 void mu_guard_record_load(struct mu_guard *guard, struct mu_span record);
 /* Returns the version that will have the change. */
-uint64_t mu_guard_record_touch(struct mu_guard *guard);
-void mu_guard_record_stored(struct mu_guard *guard, const char *fault);
-void mu_guard_record_consider(struct mu_guard *guard);
+uint64_t mu_guard_record_mark_dirty(struct mu_guard *guard);
+void mu_guard_record_write_done(struct mu_guard *guard, const char *fault);
+void mu_guard_record_write_if_dirty(struct mu_guard *guard);
 
 /* keys.c */
 void mu_guard_keys_change(struct mu_guard *guard, struct mu_digest key);
 /* Returns null if this guard does not accept the key. */
 const struct mu_digest *mu_guard_keys_find(const struct mu_guard *guard, uint64_t key_id);
 /* Discards the former key if no node needs it any more. */
-void mu_guard_keys_retire(struct mu_guard *guard);
+void mu_guard_keys_retire_previous(struct mu_guard *guard);
 /* Returns a second key with which this holder addresses 'voter_id', or null. */
-const struct mu_digest *mu_guard_keys_alternate(const struct mu_guard *guard, uint32_t voter_id);
+const struct mu_digest *mu_guard_keys_get_alternate(const struct mu_guard *guard,
+                                                    uint32_t voter_id);
 
 /* voter.c */
-struct mu_guard_peer *mu_guard_voter_find(struct mu_guard *guard, uint32_t id);
-struct mu_guard_peer *mu_guard_voter_add(struct mu_guard *guard, uint32_t id);
+struct mu_guard_peer *mu_guard_voter_find_peer(struct mu_guard *guard, uint32_t id);
+struct mu_guard_peer *mu_guard_voter_add_peer(struct mu_guard *guard, uint32_t id);
 /* Returns false if 'renew' gets no answer. */
-bool mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew,
-                          struct mu_guard_packet *ret_reply);
+bool mu_guard_voter_handle_renewal(struct mu_guard *guard, const struct mu_guard_packet *renew,
+                                   struct mu_guard_packet *ret_reply);
 /* Answers 'entry' of the node 'asker_id', whose voters are 'set_id', in place. */
-void mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
-                           struct mu_guard_entry *entry);
+void mu_guard_voter_answer_revocation(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
+                                      struct mu_guard_entry *entry);
 void mu_guard_voter_clear_bindings(struct mu_guard *guard);
 /* Discards the bindings of nodes that the policy does not name; another machine can get the id. */
 void mu_guard_voter_clear_unlisted(struct mu_guard *guard);
@@ -285,79 +286,81 @@ void mu_guard_voter_clear_unlisted(struct mu_guard *guard);
 bool mu_guard_voter_is_needed(const struct mu_guard *guard);
 
 /* holder.c */
-void mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply,
-                           const struct mu_guard_address *from);
+void mu_guard_holder_handle_reply(struct mu_guard *guard, const struct mu_guard_packet *reply,
+                                  const struct mu_guard_address *from);
 /* Acts on a deadline that has passed. Comes before anything that could extend it. */
-void mu_guard_holder_check(struct mu_guard *guard);
+void mu_guard_holder_check_expiry(struct mu_guard *guard);
 /* Returns when that check ends the current lease. */
-int64_t mu_guard_holder_end_ms(const struct mu_guard *guard);
-void mu_guard_holder_extend(struct mu_guard *guard);
-void mu_guard_holder_take_work(struct mu_guard *guard);
+int64_t mu_guard_holder_expiry_ms(const struct mu_guard *guard);
+void mu_guard_holder_extend_lease(struct mu_guard *guard);
+void mu_guard_holder_track_workload(struct mu_guard *guard);
 /* Sends the next round if it is due. */
-void mu_guard_holder_consider(struct mu_guard *guard);
+void mu_guard_holder_renew_if_due(struct mu_guard *guard);
 /* Asks for a round now, and for frequent ones for a moment. */
 void mu_guard_holder_renew_now(struct mu_guard *guard);
-int64_t mu_guard_holder_due_ms(const struct mu_guard *guard);
+int64_t mu_guard_holder_next_renewal_ms(const struct mu_guard *guard);
 /* Returns the newest stamp that a majority of the voters has granted, or 0. */
-int64_t mu_guard_holder_peers_ms(const struct mu_guard *guard);
+int64_t mu_guard_holder_voter_grant_ms(const struct mu_guard *guard);
 /* Returns the same for the voters or the disks, whichever is newer. */
-int64_t mu_guard_holder_granted_ms(const struct mu_guard *guard);
+int64_t mu_guard_holder_last_grant_ms(const struct mu_guard *guard);
 /* Returns whether the lease would be renewed without leaving voters and without 'absent_id'. */
-bool mu_guard_holder_is_viable(const struct mu_guard *guard, uint32_t absent_id);
+bool mu_guard_holder_can_renew(const struct mu_guard *guard, uint32_t absent_id);
 
 /* arming.c */
-void mu_guard_arming_consider(struct mu_guard *guard);
+void mu_guard_arming_advance_phase(struct mu_guard *guard);
 /* Returns what this node announces to its voters and disks. */
-struct mu_guard_binding mu_guard_arming_announcement(const struct mu_guard *guard);
+struct mu_guard_binding mu_guard_arming_get_binding(const struct mu_guard *guard);
 /* Returns the outage that the node is to survive. */
-int64_t mu_guard_arming_asked_ms(const struct mu_guard *guard);
+int64_t mu_guard_arming_wanted_outage_ms(const struct mu_guard *guard);
 /* Returns whether the node is to be bound, as far as the policy goes. */
 bool mu_guard_arming_is_wanted(const struct mu_guard *guard);
 /* Returns when the witness or the disks of a two-node cluster last granted; else now. */
-int64_t mu_guard_arming_third_voter_ms(const struct mu_guard *guard);
+int64_t mu_guard_arming_third_grant_ms(const struct mu_guard *guard);
 
 /* watchdog.c */
 void mu_guard_watchdog_boot(struct mu_guard *guard);
-void mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog *answer);
-void mu_guard_watchdog_fed(struct mu_guard *guard);
+void mu_guard_watchdog_handle_opened(struct mu_guard *guard,
+                                     const struct mu_guard_watchdog *answer);
+void mu_guard_watchdog_handle_fed(struct mu_guard *guard);
 /* Resets the node if no lease has come to cover a late keepalive. */
-void mu_guard_watchdog_check(struct mu_guard *guard);
+void mu_guard_watchdog_check_late_feed(struct mu_guard *guard);
 void mu_guard_watchdog_test(struct mu_guard *guard);
-void mu_guard_watchdog_consider(struct mu_guard *guard);
-void mu_guard_watchdog_leave(struct mu_guard *guard);
+void mu_guard_watchdog_update_device(struct mu_guard *guard);
+void mu_guard_watchdog_close_on_exit(struct mu_guard *guard);
 /* Returns whether a keepalive now would let the watchdog fire by 'deadline_ms'. */
-bool mu_guard_watchdog_fits(const struct mu_guard *guard, int64_t deadline_ms);
+bool mu_guard_watchdog_fires_by(const struct mu_guard *guard, int64_t deadline_ms);
 int64_t mu_guard_watchdog_due_ms(const struct mu_guard *guard);
 
 /* disks.c */
 void mu_guard_disks_reset(struct mu_guard *guard, const struct mu_guard_terms *next);
-void mu_guard_disks_submit(struct mu_guard *guard);
-void mu_guard_disks_result(struct mu_guard *guard, const struct mu_guard_disk_result *result);
+void mu_guard_disks_submit_io(struct mu_guard *guard);
+void mu_guard_disks_handle_result(struct mu_guard *guard,
+                                  const struct mu_guard_disk_result *result);
 /* Returns the newest submission of a heartbeat that enough disks have, or 0. */
-int64_t mu_guard_disks_granted_ms(const struct mu_guard *guard);
-bool mu_guard_disks_refuse_start(const struct mu_guard *guard);
+int64_t mu_guard_disks_last_grant_ms(const struct mu_guard *guard);
+bool mu_guard_disks_is_start_refused(const struct mu_guard *guard);
 
 /* revoker.c */
-void mu_guard_revoker_order(struct mu_guard *guard, const struct mu_guard_revocation *requests,
-                            uint32_t count);
+void mu_guard_revoker_set_requests(struct mu_guard *guard,
+                                   const struct mu_guard_revocation *requests, uint32_t count);
 void mu_guard_revoker_clear_votes(struct mu_guard *guard);
 /* Adds the entries of a new round, and asks this node's own voter. */
-void mu_guard_revoker_ask(struct mu_guard *guard, struct mu_guard_packet *renew);
-void mu_guard_revoker_reply(struct mu_guard *guard, uint32_t voter,
-                            const struct mu_guard_packet *reply);
+void mu_guard_revoker_request_votes(struct mu_guard *guard, struct mu_guard_packet *renew);
+void mu_guard_revoker_handle_reply(struct mu_guard *guard, uint32_t voter,
+                                   const struct mu_guard_packet *reply);
 /* Returns how many pills are to be written to 'disk' now; they are on the scratch arena. */
-uint32_t mu_guard_revoker_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
-                                const struct mu_guard_disk_pill **ret_pills);
-void mu_guard_revoker_consider(struct mu_guard *guard);
+uint32_t mu_guard_revoker_list_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
+                                     const struct mu_guard_disk_pill **ret_pills);
+void mu_guard_revoker_advance_ops(struct mu_guard *guard);
 
 /* report.c. The strings are on 'arena'. */
-const char *mu_guard_name(const struct mu_guard *guard, uint32_t id, struct mu_arena *arena);
+const char *mu_guard_voter_name(const struct mu_guard *guard, uint32_t id, struct mu_arena *arena);
 /* Returns why a voter or a disk does not grant; null if it does. */
 const char *mu_guard_voter_fault(const struct mu_guard *guard, uint32_t voter,
                                  struct mu_arena *arena);
 const char *mu_guard_disk_fault(const struct mu_guard *guard, uint32_t disk);
 /* Returns those faults, joined by 'separator'. A grant before 'since_ms' does not count. */
-const char *mu_guard_list_missing(const struct mu_guard *guard, int64_t since_ms,
-                                  const char *separator, struct mu_arena *arena);
+const char *mu_guard_list_missing_grants(const struct mu_guard *guard, int64_t since_ms,
+                                         const char *separator, struct mu_arena *arena);
 
 #endif /* MU_GUARD_GUARD_PRIVATE_H */

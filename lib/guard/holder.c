@@ -21,7 +21,7 @@ lease_ms(const struct mu_guard *guard)
 }
 
 int64_t
-mu_guard_holder_peers_ms(const struct mu_guard *guard)
+mu_guard_holder_voter_grant_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     const struct mu_guard_link *links = guard->holder.links;
@@ -44,16 +44,16 @@ mu_guard_holder_peers_ms(const struct mu_guard *guard)
 }
 
 int64_t
-mu_guard_holder_granted_ms(const struct mu_guard *guard)
+mu_guard_holder_last_grant_ms(const struct mu_guard *guard)
 {
-    int64_t peers_ms = mu_guard_holder_peers_ms(guard);
-    int64_t disks_ms = mu_guard_disks_granted_ms(guard);
+    int64_t peers_ms = mu_guard_holder_voter_grant_ms(guard);
+    int64_t disks_ms = mu_guard_disks_last_grant_ms(guard);
 
     return peers_ms > disks_ms ? peers_ms : disks_ms;
 }
 
 bool
-mu_guard_holder_is_viable(const struct mu_guard *guard, uint32_t absent_id)
+mu_guard_holder_can_renew(const struct mu_guard *guard, uint32_t absent_id)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     bool marks[MU_GUARD_VOTERS_MAX];
@@ -61,15 +61,15 @@ mu_guard_holder_is_viable(const struct mu_guard *guard, uint32_t absent_id)
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         const struct mu_guard_link *link = &guard->holder.links[i];
 
-        marks[i] = mu_guard_is_fresh(guard, link->granted_ms) && !link->is_leaving &&
+        marks[i] = mu_guard_is_timestamp_fresh(guard, link->granted_ms) && !link->is_leaving &&
                    terms->voters[i].id != absent_id;
     }
     return mu_guard_is_majority(terms, marks) ||
-           mu_guard_is_fresh(guard, mu_guard_disks_granted_ms(guard));
+           mu_guard_is_timestamp_fresh(guard, mu_guard_disks_last_grant_ms(guard));
 }
 
 static const char *
-danger_describe(struct mu_guard *guard)
+missed_renewal_describe(struct mu_guard *guard)
 {
     int64_t since_ms = guard->memory.deadline_ms - lease_ms(guard) + 1;
 
@@ -78,11 +78,11 @@ danger_describe(struct mu_guard *guard)
                         (long long)lease_ms(guard),
                         guard->now_ms - guard->holder.stamp_ms > DANGER_MS
                             ? "muster-guard or the whole machine was stalled"
-                            : mu_guard_list_missing(guard, since_ms, "; ", &guard->scratch));
+                            : mu_guard_list_missing_grants(guard, since_ms, "; ", &guard->scratch));
 }
 
 static enum mu_guard_action
-action_choose(const struct mu_guard *guard)
+reset_action_choose(const struct mu_guard *guard)
 {
     for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
         if (guard->disks[i].pill == MU_GUARD_PILL_OFF) {
@@ -93,12 +93,12 @@ action_choose(const struct mu_guard *guard)
 }
 
 static void
-lease_end(struct mu_guard *guard, const char *cause)
+lease_expire(struct mu_guard *guard, const char *cause)
 {
     struct mu_guard_memory *memory = &guard->memory;
 
     if (memory->is_holding) {
-        mu_guard_reset(guard, action_choose(guard), cause);
+        mu_guard_reset_node(guard, reset_action_choose(guard), cause);
         return;
     }
     memory->deadline_ms = 0;
@@ -111,38 +111,38 @@ lease_end(struct mu_guard *guard, const char *cause)
 
 /* The watchdog fires as the lease ends, and can only reset. Any other action has to precede it. */
 int64_t
-mu_guard_holder_end_ms(const struct mu_guard *guard)
+mu_guard_holder_expiry_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_memory *memory = &guard->memory;
     bool is_early = memory->is_holding && memory->deadline_ms != INT64_MAX &&
-                    action_choose(guard) != MU_GUARD_REBOOT;
+                    reset_action_choose(guard) != MU_GUARD_REBOOT;
 
     return memory->deadline_ms - (is_early ? ACTION_LEAD_MS : 0);
 }
 
 void
-mu_guard_holder_check(struct mu_guard *guard)
+mu_guard_holder_check_expiry(struct mu_guard *guard)
 {
-    if (guard->memory.deadline_ms != 0 && guard->now_ms >= mu_guard_holder_end_ms(guard)) {
-        lease_end(guard, danger_describe(guard));
+    if (guard->memory.deadline_ms != 0 && guard->now_ms >= mu_guard_holder_expiry_ms(guard)) {
+        lease_expire(guard, missed_renewal_describe(guard));
     }
     /* A node that runs nothing needs no reset, but "off" also means that it does not return. */
     for (uint32_t i = 0; i < guard->arming.terms.disks_count; i++) {
         if (guard->disks[i].pill == MU_GUARD_PILL_OFF && !guard->disks[i].is_pill_stale &&
             guard->memory.has_lapsed && guard->memory.deadline_ms == 0) {
-            mu_guard_reset(guard, MU_GUARD_OFF, "it received the poison pill \"off\"");
+            mu_guard_reset_node(guard, MU_GUARD_OFF, "it received the poison pill \"off\"");
             return;
         }
     }
 }
 
 void
-mu_guard_holder_extend(struct mu_guard *guard)
+mu_guard_holder_extend_lease(struct mu_guard *guard)
 {
-    int64_t granted_ms = mu_guard_holder_granted_ms(guard);
+    int64_t granted_ms = mu_guard_holder_last_grant_ms(guard);
     int64_t deadline_ms = granted_ms + lease_ms(guard);
 
-    if (mu_guard_is_bound(guard) && granted_ms > 0 && deadline_ms > guard->now_ms &&
+    if (mu_guard_is_armed(guard) && granted_ms > 0 && deadline_ms > guard->now_ms &&
         deadline_ms > guard->memory.deadline_ms) {
         guard->memory.deadline_ms = deadline_ms;
     }
@@ -151,7 +151,7 @@ mu_guard_holder_extend(struct mu_guard *guard)
 /* musterd has checked under this lease that the node was not fenced. Since the lease has not
  * lapsed, no later fencing can have been proven either. */
 void
-mu_guard_holder_take_work(struct mu_guard *guard)
+mu_guard_holder_track_workload(struct mu_guard *guard)
 {
     struct mu_guard_memory *memory = &guard->memory;
     bool is_confirmed = guard->policy.lease_id == memory->lease_id && mu_guard_has_lease(guard);
@@ -162,9 +162,10 @@ mu_guard_holder_take_work(struct mu_guard *guard)
     if (guard->policy.work == MU_GUARD_WORK_NONE) {
         memory->is_holding = false;
     } else if (guard->policy.work == MU_GUARD_WORK_SOME && is_confirmed && guard->leave_ms == 0 &&
-               guard->device.test == MU_GUARD_NO_TEST && !mu_guard_disks_refuse_start(guard) &&
-               (!mu_guard_is_bound(guard) || (mu_guard_watchdog_fits(guard, memory->deadline_ms) &&
-                                              mu_guard_holder_is_viable(guard, 0)))) {
+               guard->device.test == MU_GUARD_NO_TEST && !mu_guard_disks_is_start_refused(guard) &&
+               (!mu_guard_is_armed(guard) ||
+                (mu_guard_watchdog_fires_by(guard, memory->deadline_ms) &&
+                 mu_guard_holder_can_renew(guard, 0)))) {
         memory->is_holding = true;
     }
 }
@@ -196,8 +197,8 @@ link_update(struct mu_guard *guard, struct mu_guard_link *link, const struct mu_
 /* A reply comes from the address that was asked, so it proves both directions of that link. Only
  * answered rounds count, so that the absence of a voter is not blamed on its links. */
 static void
-silence_update(struct mu_guard_link *link, const struct mu_guard_voter *voter, int64_t stamp_ms,
-               const struct mu_guard_address *from)
+silent_links_update(struct mu_guard_link *link, const struct mu_guard_voter *voter,
+                    int64_t stamp_ms, const struct mu_guard_address *from)
 {
     int64_t round_ms = stamp_ms > link->replied_ms ? stamp_ms - link->replied_ms : 0;
 
@@ -211,11 +212,11 @@ silence_update(struct mu_guard_link *link, const struct mu_guard_voter *voter, i
 }
 
 void
-mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *reply,
-                      const struct mu_guard_address *from)
+mu_guard_holder_handle_reply(struct mu_guard *guard, const struct mu_guard_packet *reply,
+                             const struct mu_guard_address *from)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
-    const struct mu_digest *second = mu_guard_keys_alternate(guard, reply->voter_id);
+    const struct mu_digest *second = mu_guard_keys_get_alternate(guard, reply->voter_id);
     int voter = mu_guard_find_voter(terms, reply->voter_id);
 
     if (voter < 0 || reply->voter_id == terms->self_id || reply->holder_id != terms->self_id ||
@@ -228,14 +229,14 @@ mu_guard_holder_reply(struct mu_guard *guard, const struct mu_guard_packet *repl
         guard->holder.links[voter].wrong_key_ms = reply->stamp_ms;
         return;
     }
-    silence_update(&guard->holder.links[voter], &terms->voters[voter], reply->stamp_ms, from);
+    silent_links_update(&guard->holder.links[voter], &terms->voters[voter], reply->stamp_ms, from);
     link_update(guard, &guard->holder.links[voter], reply);
-    mu_guard_revoker_reply(guard, (uint32_t)voter, reply);
+    mu_guard_revoker_handle_reply(guard, (uint32_t)voter, reply);
     /* Only a machine whose clock has stood still can get this answer. */
     if (reply->grant == MU_GUARD_FENCED && reply->lease_id == guard->memory.lease_id &&
-        mu_guard_is_bound(guard)) {
-        lease_end(guard, "the other nodes fenced it while its clock stood still, as in a paused "
-                         "virtual machine");
+        mu_guard_is_armed(guard)) {
+        lease_expire(guard, "the other nodes fenced it while its clock stood still, as in a paused "
+                            "virtual machine");
     }
 }
 
@@ -247,10 +248,10 @@ mu_guard_holder_renew_now(struct mu_guard *guard)
 }
 
 int64_t
-mu_guard_holder_due_ms(const struct mu_guard *guard)
+mu_guard_holder_next_renewal_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_holder *holder = &guard->holder;
-    bool is_unanswered = mu_guard_is_bound(guard) && mu_guard_has_lease(guard) &&
+    bool is_unanswered = mu_guard_is_armed(guard) && mu_guard_has_lease(guard) &&
                          guard->memory.deadline_ms < holder->stamp_ms + lease_ms(guard);
     bool is_urgent = is_unanswered || holder->stamp_ms < holder->hurry_ms;
 
@@ -276,27 +277,27 @@ renew_send(struct mu_guard *guard, struct mu_guard_packet *renew, struct mu_dige
 }
 
 static void
-round_send(struct mu_guard *guard)
+renewal_round_send(struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
-    bool is_bound = mu_guard_is_bound(guard);
-    bool needs_leavers = mu_guard_needs_watchdog(guard) && !mu_guard_holder_is_viable(guard, 0);
+    bool is_bound = mu_guard_is_armed(guard);
+    bool needs_leavers = mu_guard_needs_watchdog(guard) && !mu_guard_holder_can_renew(guard, 0);
     struct mu_guard_packet renew = {
         .type = MU_GUARD_RENEW,
         .holder_id = terms->self_id,
         .session = guard->session,
         .stamp_ms = guard->now_ms,
         .lease_id = is_bound && mu_guard_has_lease(guard) ? guard->memory.lease_id : 0,
-        .binding = mu_guard_arming_announcement(guard),
-        .set_id = mu_guard_set_id(terms)};
+        .binding = mu_guard_arming_get_binding(guard),
+        .set_id = mu_guard_voter_set_digest(terms)};
 
     guard->holder.stamp_ms = guard->now_ms;
     guard->holder.due_ms = 0;
-    mu_guard_revoker_ask(guard, &renew);
+    mu_guard_revoker_request_votes(guard, &renew);
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         const struct mu_guard_voter *voter = &terms->voters[i];
         struct mu_guard_link *link = &guard->holder.links[i];
-        const struct mu_digest *second = mu_guard_keys_alternate(guard, voter->id);
+        const struct mu_digest *second = mu_guard_keys_get_alternate(guard, voter->id);
 
         if (voter->id == terms->self_id) {
             link->granted_ms = link->recorded_ms = link->replied_ms = guard->now_ms;
@@ -310,16 +311,16 @@ round_send(struct mu_guard *guard)
             renew_send(guard, &renew, *second, voter);
         }
     }
-    mu_guard_disks_submit(guard);
+    mu_guard_disks_submit_io(guard);
 }
 
 static void
-danger_consider(struct mu_guard *guard)
+expiry_warning_update(struct mu_guard *guard)
 {
     struct mu_guard_holder *holder = &guard->holder;
     bool is_in_danger = mu_guard_needs_watchdog(guard) &&
                         guard->memory.deadline_ms - guard->now_ms < lease_ms(guard) - DANGER_MS;
-    const char *text = is_in_danger ? danger_describe(guard) : NULL;
+    const char *text = is_in_danger ? missed_renewal_describe(guard) : NULL;
     uint64_t id = text ? mu_digest_of(text, strlen(text)).low | 1 : 0;
 
     if (id != holder->danger_id) {
@@ -338,10 +339,10 @@ danger_consider(struct mu_guard *guard)
 }
 
 void
-mu_guard_holder_consider(struct mu_guard *guard)
+mu_guard_holder_renew_if_due(struct mu_guard *guard)
 {
-    danger_consider(guard);
-    if (mu_guard_holder_due_ms(guard) <= guard->now_ms) {
-        round_send(guard);
+    expiry_warning_update(guard);
+    if (mu_guard_holder_next_renewal_ms(guard) <= guard->now_ms) {
+        renewal_round_send(guard);
     }
 }

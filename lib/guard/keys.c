@@ -38,7 +38,7 @@ mu_guard_keys_find(const struct mu_guard *guard, uint64_t key_id)
 }
 
 void
-mu_guard_keys_retire(struct mu_guard *guard)
+mu_guard_keys_retire_previous(struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->policy.terms;
 
@@ -47,7 +47,7 @@ mu_guard_keys_retire(struct mu_guard *guard)
     }
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         uint32_t id = terms->voters[i].id;
-        const struct mu_guard_peer *peer = mu_guard_voter_find(guard, id);
+        const struct mu_guard_peer *peer = mu_guard_voter_find_peer(guard, id);
 
         if (id != terms->self_id && id != MU_GUARD_WITNESS_ID && !(peer && peer->has_present_key)) {
             return;
@@ -57,18 +57,18 @@ mu_guard_keys_retire(struct mu_guard *guard)
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         const struct mu_guard_peer *peer = &guard->peers.items[i];
 
-        if (!peer->has_present_key && mu_guard_is_fresh(guard, peer->last_received_ms)) {
+        if (!peer->has_present_key && mu_guard_is_timestamp_fresh(guard, peer->last_received_ms)) {
             return;
         }
     }
     guard->keys.has_former = false;
     guard->keys.former = (struct mu_digest){0};
-    (void)mu_guard_record_touch(guard);
+    (void)mu_guard_record_mark_dirty(guard);
 }
 
 /* A node is the same voter under any key. A witness is not: it has a record for each. */
 const struct mu_digest *
-mu_guard_keys_alternate(const struct mu_guard *guard, uint32_t voter_id)
+mu_guard_keys_get_alternate(const struct mu_guard *guard, uint32_t voter_id)
 {
     return voter_id != MU_GUARD_WITNESS_ID && guard->keys.has_present &&
                    !mu_digest_is_equal(guard->keys.present, guard->arming.terms.key)

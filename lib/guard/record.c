@@ -15,7 +15,7 @@ static const struct mu_digest CHECK_KEY = {0};
 
 /* Starts 'reader' behind the head of 'record'; false if the record is damaged. */
 static bool
-head_read(struct mu_span record, struct mu_reader *reader, bool *ret_is_bound)
+header_read(struct mu_span record, struct mu_reader *reader, bool *ret_is_bound)
 {
     mu_reader_init(reader, record);
     if (!mu_guard_is_authentic(record, CHECK_KEY) || mu_reader_u32(reader) != MAGIC) {
@@ -26,12 +26,12 @@ head_read(struct mu_span record, struct mu_reader *reader, bool *ret_is_bound)
 }
 
 bool
-mu_guard_is_record_bound(struct mu_span record)
+mu_guard_is_record_armed(struct mu_span record)
 {
     struct mu_reader reader;
     bool is_bound = true;
 
-    return record.size > 0 && (!head_read(record, &reader, &is_bound) || is_bound);
+    return record.size > 0 && (!header_read(record, &reader, &is_bound) || is_bound);
 }
 
 static void
@@ -63,13 +63,13 @@ visit_local_state(struct mu_archive *archive, struct mu_guard *guard)
 }
 
 bool
-mu_guard_is_record_wanted(struct mu_span record, struct mu_arena *arena)
+mu_guard_record_wants_arming(struct mu_span record, struct mu_arena *arena)
 {
     struct mu_guard *guard = mu_arena_new(arena, struct mu_guard, 1);
     struct mu_reader reader;
     bool is_bound;
 
-    if (record.size == 0 || !head_read(record, &reader, &is_bound)) {
+    if (record.size == 0 || !header_read(record, &reader, &is_bound)) {
         return false;
     }
     visit_local_state(&(struct mu_archive){.reader = &reader, .arena = arena}, guard);
@@ -84,7 +84,7 @@ peers_load(struct mu_guard *guard, struct mu_archive *archive)
 
     mu_guard_visit_count(archive, &count, MU_GUARD_PEERS_MAX);
     for (uint32_t i = 0; i < count; i++) {
-        struct mu_guard_peer *peer = mu_guard_voter_add(guard, mu_reader_u32(archive->reader));
+        struct mu_guard_peer *peer = mu_guard_voter_add_peer(guard, mu_reader_u32(archive->reader));
 
         mu_guard_visit_binding(archive, &peer->binding);
         peer->expiry_ms =
@@ -102,7 +102,7 @@ mu_guard_record_load(struct mu_guard *guard, struct mu_span record)
     if (record.size == 0) {
         return;
     }
-    if (head_read(record, &reader, &is_bound)) {
+    if (header_read(record, &reader, &is_bound)) {
         visit_local_state(&archive, guard);
         peers_load(guard, &archive);
         if (!reader.has_failed && (!is_bound || guard->arming.terms.voters_count > 0)) {
@@ -114,20 +114,20 @@ mu_guard_record_load(struct mu_guard *guard, struct mu_span record)
     guard->arming.terms.voters_count = guard->arming.terms.disks_count = 0;
     guard->keys = (struct mu_guard_keys){0};
     guard->peers.count = 0;
-    (void)mu_guard_record_touch(guard);
+    (void)mu_guard_record_mark_dirty(guard);
     mu_guard_trace(guard, MU_TRACE_ERROR,
                    "the record of muster-guard is damaged; it is replaced, and the nodes "
                    "announce their leases again");
 }
 
 uint64_t
-mu_guard_record_touch(struct mu_guard *guard)
+mu_guard_record_mark_dirty(struct mu_guard *guard)
 {
     return ++guard->store.version;
 }
 
 void
-mu_guard_record_stored(struct mu_guard *guard, const char *fault)
+mu_guard_record_write_done(struct mu_guard *guard, const char *fault)
 {
     struct mu_guard_store *store = &guard->store;
 
@@ -144,7 +144,7 @@ mu_guard_record_stored(struct mu_guard *guard, const char *fault)
 }
 
 void
-mu_guard_record_consider(struct mu_guard *guard)
+mu_guard_record_write_if_dirty(struct mu_guard *guard)
 {
     struct mu_guard_store *store = &guard->store;
     struct mu_writer writer;

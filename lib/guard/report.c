@@ -9,7 +9,7 @@
 #include "guard/guard_private.h"
 
 const char *
-mu_guard_name(const struct mu_guard *guard, uint32_t id, struct mu_arena *arena)
+mu_guard_voter_name(const struct mu_guard *guard, uint32_t id, struct mu_arena *arena)
 {
     int voter = mu_guard_find_voter(&guard->arming.terms, id);
 
@@ -17,7 +17,8 @@ mu_guard_name(const struct mu_guard *guard, uint32_t id, struct mu_arena *arena)
 }
 
 static const char *
-link_explain(const struct mu_guard *guard, uint32_t voter, int64_t since_ms, struct mu_arena *arena)
+voter_no_grant_explain(const struct mu_guard *guard, uint32_t voter, int64_t since_ms,
+                       struct mu_arena *arena)
 {
     const struct mu_guard_link *link = &guard->holder.links[voter];
     const struct mu_guard_voter *who = &guard->arming.terms.voters[voter];
@@ -28,7 +29,7 @@ link_explain(const struct mu_guard *guard, uint32_t voter, int64_t since_ms, str
     }
     if (link->replied_ms >= since_ms && link->grant == MU_GUARD_BLOCKED) {
         return mu_text_make(arena, "withholds the lease because node \"%s\" is fencing this node",
-                            mu_guard_name(guard, link->blocker_id, arena));
+                            mu_guard_voter_name(guard, link->blocker_id, arena));
     }
     if (link->replied_ms >= since_ms) {
         return "its muster-guard is starting";
@@ -53,11 +54,11 @@ fresh_since_ms(const struct mu_guard *guard)
 const char *
 mu_guard_voter_fault(const struct mu_guard *guard, uint32_t voter, struct mu_arena *arena)
 {
-    return link_explain(guard, voter, fresh_since_ms(guard), arena);
+    return voter_no_grant_explain(guard, voter, fresh_since_ms(guard), arena);
 }
 
 static const char *
-disk_explain(const struct mu_guard_disk *disk, int64_t since_ms)
+disk_no_grant_explain(const struct mu_guard_disk *disk, int64_t since_ms)
 {
     if (disk->fault[0] != '\0') {
         return disk->fault;
@@ -73,12 +74,12 @@ disk_explain(const struct mu_guard_disk *disk, int64_t since_ms)
 const char *
 mu_guard_disk_fault(const struct mu_guard *guard, uint32_t disk)
 {
-    return disk_explain(&guard->disks[disk], fresh_since_ms(guard));
+    return disk_no_grant_explain(&guard->disks[disk], fresh_since_ms(guard));
 }
 
 const char *
-mu_guard_list_missing(const struct mu_guard *guard, int64_t since_ms, const char *separator,
-                      struct mu_arena *arena)
+mu_guard_list_missing_grants(const struct mu_guard *guard, int64_t since_ms, const char *separator,
+                             struct mu_arena *arena)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     struct mu_text_buffer text;
@@ -86,9 +87,9 @@ mu_guard_list_missing(const struct mu_guard *guard, int64_t since_ms, const char
     mu_text_buffer_init(&text, arena);
     for (uint32_t i = 0; i < terms->voters_count + terms->disks_count; i++) {
         bool is_voter = i < terms->voters_count;
-        const char *fault = is_voter
-                                ? link_explain(guard, i, since_ms, arena)
-                                : disk_explain(&guard->disks[i - terms->voters_count], since_ms);
+        const char *fault =
+            is_voter ? voter_no_grant_explain(guard, i, since_ms, arena)
+                     : disk_no_grant_explain(&guard->disks[i - terms->voters_count], since_ms);
 
         if (fault) {
             mu_text_buffer_add(
@@ -100,7 +101,7 @@ mu_guard_list_missing(const struct mu_guard *guard, int64_t since_ms, const char
 }
 
 static void
-address_add(struct mu_text_buffer *text, const struct mu_guard_address *address)
+ip_address_append(struct mu_text_buffer *text, const struct mu_guard_address *address)
 {
     static const uint8_t ipv4_prefix[] = {[10] = 0xff, [11] = 0xff};
     const uint8_t *ip = address->ip;
@@ -128,11 +129,11 @@ silent_links_list(const struct mu_guard *guard, struct mu_arena *arena)
 
         for (uint32_t k = 0; k < terms->voters[i].addresses_count; k++) {
             if (link->silent_ms[k] >= MU_GUARD_SILENT_MS &&
-                mu_guard_is_fresh(guard, link->replied_ms) &&
+                mu_guard_is_timestamp_fresh(guard, link->replied_ms) &&
                 text.length < MU_GUARD_CONTROL_SIZE_MAX / 8) {
                 mu_text_buffer_add(&text, "%s%s: no answer from ", text.length > 0 ? "\n" : "",
                                    terms->voters[i].name);
-                address_add(&text, &terms->voters[i].addresses[k]);
+                ip_address_append(&text, &terms->voters[i].addresses[k]);
             }
         }
     }
@@ -140,9 +141,9 @@ silent_links_list(const struct mu_guard *guard, struct mu_arena *arena)
 }
 
 static const char *
-with_missing(const struct mu_guard *guard, const char *problem, struct mu_arena *arena)
+missing_grants_append(const struct mu_guard *guard, const char *problem, struct mu_arena *arena)
 {
-    const char *missing = mu_guard_list_missing(guard, fresh_since_ms(guard), "; ", arena);
+    const char *missing = mu_guard_list_missing_grants(guard, fresh_since_ms(guard), "; ", arena);
 
     return *missing ? mu_text_make(arena, "%s (%s)", problem, missing) : problem;
 }
@@ -163,18 +164,18 @@ unarmed_explain(const struct mu_guard *guard, struct mu_arena *arena)
     if (guard->store.fault[0] != '\0') {
         return mu_text_make(arena, "muster-guard cannot store its record: %s", guard->store.fault);
     }
-    if (!mu_guard_holder_is_viable(guard, 0) ||
-        !mu_guard_is_fresh(guard, mu_guard_arming_third_voter_ms(guard)) ||
+    if (!mu_guard_holder_can_renew(guard, 0) ||
+        !mu_guard_is_timestamp_fresh(guard, mu_guard_arming_third_grant_ms(guard)) ||
         (guard->arming.terms.disks_count > 0 &&
-         !mu_guard_is_fresh(guard, mu_guard_disks_granted_ms(guard)))) {
-        return with_missing(guard, "too few voters or disks grant its lease", arena);
+         !mu_guard_is_timestamp_fresh(guard, mu_guard_disks_last_grant_ms(guard)))) {
+        return missing_grants_append(guard, "too few voters or disks grant its lease", arena);
     }
     return "the node is being armed";
 }
 
 /* Returns whether the voters that answer would be blocking if this node did not break ties. */
 static bool
-lacks_tie_breaker(const struct mu_guard_terms *terms, const bool *answers)
+lacks_only_tie_breaker(const struct mu_guard_terms *terms, const bool *answers)
 {
     int64_t lead = 0;
 
@@ -184,7 +185,7 @@ lacks_tie_breaker(const struct mu_guard_terms *terms, const bool *answers)
         weight -= terms->voters[i].id == terms->self_id ? weight % 2 : 0;
         lead += answers[i] ? (int64_t)weight : -(int64_t)weight;
     }
-    return lead >= 0 && !mu_guard_is_blocking(terms, answers);
+    return lead >= 0 && !mu_guard_blocks_majority(terms, answers);
 }
 
 /* Returns why the other nodes could not prove now that this node's lease has expired. */
@@ -199,36 +200,37 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         const struct mu_guard_link *link = &guard->holder.links[i];
 
-        answers[i] =
-            terms->voters[i].id != terms->self_id && mu_guard_is_fresh(guard, link->granted_ms);
+        answers[i] = terms->voters[i].id != terms->self_id &&
+                     mu_guard_is_timestamp_fresh(guard, link->granted_ms);
         records[i] = answers[i] && link->recorded_ms >= guard->arming.announced_ms;
     }
     for (uint32_t i = 0; i < terms->disks_count; i++) {
         disks += !mu_guard_disk_fault(guard, i) &&
                  guard->disks[i].granted_ms >= guard->arming.announced_ms;
     }
-    if (lacks_tie_breaker(terms, answers)) {
-        return with_missing(guard,
-                            "too few voters are left to confirm an expiry, because this "
-                            "node has the tie-breaking vote",
-                            arena);
+    if (lacks_only_tie_breaker(terms, answers)) {
+        return missing_grants_append(guard,
+                                     "too few voters are left to confirm an expiry, because this "
+                                     "node has the tie-breaking vote",
+                                     arena);
     }
-    if (!mu_guard_is_blocking(terms, answers) || disks < mu_guard_disks_to_prove(terms)) {
-        return with_missing(guard, "too few voters or disks are left to confirm an expiry", arena);
+    if (!mu_guard_blocks_majority(terms, answers) || disks < mu_guard_disks_to_prove(terms)) {
+        return missing_grants_append(guard, "too few voters or disks are left to confirm an expiry",
+                                     arena);
     }
-    if (mu_guard_is_blocking(terms, records)) {
+    if (mu_guard_blocks_majority(terms, records)) {
         return NULL;
     }
-    return mu_guard_is_fresh(guard, guard->arming.announced_ms)
+    return mu_guard_is_timestamp_fresh(guard, guard->arming.announced_ms)
                ? "the voters are still storing that the node is armed"
                : "too few voters have stored that the node is armed; check their state directories";
 }
 
 /* Returns why no work can start now, or null. */
 static const char *
-refusal_explain(const struct mu_guard *guard, struct mu_arena *arena)
+start_refusal_explain(const struct mu_guard *guard, struct mu_arena *arena)
 {
-    if (mu_guard_disks_refuse_start(guard)) {
+    if (mu_guard_disks_is_start_refused(guard)) {
         return "the node was fenced and SBD_STARTMODE is \"clean\"; run \"muster fence disk "
                "clear\" for it";
     }
@@ -237,13 +239,13 @@ refusal_explain(const struct mu_guard *guard, struct mu_arena *arena)
     }
     return mu_guard_has_lease(guard)
                ? NULL
-               : with_missing(guard, "too few voters or disks grant its lease", arena);
+               : missing_grants_append(guard, "too few voters or disks grant its lease", arena);
 }
 
 static void
 state_describe(const struct mu_guard *guard, struct mu_arena *arena, struct mu_guard_report *report)
 {
-    const char *problem = refusal_explain(guard, arena);
+    const char *problem = start_refusal_explain(guard, arena);
 
     report->lease_id = problem ? 0 : guard->memory.lease_id;
     if (problem) {
@@ -255,7 +257,8 @@ state_describe(const struct mu_guard *guard, struct mu_arena *arena, struct mu_g
         problem = unarmed_explain(guard, arena);
         report->state = MU_GUARD_UNARMED;
     } else if (guard->arming.phase == MU_GUARD_RELEASING) {
-        problem = with_missing(guard, "the node is being disarmed, and can still reset", arena);
+        problem =
+            missing_grants_append(guard, "the node is being disarmed, and can still reset", arena);
         report->state = MU_GUARD_UNARMED;
     }
     report->problem = mu_arena_strdup(arena, problem ? problem : "");
@@ -265,7 +268,7 @@ void
 mu_guard_make_report(const struct mu_guard *guard, struct mu_arena *arena,
                      struct mu_guard_report *ret_report)
 {
-    bool is_bound = mu_guard_is_bound(guard);
+    bool is_bound = mu_guard_is_armed(guard);
     bool is_watched = guard->device.state == MU_GUARD_OPEN && guard->device.is_running;
 
     *ret_report = (struct mu_guard_report){
@@ -275,7 +278,7 @@ mu_guard_make_report(const struct mu_guard *guard, struct mu_arena *arena,
         .has_lapsed = guard->memory.has_lapsed,
         .outage_ms = is_bound ? guard->arming.outage_ms : 0,
         .wait_ms = is_bound ? guard->arming.binding.wait_ms : 0,
-        .missing = mu_guard_list_missing(guard, fresh_since_ms(guard), "\n", arena),
+        .missing = mu_guard_list_missing_grants(guard, fresh_since_ms(guard), "\n", arena),
         .timing = is_bound ? guard->device.timing : MU_GUARD_TIMING_EXACT,
         .silent_links = silent_links_list(guard, arena),
         .watchdog = "",

@@ -50,8 +50,8 @@ ops_prune(struct mu_guard *guard)
 }
 
 void
-mu_guard_revoker_order(struct mu_guard *guard, const struct mu_guard_revocation *requests,
-                       uint32_t count)
+mu_guard_revoker_set_requests(struct mu_guard *guard, const struct mu_guard_revocation *requests,
+                              uint32_t count)
 {
     for (uint32_t i = 0; i < guard->ops_count; i++) {
         guard->ops[i].is_ordered = false;
@@ -85,21 +85,21 @@ mu_guard_revoker_clear_votes(struct mu_guard *guard)
 }
 
 static bool
-is_due(const struct mu_guard *guard, const struct mu_guard_op *op)
+is_fence_delay_over(const struct mu_guard *guard, const struct mu_guard_op *op)
 {
     return guard->now_ms - op->start_ms >= op->request.delay_ms;
 }
 
 /* In the end the block has no condition, or a target that comes and goes would evade it. */
 static enum mu_guard_ask
-request_choose(struct mu_guard *guard, const struct mu_guard_op *op)
+vote_request_choose(struct mu_guard *guard, const struct mu_guard_op *op)
 {
-    const struct mu_guard_peer *target = mu_guard_voter_find(guard, op->request.target_id);
+    const struct mu_guard_peer *target = mu_guard_voter_find_peer(guard, op->request.target_id);
     int64_t wait_ms = target && target->binding.id != 0
                           ? target->binding.wait_ms
-                          : mu_guard_wait_ms(guard->arming.terms.outage_ms);
+                          : mu_guard_fencing_wait_ms(guard->arming.terms.outage_ms);
 
-    if (!is_due(guard, op)) {
+    if (!is_fence_delay_over(guard, op)) {
         return MU_GUARD_ASK_IF_EXPIRED;
     }
     return guard->now_ms - op->start_ms - MU_GUARD_REJOIN_MS >=
@@ -109,8 +109,8 @@ request_choose(struct mu_guard *guard, const struct mu_guard_op *op)
 }
 
 static void
-vote_take(struct mu_guard *guard, uint32_t voter, const struct mu_guard_entry *entry,
-          int64_t stamp_ms)
+vote_record(struct mu_guard *guard, uint32_t voter, const struct mu_guard_entry *entry,
+            int64_t stamp_ms)
 {
     for (uint32_t i = 0; i < guard->ops_count; i++) {
         struct mu_guard_op *op = &guard->ops[i];
@@ -124,7 +124,7 @@ vote_take(struct mu_guard *guard, uint32_t voter, const struct mu_guard_entry *e
 }
 
 void
-mu_guard_revoker_ask(struct mu_guard *guard, struct mu_guard_packet *renew)
+mu_guard_revoker_request_votes(struct mu_guard *guard, struct mu_guard_packet *renew)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
 
@@ -137,27 +137,28 @@ mu_guard_revoker_ask(struct mu_guard *guard, struct mu_guard_packet *renew)
         } else if (op->verdict != MU_GUARD_WAITING) {
             continue;
         } else if (op->may_block) {
-            entry.ask = request_choose(guard, op);
+            entry.ask = vote_request_choose(guard, op);
         }
         renew->entries[renew->entries_count++] = entry;
         guard->holder.hurry_ms = guard->now_ms + MU_GUARD_PERIOD_MS;
-        mu_guard_voter_answer(guard, terms->self_id, renew->set_id, &entry);
-        vote_take(guard, (uint32_t)mu_guard_find_voter(terms, terms->self_id), &entry,
-                  renew->stamp_ms);
+        mu_guard_voter_answer_revocation(guard, terms->self_id, renew->set_id, &entry);
+        vote_record(guard, (uint32_t)mu_guard_find_voter(terms, terms->self_id), &entry,
+                    renew->stamp_ms);
     }
 }
 
 void
-mu_guard_revoker_reply(struct mu_guard *guard, uint32_t voter, const struct mu_guard_packet *reply)
+mu_guard_revoker_handle_reply(struct mu_guard *guard, uint32_t voter,
+                              const struct mu_guard_packet *reply)
 {
     for (uint32_t i = 0; i < reply->entries_count; i++) {
-        vote_take(guard, voter, &reply->entries[i], reply->stamp_ms);
+        vote_record(guard, voter, &reply->entries[i], reply->stamp_ms);
     }
 }
 
 uint32_t
-mu_guard_revoker_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
-                       const struct mu_guard_disk_pill **ret_pills)
+mu_guard_revoker_list_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
+                            const struct mu_guard_disk_pill **ret_pills)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     struct mu_guard_disk_pill *pills =
@@ -171,7 +172,7 @@ mu_guard_revoker_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
 
         if (beat && beat->changed_ms != 0 && op->verdict == MU_GUARD_WAITING && op->may_block &&
             beat->row.pill == MU_GUARD_PILL_NONE &&
-            (is_due(guard, op) || disk->read_ms - beat->changed_ms >= STILL_MS)) {
+            (is_fence_delay_over(guard, op) || disk->read_ms - beat->changed_ms >= STILL_MS)) {
             pills[count++] = (struct mu_guard_disk_pill){terms->voters[target].name,
                                                          op->request.is_off ? MU_GUARD_PILL_OFF
                                                                             : MU_GUARD_PILL_RESET};
@@ -184,8 +185,8 @@ mu_guard_revoker_pills(struct mu_guard *guard, const struct mu_guard_disk *disk,
 /* Returns the binding for which a blocking set has given at least the answer 'least' to
  * requests that are at most 'age_ms' old; or 0. */
 static uint64_t
-votes_count(const struct mu_guard *guard, const struct mu_guard_op *op, enum mu_guard_answer least,
-            int64_t age_ms)
+blocked_binding_find(const struct mu_guard *guard, const struct mu_guard_op *op,
+                     enum mu_guard_answer least, int64_t age_ms)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     bool marks[MU_GUARD_VOTERS_MAX];
@@ -202,7 +203,7 @@ votes_count(const struct mu_guard *guard, const struct mu_guard_op *op, enum mu_
             marks[k] = vote->answer >= least && vote->binding_id == tried &&
                        guard->now_ms - vote->stamp_ms <= age_ms;
         }
-        if (mu_guard_is_blocking(terms, marks)) {
+        if (mu_guard_blocks_majority(terms, marks)) {
             return tried;
         }
     }
@@ -218,7 +219,7 @@ struct evidence {
 };
 
 static bool
-disks_show(const struct mu_guard *guard, struct evidence wanted)
+disks_show_evidence(const struct mu_guard *guard, struct evidence wanted)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     uint32_t count = 0;
@@ -238,7 +239,7 @@ disks_show(const struct mu_guard *guard, struct evidence wanted)
 }
 
 static const char *
-votes_explain(struct mu_guard *guard, const struct mu_guard_op *op)
+missing_votes_explain(struct mu_guard *guard, const struct mu_guard_op *op)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     struct mu_text_buffer text;
@@ -250,7 +251,7 @@ votes_explain(struct mu_guard *guard, const struct mu_guard_op *op)
         const struct mu_guard_vote *vote = &op->votes[i];
         const char *fault = mu_guard_voter_fault(guard, i, &guard->scratch);
 
-        if (mu_guard_is_fresh(guard, vote->stamp_ms)) {
+        if (mu_guard_is_timestamp_fresh(guard, vote->stamp_ms)) {
             fault = vote->answer == MU_GUARD_NOT_BOUND      ? "has no record that the node is armed"
                     : vote->answer == MU_GUARD_OTHER_VOTERS ? "the node was armed with other voters"
                                                             : fault;
@@ -265,7 +266,7 @@ votes_explain(struct mu_guard *guard, const struct mu_guard_op *op)
 }
 
 static const char *
-disks_explain(struct mu_guard *guard, uint32_t target, uint64_t binding_id)
+missing_disk_proof_explain(struct mu_guard *guard, uint32_t target, uint64_t binding_id)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     struct mu_text_buffer text;
@@ -286,9 +287,9 @@ disks_explain(struct mu_guard *guard, uint32_t target, uint64_t binding_id)
 
 /* Returns why the target's grants must not be withheld now, or null. */
 static const char *
-obstacle_find(struct mu_guard *guard, const struct mu_guard_op *op, int target)
+revocation_obstacle_find(struct mu_guard *guard, const struct mu_guard_op *op, int target)
 {
-    uint64_t binding_id = votes_count(guard, op, MU_GUARD_RENEWING, MU_GUARD_FRESH_MS);
+    uint64_t binding_id = blocked_binding_find(guard, op, MU_GUARD_RENEWING, MU_GUARD_FRESH_MS);
 
     if (target < 0 || op->request.target_id == guard->arming.terms.self_id) {
         return "only another voter can confirm that the lease of a node has expired";
@@ -297,44 +298,44 @@ obstacle_find(struct mu_guard *guard, const struct mu_guard_op *op, int target)
         return "the node that is to confirm the expiry has lost its own lease";
     }
     if (binding_id == 0) {
-        return votes_explain(guard, op);
+        return missing_votes_explain(guard, op);
     }
-    if (!disks_show(guard, (struct evidence){(uint32_t)target, binding_id,
-                                             guard->now_ms - MU_GUARD_FRESH_MS, 0})) {
-        return disks_explain(guard, (uint32_t)target, binding_id);
+    if (!disks_show_evidence(guard, (struct evidence){(uint32_t)target, binding_id,
+                                                      guard->now_ms - MU_GUARD_FRESH_MS, 0})) {
+        return missing_disk_proof_explain(guard, (uint32_t)target, binding_id);
     }
-    if (mu_guard_is_bound(guard) && !mu_guard_holder_is_viable(guard, op->request.target_id)) {
+    if (mu_guard_is_armed(guard) && !mu_guard_holder_can_renew(guard, op->request.target_id)) {
         return "the node that is to confirm the expiry would lose its own lease without it";
     }
     return NULL;
 }
 
 static bool
-is_proven(struct mu_guard *guard, struct mu_guard_op *op, uint32_t target)
+is_lease_expiry_proven(struct mu_guard *guard, struct mu_guard_op *op, uint32_t target)
 {
     int64_t now_ms = guard->now_ms;
 
     if (op->expired_ms == 0 || now_ms - op->expired_ms > CONFIRM_MS ||
-        !disks_show(guard, (struct evidence){target, op->binding_id, 0, op->expired_ms})) {
-        op->binding_id = votes_count(guard, op, MU_GUARD_EXPIRED, VALID_MS);
+        !disks_show_evidence(guard, (struct evidence){target, op->binding_id, 0, op->expired_ms})) {
+        op->binding_id = blocked_binding_find(guard, op, MU_GUARD_EXPIRED, VALID_MS);
         op->expired_ms = 0;
         if (op->binding_id == 0 || now_ms - op->start_ms < op->request.least_ms ||
-            !disks_show(guard, (struct evidence){target, op->binding_id, now_ms - MU_GUARD_FRESH_MS,
-                                                 now_ms})) {
+            !disks_show_evidence(guard, (struct evidence){target, op->binding_id,
+                                                          now_ms - MU_GUARD_FRESH_MS, now_ms})) {
             return false;
         }
         op->expired_ms = now_ms;
         mu_guard_holder_renew_now(guard);
     }
-    return disks_show(
+    return disks_show_evidence(
         guard, (struct evidence){target, op->binding_id, op->expired_ms + 1, op->expired_ms});
 }
 
 static void
-op_consider(struct mu_guard *guard, struct mu_guard_op *op)
+revocation_advance(struct mu_guard *guard, struct mu_guard_op *op)
 {
     int target = mu_guard_find_voter(&guard->arming.terms, op->request.target_id);
-    const char *reason = obstacle_find(guard, op, target);
+    const char *reason = revocation_obstacle_find(guard, op, target);
 
     if (!reason && !op->may_block) {
         mu_guard_holder_renew_now(guard);
@@ -345,7 +346,7 @@ op_consider(struct mu_guard *guard, struct mu_guard_op *op)
     } else if (!reason) {
         op->hopeful_ms = guard->now_ms;
         reason = "waiting for its lease to expire";
-        if (is_proven(guard, op, (uint32_t)target)) {
+        if (is_lease_expiry_proven(guard, op, (uint32_t)target)) {
             op->verdict = MU_GUARD_PROVEN;
             op->ended_ms = guard->now_ms;
             reason = "its lease has expired";
@@ -356,7 +357,7 @@ op_consider(struct mu_guard *guard, struct mu_guard_op *op)
 }
 
 void
-mu_guard_revoker_consider(struct mu_guard *guard)
+mu_guard_revoker_advance_ops(struct mu_guard *guard)
 {
     ops_prune(guard);
     for (uint32_t i = 0; i < guard->ops_count; i++) {
@@ -366,7 +367,7 @@ mu_guard_revoker_consider(struct mu_guard *guard)
             op->verdict = MU_GUARD_FAILED;
             (void)mu_text_format(op->reason, sizeof(op->reason), "self-fencing is off");
         } else if (op->verdict == MU_GUARD_WAITING) {
-            op_consider(guard, op);
+            revocation_advance(guard, op);
         }
     }
 }

@@ -67,7 +67,7 @@ get64(const unsigned char *at)
 }
 
 uint32_t
-mu_sbd_locate(uint32_t index, enum mu_sbd_part part)
+mu_sbd_slot_sector(uint32_t index, enum mu_sbd_part part)
 {
     if (part == MU_SBD_HEARTBEAT) {
         return 1 + 2 * MU_SBD_SLOTS_MAX + index;
@@ -79,7 +79,8 @@ mu_sbd_locate(uint32_t index, enum mu_sbd_part part)
 static int64_t
 msgwait_min_ms(int64_t outage_ms, enum mu_guard_timing timing)
 {
-    return MU_GUARD_PERIOD_MS + mu_guard_wait_ms(mu_guard_firing_ms(outage_ms, timing));
+    return MU_GUARD_PERIOD_MS +
+           mu_guard_fencing_wait_ms(mu_guard_watchdog_firing_ms(outage_ms, timing));
 }
 
 struct mu_sbd_header

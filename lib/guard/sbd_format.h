@@ -57,7 +57,7 @@ struct mu_sbd_slot {
 enum mu_sbd_part { MU_SBD_NAME, MU_SBD_MAILBOX, MU_SBD_HEARTBEAT };
 
 /* Returns the number of the sector with that part of slot 'index'. */
-uint32_t mu_sbd_locate(uint32_t index, enum mu_sbd_part part);
+uint32_t mu_sbd_slot_sector(uint32_t index, enum mu_sbd_part part);
 
 /* Returns a header without a UUID whose timeouts fit a lease that survives 'outage_ms', even
  * with a late watchdog. */

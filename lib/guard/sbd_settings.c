@@ -126,7 +126,7 @@ token_next(char **text, const char *separators)
 }
 
 static void
-note_add(struct mu_sbd_settings *settings, const char *name, const char *reason)
+ignored_setting_report(struct mu_sbd_settings *settings, const char *name, const char *reason)
 {
     size_t length = strlen(settings->notes);
 
@@ -137,8 +137,8 @@ note_add(struct mu_sbd_settings *settings, const char *name, const char *reason)
 }
 
 static void
-problem_set(struct mu_sbd_settings *settings, const char *name, const char *value,
-            const char *expected)
+invalid_value_report(struct mu_sbd_settings *settings, const char *name, const char *value,
+                     const char *expected)
 {
     if (settings->problem[0] == '\0') {
         (void)mu_text_format(settings->problem, sizeof(settings->problem),
@@ -154,7 +154,7 @@ is_path(const char *text)
 }
 
 static void
-disks_take(struct mu_sbd_settings *settings, const char *name, char *value)
+disks_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     for (const char *disk; (disk = token_next(&value, "; \t\r\n"));) {
         uint32_t i = 0;
@@ -163,9 +163,9 @@ disks_take(struct mu_sbd_settings *settings, const char *name, char *value)
             i++;
         }
         if (!is_path(disk)) {
-            problem_set(settings, name, disk, "an absolute path");
+            invalid_value_report(settings, name, disk, "an absolute path");
         } else if (i == MU_GUARD_DISKS_MAX) {
-            problem_set(settings, name, disk, "at most 3 disks");
+            invalid_value_report(settings, name, disk, "at most 3 disks");
         } else if (i == settings->disks_count) {
             (void)mu_text_format(settings->disks[i], MU_GUARD_PATH_SIZE, "%s", disk);
             settings->disks_count++;
@@ -174,7 +174,7 @@ disks_take(struct mu_sbd_settings *settings, const char *name, char *value)
 }
 
 static void
-watchdog_take(struct mu_sbd_settings *settings, const char *name, char *value)
+watchdog_device_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     if (mu_text_equal(value, "/dev/null")) {
         settings->is_watchdog_off = true;
@@ -182,48 +182,48 @@ watchdog_take(struct mu_sbd_settings *settings, const char *name, char *value)
     } else if (is_path(value)) {
         (void)mu_text_format(settings->watchdog, sizeof(settings->watchdog), "%s", value);
     } else {
-        problem_set(settings, name, value, "an absolute path");
+        invalid_value_report(settings, name, value, "an absolute path");
     }
 }
 
 static void
-watchdog_use_take(struct mu_sbd_settings *settings, const char *name, char *value)
+watchdog_enabled_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     bool is_used;
 
     if (mu_text_parse_bool(value, &is_used) < 0) {
-        problem_set(settings, name, value, "yes or no");
+        invalid_value_report(settings, name, value, "yes or no");
     } else if (!is_used) {
         settings->is_watchdog_off = true;
     }
 }
 
 static void
-timeout_take(struct mu_sbd_settings *settings, const char *name, char *value)
+timeout_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     int64_t ms;
 
     if (mu_text_parse_duration(value, &ms) < 0 || ms < 1000 || ms > MU_GUARD_OUTAGE_MS_MAX) {
-        problem_set(settings, name, value, "1 to 3600 seconds");
+        invalid_value_report(settings, name, value, "1 to 3600 seconds");
     } else {
         settings->watchdog_ms = ms - ms % 1000;
     }
 }
 
 static void
-start_take(struct mu_sbd_settings *settings, const char *name, char *value)
+start_mode_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     if (mu_text_equal(value, "clean") || mu_text_equal(value, "1")) {
         settings->is_start_clean = true;
     } else if (mu_text_equal(value, "always") || mu_text_equal(value, "0")) {
         settings->is_start_clean = false;
     } else {
-        problem_set(settings, name, value, "always or clean");
+        invalid_value_report(settings, name, value, "always or clean");
     }
 }
 
 static void
-action_take(struct mu_sbd_settings *settings, const char *name, char *value)
+timeout_action_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     for (const char *token; (token = token_next(&value, ", \t"));) {
         if (mu_text_equal(token, "reboot")) {
@@ -233,24 +233,24 @@ action_take(struct mu_sbd_settings *settings, const char *name, char *value)
         } else if (mu_text_equal(token, "crashdump")) {
             settings->action = MU_GUARD_CRASHDUMP;
         } else if (mu_text_equal(token, "flush")) {
-            note_add(settings, "\"flush\" in SBD_TIMEOUT_ACTION",
-                     "a node writes nothing after its lease has expired");
+            ignored_setting_report(settings, "\"flush\" in SBD_TIMEOUT_ACTION",
+                                   "a node writes nothing after its lease has expired");
         } else if (!mu_text_equal(token, "noflush")) {
-            problem_set(settings, name, token, "reboot, off, crashdump, flush or noflush");
+            invalid_value_report(settings, name, token, "reboot, off, crashdump, flush or noflush");
         }
     }
 }
 
 static void
-node_take(struct mu_sbd_settings *settings, const char *name, char *value)
+node_name_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     if (!mu_text_format(settings->node, sizeof(settings->node), "%s", value)) {
         settings->node[0] = '\0';
-        problem_set(settings, name, value, "at most 63 characters");
+        invalid_value_report(settings, name, value, "at most 63 characters");
     }
 }
 
-static void options_take(struct mu_sbd_settings *settings, const char *name, char *value);
+static void sbd_opts_parse(struct mu_sbd_settings *settings, const char *name, char *value);
 
 /* SBD_OPTS is the last that is obeyed, because it overrides the others. */
 static const struct {
@@ -259,14 +259,14 @@ static const struct {
     void (*take)(struct mu_sbd_settings *settings, const char *name, char *value);
     const char *reason; /* Why it is ignored. */
 } variables[] = {
-    {"SBD_DEVICE", 'd', disks_take, NULL},
-    {"SBD_WATCHDOG_DEV", 'w', watchdog_take, NULL},
-    {"SBD_WATCHDOG", 0, watchdog_use_take, NULL},
-    {"SBD_WATCHDOG_TIMEOUT", '1', timeout_take, NULL},
-    {"SBD_STARTMODE", 'S', start_take, NULL},
-    {"SBD_TIMEOUT_ACTION", 'r', action_take, NULL},
-    {NULL, 'n', node_take, NULL},
-    {"SBD_OPTS", 0, options_take, NULL},
+    {"SBD_DEVICE", 'd', disks_parse, NULL},
+    {"SBD_WATCHDOG_DEV", 'w', watchdog_device_parse, NULL},
+    {"SBD_WATCHDOG", 0, watchdog_enabled_parse, NULL},
+    {"SBD_WATCHDOG_TIMEOUT", '1', timeout_parse, NULL},
+    {"SBD_STARTMODE", 'S', start_mode_parse, NULL},
+    {"SBD_TIMEOUT_ACTION", 'r', timeout_action_parse, NULL},
+    {NULL, 'n', node_name_parse, NULL},
+    {"SBD_OPTS", 0, sbd_opts_parse, NULL},
     {"SBD_PACEMAKER", 0, NULL, "a node always survives on its disks or on the other nodes"},
     {"SBD_DELAY_START", 0, NULL, "a node that returns early is recognized by its boot id"},
     {"SBD_SYNC_RESOURCE_STARTUP", 0, NULL, "resources always start only under a lease"},
@@ -276,7 +276,7 @@ static const struct {
 enum { VARIABLES_COUNT = sizeof(variables) / sizeof(variables[0]) };
 
 static void
-option_take(struct mu_sbd_settings *settings, char option, char *argument)
+sbd_option_parse(struct mu_sbd_settings *settings, char option, char *argument)
 {
     char name[32];
 
@@ -286,34 +286,34 @@ option_take(struct mu_sbd_settings *settings, char option, char *argument)
             if (argument) {
                 variables[i].take(settings, name, argument);
             } else {
-                problem_set(settings, name, "", "an argument");
+                invalid_value_report(settings, name, "", "an argument");
             }
             return;
         }
     }
-    note_add(settings, name, "muster-guard has no such option");
+    ignored_setting_report(settings, name, "muster-guard has no such option");
 }
 
 static void
-options_take(struct mu_sbd_settings *settings, const char *name, char *value)
+sbd_opts_parse(struct mu_sbd_settings *settings, const char *name, char *value)
 {
     uint32_t toggles_count = 0;
 
     for (char *token; (token = token_next(&value, SPACES));) {
         if (token[0] != '-') {
-            problem_set(settings, name, token, "an option of sbd");
+            invalid_value_report(settings, name, token, "an option of sbd");
             continue;
         }
         for (char *option = token + 1; *option != '\0'; option++) {
             if (strchr("Cwdnp12345tIFSsr", *option)) {
-                option_take(settings, *option,
-                            option[1] != '\0' ? option + 1 : token_next(&value, SPACES));
+                sbd_option_parse(settings, *option,
+                                 option[1] != '\0' ? option + 1 : token_next(&value, SPACES));
                 break;
             }
             if (*option == 'W') { /* Once: use the watchdog; twice: do not. */
                 toggles_count++;
             } else {
-                option_take(settings, *option, NULL);
+                sbd_option_parse(settings, *option, NULL);
             }
         }
     }
@@ -349,12 +349,12 @@ mu_sbd_parse_settings(const char *path, struct mu_span text, struct mu_sbd_setti
         struct cursor line = cursor;
 
         if (!line_read(&cursor, key, value)) {
-            problem_set(ret_settings, key, value,
-                        "at most 1022 characters and a closing quotation mark");
+            invalid_value_report(ret_settings, key, value,
+                                 "at most 1022 characters and a closing quotation mark");
         } else if (variable_find(key) < VARIABLES_COUNT) {
             last[variable_find(key)] = line;
         } else if (key[0] != '\0') {
-            note_add(ret_settings, key, "muster-guard has no such setting");
+            ignored_setting_report(ret_settings, key, "muster-guard has no such setting");
         }
     }
     for (size_t i = 0; i < VARIABLES_COUNT; i++) {
@@ -364,7 +364,7 @@ mu_sbd_parse_settings(const char *path, struct mu_span text, struct mu_sbd_setti
         if (variables[i].take) {
             variables[i].take(ret_settings, key, value);
         } else {
-            note_add(ret_settings, key, variables[i].reason);
+            ignored_setting_report(ret_settings, key, variables[i].reason);
         }
     }
 }

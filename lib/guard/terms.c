@@ -32,7 +32,7 @@ mu_guard_lease_ms(int64_t outage_ms)
 
 /* The eighth covers a software watchdog whose clock NTP slews, by 10 % at most. */
 int64_t
-mu_guard_wait_ms(int64_t outage_ms)
+mu_guard_fencing_wait_ms(int64_t outage_ms)
 {
     int64_t lease_ms = mu_guard_lease_ms(outage_ms);
 
@@ -42,7 +42,7 @@ mu_guard_wait_ms(int64_t outage_ms)
 /* A two-stage timer, such as the iTCO of QEMU's q35, resets at its second expiry. The extra
  * second is for timers that count in coarse ticks. */
 int64_t
-mu_guard_firing_ms(int64_t timeout_ms, enum mu_guard_timing timing)
+mu_guard_watchdog_firing_ms(int64_t timeout_ms, enum mu_guard_timing timing)
 {
     return timing == MU_GUARD_TIMING_EXACT ? timeout_ms : 2 * timeout_ms + 1000;
 }
@@ -77,7 +77,7 @@ mu_guard_is_majority(const struct mu_guard_terms *terms, const bool *marks)
 }
 
 bool
-mu_guard_is_blocking(const struct mu_guard_terms *terms, const bool *marks)
+mu_guard_blocks_majority(const struct mu_guard_terms *terms, const bool *marks)
 {
     return terms->voters_count > 0 && vote_margin(terms, marks) >= 0;
 }
@@ -102,7 +102,7 @@ mu_guard_has_third_voter(const struct mu_guard_terms *terms)
 }
 
 uint64_t
-mu_guard_set_id(const struct mu_guard_terms *terms)
+mu_guard_voter_set_digest(const struct mu_guard_terms *terms)
 {
     unsigned char bytes[8];
     struct mu_digest digest = {terms->disks_count, 0};

@@ -76,10 +76,10 @@ int64_t mu_guard_default_outage_ms(int64_t detection_ms);
 int64_t mu_guard_lease_ms(int64_t outage_ms);
 
 /* Returns how long after its last grant a voter reports that lease as expired. */
-int64_t mu_guard_wait_ms(int64_t outage_ms);
+int64_t mu_guard_fencing_wait_ms(int64_t outage_ms);
 
 /* Returns the time from a keepalive to the reset that a lease has to allow for. */
-int64_t mu_guard_firing_ms(int64_t timeout_ms, enum mu_guard_timing timing);
+int64_t mu_guard_watchdog_firing_ms(int64_t timeout_ms, enum mu_guard_timing timing);
 
 /* Returns the index of the voter with 'id', or -1. */
 int mu_guard_find_voter(const struct mu_guard_terms *terms, uint32_t id);
@@ -88,7 +88,7 @@ int mu_guard_find_voter(const struct mu_guard_terms *terms, uint32_t id);
 bool mu_guard_is_majority(const struct mu_guard_terms *terms, const bool *marks);
 
 /* Returns whether every majority contains a marked voter. */
-bool mu_guard_is_blocking(const struct mu_guard_terms *terms, const bool *marks);
+bool mu_guard_blocks_majority(const struct mu_guard_terms *terms, const bool *marks);
 
 /* Returns how many of the disks grant a lease, and how many prove that it has expired. */
 uint32_t mu_guard_disks_to_grant(const struct mu_guard_terms *terms);
@@ -100,7 +100,7 @@ bool mu_guard_has_third_voter(const struct mu_guard_terms *terms);
 
 /* Returns a digest of what all nodes must agree on: the voters, their weights and the
  * number of disks. Never 0. */
-uint64_t mu_guard_set_id(const struct mu_guard_terms *terms);
+uint64_t mu_guard_voter_set_digest(const struct mu_guard_terms *terms);
 
 /* Returns whether two terms are equal. */
 bool mu_guard_terms_equal(const struct mu_guard_terms *a, const struct mu_guard_terms *b);

@@ -11,7 +11,7 @@ static const int64_t COPY_MS = 200;
 static const int64_t SILENT_MS = 2 * (int64_t)MU_GUARD_PERIOD_MS;
 
 struct mu_guard_peer *
-mu_guard_voter_find(struct mu_guard *guard, uint32_t id)
+mu_guard_voter_find_peer(struct mu_guard *guard, uint32_t id)
 {
     for (uint32_t i = 0; i < guard->peers.count; i++) {
         if (guard->peers.items[i].id == id) {
@@ -32,7 +32,7 @@ challenge_make(struct mu_guard *guard)
 /* A full table is one with many removed nodes. Dropping a node is safe: it then counts as not
  * bound. */
 struct mu_guard_peer *
-mu_guard_voter_add(struct mu_guard *guard, uint32_t id)
+mu_guard_voter_add_peer(struct mu_guard *guard, uint32_t id)
 {
     struct mu_guard_peers *peers = &guard->peers;
     struct mu_guard_peer *peer = NULL;
@@ -60,7 +60,7 @@ binding_record(struct mu_guard *guard, struct mu_guard_peer *peer, struct mu_gua
 {
     if (peer->binding.id != binding.id) {
         peer->binding = binding;
-        peer->version = mu_guard_record_touch(guard);
+        peer->version = mu_guard_record_mark_dirty(guard);
     }
 }
 
@@ -93,7 +93,8 @@ is_silent(const struct mu_guard *guard, const struct mu_guard_peer *peer)
 /* The lease of a silent node expires without a block. A block would only reset the node if it
  * returned in time, so it would not survive the outage that it is meant to. */
 static bool
-must_block(const struct mu_guard *guard, const struct mu_guard_peer *target, enum mu_guard_ask ask)
+must_block_renewal(const struct mu_guard *guard, const struct mu_guard_peer *target,
+                   enum mu_guard_ask ask)
 {
     bool is_back = target->back_ms != 0 && guard->now_ms - target->back_ms < MU_GUARD_REJOIN_MS;
     bool is_steady = !is_back && !is_silent(guard, target);
@@ -103,11 +104,11 @@ must_block(const struct mu_guard *guard, const struct mu_guard_peer *target, enu
 }
 
 void
-mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
-                      struct mu_guard_entry *entry)
+mu_guard_voter_answer_revocation(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id,
+                                 struct mu_guard_entry *entry)
 {
-    const struct mu_guard_peer *asker = mu_guard_voter_find(guard, asker_id);
-    struct mu_guard_peer *target = mu_guard_voter_find(guard, entry->target_id);
+    const struct mu_guard_peer *asker = mu_guard_voter_find_peer(guard, asker_id);
+    struct mu_guard_peer *target = mu_guard_voter_find_peer(guard, entry->target_id);
     int64_t now_ms = guard->now_ms;
 
     entry->binding_id = target ? target->binding.id : 0;
@@ -120,7 +121,7 @@ mu_guard_voter_answer(struct mu_guard *guard, uint32_t asker_id, uint64_t set_id
         entry->answer = MU_GUARD_NOT_BOUND;
     } else if (target->binding.set_id != set_id) {
         entry->answer = MU_GUARD_OTHER_VOTERS;
-    } else if (!must_block(guard, target, entry->ask)) {
+    } else if (!must_block_renewal(guard, target, entry->ask)) {
         entry->answer = is_silent(guard, target) ? MU_GUARD_EXPIRING : MU_GUARD_RENEWING;
     } else {
         target->blocked_ms = now_ms + MU_GUARD_BLOCK_MS;
@@ -156,12 +157,12 @@ grant_decide(struct mu_guard *guard, struct mu_guard_peer *peer,
 /* A session that has ended never saw the challenge that replaced the one of its successor,
  * so its datagrams cannot be replayed. */
 bool
-mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew,
-                     struct mu_guard_packet *ret_reply)
+mu_guard_voter_handle_renewal(struct mu_guard *guard, const struct mu_guard_packet *renew,
+                              struct mu_guard_packet *ret_reply)
 {
-    struct mu_guard_peer *peer = mu_guard_voter_find(guard, renew->holder_id);
+    struct mu_guard_peer *peer = mu_guard_voter_find_peer(guard, renew->holder_id);
 
-    peer = peer ? peer : mu_guard_voter_add(guard, renew->holder_id);
+    peer = peer ? peer : mu_guard_voter_add_peer(guard, renew->holder_id);
     if (!peer || renew->session == 0) {
         return false;
     }
@@ -197,7 +198,8 @@ mu_guard_voter_renew(struct mu_guard *guard, const struct mu_guard_packet *renew
     ret_reply->is_recorded =
         ret_reply->grant == MU_GUARD_GRANTED && guard->store.stored >= peer->version;
     for (uint32_t i = 0; i < ret_reply->entries_count; i++) {
-        mu_guard_voter_answer(guard, renew->holder_id, renew->set_id, &ret_reply->entries[i]);
+        mu_guard_voter_answer_revocation(guard, renew->holder_id, renew->set_id,
+                                         &ret_reply->entries[i]);
     }
     return true;
 }
@@ -211,7 +213,7 @@ mu_guard_voter_is_needed(const struct mu_guard *guard)
         int64_t last_received_ms =
             peer->last_received_ms != 0 ? peer->last_received_ms : guard->started_ms;
 
-        if (mu_guard_is_fresh(guard, last_received_ms) && !peer->may_leave) {
+        if (mu_guard_is_timestamp_fresh(guard, last_received_ms) && !peer->may_leave) {
             return true;
         }
     }

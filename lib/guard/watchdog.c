@@ -49,7 +49,7 @@ device_feed(struct mu_guard *guard)
 void
 mu_guard_watchdog_boot(struct mu_guard *guard)
 {
-    if (mu_guard_is_bound(guard)) {
+    if (mu_guard_is_armed(guard)) {
         device_open(guard, guard->arming.asked_ms, mu_guard_needs_watchdog(guard));
     } else {
         device_close(guard);
@@ -57,7 +57,7 @@ mu_guard_watchdog_boot(struct mu_guard *guard)
 }
 
 void
-mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog *answer)
+mu_guard_watchdog_handle_opened(struct mu_guard *guard, const struct mu_guard_watchdog *answer)
 {
     struct mu_guard_device *device = &guard->device;
     const char *fault = answer->fault;
@@ -93,7 +93,7 @@ mu_guard_watchdog_answer(struct mu_guard *guard, const struct mu_guard_watchdog 
 /* The process can stall between its decision and the keepalive, or the driver can block. The
  * watchdog would then outlast the lease, and a second stall would go unnoticed. */
 void
-mu_guard_watchdog_fed(struct mu_guard *guard)
+mu_guard_watchdog_handle_fed(struct mu_guard *guard)
 {
     struct mu_guard_device *device = &guard->device;
     int64_t late_ms = guard->now_ms + device->timeout_ms - device->fed_deadline_ms;
@@ -110,7 +110,7 @@ mu_guard_watchdog_fed(struct mu_guard *guard)
 }
 
 void
-mu_guard_watchdog_check(struct mu_guard *guard)
+mu_guard_watchdog_check_late_feed(struct mu_guard *guard)
 {
     struct mu_guard_device *device = &guard->device;
     int64_t late_ms = device->late_fed_ms + device->timeout_ms - guard->memory.deadline_ms;
@@ -118,12 +118,12 @@ mu_guard_watchdog_check(struct mu_guard *guard)
     if (!mu_guard_needs_watchdog(guard) || late_ms <= MU_GUARD_LATE_MS) {
         device->late_fed_ms = 0;
     } else if (device->late_fed_ms != 0 && guard->now_ms >= device->late_fed_ms + COVER_MS) {
-        mu_guard_reset(guard, guard->policy.action,
-                       mu_text_make(&guard->scratch,
-                                    "a keepalive took %lld ms and the lease was not renewed, so "
-                                    "the watchdog would have fired %lld ms after its end",
-                                    (long long)(device->late_fed_ms - device->fed_ms),
-                                    (long long)late_ms));
+        mu_guard_reset_node(
+            guard, guard->policy.action,
+            mu_text_make(&guard->scratch,
+                         "a keepalive took %lld ms and the lease was not renewed, so "
+                         "the watchdog would have fired %lld ms after its end",
+                         (long long)(device->late_fed_ms - device->fed_ms), (long long)late_ms));
     }
 }
 
@@ -148,7 +148,7 @@ mu_guard_watchdog_test(struct mu_guard *guard)
 }
 
 bool
-mu_guard_watchdog_fits(const struct mu_guard *guard, int64_t deadline_ms)
+mu_guard_watchdog_fires_by(const struct mu_guard *guard, int64_t deadline_ms)
 {
     return guard->device.state == MU_GUARD_OPEN &&
            guard->now_ms + guard->device.timeout_ms <= deadline_ms;
@@ -162,7 +162,7 @@ feed_due_ms(const struct mu_guard *guard)
     int64_t last_ms = guard->memory.deadline_ms - device->timeout_ms - EARLY_MS;
     int64_t usual_ms = device->fed_ms + device->timeout_ms / 2;
 
-    if (!mu_guard_watchdog_fits(guard, guard->memory.deadline_ms)) {
+    if (!mu_guard_watchdog_fires_by(guard, guard->memory.deadline_ms)) {
         return INT64_MAX;
     }
     if (!device->is_running || device->fed_deadline_ms != guard->memory.deadline_ms) {
@@ -182,7 +182,7 @@ wanted_timeout_ms(const struct mu_guard *guard)
         return guard->arming.asked_ms;
     }
     if (mu_guard_arming_is_wanted(guard)) {
-        return mu_guard_arming_asked_ms(guard);
+        return mu_guard_arming_wanted_outage_ms(guard);
     }
     if (guard->device.test == MU_GUARD_NO_TEST) {
         return 0;
@@ -191,7 +191,7 @@ wanted_timeout_ms(const struct mu_guard *guard)
 }
 
 void
-mu_guard_watchdog_consider(struct mu_guard *guard)
+mu_guard_watchdog_update_device(struct mu_guard *guard)
 {
     struct mu_guard_device *device = &guard->device;
     int64_t timeout_ms = wanted_timeout_ms(guard);
@@ -223,7 +223,7 @@ mu_guard_watchdog_consider(struct mu_guard *guard)
 }
 
 void
-mu_guard_watchdog_leave(struct mu_guard *guard)
+mu_guard_watchdog_close_on_exit(struct mu_guard *guard)
 {
     if (!mu_guard_needs_watchdog(guard) && !guard->is_witness) {
         device_close(guard);

@@ -141,7 +141,7 @@ value_read(const struct field *field, const char **at, int *ret_value)
 }
 
 static int
-refuse(const struct field *field, const char *item, struct mu_errbuf *err)
+invalid_value_report(const struct field *field, const char *item, struct mu_errbuf *err)
 {
     mu_errbuf_set(err,
                   "invalid value \"%s\" for the %s: expected %d to %d, "
@@ -171,7 +171,7 @@ fraction_read(const char **at)
 
 /* Reads the start or the end of a range, in millionths. */
 static bool
-bound_read(const struct field *field, const char **at, int64_t *ret_micros)
+range_bound_read(const struct field *field, const char **at, int64_t *ret_micros)
 {
     int value;
 
@@ -198,14 +198,14 @@ range_read(const struct field *field, const char **at, struct item *item)
         ++*at;
         return true;
     }
-    if (!bound_read(field, at, &item->first)) {
+    if (!range_bound_read(field, at, &item->first)) {
         return false;
     }
     item->is_open = **at == '/';
     item->last = item->is_open ? item->last : item->first;
     length = strncmp(*at, "..", 2) == 0 ? 2 : **at == '-';
     *at += length;
-    if (length > 0 && !bound_read(field, at, &item->last)) {
+    if (length > 0 && !range_bound_read(field, at, &item->last)) {
         return false;
     }
     if (field == &weekday_field && item->last == 0 && item->first > 0) {
@@ -228,11 +228,11 @@ item_read(const struct field *field, const char *text, struct item *item, struct
         return -EBADMSG;
     }
     if (!range_read(field, &at, item)) {
-        return refuse(field, text, err);
+        return invalid_value_report(field, text, err);
     }
     if (*at == '/') {
         at++;
-        if (!bound_read(field == &second_field ? field : &minute_field, &at, &item->step) ||
+        if (!range_bound_read(field == &second_field ? field : &minute_field, &at, &item->step) ||
             item->step < MICROS) {
             mu_errbuf_set(err,
                           "invalid step in \"%s\": expected a number after the slash that is "
@@ -243,7 +243,7 @@ item_read(const struct field *field, const char *text, struct item *item, struct
     }
     if (*at != '\0' || item->first / MICROS < field->min || item->first / MICROS > field->max ||
         item->last / MICROS > field->max) {
-        return refuse(field, text, err);
+        return invalid_value_report(field, text, err);
     }
     if (item->first > item->last) {
         mu_errbuf_set(err,
@@ -256,7 +256,7 @@ item_read(const struct field *field, const char *text, struct item *item, struct
 }
 
 static void
-item_add(const struct field *field, struct item item, struct mu_calendar_set *set)
+item_add_to_set(const struct field *field, struct item item, struct mu_calendar_set *set)
 {
     /* A step moves forward in time, so "~7/2" is the seventh, fifth, third and last day. */
     if (field == &day_left_field && item.is_open) {
@@ -289,7 +289,7 @@ list_read(const struct field *field, char *text, struct mu_calendar_set *set, st
         if (item_read(field, text, &item, err) < 0) {
             return -EBADMSG;
         }
-        item_add(field, item, set);
+        item_add_to_set(field, item, set);
         text = comma ? comma + 1 : NULL;
     }
     return 0;
@@ -521,7 +521,7 @@ day_is_due(const struct mu_calendar *calendar, const struct day *day)
 
 /* Returns the first second of a day from 'from_s' on that is due, or -1. */
 static int
-time_find(const struct mu_calendar *calendar, int from_s)
+next_time_of_day_find(const struct mu_calendar *calendar, int from_s)
 {
     int hour = from_s / 3600;
     int minute = from_s / 60 % 60;
@@ -556,14 +556,14 @@ time_find(const struct mu_calendar *calendar, int from_s)
 
 /* Returns what a clock on the wall shows when it is due first, from 'from_s' on. */
 static int64_t
-wall_find(const struct mu_calendar *calendar, int64_t from_s)
+next_local_time_find(const struct mu_calendar *calendar, int64_t from_s)
 {
     int64_t number = from_s > 0 ? from_s / DAY_S : 0;
     int time_s = from_s > 0 ? (int)(from_s % DAY_S) : 0;
 
     for (struct day day = day_from_number(number); day.year <= MU_CALENDAR_YEAR_MAX;
          day_advance(&day), number++, time_s = 0) {
-        int found_s = day_is_due(calendar, &day) ? time_find(calendar, time_s) : -1;
+        int found_s = day_is_due(calendar, &day) ? next_time_of_day_find(calendar, time_s) : -1;
 
         if (found_s >= 0) {
             return number * DAY_S + found_s;
@@ -573,7 +573,7 @@ wall_find(const struct mu_calendar *calendar, int64_t from_s)
 }
 
 static bool
-is_each_hour(const struct mu_calendar *calendar)
+matches_every_hour(const struct mu_calendar *calendar)
 {
     for (int hour = 0; hour < 24; hour++) {
         if (!set_has(&calendar->hours, hour)) {
@@ -591,11 +591,11 @@ mu_calendar_next_s(const struct mu_calendar *calendar, const struct mu_zone *zon
     int64_t at_s = after_s;
 
     /* Each turn of this one looks between two changes of the clock. */
-    while (is_each_hour(calendar)) {
+    while (matches_every_hour(calendar)) {
         int32_t offset_s = mu_zone_offset_s(zone, from_s);
-        int64_t change_s = mu_zone_next_s(zone, from_s);
+        int64_t change_s = mu_zone_next_transition_s(zone, from_s);
 
-        wall_s = wall_find(calendar, from_s + offset_s);
+        wall_s = next_local_time_find(calendar, from_s + offset_s);
         if (wall_s == MU_CALENDAR_NEVER || wall_s - offset_s < change_s) {
             return wall_s == MU_CALENDAR_NEVER ? wall_s : wall_s - offset_s;
         }
@@ -603,11 +603,11 @@ mu_calendar_next_s(const struct mu_calendar *calendar, const struct mu_zone *zon
     }
     /* A repeated local time is not due again. */
     while (at_s <= after_s) {
-        wall_s = wall_find(calendar, wall_s + 1);
+        wall_s = next_local_time_find(calendar, wall_s + 1);
         if (wall_s == MU_CALENDAR_NEVER) {
             return wall_s;
         }
-        at_s = mu_zone_from_wall_s(zone, wall_s);
+        at_s = mu_zone_local_to_utc_s(zone, wall_s);
     }
     return at_s;
 }

@@ -108,7 +108,7 @@ visit_submission(struct mu_archive *archive, struct mu_job *job)
 }
 
 static void
-visit_node(struct mu_archive *archive, uint32_t *node_id)
+visit_node_id(struct mu_archive *archive, uint32_t *node_id)
 {
     mu_archive_u32(archive, node_id);
 }
@@ -172,7 +172,7 @@ visit_run(struct mu_archive *archive, struct mu_job_run *run)
 }
 
 static void
-visit_end(struct mu_archive *archive, struct mu_job_end *end)
+visit_finished_run(struct mu_archive *archive, struct mu_job_end *end)
 {
     mu_archive_u64(archive, &end->number);
     mu_archive_u64(archive, &end->job);
@@ -254,12 +254,13 @@ job_is_valid(const struct mu_job *job)
 
     return job->parts >= 1 && job->parts <= MU_JOB_PARTS_MAX && job->next >= 1 &&
            job->next <= job->parts + 1 && ranges_are_valid(&job->again, job->next) &&
-           ranges_are_valid(&job->failed, job->next) && mu_job_ranges_size(&job->failed) == ended &&
+           ranges_are_valid(&job->failed, job->next) &&
+           mu_job_ranges_count_tasks(&job->failed) == ended &&
            (uint64_t)job->next - 1 ==
-               ended + counts->ok + job->running + mu_job_ranges_size(&job->again) &&
+               ended + counts->ok + job->running + mu_job_ranges_count_tasks(&job->again) &&
            job->needs_count <= MU_JOB_NEEDS_MAX && job->retry_delay_ms >= 0 &&
            outcomes_are_valid(job) &&
-           (job->ended_ms == 0 || (job->running == 0 && mu_job_waiting(job) == 0));
+           (job->ended_ms == 0 || (job->running == 0 && mu_job_count_waiting_tasks(job) == 0));
 }
 
 static bool
@@ -297,7 +298,7 @@ mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
     mu_archive_u64(archive, &jobs->next_run);
     MU_ARCHIVE_ROWS(archive, jobs->jobs, jobs->jobs_count, jobs->jobs_capacity, visit_job);
     MU_ARCHIVE_ROWS(archive, jobs->runs, jobs->runs_count, jobs->runs_capacity, visit_run);
-    MU_ARCHIVE_ROWS(archive, jobs->ends, jobs->ends_count, jobs->ends_capacity, visit_end);
+    MU_ARCHIVE_ROWS(archive, jobs->ends, jobs->ends_count, jobs->ends_capacity, visit_finished_run);
     MU_ARCHIVE_ROWS(archive, jobs->series, jobs->series_count, jobs->series_capacity, visit_series);
     if (archive->reader && (archive->reader->has_failed || !jobs_are_valid(jobs))) {
         archive->reader->has_failed = true;
@@ -306,21 +307,22 @@ mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
     if (archive->reader) {
         jobs->update = (struct mu_update){0}; /* It follows only where there is one. */
         jobs->procedures = (struct mu_procedures){0};
-        mu_job_table_count(jobs, archive->arena);
+        mu_job_table_recompute_totals(jobs, archive->arena);
     }
 }
 
 static void
-visit_refused(struct mu_archive *archive, struct mu_job *job)
+visit_refusing_nodes(struct mu_archive *archive, struct mu_job *job)
 {
-    MU_ARCHIVE_ROWS(archive, job->refused, job->refused_count, job->refused_capacity, visit_node);
+    MU_ARCHIVE_ROWS(archive, job->refused, job->refused_count, job->refused_capacity,
+                    visit_node_id);
 }
 
 void
 mu_job_table_visit_refused(struct mu_archive *archive, struct mu_jobs *jobs)
 {
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
-        visit_refused(archive, &jobs->jobs[i]);
+        visit_refusing_nodes(archive, &jobs->jobs[i]);
     }
 }
 
@@ -349,7 +351,7 @@ mu_job_table_visit_digests(struct mu_archive *archive, struct mu_jobs *jobs)
 }
 
 static struct mu_digest
-written_take(struct mu_writer *writer)
+writer_digest_and_reset(struct mu_writer *writer)
 {
     struct mu_digest digest = mu_digest_of(writer->data, writer->size);
 
@@ -371,8 +373,8 @@ mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch)
 
         if (!is_digest_set(job->digest)) {
             visit_job(&archive, job);
-            visit_refused(&archive, job);
-            job->digest = written_take(&writer);
+            visit_refusing_nodes(&archive, job);
+            job->digest = writer_digest_and_reset(&writer);
         }
         digest = mu_digest_join(digest, job->digest);
     }
@@ -380,8 +382,8 @@ mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch)
         struct mu_job_end *end = &jobs->ends[i];
 
         if (!is_digest_set(end->digest)) {
-            visit_end(&archive, end);
-            end->digest = written_take(&writer);
+            visit_finished_run(&archive, end);
+            end->digest = writer_digest_and_reset(&writer);
         }
         digest = mu_digest_join(digest, end->digest);
     }
@@ -391,7 +393,7 @@ mu_job_table_digest(const struct mu_jobs *jobs, struct mu_arena *scratch)
     if (mu_procedure_has_record(&rest)) {
         mu_procedure_visit(&archive, &rest);
     }
-    return mu_digest_join(digest, written_take(&writer));
+    return mu_digest_join(digest, writer_digest_and_reset(&writer));
 }
 
 static void
@@ -407,7 +409,7 @@ visit_submit_entry(struct mu_archive *archive, struct mu_job_entry *entry)
 }
 
 static void
-visit_span(struct mu_archive *archive, struct mu_job_span *span)
+visit_task_span(struct mu_archive *archive, struct mu_job_span *span)
 {
     mu_archive_u32(archive, &span->first);
     mu_archive_u32(archive, &span->last);
@@ -427,7 +429,7 @@ visit_control(struct mu_archive *archive, struct mu_job_entry *entry)
     entry->has_options = value >= WORDS;
     if (entry->has_options) {
         mu_archive_bool(archive, &entry->is_limited);
-        MU_ARCHIVE_ROWS(archive, entry->spans, entry->spans_count, ignored, visit_span);
+        MU_ARCHIVE_ROWS(archive, entry->spans, entry->spans_count, ignored, visit_task_span);
         (void)ignored; /* They never change. */
     }
 }
@@ -439,7 +441,7 @@ visit_procedure_entry(struct mu_archive *archive, struct mu_job_entry *entry)
 {
     enum { ACTIONS = MU_UPDATE_STEP + 1 };
     const unsigned value =
-        entry->action + (archive->writer && mu_procedure_is_gated(entry) ? ACTIONS : 0U);
+        entry->action + (archive->writer && mu_procedure_needs_feature_level(entry) ? ACTIONS : 0U);
 
     entry->has_options = true;
     entry->action = (enum mu_update_action)(mu_archive_enum(archive, value, 2 * ACTIONS) % ACTIONS);

@@ -11,7 +11,7 @@
 #include "job/totals.h"
 
 static struct mu_job_answer
-span_refuse(const struct mu_job_work *work, const struct mu_job *job, uint32_t index)
+unknown_task_refuse(const struct mu_job_work *work, const struct mu_job *job, uint32_t index)
 {
     const char *step =
         job->index_step > 1 ? mu_text_make(work->scratch, ":%" PRIu32, job->index_step) : "";
@@ -34,10 +34,10 @@ tasks_select(const struct mu_job_work *work, const struct mu_job *job, bool *is_
         bool is_hit = false;
 
         if (span->first < first || span->step == 0) {
-            return span_refuse(work, job, span->first);
+            return unknown_task_refuse(work, job, span->first);
         }
         if ((span->last - first) / step >= job->parts) {
-            return span_refuse(work, job, span->last);
+            return unknown_task_refuse(work, job, span->last);
         }
         for (uint32_t part = (span->first - first) / step + 1;
              part <= (span->last - first) / step + 1; part++) {
@@ -49,10 +49,10 @@ tasks_select(const struct mu_job_work *work, const struct mu_job *job, bool *is_
             }
         }
         if (!is_hit) {
-            return span_refuse(work, job, span->first);
+            return unknown_task_refuse(work, job, span->first);
         }
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 /* 'is_selected' is null for the whole job. */
@@ -71,14 +71,14 @@ job_cancel(const struct mu_job_work *work, struct mu_job *job, const bool *is_se
         }
     }
     job->has_options |= is_selected != NULL; /* Tasks can be left out of their order now. */
-    mu_job_waiting_end(work, job, is_selected, MU_JOB_OUTCOME_CANCELLED);
+    mu_job_finish_waiting_tasks(work, job, is_selected, MU_JOB_OUTCOME_CANCELLED);
     if (is_selected && !is_stopping && job->counts.cancelled == cancelled) {
         return mu_job_refuse(work, -EALREADY,
                              "the selected tasks of job %" PRIu64 " have already finished",
                              job->id);
     }
-    mu_job_settle(work, job);
-    return mu_job_done();
+    mu_job_finish_if_done(work, job);
+    return mu_job_answer_ok();
 }
 
 /* Release 0.2 does not record which task has which outcome. Returns the outcome of such
@@ -90,7 +90,8 @@ unrecorded_outcome(const struct mu_job *job)
 
     for (uint32_t i = 0; i < job->failed.count; i++) {
         if (job->failed.items[i].outcome != MU_JOB_OUTCOME_NONE) {
-            *mu_job_counter(&rest, job->failed.items[i].outcome) -= job->failed.items[i].count;
+            *mu_job_outcome_counter(&rest, job->failed.items[i].outcome) -=
+                job->failed.items[i].count;
         }
     }
     if ((rest.failed > 0) + (rest.lost > 0) + (rest.cancelled > 0) != 1) {
@@ -116,7 +117,7 @@ outcomes_subtract(const struct mu_job *job, const struct mu_job_ranges *parts,
         if (outcome == MU_JOB_OUTCOME_NONE) {
             return false;
         }
-        *mu_job_counter(counts, outcome) -= parts->items[i].count;
+        *mu_job_outcome_counter(counts, outcome) -= parts->items[i].count;
     }
     return true;
 }
@@ -138,9 +139,9 @@ retry_check(const struct mu_job_work *work, const struct mu_job *job, uint32_t r
                              job->id);
     }
     r = job->ended_ms != 0 && work->entry->is_limited
-            ? mu_job_totals_check_user(&work->jobs->totals, job, &err)
+            ? mu_job_totals_check_user_quota(&work->jobs->totals, job, &err)
             : 0;
-    return r < 0 ? mu_job_refuse(work, r, "%s", err.text) : mu_job_done();
+    return r < 0 ? mu_job_refuse(work, r, "%s", err.text) : mu_job_answer_ok();
 }
 
 static struct mu_job_answer
@@ -183,14 +184,14 @@ job_retry(const struct mu_job_work *work, struct mu_job *job, const bool *is_sel
     job->begin_by_ms = is_selected && mu_job_has_unstarted(job) ? job->begin_by_ms : 0;
     job->has_expired &= staying.count > 0;
     job->unmet = 0;
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 struct mu_job_answer
 mu_job_control_apply(const struct mu_job_work *work)
 {
     const struct mu_job_entry *entry = work->entry;
-    struct mu_job *job = mu_job_row_change(work->jobs, entry->id);
+    struct mu_job *job = mu_job_find_for_update(work->jobs, entry->id);
     bool *is_selected = NULL;
 
     if (!job) {
@@ -231,5 +232,5 @@ mu_job_control_apply(const struct mu_job_work *work)
     case MU_JOB_RETRY:
         return job_retry(work, job, is_selected);
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }

@@ -11,7 +11,7 @@
 static const char NO_NODE[] = "(none)";
 
 static bool
-has_other_dependency(const struct mu_job *job)
+has_nonsuccess_dependency(const struct mu_job *job)
 {
     for (uint32_t i = 0; i < job->after_count; i++) {
         if (job->after_kinds[i] != MU_JOB_AFTER_SUCCESS) {
@@ -24,7 +24,7 @@ has_other_dependency(const struct mu_job *job)
 static void
 options_clear(struct mu_job *job)
 {
-    if (has_other_dependency(job)) {
+    if (has_nonsuccess_dependency(job)) {
         job->after_count = 0;
     }
     job->has_options = false;
@@ -42,22 +42,22 @@ options_clear(struct mu_job *job)
 
 /* Ranges that differed only in options become one. */
 static void
-ranges_clear(struct mu_job_ranges *ranges, struct mu_arena *arena)
+ranges_clear_options(struct mu_job_ranges *ranges, struct mu_arena *arena)
 {
     const struct mu_job_ranges old = *ranges;
 
     *ranges = (struct mu_job_ranges){0};
     for (uint32_t i = 0; i < old.count; i++) {
-        mu_job_ranges_put(ranges, arena,
-                          (struct mu_job_range){.first = old.items[i].first,
-                                                .count = old.items[i].count,
-                                                .tries = old.items[i].tries,
-                                                .losses = old.items[i].losses});
+        mu_job_ranges_add_tasks(ranges, arena,
+                                (struct mu_job_range){.first = old.items[i].first,
+                                                      .count = old.items[i].count,
+                                                      .tries = old.items[i].tries,
+                                                      .losses = old.items[i].losses});
     }
 }
 
 static void
-rows_clear(struct mu_jobs *jobs, struct mu_arena *arena)
+jobs_clear_options(struct mu_jobs *jobs, struct mu_arena *arena)
 {
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         struct mu_job *job = &jobs->jobs[i];
@@ -71,15 +71,15 @@ rows_clear(struct mu_jobs *jobs, struct mu_arena *arena)
             job->node = job->running > 0 ? NO_NODE : job->node;
         }
         options_clear(job);
-        ranges_clear(&job->again, arena);
-        ranges_clear(&job->failed, arena);
+        ranges_clear_options(&job->again, arena);
+        ranges_clear_options(&job->failed, arena);
     }
     for (uint32_t i = 0; i < jobs->series_count; i++) {
         jobs->series[i] = (struct mu_job_series){.name = jobs->series[i].name,
                                                  .newest_due_ms = jobs->series[i].newest_due_ms,
                                                  .calendar = ""};
     }
-    mu_job_table_count(jobs, arena);
+    mu_job_table_recompute_totals(jobs, arena);
 }
 
 uint32_t
@@ -93,22 +93,22 @@ mu_job_downgrade_table(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_a
 
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         const struct mu_job *job = &jobs->jobs[i];
-        bool is_cancelled = job->index_step != 0 || has_other_dependency(job);
+        bool is_cancelled = job->index_step != 0 || has_nonsuccess_dependency(job);
 
         if (job->ended_ms == 0 && (is_cancelled || job->retry_delay_ms > 0)) {
             *mu_vec_add(scratch, &stopped) =
                 (struct mu_job_downgraded){.id = job->id, .is_held = !is_cancelled};
         }
     }
-    rows_clear(jobs, arena);
+    jobs_clear_options(jobs, arena);
     for (size_t i = 0; i < stopped.count; i++) {
-        struct mu_job *job = mu_job_row_change(jobs, stopped.items[i].id);
+        struct mu_job *job = mu_job_find_for_update(jobs, stopped.items[i].id);
 
         if (stopped.items[i].is_held) {
             job->is_held = true;
         } else {
-            mu_job_waiting_end(&work, job, NULL, MU_JOB_OUTCOME_CANCELLED);
-            mu_job_settle(&work, job);
+            mu_job_finish_waiting_tasks(&work, job, NULL, MU_JOB_OUTCOME_CANCELLED);
+            mu_job_finish_if_done(&work, job);
         }
     }
     *ret_jobs = stopped.items;
@@ -127,7 +127,7 @@ mu_job_downgrade_entry(struct mu_job_entry *entry)
     struct mu_job *job = &entry->job;
 
     if (job->index_step != 0 || job->retry_delay_ms > 0 || job->is_manual ||
-        has_other_dependency(job) || job->spec.size > MU_JOB_SPEC_SIZE_MAX) {
+        has_nonsuccess_dependency(job) || job->spec.size > MU_JOB_SPEC_SIZE_MAX) {
         job->spec.size = 0;
         job->series = "";
         job->begin_by_ms = 1;

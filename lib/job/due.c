@@ -21,7 +21,7 @@ is_utc(const char *name)
 
 /* Copies 'when' without the whitespace around it. Returns its number of fields. */
 static unsigned
-fields_copy(const char *when, char text[MU_CALENDAR_TEXT_SIZE])
+expression_trim_copy(const char *when, char text[MU_CALENDAR_TEXT_SIZE])
 {
     unsigned count = 0;
     size_t size = 0;
@@ -43,7 +43,7 @@ fields_copy(const char *when, char text[MU_CALENDAR_TEXT_SIZE])
 /* Cuts the time zone off 'text' and returns it, or "". Apart from the first field, only the
  * last two of cron format can start with a letter. */
 static const char *
-zone_cut(char *text, unsigned fields_count)
+timezone_split_off(char *text, unsigned fields_count)
 {
     char *space = strrchr(text, ' ');
 
@@ -84,8 +84,8 @@ mu_due_check_zone(const char *name, const struct mu_zone_database *zones, struct
 }
 
 int
-mu_due_read(const char *when, const char *timezone, const struct mu_zone_database *zones,
-            struct mu_due *ret_due, struct mu_errbuf *err)
+mu_due_parse_calendar(const char *when, const char *timezone, const struct mu_zone_database *zones,
+                      struct mu_due *ret_due, struct mu_errbuf *err)
 {
     char text[MU_CALENDAR_TEXT_SIZE];
     const char *zone;
@@ -94,7 +94,7 @@ mu_due_read(const char *when, const char *timezone, const struct mu_zone_databas
     if (strlen(when) >= sizeof(text)) {
         return mu_calendar_read(when, &ret_due->calendar, err); /* It has the message. */
     }
-    zone = zone_cut(text, fields_copy(when, text));
+    zone = timezone_split_off(text, expression_trim_copy(when, text));
     if (zone[0] && timezone[0] && mu_text_casecmp(zone, timezone) != 0) {
         mu_errbuf_set(err, "conflicting time zones \"%.64s\" and \"%.64s\"; specify only one", zone,
                       timezone);
@@ -150,7 +150,7 @@ mu_due_last_s(const struct mu_due *due, int64_t after_s, int64_t until_s)
 }
 
 int32_t
-mu_due_offset_s(const struct mu_due *due, int64_t at_s)
+mu_due_utc_offset_s(const struct mu_due *due, int64_t at_s)
 {
     struct mu_zone zone;
 

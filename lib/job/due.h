@@ -23,9 +23,9 @@ struct mu_due {
 /* Reads 'when', which may end with a time zone or be "@SECONDS" since 1970. 'timezone' is
  * the zone that was specified separately, or empty. Returns 0, or with a message -ENOENT
  * for an unknown zone and -EBADMSG for anything else. */
-MU_NODISCARD int mu_due_read(const char *when, const char *timezone,
-                             const struct mu_zone_database *zones, struct mu_due *ret_due,
-                             struct mu_errbuf *err);
+MU_NODISCARD int mu_due_parse_calendar(const char *when, const char *timezone,
+                                       const struct mu_zone_database *zones, struct mu_due *ret_due,
+                                       struct mu_errbuf *err);
 
 /* Returns 0 if 'name' is a time zone, otherwise -ENOENT with a message. */
 MU_NODISCARD int mu_due_check_zone(const char *name, const struct mu_zone_database *zones,
@@ -38,6 +38,6 @@ int64_t mu_due_next_s(const struct mu_due *due, int64_t after_s);
 int64_t mu_due_last_s(const struct mu_due *due, int64_t after_s, int64_t until_s);
 
 /* Returns what the zone adds to UTC at 'at_s'. */
-int32_t mu_due_offset_s(const struct mu_due *due, int64_t at_s);
+int32_t mu_due_utc_offset_s(const struct mu_due *due, int64_t at_s);
 
 #endif /* MU_JOB_DUE_H */

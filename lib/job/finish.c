@@ -25,11 +25,11 @@ mu_job_finishes_add(struct mu_job_finishes *list, struct mu_arena *scratch,
     } else {
         finish->job.failed = ranges_copy(scratch, &job->failed);
     }
-    mu_job_finishes_join(list, finish);
+    mu_job_finishes_append_list(list, finish);
 }
 
 void
-mu_job_finishes_join(struct mu_job_finishes *list, struct mu_job_finish *first)
+mu_job_finishes_append_list(struct mu_job_finishes *list, struct mu_job_finish *first)
 {
     *(list->last ? &list->last->next : &list->first) = first;
     for (; first; first = first->next) {

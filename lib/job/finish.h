@@ -28,6 +28,6 @@ void mu_job_finishes_add(struct mu_job_finishes *list, struct mu_arena *scratch,
                          const struct mu_job *job, const struct mu_job_end *end);
 
 /* Appends 'first' and its successors. Null is accepted. */
-void mu_job_finishes_join(struct mu_job_finishes *list, struct mu_job_finish *first);
+void mu_job_finishes_append_list(struct mu_job_finishes *list, struct mu_job_finish *first);
 
 #endif /* MU_JOB_FINISH_H */

@@ -37,7 +37,7 @@ mu_job_table_find(const struct mu_jobs *jobs, uint64_t id)
 }
 
 struct mu_job *
-mu_job_row_change(const struct mu_jobs *jobs, uint64_t id)
+mu_job_find_for_update(const struct mu_jobs *jobs, uint64_t id)
 {
     const struct mu_job *found = mu_job_table_find(jobs, id);
     struct mu_job *job = found ? &jobs->jobs[found - jobs->jobs] : NULL;
@@ -133,35 +133,35 @@ dependents_update(const struct mu_job_work *work, struct mu_job *before,
         left -= count < left ? count : left;
         if (count > 0 && dependency_remove(jobs, job, before) && job->ended_ms == 0) {
             job->unmet = before->id;
-            mu_job_waiting_end(work, job, NULL, MU_JOB_OUTCOME_CANCELLED);
+            mu_job_finish_waiting_tasks(work, job, NULL, MU_JOB_OUTCOME_CANCELLED);
             *mu_vec_add(work->scratch, &finishing->ids) = job->id;
         }
     }
 }
 
 void
-mu_job_settle(const struct mu_job_work *work, struct mu_job *job)
+mu_job_finish_if_done(const struct mu_job_work *work, struct mu_job *job)
 {
     struct finishing finishing = {0};
 
-    if (job->running > 0 || mu_job_waiting(job) > 0) {
+    if (job->running > 0 || mu_job_count_waiting_tasks(job) > 0) {
         return;
     }
     *mu_vec_add(work->scratch, &finishing.ids) = job->id;
     for (size_t i = 0; i < finishing.ids.count; i++) {
-        job = mu_job_row_change(work->jobs, finishing.ids.items[i]);
+        job = mu_job_find_for_update(work->jobs, finishing.ids.items[i]);
         mu_job_totals_remove(&work->jobs->totals, job);
         job->ended_ms = work->entry->wall_ms > 0 ? work->entry->wall_ms : 1;
         mu_job_totals_add(&work->jobs->totals, work->arena, job);
-        mu_job_series_finish(work->jobs, job);
+        mu_job_series_record_result(work->jobs, job);
         mu_job_finishes_add(work->finishes, work->scratch, job, NULL);
         dependents_update(work, job, &finishing);
     }
-    mu_job_totals_trim(work->jobs, work->scratch);
+    mu_job_totals_drop_old_jobs(work->jobs, work->scratch);
 }
 
 uint32_t *
-mu_job_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome)
+mu_job_outcome_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome)
 {
     if (outcome == MU_JOB_OUTCOME_FAILED) {
         return &counts->failed;
@@ -178,7 +178,7 @@ tasks_fail(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ran
            enum mu_job_outcome outcome)
 {
     for (uint32_t i = 0; i < parts.count; i++) {
-        *mu_job_counter(&job->counts, outcome) += parts.items[i].count;
+        *mu_job_outcome_counter(&job->counts, outcome) += parts.items[i].count;
         parts.items[i].ready_ms = 0;
         parts.items[i].is_fresh = false;
         parts.items[i].outcome = job->has_options ? outcome : MU_JOB_OUTCOME_NONE;
@@ -191,16 +191,17 @@ static void
 unstarted_tasks_requeue(const struct mu_job_work *work, struct mu_job *job, uint32_t last)
 {
     if (last >= job->next) {
-        mu_job_ranges_put(&job->again, work->arena,
-                          (struct mu_job_range){
-                              .first = job->next, .count = last + 1 - job->next, .is_fresh = true});
+        mu_job_ranges_add_tasks(&job->again, work->arena,
+                                (struct mu_job_range){.first = job->next,
+                                                      .count = last + 1 - job->next,
+                                                      .is_fresh = true});
         job->next = last + 1;
     }
 }
 
 void
-mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job, const bool *is_selected,
-                   enum mu_job_outcome outcome)
+mu_job_finish_waiting_tasks(const struct mu_job_work *work, struct mu_job *job,
+                            const bool *is_selected, enum mu_job_outcome outcome)
 {
     struct mu_job_ranges ending;
     struct mu_job_ranges staying = {0};
@@ -230,7 +231,7 @@ unstarted_tasks_cancel(const struct mu_job_work *work, struct mu_job *job)
     unstarted_tasks_requeue(work, job, job->parts);
     for (uint32_t i = 0; i < job->again.count; i++) {
         if (job->again.items[i].is_fresh) {
-            mu_job_ranges_put(&fresh, work->temporary, job->again.items[i]);
+            mu_job_ranges_add_tasks(&fresh, work->temporary, job->again.items[i]);
         } else {
             job->again.items[kept++] = job->again.items[i];
         }
@@ -242,13 +243,13 @@ unstarted_tasks_cancel(const struct mu_job_work *work, struct mu_job *job)
 
 /* Takes a part out of where it waits; a count of 0: it does not. */
 static struct mu_job_range
-task_take(const struct mu_job_work *work, struct mu_job *job, uint32_t part)
+waiting_task_dequeue(const struct mu_job_work *work, struct mu_job *job, uint32_t part)
 {
     if (part == job->next && part <= job->parts) {
         job->next++;
         return (struct mu_job_range){.first = part, .count = 1};
     }
-    return mu_job_ranges_take(&job->again, work->arena, part);
+    return mu_job_ranges_remove_task(&job->again, work->arena, part);
 }
 
 static struct mu_job_answer
@@ -256,16 +257,17 @@ grant_apply(const struct mu_job_work *work, uint64_t epoch)
 {
     struct mu_jobs *jobs = work->jobs;
     const struct mu_job_entry *entry = work->entry;
-    struct mu_job *job = mu_job_row_change(jobs, entry->id);
+    struct mu_job *job = mu_job_find_for_update(jobs, entry->id);
     struct mu_job_range part;
 
     if (!job || job->is_held || job->after_count > 0 || jobs->runs_count >= MU_JOB_RUNS_MAX ||
         (job->at_once > 0 && job->running >= job->at_once)) {
-        return mu_job_done(); /* The table has changed meanwhile; the coordinator reschedules. */
+        return mu_job_answer_ok(); /* The table has changed meanwhile; the coordinator reschedules.
+                                    */
     }
-    part = task_take(work, job, entry->part);
+    part = waiting_task_dequeue(work, job, entry->part);
     if (part.count == 0) {
-        return mu_job_done();
+        return mu_job_answer_ok();
     }
     /* A new epoch skips the numbers that a lost history might have used. */
     if (jobs->next_run < epoch << 24) {
@@ -285,7 +287,7 @@ grant_apply(const struct mu_job_work *work, uint64_t epoch)
 }
 
 static void
-end_add(const struct mu_job_work *work, const struct mu_job_end *end)
+finished_run_append(const struct mu_job_work *work, const struct mu_job_end *end)
 {
     struct mu_jobs *jobs = work->jobs;
 
@@ -330,7 +332,7 @@ task_outcome(const struct mu_job *job, struct mu_job_run *run, enum mu_job_end_c
 }
 
 static void
-refusal_note(const struct mu_job_work *work, struct mu_job *job, uint32_t node_id)
+refusing_node_record(const struct mu_job_work *work, struct mu_job *job, uint32_t node_id)
 {
     for (uint32_t i = 0; i < job->refused_count; i++) {
         if (job->refused[i] == node_id) {
@@ -343,7 +345,7 @@ refusal_note(const struct mu_job_work *work, struct mu_job *job, uint32_t node_i
 
 /* Only a failure of the task itself is followed by the pause. */
 static int64_t
-pause_end_ms(const struct mu_job *job, const struct mu_job_end *end)
+retry_time_ms(const struct mu_job *job, const struct mu_job_end *end)
 {
     bool is_failure =
         end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED || end->how == MU_JOB_LATE;
@@ -358,12 +360,12 @@ pause_end_ms(const struct mu_job *job, const struct mu_job_end *end)
 }
 
 static void
-run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_end_cause how)
+run_finish(const struct mu_job_work *work, uint32_t at, enum mu_job_end_cause how)
 {
     struct mu_jobs *jobs = work->jobs;
     const struct mu_job_entry *entry = work->entry;
     struct mu_job_run run = jobs->runs[at];
-    struct mu_job *job = mu_job_row_change(jobs, run.job);
+    struct mu_job *job = mu_job_find_for_update(jobs, run.job);
     struct mu_job_end end = {
         .number = run.number,
         .job = run.job,
@@ -384,45 +386,45 @@ run_end(const struct mu_job_work *work, uint32_t at, enum mu_job_end_cause how)
     job->running--;
     job->has_options |= entry->has_options;
     if (how == MU_JOB_REFUSED) {
-        refusal_note(work, job, run.node_id);
+        refusing_node_record(work, job, run.node_id);
     }
     if (fate == MU_JOB_OUTCOME_NONE) {
-        part.ready_ms = pause_end_ms(job, &end);
-        mu_job_ranges_put(&job->again, work->arena, part);
+        part.ready_ms = retry_time_ms(job, &end);
+        mu_job_ranges_add_tasks(&job->again, work->arena, part);
     } else if (fate == MU_JOB_OUTCOME_OK) {
         job->counts.ok++;
     } else {
         tasks_fail(work, job, (struct mu_job_ranges){.items = &part, .count = 1}, fate);
     }
     end.is_final = fate != MU_JOB_OUTCOME_NONE;
-    end_add(work, &end);
-    mu_job_settle(work, job);
+    finished_run_append(work, &end);
+    mu_job_finish_if_done(work, job);
 }
 
 static struct mu_job_answer
-end_apply(const struct mu_job_work *work)
+run_result_apply(const struct mu_job_work *work)
 {
     const struct mu_job_entry *entry = work->entry;
     const struct mu_job_run *run = run_get(work->jobs, entry->number);
 
     if (run && run->node_id == entry->node_id && entry->how != MU_JOB_LOST) {
-        run_end(work, (uint32_t)(run - work->jobs->runs), entry->how);
+        run_finish(work, (uint32_t)(run - work->jobs->runs), entry->how);
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 static struct mu_job_answer
-lost_apply(const struct mu_job_work *work)
+node_loss_apply(const struct mu_job_work *work)
 {
     const struct mu_jobs *jobs = work->jobs;
 
     for (uint32_t i = jobs->runs_count; i-- > 0;) {
         if (jobs->runs[i].node_id == work->entry->node_id &&
             jobs->runs[i].life == work->entry->life) {
-            run_end(work, i, MU_JOB_LOST);
+            run_finish(work, i, MU_JOB_LOST);
         }
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 static struct mu_job_answer
@@ -433,32 +435,32 @@ stop_apply(const struct mu_job_work *work)
     if (run && run->stop == MU_JOB_STOP_NONE) {
         run->stop = work->entry->stop;
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 static struct mu_job_answer
 expire_apply(const struct mu_job_work *work)
 {
-    struct mu_job *job = mu_job_row_change(work->jobs, work->entry->id);
+    struct mu_job *job = mu_job_find_for_update(work->jobs, work->entry->id);
 
     if (job && job->ended_ms == 0 && job->begin_by_ms != 0 &&
         job->begin_by_ms <= work->entry->wall_ms) {
         unstarted_tasks_cancel(work, job);
-        mu_job_settle(work, job);
+        mu_job_finish_if_done(work, job);
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 /* No node can run the job as specified; the last refusal becomes its outcome. */
 static struct mu_job_answer
-give_up_apply(const struct mu_job_work *work)
+unrunnable_job_fail(const struct mu_job_work *work)
 {
     struct mu_jobs *jobs = work->jobs;
-    struct mu_job *job = mu_job_row_change(jobs, work->entry->id);
+    struct mu_job *job = mu_job_find_for_update(jobs, work->entry->id);
     uint32_t at = jobs->ends_count;
 
     if (!job || job->ended_ms != 0 || job->refused_count == 0) {
-        return mu_job_done(); /* A control request was applied in the meantime. */
+        return mu_job_answer_ok(); /* A control request was applied in the meantime. */
     }
     while (at > 0 &&
            (jobs->ends[at - 1].job != job->id || jobs->ends[at - 1].how != MU_JOB_REFUSED)) {
@@ -470,11 +472,11 @@ give_up_apply(const struct mu_job_work *work)
         end.is_final = true;
         end.ended_ms = work->entry->wall_ms;
         end.digest = (struct mu_digest){0};
-        end_add(work, &end);
+        finished_run_append(work, &end);
     }
-    mu_job_waiting_end(work, job, NULL, MU_JOB_OUTCOME_FAILED);
-    mu_job_settle(work, job);
-    return mu_job_done();
+    mu_job_finish_waiting_tasks(work, job, NULL, MU_JOB_OUTCOME_FAILED);
+    mu_job_finish_if_done(work, job);
+    return mu_job_answer_ok();
 }
 
 static struct mu_job_answer
@@ -490,13 +492,13 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
     case MU_JOB_ENTRY_STOP:
         return stop_apply(work);
     case MU_JOB_ENTRY_END:
-        return end_apply(work);
+        return run_result_apply(work);
     case MU_JOB_ENTRY_LOST:
-        return lost_apply(work);
+        return node_loss_apply(work);
     case MU_JOB_ENTRY_EXPIRE:
         return expire_apply(work);
     case MU_JOB_ENTRY_GIVE_UP:
-        return give_up_apply(work);
+        return unrunnable_job_fail(work);
     case MU_JOB_ENTRY_UPDATE:
         return mu_job_update_apply(work, epoch);
     case MU_JOB_ENTRY_PROCEDURE:
@@ -507,7 +509,7 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
     case MU_JOB_ENTRY_TYPES_COUNT:
         break;
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 struct mu_job_answer

@@ -216,7 +216,7 @@ struct mu_job_series {
     const char *calendar; /* What 'next_due_ms' was computed from; never null. */
     uint64_t last_job;    /* The job that finished last. */
     enum mu_job_outcome last_outcome;
-    int32_t last_status; /* As mu_job_end_status(). */
+    int32_t last_status; /* As mu_job_run_exit_status(). */
     int64_t last_ended_ms;
     int64_t last_success_ms;
 };
@@ -351,7 +351,7 @@ struct mu_job_answer mu_job_table_apply(struct mu_jobs *jobs, struct mu_arena *a
                                         const struct mu_job_entry *entry);
 
 /* Validates a submission independently of the table. 'err' gets the cause and the remedy. */
-MU_NODISCARD int mu_job_check(const struct mu_job *job, struct mu_errbuf *err);
+MU_NODISCARD int mu_job_validate_submission(const struct mu_job *job, struct mu_errbuf *err);
 
 /* Lookups; they return null if nothing is found. */
 const struct mu_job *mu_job_table_find(const struct mu_jobs *jobs, uint64_t id);
@@ -360,12 +360,12 @@ const struct mu_job_run *mu_job_table_find_run(const struct mu_jobs *jobs, uint6
 const struct mu_job_series *mu_job_table_find_series(const struct mu_jobs *jobs, const char *name);
 
 /* How many parts wait, including those that pause before a retry. */
-uint32_t mu_job_waiting(const struct mu_job *job);
+uint32_t mu_job_count_waiting_tasks(const struct mu_job *job);
 
 /* How many waiting parts do not pause at 'wall_ms', and the i-th of them in the order in
  * which they must be granted. Holds, dependencies and limits are not considered. */
-uint32_t mu_job_ready_count(const struct mu_job *job, int64_t wall_ms);
-uint32_t mu_job_ready_task(const struct mu_job *job, int64_t wall_ms, uint32_t i);
+uint32_t mu_job_ready_tasks_count(const struct mu_job *job, int64_t wall_ms);
+uint32_t mu_job_nth_ready_task(const struct mu_job *job, int64_t wall_ms, uint32_t i);
 
 /* When the next pause ends after 'wall_ms'; 0: no part pauses. */
 int64_t mu_job_next_ready_ms(const struct mu_job *job, int64_t wall_ms);
@@ -375,7 +375,7 @@ bool mu_job_has_unstarted(const struct mu_job *job);
 
 /* The index that the user knows a part by, and the part of an index (0: there is none). */
 uint32_t mu_job_task_index(const struct mu_job *job, uint32_t part);
-uint32_t mu_job_task_part(const struct mu_job *job, uint64_t index);
+uint32_t mu_job_task_part_from_index(const struct mu_job *job, uint64_t index);
 
 /* The amount of 'name' that the user asked for; 0: none, or only the implied cpu=1. */
 int32_t mu_job_declared_need(const struct mu_job *job, const char *name);
@@ -386,16 +386,16 @@ enum mu_job_outcome mu_job_outcome(const struct mu_job *job);
 const char *mu_job_outcome_name(enum mu_job_outcome outcome);
 
 /* "success", "failure" or "any". */
-const char *mu_job_after_name(enum mu_job_after kind);
+const char *mu_job_dependency_kind_name(enum mu_job_after kind);
 
 /* The exit status that stands for the end of a run, as in muster-job(8). */
-int32_t mu_job_end_status(enum mu_job_end_cause how, int32_t rc);
+int32_t mu_job_run_exit_status(enum mu_job_end_cause how, int32_t rc);
 
 /* A boot identity as a number. */
 uint64_t mu_job_hash_boot_id(const char *boot_id);
 
 /* Recomputes the totals from the rows; 'arena' is that of the table. */
-void mu_job_table_count(struct mu_jobs *jobs, struct mu_arena *arena);
+void mu_job_table_recompute_totals(struct mu_jobs *jobs, struct mu_arena *arena);
 
 /* Visits the whole table, and one entry; see archive.h. What is read is bounded and
  * in order. */

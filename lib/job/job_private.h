@@ -18,7 +18,7 @@ struct mu_job_work {
 };
 
 static inline struct mu_job_answer
-mu_job_done(void)
+mu_job_answer_ok(void)
 {
     return (struct mu_job_answer){.text = ""};
 }
@@ -28,17 +28,17 @@ struct mu_job_answer mu_job_refuse(const struct mu_job_work *work, int error, co
                                    ...);
 
 /* The only way to a row that is there already and is to change; null: there is none. */
-struct mu_job *mu_job_row_change(const struct mu_jobs *jobs, uint64_t id);
+struct mu_job *mu_job_find_for_update(const struct mu_jobs *jobs, uint64_t id);
 
 /* The member of 'counts' for 'outcome'. */
-uint32_t *mu_job_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome);
+uint32_t *mu_job_outcome_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome);
 
 /* Gives 'outcome' to the waiting parts for which 'is_selected[part]' is set; null: to all. */
-void mu_job_waiting_end(const struct mu_job_work *work, struct mu_job *job, const bool *is_selected,
-                        enum mu_job_outcome outcome);
+void mu_job_finish_waiting_tasks(const struct mu_job_work *work, struct mu_job *job,
+                                 const bool *is_selected, enum mu_job_outcome outcome);
 
 /* Finishes 'job' if nothing of it waits or runs any more. Rows can move afterwards. */
-void mu_job_settle(const struct mu_job_work *work, struct mu_job *job);
+void mu_job_finish_if_done(const struct mu_job_work *work, struct mu_job *job);
 
 /* Apply MU_JOB_ENTRY_SUBMIT (submit.c) and MU_JOB_ENTRY_CONTROL (control.c). */
 struct mu_job_answer mu_job_submit_apply(const struct mu_job_work *work);
@@ -55,10 +55,10 @@ struct mu_job_answer mu_job_procedure_apply(const struct mu_job_work *work);
 MU_NODISCARD int mu_job_series_submit(const struct mu_job_work *work);
 
 /* For a submission whose job exists already: stores its times, if it announces any. */
-void mu_job_series_repeat(const struct mu_job_work *work);
+void mu_job_series_handle_duplicate(const struct mu_job_work *work);
 
 /* Records the result of 'job', which has just finished, in its series if it has one. */
-void mu_job_series_finish(struct mu_jobs *jobs, const struct mu_job *job);
+void mu_job_series_record_result(struct mu_jobs *jobs, const struct mu_job *job);
 
 /* Applies MU_JOB_ENTRY_REMOVE_SERIES. */
 void mu_job_series_remove(struct mu_jobs *jobs, const struct mu_job_entry *entry);

@@ -7,7 +7,7 @@
 #include "job/spec.h"
 
 static void
-string_add(struct mu_text_buffer *text, const char *name, const char *value)
+string_field_append(struct mu_text_buffer *text, const char *name, const char *value)
 {
     if (*value) {
         mu_text_buffer_add(text, "  %s: %s\n", name, mu_shell_words_quote(text->arena, value));
@@ -15,7 +15,7 @@ string_add(struct mu_text_buffer *text, const char *name, const char *value)
 }
 
 static void
-number_add(struct mu_text_buffer *text, const char *name, int64_t value)
+number_field_append(struct mu_text_buffer *text, const char *name, int64_t value)
 {
     if (value != 0) {
         mu_text_buffer_add(text, "  %s: %" PRId64 "\n", name, value);
@@ -25,14 +25,15 @@ number_add(struct mu_text_buffer *text, const char *name, int64_t value)
 static void
 spec_describe(const struct mu_job_spec *spec, struct mu_text_buffer *text)
 {
-    string_add(text, "directory", spec->folder);
-    string_add(text, "output", spec->output);
+    string_field_append(text, "directory", spec->folder);
+    string_field_append(text, "output", spec->output);
     for (uint32_t i = 0; i < spec->environment_count; i++) {
         const struct mu_pair *pair = &spec->environment[i];
 
-        string_add(text, "env", mu_text_make(text->arena, "%s=%s", pair->name, pair->value));
+        string_field_append(text, "env",
+                            mu_text_make(text->arena, "%s=%s", pair->name, pair->value));
     }
-    string_add(text, "script", spec->script);
+    string_field_append(text, "script", spec->script);
     mu_text_buffer_add(text, "  command:");
     for (uint32_t i = 0; i < spec->words_count; i++) {
         mu_text_buffer_add(text, " %s", mu_shell_words_quote(text->arena, spec->words[i]));
@@ -50,25 +51,25 @@ job_describe(const struct mu_job *job, struct mu_text_buffer *text)
     mu_text_buffer_add(text, "  tasks: %u, from %u to %u; %u succeeded, %u were running\n",
                        job->parts, mu_job_task_index(job, 1), mu_job_task_index(job, job->parts),
                        job->counts.ok, job->running);
-    string_add(text, "name", job->name);
-    string_add(text, "user", job->user);
-    string_add(text, "schedule", job->series);
-    string_add(text, "queue", job->queue);
-    string_add(text, "node", job->node);
-    string_add(text, "resource", job->resource);
-    number_add(text, "priority", job->priority);
-    number_add(text, "parallel tasks", job->at_once);
-    number_add(text, "retries", job->retries);
-    number_add(text, "retry delay (ms)", job->retry_delay_ms);
-    number_add(text, "time limit (ms)", job->limit_ms);
-    number_add(text, "earliest start (Unix time)", job->not_before_ms / 1000);
-    number_add(text, "latest start (Unix time)", job->begin_by_ms / 1000);
+    string_field_append(text, "name", job->name);
+    string_field_append(text, "user", job->user);
+    string_field_append(text, "schedule", job->series);
+    string_field_append(text, "queue", job->queue);
+    string_field_append(text, "node", job->node);
+    string_field_append(text, "resource", job->resource);
+    number_field_append(text, "priority", job->priority);
+    number_field_append(text, "parallel tasks", job->at_once);
+    number_field_append(text, "retries", job->retries);
+    number_field_append(text, "retry delay (ms)", job->retry_delay_ms);
+    number_field_append(text, "time limit (ms)", job->limit_ms);
+    number_field_append(text, "earliest start (Unix time)", job->not_before_ms / 1000);
+    number_field_append(text, "latest start (Unix time)", job->begin_by_ms / 1000);
     for (uint32_t i = 0; i < job->needs_count; i++) {
         mu_text_buffer_add(text, "  needs: %s=%d\n", job->needs[i].name, job->needs[i].amount);
     }
     for (uint32_t i = 0; i < job->after_count; i++) {
         mu_text_buffer_add(text, "  after: job %" PRIu64 ", %s\n", job->after[i],
-                           mu_job_after_name(job->after_kinds[i]));
+                           mu_job_dependency_kind_name(job->after_kinds[i]));
     }
     if (mu_job_spec_read(job->spec, text->arena, &spec) == 0) {
         spec_describe(&spec, text);

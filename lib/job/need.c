@@ -11,7 +11,7 @@ enum {
 };
 
 static int64_t
-memory_read(const char *text)
+memory_parse_mib(const char *text)
 {
     static const char units[] = "kmgt";
     const char *unit;
@@ -40,12 +40,12 @@ memory_read(const char *text)
 }
 
 int32_t
-mu_job_need_read(const char *name, const char *text)
+mu_job_need_parse_amount(const char *name, const char *text)
 {
     int64_t amount = 0;
 
     if (mu_text_parse_int64(text, &amount) < 0) {
-        amount = strcmp(name, "memory") == 0 ? memory_read(text) : 0;
+        amount = strcmp(name, "memory") == 0 ? memory_parse_mib(text) : 0;
     }
     return amount < 1 || amount > INT32_MAX ? 0 : (int32_t)amount;
 }

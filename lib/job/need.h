@@ -14,7 +14,7 @@
 /* Returns the amount 'text' of the capacity 'name', or 0 unless it is a positive integer.
  * Memory is in MiB, or has one of the units K, M, G and T, which count in powers of 1024 and
  * can be followed by "B" or "iB"; it is rounded up to MiB. */
-int32_t mu_job_need_read(const char *name, const char *text);
+int32_t mu_job_need_parse_amount(const char *name, const char *text);
 
 /* Returns whether the valid amount 'text' has a unit. */
 bool mu_job_need_has_unit(const char *text);

@@ -6,7 +6,7 @@
 #include "job/pick_private.h"
 
 struct mu_job_entry *
-mu_pick_add(struct mu_pick *pick, enum mu_job_entry_type type)
+mu_pick_add_entry(struct mu_pick *pick, enum mu_job_entry_type type)
 {
     struct mu_job_entry *entry;
 
@@ -20,7 +20,7 @@ mu_pick_add(struct mu_pick *pick, enum mu_job_entry_type type)
 }
 
 static bool
-is_full(const struct mu_pick *pick)
+is_entry_list_full(const struct mu_pick *pick)
 {
     return pick->entries.count >= pick->max;
 }
@@ -92,27 +92,27 @@ limits_check(const struct mu_pick *pick, const struct mu_pick_user *user)
 static void
 task_grant(struct mu_pick *pick, struct mu_pick_turn *turn, struct mu_pick_host *host)
 {
-    struct mu_job_entry *entry = mu_pick_add(pick, MU_JOB_ENTRY_GRANT);
+    struct mu_job_entry *entry = mu_pick_add_entry(pick, MU_JOB_ENTRY_GRANT);
     struct mu_pick_user *user = turn->flow->user;
 
     entry->id = turn->job->id;
-    entry->part = mu_job_ready_task(turn->job, pick->context->wall_ms, turn->granted++);
+    entry->part = mu_job_nth_ready_task(turn->job, pick->context->wall_ms, turn->granted++);
     entry->node_id = host->node->id;
     entry->life = host->node->life;
-    mu_pick_allocate(pick, host, turn->job);
+    mu_pick_allocate_capacity(pick, host, turn->job);
     turn->since_ms = pick->context->wall_ms;
     turn->is_aged = false;
     if (user) {
         user->served = pick->context->jobs->next_run + pick->entries.count;
         user->tasks++;
-        user->weight += mu_pick_weight(turn->job);
+        user->weight += mu_pick_task_cpu_count(turn->job);
     }
 }
 
 static void
 task_defer(struct mu_pick *pick, struct mu_pick_turn *turn)
 {
-    const struct mu_pick_host *host = mu_pick_reserve(pick, turn);
+    const struct mu_pick_host *host = mu_pick_reserve_capacity(pick, turn);
 
     /* Otherwise the user's smaller jobs would keep the user at the limit. */
     if (host && turn->flow->user) {
@@ -126,7 +126,7 @@ task_defer(struct mu_pick *pick, struct mu_pick_turn *turn)
 
 /* Grants one task, or ends the turn with a verdict. */
 static void
-turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
+task_try_grant(struct mu_pick *pick, struct mu_pick_turn *turn)
 {
     struct mu_pick_host *host;
 
@@ -138,7 +138,7 @@ turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
     if (turn->verdict != MU_PICK_OPEN) {
         return;
     }
-    host = mu_pick_choose(pick, turn);
+    host = mu_pick_choose_host(pick, turn);
     if (host) {
         task_grant(pick, turn, host);
     } else {
@@ -148,7 +148,7 @@ turn_take(struct mu_pick *pick, struct mu_pick_turn *turn)
 
 /* Drops the turns that are over, and returns the flow with the user's next turn. */
 static struct mu_pick_flow *
-flow_advance(struct mu_pick_flow *flow)
+flow_skip_finished_turns(struct mu_pick_flow *flow)
 {
     while (flow->head ? is_turn_finished(flow->head) : flow->lower != NULL) {
         if (flow->head) {
@@ -162,21 +162,21 @@ flow_advance(struct mu_pick_flow *flow)
 
 /* Serves 'count' flows of one level until none has a turn left. */
 static void
-level_serve(struct mu_pick *pick, struct mu_pick_flow **flows, size_t count)
+priority_level_schedule(struct mu_pick *pick, struct mu_pick_flow **flows, size_t count)
 {
     for (size_t i = count; i > 0; i--) {
-        flows[i - 1] = flow_advance(flows[i - 1]);
-        mu_pick_flows_sift(pick, flows, count, i - 1);
+        flows[i - 1] = flow_skip_finished_turns(flows[i - 1]);
+        mu_pick_flow_heap_sift_down(pick, flows, count, i - 1);
     }
-    while (!is_full(pick) && flows[0]->head) {
-        turn_take(pick, flows[0]->head);
-        flows[0] = flow_advance(flows[0]);
-        mu_pick_flows_sift(pick, flows, count, 0);
+    while (!is_entry_list_full(pick) && flows[0]->head) {
+        task_try_grant(pick, flows[0]->head);
+        flows[0] = flow_skip_finished_turns(flows[0]);
+        mu_pick_flow_heap_sift_down(pick, flows, count, 0);
     }
 }
 
 static void
-levels_serve(struct mu_pick *pick, size_t from, size_t to)
+priority_levels_schedule(struct mu_pick *pick, size_t from, size_t to)
 {
     struct mu_pick_flow **flows = pick->flows.items;
 
@@ -186,49 +186,50 @@ levels_serve(struct mu_pick *pick, size_t from, size_t to)
         while (end < to && flows[end]->level == flows[from]->level) {
             end++;
         }
-        level_serve(pick, flows + from, end - from);
+        priority_level_schedule(pick, flows + from, end - from);
         from = end;
     }
 }
 
 /* Aging gets a user one task, not all that wait: priorities must matter in a backlog too. */
 static void
-aged_serve(struct mu_pick *pick)
+aged_jobs_schedule(struct mu_pick *pick)
 {
-    for (uint32_t i = 0; i < pick->turns_count && !is_full(pick); i++) {
+    for (uint32_t i = 0; i < pick->turns_count && !is_entry_list_full(pick); i++) {
         struct mu_pick_turn *turn = &pick->turns[i];
 
         turn->is_aged = turn->is_aged && turn->flow->user->served == 0;
         if (turn->is_aged) {
-            turn_take(pick, turn);
+            task_try_grant(pick, turn);
         }
     }
 }
 
 struct mu_pick *
-mu_pick_run(const struct mu_job_context *context, struct mu_arena *arena, uint32_t max)
+mu_pick_run_scheduling_pass(const struct mu_job_context *context, struct mu_arena *arena,
+                            uint32_t max)
 {
     struct mu_pick *pick = mu_arena_new(arena, struct mu_pick, 1);
     size_t schedules = 0;
 
     *pick = (struct mu_pick){.context = context, .arena = arena, .max = max};
     mu_pick_hosts_make(pick);
-    mu_pick_evict(pick);
-    mu_pick_turns_make(pick);
+    mu_pick_evict_tasks(pick);
+    mu_pick_queue_waiting_jobs(pick);
     while (schedules < pick->flows.count && !pick->flows.items[schedules]->user) {
         schedules++;
     }
-    levels_serve(pick, 0, schedules);
-    aged_serve(pick);
-    levels_serve(pick, schedules, pick->flows.count);
+    priority_levels_schedule(pick, 0, schedules);
+    aged_jobs_schedule(pick);
+    priority_levels_schedule(pick, schedules, pick->flows.count);
     return pick;
 }
 
 uint32_t
-mu_job_pick(const struct mu_job_context *context, struct mu_arena *arena, uint32_t max,
-            struct mu_job_entry **ret_entries)
+mu_job_pick_next_entries(const struct mu_job_context *context, struct mu_arena *arena, uint32_t max,
+                         struct mu_job_entry **ret_entries)
 {
-    const struct mu_pick *pick = mu_pick_run(context, arena, max);
+    const struct mu_pick *pick = mu_pick_run_scheduling_pass(context, arena, max);
 
     *ret_entries = pick->entries.items;
     return (uint32_t)pick->entries.count;

@@ -46,7 +46,7 @@ struct mu_job_queue {
     uint32_t per_node;
 };
 
-/* Lets the calls of mu_job_why() for one scene share one trial pick. */
+/* Lets the calls of mu_job_explain_wait() for one scene share one trial pick. */
 struct mu_job_memo {
     struct mu_arena *arena; /* Lives as long as the scene. */
     struct mu_pick *pick;
@@ -67,11 +67,11 @@ struct mu_job_context {
 };
 
 /* Returns the number of entries to store now, at most 'max', and the entries on 'arena'. */
-uint32_t mu_job_pick(const struct mu_job_context *context, struct mu_arena *arena, uint32_t max,
-                     struct mu_job_entry **ret_entries);
+uint32_t mu_job_pick_next_entries(const struct mu_job_context *context, struct mu_arena *arena,
+                                  uint32_t max, struct mu_job_entry **ret_entries);
 
 /* Returns why 'job' waits, on 'arena'; null if none of its tasks does. */
-const char *mu_job_why(const struct mu_job_context *context, const struct mu_job *job,
-                       struct mu_arena *arena);
+const char *mu_job_explain_wait(const struct mu_job_context *context, const struct mu_job *job,
+                                struct mu_arena *arena);
 
 #endif /* MU_JOB_PICK_H */

@@ -31,7 +31,7 @@ free_capacity_adjust(const struct eviction *eviction, const struct mu_job *job, 
 {
     const struct mu_pick_host *host = eviction->host;
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-    uint32_t count = mu_pick_shares_cpu(job) ? 0 : mu_pick_demands(host, job, demands);
+    uint32_t count = mu_pick_shares_cpu(job) ? 0 : mu_pick_list_task_demands(host, job, demands);
     bool is_short = false;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -49,8 +49,8 @@ free_capacity_adjust(const struct eviction *eviction, const struct mu_job *job, 
 static bool
 is_evicted_before(const struct mu_job *job, const struct mu_job *other)
 {
-    if (mu_pick_level(job) != mu_pick_level(other)) {
-        return mu_pick_level(job) < mu_pick_level(other);
+    if (mu_pick_job_priority_level(job) != mu_pick_job_priority_level(other)) {
+        return mu_pick_job_priority_level(job) < mu_pick_job_priority_level(other);
     }
     return job->priority <= other->priority || strcmp(job->user, other->user) != 0;
 }
@@ -96,7 +96,7 @@ host_evict_tasks(struct mu_pick *pick, const struct mu_pick_host *host)
                                    eviction.is_going[i] ? 0 : -1);
     }
     while ((victim = victim_find(&eviction)) < host->tasks.count &&
-           (entry = mu_pick_add(pick, MU_JOB_ENTRY_STOP)) != NULL) {
+           (entry = mu_pick_add_entry(pick, MU_JOB_ENTRY_STOP)) != NULL) {
         entry->number = host->tasks.items[victim].run->number;
         entry->stop = MU_JOB_STOP_ROOM;
         eviction.is_going[victim] = true;
@@ -105,7 +105,7 @@ host_evict_tasks(struct mu_pick *pick, const struct mu_pick_host *host)
 }
 
 void
-mu_pick_evict(struct mu_pick *pick)
+mu_pick_evict_tasks(struct mu_pick *pick)
 {
     for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];

@@ -43,7 +43,7 @@ need_find(const struct mu_job *job, const char *name)
 }
 
 int64_t
-mu_pick_weight(const struct mu_job *job)
+mu_pick_task_cpu_count(const struct mu_job *job)
 {
     const struct mu_job_need *cpu = need_find(job, "cpu");
 
@@ -51,7 +51,7 @@ mu_pick_weight(const struct mu_job *job)
 }
 
 bool
-mu_pick_is_plain(const struct mu_job *job)
+mu_pick_has_default_needs(const struct mu_job *job)
 {
     return job->needs_count == 1 && job->needs[0].amount == 1 &&
            mu_text_equal(job->needs[0].name, "cpu") && mu_job_declared_need(job, "cpu") == 0;
@@ -60,12 +60,12 @@ mu_pick_is_plain(const struct mu_job *job)
 bool
 mu_pick_shares_cpu(const struct mu_job *job)
 {
-    return *job->series && mu_pick_is_plain(job);
+    return *job->series && mu_pick_has_default_needs(job);
 }
 
 uint32_t
-mu_pick_demands(const struct mu_pick_host *host, const struct mu_job *job,
-                struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX])
+mu_pick_list_task_demands(const struct mu_pick_host *host, const struct mu_job *job,
+                          struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX])
 {
     uint32_t count = 0;
     bool needs_memory = false;
@@ -87,7 +87,7 @@ mu_pick_demands(const struct mu_pick_host *host, const struct mu_job *job,
 }
 
 uint32_t
-mu_pick_queue(const struct mu_job_context *context, const struct mu_job *job)
+mu_pick_find_job_queue(const struct mu_job_context *context, const struct mu_job *job)
 {
     uint32_t i = 0;
 
@@ -112,7 +112,7 @@ mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host
 }
 
 static bool
-is_allowed(const struct mu_job_node *node, const struct mu_job *job)
+is_job_allowed_on_node(const struct mu_job_node *node, const struct mu_job *job)
 {
     bool has_resource = !*job->resource;
 
@@ -132,10 +132,10 @@ is_allowed(const struct mu_job_node *node, const struct mu_job *job)
 
 /* Hundreds of nodes can have refused a job, and each of its tasks asks about every node. */
 bool
-mu_pick_is_allowed(const struct mu_pick_host *host, const struct mu_job *job)
+mu_pick_is_allowed_on_host(const struct mu_pick_host *host, const struct mu_job *job)
 {
     if (host->permit->job != job) {
-        *host->permit = (struct mu_pick_permit){job, is_allowed(host->node, job)};
+        *host->permit = (struct mu_pick_permit){job, is_job_allowed_on_node(host->node, job)};
     }
     return host->permit->is_allowed;
 }
@@ -144,7 +144,7 @@ bool
 mu_pick_may_fit(const struct mu_pick_host *host, const struct mu_job *job)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-    uint32_t count = mu_pick_demands(host, job, demands);
+    uint32_t count = mu_pick_list_task_demands(host, job, demands);
 
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_pick_demand *demand = &demands[i];
@@ -160,15 +160,15 @@ mu_pick_may_fit(const struct mu_pick_host *host, const struct mu_job *job)
 }
 
 bool
-mu_pick_is_suitable(const struct mu_pick_host *host, const struct mu_job *job)
+mu_pick_is_host_suitable(const struct mu_pick_host *host, const struct mu_job *job)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
     uint32_t count;
 
-    if (host->node->obstacle || !mu_pick_is_allowed(host, job)) {
+    if (host->node->obstacle || !mu_pick_is_allowed_on_host(host, job)) {
         return false;
     }
-    count = mu_pick_demands(host, job, demands);
+    count = mu_pick_list_task_demands(host, job, demands);
     for (uint32_t i = 0; i < count; i++) {
         if (!demands[i].pool || demands[i].pool->usable < demands[i].amount) {
             return false;
@@ -180,24 +180,24 @@ mu_pick_is_suitable(const struct mu_pick_host *host, const struct mu_job *job)
 static void
 queue_count_task(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job)
 {
-    uint32_t queue = mu_pick_queue(pick->context, job);
+    uint32_t queue = mu_pick_find_job_queue(pick->context, job);
 
     pick->queue_tasks[queue]++;
     host->queue_tasks[queue]++;
 }
 
 void
-mu_pick_allocate(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job)
+mu_pick_allocate_capacity(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-    uint32_t count = mu_pick_demands(host, job, demands);
+    uint32_t count = mu_pick_list_task_demands(host, job, demands);
 
     for (uint32_t i = 0; i < count; i++) {
         if (demands[i].pool) {
             demands[i].pool->free -= demands[i].amount;
         }
     }
-    host->weight += mu_pick_weight(job);
+    host->weight += mu_pick_task_cpu_count(job);
     host->scheduled += mu_pick_shares_cpu(job) ? 1 : 0;
     host->progress_ms = pick->context->wall_ms;
     pick->runs_count++;
@@ -209,7 +209,7 @@ mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
                         const struct mu_pick_turn *turn)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-    uint32_t count = mu_pick_demands(host, turn->job, demands);
+    uint32_t count = mu_pick_list_task_demands(host, turn->job, demands);
 
     for (uint32_t i = 0; i < count; i++) {
         struct mu_pick_pool *pool = demands[i].pool;
@@ -221,14 +221,14 @@ mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
     }
     host->scheduled_reserved += mu_pick_shares_cpu(turn->job) ? 1 : 0;
     host->holder = host->holder ? host->holder : turn;
-    pick->is_queue_reserved[mu_pick_queue(pick->context, turn->job)] = true;
+    pick->is_queue_reserved[mu_pick_find_job_queue(pick->context, turn->job)] = true;
     queue_count_task(pick, host, turn->job);
 }
 
 /* Limits the memory to what the node reports as available. A task that has not yet allocated
  * all that it declared still may, so the rest is not free. */
 static void
-memory_measure(struct mu_pick *pick, struct mu_pick_host *host)
+memory_limit_to_available(struct mu_pick *pick, struct mu_pick_host *host)
 {
     const struct mu_load *load = host->node->load;
     struct mu_map counted; /* By job: measured memory that a task accounts for. */
@@ -262,7 +262,7 @@ memory_measure(struct mu_pick *pick, struct mu_pick_host *host)
 }
 
 static void
-cpu_measure(struct mu_pick_host *host)
+spare_cpu_estimate(struct mu_pick_host *host)
 {
     const struct mu_load *load = host->node->load;
     int64_t capacity = load ? load->cpu_capacity_milli : 0;
@@ -326,13 +326,13 @@ mu_pick_hosts_make(struct mu_pick *pick)
             struct mu_pick_host *host = &pick->hosts[position - 1];
 
             *mu_vec_add(pick->arena, &host->tasks) = (struct mu_pick_task){run, job};
-            mu_pick_allocate(pick, host, job);
+            mu_pick_allocate_capacity(pick, host, job);
             host->progress_ms = run->granted_ms;
         }
     }
     pick->runs_count = jobs->runs_count;
     for (uint32_t i = 0; i < context->nodes_count; i++) {
-        memory_measure(pick, &pick->hosts[i]);
-        cpu_measure(&pick->hosts[i]);
+        memory_limit_to_available(pick, &pick->hosts[i]);
+        spare_cpu_estimate(&pick->hosts[i]);
     }
 }

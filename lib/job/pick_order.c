@@ -51,7 +51,7 @@ maximum(int64_t a, int64_t b)
 }
 
 static struct activity *
-activity_note(struct reading *reading, uint64_t id, uint64_t number, int64_t granted_ms)
+job_activity_record(struct reading *reading, uint64_t id, uint64_t number, int64_t granted_ms)
 {
     uint32_t *position = mu_map_at(&reading->activity_positions, id);
     struct activity *activity;
@@ -69,7 +69,7 @@ activity_note(struct reading *reading, uint64_t id, uint64_t number, int64_t gra
 }
 
 static void
-recent_end_note(const struct mu_pick *pick, struct activity *activity, uint32_t node_id)
+recent_finish_count(const struct mu_pick *pick, struct activity *activity, uint32_t node_id)
 {
     activity->recent_ends++;
     for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
@@ -81,13 +81,14 @@ recent_end_note(const struct mu_pick *pick, struct activity *activity, uint32_t 
 }
 
 static void
-activities_read(struct reading *reading)
+job_activities_read(struct reading *reading)
 {
     const struct mu_jobs *jobs = reading->pick->context->jobs;
 
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         const struct mu_job_run *run = &jobs->runs[i];
-        struct activity *activity = activity_note(reading, run->job, run->number, run->granted_ms);
+        struct activity *activity =
+            job_activity_record(reading, run->job, run->number, run->granted_ms);
 
         activity->running_since_ms = run->granted_ms;
         activity->has_long_run |= reading->pick->context->wall_ms - run->granted_ms >= LONG_MS;
@@ -95,7 +96,8 @@ activities_read(struct reading *reading)
     for (uint32_t i = jobs->ends_count > ENDS_READ ? jobs->ends_count - ENDS_READ : 0;
          i < jobs->ends_count; i++) {
         const struct mu_job_end *end = &jobs->ends[i];
-        struct activity *activity = activity_note(reading, end->job, end->number, end->granted_ms);
+        struct activity *activity =
+            job_activity_record(reading, end->job, end->number, end->granted_ms);
 
         activity->last_end_ms = end->ended_ms;
         activity->ends++;
@@ -103,13 +105,13 @@ activities_read(struct reading *reading)
             end->how == MU_JOB_EXITED && end->rc == 0 && end->ended_ms == end->granted_ms;
         if (end->how == MU_JOB_EXITED &&
             reading->pick->context->wall_ms - end->ended_ms < RECENT_MS) {
-            recent_end_note(reading->pick, activity, end->node_id);
+            recent_finish_count(reading->pick, activity, end->node_id);
         }
     }
 }
 
 int32_t
-mu_pick_level(const struct mu_job *job)
+mu_pick_job_priority_level(const struct mu_job *job)
 {
     bool is_from_root = *job->series || job->is_priority_granted || strcmp(job->user, "root") == 0;
 
@@ -146,19 +148,20 @@ flow_find(struct reading *reading, const struct mu_job *job)
     uint32_t *position;
 
     if (last && last->priority == job->priority && !*last->series == !*job->series &&
-        reading->last_flow->level == mu_pick_level(job) && strcmp(last->user, job->user) == 0) {
+        reading->last_flow->level == mu_pick_job_priority_level(job) &&
+        strcmp(last->user, job->user) == 0) {
         return reading->last_flow;
     }
     user = user_find(reading, job);
     position = mu_map_at(&reading->flow_positions,
                          (uint64_t)(user ? user->number : 0) << 33 |
-                             (uint64_t)(mu_pick_level(job) == job->priority) << 32 |
+                             (uint64_t)(mu_pick_job_priority_level(job) == job->priority) << 32 |
                              (uint32_t)job->priority);
     if (*position == 0) {
         struct mu_pick_flow *flow = mu_arena_new(pick->arena, struct mu_pick_flow, 1);
 
         *flow = (struct mu_pick_flow){
-            .user = user, .priority = job->priority, .level = mu_pick_level(job)};
+            .user = user, .priority = job->priority, .level = mu_pick_job_priority_level(job)};
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
         *mu_vec_add(pick->arena, &pick->flows) = flow;
         *position = (uint32_t)pick->flows.count;
@@ -173,7 +176,8 @@ static bool
 is_unschedulable(const struct mu_pick *pick, const struct mu_job *job)
 {
     for (uint32_t i = 0; job->refused_count > 0 && i < pick->context->nodes_count; i++) {
-        if (mu_pick_is_allowed(&pick->hosts[i], job) && mu_pick_may_fit(&pick->hosts[i], job)) {
+        if (mu_pick_is_allowed_on_host(&pick->hosts[i], job) &&
+            mu_pick_may_fit(&pick->hosts[i], job)) {
             return false;
         }
     }
@@ -182,10 +186,10 @@ is_unschedulable(const struct mu_pick *pick, const struct mu_job *job)
 
 /* Half of the entries stay available, so that a mass of expired jobs delays no other. */
 static void
-job_end(struct mu_pick *pick, const struct mu_job *job, enum mu_job_entry_type type)
+job_abandon(struct mu_pick *pick, const struct mu_job *job, enum mu_job_entry_type type)
 {
     struct mu_job_entry *entry =
-        pick->entries.count <= pick->max / 2 ? mu_pick_add(pick, type) : NULL;
+        pick->entries.count <= pick->max / 2 ? mu_pick_add_entry(pick, type) : NULL;
 
     if (entry) {
         entry->id = job->id;
@@ -194,7 +198,7 @@ job_end(struct mu_pick *pick, const struct mu_job *job, enum mu_job_entry_type t
 
 /* Returns how many tasks of 'job' may start if there is capacity. */
 static uint32_t
-job_review(struct mu_pick *pick, const struct mu_job *job)
+startable_tasks_count(struct mu_pick *pick, const struct mu_job *job)
 {
     const struct mu_job_context *context = pick->context;
     uint32_t ready;
@@ -205,7 +209,7 @@ job_review(struct mu_pick *pick, const struct mu_job *job)
     if (job->begin_by_ms != 0 && job->begin_by_ms <= context->wall_ms &&
         mu_job_has_unstarted(job)) {
         if (job->begin_by_ms <= context->wall_ms - context->table_lag_ms) {
-            job_end(pick, job, MU_JOB_ENTRY_EXPIRE); /* Earlier, the table would ignore it. */
+            job_abandon(pick, job, MU_JOB_ENTRY_EXPIRE); /* Earlier, the table would ignore it. */
         }
         return 0;
     }
@@ -213,9 +217,9 @@ job_review(struct mu_pick *pick, const struct mu_job *job)
         context->obstacle || (job->at_once > 0 && job->running >= job->at_once)) {
         return 0;
     }
-    ready = mu_job_ready_count(job, context->wall_ms);
+    ready = mu_job_ready_tasks_count(job, context->wall_ms);
     if (ready > 0 && is_unschedulable(pick, job)) {
-        job_end(pick, job, MU_JOB_ENTRY_GIVE_UP);
+        job_abandon(pick, job, MU_JOB_ENTRY_GIVE_UP);
         return 0;
     }
     return job->at_once > 0 && ready > job->at_once - job->running ? job->at_once - job->running
@@ -225,8 +229,8 @@ job_review(struct mu_pick *pick, const struct mu_job *job)
 /* A job ages while neither it nor an older job of its user gets anything. To wait behind the
  * user's own older jobs is not to starve. */
 static void
-turn_add(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *job,
-         const struct activity *activity, uint32_t ready)
+job_turn_enqueue(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *job,
+                 const struct activity *activity, uint32_t ready)
 {
     const struct mu_job_context *context = pick->context;
     const struct mu_pick_user *user = flow->user;
@@ -249,12 +253,12 @@ turn_add(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *j
 }
 
 static void
-job_read(struct reading *reading, const struct mu_job *job)
+job_add_to_flow(struct reading *reading, const struct mu_job *job)
 {
     static const struct activity none = {0};
     uint32_t position = mu_map_find(&reading->activity_positions, job->id);
     const struct activity *activity = position ? &reading->activities.items[position - 1] : &none;
-    uint32_t ready = job_review(reading->pick, job);
+    uint32_t ready = startable_tasks_count(reading->pick, job);
     struct mu_pick_flow *flow;
     struct mu_pick_user *user;
 
@@ -268,14 +272,14 @@ job_read(struct reading *reading, const struct mu_job *job)
         user->running_since_ms = maximum(user->running_since_ms, activity->running_since_ms);
         user->last_end_ms = maximum(user->last_end_ms, activity->last_end_ms);
         user->tasks += job->running;
-        user->weight += job->running * mu_pick_weight(job);
+        user->weight += job->running * mu_pick_task_cpu_count(job);
     }
     if (user && !user->is_active && (job->running > 0 || ready > 0)) {
         user->is_active = true;
         reading->pick->users_count++;
     }
     if (ready > 0) {
-        turn_add(reading->pick, flow, job, activity, ready);
+        job_turn_enqueue(reading->pick, flow, job, activity, ready);
     }
 }
 
@@ -321,7 +325,7 @@ flows_sort(struct mu_pick *pick)
 }
 
 void
-mu_pick_turns_make(struct mu_pick *pick)
+mu_pick_queue_waiting_jobs(struct mu_pick *pick)
 {
     const struct mu_jobs *jobs = pick->context->jobs;
     struct reading reading = {.pick = pick};
@@ -329,10 +333,10 @@ mu_pick_turns_make(struct mu_pick *pick)
     mu_map_init(&reading.activity_positions, pick->arena);
     mu_map_init(&reading.flow_positions, pick->arena);
     mu_index_init(&reading.user_positions, pick->arena);
-    activities_read(&reading);
+    job_activities_read(&reading);
     pick->turns = mu_arena_new(pick->arena, struct mu_pick_turn, jobs->totals.open + 1);
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
-        job_read(&reading, &jobs->jobs[i]);
+        job_add_to_flow(&reading, &jobs->jobs[i]);
     }
     flows_sort(pick);
 }
@@ -348,7 +352,7 @@ fair_share_rank(const struct mu_pick *pick, const struct mu_pick_user *user)
 /* When the user was last served, as a run number. Younger jobs that pass a wide job do not count
  * against it, unless the user has put it ahead of older ones. */
 static uint64_t
-last_served(const struct mu_pick_flow *flow)
+user_last_run_number(const struct mu_pick_flow *flow)
 {
     if (flow->user && flow->user->served > 0) {
         return flow->user->served;
@@ -358,7 +362,8 @@ last_served(const struct mu_pick_flow *flow)
 }
 
 static bool
-is_before(const struct mu_pick *pick, const struct mu_pick_flow *a, const struct mu_pick_flow *b)
+is_flow_served_before(const struct mu_pick *pick, const struct mu_pick_flow *a,
+                      const struct mu_pick_flow *b)
 {
     uint64_t a_run;
     uint64_t b_run;
@@ -366,8 +371,8 @@ is_before(const struct mu_pick *pick, const struct mu_pick_flow *a, const struct
     if (!a->head || !b->head) {
         return a->head != NULL;
     }
-    a_run = last_served(a);
-    b_run = last_served(b);
+    a_run = user_last_run_number(a);
+    b_run = user_last_run_number(b);
     if (fair_share_rank(pick, a->user) != fair_share_rank(pick, b->user)) {
         return fair_share_rank(pick, a->user) < fair_share_rank(pick, b->user);
     }
@@ -375,13 +380,14 @@ is_before(const struct mu_pick *pick, const struct mu_pick_flow *a, const struct
 }
 
 void
-mu_pick_flows_sift(const struct mu_pick *pick, struct mu_pick_flow **flows, size_t count, size_t at)
+mu_pick_flow_heap_sift_down(const struct mu_pick *pick, struct mu_pick_flow **flows, size_t count,
+                            size_t at)
 {
     for (size_t child = 2 * at + 1; child < count; at = child, child = 2 * at + 1) {
         struct mu_pick_flow *parent = flows[at];
 
-        child += child + 1 < count && is_before(pick, flows[child + 1], flows[child]);
-        if (!is_before(pick, flows[child], parent)) {
+        child += child + 1 < count && is_flow_served_before(pick, flows[child + 1], flows[child]);
+        if (!is_flow_served_before(pick, flows[child], parent)) {
             return;
         }
         flows[at] = flows[child];

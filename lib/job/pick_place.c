@@ -26,8 +26,8 @@ enum fit {
 /* Schedules that overlap each other would never leave a node to an aged job, so it may share
  * their CPUs as they share those of others. */
 static int64_t
-available_to(const struct mu_pick_turn *turn, const struct mu_pick_host *host,
-             const struct mu_pick_pool *pool)
+capacity_available_to_job(const struct mu_pick_turn *turn, const struct mu_pick_host *host,
+                          const struct mu_pick_pool *pool)
 {
     return pool->free - pool->reserved +
            (turn->is_aged && pool == host->cpu ? host->scheduled + host->scheduled_reserved : 0);
@@ -52,7 +52,7 @@ static bool
 may_share_cpu(const struct mu_pick *pick, const struct mu_pick_host *host,
               const struct mu_pick_turn *turn)
 {
-    if (!host->cpu || host->cpu->room->capacity <= 0 || !mu_pick_is_plain(turn->job)) {
+    if (!host->cpu || host->cpu->room->capacity <= 0 || !mu_pick_has_default_needs(turn->job)) {
         return false;
     }
     if (*turn->job->series) {
@@ -70,7 +70,7 @@ fit_check(const struct mu_pick *pick, const struct mu_pick_host *host,
           const struct mu_pick_turn *turn, int64_t *ret_share)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-    uint32_t count = mu_pick_demands(host, turn->job, demands);
+    uint32_t count = mu_pick_list_task_demands(host, turn->job, demands);
     enum fit fit = FIT_FREE;
 
     *ret_share = SHARE_ALL;
@@ -81,7 +81,7 @@ fit_check(const struct mu_pick *pick, const struct mu_pick_host *host,
         if (!pool || pool->room->capacity <= 0) {
             return FIT_NONE;
         }
-        left = available_to(turn, host, pool) - demands[i].amount;
+        left = capacity_available_to_job(turn, host, pool) - demands[i].amount;
         if (left < 0) {
             if (!may_share_cpu(pick, host, turn)) {
                 return FIT_NONE;
@@ -97,10 +97,10 @@ fit_check(const struct mu_pick *pick, const struct mu_pick_host *host,
 /* The CPU time per needed CPU that one more task would get, or MU_LOAD_UNKNOWN. It exceeds a
  * core on a node with idle CPUs, which fills the nodes in proportion to their spare CPU. */
 static int64_t
-speed_milli(const struct mu_pick_host *host, const struct mu_job *job)
+task_cpu_share_milli(const struct mu_pick_host *host, const struct mu_job *job)
 {
     return host->spare_milli < 0 ? MU_LOAD_UNKNOWN
-                                 : host->spare_milli / (host->weight + mu_pick_weight(job));
+                                 : host->spare_milli / (host->weight + mu_pick_task_cpu_count(job));
 }
 
 /* What the nodes that suit a job could do for it. Read once per task, not once per node. */
@@ -112,7 +112,7 @@ struct alternatives {
 };
 
 static int64_t
-core_speed_milli(const struct mu_pick_host *host)
+spare_cpu_per_core_milli(const struct mu_pick_host *host)
 {
     if (!host) {
         return -1;
@@ -122,20 +122,20 @@ core_speed_milli(const struct mu_pick_host *host)
 }
 
 static bool
-is_alternative(const struct mu_pick_host *host, const struct mu_job *job)
+is_alternative_host(const struct mu_pick_host *host, const struct mu_job *job)
 {
-    return host->spare_milli > 0 && mu_pick_is_suitable(host, job);
+    return host->spare_milli > 0 && mu_pick_is_host_suitable(host, job);
 }
 
 static struct alternatives
-alternatives_find(const struct mu_pick *pick, const struct mu_job *job)
+alternative_hosts_find(const struct mu_pick *pick, const struct mu_job *job)
 {
     struct alternatives found = {.is_known = true};
 
     for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
 
-        if (!is_alternative(host, job)) {
+        if (!is_alternative_host(host, job)) {
             continue;
         }
         found.spare_milli += host->spare_milli;
@@ -143,10 +143,10 @@ alternatives_find(const struct mu_pick *pick, const struct mu_job *job)
             pick->context->wall_ms - host->progress_ms >= MU_PICK_PATIENCE_MS) {
             continue;
         }
-        if (core_speed_milli(host) > core_speed_milli(found.fastest[0])) {
+        if (spare_cpu_per_core_milli(host) > spare_cpu_per_core_milli(found.fastest[0])) {
             found.fastest[1] = found.fastest[0];
             found.fastest[0] = host;
-        } else if (core_speed_milli(host) > core_speed_milli(found.fastest[1])) {
+        } else if (spare_cpu_per_core_milli(host) > spare_cpu_per_core_milli(found.fastest[1])) {
             found.fastest[1] = host;
         }
     }
@@ -160,8 +160,8 @@ static bool
 should_await_other_node(const struct mu_pick *pick, const struct mu_pick_host *host,
                         const struct mu_pick_turn *turn, enum fit fit, struct alternatives *all)
 {
-    int64_t speed = speed_milli(host, turn->job);
-    int64_t remaining = mu_job_waiting(turn->job) - turn->granted;
+    int64_t speed = task_cpu_share_milli(host, turn->job);
+    int64_t remaining = mu_job_count_waiting_tasks(turn->job) - turn->granted;
     int64_t others_milli;
     bool has_better;
 
@@ -170,10 +170,12 @@ should_await_other_node(const struct mu_pick *pick, const struct mu_pick_host *h
         return false;
     }
     if (!all->is_known) {
-        *all = alternatives_find(pick, turn->job);
+        *all = alternative_hosts_find(pick, turn->job);
     }
-    others_milli = all->spare_milli - (is_alternative(host, turn->job) ? host->spare_milli : 0);
-    has_better = core_speed_milli(all->fastest[all->fastest[0] == host]) >= speed * BETTER_FACTOR;
+    others_milli =
+        all->spare_milli - (is_alternative_host(host, turn->job) ? host->spare_milli : 0);
+    has_better =
+        spare_cpu_per_core_milli(all->fastest[all->fastest[0] == host]) >= speed * BETTER_FACTOR;
     if (host->is_saturated) {
         return has_better;
     }
@@ -187,7 +189,7 @@ struct offer {
 };
 
 static bool
-is_better(const struct offer *a, const struct offer *b)
+is_better_host(const struct offer *a, const struct offer *b)
 {
     if (!b->host) {
         return true;
@@ -206,9 +208,9 @@ is_better(const struct offer *a, const struct offer *b)
 }
 
 struct mu_pick_host *
-mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
+mu_pick_choose_host(const struct mu_pick *pick, struct mu_pick_turn *turn)
 {
-    uint32_t queue = mu_pick_queue(pick->context, turn->job);
+    uint32_t queue = mu_pick_find_job_queue(pick->context, turn->job);
     const struct mu_pick_host *passed = NULL;
     struct alternatives alternatives = {0};
     struct offer best = {0};
@@ -218,7 +220,7 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
         struct offer offer = {.host = host};
         enum fit fit;
 
-        if (host->node->obstacle || !mu_pick_is_allowed(host, turn->job) ||
+        if (host->node->obstacle || !mu_pick_is_allowed_on_host(host, turn->job) ||
             !mu_pick_queue_has_capacity(pick, host, queue)) {
             continue;
         }
@@ -226,8 +228,8 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
         if (fit == FIT_NONE) {
             continue;
         }
-        offer.speed = speed_milli(host, turn->job);
-        if (!is_better(&offer, &best)) {
+        offer.speed = task_cpu_share_milli(host, turn->job);
+        if (!is_better_host(&offer, &best)) {
             continue;
         }
         if (!should_await_other_node(pick, host, turn, fit, &alternatives)) {
@@ -245,14 +247,15 @@ mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn)
 
 /* How much of 'pool' the tasks hold that started before 'time_ms'. */
 static int64_t
-held_before(const struct mu_pick_host *host, const struct mu_pick_pool *pool, int64_t time_ms)
+capacity_of_older_tasks(const struct mu_pick_host *host, const struct mu_pick_pool *pool,
+                        int64_t time_ms)
 {
     int64_t held = 0;
 
     for (size_t i = 0; i < host->tasks.count && host->tasks.items[i].run->granted_ms < time_ms;
          i++) {
         struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-        uint32_t count = mu_pick_demands(host, host->tasks.items[i].job, demands);
+        uint32_t count = mu_pick_list_task_demands(host, host->tasks.items[i].job, demands);
 
         for (uint32_t k = 0; k < count; k++) {
             held += demands[k].pool == pool ? demands[k].amount : 0;
@@ -275,7 +278,7 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
                  const struct mu_pick_turn *turn)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-    uint32_t count = mu_pick_demands(host, turn->job, demands);
+    uint32_t count = mu_pick_list_task_demands(host, turn->job, demands);
     int64_t aging_ms = pick->context->aging_ms;
     int64_t halfway_ms = turn->since_ms + (pick->context->wall_ms - turn->since_ms) / 2;
     int64_t cost = 0;
@@ -285,37 +288,38 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_pick_turn *holder = demands[i].pool->holder;
 
-        is_first |= available_to(turn, host, demands[i].pool) < demands[i].amount &&
+        is_first |= capacity_available_to_job(turn, host, demands[i].pool) < demands[i].amount &&
                     (!holder || (turn->is_aged && !holder->flow->user));
     }
     for (uint32_t i = 0; is_first && i < count; i++) {
         const struct mu_pick_pool *pool = demands[i].pool;
-        int64_t lack = demands[i].amount - available_to(turn, host, pool);
+        int64_t lack = demands[i].amount - capacity_available_to_job(turn, host, pool);
         int64_t rest = pool->usable - demands[i].amount;
 
         if (lack <= 0) {
             continue;
         }
-        if (aging_ms > 0 && held_before(host, pool, halfway_ms - aging_ms) > rest) {
+        if (aging_ms > 0 && capacity_of_older_tasks(host, pool, halfway_ms - aging_ms) > rest) {
             return -1;
         }
         cost += lack * SHARE_ALL / demands[i].amount;
-        is_stuck |= held_before(host, pool, halfway_ms - YOUNG_MS) > rest;
+        is_stuck |= capacity_of_older_tasks(host, pool, halfway_ms - YOUNG_MS) > rest;
     }
     return !is_first ? -1 : is_stuck ? INT64_MAX / 2 + cost : cost;
 }
 
 struct mu_pick_host *
-mu_pick_reserve(struct mu_pick *pick, const struct mu_pick_turn *turn)
+mu_pick_reserve_capacity(struct mu_pick *pick, const struct mu_pick_turn *turn)
 {
-    uint32_t queue = mu_pick_queue(pick->context, turn->job);
+    uint32_t queue = mu_pick_find_job_queue(pick->context, turn->job);
     struct mu_pick_host *best = NULL;
     int64_t best_cost = INT64_MAX;
 
     for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         struct mu_pick_host *host = &pick->hosts[i];
 
-        if (mu_pick_is_suitable(host, turn->job) && mu_pick_queue_has_capacity(pick, host, queue)) {
+        if (mu_pick_is_host_suitable(host, turn->job) &&
+            mu_pick_queue_has_capacity(pick, host, queue)) {
             int64_t cost = reservation_cost(pick, host, turn);
 
             if (cost >= 0 && cost < best_cost) {

@@ -36,7 +36,7 @@ struct mu_pick_task {
     const struct mu_job *job;
 };
 
-/* The last answer of mu_pick_is_allowed() for a node. */
+/* The last answer of mu_pick_is_allowed_on_host() for a node. */
 struct mu_pick_permit {
     const struct mu_job *job;
     bool is_allowed;
@@ -77,7 +77,7 @@ struct mu_pick_user {
 struct mu_pick_flow {
     struct mu_pick_user *user; /* Null: these are the jobs of schedules. */
     int32_t priority;
-    int32_t level;                    /* See mu_pick_level(). */
+    int32_t level;                    /* See mu_pick_job_priority_level(). */
     struct mu_pick_turn *head, *tail; /* Turns that are not over. */
     struct mu_pick_flow *lower;       /* The user's next flow of the same level, or null. */
 };
@@ -129,59 +129,61 @@ struct mu_pick {
 /* pick.c */
 
 /* Runs a whole pick. */
-struct mu_pick *mu_pick_run(const struct mu_job_context *context, struct mu_arena *arena,
-                            uint32_t max);
+struct mu_pick *mu_pick_run_scheduling_pass(const struct mu_job_context *context,
+                                            struct mu_arena *arena, uint32_t max);
 /* Adds an entry; returns null if the pick is full. */
-struct mu_job_entry *mu_pick_add(struct mu_pick *pick, enum mu_job_entry_type type);
+struct mu_job_entry *mu_pick_add_entry(struct mu_pick *pick, enum mu_job_entry_type type);
 
 /* pick_order.c: which jobs take part, and in which order. */
 
 /* The priority of a job against the jobs of other users: only root's can be above 0. */
-int32_t mu_pick_level(const struct mu_job *job);
+int32_t mu_pick_job_priority_level(const struct mu_job *job);
 /* Fills 'turns' and 'flows', and ends the jobs that can no longer start. */
-void mu_pick_turns_make(struct mu_pick *pick);
+void mu_pick_queue_waiting_jobs(struct mu_pick *pick);
 /* Sifts the flow 'at' down a binary heap of flows of one level. The flow whose turn is next
  * is on top; flows without a turn come last. */
-void mu_pick_flows_sift(const struct mu_pick *pick, struct mu_pick_flow **flows, size_t count,
-                        size_t at);
+void mu_pick_flow_heap_sift_down(const struct mu_pick *pick, struct mu_pick_flow **flows,
+                                 size_t count, size_t at);
 
 /* pick_host.c: the accounts of the nodes. */
 
 void mu_pick_hosts_make(struct mu_pick *pick);
 /* Fills 'demands' with what a task of 'job' takes on 'host', and returns their number. */
-uint32_t mu_pick_demands(const struct mu_pick_host *host, const struct mu_job *job,
-                         struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX]);
+uint32_t mu_pick_list_task_demands(const struct mu_pick_host *host, const struct mu_job *job,
+                                   struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX]);
 /* Books a task that is granted now, or a reservation. */
-void mu_pick_allocate(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job *job);
+void mu_pick_allocate_capacity(struct mu_pick *pick, struct mu_pick_host *host,
+                               const struct mu_job *job);
 void mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
                              const struct mu_pick_turn *turn);
 /* Returns the index of the job's queue; the number of queues if it has no limits. */
-uint32_t mu_pick_queue(const struct mu_job_context *context, const struct mu_job *job);
+uint32_t mu_pick_find_job_queue(const struct mu_job_context *context, const struct mu_job *job);
 bool mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host,
                                 uint32_t queue);
 /* Whether the options of the job allow the node, and the node has not refused the job. */
-bool mu_pick_is_allowed(const struct mu_pick_host *host, const struct mu_job *job);
+bool mu_pick_is_allowed_on_host(const struct mu_pick_host *host, const struct mu_job *job);
 /* Whether the node's capacities are large enough, or might be: some are not always known. */
 bool mu_pick_may_fit(const struct mu_pick_host *host, const struct mu_job *job);
 /* Whether the node takes the job, and would have enough capacity if no task ran there. */
-bool mu_pick_is_suitable(const struct mu_pick_host *host, const struct mu_job *job);
+bool mu_pick_is_host_suitable(const struct mu_pick_host *host, const struct mu_job *job);
 /* The number of CPUs that a task competes for; at least 1. */
-int64_t mu_pick_weight(const struct mu_job *job);
+int64_t mu_pick_task_cpu_count(const struct mu_job *job);
 /* Whether the job has no needs but the implied cpu=1. */
-bool mu_pick_is_plain(const struct mu_job *job);
+bool mu_pick_has_default_needs(const struct mu_job *job);
 /* Whether it is a plain job of a schedule, which may run on a CPU that others have booked. */
 bool mu_pick_shares_cpu(const struct mu_job *job);
 
 /* pick_place.c: the choice of a node. */
 
 /* Returns the best node for the next task of a turn. If there is none, sets the verdict. */
-struct mu_pick_host *mu_pick_choose(const struct mu_pick *pick, struct mu_pick_turn *turn);
+struct mu_pick_host *mu_pick_choose_host(const struct mu_pick *pick, struct mu_pick_turn *turn);
 /* Reserves capacity for one task. Returns the node, or null if that would not help. */
-struct mu_pick_host *mu_pick_reserve(struct mu_pick *pick, const struct mu_pick_turn *turn);
+struct mu_pick_host *mu_pick_reserve_capacity(struct mu_pick *pick,
+                                              const struct mu_pick_turn *turn);
 
 /* pick_evict.c */
 
 /* Stops tasks on nodes that must be empty, and where resources need their capacity. */
-void mu_pick_evict(struct mu_pick *pick);
+void mu_pick_evict_tasks(struct mu_pick *pick);
 
 #endif /* MU_JOB_PICK_PRIVATE_H */

@@ -25,8 +25,8 @@ struct question {
 };
 
 static const char *
-dependency_why(const struct mu_job_context *context, const struct mu_job *job,
-               struct mu_arena *arena)
+dependency_wait_explain(const struct mu_job_context *context, const struct mu_job *job,
+                        struct mu_arena *arena)
 {
     for (uint32_t i = 0; i < job->after_count; i++) {
         const struct mu_job *before = mu_job_table_find(context->jobs, job->after[i]);
@@ -50,7 +50,8 @@ dependency_why(const struct mu_job_context *context, const struct mu_job *job,
 
 /* Why no task of 'job' may start, whatever is free; null if one may. */
 static const char *
-obstacle_why(const struct mu_job_context *context, const struct mu_job *job, struct mu_arena *arena)
+blocked_job_explain(const struct mu_job_context *context, const struct mu_job *job,
+                    struct mu_arena *arena)
 {
     char moment[MU_TIME_SIZE];
 
@@ -59,7 +60,7 @@ obstacle_why(const struct mu_job_context *context, const struct mu_job *job, str
                             job->id);
     }
     if (job->after_count > 0) {
-        return dependency_why(context, job, arena);
+        return dependency_wait_explain(context, job, arena);
     }
     if (job->not_before_ms > context->wall_ms) {
         mu_time_format(job->not_before_ms, moment);
@@ -71,7 +72,7 @@ obstacle_why(const struct mu_job_context *context, const struct mu_job *job, str
     if (job->at_once > 0 && job->running >= job->at_once) {
         return mu_text_make(arena, "limit of %" PRIu32 " concurrent tasks reached", job->running);
     }
-    if (mu_job_ready_count(job, context->wall_ms) == 0) {
+    if (mu_job_ready_tasks_count(job, context->wall_ms) == 0) {
         mu_time_format(mu_job_next_ready_ms(job, context->wall_ms), moment);
         return mu_text_make(arena, "next retry at %s", moment);
     }
@@ -81,12 +82,12 @@ obstacle_why(const struct mu_job_context *context, const struct mu_job *job, str
 static bool
 is_host_eligible(const struct mu_pick_host *host, const struct mu_job *job)
 {
-    return !host->node->obstacle && mu_pick_is_allowed(host, job);
+    return !host->node->obstacle && mu_pick_is_allowed_on_host(host, job);
 }
 
 /* Why no node takes the job, whatever it needs; null if one does. */
 static const char *
-closed_why(const struct question *question)
+no_eligible_node_explain(const struct question *question)
 {
     const struct mu_job_context *context = question->pick->context;
     const struct mu_job *job = question->job;
@@ -96,7 +97,7 @@ closed_why(const struct question *question)
         if (is_host_eligible(&question->pick->hosts[i], job)) {
             return NULL;
         }
-        if (!shut && mu_pick_is_allowed(&question->pick->hosts[i], job)) {
+        if (!shut && mu_pick_is_allowed_on_host(&question->pick->hosts[i], job)) {
             shut = &context->nodes[i];
         }
     }
@@ -116,7 +117,7 @@ closed_why(const struct question *question)
 }
 
 static void
-supply_add(struct supply *supply, const struct mu_pick_host *host)
+supply_add_host_capacity(struct supply *supply, const struct mu_pick_host *host)
 {
     const struct mu_pick_pool *pool = NULL;
     int64_t free;
@@ -144,7 +145,7 @@ supply_add(struct supply *supply, const struct mu_pick_host *host)
 
 /* The higher, the longer the need will be in the way; 0: some node has enough free. */
 static int
-supply_severity(const struct supply *supply)
+shortage_severity(const struct supply *supply)
 {
     return (supply->capacity < supply->demand.amount) + (supply->usable < supply->demand.amount) +
            (supply->free < supply->demand.amount);
@@ -152,7 +153,7 @@ supply_severity(const struct supply *supply)
 
 /* Returns the supply of the need that is most in the way. Some node must take the job. */
 static struct supply
-supply_find(const struct question *question)
+worst_shortage_find(const struct question *question)
 {
     const struct mu_pick *pick = question->pick;
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
@@ -163,16 +164,16 @@ supply_find(const struct question *question)
     while (!is_host_eligible(first, question->job)) {
         first++;
     }
-    count = mu_pick_demands(first, question->job, demands);
+    count = mu_pick_list_task_demands(first, question->job, demands);
     for (uint32_t i = 0; i < count; i++) {
         struct supply supply = {.demand = demands[i]};
 
         for (uint32_t k = 0; k < pick->context->nodes_count; k++) {
             if (is_host_eligible(&pick->hosts[k], question->job)) {
-                supply_add(&supply, &pick->hosts[k]);
+                supply_add_host_capacity(&supply, &pick->hosts[k]);
             }
         }
-        worst = supply_severity(&supply) > supply_severity(&worst) ? supply : worst;
+        worst = shortage_severity(&supply) > shortage_severity(&worst) ? supply : worst;
     }
     return worst;
 }
@@ -190,10 +191,10 @@ shortage_text(const struct question *question, const struct supply *supply)
 
 /* Why the job would not start even if no other task ran. */
 static const char *
-unsuitable_why(const struct question *question)
+never_fits_explain(const struct question *question)
 {
     const struct mu_pick *pick = question->pick;
-    const struct supply supply = supply_find(question);
+    const struct supply supply = worst_shortage_find(question);
     const char *shortage = shortage_text(question, &supply);
     const struct mu_job_node *shut = NULL;
     bool may_fit = false;
@@ -201,7 +202,8 @@ unsuitable_why(const struct question *question)
     for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
 
-        if (mu_pick_is_allowed(host, question->job) && mu_pick_may_fit(host, question->job)) {
+        if (mu_pick_is_allowed_on_host(host, question->job) &&
+            mu_pick_may_fit(host, question->job)) {
             may_fit |= !host->node->obstacle;
             shut = host->node->obstacle && !shut ? host->node : shut;
         }
@@ -251,7 +253,7 @@ static bool
 has_enough_free(const struct mu_pick_host *host, const struct mu_job *job)
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
-    uint32_t count = mu_pick_demands(host, job, demands);
+    uint32_t count = mu_pick_list_task_demands(host, job, demands);
 
     for (uint32_t i = 0; i < count; i++) {
         if (demands[i].pool->free < demands[i].amount) {
@@ -263,11 +265,11 @@ has_enough_free(const struct mu_pick_host *host, const struct mu_job *job)
 
 /* Why a job waits that would start on an empty node. */
 static const char *
-busy_why(const struct question *question)
+busy_nodes_explain(const struct question *question)
 {
     const struct mu_pick *pick = question->pick;
     const struct mu_pick_turn *turn = question->turn;
-    uint32_t queue = mu_pick_queue(pick->context, question->job);
+    uint32_t queue = mu_pick_find_job_queue(pick->context, question->job);
     const struct mu_pick_turn *ahead = NULL;
     bool has_queue_room = turn->host != NULL;
     struct supply supply;
@@ -277,7 +279,7 @@ busy_why(const struct question *question)
         const struct mu_pick_host *host = &pick->hosts[i];
         const struct mu_pick_turn *holder = host->holder;
 
-        if (!mu_pick_is_suitable(host, question->job) ||
+        if (!mu_pick_is_host_suitable(host, question->job) ||
             !mu_pick_queue_has_capacity(pick, host, queue)) {
             continue;
         }
@@ -292,7 +294,7 @@ busy_why(const struct question *question)
         }
         ahead = !ahead || holder->rank < ahead->rank ? holder : ahead;
     }
-    supply = supply_find(question);
+    supply = worst_shortage_find(question);
     if (!has_queue_room && (!pick->is_queue_reserved[queue] || !supply.freest)) {
         return mu_text_make(question->arena, "queue %s has reached its limit of running tasks%s",
                             question->job->queue,
@@ -308,14 +310,14 @@ busy_why(const struct question *question)
         return mu_text_make(question->arena, "%s; job %" PRIu64 " is ahead (%s)", shortage,
                             ahead->job->id, precedence_text(ahead, turn));
     }
-    return turn->host && !mu_pick_is_plain(question->job)
+    return turn->host && !mu_pick_has_default_needs(question->job)
                ? mu_text_make(question->arena, "%s; capacity on %s is being reserved for it",
                               shortage, turn->host->node->name)
                : shortage;
 }
 
 static const char *
-verdict_why(const struct question *question)
+verdict_explain(const struct question *question)
 {
     const struct mu_pick_turn *turn = question->turn;
 
@@ -340,7 +342,7 @@ verdict_why(const struct question *question)
     case MU_PICK_NO_NODE:
         break;
     }
-    return busy_why(question);
+    return busy_nodes_explain(question);
 }
 
 static const struct mu_pick_turn *
@@ -352,37 +354,38 @@ turn_find(const struct mu_pick *pick, uint64_t id)
 }
 
 static const struct mu_pick *
-trial_run(const struct mu_job_context *context, struct mu_arena *arena)
+scheduling_dry_run(const struct mu_job_context *context, struct mu_arena *arena)
 {
     struct mu_job_memo *memo = context->memo;
 
     if (!memo) {
-        return mu_pick_run(context, arena, UINT32_MAX);
+        return mu_pick_run_scheduling_pass(context, arena, UINT32_MAX);
     }
     if (!memo->pick) {
         /* The caller may move its scene. */
-        memo->pick = mu_pick_run(mu_arena_copy(memo->arena, context, sizeof(*context)), memo->arena,
-                                 UINT32_MAX);
+        memo->pick = mu_pick_run_scheduling_pass(
+            mu_arena_copy(memo->arena, context, sizeof(*context)), memo->arena, UINT32_MAX);
     }
     return memo->pick;
 }
 
 const char *
-mu_job_why(const struct mu_job_context *context, const struct mu_job *job, struct mu_arena *arena)
+mu_job_explain_wait(const struct mu_job_context *context, const struct mu_job *job,
+                    struct mu_arena *arena)
 {
     struct question question = {.job = job, .arena = arena};
     const char *why;
 
-    if (job->ended_ms != 0 || mu_job_waiting(job) == 0) {
+    if (job->ended_ms != 0 || mu_job_count_waiting_tasks(job) == 0) {
         return NULL;
     }
-    why = obstacle_why(context, job, arena);
+    why = blocked_job_explain(context, job, arena);
     if (why) {
         return why;
     }
-    question.pick = trial_run(context, arena);
+    question.pick = scheduling_dry_run(context, arena);
     question.turn = turn_find(question.pick, job->id);
-    why = closed_why(&question);
+    why = no_eligible_node_explain(&question);
     if (why) {
         return why;
     }
@@ -391,12 +394,12 @@ mu_job_why(const struct mu_job_context *context, const struct mu_job *job, struc
                                       : "its deadline for starting has passed";
     }
     if (question.turn->granted > 0 && question.turn->verdict == MU_PICK_OPEN) {
-        return verdict_why(&question);
+        return verdict_explain(&question);
     }
     for (uint32_t i = 0; i < context->nodes_count; i++) {
-        if (mu_pick_is_suitable(&question.pick->hosts[i], job)) {
-            return verdict_why(&question);
+        if (mu_pick_is_host_suitable(&question.pick->hosts[i], job)) {
+            return verdict_explain(&question);
         }
     }
-    return unsuitable_why(&question);
+    return never_fits_explain(&question);
 }

@@ -32,7 +32,7 @@ has_finished(const struct mu_job_prefetch_node *node, uint64_t number)
 }
 
 struct mu_job_prefetch
-mu_job_prefetch_find(const struct mu_jobs *jobs, const struct mu_job_prefetch_node *node)
+mu_job_prefetch_find_runs(const struct mu_jobs *jobs, const struct mu_job_prefetch_node *node)
 {
     struct mu_job_prefetch prefetch = {0};
     uint32_t busy = 0;
@@ -40,7 +40,7 @@ mu_job_prefetch_find(const struct mu_jobs *jobs, const struct mu_job_prefetch_no
     for (size_t i = 0; node->cpus > 0 && i < node->runs_count; i++) {
         const struct mu_job_run *run = mu_job_table_find_run(jobs, node->runs[i]);
         const struct mu_job *job = mu_job_table_find(jobs, run->job);
-        bool is_bulk = mu_pick_is_plain(job) && !*job->series;
+        bool is_bulk = mu_pick_has_default_needs(job) && !*job->series;
 
         if (run->number <= node->started) {
             busy += is_bulk && !has_finished(node, run->number);

@@ -43,7 +43,7 @@ int64_t mu_job_prefetch_base_depth(int64_t cpus);
  * tasks it is larger, because each commit takes CPU time from them. */
 int64_t mu_job_prefetch_depth(int64_t cpus, uint32_t recent);
 
-struct mu_job_prefetch mu_job_prefetch_find(const struct mu_jobs *jobs,
-                                            const struct mu_job_prefetch_node *node);
+struct mu_job_prefetch mu_job_prefetch_find_runs(const struct mu_jobs *jobs,
+                                                 const struct mu_job_prefetch_node *node);
 
 #endif /* MU_JOB_PREFETCH_H */

@@ -11,21 +11,21 @@
 enum { CLOCK_SKEW_MS = 60000 }; /* Between two coordinators. */
 
 bool
-mu_procedure_is_current(const struct mu_procedure *procedure, int64_t wall_ms)
+mu_procedure_is_unexpired(const struct mu_procedure *procedure, int64_t wall_ms)
 {
     return procedure->kind != MU_PROCEDURE_NONE && wall_ms < procedure->until_ms &&
            wall_ms + CLOCK_SKEW_MS >= procedure->started_ms;
 }
 
 struct mu_procedure
-mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms)
+mu_procedure_find_active(const struct mu_jobs *jobs, int64_t wall_ms)
 {
     const struct mu_update *update = &jobs->update;
 
-    if (mu_procedure_is_current(&jobs->procedures.current, wall_ms)) {
+    if (mu_procedure_is_unexpired(&jobs->procedures.current, wall_ms)) {
         return jobs->procedures.current;
     }
-    if (mu_update_is_open(update) && update->started_ms != 0) {
+    if (mu_update_is_unfinished(update) && update->started_ms != 0) {
         return (struct mu_procedure){.kind = MU_PROCEDURE_UPDATE,
                                      .node = "",
                                      .started_ms = update->started_ms,
@@ -35,7 +35,7 @@ mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms)
 }
 
 static bool
-empties_node(enum mu_procedure_kind kind)
+kind_empties_node(enum mu_procedure_kind kind)
 {
     return kind == MU_PROCEDURE_DRAIN || kind == MU_PROCEDURE_REMOVAL;
 }
@@ -50,11 +50,11 @@ has_same_owner(const struct mu_procedure *procedure, const struct mu_procedure_r
 
 /* A drain adds nothing to a procedure that is emptying the same node. */
 static bool
-is_nested(const struct mu_jobs *jobs, const struct mu_procedure *first,
-          const struct mu_procedure_request *request)
+is_redundant_drain(const struct mu_jobs *jobs, const struct mu_procedure *first,
+                   const struct mu_procedure_request *request)
 {
     return request->kind == MU_PROCEDURE_DRAIN &&
-           (mu_update_is_drained(&jobs->update, request->node) ||
+           (mu_update_is_node_drained(&jobs->update, request->node) ||
             (first->kind == MU_PROCEDURE_REMOVAL && strcmp(first->node, request->node) == 0));
 }
 
@@ -64,22 +64,22 @@ const char *
 mu_procedure_find_conflict(const struct mu_jobs *jobs, const struct mu_procedure_request *request,
                            int64_t wall_ms, struct mu_arena *arena)
 {
-    const struct mu_procedure first = mu_procedure_find(jobs, wall_ms);
+    const struct mu_procedure first = mu_procedure_find_active(jobs, wall_ms);
 
     if (first.kind == MU_PROCEDURE_NONE || has_same_owner(&first, request) ||
-        is_nested(jobs, &first, request)) {
+        is_redundant_drain(jobs, &first, request)) {
         return NULL;
     }
-    if (empties_node(request->kind) &&
+    if (kind_empties_node(request->kind) &&
         ((first.kind == MU_PROCEDURE_UPDATE && !mu_update_has_active_node(&jobs->update)) ||
-         (empties_node(first.kind) && strcmp(first.node, request->node) == 0))) {
+         (kind_empties_node(first.kind) && strcmp(first.node, request->node) == 0))) {
         return NULL;
     }
     return mu_procedure_describe(&first, arena);
 }
 
 bool
-mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wall_ms)
+mu_procedure_must_evict_tasks(const struct mu_jobs *jobs, const char *node, int64_t wall_ms)
 {
     const struct mu_procedure *drain = &jobs->procedures.current;
     const struct mu_drill_record *drill = &jobs->procedures.drill;
@@ -88,7 +88,7 @@ mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wa
         return mu_drill_record_is_draining(drill) && strcmp(drill->origin, node) == 0 &&
                wall_ms - drain->started_ms >= drill->timeout_ms / 2;
     }
-    return empties_node(drain->kind) && strcmp(drain->node, node) == 0 &&
+    return kind_empties_node(drain->kind) && strcmp(drain->node, node) == 0 &&
            (drain->kind == MU_PROCEDURE_REMOVAL ||
             wall_ms >= drain->started_ms / 2 + drain->until_ms / 2);
 }
@@ -119,7 +119,7 @@ mu_procedure_describe(const struct mu_procedure *procedure, struct mu_arena *are
 const char *
 mu_procedure_format_cancel(const struct mu_procedure *procedure, struct mu_arena *arena)
 {
-    if (empties_node(procedure->kind)) {
+    if (kind_empties_node(procedure->kind)) {
         return mu_text_make(arena, "muster node online %s", procedure->node);
     }
     return procedure->kind == MU_PROCEDURE_DRILL ? "muster drill --abort"
@@ -128,7 +128,7 @@ mu_procedure_format_cancel(const struct mu_procedure *procedure, struct mu_arena
 
 /* More changes than the revision log holds would have no revision. */
 static void
-change_add(const struct mu_job_work *work, struct mu_procedure_change change)
+config_change_record(const struct mu_job_work *work, struct mu_procedure_change change)
 {
     struct mu_procedures *record = &work->jobs->procedures;
     const uint32_t first = record->changes_count >= MU_REVISIONS_COUNT_MAX;
@@ -146,7 +146,7 @@ change_add(const struct mu_job_work *work, struct mu_procedure_change change)
 }
 
 static void
-change_withdraw(struct mu_procedures *record)
+last_balance_change_drop(struct mu_procedures *record)
 {
     record->changes_count -=
         record->current.kind == MU_PROCEDURE_BALANCE && record->changes_count > 0;
@@ -157,11 +157,11 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
 {
     struct mu_jobs *jobs = work->jobs;
     const int64_t wall_ms = work->entry->wall_ms;
-    const struct mu_procedure first = mu_procedure_find(jobs, wall_ms);
+    const struct mu_procedure first = mu_procedure_find_active(jobs, wall_ms);
     const char *conflict = mu_procedure_find_conflict(jobs, request, wall_ms, work->scratch);
 
     /* This voids a step of the update that was computed without this procedure. */
-    jobs->update.serial += mu_update_is_open(&jobs->update);
+    jobs->update.serial += mu_update_is_unfinished(&jobs->update);
     if (request->owner != MU_PROCEDURE_OWNER_CLUSTER &&
         request->owner == jobs->procedures.cancelled_owner) {
         return mu_job_refuse(work, -ECANCELED, "the %s was cancelled by another command",
@@ -170,11 +170,11 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
     if (conflict) {
         return mu_job_refuse(work, -EBUSY, "%s", conflict);
     }
-    if (is_nested(jobs, &first, request)) {
-        return mu_job_done();
+    if (is_redundant_drain(jobs, &first, request)) {
+        return mu_job_answer_ok();
     }
     if (has_same_owner(&first, request)) {
-        change_withdraw(&jobs->procedures);
+        last_balance_change_drop(&jobs->procedures);
     }
     jobs->update.baseline.is_met = false;
     jobs->procedures.current = (struct mu_procedure){
@@ -185,11 +185,11 @@ start_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
         .started_ms = has_same_owner(&first, request) ? first.started_ms : wall_ms,
         .until_ms = wall_ms + request->duration_ms};
     if (request->kind == MU_PROCEDURE_BALANCE) {
-        change_add(work, request->change);
+        config_change_record(work, request->change);
     } else if (request->drill.owner != 0) {
         jobs->procedures.drill = request->drill;
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 bool
@@ -213,7 +213,7 @@ drill_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
             request->drill.progress.serial != progress->serial + 1) {
             return mu_job_refuse(work, -ESTALE, "the live drill has changed since this step");
         }
-        if (!mu_procedure_is_current(&record->current, work->entry->wall_ms) &&
+        if (!mu_procedure_is_unexpired(&record->current, work->entry->wall_ms) &&
             record->current.started_ms > work->entry->wall_ms) {
             record->current.started_ms = work->entry->wall_ms;
         }
@@ -228,7 +228,7 @@ drill_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
     if (is_open && progress->stage == MU_DRILL_DONE) {
         record->current = (struct mu_procedure){0};
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 struct mu_job_answer
@@ -254,11 +254,11 @@ mu_job_procedure_apply(const struct mu_job_work *work)
     }
     if (has_same_owner(&record->current, &request)) {
         if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_BALANCE) {
-            change_withdraw(record);
+            last_balance_change_drop(record);
         } else if (request.action == MU_PROCEDURE_CANCEL && request.kind != MU_PROCEDURE_DRAIN) {
             record->cancelled_owner = request.owner;
         }
         record->current = (struct mu_procedure){0};
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }

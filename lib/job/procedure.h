@@ -54,7 +54,7 @@ struct mu_procedure_change {
 };
 
 struct mu_procedures {
-    struct mu_procedure current; /* Never an update. Read it with mu_procedure_find(). */
+    struct mu_procedure current; /* Never an update. Read it with mu_procedure_find_active(). */
     /* Oldest first. During MU_PROCEDURE_BALANCE, the last one is that procedure's. */
     struct mu_procedure_change *changes;
     uint32_t changes_count;
@@ -82,13 +82,13 @@ struct mu_procedure_request {
 };
 
 /* Returns whether 'procedure' has not expired. A clock step to before its start also expires it. */
-bool mu_procedure_is_current(const struct mu_procedure *procedure, int64_t wall_ms);
+bool mu_procedure_is_unexpired(const struct mu_procedure *procedure, int64_t wall_ms);
 
 /* Returns whether the current procedure is a live drill that the cluster directs. */
 bool mu_procedure_has_drill(const struct mu_procedures *record);
 
 /* Returns the procedure in progress at 'wall_ms', an update included; its kind can be NONE. */
-struct mu_procedure mu_procedure_find(const struct mu_jobs *jobs, int64_t wall_ms);
+struct mu_procedure mu_procedure_find_active(const struct mu_jobs *jobs, int64_t wall_ms);
 
 /* The admission rule. Returns the description of the procedure that 'request' must wait for, or
  * null. */
@@ -97,7 +97,7 @@ const char *mu_procedure_find_conflict(const struct mu_jobs *jobs,
                                        struct mu_arena *arena);
 
 /* Returns whether the tasks on 'node' must stop now, so that its drain meets the deadline. */
-bool mu_procedure_must_evict(const struct mu_jobs *jobs, const char *node, int64_t wall_ms);
+bool mu_procedure_must_evict_tasks(const struct mu_jobs *jobs, const char *node, int64_t wall_ms);
 
 /* Return the name that muster-api(7) documents, and one human-readable line. */
 const char *mu_procedure_kind_name(enum mu_procedure_kind kind);
@@ -122,6 +122,6 @@ struct mu_job_entry mu_procedure_make_entry(struct mu_procedure_request request,
                                             struct mu_arena *arena);
 
 /* Returns whether 'entry' needs MU_FEATURE_PROCEDURE. Release 0.3 cannot decode such an entry. */
-bool mu_procedure_is_gated(const struct mu_job_entry *entry);
+bool mu_procedure_needs_feature_level(const struct mu_job_entry *entry);
 
 #endif /* MU_JOB_PROCEDURE_H */

@@ -7,7 +7,7 @@
 #define RECORD_TAG UINT64_MAX
 
 static void
-visit_end(struct mu_archive *archive, struct mu_balance_end *end)
+visit_move_endpoint(struct mu_archive *archive, struct mu_balance_end *end)
 {
     mu_archive_text(archive, &end->node);
     mu_archive_i32(archive, &end->before);
@@ -33,8 +33,8 @@ visit_change(struct mu_archive *archive, struct mu_procedure_change *change)
     (void)capacity; /* They never change. */
     move->metric =
         (enum mu_balance_metric)mu_archive_enum(archive, move->metric, MU_BALANCE_METRICS_COUNT);
-    visit_end(archive, &move->from);
-    visit_end(archive, &move->to);
+    visit_move_endpoint(archive, &move->from);
+    visit_move_endpoint(archive, &move->to);
     mu_archive_bool(archive, &move->is_live);
 }
 
@@ -58,7 +58,7 @@ mu_procedure_has_record(const struct mu_jobs *jobs)
 }
 
 static bool
-has_tag(struct mu_reader ahead)
+is_record_tag_next(struct mu_reader ahead)
 {
     return mu_reader_u64(&ahead) == RECORD_TAG;
 }
@@ -70,7 +70,7 @@ mu_procedure_visit(struct mu_archive *archive, struct mu_jobs *jobs)
     uint64_t tag = RECORD_TAG;
     uint32_t capacity;
 
-    if (archive->reader ? has_tag(*archive->reader) : !is_empty(record)) {
+    if (archive->reader ? is_record_tag_next(*archive->reader) : !is_empty(record)) {
         mu_archive_u64(archive, &tag);
         visit_kind(archive, &record->current.kind);
         mu_archive_u64(archive, &record->current.owner);
@@ -114,7 +114,7 @@ mu_procedure_make_entry(struct mu_procedure_request request, struct mu_arena *ar
 }
 
 bool
-mu_procedure_is_gated(const struct mu_job_entry *entry)
+mu_procedure_needs_feature_level(const struct mu_job_entry *entry)
 {
     return entry->type == MU_JOB_ENTRY_PROCEDURE ||
            (entry->type == MU_JOB_ENTRY_UPDATE && mu_update_is_extended(entry->update));

@@ -60,7 +60,8 @@ are_mergeable(const struct mu_job_range *a, const struct mu_job_range *b)
 }
 
 void
-mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena, struct mu_job_range parts)
+mu_job_ranges_add_tasks(struct mu_job_ranges *ranges, struct mu_arena *arena,
+                        struct mu_job_range parts)
 {
     uint32_t at = range_find(ranges, parts.first);
 
@@ -80,7 +81,7 @@ mu_job_ranges_put(struct mu_job_ranges *ranges, struct mu_arena *arena, struct m
 }
 
 struct mu_job_range
-mu_job_ranges_take(struct mu_job_ranges *ranges, struct mu_arena *arena, uint32_t part)
+mu_job_ranges_remove_task(struct mu_job_ranges *ranges, struct mu_arena *arena, uint32_t part)
 {
     uint32_t at = range_find(ranges, part);
     struct mu_job_range before;
@@ -115,7 +116,7 @@ mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,
 
     if (more->count <= 1) {
         if (more->count == 1) {
-            mu_job_ranges_put(ranges, arena, more->items[0]);
+            mu_job_ranges_add_tasks(ranges, arena, more->items[0]);
         }
         return;
     }
@@ -127,13 +128,13 @@ mu_job_ranges_merge(struct mu_job_ranges *ranges, struct mu_arena *arena,
         bool is_old =
             k == more->count || (i < old.count && old.items[i].first < more->items[k].first);
 
-        mu_job_ranges_put(ranges, arena, is_old ? old.items[i++] : more->items[k++]);
+        mu_job_ranges_add_tasks(ranges, arena, is_old ? old.items[i++] : more->items[k++]);
     }
 }
 
 /* Returns an upper bound for the number of ranges in a selection. */
 static uint32_t
-selection_count(const struct mu_job_ranges *ranges, const bool *is_selected, bool value)
+selected_ranges_max(const struct mu_job_ranges *ranges, const bool *is_selected, bool value)
 {
     uint32_t count = 0;
 
@@ -153,14 +154,14 @@ mu_job_ranges_select(const struct mu_job_ranges *ranges, struct mu_arena *arena,
 {
     struct mu_job_ranges result = {0};
 
-    ranges_reserve(&result, arena, selection_count(ranges, is_selected, value));
+    ranges_reserve(&result, arena, selected_ranges_max(ranges, is_selected, value));
     for (uint32_t i = 0; i < ranges->count; i++) {
         struct mu_job_range one = ranges->items[i];
         uint32_t end = one.first + one.count;
 
         for (one.count = 1; one.first < end; one.first++) {
             if (is_selected[one.first] == value) {
-                mu_job_ranges_put(&result, arena, one);
+                mu_job_ranges_add_tasks(&result, arena, one);
             }
         }
     }
@@ -168,7 +169,7 @@ mu_job_ranges_select(const struct mu_job_ranges *ranges, struct mu_arena *arena,
 }
 
 uint32_t
-mu_job_ranges_size(const struct mu_job_ranges *ranges)
+mu_job_ranges_count_tasks(const struct mu_job_ranges *ranges)
 {
     uint32_t size = 0;
 

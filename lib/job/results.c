@@ -13,13 +13,13 @@ name_digest(const char *name)
 }
 
 uint64_t
-mu_job_results_owner(const char *user)
+mu_job_results_hash_owner(const char *user)
 {
     return name_digest(user).low;
 }
 
 struct mu_job_results
-mu_job_results_key(const struct mu_job *job)
+mu_job_results_make_empty(const struct mu_job *job)
 {
     struct mu_digest user = name_digest(job->user);
 
@@ -35,8 +35,8 @@ mu_job_results_key(const struct mu_job *job)
 }
 
 struct mu_job_results *
-mu_job_results_get(struct mu_job_results_list *list, struct mu_arena *arena,
-                   const struct mu_job_results *key)
+mu_job_results_find_or_add(struct mu_job_results_list *list, struct mu_arena *arena,
+                           const struct mu_job_results *key)
 {
     struct mu_job_results *added;
 
@@ -69,8 +69,8 @@ mu_job_results_find(const struct mu_job_results_list *list, uint64_t id, int64_t
 }
 
 void
-mu_job_results_add(struct mu_job_results *results, struct mu_arena *arena,
-                   const struct mu_job_end *end)
+mu_job_results_add_run(struct mu_job_results *results, struct mu_arena *arena,
+                       const struct mu_job_end *end)
 {
     struct mu_job_end *copy = mu_vec_add(arena, &results->ends);
 
@@ -99,7 +99,7 @@ bool
 mu_job_results_are_in_table(const struct mu_jobs *jobs, const struct mu_job *job,
                             const struct mu_job_results_query *query)
 {
-    uint32_t part = query->last == 0 ? 1 : mu_job_task_part(job, query->last);
+    uint32_t part = query->last == 0 ? 1 : mu_job_task_part_from_index(job, query->last);
 
     if (job->next == 1 || jobs->ends_count < MU_JOB_ENDS_MAX ||
         jobs->ends[0].ended_ms < job->submitted_ms) {
@@ -139,7 +139,7 @@ mu_job_results_compare_age(const void *a, const void *b)
 }
 
 static bool
-is_newest(const struct mu_job_results *results, size_t i)
+is_newest_run_of_task(const struct mu_job_results *results, size_t i)
 {
     return i + 1 == results->ends.count ||
            results->ends.items[i + 1].part != results->ends.items[i].part;
@@ -161,7 +161,7 @@ mu_job_end_is_failure(const struct mu_job_end *end)
 bool
 mu_job_results_is_failure(const struct mu_job_results *results, size_t i)
 {
-    return is_newest(results, i) && mu_job_end_is_failure(&results->ends.items[i]);
+    return is_newest_run_of_task(results, i) && mu_job_end_is_failure(&results->ends.items[i]);
 }
 
 static uint32_t
@@ -184,7 +184,7 @@ mu_job_results_count_tasks(const struct mu_job_results *results,
 
 /* Keeps the runs of the selected tasks, each once and in order. */
 static void
-ends_filter(struct mu_job_results *results, const struct mu_job_results_query *query)
+runs_filter(struct mu_job_results *results, const struct mu_job_results_query *query)
 {
     struct mu_job_end *ends = results->ends.items;
     size_t count = 0;
@@ -209,7 +209,7 @@ ends_filter(struct mu_job_results *results, const struct mu_job_results_query *q
 /* Keeps 'room' runs: the first failures, the newest run of each task if all of those fit, and
  * then the newest runs. A page has room for one failure and nothing else. */
 static void
-ends_limit(struct mu_job_results *results, const struct mu_job_results_query *query,
+runs_limit(struct mu_job_results *results, const struct mu_job_results_query *query,
            struct mu_arena *scratch)
 {
     size_t count = results->ends.count;
@@ -228,7 +228,7 @@ ends_limit(struct mu_job_results *results, const struct mu_job_results_query *qu
     for (size_t i = 0; i < count; i++) {
         size_t at = (size_t)(by_age[i] - ends);
 
-        is_kept[at] = has_few_tasks ? is_newest(results, at)
+        is_kept[at] = has_few_tasks ? is_newest_run_of_task(results, at)
                                     : kept < failures && mu_job_results_is_failure(results, at);
         kept += is_kept[at] ? 1 : 0;
     }
@@ -247,20 +247,21 @@ ends_limit(struct mu_job_results *results, const struct mu_job_results_query *qu
 }
 
 uint32_t
-mu_job_results_select(struct mu_job_results *results, const struct mu_job_results_query *query,
-                      struct mu_arena *scratch)
+mu_job_results_filter_runs(struct mu_job_results *results, const struct mu_job_results_query *query,
+                           struct mu_arena *scratch)
 {
     uint32_t successes = 0;
 
-    ends_filter(results, query);
+    runs_filter(results, query);
     for (size_t i = 0; i < results->ends.count; i++) {
-        successes += is_newest(results, i) && is_success(&results->ends.items[i]) ? 1 : 0;
+        successes +=
+            is_newest_run_of_task(results, i) && is_success(&results->ends.items[i]) ? 1 : 0;
     }
     if (results->ends.count > results->ends_total) {
         results->ends_total = (uint32_t)results->ends.count;
     }
     if (results->ends.count > (query->is_page ? 0 : MU_JOB_RESULTS_RUNS_MAX)) {
-        ends_limit(results, query, scratch);
+        runs_limit(results, query, scratch);
     }
     if (query->is_page) {
         results->ends_total = 0;

@@ -29,7 +29,7 @@ enum {
 struct mu_job_results {
     uint64_t id;
     int64_t submitted_ms; /* Distinguishes jobs if a cluster reuses an ID. */
-    uint64_t owner;       /* mu_job_results_owner() of its user. */
+    uint64_t owner;       /* mu_job_results_hash_owner() of its user. */
     uint64_t account;     /* Jobs with the same account share space; see retention.h. */
     uint32_t first_index;
     uint32_t index_step; /* At least 1. */
@@ -56,23 +56,24 @@ struct mu_job_results_query {
     uint32_t last;
 };
 
-uint64_t mu_job_results_owner(const char *user);
+uint64_t mu_job_results_hash_owner(const char *user);
 
 /* Returns the entry for the job of 'key', which is added as a copy of 'key' if it is new.
  * Adding moves the other entries. */
-struct mu_job_results *mu_job_results_get(struct mu_job_results_list *list, struct mu_arena *arena,
-                                          const struct mu_job_results *key);
+struct mu_job_results *mu_job_results_find_or_add(struct mu_job_results_list *list,
+                                                  struct mu_arena *arena,
+                                                  const struct mu_job_results *key);
 
 /* Returns the entry for 'id', or null; 'submitted_ms' is as in a query. */
 struct mu_job_results *mu_job_results_find(const struct mu_job_results_list *list, uint64_t id,
                                            int64_t submitted_ms);
 
 /* Returns the results of 'job' without any run or outcome. */
-struct mu_job_results mu_job_results_key(const struct mu_job *job);
+struct mu_job_results mu_job_results_make_empty(const struct mu_job *job);
 
 /* Adds a copy of a run from the job table. */
-void mu_job_results_add(struct mu_job_results *results, struct mu_arena *arena,
-                        const struct mu_job_end *end);
+void mu_job_results_add_run(struct mu_job_results *results, struct mu_arena *arena,
+                            const struct mu_job_end *end);
 
 /* Whether the job table has every finished run of 'job' that 'query' selects. */
 bool mu_job_results_are_in_table(const struct mu_jobs *jobs, const struct mu_job *job,
@@ -81,8 +82,9 @@ bool mu_job_results_are_in_table(const struct mu_jobs *jobs, const struct mu_job
 /* Removes repetitions and what 'query' does not select, and sorts the runs by task and then
  * by age. Of too many runs, the first failures and the newest runs stay. Returns the number
  * of selected tasks that have succeeded. */
-uint32_t mu_job_results_select(struct mu_job_results *results,
-                               const struct mu_job_results_query *query, struct mu_arena *scratch);
+uint32_t mu_job_results_filter_runs(struct mu_job_results *results,
+                                    const struct mu_job_results_query *query,
+                                    struct mu_arena *scratch);
 
 /* Returns the number of tasks that 'query' selects. */
 uint32_t mu_job_results_count_tasks(const struct mu_job_results *results,
@@ -91,7 +93,7 @@ uint32_t mu_job_results_count_tasks(const struct mu_job_results *results,
 /* Whether a run has failed its task, which was neither cancelled nor lost. */
 bool mu_job_end_is_failure(const struct mu_job_end *end);
 
-/* After mu_job_results_select(): whether run 'i' is the newest of its task, and failed it. */
+/* After mu_job_results_filter_runs(): whether run 'i' is the newest of its task, and failed it. */
 bool mu_job_results_is_failure(const struct mu_job_results *results, size_t i);
 
 /* Orders pointers to runs by the time at which they finished, for qsort(). */
@@ -105,8 +107,9 @@ void mu_job_results_write(const struct mu_job_results *results, struct mu_text_b
 
 /* Reduces 'list' to what 'query' selects, and returns that as text. Equal knowledge gives
  * equal text. */
-const char *mu_job_results_answer(struct mu_job_results_list *list,
-                                  const struct mu_job_results_query *query, struct mu_arena *arena);
+const char *mu_job_results_format_reply(struct mu_job_results_list *list,
+                                        const struct mu_job_results_query *query,
+                                        struct mu_arena *arena);
 
 /* Merges 'size' bytes at 'text', which are untrusted, into 'list'. */
 void mu_job_results_read(struct mu_job_results_list *list, struct mu_arena *arena, const char *text,

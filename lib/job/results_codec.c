@@ -19,7 +19,7 @@ struct line {
 /* Takes a decimal number of at most 'max', and the space after it. Signed values are written
  * as the unsigned ones with the same bits. */
 static uint64_t
-take(struct line *line, uint64_t max)
+number_parse(struct line *line, uint64_t max)
 {
     const char *start = line->at;
     uint64_t number = 0;
@@ -37,44 +37,46 @@ take(struct line *line, uint64_t max)
 }
 
 static uint32_t
-take_u32(struct line *line)
+u32_parse(struct line *line)
 {
-    return (uint32_t)take(line, UINT32_MAX);
+    return (uint32_t)number_parse(line, UINT32_MAX);
 }
 
 static int64_t
-take_i64(struct line *line)
+i64_parse(struct line *line)
 {
-    return (int64_t)take(line, UINT64_MAX);
+    return (int64_t)number_parse(line, UINT64_MAX);
 }
 
 static struct mu_job_results *
 header_read(struct mu_job_results_list *list, struct mu_arena *arena, struct line *line)
 {
-    struct mu_job_results key = {.id = take(line, INT64_MAX)};
+    struct mu_job_results key = {.id = number_parse(line, INT64_MAX)};
 
-    key.submitted_ms = take_i64(line);
-    key.owner = take(line, UINT64_MAX);
-    key.account = take(line, UINT64_MAX);
-    key.first_index = take_u32(line);
-    key.index_step = take_u32(line);
-    key.tasks = take_u32(line);
-    return line->has_failed || key.index_step == 0 ? NULL : mu_job_results_get(list, arena, &key);
+    key.submitted_ms = i64_parse(line);
+    key.owner = number_parse(line, UINT64_MAX);
+    key.account = number_parse(line, UINT64_MAX);
+    key.first_index = u32_parse(line);
+    key.index_step = u32_parse(line);
+    key.tasks = u32_parse(line);
+    return line->has_failed || key.index_step == 0 ? NULL
+                                                   : mu_job_results_find_or_add(list, arena, &key);
 }
 
 static void
 run_read(struct mu_job_results *results, struct mu_arena *arena, struct line *line)
 {
-    struct mu_job_end end = {.job = results->id, .number = take(line, INT64_MAX), .text = ""};
+    struct mu_job_end end = {
+        .job = results->id, .number = number_parse(line, INT64_MAX), .text = ""};
 
-    end.part = take_u32(line);
-    end.node_id = take_u32(line);
-    end.tries = take_u32(line);
-    end.how = (enum mu_job_end_cause)take(line, MU_JOB_LOST);
-    end.rc = (int32_t)take_u32(line);
-    end.is_final = take(line, 1) == 1;
-    end.granted_ms = take_i64(line);
-    end.ended_ms = take_i64(line);
+    end.part = u32_parse(line);
+    end.node_id = u32_parse(line);
+    end.tries = u32_parse(line);
+    end.how = (enum mu_job_end_cause)number_parse(line, MU_JOB_LOST);
+    end.rc = (int32_t)u32_parse(line);
+    end.is_final = number_parse(line, 1) == 1;
+    end.granted_ms = i64_parse(line);
+    end.ended_ms = i64_parse(line);
     if (line->has_failed) {
         return;
     }
@@ -88,8 +90,8 @@ run_read(struct mu_job_results *results, struct mu_arena *arena, struct line *li
 static void
 outcome_read(struct mu_job_results *results, struct mu_arena *arena, struct line *line)
 {
-    int64_t ended_ms = take_i64(line);
-    bool is_ok = take(line, 1) == 1;
+    int64_t ended_ms = i64_parse(line);
+    bool is_ok = number_parse(line, 1) == 1;
     const char *tab = memchr(line->at, '\t', (size_t)(line->end - line->at));
 
     if (line->has_failed || !tab || results->is_ok || (!is_ok && ended_ms < results->ended_ms)) {
@@ -118,14 +120,14 @@ mu_job_results_read(struct mu_job_results_list *list, struct mu_arena *arena, co
         if (text[0] == 'H') {
             results = header_read(list, arena, &line);
         } else if (text[0] == 'O') {
-            number = take(&line, INT64_MAX);
+            number = number_parse(&line, INT64_MAX);
             list->older = number > list->older ? number : list->older;
         } else if (results && text[0] == 'R') {
             run_read(results, arena, &line);
         } else if (results && text[0] == 'J') {
             outcome_read(results, arena, &line);
         } else if (results && text[0] == 'T') {
-            number = take_u32(&line);
+            number = u32_parse(&line);
             results->ends_total =
                 number > results->ends_total ? (uint32_t)number : results->ends_total;
         }
@@ -165,8 +167,8 @@ mu_job_results_write(const struct mu_job_results *results, struct mu_text_buffer
 }
 
 const char *
-mu_job_results_answer(struct mu_job_results_list *list, const struct mu_job_results_query *query,
-                      struct mu_arena *arena)
+mu_job_results_format_reply(struct mu_job_results_list *list,
+                            const struct mu_job_results_query *query, struct mu_arena *arena)
 {
     uint64_t first = query->is_page ? mu_job_results_page_start(query) : query->id;
     struct mu_text_buffer text;
@@ -177,7 +179,7 @@ mu_job_results_answer(struct mu_job_results_list *list, const struct mu_job_resu
         struct mu_job_results *results = mu_job_results_find(list, id, query->submitted_ms);
 
         if (results) {
-            (void)mu_job_results_select(results, query, arena);
+            (void)mu_job_results_filter_runs(results, query, arena);
             mu_job_results_write(results, &text);
         }
     }
@@ -198,11 +200,11 @@ mu_job_results_query_parse(const char *text, struct mu_job_results_query *ret_qu
 {
     struct line line = {.at = text, .end = text + strlen(text)};
 
-    ret_query->is_page = take(&line, 1) == 1;
-    ret_query->id = take(&line, INT64_MAX);
-    ret_query->submitted_ms = take_i64(&line);
-    ret_query->first = take_u32(&line);
-    ret_query->last = take_u32(&line);
-    *ret_known = take(&line, UINT64_MAX);
+    ret_query->is_page = number_parse(&line, 1) == 1;
+    ret_query->id = number_parse(&line, INT64_MAX);
+    ret_query->submitted_ms = i64_parse(&line);
+    ret_query->first = u32_parse(&line);
+    ret_query->last = u32_parse(&line);
+    *ret_known = number_parse(&line, UINT64_MAX);
     return !line.has_failed;
 }

@@ -11,7 +11,7 @@ struct account {
 };
 
 static int
-compare(const void *a, const void *b)
+compare_by_account_and_age(const void *a, const void *b)
 {
     const struct mu_job_kept *left = a;
     const struct mu_job_kept *right = b;
@@ -35,7 +35,7 @@ mu_job_retention_apply(struct mu_job_kept *items, size_t count,
     if (count == 0) {
         return;
     }
-    qsort(items, count, sizeof(*items), compare);
+    qsort(items, count, sizeof(*items), compare_by_account_and_age);
     for (size_t i = 0; i < count; i++) {
         if (i == 0 || items[i].account != items[i - 1].account) {
             mu_vec_add(scratch, &accounts)->oldest = i;

@@ -30,7 +30,7 @@ enum { MU_JOB_RUN_MARKER_SIZE = 40 };
 
 /* Writes the marker that each process of run 'number' has in its environment. */
 static inline void
-mu_job_run_marker(uint64_t number, char marker[MU_JOB_RUN_MARKER_SIZE])
+mu_job_run_format_env_marker(uint64_t number, char marker[MU_JOB_RUN_MARKER_SIZE])
 {
     (void)mu_text_format(marker, MU_JOB_RUN_MARKER_SIZE, "job-%" PRIu64, number);
 }

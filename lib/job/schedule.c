@@ -86,7 +86,7 @@ struct value {
 };
 
 static int
-refuse(const struct value *value, const char *expected)
+invalid_value_report(const struct value *value, const char *expected)
 {
     mu_errbuf_set(value->reader->err, "invalid value \"%.100s\" for %s: expected %s", value->text,
                   value->name, expected);
@@ -99,7 +99,8 @@ choice_read(const struct value *value, const char *no, const char *yes, bool *re
     *ret_is_yes = strcmp(value->text, yes) == 0;
     return *ret_is_yes || strcmp(value->text, no) == 0
                ? 0
-               : refuse(value, mu_text_make(value->reader->arena, "%s or %s", no, yes));
+               : invalid_value_report(value,
+                                      mu_text_make(value->reader->arena, "%s or %s", no, yes));
 }
 
 static int
@@ -107,8 +108,8 @@ number_read(const struct value *value, int min, int max, int64_t *ret_number)
 {
     if (mu_text_parse_int64(value->text, ret_number) < 0 || *ret_number < min ||
         *ret_number > max) {
-        return refuse(value,
-                      mu_text_make(value->reader->arena, "an integer from %d to %d", min, max));
+        return invalid_value_report(
+            value, mu_text_make(value->reader->arena, "an integer from %d to %d", min, max));
     }
     return 0;
 }
@@ -117,16 +118,16 @@ static int
 duration_read(const struct value *value, int64_t max_ms, int64_t *ret_ms)
 {
     if (mu_text_parse_user_duration(value->text, ret_ms) < 0 || *ret_ms < 0) {
-        return refuse(value, "a duration such as 90 or 2h");
+        return invalid_value_report(value, "a duration such as 90 or 2h");
     }
-    return *ret_ms > max_ms ? refuse(value, "at most 30 days") : 0;
+    return *ret_ms > max_ms ? invalid_value_report(value, "at most 30 days") : 0;
 }
 
 static int
 path_read(const struct value *value, const char **ret_path)
 {
     *ret_path = value->text;
-    return value->text[0] == '/' ? 0 : refuse(value, "an absolute path");
+    return value->text[0] == '/' ? 0 : invalid_value_report(value, "an absolute path");
 }
 
 /* The messages quote no value: it might be a secret. */
@@ -178,19 +179,20 @@ needs_read(const struct value *value, struct mu_schedule *schedule)
 
         if (equals && equals != item) {
             *equals = '\0';
-            amount = mu_job_need_read(item, equals + 1);
+            amount = mu_job_need_parse_amount(item, equals + 1);
         }
         if (amount == 0) {
-            return refuse(value, "NAME=AMOUNT with a positive integer, such as cpu=2 memory=4G");
+            return invalid_value_report(
+                value, "NAME=AMOUNT with a positive integer, such as cpu=2 memory=4G");
         }
         for (uint32_t i = 0; i < schedule->needs_count; i++) {
             if (strcmp(schedule->needs[i].name, item) == 0) {
-                return refuse(value, "each name only once");
+                return invalid_value_report(value, "each name only once");
             }
         }
         if (schedule->needs_count == MU_JOB_NEEDS_MAX) {
-            return refuse(value,
-                          mu_text_make(value->reader->arena, "at most %d names", MU_JOB_NEEDS_MAX));
+            return invalid_value_report(
+                value, mu_text_make(value->reader->arena, "at most %d names", MU_JOB_NEEDS_MAX));
         }
         if (mu_job_need_has_unit(equals + 1)) {
             schedule->memory_mib = amount;
@@ -202,10 +204,10 @@ needs_read(const struct value *value, struct mu_schedule *schedule)
 }
 
 static int
-when_read(const struct mu_schedule_reader *reader, struct mu_schedule *schedule)
+calendar_parameter_read(const struct mu_schedule_reader *reader, struct mu_schedule *schedule)
 {
-    int rc =
-        mu_due_read(schedule->when, schedule->timezone, reader->zones, &schedule->due, reader->err);
+    int rc = mu_due_parse_calendar(schedule->when, schedule->timezone, reader->zones,
+                                   &schedule->due, reader->err);
 
     if (rc < 0) {
         mu_errbuf_wrap(reader->err, "when=\"%.100s\"", schedule->when);
@@ -220,13 +222,14 @@ value_read(const struct value *value, enum parameter parameter, struct mu_schedu
     switch (parameter) {
     case WHEN:
         schedule->when = value->text;
-        return when_read(value->reader, schedule);
+        return calendar_parameter_read(value->reader, schedule);
     case COMMAND:
         schedule->command = value->text;
         return 0;
     case USER:
         schedule->user = value->text;
-        return strpbrk(value->text, ":/\t\n") ? refuse(value, "the name of a user") : 0;
+        return strpbrk(value->text, ":/\t\n") ? invalid_value_report(value, "the name of a user")
+                                              : 0;
     case TIMEZONE:
         schedule->timezone = value->text;
         return mu_due_check_zone(value->text, value->reader->zones, value->reader->err);
@@ -250,8 +253,9 @@ value_read(const struct value *value, enum parameter parameter, struct mu_schedu
         return path_read(value, &schedule->directory);
     case SHELL:
         if (strpbrk(value->text, " \t")) {
-            return refuse(value, "the path of a shell without options; set them in the command, "
-                                 "as in \"set -e; ...\"");
+            return invalid_value_report(
+                value, "the path of a shell without options; set them in the command, "
+                       "as in \"set -e; ...\"");
         }
         return path_read(value, &schedule->shell);
     case PRIORITY:
@@ -284,7 +288,7 @@ parameter_read(const struct mu_schedule_reader *reader, enum parameter parameter
 
 /* The cluster would refuse every job of a schedule whose command is too large. */
 static int
-size_check(const struct mu_schedule_reader *reader, const struct mu_schedule *schedule)
+command_size_check(const struct mu_schedule_reader *reader, const struct mu_schedule *schedule)
 {
     const char *words[] = {schedule->shell, "-c", schedule->command};
     struct mu_job_spec spec = {
@@ -346,9 +350,9 @@ mu_schedule_read(const struct mu_schedule_reader *reader, const struct mu_pair *
                             ret_schedule);
     }
     if (rc == 0 && ret_schedule->timezone[0]) {
-        rc = when_read(reader, ret_schedule); /* Again, now that its zone is known. */
+        rc = calendar_parameter_read(reader, ret_schedule); /* Again, now that its zone is known. */
     }
-    return rc < 0 ? rc : size_check(reader, ret_schedule);
+    return rc < 0 ? rc : command_size_check(reader, ret_schedule);
 }
 
 int

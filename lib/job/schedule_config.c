@@ -102,7 +102,7 @@ mu_schedule_config_find_faults(const struct mu_schedule_reader *reader,
 
 /* Returns the first of 'faults' that is not in 'known', or null. */
 static const struct mu_diagnostic *
-new_fault(struct mu_diagnostics faults, struct mu_diagnostics known)
+first_new_fault_find(struct mu_diagnostics faults, struct mu_diagnostics known)
 {
     for (size_t i = 0; i < faults.count; i++) {
         size_t k = 0;
@@ -137,7 +137,7 @@ mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
             mu_schedule_config_is_schedule(&former->resources[before])) {
             known = mu_schedule_config_find_faults(reader, former, before);
         }
-        fault = new_fault(faults, known);
+        fault = first_new_fault_find(faults, known);
         if (fault) {
             /* A value that was shortened can end in half a character, which is not JSON. */
             mu_text_clean_to(reader->err->text, sizeof(reader->err->text), fault->message,

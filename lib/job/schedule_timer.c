@@ -16,7 +16,7 @@ _Static_assert(MU_CALENDAR_TEXT_SIZE + MU_DUE_ZONE_SIZE <= MU_JOB_CALENDAR_SIZE_
                "the job table can store every calendar");
 
 const char *
-mu_schedule_timer_calendar(const struct mu_schedule *schedule, struct mu_arena *arena)
+mu_schedule_timer_calendar_text(const struct mu_schedule *schedule, struct mu_arena *arena)
 {
     const char *text = mu_text_make(arena, "%s%s%s", schedule->when,
                                     schedule->timezone[0] ? " " : "", schedule->timezone);
@@ -25,7 +25,7 @@ mu_schedule_timer_calendar(const struct mu_schedule *schedule, struct mu_arena *
 }
 
 static void
-restart(struct mu_schedule_timer *timer, int64_t from_ms)
+timer_restart_from(struct mu_schedule_timer *timer, int64_t from_ms)
 {
     timer->done_ms = from_ms;
     timer->next_s = mu_due_next_s(&timer->schedule->due, from_ms / 1000);
@@ -65,9 +65,9 @@ mu_schedule_timer_start(struct mu_schedule_timer *timer, const struct mu_job_ser
         has_past && series->calendar[0] && strcmp(series->calendar, timer->calendar) != 0;
     bool catches_up = has_past && !is_changed && !timer->schedule->skips_missed;
 
-    restart(timer, catches_up || (has_past && series->newest_due_ms > now_ms)
-                       ? series->newest_due_ms
-                       : now_ms);
+    timer_restart_from(timer, catches_up || (has_past && series->newest_due_ms > now_ms)
+                                  ? series->newest_due_ms
+                                  : now_ms);
     if (has_past && !is_changed && series->next_due_ms > timer->done_ms) {
         timer->next_s = series->next_due_ms / 1000;
         due_time_align(timer);
@@ -75,12 +75,12 @@ mu_schedule_timer_start(struct mu_schedule_timer *timer, const struct mu_job_ser
 }
 
 bool
-mu_schedule_timer_review(struct mu_schedule_timer *timer, int64_t now_ms)
+mu_schedule_timer_adjust_to_clock(struct mu_schedule_timer *timer, int64_t now_ms)
 {
     int64_t next_s = timer->next_s;
 
     if (timer->done_ms > now_ms + CORRECTION_MS) {
-        restart(timer, now_ms);
+        timer_restart_from(timer, now_ms);
         return true;
     }
     due_time_align(timer);
@@ -88,7 +88,7 @@ mu_schedule_timer_review(struct mu_schedule_timer *timer, int64_t now_ms)
 }
 
 struct mu_schedule_submission
-mu_schedule_timer_announce(const struct mu_schedule_timer *timer)
+mu_schedule_timer_make_announcement(const struct mu_schedule_timer *timer)
 {
     return (struct mu_schedule_submission){
         .due_ms = timer->done_ms,
@@ -120,7 +120,7 @@ mu_schedule_timer_is_missed(const struct mu_schedule_timer *timer, int64_t now_m
 /* The delay ends before the next due time, which would otherwise be skipped as an overlap.
  * It differs between schedules, between the nodes of a clone and between due times. */
 static int64_t
-delay_ms(const struct mu_schedule_timer *timer, int64_t now_ms)
+start_jitter_ms(const struct mu_schedule_timer *timer, int64_t now_ms)
 {
     int64_t max_ms = timer->schedule->random_delay_ms;
     struct mu_prng prng;
@@ -140,11 +140,11 @@ mu_schedule_timer_fire(struct mu_schedule_timer *timer, int64_t now_ms)
 {
     struct mu_schedule_submission submission;
 
-    restart(timer, newest_due_s(timer, now_ms) * 1000);
-    submission = mu_schedule_timer_announce(timer);
+    timer_restart_from(timer, newest_due_s(timer, now_ms) * 1000);
+    submission = mu_schedule_timer_make_announcement(timer);
     submission.is_left_out = false;
     if (timer->schedule->random_delay_ms > 0) {
-        submission.not_before_ms = now_ms + delay_ms(timer, now_ms);
+        submission.not_before_ms = now_ms + start_jitter_ms(timer, now_ms);
     }
     return submission;
 }

@@ -14,7 +14,7 @@
 struct mu_schedule_timer {
     const struct mu_schedule *schedule;
     const char *series;   /* The name of its jobs' series. */
-    const char *calendar; /* See mu_schedule_timer_calendar(). */
+    const char *calendar; /* See mu_schedule_timer_calendar_text(). */
     int64_t done_ms;      /* No time up to this one is due any more. */
     int64_t next_s;       /* The next due time, or MU_CALENDAR_NEVER. */
 };
@@ -28,7 +28,8 @@ struct mu_schedule_submission {
 };
 
 /* Returns the text by which the job table knows the due times of 'schedule'. */
-const char *mu_schedule_timer_calendar(const struct mu_schedule *schedule, struct mu_arena *arena);
+const char *mu_schedule_timer_calendar_text(const struct mu_schedule *schedule,
+                                            struct mu_arena *arena);
 
 /* Sets 'done_ms' and 'next_s' of a timer that starts at 'now_ms'. 'series' is what the
  * cluster has stored, or null. */
@@ -37,10 +38,11 @@ void mu_schedule_timer_start(struct mu_schedule_timer *timer, const struct mu_jo
 
 /* Adapts the timer to a clock that was corrected, or a time zone that was changed. Returns true if
  * it has changed, which must be announced to the cluster. */
-bool mu_schedule_timer_review(struct mu_schedule_timer *timer, int64_t now_ms);
+bool mu_schedule_timer_adjust_to_clock(struct mu_schedule_timer *timer, int64_t now_ms);
 
 /* Returns the submission that only announces the next due time. */
-struct mu_schedule_submission mu_schedule_timer_announce(const struct mu_schedule_timer *timer);
+struct mu_schedule_submission
+mu_schedule_timer_make_announcement(const struct mu_schedule_timer *timer);
 
 /* Returns whether a due time has come. */
 bool mu_schedule_timer_is_due(const struct mu_schedule_timer *timer, int64_t now_ms);

@@ -13,7 +13,7 @@ static const int64_t CLOCK_ERROR_MS = INT64_C(3) * 60 * 60 * 1000;
 
 /* Returns where the series called 'name' is, or belongs. */
 static uint32_t
-series_at(const struct mu_jobs *jobs, const char *name)
+series_position(const struct mu_jobs *jobs, const char *name)
 {
     return MU_LOWER_BOUND(series, jobs->series, jobs->series_count, strcmp(series->name, name) < 0);
 }
@@ -21,7 +21,7 @@ series_at(const struct mu_jobs *jobs, const char *name)
 static struct mu_job_series *
 series_get(const struct mu_jobs *jobs, const char *name)
 {
-    uint32_t at = series_at(jobs, name);
+    uint32_t at = series_position(jobs, name);
 
     return at < jobs->series_count && strcmp(jobs->series[at].name, name) == 0 ? &jobs->series[at]
                                                                                : NULL;
@@ -37,7 +37,7 @@ static struct mu_job_series *
 series_add(const struct mu_job_work *work, const char *name)
 {
     struct mu_jobs *jobs = work->jobs;
-    uint32_t at = series_at(jobs, name);
+    uint32_t at = series_position(jobs, name);
 
     MU_ROWS_ROOM(work->arena, jobs->series, jobs->series_count, jobs->series_capacity);
     memmove(&jobs->series[at + 1], &jobs->series[at],
@@ -49,7 +49,7 @@ series_add(const struct mu_job_work *work, const char *name)
 }
 
 static bool
-is_announcing(const struct mu_job_entry *entry)
+announces_next_due_time(const struct mu_job_entry *entry)
 {
     return entry->job.has_options && !entry->job.is_manual &&
            (entry->next_due_ms != 0 || (entry->calendar && *entry->calendar));
@@ -62,7 +62,7 @@ next_due_record(const struct mu_job_work *work)
     struct mu_job_series *series = series_get(work->jobs, entry->job.series);
     const char *calendar = entry->calendar ? entry->calendar : "";
 
-    if (!series || !is_announcing(entry)) {
+    if (!series || !announces_next_due_time(entry)) {
         return;
     }
     series->next_due_ms = entry->next_due_ms;
@@ -72,13 +72,13 @@ next_due_record(const struct mu_job_work *work)
 }
 
 void
-mu_job_series_repeat(const struct mu_job_work *work)
+mu_job_series_handle_duplicate(const struct mu_job_work *work)
 {
     const struct mu_job *job = &work->entry->job;
     struct mu_job_series *series = series_get(work->jobs, job->series);
 
     next_due_record(work);
-    if (series && is_announcing(work->entry) && series->newest_due_ms < job->due_ms) {
+    if (series && announces_next_due_time(work->entry) && series->newest_due_ms < job->due_ms) {
         series->newest_due_ms = job->due_ms;
     }
 }
@@ -88,7 +88,7 @@ mu_job_series_repeat(const struct mu_job_work *work)
 static bool
 is_due_time_in_future(const struct mu_job_series *series, const struct mu_job_entry *entry)
 {
-    return is_announcing(entry) && series->newest_due_ms > CLOCK_ERROR_MS &&
+    return announces_next_due_time(entry) && series->newest_due_ms > CLOCK_ERROR_MS &&
            series->newest_due_ms - CLOCK_ERROR_MS > entry->wall_ms &&
            entry->job.due_ms < series->newest_due_ms;
 }
@@ -116,7 +116,7 @@ mu_job_series_submit(const struct mu_job_work *work)
 
 /* A job of a series has one task. If a run has finished it, that run is the newest end. */
 static int32_t
-status_of(const struct mu_jobs *jobs, const struct mu_job *job)
+job_exit_status(const struct mu_jobs *jobs, const struct mu_job *job)
 {
     const struct mu_job_end *end = jobs->ends_count > 0 ? &jobs->ends[jobs->ends_count - 1] : NULL;
     int32_t status = 0;
@@ -125,13 +125,13 @@ status_of(const struct mu_jobs *jobs, const struct mu_job *job)
         return 0;
     }
     if (end && end->job == job->id && end->is_final && job->counts.failed > 0) {
-        status = mu_job_end_status(end->how, end->rc);
+        status = mu_job_run_exit_status(end->how, end->rc);
     }
     return status != 0 ? status : MU_JOB_STATUS_NO_OUTCOME;
 }
 
 void
-mu_job_series_finish(struct mu_jobs *jobs, const struct mu_job *job)
+mu_job_series_record_result(struct mu_jobs *jobs, const struct mu_job *job)
 {
     struct mu_job_series *series = job->has_options ? series_get(jobs, job->series) : NULL;
 
@@ -140,7 +140,7 @@ mu_job_series_finish(struct mu_jobs *jobs, const struct mu_job *job)
     }
     series->last_job = job->id;
     series->last_outcome = job->has_expired ? MU_JOB_OUTCOME_FAILED : mu_job_outcome(job);
-    series->last_status = status_of(jobs, job);
+    series->last_status = job_exit_status(jobs, job);
     series->last_ended_ms = job->ended_ms;
     if (series->last_outcome == MU_JOB_OUTCOME_OK) {
         series->last_success_ms = job->ended_ms;

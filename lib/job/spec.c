@@ -79,7 +79,7 @@ is_placeholder(const char *text)
 }
 
 unsigned
-mu_job_output_placeholders(const char *output, const char **ret_unknown)
+mu_job_count_placeholders(const char *output, const char **ret_unknown)
 {
     unsigned count = 0;
 
@@ -96,7 +96,7 @@ mu_job_output_placeholders(const char *output, const char **ret_unknown)
 }
 
 static void
-placeholder_add(struct mu_text_buffer *path, const struct mu_job_order *order, char letter)
+placeholder_expand(struct mu_text_buffer *path, const struct mu_job_order *order, char letter)
 {
     if (letter == 'j' || letter == 'A') {
         mu_text_buffer_add(path, "%" PRIu64, order->job);
@@ -113,7 +113,7 @@ placeholder_add(struct mu_text_buffer *path, const struct mu_job_order *order, c
 }
 
 const char *
-mu_job_order_output(const struct mu_job_order *order, struct mu_arena *arena)
+mu_job_order_output_path(const struct mu_job_order *order, struct mu_arena *arena)
 {
     struct mu_text_buffer path;
 
@@ -123,7 +123,7 @@ mu_job_order_output(const struct mu_job_order *order, struct mu_arena *arena)
     mu_text_buffer_init(&path, arena);
     for (const char *at = order->spec.output; *at; at++) {
         if (is_placeholder(at)) {
-            placeholder_add(&path, order, *++at);
+            placeholder_expand(&path, order, *++at);
         } else {
             mu_text_buffer_append(&path, at, 1);
         }

@@ -29,7 +29,7 @@ struct mu_job_spec {
     const char *script;     /* Not empty: this text is run, by /bin/sh unless it starts with
                                "#!". words[0] is then only its name; the other words are its
                                arguments. Never null after reading. */
-    bool is_output_pattern; /* 'output' has placeholders; see mu_job_order_output(). */
+    bool is_output_pattern; /* 'output' has placeholders; see mu_job_order_output_path(). */
 };
 
 /* One run on its node. */
@@ -72,11 +72,11 @@ bool mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, c
 
 /* Returns the name of the output file of a run, or an empty string. In a pattern, %j and %A
  * are the job ID, %a the task index, %x the job name, %N the node and %% a per cent sign. */
-const char *mu_job_order_output(const struct mu_job_order *order, struct mu_arena *arena);
+const char *mu_job_order_output_path(const struct mu_job_order *order, struct mu_arena *arena);
 
 /* Counts the placeholders in the name of an output file. '*ret_unknown' is the first "%"
  * that starts none, or null. */
-unsigned mu_job_output_placeholders(const char *output, const char **ret_unknown);
+unsigned mu_job_count_placeholders(const char *output, const char **ret_unknown);
 
 /* Reads a spec; what it points to is on 'arena'. 0 or -EBADMSG. */
 MU_NODISCARD int mu_job_spec_read(struct mu_span bytes, struct mu_arena *arena,

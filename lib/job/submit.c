@@ -18,7 +18,7 @@ enum { CATCH_UP_MS = 60000 };
 
 /* Returns the option whose value is too long, or null. */
 static const char *
-excess_find(const struct mu_job *job)
+overlong_option_find(const struct mu_job *job)
 {
     const char *const names[][2] = {{"--name", job->name},     {"--user", job->user},
                                     {"--queue", job->queue},   {"--node", job->node},
@@ -54,7 +54,7 @@ options_check(const struct mu_job *job, struct mu_errbuf *err)
 }
 
 int
-mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
+mu_job_validate_submission(const struct mu_job *job, struct mu_errbuf *err)
 {
     if ((job->parts < 1 && !*job->series) || job->parts > MU_JOB_PARTS_MAX) {
         mu_errbuf_set(err,
@@ -72,12 +72,12 @@ mu_job_check(const struct mu_job *job, struct mu_errbuf *err)
         mu_errbuf_set_field(err, "command");
         return -E2BIG;
     }
-    if (excess_find(job)) {
+    if (overlong_option_find(job)) {
         mu_errbuf_set(err,
                       "a job is limited to %d capacity requirements, %d "
                       "dependencies, and names of %d characters",
                       MU_JOB_NEEDS_MAX, MU_JOB_AFTER_MAX, MU_NAME_SIZE_MAX - 1);
-        mu_errbuf_set_field(err, excess_find(job));
+        mu_errbuf_set_field(err, overlong_option_find(job));
         return -E2BIG;
     }
     for (uint32_t i = 0; i < job->needs_count; i++) {
@@ -132,11 +132,11 @@ dependencies_resolve(const struct mu_job_work *work, struct mu_job *job)
         }
     }
     job->after_count = kept;
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 static bool
-is_for_due_time(const struct mu_job *job)
+is_timer_submission(const struct mu_job *job)
 {
     return *job->series && !job->is_manual;
 }
@@ -153,7 +153,7 @@ may_have_duplicate(const struct mu_jobs *jobs, const struct mu_job *job)
     }
     /* Release 0.2 also finds a job of a series that was removed in between. A series that a clock
      * has set back follows the new time, but does not catch up on what it has done. */
-    return is_for_due_time(job) &&
+    return is_timer_submission(job) &&
            (!job->has_options || !series || job->due_ms <= series->newest_due_ms ||
             job->due_ms < job->submitted_ms - CATCH_UP_MS);
 }
@@ -167,7 +167,7 @@ duplicate_find(const struct mu_jobs *jobs, const struct mu_job *job)
 
         if ((job->request != 0 && other->request == job->request &&
              other->incarnation == job->incarnation) ||
-            (is_for_due_time(job) && other->due_ms == job->due_ms && !other->is_manual &&
+            (is_timer_submission(job) && other->due_ms == job->due_ms && !other->is_manual &&
              strcmp(other->series, job->series) == 0)) {
             return other;
         }
@@ -177,7 +177,7 @@ duplicate_find(const struct mu_jobs *jobs, const struct mu_job *job)
 
 /* Copies a submission into the table's memory and initializes its counters. */
 static void
-job_adopt(const struct mu_job_work *work, struct mu_job *job)
+job_copy_into_table(const struct mu_job_work *work, struct mu_job *job)
 {
     static const struct mu_job_need processor = {"cpu", 1};
     struct mu_arena *arena = work->arena;
@@ -220,11 +220,11 @@ job_add(const struct mu_job_work *work, struct mu_job *job)
 {
     struct mu_jobs *jobs = work->jobs;
 
-    job_adopt(work, job);
+    job_copy_into_table(work, job);
     job->id = jobs->next_job++;
     MU_ROWS_ROOM(work->arena, jobs->jobs, jobs->jobs_count, jobs->jobs_capacity);
     jobs->jobs[jobs->jobs_count++] = *job;
-    mu_job_totals_admit(jobs, work->arena, job);
+    mu_job_totals_count_new_job(jobs, work->arena, job);
     return job->id;
 }
 
@@ -232,12 +232,12 @@ static struct mu_job_answer
 limits_check(const struct mu_job_work *work, const struct mu_job *job)
 {
     struct mu_errbuf err;
-    int r = mu_job_totals_check_table(&work->jobs->totals, job, &err);
+    int r = mu_job_totals_check_table_capacity(&work->jobs->totals, job, &err);
 
     if (r == 0 && work->entry->is_limited) {
-        r = mu_job_totals_check_user(&work->jobs->totals, job, &err);
+        r = mu_job_totals_check_user_quota(&work->jobs->totals, job, &err);
     }
-    return r < 0 ? mu_job_refuse(work, r, "%s", err.text) : mu_job_done();
+    return r < 0 ? mu_job_refuse(work, r, "%s", err.text) : mu_job_answer_ok();
 }
 
 struct mu_job_answer
@@ -247,7 +247,7 @@ mu_job_submit_apply(const struct mu_job_work *work)
     const struct mu_job *duplicate;
     struct mu_job_answer answer;
     struct mu_errbuf err;
-    int r = mu_job_check(&job, &err);
+    int r = mu_job_validate_submission(&job, &err);
 
     if (r < 0) {
         return mu_job_refuse(work, r, "%s", err.text);
@@ -257,7 +257,7 @@ mu_job_submit_apply(const struct mu_job_work *work)
     job.submitted_ms = work->entry->wall_ms;
     duplicate = duplicate_find(work->jobs, &job);
     if (duplicate) {
-        mu_job_series_repeat(work);
+        mu_job_series_handle_duplicate(work);
         return (struct mu_job_answer){.id = duplicate->id, .text = ""};
     }
     answer = dependencies_resolve(work, &job);
@@ -274,7 +274,7 @@ mu_job_submit_apply(const struct mu_job_work *work)
                              MU_JOB_SERIES_MAX);
     }
     if (r < 0 || job.parts == 0) {
-        return mu_job_done(); /* That due time was served before, or is left out. */
+        return mu_job_answer_ok(); /* That due time was served before, or is left out. */
     }
     return (struct mu_job_answer){.id = job_add(work, &job), .text = ""};
 }

@@ -9,9 +9,9 @@
 enum { CLOCK_SKEW_MS = 60000 };
 
 uint32_t
-mu_job_waiting(const struct mu_job *job)
+mu_job_count_waiting_tasks(const struct mu_job *job)
 {
-    return job->parts + 1 - job->next + mu_job_ranges_size(&job->again);
+    return job->parts + 1 - job->next + mu_job_ranges_count_tasks(&job->again);
 }
 
 /* A clock that is set back must not turn a pause of seconds into one of hours. */
@@ -23,7 +23,7 @@ is_ready(const struct mu_job *job, const struct mu_job_range *range, int64_t wal
 }
 
 uint32_t
-mu_job_ready_count(const struct mu_job *job, int64_t wall_ms)
+mu_job_ready_tasks_count(const struct mu_job *job, int64_t wall_ms)
 {
     uint32_t count = job->parts + 1 - job->next;
 
@@ -34,7 +34,7 @@ mu_job_ready_count(const struct mu_job *job, int64_t wall_ms)
 }
 
 uint32_t
-mu_job_ready_task(const struct mu_job *job, int64_t wall_ms, uint32_t i)
+mu_job_nth_ready_task(const struct mu_job *job, int64_t wall_ms, uint32_t i)
 {
     for (uint32_t k = 0; k < job->again.count; k++) {
         const struct mu_job_range *range = &job->again.items[k];
@@ -83,7 +83,7 @@ mu_job_task_index(const struct mu_job *job, uint32_t part)
 }
 
 uint32_t
-mu_job_task_part(const struct mu_job *job, uint64_t index)
+mu_job_task_part_from_index(const struct mu_job *job, uint64_t index)
 {
     uint32_t first = mu_job_task_index(job, 1);
     uint32_t step = job->index_step == 0 ? 1 : job->index_step;
@@ -135,7 +135,7 @@ mu_job_outcome_name(enum mu_job_outcome outcome)
 }
 
 const char *
-mu_job_after_name(enum mu_job_after kind)
+mu_job_dependency_kind_name(enum mu_job_after kind)
 {
     static const char *const names[] = {[MU_JOB_AFTER_SUCCESS] = "success",
                                         [MU_JOB_AFTER_FAILURE] = "failure",
@@ -145,7 +145,7 @@ mu_job_after_name(enum mu_job_after kind)
 }
 
 int32_t
-mu_job_end_status(enum mu_job_end_cause how, int32_t rc)
+mu_job_run_exit_status(enum mu_job_end_cause how, int32_t rc)
 {
     if (how == MU_JOB_EXITED) {
         return rc;

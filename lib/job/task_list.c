@@ -15,7 +15,7 @@ index_read(const char **text, uint32_t *ret_index)
 }
 
 static bool
-skip(const char **text, char expected)
+skip_char(const char **text, char expected)
 {
     bool is_there = **text == expected;
 
@@ -24,15 +24,15 @@ skip(const char **text, char expected)
 }
 
 static bool
-span_read(const char **text, struct mu_job_span *span)
+index_range_read(const char **text, struct mu_job_span *span)
 {
     if (!index_read(text, &span->first)) {
         return false;
     }
     span->last = span->first;
     span->step = 1;
-    if (skip(text, '-') &&
-        (!index_read(text, &span->last) || (skip(text, ':') && !index_read(text, &span->step)))) {
+    if (skip_char(text, '-') && (!index_read(text, &span->last) ||
+                                 (skip_char(text, ':') && !index_read(text, &span->step)))) {
         return false;
     }
     return span->first <= span->last && span->step > 0;
@@ -45,9 +45,9 @@ mu_job_task_list_read(const char *text, struct mu_arena *arena, struct mu_job_sp
 
     *ret_spans = mu_arena_new(arena, struct mu_job_span, MU_JOB_SPANS_MAX);
     do {
-        if (count == MU_JOB_SPANS_MAX || !span_read(&text, &(*ret_spans)[count++])) {
+        if (count == MU_JOB_SPANS_MAX || !index_range_read(&text, &(*ret_spans)[count++])) {
             return 0;
         }
-    } while (skip(&text, ','));
+    } while (skip_char(&text, ','));
     return *text ? 0 : count;
 }

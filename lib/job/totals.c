@@ -32,7 +32,7 @@ ended_script_size(const struct mu_job *job)
 
 /* Returns where the share of 'user' is, or belongs. */
 static uint32_t
-share_at(const struct mu_job_totals *totals, const char *user)
+user_totals_position(const struct mu_job_totals *totals, const char *user)
 {
     uint32_t at = 0;
 
@@ -43,7 +43,7 @@ share_at(const struct mu_job_totals *totals, const char *user)
 }
 
 static bool
-is_share_of(const struct mu_job_totals *totals, uint32_t at, const char *user)
+is_user_at_position(const struct mu_job_totals *totals, uint32_t at, const char *user)
 {
     return at < totals->users_count && strcmp(totals->users[at].user, user) == 0;
 }
@@ -63,8 +63,8 @@ mu_job_totals_add(struct mu_job_totals *totals, struct mu_arena *arena, const st
     }
     totals->open++;
     totals->parts += job->parts;
-    at = share_at(totals, job->user);
-    if (!is_share_of(totals, at, job->user)) {
+    at = user_totals_position(totals, job->user);
+    if (!is_user_at_position(totals, at, job->user)) {
         MU_ROWS_ROOM(arena, totals->users, totals->users_count, totals->users_capacity);
         memmove(&totals->users[at + 1], &totals->users[at],
                 (totals->users_count - at) * sizeof(*totals->users));
@@ -91,8 +91,8 @@ mu_job_totals_remove(struct mu_job_totals *totals, const struct mu_job *job)
     }
     totals->open--;
     totals->parts -= job->parts;
-    at = share_at(totals, job->user);
-    mu_assert(is_share_of(totals, at, job->user));
+    at = user_totals_position(totals, job->user);
+    mu_assert(is_user_at_position(totals, at, job->user));
     totals->users[at].parts -= job->parts;
     totals->users[at].size -= size;
     if (--totals->users[at].open == 0) {
@@ -103,7 +103,7 @@ mu_job_totals_remove(struct mu_job_totals *totals, const struct mu_job *job)
 }
 
 static struct mu_job_source *
-source_find(const struct mu_job_totals *totals, uint64_t incarnation)
+submitting_daemon_find(const struct mu_job_totals *totals, uint64_t incarnation)
 {
     for (uint32_t i = 0; i < totals->sources_count; i++) {
         if (totals->sources[i].incarnation == incarnation) {
@@ -116,16 +116,16 @@ source_find(const struct mu_job_totals *totals, uint64_t incarnation)
 uint64_t
 mu_job_totals_newest_request(const struct mu_job_totals *totals, uint64_t incarnation)
 {
-    const struct mu_job_source *source = source_find(totals, incarnation);
+    const struct mu_job_source *source = submitting_daemon_find(totals, incarnation);
 
     return source ? source->request : 0;
 }
 
 void
-mu_job_totals_admit(struct mu_jobs *jobs, struct mu_arena *arena, const struct mu_job *job)
+mu_job_totals_count_new_job(struct mu_jobs *jobs, struct mu_arena *arena, const struct mu_job *job)
 {
     struct mu_job_totals *totals = &jobs->totals;
-    struct mu_job_source *source = source_find(totals, job->incarnation);
+    struct mu_job_source *source = submitting_daemon_find(totals, job->incarnation);
 
     mu_job_totals_add(totals, arena, job);
     if (!source) {
@@ -146,12 +146,12 @@ mu_job_totals_admit(struct mu_jobs *jobs, struct mu_arena *arena, const struct m
 }
 
 void
-mu_job_table_count(struct mu_jobs *jobs, struct mu_arena *arena)
+mu_job_table_recompute_totals(struct mu_jobs *jobs, struct mu_arena *arena)
 {
     jobs->totals = (struct mu_job_totals){0};
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         jobs->jobs[i].dependents = 0;
-        mu_job_totals_admit(jobs, arena, &jobs->jobs[i]);
+        mu_job_totals_count_new_job(jobs, arena, &jobs->jobs[i]);
     }
 }
 
@@ -166,7 +166,7 @@ time_cmp(const void *a, const void *b)
 
 /* When the newest job finished that is not among the last MU_JOBS_ENDED_MAX; there is one. */
 static int64_t
-cutoff_ms(const struct mu_jobs *jobs, struct mu_arena *scratch)
+retention_cutoff_ms(const struct mu_jobs *jobs, struct mu_arena *scratch)
 {
     int64_t *times = mu_arena_new(scratch, int64_t, jobs->totals.ended);
     uint32_t count = 0;
@@ -182,12 +182,12 @@ cutoff_ms(const struct mu_jobs *jobs, struct mu_arena *scratch)
 
 /* Many are dropped at a time, because each time all other rows move. */
 void
-mu_job_totals_trim(struct mu_jobs *jobs, struct mu_arena *scratch)
+mu_job_totals_drop_old_jobs(struct mu_jobs *jobs, struct mu_arena *scratch)
 {
     struct mu_job_totals *totals = &jobs->totals;
     bool has_too_many = totals->ended > MU_JOBS_ENDED_MAX + MU_JOBS_ENDED_MAX / 8;
     bool is_too_large = totals->ended_scripts_size > MU_JOB_ENDED_SCRIPTS_SIZE_MAX;
-    int64_t old_ms = has_too_many ? cutoff_ms(jobs, scratch) : 0;
+    int64_t old_ms = has_too_many ? retention_cutoff_ms(jobs, scratch) : 0;
     uint32_t kept = 0;
 
     if (!has_too_many && !is_too_large) {
@@ -210,13 +210,13 @@ mu_job_totals_trim(struct mu_jobs *jobs, struct mu_arena *scratch)
 
 /* A finished job that is to be retried is part of the table's size already. */
 static size_t
-size_with(const struct mu_job_totals *totals, const struct mu_job *job)
+table_size_with_job(const struct mu_job_totals *totals, const struct mu_job *job)
 {
     return totals->size + (job->ended_ms != 0 ? 0 : job_size(job));
 }
 
 static int
-full_report(const struct mu_job_totals *totals, const char *detail, struct mu_errbuf *err)
+table_full_report(const struct mu_job_totals *totals, const char *detail, struct mu_errbuf *err)
 {
     mu_errbuf_set(err,
                   "the job table is full (%" PRIu32 " unfinished jobs with %" PRIu64 " tasks, "
@@ -226,26 +226,27 @@ full_report(const struct mu_job_totals *totals, const char *detail, struct mu_er
 }
 
 int
-mu_job_totals_check_table(const struct mu_job_totals *totals, const struct mu_job *job,
-                          struct mu_errbuf *err)
+mu_job_totals_check_table_capacity(const struct mu_job_totals *totals, const struct mu_job *job,
+                                   struct mu_errbuf *err)
 {
     uint32_t extra = job->has_options && *job->series ? MU_JOB_SERIES_MAX : 0;
 
     if (totals->open >= MU_JOBS_COUNT_MAX + extra ||
         totals->parts + job->parts > MU_JOBS_PARTS_MAX + extra ||
-        size_with(totals, job) > MU_JOBS_SIZE_MAX + (size_t)extra * MU_JOB_SPEC_SIZE_MAX) {
-        return full_report(totals, "", err);
+        table_size_with_job(totals, job) >
+            MU_JOBS_SIZE_MAX + (size_t)extra * MU_JOB_SPEC_SIZE_MAX) {
+        return table_full_report(totals, "", err);
     }
     return 0;
 }
 
 int
-mu_job_totals_check_user(const struct mu_job_totals *totals, const struct mu_job *job,
-                         struct mu_errbuf *err)
+mu_job_totals_check_user_quota(const struct mu_job_totals *totals, const struct mu_job *job,
+                               struct mu_errbuf *err)
 {
-    uint32_t at = share_at(totals, job->user);
+    uint32_t at = user_totals_position(totals, job->user);
     const struct mu_job_share own =
-        is_share_of(totals, at, job->user) ? totals->users[at] : (struct mu_job_share){0};
+        is_user_at_position(totals, at, job->user) ? totals->users[at] : (struct mu_job_share){0};
 
     if (own.open >= MU_JOB_USER_COUNT_MAX) {
         mu_errbuf_set(err,
@@ -270,8 +271,8 @@ mu_job_totals_check_user(const struct mu_job_totals *totals, const struct mu_job
     }
     if (totals->open >= MU_JOBS_COUNT_MAX - MU_JOB_RESERVE_COUNT ||
         totals->parts + job->parts > MU_JOBS_PARTS_MAX - MU_JOB_RESERVE_PARTS ||
-        size_with(totals, job) > MU_JOBS_SIZE_MAX - MU_JOB_RESERVE_SIZE) {
-        return full_report(totals, " except for the reserve of root and schedules", err);
+        table_size_with_job(totals, job) > MU_JOBS_SIZE_MAX - MU_JOB_RESERVE_SIZE) {
+        return table_full_report(totals, " except for the reserve of root and schedules", err);
     }
     return 0;
 }

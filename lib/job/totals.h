@@ -23,7 +23,8 @@ enum {
 };
 
 /* Counts 'job', which is the newest row of 'jobs'. 'arena' is that of the table. */
-void mu_job_totals_admit(struct mu_jobs *jobs, struct mu_arena *arena, const struct mu_job *job);
+void mu_job_totals_count_new_job(struct mu_jobs *jobs, struct mu_arena *arena,
+                                 const struct mu_job *job);
 
 /* Take a row out of the totals before it finishes or is reopened, and into them again. */
 void mu_job_totals_remove(struct mu_job_totals *totals, const struct mu_job *job);
@@ -32,17 +33,18 @@ void mu_job_totals_add(struct mu_job_totals *totals, struct mu_arena *arena,
 
 /* Drops the oldest finished jobs if there are too many. Release 0.2 goes by their IDs, which
  * can hit a job that has only just finished; a job with options goes by the time of its end. */
-void mu_job_totals_trim(struct mu_jobs *jobs, struct mu_arena *scratch);
+void mu_job_totals_drop_old_jobs(struct mu_jobs *jobs, struct mu_arena *scratch);
 
 /* The highest request number of the jobs that a daemon has submitted; 0: none. */
 uint64_t mu_job_totals_newest_request(const struct mu_job_totals *totals, uint64_t incarnation);
 
 /* Whether the table can take 'job' as one more unfinished job. 0 or -ENOSPC. */
-MU_NODISCARD int mu_job_totals_check_table(const struct mu_job_totals *totals,
-                                           const struct mu_job *job, struct mu_errbuf *err);
+MU_NODISCARD int mu_job_totals_check_table_capacity(const struct mu_job_totals *totals,
+                                                    const struct mu_job *job,
+                                                    struct mu_errbuf *err);
 
 /* The same within the limits of its user and the reserve. 0, -EDQUOT or -ENOSPC. */
-MU_NODISCARD int mu_job_totals_check_user(const struct mu_job_totals *totals,
-                                          const struct mu_job *job, struct mu_errbuf *err);
+MU_NODISCARD int mu_job_totals_check_user_quota(const struct mu_job_totals *totals,
+                                                const struct mu_job *job, struct mu_errbuf *err);
 
 #endif /* MU_JOB_TOTALS_H */

@@ -9,13 +9,13 @@
 #include "model/update_mark.h"
 
 bool
-mu_update_is_open(const struct mu_update *update)
+mu_update_is_unfinished(const struct mu_update *update)
 {
     return update->state != MU_UPDATE_NONE && update->state < MU_UPDATE_ABORTED;
 }
 
 bool
-mu_update_is_in_progress(const struct mu_update_node *node)
+mu_update_is_node_in_progress(const struct mu_update_node *node)
 {
     return node->phase > MU_UPDATE_NODE_PENDING && node->phase < MU_UPDATE_NODE_DONE;
 }
@@ -24,7 +24,7 @@ bool
 mu_update_has_active_node(const struct mu_update *update)
 {
     for (uint32_t i = 0; i < update->nodes_count; i++) {
-        if (mu_update_is_in_progress(&update->nodes[i]) && !update->nodes[i].is_failed) {
+        if (mu_update_is_node_in_progress(&update->nodes[i]) && !update->nodes[i].is_failed) {
             return true;
         }
     }
@@ -39,9 +39,9 @@ mu_update_needs_user(const struct mu_update *update)
 }
 
 struct mu_update_services
-mu_update_find_returns(const struct mu_update *update, const char *name)
+mu_update_find_failbacks(const struct mu_update *update, const char *name)
 {
-    for (uint32_t i = 0; mu_update_is_open(update) && i < update->nodes_count; i++) {
+    for (uint32_t i = 0; mu_update_is_unfinished(update) && i < update->nodes_count; i++) {
         const struct mu_update_node *node = &update->nodes[i];
 
         if (node->phase == MU_UPDATE_NODE_FAILING_BACK && !node->is_failed &&
@@ -53,9 +53,9 @@ mu_update_find_returns(const struct mu_update *update, const char *name)
 }
 
 const char *
-mu_update_find_mark(const struct mu_update *update, const char *name)
+mu_update_get_node_mark(const struct mu_update *update, const char *name)
 {
-    if (!mu_update_is_open(update) || update->started_ms == 0) {
+    if (!mu_update_is_unfinished(update) || update->started_ms == 0) {
         return NULL;
     }
     for (uint32_t i = 0; i < update->nodes_count; i++) {
@@ -80,17 +80,17 @@ mu_update_find_mark(const struct mu_update *update, const char *name)
 }
 
 bool
-mu_update_is_drained(const struct mu_update *update, const char *name)
+mu_update_is_node_drained(const struct mu_update *update, const char *name)
 {
-    const char *mark = mu_update_find_mark(update, name);
+    const char *mark = mu_update_get_node_mark(update, name);
 
     return mark && strcmp(mark, MU_UPDATE_MARK_DRAINED) == 0;
 }
 
 bool
-mu_update_is_command(const struct mu_update *update, uint64_t job)
+mu_update_is_command_job(const struct mu_update *update, uint64_t job)
 {
-    for (uint32_t i = 0; mu_update_is_open(update) && i < update->nodes_count; i++) {
+    for (uint32_t i = 0; mu_update_is_unfinished(update) && i < update->nodes_count; i++) {
         if (update->nodes[i].job == job) {
             return update->nodes[i].phase == MU_UPDATE_NODE_UPDATING;
         }
@@ -180,7 +180,7 @@ mu_update_describe_node(const struct mu_update *update, const struct mu_update_n
     if (*node->reason) {
         return mu_text_make(arena, "%s: %s", text, node->reason);
     }
-    if (update->state == MU_UPDATE_ABORTED && mu_update_is_in_progress(node)) {
+    if (update->state == MU_UPDATE_ABORTED && mu_update_is_node_in_progress(node)) {
         return mu_text_make(arena, "update %" PRIu64 ": node \"%s\" was left in phase %s",
                             update->id, node->name, mu_update_phase_name(node->phase));
     }

@@ -117,10 +117,10 @@ bool mu_update_is_extended(struct mu_span record);
 void mu_update_downgrade(struct mu_update *update);
 
 /* Returns whether the update has been accepted, and is neither done nor aborted. */
-bool mu_update_is_open(const struct mu_update *update);
+bool mu_update_is_unfinished(const struct mu_update *update);
 
 /* Returns whether 'node' is between the start of its drain and the end of its failback. */
-bool mu_update_is_in_progress(const struct mu_update_node *node);
+bool mu_update_is_node_in_progress(const struct mu_update_node *node);
 
 /* Returns whether any node is in progress and has not failed. */
 bool mu_update_has_active_node(const struct mu_update *update);
@@ -129,17 +129,18 @@ bool mu_update_has_active_node(const struct mu_update *update);
 bool mu_update_needs_user(const struct mu_update *update);
 
 /* Returns the services that are returning to the node 'name' now. */
-struct mu_update_services mu_update_find_returns(const struct mu_update *update, const char *name);
+struct mu_update_services mu_update_find_failbacks(const struct mu_update *update,
+                                                   const char *name);
 
 /* Returns the value of MU_UPDATE_MARK for the node 'name', or null if it has none. */
-const char *mu_update_find_mark(const struct mu_update *update, const char *name);
+const char *mu_update_get_node_mark(const struct mu_update *update, const char *name);
 
 /* Returns whether the update keeps the node 'name' in standby. */
-bool mu_update_is_drained(const struct mu_update *update, const char *name);
+bool mu_update_is_node_drained(const struct mu_update *update, const char *name);
 
 /* Returns whether 'job' is a command that the update waits for. Such a job may restart the cluster
  * software of its node: it neither delays the node's leaving nor is stopped by it. */
-bool mu_update_is_command(const struct mu_update *update, uint64_t job);
+bool mu_update_is_command_job(const struct mu_update *update, uint64_t job);
 
 /* Return the names that muster-api(7) documents. */
 const char *mu_update_state_name(const struct mu_update *update);

@@ -8,7 +8,7 @@
 #include "job/job_private.h"
 
 static bool
-record_read(const struct mu_job_work *work, struct mu_update *ret_update)
+entry_update_decode(const struct mu_job_work *work, struct mu_update *ret_update)
 {
     struct mu_reader reader;
     struct mu_archive archive = {.reader = &reader, .arena = work->arena};
@@ -64,7 +64,7 @@ job_launch(const struct mu_job_work *work, uint64_t epoch, struct mu_update *upd
 static struct mu_job_answer
 step_apply(const struct mu_job_work *work, uint64_t epoch, struct mu_update *next)
 {
-    if (!record_read(work, next) || next->serial != work->jobs->update.serial) {
+    if (!entry_update_decode(work, next) || next->serial != work->jobs->update.serial) {
         return mu_job_refuse(work, -ESTALE, "the update has changed since the step was computed");
     }
     for (uint32_t i = 0; i < next->nodes_count; i++) {
@@ -76,7 +76,7 @@ step_apply(const struct mu_job_work *work, uint64_t epoch, struct mu_update *nex
             *job = job_launch(work, epoch, next, node);
         }
     }
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 static struct mu_job_answer
@@ -84,20 +84,20 @@ start_apply(const struct mu_job_work *work, struct mu_update *next)
 {
     const struct mu_update *old = &work->jobs->update;
 
-    if (mu_update_is_open(old)) {
+    if (mu_update_is_unfinished(old)) {
         return mu_job_refuse(work, -EBUSY,
                              "cannot start another update: %s; see \"muster cluster update "
                              "--status\", or cancel it with \"muster cluster update --abort\"",
                              mu_update_describe(old, work->scratch));
     }
     /* A request that was delayed or sent again must not follow the update that it started. */
-    if (!record_read(work, next) || next->id != old->id + 1) {
+    if (!entry_update_decode(work, next) || next->id != old->id + 1) {
         return mu_job_refuse(work, -ESTALE,
                              "another update has run since this one was requested; check "
                              "\"muster cluster update --status\" before you retry");
     }
     next->state = MU_UPDATE_RUNNING;
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 /* A command that is still running, or has succeeded after all, is not started again. */
@@ -124,7 +124,7 @@ timeouts_replace(const struct mu_job_work *work, struct mu_update_options *optio
 {
     struct mu_update given;
 
-    if (work->entry->update.size > 0 && record_read(work, &given)) {
+    if (work->entry->update.size > 0 && entry_update_decode(work, &given)) {
         options->drain_timeout_ms = given.options.drain_timeout_ms;
         options->command_timeout_ms = given.options.command_timeout_ms;
         options->reboot_timeout_ms = given.options.reboot_timeout_ms;
@@ -178,7 +178,7 @@ control_apply(const struct mu_job_work *work, struct mu_update *next)
     next->nodes = mu_arena_copy(work->arena, next->nodes, next->nodes_count * sizeof(*next->nodes));
     if (action == MU_UPDATE_ABORT) {
         abort_apply(next);
-        return mu_job_done();
+        return mu_job_answer_ok();
     }
     if (next->state == MU_UPDATE_ABORTING ||
         (action == MU_UPDATE_PAUSE && next->state == MU_UPDATE_FAILED)) {
@@ -203,7 +203,7 @@ control_apply(const struct mu_job_work *work, struct mu_update *next)
         node->is_failed = false;
     }
     baseline_accept(work, next);
-    return mu_job_done();
+    return mu_job_answer_ok();
 }
 
 static void
@@ -222,7 +222,7 @@ job_cancel(const struct mu_job_work *work, uint64_t id)
 
 /* A job that the update no longer waits for must not start later, beside the node's services. */
 static void
-abandoned_cancel(const struct mu_job_work *work, const struct mu_update *next)
+abandoned_jobs_cancel(const struct mu_job_work *work, const struct mu_update *next)
 {
     const struct mu_update *old = &work->jobs->update;
 
@@ -232,7 +232,7 @@ abandoned_cancel(const struct mu_job_work *work, const struct mu_update *next)
         const struct mu_update_node *node = &next->nodes[i];
         const uint64_t newest = before->reboot_job != 0 ? before->reboot_job : before->job;
 
-        if (newest != 0 && mu_update_is_in_progress(before) &&
+        if (newest != 0 && mu_update_is_node_in_progress(before) &&
             (node->phase == MU_UPDATE_NODE_SKIPPED || next->state == MU_UPDATE_ABORTED ||
              (newest != node->job && newest != node->reboot_job))) {
             job_cancel(work, newest);
@@ -242,7 +242,7 @@ abandoned_cancel(const struct mu_job_work *work, const struct mu_update *next)
 
 /* Dates what differs from 'old', for timeouts and events. */
 static void
-changes_stamp(const struct mu_update *old, struct mu_update *next, int64_t wall_ms)
+changes_timestamp(const struct mu_update *old, struct mu_update *next, int64_t wall_ms)
 {
     static const struct mu_update_node pending = {0};
 
@@ -272,7 +272,7 @@ mu_job_update_apply(const struct mu_job_work *work, uint64_t epoch)
 
     if (work->entry->action == MU_UPDATE_START) {
         answer = start_apply(work, &next);
-    } else if (!mu_update_is_open(&next)) {
+    } else if (!mu_update_is_unfinished(&next)) {
         answer = mu_job_refuse(work, -ENOENT,
                                "no cluster update is in progress; start one with \"muster "
                                "cluster update -- COMMAND\"");
@@ -282,8 +282,8 @@ mu_job_update_apply(const struct mu_job_work *work, uint64_t epoch)
         answer = control_apply(work, &next);
     }
     if (answer.error == 0) {
-        abandoned_cancel(work, &next);
-        changes_stamp(&work->jobs->update, &next, work->entry->wall_ms);
+        abandoned_jobs_cancel(work, &next);
+        changes_timestamp(&work->jobs->update, &next, work->entry->wall_ms);
         work->jobs->update = next;
         answer.text = mu_update_describe(&next, work->scratch);
     }

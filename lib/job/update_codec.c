@@ -11,7 +11,7 @@
 enum { STATES = MU_UPDATE_DONE + 1 };
 
 static void
-visit_optional(struct mu_archive *archive, const char **text)
+visit_optional_text(struct mu_archive *archive, const char **text)
 {
     const char *empty = "";
 
@@ -72,7 +72,7 @@ visit_node(struct mu_archive *archive, struct mu_update_node *node)
     node->phase =
         (enum mu_update_phase)mu_archive_enum(archive, node->phase, MU_UPDATE_NODE_SKIPPED + 1);
     mu_archive_bool(archive, &node->is_failed);
-    visit_optional(archive, &node->reason);
+    visit_optional_text(archive, &node->reason);
     mu_archive_u32(archive, &node->batch);
     mu_archive_u32(archive, &node->node_id);
     visit_launch(archive, node);
@@ -88,7 +88,7 @@ visit_options(struct mu_archive *archive, struct mu_update_options *options)
 {
     mu_archive_span(archive, &options->command);
     mu_archive_span(archive, &options->reboot);
-    visit_optional(archive, &options->message);
+    visit_optional_text(archive, &options->message);
     mu_archive_u32(archive, &options->batch_size);
     mu_archive_bool(archive, &options->may_stop);
     mu_archive_bool(archive, &options->has_failback);
@@ -134,7 +134,7 @@ mu_update_visit(struct mu_archive *archive, struct mu_update *update)
     visit_options(archive, &update->options);
     mu_archive_i64(archive, &update->started_ms);
     mu_archive_i64(archive, &update->changed_ms);
-    visit_optional(archive, &update->waiting);
+    visit_optional_text(archive, &update->waiting);
     MU_ARCHIVE_ROWS(archive, update->nodes, update->nodes_count, capacity, visit_node);
     (void)capacity; /* A step replaces all rows. */
     visit_services(archive, &update->services, false);

@@ -14,7 +14,7 @@
 enum { DATE_LENGTH = 10 };
 
 static bool
-skip(const char **at, const char *prefix)
+skip_prefix(const char **at, const char *prefix)
 {
     bool is_there = strncmp(*at, prefix, strlen(prefix)) == 0;
 
@@ -42,13 +42,14 @@ static int64_t
 read_date(const char **at)
 {
     int64_t year = read_digits(at, 4, 9999);
-    int month = skip(at, "-") ? (int)read_digits(at, 2, 12) : -1;
-    int day = month > 0 && skip(at, "-")
+    int month = skip_prefix(at, "-") ? (int)read_digits(at, 2, 12) : -1;
+    int day = month > 0 && skip_prefix(at, "-")
                   ? (int)read_digits(at, 2, mu_time_days_in_month(year, month))
                   : -1;
 
-    return day > 0 && (!**at || skip(at, "T") || skip(at, " ")) ? mu_time_days_of(year, month, day)
-                                                                : -1;
+    return day > 0 && (!**at || skip_prefix(at, "T") || skip_prefix(at, " "))
+               ? mu_time_days_of(year, month, day)
+               : -1;
 }
 
 /* Returns the milliseconds since midnight, or -1. */
@@ -56,12 +57,12 @@ static int64_t
 read_time_of_day(const char **at)
 {
     int64_t hour = read_digits(at, strspn(*at, DIGITS) == 1 ? 1 : 2, 23);
-    int64_t minute = skip(at, ":") ? read_digits(at, 2, 59) : -1;
-    bool has_second = skip(at, ":");
+    int64_t minute = skip_prefix(at, ":") ? read_digits(at, 2, 59) : -1;
+    bool has_second = skip_prefix(at, ":");
     int64_t second = has_second ? read_digits(at, 2, 60) : 0;
     int64_t ms = ((hour * 60 + minute) * 60 + second) * 1000;
 
-    if (has_second && skip(at, ".")) {
+    if (has_second && skip_prefix(at, ".")) {
         for (int64_t unit = 100; strspn(*at, DIGITS) > 0; unit /= 10) {
             ms += read_digits(at, 1, 9) * unit;
         }
@@ -76,13 +77,13 @@ read_zone(const char *at, int64_t *ret_offset_ms)
     int64_t hours;
     int64_t minutes;
 
-    (void)skip(&at, " ");
+    (void)skip_prefix(&at, " ");
     if (*at == '\0' || strcmp(at, "Z") == 0 || strcmp(at, "UTC") == 0) {
         return true;
     }
-    sign = skip(&at, "+") ? 1 : skip(&at, "-") ? -1 : 0;
+    sign = skip_prefix(&at, "+") ? 1 : skip_prefix(&at, "-") ? -1 : 0;
     hours = read_digits(&at, 2, 23);
-    minutes = skip(&at, ":") || *at ? read_digits(&at, 2, 59) : 0;
+    minutes = skip_prefix(&at, ":") || *at ? read_digits(&at, 2, 59) : 0;
     *ret_offset_ms = sign * (hours * 60 + minutes) * 60000;
     return sign != 0 && hours >= 0 && minutes >= 0 && *at == '\0';
 }
@@ -93,7 +94,7 @@ local_to_utc_ms(const struct mu_user_time_rules *rules, int64_t local_ms)
     struct mu_zone zone;
 
     rules->zones->load(rules->zone, local_ms, &zone);
-    return mu_zone_from_wall_s(&zone, local_ms / 1000) * 1000 + local_ms % 1000;
+    return mu_zone_local_to_utc_s(&zone, local_ms / 1000) * 1000 + local_ms % 1000;
 }
 
 static bool
@@ -154,7 +155,7 @@ parse_calendar(const char *text, const struct mu_user_time_rules *rules, int64_t
     if (strspn(when, DIGITS "-") == DATE_LENGTH && when[DATE_LENGTH] == 'T') {
         when[DATE_LENGTH] = ' ';
     }
-    if (mu_due_read(when, "", rules->zones, &due, NULL) < 0) {
+    if (mu_due_parse_calendar(when, "", rules->zones, &due, NULL) < 0) {
         return false;
     }
     if (!due.zone[0]) {

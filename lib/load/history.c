@@ -37,7 +37,7 @@ mu_load_history_init(struct mu_load_history *history, struct mu_arena *arena)
 }
 
 static struct mu_load_history_row *
-row_get(struct mu_load_history *history, const char *id)
+resource_row_ensure(struct mu_load_history *history, const char *id)
 {
     uint32_t found = mu_index_find(&history->index, id);
     struct mu_load_history_row *row;
@@ -52,7 +52,7 @@ row_get(struct mu_load_history *history, const char *id)
 }
 
 static uint32_t
-day_of(int64_t wall_ms)
+days_since_epoch(int64_t wall_ms)
 {
     return wall_ms > 0 ? (uint32_t)(wall_ms / DAY_MS) : 0;
 }
@@ -64,7 +64,7 @@ is_recent(const struct cell *cell, uint32_t today)
 }
 
 static int32_t
-amount_round(int32_t amount)
+amount_round_to_bucket(int32_t amount)
 {
     int64_t step = 1;
     int64_t rounded;
@@ -77,7 +77,7 @@ amount_round(int32_t amount)
 }
 
 static void
-series_add(struct mu_arena *arena, series *cells, struct cell cell)
+histogram_add(struct mu_arena *arena, series *cells, struct cell cell)
 {
     size_t at = 0;
 
@@ -95,7 +95,7 @@ series_add(struct mu_arena *arena, series *cells, struct cell cell)
 }
 
 static int64_t
-series_ms(const series *cells, uint32_t today)
+histogram_total_ms(const series *cells, uint32_t today)
 {
     int64_t ms = 0;
 
@@ -106,9 +106,9 @@ series_ms(const series *cells, uint32_t today)
 }
 
 static int32_t
-series_percentile(const series *cells, uint32_t today)
+histogram_percentile(const series *cells, uint32_t today)
 {
-    int64_t allowed = series_ms(cells, today) * (100 - PERCENTILE);
+    int64_t allowed = histogram_total_ms(cells, today) * (100 - PERCENTILE);
 
     for (size_t i = 0; i < cells->count; i++) {
         allowed -= is_recent(&cells->items[i], today) ? (int64_t)cells->items[i].ms * 100 : 0;
@@ -120,26 +120,26 @@ series_percentile(const series *cells, uint32_t today)
 }
 
 void
-mu_load_history_add(struct mu_load_history *history, struct mu_load_resource *resource,
-                    int64_t elapsed_ms, int64_t wall_ms)
+mu_load_history_add_usage(struct mu_load_history *history, struct mu_load_resource *resource,
+                          int64_t elapsed_ms, int64_t wall_ms)
 {
-    struct mu_load_history_row *row = row_get(history, resource->id);
-    struct cell cell = {.day = day_of(wall_ms), .ms = (uint32_t)elapsed_ms};
+    struct mu_load_history_row *row = resource_row_ensure(history, resource->id);
+    struct cell cell = {.day = days_since_epoch(wall_ms), .ms = (uint32_t)elapsed_ms};
 
     if (resource->cpu_milli >= 0 && resource->memory_mib >= 0 && elapsed_ms > 0 &&
         elapsed_ms <= DAY_MS) {
-        cell.amount = amount_round(resource->cpu_milli);
-        series_add(history->arena, &row->cpu, cell);
-        cell.amount = amount_round(resource->memory_mib);
-        series_add(history->arena, &row->memory, cell);
+        cell.amount = amount_round_to_bucket(resource->cpu_milli);
+        histogram_add(history->arena, &row->cpu, cell);
+        cell.amount = amount_round_to_bucket(resource->memory_mib);
+        histogram_add(history->arena, &row->memory, cell);
     }
-    resource->cpu_p95_milli = series_percentile(&row->cpu, cell.day);
-    resource->memory_p95_mib = series_percentile(&row->memory, cell.day);
-    resource->observed_ms = series_ms(&row->cpu, cell.day);
+    resource->cpu_p95_milli = histogram_percentile(&row->cpu, cell.day);
+    resource->memory_p95_mib = histogram_percentile(&row->memory, cell.day);
+    resource->observed_ms = histogram_total_ms(&row->cpu, cell.day);
 }
 
 static void
-series_write(struct mu_writer *writer, const series *cells, uint32_t today)
+histogram_write(struct mu_writer *writer, const series *cells, uint32_t today)
 {
     uint32_t count = 0;
 
@@ -160,7 +160,7 @@ struct mu_span
 mu_load_history_encode(const struct mu_load_history *history, int64_t wall_ms,
                        struct mu_arena *arena)
 {
-    uint32_t today = day_of(wall_ms);
+    uint32_t today = days_since_epoch(wall_ms);
     struct mu_writer writer;
 
     mu_writer_init(&writer, arena);
@@ -168,10 +168,10 @@ mu_load_history_encode(const struct mu_load_history *history, int64_t wall_ms,
     for (size_t i = 0; i < history->rows.count; i++) {
         const struct mu_load_history_row *row = &history->rows.items[i];
 
-        if (series_ms(&row->cpu, today) > 0) {
+        if (histogram_total_ms(&row->cpu, today) > 0) {
             mu_writer_text(&writer, row->id);
-            series_write(&writer, &row->cpu, today);
-            series_write(&writer, &row->memory, today);
+            histogram_write(&writer, &row->cpu, today);
+            histogram_write(&writer, &row->memory, today);
         }
     }
     mu_writer_u64(&writer, mu_digest_of(writer.data, writer.size).low);
@@ -179,7 +179,7 @@ mu_load_history_encode(const struct mu_load_history *history, int64_t wall_ms,
 }
 
 static void
-series_read(struct mu_reader *reader, struct mu_arena *arena, series *cells)
+histogram_read(struct mu_reader *reader, struct mu_arena *arena, series *cells)
 {
     cells->count = cells->capacity = mu_reader_count(reader, CELL_SIZE);
     cells->items = mu_arena_new(arena, struct cell, cells->count + 1);
@@ -208,10 +208,11 @@ mu_load_history_decode(struct mu_load_history *history, struct mu_span bytes)
         return false;
     }
     while (reader.size > 0 && !reader.has_failed) {
-        struct mu_load_history_row *row = row_get(history, mu_reader_text(&reader, history->arena));
+        struct mu_load_history_row *row =
+            resource_row_ensure(history, mu_reader_text(&reader, history->arena));
 
-        series_read(&reader, history->arena, &row->cpu);
-        series_read(&reader, history->arena, &row->memory);
+        histogram_read(&reader, history->arena, &row->cpu);
+        histogram_read(&reader, history->arena, &row->memory);
     }
     if (reader.has_failed) {
         mu_load_history_init(history, history->arena);

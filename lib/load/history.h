@@ -27,8 +27,8 @@ void mu_load_history_init(struct mu_load_history *history, struct mu_arena *aren
 
 /* Records the present usage of 'resource' for the 'elapsed_ms' before 'wall_ms', unless it is
  * unknown. Then sets the percentiles and observed_ms of 'resource'. */
-void mu_load_history_add(struct mu_load_history *history, struct mu_load_resource *resource,
-                         int64_t elapsed_ms, int64_t wall_ms);
+void mu_load_history_add_usage(struct mu_load_history *history, struct mu_load_resource *resource,
+                               int64_t elapsed_ms, int64_t wall_ms);
 
 /* Leaves out what is too old at 'wall_ms'. */
 struct mu_span mu_load_history_encode(const struct mu_load_history *history, int64_t wall_ms,

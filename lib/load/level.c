@@ -26,7 +26,7 @@ mu_load_level_find(const char *name)
 }
 
 int32_t
-mu_load_level_figure(const struct mu_load *load, enum mu_load_level_kind kind)
+mu_load_level_percent(const struct mu_load *load, enum mu_load_level_kind kind)
 {
     if (kind == MU_LOAD_LEVEL_CPU) {
         return mu_load_percent(mu_load_other_cpu_milli(load), load->cpu_capacity_milli);
@@ -38,15 +38,15 @@ mu_load_level_figure(const struct mu_load *load, enum mu_load_level_kind kind)
 }
 
 struct mu_instant
-mu_load_level_deadline(const struct mu_load_level *level, int64_t delay_ms)
+mu_load_level_next_change(const struct mu_load_level *level, int64_t delay_ms)
 {
     return level->drift == MU_LOAD_WITHIN ? MU_INSTANT_NEVER
                                           : mu_instant_after(level->since, delay_ms);
 }
 
 void
-mu_load_level_take(struct mu_load_level *level, int32_t figure, struct mu_instant now,
-                   int64_t delay_ms)
+mu_load_level_update(struct mu_load_level *level, int32_t figure, struct mu_instant now,
+                     int64_t delay_ms)
 {
     const int32_t reach = STEP / 2 + HYSTERESIS;
     struct mu_load_level next = *level;
@@ -58,7 +58,7 @@ mu_load_level_take(struct mu_load_level *level, int32_t figure, struct mu_instan
     if (next.drift != level->drift) {
         next.since = now;
     }
-    if (!level->is_set || mu_instant_is_due(mu_load_level_deadline(&next, delay_ms), now)) {
+    if (!level->is_set || mu_instant_is_due(mu_load_level_next_change(&next, delay_ms), now)) {
         next = (struct mu_load_level){.is_set = figure >= 0,
                                       .value = (figure + STEP / 2) / STEP * STEP};
     }

@@ -32,13 +32,13 @@ const char *mu_load_level_name(enum mu_load_level_kind kind);
 enum mu_load_level_kind mu_load_level_find(const char *name);
 
 /* Returns the percentage that a level stands for, or MU_LOAD_UNKNOWN. */
-int32_t mu_load_level_figure(const struct mu_load *load, enum mu_load_level_kind kind);
+int32_t mu_load_level_percent(const struct mu_load *load, enum mu_load_level_kind kind);
 
 /* Takes the present figure. The first that is known sets the level at once. */
-void mu_load_level_take(struct mu_load_level *level, int32_t figure, struct mu_instant now,
-                        int64_t delay_ms);
+void mu_load_level_update(struct mu_load_level *level, int32_t figure, struct mu_instant now,
+                          int64_t delay_ms);
 
 /* Returns when the level changes if its figure stays as it is, or MU_INSTANT_NEVER. */
-struct mu_instant mu_load_level_deadline(const struct mu_load_level *level, int64_t delay_ms);
+struct mu_instant mu_load_level_next_change(const struct mu_load_level *level, int64_t delay_ms);
 
 #endif /* MU_LOAD_LEVEL_H */

@@ -4,7 +4,7 @@
 #include "base/text.h"
 
 struct mu_load
-mu_load_unknown(void)
+mu_load_make_unknown(void)
 {
     return (struct mu_load){.cpu_capacity_milli = MU_LOAD_UNKNOWN,
                             .cpu_used_milli = MU_LOAD_UNKNOWN,
@@ -50,7 +50,7 @@ mu_load_percent(int32_t part, int32_t whole)
 
 /* The two are not read at the same instant, so the part can exceed the whole. */
 static int32_t
-remainder_of(int32_t whole, int32_t part)
+subtract_clamped(int32_t whole, int32_t part)
 {
     if (whole < 0 || part < 0) {
         return MU_LOAD_UNKNOWN;
@@ -61,19 +61,19 @@ remainder_of(int32_t whole, int32_t part)
 int32_t
 mu_load_memory_used_mib(const struct mu_load *load)
 {
-    return remainder_of(load->memory_total_mib, load->memory_available_mib);
+    return subtract_clamped(load->memory_total_mib, load->memory_available_mib);
 }
 
 int32_t
 mu_load_other_cpu_milli(const struct mu_load *load)
 {
-    return remainder_of(load->cpu_used_milli, load->cpu_jobs_milli);
+    return subtract_clamped(load->cpu_used_milli, load->cpu_jobs_milli);
 }
 
 int32_t
 mu_load_other_memory_mib(const struct mu_load *load)
 {
-    return remainder_of(mu_load_memory_used_mib(load), load->memory_jobs_mib);
+    return subtract_clamped(mu_load_memory_used_mib(load), load->memory_jobs_mib);
 }
 
 struct mu_load_shortage

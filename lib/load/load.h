@@ -78,7 +78,7 @@ struct mu_load_shortage {
 };
 
 /* Returns a report in which every figure is unknown. */
-struct mu_load mu_load_unknown(void);
+struct mu_load mu_load_make_unknown(void);
 
 /* Each returns null if there is none. 'loads' and 'load' may be null. */
 const struct mu_load *mu_loads_find(const struct mu_loads *loads, const char *node);

@@ -35,19 +35,19 @@ struct mu_load_meter {
 };
 
 /* Takes a reading. Returns the figures of the node, without resources and jobs. */
-struct mu_load mu_load_meter_take(struct mu_load_meter *meter,
-                                  const struct mu_load_counters *counters,
-                                  struct mu_load_policy policy);
+struct mu_load mu_load_meter_add_sample(struct mu_load_meter *meter,
+                                        const struct mu_load_counters *counters,
+                                        struct mu_load_policy policy);
 
 /* Returns the CPU usage between two readings of a counter. It is unknown if the counter has
  * decreased, as the sum of a job's cgroups does when one of them is removed. */
-int32_t mu_load_rate(int64_t before_us, int64_t now_us, int64_t elapsed_ms);
+int32_t mu_load_cpu_rate(int64_t before_us, int64_t now_us, int64_t elapsed_ms);
 
 /* Returns the mean of 'average', which counts for 'past_ms', and 'value', which counts for
  * 'elapsed_ms'. If either is unknown, returns 'value'. */
 int32_t mu_load_smooth(int32_t average, int64_t past_ms, int32_t value, int64_t elapsed_ms);
 
 /* Rounds to MiB. */
-int32_t mu_load_mib(int64_t bytes);
+int32_t mu_load_bytes_to_mib(int64_t bytes);
 
 #endif /* MU_LOAD_METER_H */

@@ -10,7 +10,7 @@ enum { CHANGE_PERCENT = 5 };
 static const int64_t DURATION_MS_MAX = INT64_MAX / 4;
 
 static void
-figure_visit(struct mu_archive *archive, int32_t *figure)
+metric_visit(struct mu_archive *archive, int32_t *figure)
 {
     mu_archive_i32(archive, figure);
     *figure = *figure < 0 ? MU_LOAD_UNKNOWN : *figure;
@@ -35,10 +35,10 @@ resources_visit(struct mu_archive *archive, struct mu_load *load)
             rows[i] = load->resources[i];
         }
         mu_archive_text(archive, &rows[i].id);
-        figure_visit(archive, &rows[i].cpu_milli);
-        figure_visit(archive, &rows[i].memory_mib);
-        figure_visit(archive, &rows[i].cpu_p95_milli);
-        figure_visit(archive, &rows[i].memory_p95_mib);
+        metric_visit(archive, &rows[i].cpu_milli);
+        metric_visit(archive, &rows[i].memory_mib);
+        metric_visit(archive, &rows[i].cpu_p95_milli);
+        metric_visit(archive, &rows[i].memory_p95_mib);
         duration_visit(archive, &rows[i].observed_ms);
     }
     load->resources = rows;
@@ -56,8 +56,8 @@ jobs_visit(struct mu_archive *archive, struct mu_load *load)
             rows[i] = load->jobs[i];
         }
         mu_archive_u64(archive, &rows[i].id);
-        figure_visit(archive, &rows[i].cpu_milli);
-        figure_visit(archive, &rows[i].memory_mib);
+        metric_visit(archive, &rows[i].cpu_milli);
+        metric_visit(archive, &rows[i].memory_mib);
     }
     load->jobs = rows;
 }
@@ -65,15 +65,15 @@ jobs_visit(struct mu_archive *archive, struct mu_load *load)
 static void
 load_visit(struct mu_archive *archive, struct mu_load *load)
 {
-    figure_visit(archive, &load->cpu_capacity_milli);
-    figure_visit(archive, &load->cpu_used_milli);
-    figure_visit(archive, &load->cpu_jobs_milli);
-    figure_visit(archive, &load->memory_total_mib);
-    figure_visit(archive, &load->memory_available_mib);
-    figure_visit(archive, &load->memory_jobs_mib);
-    figure_visit(archive, &load->pressure_cpu);
-    figure_visit(archive, &load->pressure_memory);
-    figure_visit(archive, &load->pressure_io);
+    metric_visit(archive, &load->cpu_capacity_milli);
+    metric_visit(archive, &load->cpu_used_milli);
+    metric_visit(archive, &load->cpu_jobs_milli);
+    metric_visit(archive, &load->memory_total_mib);
+    metric_visit(archive, &load->memory_available_mib);
+    metric_visit(archive, &load->memory_jobs_mib);
+    metric_visit(archive, &load->pressure_cpu);
+    metric_visit(archive, &load->pressure_memory);
+    metric_visit(archive, &load->pressure_io);
     duration_visit(archive, &load->cpu_short_ms);
     duration_visit(archive, &load->memory_short_ms);
     duration_visit(archive, &load->calm_ms);
@@ -101,7 +101,7 @@ mu_load_decode(struct mu_span bytes, struct mu_arena *arena, struct mu_load *ret
 {
     struct mu_reader reader;
 
-    *ret_load = mu_load_unknown();
+    *ret_load = mu_load_make_unknown();
     mu_reader_init(&reader, bytes);
     load_visit(&(struct mu_archive){.reader = &reader, .arena = arena}, ret_load);
     return !reader.has_failed;
@@ -132,7 +132,7 @@ mu_load_copy(const struct mu_load *load, struct mu_arena *arena)
 }
 
 struct mu_load
-mu_load_age(const struct mu_load *load, int64_t age_ms)
+mu_load_advance_age(const struct mu_load *load, int64_t age_ms)
 {
     struct mu_load aged = *load;
 
@@ -144,7 +144,7 @@ mu_load_age(const struct mu_load *load, int64_t age_ms)
 }
 
 static bool
-differs(int32_t before, int32_t now, int32_t whole)
+differs_significantly(int32_t before, int32_t now, int32_t whole)
 {
     if (before < 0 || now < 0 || whole <= 0) {
         return before != now;
@@ -161,8 +161,8 @@ resources_differ(const struct mu_load *sent, const struct mu_load *load)
         const struct mu_load_resource *now = &load->resources[i];
 
         if (!mu_text_equal(before->id, now->id) ||
-            differs(before->cpu_milli, now->cpu_milli, load->cpu_capacity_milli) ||
-            differs(before->memory_mib, now->memory_mib, load->memory_total_mib)) {
+            differs_significantly(before->cpu_milli, now->cpu_milli, load->cpu_capacity_milli) ||
+            differs_significantly(before->memory_mib, now->memory_mib, load->memory_total_mib)) {
             return true;
         }
     }
@@ -177,8 +177,8 @@ jobs_differ(const struct mu_load *sent, const struct mu_load *load)
         const struct mu_load_job *now = &load->jobs[i];
 
         if (before->id != now->id ||
-            differs(before->cpu_milli, now->cpu_milli, load->cpu_capacity_milli) ||
-            differs(before->memory_mib, now->memory_mib, load->memory_total_mib)) {
+            differs_significantly(before->cpu_milli, now->cpu_milli, load->cpu_capacity_milli) ||
+            differs_significantly(before->memory_mib, now->memory_mib, load->memory_total_mib)) {
             return true;
         }
     }
@@ -192,13 +192,13 @@ mu_load_has_changed(const struct mu_load *sent, const struct mu_load *load)
     int32_t memory = load->memory_total_mib;
 
     return sent->cpu_capacity_milli != cpu || sent->memory_total_mib != memory ||
-           differs(sent->cpu_used_milli, load->cpu_used_milli, cpu) ||
-           differs(sent->cpu_jobs_milli, load->cpu_jobs_milli, cpu) ||
-           differs(sent->memory_available_mib, load->memory_available_mib, memory) ||
-           differs(sent->memory_jobs_mib, load->memory_jobs_mib, memory) ||
-           differs(sent->pressure_cpu, load->pressure_cpu, 100) ||
-           differs(sent->pressure_memory, load->pressure_memory, 100) ||
-           differs(sent->pressure_io, load->pressure_io, 100) ||
+           differs_significantly(sent->cpu_used_milli, load->cpu_used_milli, cpu) ||
+           differs_significantly(sent->cpu_jobs_milli, load->cpu_jobs_milli, cpu) ||
+           differs_significantly(sent->memory_available_mib, load->memory_available_mib, memory) ||
+           differs_significantly(sent->memory_jobs_mib, load->memory_jobs_mib, memory) ||
+           differs_significantly(sent->pressure_cpu, load->pressure_cpu, 100) ||
+           differs_significantly(sent->pressure_memory, load->pressure_memory, 100) ||
+           differs_significantly(sent->pressure_io, load->pressure_io, 100) ||
            (sent->cpu_short_ms > 0) != (load->cpu_short_ms > 0) ||
            (sent->memory_short_ms > 0) != (load->memory_short_ms > 0) ||
            (sent->calm_ms > 0) != (load->calm_ms > 0) ||

@@ -29,7 +29,7 @@ const struct mu_load_resource *mu_load_copy_resources(const struct mu_load_resou
                                                       uint32_t count, struct mu_arena *arena);
 
 /* Returns 'load' as it reads 'age_ms' later, if nothing has changed. */
-struct mu_load mu_load_age(const struct mu_load *load, int64_t age_ms);
+struct mu_load mu_load_advance_age(const struct mu_load *load, int64_t age_ms);
 
 /* Returns whether 'load' should be sent to the other nodes: a figure differs from 'sent' by 5 % of
  * the node's capacity, a shortage has started or ended, or other resources or jobs are listed. */

@@ -39,7 +39,7 @@ struct mu_acl {
     struct mu_map places; /* Rows, counted from 1. */
     struct row *rows;     /* In the order of the document. */
     uint32_t rows_count;
-    struct mu_text_buffer unmatched; /* See mu_acl_unmatched(). */
+    struct mu_text_buffer unmatched; /* See mu_acl_list_unmatched_xpaths(). */
     struct mu_doc_path_finder finder;
 };
 
@@ -59,7 +59,7 @@ section_find(const struct mu_doc *cib, const char *name)
 }
 
 const struct mu_doc_element *
-mu_acl_first(const struct mu_doc *cib)
+mu_acl_first_entry(const struct mu_doc *cib)
 {
     const struct mu_doc_element *acls = section_find(cib, "acls");
 
@@ -103,7 +103,8 @@ mu_acl_is_enforced(const struct mu_doc *cib, const struct mu_acl_user *user)
 /* ---- What is permitted ------------------------------------------------------- */
 
 static void
-mark_set(struct mu_acl *acl, const struct mu_doc_element *element, enum mark mark, const char *rule)
+element_access_mark(struct mu_acl *acl, const struct mu_doc_element *element, enum mark mark,
+                    const char *rule)
 {
     uint32_t place = mu_map_find(&acl->places, (uintptr_t)element);
 
@@ -124,7 +125,7 @@ attribute_or_alias(const struct mu_doc_element *element, const char *name, const
 }
 
 static bool
-is_matched(const struct mu_doc_element *permission, const struct mu_doc_element *element)
+permission_matches(const struct mu_doc_element *permission, const struct mu_doc_element *element)
 {
     const char *reference = attribute_or_alias(permission, "reference", "ref");
     const char *type = attribute_or_alias(permission, "object-type", "tag");
@@ -137,7 +138,7 @@ is_matched(const struct mu_doc_element *permission, const struct mu_doc_element 
 }
 
 static enum mark
-mark_of(const struct mu_doc_element *permission)
+permission_access_mark(const struct mu_doc_element *permission)
 {
     /* Before schema 2.0 the element was called like its kind. */
     const char *kind = mu_doc_is(permission, "acl_permission") ? mu_doc_get(permission, "kind")
@@ -155,7 +156,7 @@ permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission, co
 {
     const char *xpath = mu_doc_get(permission, "xpath");
     const char *id = mu_doc_get(permission, "id");
-    enum mark mark = mark_of(permission);
+    enum mark mark = permission_access_mark(permission);
     const char *rule =
         mu_text_make(acl->arena, "%s in role \"%s\"", id ? id : "a permission", role);
     struct mu_errbuf err = {.text = ""};
@@ -166,24 +167,24 @@ permission_apply(struct mu_acl *acl, const struct mu_doc_element *permission, co
     }
     if (xpath && mu_doc_path_finder_run(&acl->finder, xpath, acl->arena, &found, &err) < 0 &&
         mark == MARK_DENY) {
-        mark_set(acl, mu_doc_root(acl->doc), mark, rule);
+        element_access_mark(acl, mu_doc_root(acl->doc), mark, rule);
     }
     if (xpath && mark == MARK_WRITE && found.count == 0) {
         mu_text_buffer_add(&acl->unmatched, "%s%s", acl->unmatched.data ? ", " : "", xpath);
     }
     for (size_t i = 0; i < found.count; i++) {
-        mark_set(acl, found.items[i], mark, rule);
+        element_access_mark(acl, found.items[i], mark, rule);
     }
     for (uint32_t i = 0; !xpath && i < acl->rows_count; i++) {
-        if (is_matched(permission, acl->rows[i].element)) {
-            mark_set(acl, acl->rows[i].element, mark, rule);
+        if (permission_matches(permission, acl->rows[i].element)) {
+            element_access_mark(acl, acl->rows[i].element, mark, rule);
         }
     }
 }
 
 static void
-role_add(struct mu_arena *arena, const struct mu_doc_element *acls, const char *id,
-         permission_vec *permissions)
+role_permissions_add(struct mu_arena *arena, const struct mu_doc_element *acls, const char *id,
+                     permission_vec *permissions)
 {
     const struct mu_doc_element *role = mu_doc_first_named(acls, "acl_role");
 
@@ -197,7 +198,7 @@ role_add(struct mu_arena *arena, const struct mu_doc_element *acls, const char *
 }
 
 bool
-mu_acl_is_member(const struct mu_acl_user *user, const char *name)
+mu_acl_is_group_member(const struct mu_acl_user *user, const char *name)
 {
     for (const char *group = user->groups; *group;) {
         size_t length = strcspn(group, "\n");
@@ -219,7 +220,7 @@ applies_to_user(const struct mu_doc_element *holder, const struct mu_acl_user *u
         return false;
     }
     return mu_doc_is(holder, "acl_group")
-               ? mu_acl_is_member(user, name)
+               ? mu_acl_is_group_member(user, name)
                : (mu_doc_is(holder, "acl_target") || mu_doc_is(holder, "acl_user")) &&
                      strcmp(name, user->name) == 0;
 }
@@ -229,7 +230,7 @@ has_deny(const struct mu_doc_element *parent)
 {
     const struct mu_doc_element *one = parent ? mu_doc_first(parent) : NULL;
 
-    while (one && mark_of(one) != MARK_DENY) {
+    while (one && permission_access_mark(one) != MARK_DENY) {
         one = mu_doc_next(one);
     }
     return one != NULL;
@@ -249,7 +250,7 @@ mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user, bool
         for (const struct mu_doc_element *one = mu_doc_first(holder); one; one = mu_doc_next(one)) {
             const char *id = mu_doc_get(one, "id");
 
-            if (mark_of(one) == MARK_DENY ||
+            if (permission_access_mark(one) == MARK_DENY ||
                 (id && has_deny(mu_doc_first_with(acls, "acl_role", "id", id)))) {
                 return true;
             }
@@ -259,7 +260,7 @@ mu_acl_might_deny(const struct mu_doc *cib, const struct mu_acl_user *user, bool
 }
 
 static void
-rows_fill(struct mu_acl *acl)
+element_table_build(struct mu_acl *acl)
 {
     const struct mu_doc_element *root = mu_doc_root(acl->doc);
     MU_VEC(struct row) rows = {0};
@@ -279,7 +280,7 @@ rows_fill(struct mu_acl *acl)
 static permission_vec
 permissions_list(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
-    const struct mu_doc_element *holder = cib ? mu_acl_first(cib) : NULL;
+    const struct mu_doc_element *holder = cib ? mu_acl_first_entry(cib) : NULL;
     permission_vec permissions = {0};
 
     for (; holder; holder = mu_doc_next(holder)) {
@@ -287,7 +288,8 @@ permissions_list(struct mu_arena *arena, const struct mu_doc *cib, const struct 
 
         for (; one && applies_to_user(holder, user); one = mu_doc_next(one)) {
             if (mu_doc_is(one, "role") || mu_doc_is(one, "role_ref")) {
-                role_add(arena, mu_doc_parent(holder), mu_doc_get(one, "id"), &permissions);
+                role_permissions_add(arena, mu_doc_parent(holder), mu_doc_get(one, "id"),
+                                     &permissions);
             } else {
                 *mu_vec_add(arena, &permissions) = (struct permission){one, user->name};
             }
@@ -297,7 +299,8 @@ permissions_list(struct mu_arena *arena, const struct mu_doc *cib, const struct 
 }
 
 static bool
-step_list_named(const struct mu_doc_pattern_step *step, const char *types, struct mu_index *named)
+xpath_step_collect_ids(const struct mu_doc_pattern_step *step, const char *types,
+                       struct mu_index *named)
 {
     if (step->name && !mu_names_is_among(step->name, types)) {
         return true;
@@ -314,8 +317,8 @@ step_list_named(const struct mu_doc_pattern_step *step, const char *types, struc
 }
 
 static bool
-permission_list_named(struct mu_arena *arena, const struct mu_doc_element *permission,
-                      const char *types, struct mu_index *named)
+permission_collect_ids(struct mu_arena *arena, const struct mu_doc_element *permission,
+                       const char *types, struct mu_index *named)
 {
     const char *reference = attribute_or_alias(permission, "reference", "ref");
     const char *type = attribute_or_alias(permission, "object-type", "tag");
@@ -332,27 +335,29 @@ permission_list_named(struct mu_arena *arena, const struct mu_doc_element *permi
     }
     is_complete = mu_doc_pattern_parse(arena, xpath, &pattern);
     for (size_t i = 0; is_complete && i < pattern.steps.count; i++) {
-        is_complete = step_list_named(&pattern.steps.items[i], types, named);
+        is_complete = xpath_step_collect_ids(&pattern.steps.items[i], types, named);
     }
     return is_complete;
 }
 
 bool
-mu_acl_list_named(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user,
-                  const char *types, struct mu_index *ret_named)
+mu_acl_list_selected_ids(struct mu_arena *arena, const struct mu_doc *cib,
+                         const struct mu_acl_user *user, const char *types,
+                         struct mu_index *ret_named)
 {
     const permission_vec permissions = permissions_list(arena, cib, user);
     bool is_complete = true;
 
     mu_index_init(ret_named, arena);
     for (size_t i = 0; is_complete && i < permissions.count; i++) {
-        is_complete = permission_list_named(arena, permissions.items[i].element, types, ret_named);
+        is_complete = permission_collect_ids(arena, permissions.items[i].element, types, ret_named);
     }
     return is_complete;
 }
 
 uint32_t
-mu_acl_weigh(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
+mu_acl_estimate_cost(struct mu_arena *arena, const struct mu_doc *cib,
+                     const struct mu_acl_user *user)
 {
     const permission_vec permissions = permissions_list(arena, cib, user);
     uint32_t weight = 0;
@@ -373,17 +378,17 @@ mu_acl_weigh(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_a
 }
 
 const struct mu_acl *
-mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_doc *doc,
-            const struct mu_acl_user *user)
+mu_acl_evaluate(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_doc *doc,
+                const struct mu_acl_user *user)
 {
     struct mu_acl *acl = mu_arena_new(arena, struct mu_acl, 1);
     const permission_vec permissions = permissions_list(arena, cib, user);
 
     *acl = (struct mu_acl){.arena = arena, .doc = doc, .user = user, .finder.doc = doc};
     mu_text_buffer_init(&acl->unmatched, arena);
-    rows_fill(acl);
+    element_table_build(acl);
     if (!cib) {
-        mark_set(acl, mu_doc_root(doc), MARK_READ, NULL);
+        element_access_mark(acl, mu_doc_root(doc), MARK_READ, NULL);
     }
     for (size_t i = 0; i < permissions.count; i++) {
         permission_apply(acl, permissions.items[i].element, permissions.items[i].role);
@@ -401,7 +406,7 @@ mu_acl_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_do
 }
 
 static enum mu_acl_access
-access_of(const struct row *row)
+row_access_level(const struct row *row)
 {
     switch (row->mark) {
     case MARK_READ:
@@ -416,18 +421,19 @@ access_of(const struct row *row)
 }
 
 enum mu_acl_access
-mu_acl_get(const struct mu_acl *acl, const struct mu_doc_element *element, const char **ret_rule)
+mu_acl_get_access(const struct mu_acl *acl, const struct mu_doc_element *element,
+                  const char **ret_rule)
 {
     uint32_t place = mu_map_find(&acl->places, (uintptr_t)element);
 
     if (ret_rule) {
         *ret_rule = place > 0 ? acl->rows[place - 1].rule : NULL;
     }
-    return place > 0 ? access_of(&acl->rows[place - 1]) : MU_ACL_HIDDEN;
+    return place > 0 ? row_access_level(&acl->rows[place - 1]) : MU_ACL_HIDDEN;
 }
 
 const char *
-mu_acl_unmatched(const struct mu_acl *acl)
+mu_acl_list_unmatched_xpaths(const struct mu_acl *acl)
 {
     return acl->unmatched.data;
 }
@@ -436,7 +442,7 @@ bool
 mu_acl_can_read_all(const struct mu_acl *acl)
 {
     for (uint32_t i = 0; i < acl->rows_count; i++) {
-        if (access_of(&acl->rows[i]) == MU_ACL_HIDDEN) {
+        if (row_access_level(&acl->rows[i]) == MU_ACL_HIDDEN) {
             return false;
         }
     }
@@ -460,7 +466,8 @@ secrets_mask(struct mu_doc_element *element, struct mu_arena *scratch)
 /* Removes the comments and the text of an element; with 'has_secret_only', only those
  * with a secret. */
 static void
-texts_remove(struct mu_doc_element *element, bool has_secret_only, struct mu_arena *scratch)
+comments_and_text_remove(struct mu_doc_element *element, bool has_secret_only,
+                         struct mu_arena *scratch)
 {
     struct mu_doc_element *next;
 
@@ -493,7 +500,7 @@ attributes_strip(struct mu_doc_element *element)
 }
 
 struct mu_doc *
-mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
+mu_acl_filter_cib(const struct mu_acl *acl, struct mu_arena *scratch)
 {
     struct mu_doc *copy = mu_doc_copy(acl->doc);
     const struct mu_doc_element *root = mu_doc_root(copy);
@@ -507,18 +514,18 @@ mu_acl_filter(const struct mu_acl *acl, struct mu_arena *scratch)
     }
     is_kept[0] = true;
     for (i = acl->rows_count; i > 0; i--) {
-        is_kept[i - 1] |= access_of(&acl->rows[i - 1]) != MU_ACL_HIDDEN;
+        is_kept[i - 1] |= row_access_level(&acl->rows[i - 1]) != MU_ACL_HIDDEN;
         is_kept[acl->rows[i - 1].parent] |= is_kept[i - 1];
     }
     for (i = acl->rows_count; i > 0; i--) {
         if (!is_kept[i - 1]) {
             mu_doc_remove(elements[i - 1]);
-        } else if (access_of(&acl->rows[i - 1]) == MU_ACL_HIDDEN) {
+        } else if (row_access_level(&acl->rows[i - 1]) == MU_ACL_HIDDEN) {
             attributes_strip(elements[i - 1]);
-            texts_remove(elements[i - 1], false, scratch);
-        } else if (access_of(&acl->rows[i - 1]) == MU_ACL_READ) {
+            comments_and_text_remove(elements[i - 1], false, scratch);
+        } else if (row_access_level(&acl->rows[i - 1]) == MU_ACL_READ) {
             secrets_mask(elements[i - 1], scratch);
-            texts_remove(elements[i - 1], true, scratch);
+            comments_and_text_remove(elements[i - 1], true, scratch);
         }
     }
     return copy;
@@ -533,7 +540,7 @@ mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *elemen
     const char *id = mu_doc_get(element, "id");
     const char *rule = NULL;
 
-    if (mu_acl_get(acl, element, &rule) == MU_ACL_WRITE) {
+    if (mu_acl_get_access(acl, element, &rule) == MU_ACL_WRITE) {
         return 0;
     }
     mu_errbuf_set(err,
@@ -548,7 +555,7 @@ mu_acl_check_write(const struct mu_acl *acl, const struct mu_doc_element *elemen
 /* Elements are the same if their names and ids are, on all the way down, and their
  * numbers among those of this name and id. */
 static const char **
-paths_make(const struct mu_acl *acl, struct mu_index *index)
+element_paths_make(const struct mu_acl *acl, struct mu_index *index)
 {
     const char **paths = mu_arena_new(acl->arena, const char *, acl->rows_count);
 
@@ -662,16 +669,16 @@ int
 mu_acl_check_change(struct mu_arena *scratch, const struct mu_doc *from, const struct mu_doc *to,
                     const struct mu_acl_user *user, struct mu_errbuf *err)
 {
-    const struct mu_acl *old = mu_acl_make(scratch, from, from, user);
-    const struct mu_acl *new = mu_acl_make(scratch, from, to, user);
+    const struct mu_acl *old = mu_acl_evaluate(scratch, from, from, user);
+    const struct mu_acl *new = mu_acl_evaluate(scratch, from, to, user);
     bool *is_there = mu_arena_new(scratch, bool, old->rows_count);
     uint32_t *was = mu_arena_new(scratch, uint32_t, new->rows_count);
     struct mu_index old_index;
     struct mu_index new_index;
     const char **paths;
 
-    (void)paths_make(old, &old_index);
-    paths = paths_make(new, &new_index);
+    (void)element_paths_make(old, &old_index);
+    paths = element_paths_make(new, &new_index);
     for (uint32_t i = 0; i < new->rows_count; i++) {
         was[i] = mu_index_find(&old_index, paths[i]);
         if (was[i] != MU_INDEX_NONE) {
@@ -682,12 +689,12 @@ mu_acl_check_change(struct mu_arena *scratch, const struct mu_doc *from, const s
 }
 
 static bool
-has_guess(const struct row *row, const struct mu_doc_element *sent, struct mu_arena *scratch)
+has_secret_guess(const struct row *row, const struct mu_doc_element *sent, struct mu_arena *scratch)
 {
     for (unsigned i = 0; i < mu_doc_attributes_count(row->element); i++) {
         const char *name = mu_doc_attribute_name(row->element, i);
         const char *value = mu_doc_get(sent, name);
-        const char *shown = access_of(row) == MU_ACL_HIDDEN && strcmp(name, "id") != 0
+        const char *shown = row_access_level(row) == MU_ACL_HIDDEN && strcmp(name, "id") != 0
                                 ? MU_NAMES_HIDDEN
                                 : mu_secret_mask_attribute(scratch, row->element, i, NULL);
 
@@ -700,22 +707,22 @@ has_guess(const struct row *row, const struct mu_doc_element *sent, struct mu_ar
 }
 
 int
-mu_acl_check_guesses(const struct mu_acl *acl, const struct mu_doc *sent, struct mu_arena *scratch,
-                     struct mu_errbuf *err)
+mu_acl_check_secret_guesses(const struct mu_acl *acl, const struct mu_doc *sent,
+                            struct mu_arena *scratch, struct mu_errbuf *err)
 {
-    const struct mu_acl *new = mu_acl_make(scratch, NULL, sent, acl->user);
+    const struct mu_acl *new = mu_acl_evaluate(scratch, NULL, sent, acl->user);
     struct mu_acl old = *acl;
     struct mu_index old_index;
     struct mu_index new_index;
-    const char **paths = paths_make(new, &new_index);
+    const char **paths = element_paths_make(new, &new_index);
 
     old.arena = scratch;
-    (void)paths_make(&old, &old_index);
+    (void)element_paths_make(&old, &old_index);
     for (uint32_t i = 0; i < new->rows_count; i++) {
         uint32_t at = mu_index_find(&old_index, paths[i]);
 
-        if (at != MU_INDEX_NONE && access_of(&old.rows[at]) != MU_ACL_WRITE &&
-            has_guess(&old.rows[at], new->rows[i].element, scratch)) {
+        if (at != MU_INDEX_NONE && row_access_level(&old.rows[at]) != MU_ACL_WRITE &&
+            has_secret_guess(&old.rows[at], new->rows[i].element, scratch)) {
             return mu_acl_check_write(acl, old.rows[at].element, "change", err);
         }
     }

@@ -40,7 +40,7 @@ attribute_of_timed_set(const struct mu_doc_element *set)
 }
 
 const struct mu_doc_element *
-mu_acl_override_attribute(struct mu_doc_element *object, const char *tag, const char *name)
+mu_acl_override_ensure_nvpair(struct mu_doc_element *object, const char *tag, const char *name)
 {
     struct mu_doc_element *first = NULL;
     struct mu_doc_element *pair;
@@ -82,12 +82,12 @@ timed_sets_strip(struct mu_arena *scratch, const struct mu_doc *cib, const struc
     for (size_t i = 0; i < candidates.count; i++) {
         struct candidate *one = &candidates.items[i];
 
-        one->pair = mu_acl_override_attribute(mu_doc_edit(trial, one->pair), mu_doc_name(one->set),
-                                              attribute_of_timed_set(one->set));
+        one->pair = mu_acl_override_ensure_nvpair(
+            mu_doc_edit(trial, one->pair), mu_doc_name(one->set), attribute_of_timed_set(one->set));
     }
-    acl = mu_acl_make(scratch, cib, trial, user);
+    acl = mu_acl_evaluate(scratch, cib, trial, user);
     for (size_t i = 0; i < candidates.count; i++) {
-        if (mu_acl_get(acl, candidates.items[i].pair, NULL) == MU_ACL_WRITE) {
+        if (mu_acl_get_access(acl, candidates.items[i].pair, NULL) == MU_ACL_WRITE) {
             mu_doc_remove(candidates.items[i].set);
         }
     }
@@ -96,7 +96,7 @@ timed_sets_strip(struct mu_arena *scratch, const struct mu_doc *cib, const struc
 }
 
 static bool
-is_emptied_by(const struct mu_acl *acl, const struct mu_doc_element *set)
+may_empty_set(const struct mu_acl *acl, const struct mu_doc_element *set)
 {
     const struct mu_doc_element *pair = mu_doc_first(set);
 
@@ -105,7 +105,7 @@ is_emptied_by(const struct mu_acl *acl, const struct mu_doc_element *set)
                            "meta_attributes instance_attributes cluster_property_set")) {
         return false;
     }
-    while (pair && !mu_doc_first(pair) && mu_acl_get(acl, pair, NULL) == MU_ACL_WRITE) {
+    while (pair && !mu_doc_first(pair) && mu_acl_get_access(acl, pair, NULL) == MU_ACL_WRITE) {
         pair = mu_doc_next(pair);
     }
     return !pair;
@@ -117,7 +117,7 @@ static void
 emptied_sets_strip(struct mu_arena *scratch, struct mu_doc *from, const struct mu_doc *to,
                    const struct mu_acl_user *user)
 {
-    const struct mu_acl *acl = mu_acl_make(scratch, from, from, user);
+    const struct mu_acl *acl = mu_acl_evaluate(scratch, from, from, user);
     MU_VEC(struct candidate) sets = {0};
     struct mu_index ids;
 
@@ -132,7 +132,7 @@ emptied_sets_strip(struct mu_arena *scratch, struct mu_doc *from, const struct m
          one = mu_doc_walk(one, mu_doc_root(from))) {
         const char *id = mu_doc_get(one, "id");
 
-        if (id && mu_index_find(&ids, id) == MU_INDEX_NONE && is_emptied_by(acl, one)) {
+        if (id && mu_index_find(&ids, id) == MU_INDEX_NONE && may_empty_set(acl, one)) {
             mu_vec_add(scratch, &sets)->set = mu_doc_edit(from, one);
         }
     }
@@ -179,11 +179,12 @@ mu_acl_override_may_set(struct mu_arena *scratch, const struct mu_doc *cib,
         const char *uname = mu_doc_is(one, "node") ? mu_doc_get(one, "uname") : NULL;
 
         if (uname && mu_text_casecmp(uname, node) == 0) {
-            pair = mu_acl_override_attribute(mu_doc_edit(trial, one), "instance_attributes", name);
+            pair =
+                mu_acl_override_ensure_nvpair(mu_doc_edit(trial, one), "instance_attributes", name);
         }
     }
-    may_set =
-        pair && mu_acl_get(mu_acl_make(scratch, cib, trial, user), pair, NULL) == MU_ACL_WRITE;
+    may_set = pair && mu_acl_get_access(mu_acl_evaluate(scratch, cib, trial, user), pair, NULL) ==
+                          MU_ACL_WRITE;
     mu_doc_free(trial);
     return may_set;
 }

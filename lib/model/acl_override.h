@@ -19,8 +19,8 @@ MU_NODISCARD int mu_acl_override_check(struct mu_arena *scratch, const struct mu
 
 /* Returns the plain attribute 'name' in the sets called 'tag' of 'object', and adds it if it
  * is missing. */
-const struct mu_doc_element *mu_acl_override_attribute(struct mu_doc_element *object,
-                                                       const char *tag, const char *name);
+const struct mu_doc_element *mu_acl_override_ensure_nvpair(struct mu_doc_element *object,
+                                                           const char *tag, const char *name);
 
 /* Returns whether 'name' is standby or maintenance, and 'user' may write that permanent
  * attribute of 'node'. The mark of a drain counts as standby. */

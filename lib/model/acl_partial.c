@@ -83,8 +83,8 @@ digests_replace(struct mu_arena *arena, const struct contexts *contexts, struct 
 }
 
 static struct mu_params_context
-context_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-             const struct mu_doc_element *history)
+params_context_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    const struct mu_doc_element *history)
 {
     const char *id = mu_doc_get(history, "id");
     struct mu_params_context context = {
@@ -137,8 +137,8 @@ mu_acl_partial_adapt_history(struct mu_arena *scratch, const struct mu_doc *whol
             continue;
         }
         one = subtree_skip(one, status);
-        contexts = (struct contexts){context_make(scratch, real, history),
-                                     context_make(scratch, visible, history)};
+        contexts = (struct contexts){params_context_make(scratch, real, history),
+                                     params_context_make(scratch, visible, history)};
         if (!is_primitive(&contexts.whole)) {
             continue;
         }
@@ -160,7 +160,7 @@ is_reference(const struct mu_doc_element *element)
 }
 
 static bool
-is_missing(struct mu_arena *arena, const struct mu_index *ids, const char *list)
+has_missing_id(struct mu_arena *arena, const struct mu_index *ids, const char *list)
 {
     for (const char *at = list; at && *at; at += strspn(at, ", ")) {
         size_t length = strcspn(at, ", ");
@@ -183,7 +183,7 @@ is_dangling(struct mu_arena *arena, const struct mu_index *ids,
     const char *name = mu_doc_name(element);
 
     for (size_t i = 0; i < sizeof(references) / sizeof(references[0]); i++) {
-        if (is_missing(arena, ids, mu_doc_get(element, references[i]))) {
+        if (has_missing_id(arena, ids, mu_doc_get(element, references[i]))) {
             return true;
         }
     }
@@ -197,11 +197,11 @@ is_dangling(struct mu_arena *arena, const struct mu_index *ids,
     if (mu_names_is_among(name, "resource_set tag")) {
         return !mu_doc_first(element) && !mu_doc_get(element, "id-ref");
     }
-    return is_reference(element) && is_missing(arena, ids, mu_doc_get(element, "id"));
+    return is_reference(element) && has_missing_id(arena, ids, mu_doc_get(element, "id"));
 }
 
 void
-mu_acl_partial_prune(struct mu_arena *scratch, struct mu_doc *seen)
+mu_acl_partial_prune_dangling(struct mu_arena *scratch, struct mu_doc *seen)
 {
     struct mu_doc_element *top =
         mu_doc_first_named(mu_doc_edit(seen, mu_doc_root(seen)), "configuration");

@@ -2,7 +2,7 @@
 #ifndef MU_MODEL_ACL_PARTIAL_H
 #define MU_MODEL_ACL_PARTIAL_H
 
-/* Makes a CIB that mu_acl_filter() has filtered consistent, so that it can be planned for.
+/* Makes a CIB that mu_acl_filter_cib() has filtered consistent, so that it can be planned for.
  *
  * Invariant: what is hidden or masked does not look like a change or like an error. */
 
@@ -16,6 +16,6 @@ void mu_acl_partial_adapt_history(struct mu_arena *scratch, const struct mu_doc 
                                   struct mu_doc *seen);
 
 /* Removes from the configuration of 'seen' whatever refers to a missing element. */
-void mu_acl_partial_prune(struct mu_arena *scratch, struct mu_doc *seen);
+void mu_acl_partial_prune_dangling(struct mu_arena *scratch, struct mu_doc *seen);
 
 #endif /* MU_MODEL_ACL_PARTIAL_H */

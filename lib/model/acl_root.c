@@ -17,7 +17,7 @@ enum privilege {
 };
 
 static bool
-is_one_of(const struct mu_doc_element *element, const char *names)
+has_tag_among(const struct mu_doc_element *element, const char *names)
 {
     return mu_names_is_among(mu_doc_name(element), names);
 }
@@ -26,7 +26,7 @@ is_one_of(const struct mu_doc_element *element, const char *names)
 static const struct mu_doc_element *
 ancestor_find(const struct mu_doc_element *element, const char *names)
 {
-    while (element && !is_one_of(element, names)) {
+    while (element && !has_tag_among(element, names)) {
         element = mu_doc_parent(element);
     }
     return element;
@@ -46,7 +46,7 @@ affects_enable_acl(const struct mu_doc_element *element)
 
 /* What the attributes of 'element' itself control. */
 static enum privilege
-privilege_direct(const struct mu_doc_element *element)
+privilege_of_attributes(const struct mu_doc_element *element)
 {
     const struct mu_doc_element *part;
 
@@ -59,7 +59,7 @@ privilege_direct(const struct mu_doc_element *element)
     if (!ancestor_find(element, "resources")) {
         return POWER_NONE;
     }
-    if (is_one_of(element, "primitive template bundle")) {
+    if (has_tag_among(element, "primitive template bundle")) {
         return POWER_AGENT;
     }
     part = ancestor_find(element, "instance_attributes meta_attributes primitive bundle");
@@ -69,22 +69,22 @@ privilege_direct(const struct mu_doc_element *element)
 
 /* What can be created inside 'element'. */
 static enum privilege
-privilege_inside(const struct mu_doc_element *element)
+privilege_of_new_children(const struct mu_doc_element *element)
 {
-    if (is_one_of(element, "cib configuration resources group clone master")) {
+    if (has_tag_among(element, "cib configuration resources group clone master")) {
         return POWER_AGENT;
     }
-    if (is_one_of(element, "operations op") && ancestor_find(element, "resources")) {
+    if (has_tag_among(element, "operations op") && ancestor_find(element, "resources")) {
         return POWER_PARAMETERS;
     }
     return mu_doc_is(element, "crm_config") ? POWER_ACLS : POWER_NONE;
 }
 
-/* Like privilege_direct(), and follows id-refs: 'referenced' has their targets. */
+/* Like privilege_of_attributes(), and follows id-refs: 'referenced' has their targets. */
 static enum privilege
-privilege_of(const struct mu_doc_element *element, const struct mu_index *referenced)
+privilege_of_element(const struct mu_doc_element *element, const struct mu_index *referenced)
 {
-    enum privilege privilege = privilege_direct(element);
+    enum privilege privilege = privilege_of_attributes(element);
 
     for (; element && privilege == POWER_NONE; element = mu_doc_parent(element)) {
         const char *id = mu_doc_get(element, "id");
@@ -107,7 +107,7 @@ references_collect(struct mu_arena *arena, const struct mu_doc *cib, struct mu_i
         has_grown = false;
         for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
             const char *target = mu_doc_get(one, "id-ref");
-            enum privilege privilege = target ? privilege_of(one, referenced) : POWER_NONE;
+            enum privilege privilege = target ? privilege_of_element(one, referenced) : POWER_NONE;
 
             has_grown |= privilege != POWER_NONE && mu_index_add(referenced, target, privilege);
         }
@@ -116,7 +116,7 @@ references_collect(struct mu_arena *arena, const struct mu_doc *cib, struct mu_i
 
 /* Returns a copy with the elements that a role usually names before they exist. */
 static struct mu_doc *
-with_placeholders(const struct mu_doc *cib)
+cib_copy_with_placeholders(const struct mu_doc *cib)
 {
     struct mu_doc *copy = mu_doc_copy(cib);
     struct mu_doc_element *configuration =
@@ -154,18 +154,18 @@ privilege_describe(struct mu_arena *arena, enum privilege privilege,
 const char *
 mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
-    struct mu_doc *doc = with_placeholders(cib);
+    struct mu_doc *doc = cib_copy_with_placeholders(cib);
     const struct mu_doc_element *root = mu_doc_root(doc);
-    const struct mu_acl *acl = mu_acl_make(arena, cib, doc, user);
+    const struct mu_acl *acl = mu_acl_evaluate(arena, cib, doc, user);
     const char *reason = NULL;
     struct mu_index referenced;
 
     references_collect(arena, doc, &referenced);
     for (const struct mu_doc_element *one = root; one && !reason; one = mu_doc_walk(one, root)) {
-        if (mu_acl_get(acl, one, NULL) == MU_ACL_WRITE && !ancestor_find(one, "status")) {
-            enum privilege privilege = privilege_of(one, &referenced);
+        if (mu_acl_get_access(acl, one, NULL) == MU_ACL_WRITE && !ancestor_find(one, "status")) {
+            enum privilege privilege = privilege_of_element(one, &referenced);
 
-            privilege = privilege == POWER_NONE ? privilege_inside(one) : privilege;
+            privilege = privilege == POWER_NONE ? privilege_of_new_children(one) : privilege;
             reason = privilege == POWER_NONE ? NULL : privilege_describe(arena, privilege, one);
         }
     }
@@ -175,7 +175,7 @@ mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib, const struc
 
 /* Returns all attributes of 'cib' that control what runs as root, as one string. */
 static const char *
-privileged_list(struct mu_arena *arena, const struct mu_doc *cib)
+privileged_attributes_join(struct mu_arena *arena, const struct mu_doc *cib)
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
     struct mu_text_buffer text;
@@ -187,7 +187,7 @@ privileged_list(struct mu_arena *arena, const struct mu_doc *cib)
         unsigned count = mu_doc_attributes_count(one);
 
         if (count == (mu_doc_get(one, "id") ? 1U : 0U) ||
-            privilege_of(one, &referenced) == POWER_NONE) {
+            privilege_of_element(one, &referenced) == POWER_NONE) {
             continue;
         }
         mu_text_buffer_add(&text, "<%s", mu_doc_name(one));
@@ -201,11 +201,13 @@ privileged_list(struct mu_arena *arena, const struct mu_doc *cib)
 }
 
 int
-mu_acl_root_check(struct mu_arena *scratch, const struct mu_doc *from, const struct mu_doc *to,
-                  const struct mu_acl_user *user, struct mu_errbuf *err)
+mu_acl_root_check_escalation(struct mu_arena *scratch, const struct mu_doc *from,
+                             const struct mu_doc *to, const struct mu_acl_user *user,
+                             struct mu_errbuf *err)
 {
     if (mu_acl_root_reason(scratch, from, user) ||
-        (mu_text_equal_or_null(privileged_list(scratch, from), privileged_list(scratch, to)) &&
+        (mu_text_equal_or_null(privileged_attributes_join(scratch, from),
+                               privileged_attributes_join(scratch, to)) &&
          !mu_acl_root_reason(scratch, to, user))) {
         return 0;
     }

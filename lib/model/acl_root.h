@@ -8,8 +8,8 @@
  * root. The same holds for alerts, the ACLs and enable-acl.
  *
  * A permission can also match elements that do not exist yet, such as any element with a certain
- * id. mu_acl_root_check() closes that gap: a user for whom mu_acl_root_reason() finds nothing
- * cannot make such a change. */
+ * id. mu_acl_root_check_escalation() closes that gap: a user for whom mu_acl_root_reason() finds
+ * nothing cannot make such a change. */
 
 #include "model/acl.h"
 
@@ -19,8 +19,9 @@ const char *mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib,
 
 /* Returns -EACCES with a message if 'user' is not effectively root in 'from', but would
  * use or gain such access by the change to 'to'. Otherwise 0. */
-MU_NODISCARD int mu_acl_root_check(struct mu_arena *scratch, const struct mu_doc *from,
-                                   const struct mu_doc *to, const struct mu_acl_user *user,
-                                   struct mu_errbuf *err);
+MU_NODISCARD int mu_acl_root_check_escalation(struct mu_arena *scratch, const struct mu_doc *from,
+                                              const struct mu_doc *to,
+                                              const struct mu_acl_user *user,
+                                              struct mu_errbuf *err);
 
 #endif /* MU_MODEL_ACL_ROOT_H */

@@ -37,7 +37,7 @@ names_add(struct names *names, const struct mu_doc_element *element)
 }
 
 static const char *
-names_get(struct mu_arena *arena, const struct names *names)
+names_format(struct mu_arena *arena, const struct names *names)
 {
     return names->count > NAMES_MAX
                ? mu_text_make(arena, "%s and %u more", names->text.data, names->count - NAMES_MAX)
@@ -49,20 +49,21 @@ static const char *
 scope_describe(struct mu_arena *arena, bool is_all, const struct names *in, const struct names *out)
 {
     if (is_all) {
-        return out->count > 0 ? mu_text_make(arena, "everything except %s", names_get(arena, out))
-                              : "everything";
+        return out->count > 0
+                   ? mu_text_make(arena, "everything except %s", names_format(arena, out))
+                   : "everything";
     }
-    return in->count > 0 ? names_get(arena, in) : "nothing";
+    return in->count > 0 ? names_format(arena, in) : "nothing";
 }
 
 static const char *
-user_describe(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user,
-              bool *ret_can_write)
+user_access_describe(struct mu_arena *arena, const struct mu_doc *cib,
+                     const struct mu_acl_user *user, bool *ret_can_write)
 {
-    const struct mu_acl *acl = mu_acl_make(arena, cib, cib, user);
+    const struct mu_acl *acl = mu_acl_evaluate(arena, cib, cib, user);
     const struct mu_doc_element *root = mu_doc_root(cib);
-    enum mu_acl_access whole = mu_acl_get(acl, root, NULL);
-    const char *unmatched = mu_acl_unmatched(acl);
+    enum mu_acl_access whole = mu_acl_get_access(acl, root, NULL);
+    const char *unmatched = mu_acl_list_unmatched_xpaths(acl);
     struct names seen;
     struct names unseen;
     struct names changed;
@@ -74,8 +75,8 @@ user_describe(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_
     names_init(&unchanged, arena);
     for (const struct mu_doc_element *one = mu_doc_walk(root, root); one;
          one = mu_doc_walk(one, root)) {
-        enum mu_acl_access around = mu_acl_get(acl, mu_doc_parent(one), NULL);
-        enum mu_acl_access access = mu_acl_get(acl, one, NULL);
+        enum mu_acl_access around = mu_acl_get_access(acl, mu_doc_parent(one), NULL);
+        enum mu_acl_access access = mu_acl_get_access(acl, one, NULL);
 
         if ((access == MU_ACL_HIDDEN) != (around == MU_ACL_HIDDEN)) {
             names_add(access == MU_ACL_HIDDEN ? &unseen : &seen, one);
@@ -98,7 +99,7 @@ user_describe(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_
 
 /* A running cluster always has a status section, and permissions refer to it. */
 static struct mu_doc *
-with_status(const struct mu_doc *cib)
+cib_copy_with_status(const struct mu_doc *cib)
 {
     struct mu_doc *copy = mu_doc_copy(cib);
 
@@ -120,13 +121,13 @@ mu_acl_summary_make_user(const struct mu_doc_element *holder, struct mu_acl_user
 }
 
 static struct mu_acl_line
-line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
+user_line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
 {
     struct mu_acl_line line = {.who = *user->name ? mu_arena_strdup(arena, user->name)
                                                   : mu_text_make(arena, "group %s", user->groups),
                                .root = mu_acl_root_reason(arena, cib, user)};
 
-    line.text = user_describe(arena, cib, user, &line.can_write);
+    line.text = user_access_describe(arena, cib, user, &line.can_write);
     if (line.root) {
         line.text = mu_text_make(arena, "%s; effectively root: %s", line.text, line.root);
     }
@@ -146,7 +147,7 @@ account_line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct
             account = &accounts->items[i];
         }
     }
-    line = line_make(arena, cib, account ? &account->user : user);
+    line = user_line_make(arena, cib, account ? &account->user : user);
     if (strcmp(user->name, "root") == 0 || strcmp(user->name, "hacluster") == 0) {
         limit = "has full access, because ACLs do not apply to this user; if "
                 "only the user's roles applied";
@@ -169,7 +170,7 @@ has_group_role(const struct mu_doc_element *acls, const struct mu_acl_user *user
         struct mu_acl_user holder;
 
         if (mu_acl_summary_make_user(one, &holder) && *holder.groups &&
-            mu_acl_is_member(user, holder.groups)) {
+            mu_acl_is_group_member(user, holder.groups)) {
             return true;
         }
     }
@@ -206,7 +207,7 @@ mu_acl_summary_with_accounts(struct mu_arena *arena, const struct mu_doc *cib,
         configuration ? mu_doc_first_named(configuration, "acls") : NULL;
     const struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL;
     bool is_asked = mu_acl_is_enforced(cib, &any_user);
-    struct mu_doc *whole = with_status(cib);
+    struct mu_doc *whole = cib_copy_with_status(cib);
     MU_VEC(struct mu_acl_line) lines = {0};
     struct names without_role;
 
@@ -220,7 +221,7 @@ mu_acl_summary_with_accounts(struct mu_arena *arena, const struct mu_doc *cib,
             (void)mu_index_add(&without_role.known, user.name, 0);
             *mu_vec_add(arena, &lines) = accounts && *user.name
                                              ? account_line_make(arena, whole, &user, accounts)
-                                             : line_make(arena, whole, &user);
+                                             : user_line_make(arena, whole, &user);
         }
     }
     for (size_t i = 0; accounts && i < accounts->count; i++) {

@@ -48,7 +48,7 @@ action_find(const char *name)
 }
 
 int64_t
-mu_advice_timeout_ms(const struct mu_rule_input *input)
+mu_advice_builtin_timeout_ms(const struct mu_rule_input *input)
 {
     int action = action_find(input->op_name);
     const struct advice *row;
@@ -61,7 +61,7 @@ mu_advice_timeout_ms(const struct mu_rule_input *input)
 }
 
 struct mu_advice
-mu_advice_read(struct mu_span metadata)
+mu_advice_read_from_metadata(struct mu_span metadata)
 {
     struct mu_advice advice = {0};
     const struct mu_doc_element *root;
@@ -90,7 +90,7 @@ mu_advice_read(struct mu_span metadata)
 }
 
 int64_t
-mu_advice_find_ms(const struct mu_advice *advice, const struct mu_exec_request *request)
+mu_advice_find_timeout_ms(const struct mu_advice *advice, const struct mu_exec_request *request)
 {
     int action = action_find(request->op.name);
 
@@ -102,7 +102,7 @@ mu_advice_find_ms(const struct mu_advice *advice, const struct mu_exec_request *
 }
 
 int64_t
-mu_advice_apply_ms(const struct mu_exec_request *request, int64_t advised_ms)
+mu_advice_effective_timeout_ms(const struct mu_exec_request *request, int64_t advised_ms)
 {
     int64_t bounded_ms = advised_ms < MU_ADVICE_MS_MAX ? advised_ms : MU_ADVICE_MS_MAX;
 

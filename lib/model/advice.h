@@ -25,15 +25,16 @@ struct mu_advice {
 };
 
 /* Returns the built-in advice for the agent and the operation of 'input'; 0 if there is none. */
-int64_t mu_advice_timeout_ms(const struct mu_rule_input *input);
+int64_t mu_advice_builtin_timeout_ms(const struct mu_rule_input *input);
 
 /* Returns the advice in an agent's metadata; none if that is invalid. */
-struct mu_advice mu_advice_read(struct mu_span metadata);
+struct mu_advice mu_advice_read_from_metadata(struct mu_span metadata);
 
 /* Returns the advice for the operation of 'request', whose agent gave 'advice'; or 0. */
-int64_t mu_advice_find_ms(const struct mu_advice *advice, const struct mu_exec_request *request);
+int64_t mu_advice_find_timeout_ms(const struct mu_advice *advice,
+                                  const struct mu_exec_request *request);
 
 /* Returns the timeout that applies to 'request' if 'advised_ms' is advised. */
-int64_t mu_advice_apply_ms(const struct mu_exec_request *request, int64_t advised_ms);
+int64_t mu_advice_effective_timeout_ms(const struct mu_exec_request *request, int64_t advised_ms);
 
 #endif /* MU_MODEL_ADVICE_H */

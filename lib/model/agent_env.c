@@ -45,7 +45,7 @@ is_inherited(const char *variable)
 
 /* Agents and tools know these under two prefixes. */
 static void
-pair_set(struct mu_agent_env *env, const char *name, const char *value)
+prefixed_variables_set(struct mu_agent_env *env, const char *name, const char *value)
 {
     char full[64];
 
@@ -56,7 +56,7 @@ pair_set(struct mu_agent_env *env, const char *name, const char *value)
 }
 
 static const char *
-path_find(char *const *inherited)
+path_variable_find(char *const *inherited)
 {
     static const char prefix[] = "PATH=";
 
@@ -75,7 +75,7 @@ mu_agent_env_init(struct mu_agent_env *env, const struct mu_agent_context *conte
     const struct mu_agent_host *host = context->host;
     /* A user who runs an agent manually reads its output. */
     const char *log_file = host->log_file ? host->log_file : "none";
-    const char *path = path_find(inherited);
+    const char *path = path_variable_find(inherited);
 
     *env = (struct mu_agent_env){.arena = context->arena};
     for (char *const *variable = inherited; *variable; variable++) {
@@ -90,16 +90,16 @@ mu_agent_env_init(struct mu_agent_env *env, const struct mu_agent_context *conte
     mu_agent_env_put(env, MU_AGENT_MARKER_NAME, context->marker);
     mu_agent_env_put(env, "HA_SBIN_DIR", host->helpers_folder);
     mu_agent_env_put(env, "HA_LOGFACILITY", "daemon");
-    pair_set(env, "logfacility", "daemon");
+    prefixed_variables_set(env, "logfacility", "daemon");
     /* Both in three spellings: agents of all ages look for theirs. */
-    pair_set(env, "logfile", log_file);
+    prefixed_variables_set(env, "logfile", log_file);
     if (strcmp(log_file, "none") != 0) {
         mu_agent_env_put(env, "HA_LOGFILE", log_file);
     }
-    pair_set(env, "debug", host->is_debug ? "1" : "0");
-    pair_set(env, "cluster_type", "corosync");
-    pair_set(env, "quorum_type", "corosync");
-    pair_set(env, "mcp", "true");
+    prefixed_variables_set(env, "debug", host->is_debug ? "1" : "0");
+    prefixed_variables_set(env, "cluster_type", "corosync");
+    prefixed_variables_set(env, "quorum_type", "corosync");
+    prefixed_variables_set(env, "mcp", "true");
     mu_agent_env_put(env, "PCMK_service", service);
     mu_agent_env_put(env, "PCMK_watchdog", host->has_watchdog ? "true" : "false");
 }
@@ -168,14 +168,15 @@ mu_agent_env_finish(struct mu_agent_env *env)
 }
 
 const char *
-mu_agent_param(const struct mu_exec_request *request, const char *name)
+mu_agent_get_param(const struct mu_exec_request *request, const char *name)
 {
     return mu_pair_find(request->params, request->params_count, name);
 }
 
 /* Agents see the number of an instance only where instances differ. */
 static const char *
-plain_name(struct mu_arena *arena, const char *instance, const struct mu_exec_request *request)
+instance_name_for_agent(struct mu_arena *arena, const char *instance,
+                        const struct mu_exec_request *request)
 {
     const char *colon = strrchr(instance, ':');
     bool is_unique = false;
@@ -242,7 +243,7 @@ mu_agent_env_put_ocf(struct mu_agent_env *env, const struct mu_agent_context *co
     mu_agent_env_put(env, "OCF_EXIT_REASON_PREFIX", "ocf-exit-reason:");
     mu_agent_env_put(env, "OCF_OUTPUT_FORMAT", "text");
     mu_agent_env_put(env, "OCF_RESOURCE_INSTANCE",
-                     plain_name(arena, request->op.resource, request));
+                     instance_name_for_agent(arena, request->op.resource, request));
     mu_agent_env_put(env, "OCF_RESOURCE_PROVIDER", request->provider);
     mu_agent_env_put(env, "OCF_RESOURCE_TYPE", request->type);
     mu_agent_env_put(env, "OCF_RESKEY_crm_feature_set", feature_set);
@@ -264,7 +265,7 @@ mu_agent_env_put_param(struct mu_agent_env *env, const char *name, const char *v
 }
 
 int32_t
-mu_agent_lsb_rc(const char *op_name, int32_t rc)
+mu_agent_lsb_to_ocf_rc(const char *op_name, int32_t rc)
 {
     if (strcmp(op_name, "monitor") != 0 && strcmp(op_name, "status") != 0) {
         /* Codes 0 to 7 mean the same in both worlds. */

@@ -66,9 +66,9 @@ void mu_agent_env_put_param(struct mu_agent_env *env, const char *name, const ch
 char **mu_agent_env_finish(struct mu_agent_env *env);
 
 /* Returns the value of a parameter, or null. */
-const char *mu_agent_param(const struct mu_exec_request *request, const char *name);
+const char *mu_agent_get_param(const struct mu_exec_request *request, const char *name);
 
 /* Returns the OCF exit code for the exit code of an LSB script. */
-int32_t mu_agent_lsb_rc(const char *op_name, int32_t rc);
+int32_t mu_agent_lsb_to_ocf_rc(const char *op_name, int32_t rc);
 
 #endif /* MU_MODEL_AGENT_ENV_H */

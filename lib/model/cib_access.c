@@ -56,7 +56,7 @@ permission_add(struct mu_cib_access *access, const struct mu_doc_element *one)
 }
 
 static void
-holder_add(struct mu_cib_access *access, const struct mu_doc_element *holder)
+target_permissions_add(struct mu_cib_access *access, const struct mu_doc_element *holder)
 {
     MU_DOC_FOREACH(one, holder)
     {
@@ -85,7 +85,7 @@ xpath_select(const struct mu_cib_access *access, const struct mu_doc *doc,
 }
 
 static void
-marks_set(struct mu_cib_access *access, const struct mu_doc *doc)
+access_marks_apply(struct mu_cib_access *access, const struct mu_doc *doc)
 {
     for (size_t i = 0; i < access->permissions.count; i++) {
         const struct permission *permission = &access->permissions.items[i];
@@ -110,12 +110,12 @@ mu_cib_access_make(struct mu_arena *arena, const struct mu_doc *cib, const struc
         const char *name = mu_doc_get_or(one, "name", mu_doc_get(one, "id"));
 
         if (name && (mu_doc_is(one, "acl_group")
-                         ? mu_acl_is_member(user, name)
+                         ? mu_acl_is_group_member(user, name)
                          : !mu_doc_is(one, "acl_role") && strcmp(name, user->name) == 0)) {
-            holder_add(access, one);
+            target_permissions_add(access, one);
         }
     }
-    marks_set(access, cib);
+    access_marks_apply(access, cib);
     return access;
 }
 
@@ -126,18 +126,20 @@ mu_cib_access_has_permissions(const struct mu_cib_access *access)
 }
 
 static unsigned
-marks_of(const struct mu_cib_access *access, const struct mu_doc_element *element)
+access_marks_get(const struct mu_cib_access *access, const struct mu_doc_element *element)
 {
     return mu_map_find(&access->marks, (uintptr_t)element);
 }
 
 enum mu_acl_access
-mu_cib_access_get(const struct mu_cib_access *access, const struct mu_doc_element *element)
+mu_cib_access_get_for_element(const struct mu_cib_access *access,
+                              const struct mu_doc_element *element)
 {
     unsigned marks = 0;
 
-    for (; element && !(marks_of(access, element) & MARK_DENY); element = mu_doc_parent(element)) {
-        marks |= marks_of(access, element);
+    for (; element && !(access_marks_get(access, element) & MARK_DENY);
+         element = mu_doc_parent(element)) {
+        marks |= access_marks_get(access, element);
     }
     if (marks & MARK_WRITE) {
         return MU_ACL_WRITE;
@@ -149,9 +151,9 @@ mu_cib_access_get(const struct mu_cib_access *access, const struct mu_doc_elemen
  * Returns false if that is nothing. Depth is bounded by the parser. */
 static bool
 /* NOLINTNEXTLINE(misc-no-recursion) */
-purge(const struct mu_cib_access *access, struct mu_doc_element *node)
+purge_unreadable(const struct mu_cib_access *access, struct mu_doc_element *node)
 {
-    unsigned marks = marks_of(access, node);
+    unsigned marks = access_marks_get(access, node);
     struct mu_doc_element *next;
     bool is_kept = false;
 
@@ -165,7 +167,7 @@ purge(const struct mu_cib_access *access, struct mu_doc_element *node)
     }
     for (struct mu_doc_element *child = mu_doc_first_node(node); child; child = next) {
         next = mu_doc_next_node(child);
-        if (purge(access, child)) {
+        if (purge_unreadable(access, child)) {
             is_kept = true;
         } else {
             mu_doc_remove(child);
@@ -175,13 +177,13 @@ purge(const struct mu_cib_access *access, struct mu_doc_element *node)
 }
 
 struct mu_doc *
-mu_cib_access_filter(const struct mu_cib_access *access)
+mu_cib_access_filter_readable(const struct mu_cib_access *access)
 {
     struct mu_doc *copy = mu_doc_copy(access->cib);
     struct mu_cib_access own = *access;
 
     mu_map_init(&own.marks, own.arena);
-    marks_set(&own, copy);
+    access_marks_apply(&own, copy);
     for (size_t i = 0; i < own.permissions.count; i++) {
         struct mu_doc_path found = {.count = 0};
 
@@ -191,12 +193,12 @@ mu_cib_access_filter(const struct mu_cib_access *access)
         for (size_t k = 0; k < found.count; k++) {
             struct mu_doc_element *one = mu_doc_edit(copy, found.items[k]);
 
-            if (!purge(&own, one) && mu_doc_parent(one)) {
+            if (!purge_unreadable(&own, one) && mu_doc_parent(one)) {
                 mu_doc_remove(one);
             }
         }
     }
-    if (!purge(&own, mu_doc_edit(copy, mu_doc_root(copy)))) {
+    if (!purge_unreadable(&own, mu_doc_edit(copy, mu_doc_root(copy)))) {
         mu_doc_free(copy);
         return NULL;
     }
@@ -227,13 +229,14 @@ is_plain_container(const struct mu_doc_element *element)
 /* 'before' is null for a new element. Depth is bounded by the parser. */
 static bool
 /* NOLINTNEXTLINE(misc-no-recursion) */
-is_allowed(const struct mu_cib_access *access, const struct mu_doc_element *before,
-           const struct mu_doc_element *after, struct rights outer)
+is_change_allowed(const struct mu_cib_access *access, const struct mu_doc_element *before,
+                  const struct mu_doc_element *after, struct rights outer)
 {
-    unsigned marks = marks_of(access, before);
+    unsigned marks = access_marks_get(access, before);
     struct rights own = {
         is_writable(marks, outer.before),
-        is_writable((access->is_replacement ? 0 : marks) | marks_of(access, after), outer.after)};
+        is_writable((access->is_replacement ? 0 : marks) | access_marks_get(access, after),
+                    outer.after)};
 
     if (!after) {
         return own.before;
@@ -245,12 +248,14 @@ is_allowed(const struct mu_cib_access *access, const struct mu_doc_element *befo
     }
     for (const struct mu_doc_element *one = before ? mu_doc_first(before) : NULL; one;
          one = mu_doc_next(one)) {
-        if (!mu_doc_match_counterpart(after, one) && !is_allowed(access, one, NULL, own)) {
+        if (!mu_doc_match_find_counterpart(after, one) &&
+            !is_change_allowed(access, one, NULL, own)) {
             return false;
         }
     }
     for (const struct mu_doc_element *one = mu_doc_first(after); one; one = mu_doc_next(one)) {
-        if (!is_allowed(access, before ? mu_doc_match_counterpart(before, one) : NULL, one, own)) {
+        if (!is_change_allowed(access, before ? mu_doc_match_find_counterpart(before, one) : NULL,
+                               one, own)) {
             return false;
         }
     }
@@ -258,13 +263,14 @@ is_allowed(const struct mu_cib_access *access, const struct mu_doc_element *befo
 }
 
 bool
-mu_cib_access_allows(struct mu_cib_access *access, const struct mu_doc *after, bool is_replacement)
+mu_cib_access_allows_change(struct mu_cib_access *access, const struct mu_doc *after,
+                            bool is_replacement)
 {
     if (access->permissions.count == 0) {
         return mu_doc_match_trees(mu_doc_root(access->cib), mu_doc_root(after), false);
     }
     access->is_replacement = is_replacement;
-    marks_set(access, after);
-    return is_allowed(access, mu_doc_root(access->cib), mu_doc_root(after),
-                      (struct rights){false, false});
+    access_marks_apply(access, after);
+    return is_change_allowed(access, mu_doc_root(access->cib), mu_doc_root(after),
+                             (struct rights){false, false});
 }

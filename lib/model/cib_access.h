@@ -21,16 +21,16 @@ struct mu_cib_access *mu_cib_access_make(struct mu_arena *arena, const struct mu
 bool mu_cib_access_has_permissions(const struct mu_cib_access *access);
 
 /* Returns what the user may do with an element of the CIB. */
-enum mu_acl_access mu_cib_access_get(const struct mu_cib_access *access,
-                                     const struct mu_doc_element *element);
+enum mu_acl_access mu_cib_access_get_for_element(const struct mu_cib_access *access,
+                                                 const struct mu_doc_element *element);
 
 /* Returns a copy of the CIB with what the user may read, or null if that is
  * nothing. The caller frees it. */
-struct mu_doc *mu_cib_access_filter(const struct mu_cib_access *access);
+struct mu_doc *mu_cib_access_filter_readable(const struct mu_cib_access *access);
 
 /* Returns whether the user may turn the CIB into 'after'. With 'is_replacement', a changed element
  * is checked against the permissions that select its new form. */
-bool mu_cib_access_allows(struct mu_cib_access *access, const struct mu_doc *after,
-                          bool is_replacement);
+bool mu_cib_access_allows_change(struct mu_cib_access *access, const struct mu_doc *after,
+                                 bool is_replacement);
 
 #endif /* MU_MODEL_CIB_ACCESS_H */

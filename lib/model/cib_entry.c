@@ -21,7 +21,7 @@ attribute_get(const struct mu_doc_element *element, const char *name)
 }
 
 static bool
-is_set(const struct mu_doc_element *element)
+is_attribute_set(const struct mu_doc_element *element)
 {
     return mu_doc_is(element, "instance_attributes") || mu_doc_is(element, "meta_attributes") ||
            mu_doc_is(element, "utilization") || mu_doc_is(element, "cluster_property_set");
@@ -51,8 +51,8 @@ text_digest(const char *text)
 }
 
 uint64_t
-mu_cib_entry_key_in(struct mu_arena *arena, const struct mu_cib_entry *entry,
-                    const struct mu_doc_element *holder)
+mu_cib_entry_key_in_holder(struct mu_arena *arena, const struct mu_cib_entry *entry,
+                           const struct mu_doc_element *holder)
 {
     const char *set =
         mu_doc_is(entry->element, "nvpair") ? mu_doc_name(mu_doc_parent(entry->element)) : "";
@@ -69,7 +69,7 @@ entry_add(struct mu_cib_entries *entries, struct mu_cib_entry entry)
     uint32_t *position;
 
     *added = entry;
-    added->key = mu_cib_entry_key_in(entries->arena, added, added->holder);
+    added->key = mu_cib_entry_key_in_holder(entries->arena, added, added->holder);
     position = mu_map_at(&entries->by_key, added->key);
     if (*position == 0) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers. */
@@ -133,7 +133,7 @@ timed_set_read(struct mu_cib_entries *entries, const struct mu_doc_element *set)
 }
 
 static void
-set_read(struct mu_cib_entries *entries, const struct mu_doc_element *set)
+attribute_set_read(struct mu_cib_entries *entries, const struct mu_doc_element *set)
 {
     if (mu_doc_first_named(set, "rule")) {
         timed_set_read(entries, set);
@@ -185,7 +185,7 @@ constraint_read(struct mu_cib_entries *entries, const struct mu_doc_element *con
 }
 
 static bool
-is_holder(const struct mu_doc_element *element)
+can_hold_entries(const struct mu_doc_element *element)
 {
     return mu_cib_entry_is_resource(element) || mu_doc_is(element, "node") ||
            mu_doc_is(element, "crm_config") || mu_doc_is(element, "constraints") ||
@@ -207,15 +207,15 @@ mu_cib_entry_list(struct mu_arena *arena, const struct mu_doc *doc)
     mu_index_init(&entries->by_holder, arena);
     MU_DOC_FOREACH_IN_TREE(one, top)
     {
-        if (is_holder(one)) {
+        if (can_hold_entries(one)) {
             (void)mu_index_add(&entries->by_holder, holder_name(arena, one),
                                (uint32_t)entries->holders.count);
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers. */
             *mu_vec_add(arena, &entries->holders) = one;
         } else if (mu_doc_is(mu_doc_parent(one), "constraints")) {
             constraint_read(entries, one);
-        } else if (is_set(one) && is_holder(mu_doc_parent(one))) {
-            set_read(entries, one);
+        } else if (is_attribute_set(one) && can_hold_entries(mu_doc_parent(one))) {
+            attribute_set_read(entries, one);
         }
     }
     return entries;
@@ -303,8 +303,8 @@ mu_cib_entry_is_equal(const struct mu_cib_entry *a, const struct mu_cib_entry *b
 /* Adds 'element' to 'digest', unless nothing of it remains. The parser limits the depth. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
-remainder_add(const struct mu_doc_element *element, const struct mu_map *skipped, bool counts_nodes,
-              struct mu_digest *digest)
+unskipped_digest_add(const struct mu_doc_element *element, const struct mu_map *skipped,
+                     bool counts_nodes, struct mu_digest *digest)
 {
     const struct mu_digest none = {0};
     struct mu_digest inner = mu_doc_text(element) ? text_digest(mu_doc_text(element)) : none;
@@ -313,20 +313,21 @@ remainder_add(const struct mu_doc_element *element, const struct mu_map *skipped
         return;
     }
     for (const struct mu_doc_element *one = mu_doc_first(element); one; one = mu_doc_next(one)) {
-        remainder_add(one, skipped, counts_nodes, &inner);
+        unskipped_digest_add(one, skipped, counts_nodes, &inner);
     }
-    if (mu_digest_is_equal(inner, none) && ((is_set(element) && !mu_doc_get(element, "id-ref")) ||
-                                            mu_doc_is(element, "configuration") ||
-                                            mu_doc_is(mu_doc_parent(element), "configuration") ||
-                                            (!counts_nodes && mu_doc_is(element, "node")))) {
+    if (mu_digest_is_equal(inner, none) &&
+        ((is_attribute_set(element) && !mu_doc_get(element, "id-ref")) ||
+         mu_doc_is(element, "configuration") ||
+         mu_doc_is(mu_doc_parent(element), "configuration") ||
+         (!counts_nodes && mu_doc_is(element, "node")))) {
         return;
     }
     *digest = mu_digest_join(*digest, mu_digest_join(tag_digest(element, false), inner));
 }
 
 static struct mu_digest
-remainder_digest(const struct mu_cib_entries *entries, const struct mu_map *ignored,
-                 bool counts_nodes)
+config_digest_except(const struct mu_cib_entries *entries, const struct mu_map *ignored,
+                     bool counts_nodes)
 {
     struct mu_digest digest = {0};
     struct mu_map skipped;
@@ -339,17 +340,17 @@ remainder_digest(const struct mu_cib_entries *entries, const struct mu_map *igno
         }
     }
     if (entries->configuration) {
-        remainder_add(entries->configuration, &skipped, counts_nodes, &digest);
+        unskipped_digest_add(entries->configuration, &skipped, counts_nodes, &digest);
     }
     return digest;
 }
 
 bool
-mu_cib_entry_is_rest_equal(const struct mu_cib_entries *a, const struct mu_cib_entries *b,
-                           const struct mu_map *ignored, bool counts_nodes)
+mu_cib_entry_is_equal_except(const struct mu_cib_entries *a, const struct mu_cib_entries *b,
+                             const struct mu_map *ignored, bool counts_nodes)
 {
-    return mu_digest_is_equal(remainder_digest(a, ignored, counts_nodes),
-                              remainder_digest(b, ignored, counts_nodes));
+    return mu_digest_is_equal(config_digest_except(a, ignored, counts_nodes),
+                              config_digest_except(b, ignored, counts_nodes));
 }
 
 bool

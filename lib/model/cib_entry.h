@@ -58,16 +58,16 @@ const struct mu_doc_element *mu_cib_entry_find_resource(const struct mu_cib_entr
                                                         const char *id);
 
 /* Returns the key that the pair 'entry' would have in another holder. */
-uint64_t mu_cib_entry_key_in(struct mu_arena *arena, const struct mu_cib_entry *entry,
-                             const struct mu_doc_element *holder);
+uint64_t mu_cib_entry_key_in_holder(struct mu_arena *arena, const struct mu_cib_entry *entry,
+                                    const struct mu_doc_element *holder);
 
 /* Compares the content of two entries and their duplicates, without ids; null is absent. */
 bool mu_cib_entry_is_equal(const struct mu_cib_entry *a, const struct mu_cib_entry *b);
 
 /* Compares two configurations without empty sets and the entries whose key is in 'ignored'.
  * Unless 'counts_nodes', a node without attributes is ignored too. */
-bool mu_cib_entry_is_rest_equal(const struct mu_cib_entries *a, const struct mu_cib_entries *b,
-                                const struct mu_map *ignored, bool counts_nodes);
+bool mu_cib_entry_is_equal_except(const struct mu_cib_entries *a, const struct mu_cib_entries *b,
+                                  const struct mu_map *ignored, bool counts_nodes);
 
 bool mu_cib_entry_is_override(const struct mu_cib_entry *entry);
 

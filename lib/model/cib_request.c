@@ -54,7 +54,7 @@ section_name(const char *name, bool has_members)
 }
 
 static void
-empty_fill(struct mu_doc_element *configuration)
+empty_sections_add(struct mu_doc_element *configuration)
 {
     for (size_t i = 0; i < REQUIRED_SECTIONS_COUNT; i++) {
         (void)mu_doc_add(configuration, sections[i].name);
@@ -62,7 +62,7 @@ empty_fill(struct mu_doc_element *configuration)
 }
 
 struct mu_doc *
-mu_cib_request_empty(int64_t epoch)
+mu_cib_request_make_empty_cib(int64_t epoch)
 {
     struct mu_doc *doc = mu_doc_new("cib");
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
@@ -72,13 +72,13 @@ mu_cib_request_empty(int64_t epoch)
     mu_cib_update_counter_set(root, "epoch", epoch);
     mu_doc_set(root, "num_updates", "0");
     mu_doc_set(root, "admin_epoch", "0");
-    empty_fill(mu_doc_add(root, "configuration"));
+    empty_sections_add(mu_doc_add(root, "configuration"));
     (void)mu_doc_add(root, "status");
     return doc;
 }
 
 const struct mu_doc_element *
-mu_cib_request_section(const struct mu_doc *doc, const char *scope)
+mu_cib_request_find_section(const struct mu_doc *doc, const char *scope)
 {
     const struct mu_doc_element *root = mu_doc_root(doc);
     const struct mu_doc_element *configuration =
@@ -96,8 +96,9 @@ mu_cib_request_section(const struct mu_doc *doc, const char *scope)
 static struct mu_doc_element *
 section_get(const struct work *work, bool may_create)
 {
-    const struct mu_doc_element *found = mu_cib_request_section(work->doc, work->scope);
-    const struct mu_doc_element *configuration = mu_cib_request_section(work->doc, "configuration");
+    const struct mu_doc_element *found = mu_cib_request_find_section(work->doc, work->scope);
+    const struct mu_doc_element *configuration =
+        mu_cib_request_find_section(work->doc, "configuration");
 
     if (!found && may_create && configuration && section_name(work->scope, false)) {
         return mu_doc_add(mu_doc_edit(work->doc, configuration), work->scope);
@@ -154,7 +155,7 @@ mu_cib_request_find_to_delete(const struct mu_doc_element *top,
 /* Merges the input into the first element in or below 'top' with its name and
  * id. */
 static int
-merge_below(const struct work *work, struct mu_doc_element *top)
+input_merge_into_match(const struct work *work, struct mu_doc_element *top)
 {
     const char *id = mu_doc_get(work->input, "id");
 
@@ -177,7 +178,7 @@ input_append(const struct work *work, struct mu_doc_element *parent)
 }
 
 static void
-input_substitute(const struct work *work, const struct mu_doc_element *old)
+element_replace_with_input(const struct work *work, const struct mu_doc_element *old)
 {
     mu_doc_insert_before(mu_doc_edit(work->doc, old), mu_doc_make_copy(work->doc, work->input));
     mu_doc_remove(mu_doc_edit(work->doc, old));
@@ -218,12 +219,12 @@ xpath_apply(const struct work *work)
                mu_doc_is(first, mu_doc_name(work->input))) {
         mu_cib_update_merge(work->doc, first, work->input);
     } else if (kind == MU_CIB_REQUEST_MODIFY) {
-        return merge_below(work, first);
+        return input_merge_into_match(work, first);
     } else if (!mu_doc_parent(first)) {
         mu_doc_set_root(work->doc, mu_doc_make_copy(work->doc, work->input));
-        work->request->touched = mu_cib_request_section(work->doc, "configuration");
+        work->request->touched = mu_cib_request_find_section(work->doc, "configuration");
     } else if (work->request->is_live) {
-        input_substitute(work, first);
+        element_replace_with_input(work, first);
     } else {
         input_append(work, mu_doc_parent(first));
         mu_doc_remove(first);
@@ -232,14 +233,14 @@ xpath_apply(const struct work *work)
 }
 
 static int
-modify(struct work *work)
+modify_apply(struct work *work)
 {
     struct mu_doc_element *top = section_get(work, true);
 
     if (!top) {
         return -EINVAL;
     }
-    if (merge_below(work, top) == 0) {
+    if (input_merge_into_match(work, top) == 0) {
         return 0;
     }
     if (!work->request->allows_create) {
@@ -249,14 +250,14 @@ modify(struct work *work)
         work->scope = section_name(mu_doc_name(work->input), true);
         top = section_get(work, true);
     }
-    if (top && merge_below(work, top)) {
+    if (top && input_merge_into_match(work, top)) {
         input_append(work, top);
     }
     return 0;
 }
 
 static int
-create(struct work *work)
+create_apply(struct work *work)
 {
     bool is_live = work->request->is_live;
     struct mu_doc_element *section;
@@ -268,7 +269,7 @@ create(struct work *work)
     if (!work->scope || mu_names_is_among(work->scope, "all cib") ||
         mu_doc_is(work->input, "cib")) {
         work->scope = NULL;
-        return modify(work);
+        return modify_apply(work);
     }
     section = section_get(work, is_live);
     is_section = has_name(work->input, work->scope);
@@ -290,7 +291,7 @@ create(struct work *work)
 }
 
 static int
-replace_whole(struct work *work)
+replace_whole_cib(struct work *work)
 {
     struct mu_doc_element *root = mu_doc_edit(work->doc, mu_doc_root(work->doc));
     bool is_live = work->request->is_live;
@@ -304,7 +305,7 @@ replace_whole(struct work *work)
         if (!work->input || !mu_doc_first(root)) {
             return -EINVAL;
         }
-        input_substitute(work, mu_doc_first(root));
+        element_replace_with_input(work, mu_doc_first(root));
         return 0;
     }
     root = mu_doc_make_copy(work->doc, work->input);
@@ -316,13 +317,13 @@ replace_whole(struct work *work)
 }
 
 static int
-replace(struct work *work)
+replace_apply(struct work *work)
 {
     const char *name = mu_doc_name(work->input);
     const struct mu_doc_element *found;
 
     if (mu_doc_is(work->input, "cib")) {
-        return replace_whole(work);
+        return replace_whole_cib(work);
     }
     if (has_name(work->input, work->scope)) {
         work->scope = NULL;
@@ -335,7 +336,7 @@ replace(struct work *work)
     if (!found) {
         return -ENXIO;
     }
-    input_substitute(work, found);
+    element_replace_with_input(work, found);
     return 0;
 }
 
@@ -358,7 +359,8 @@ delete_matches(const struct work *work)
 }
 
 int
-mu_cib_request_patch_check(const struct mu_doc *cib, const struct mu_doc *patch, bool is_live)
+mu_cib_request_patch_check_version(const struct mu_doc *cib, const struct mu_doc *patch,
+                                   bool is_live)
 {
     const struct mu_doc_element *version = mu_doc_first_named(mu_doc_root(patch), "version");
     const struct mu_doc_element *source = version ? mu_doc_first_named(version, "source") : NULL;
@@ -379,10 +381,10 @@ mu_cib_request_patch_check(const struct mu_doc *cib, const struct mu_doc *patch,
 }
 
 static int
-patch(const struct work *work)
+patch_apply(const struct work *work)
 {
     const struct mu_doc *input = work->request->input;
-    int rc = mu_cib_request_patch_check(work->doc, input, work->request->is_live);
+    int rc = mu_cib_request_patch_check_version(work->doc, input, work->request->is_live);
 
     if (rc == 0 && !mu_text_equal_or_null(mu_doc_get(work->input, "format"), "2")) {
         return -EBADMSG;
@@ -394,29 +396,29 @@ patch(const struct work *work)
 }
 
 static void
-counter_advance(struct mu_doc_element *root, const char *name)
+version_counter_increment(struct mu_doc_element *root, const char *name)
 {
-    mu_cib_update_counter_set(root, name, mu_cib_update_counter(root, name, 0) + 1);
+    mu_cib_update_counter_set(root, name, mu_cib_update_counter_get(root, name, 0) + 1);
 }
 
 static void
-erase(struct mu_doc_element *root, bool is_live)
+erase_cib(struct mu_doc_element *root, bool is_live)
 {
     while (mu_doc_first_node(root)) {
         mu_doc_remove(mu_doc_first_node(root));
     }
-    empty_fill(mu_doc_add(root, "configuration"));
+    empty_sections_add(mu_doc_add(root, "configuration"));
     if (!is_live) {
         (void)mu_doc_add(root, "status");
-        counter_advance(root, "admin_epoch");
+        version_counter_increment(root, "admin_epoch");
     }
 }
 
 static void
-upgrade(const struct work *work, struct mu_doc_element *root)
+upgrade_schema(const struct work *work, struct mu_doc_element *root)
 {
     if (mu_cib_upgrade(work->arena, work->doc)) {
-        counter_advance(root, "admin_epoch");
+        version_counter_increment(root, "admin_epoch");
         mu_doc_set(root, "epoch", "1");
         mu_doc_set(root, "num_updates", "1");
     }
@@ -431,7 +433,7 @@ mu_cib_request_apply(struct mu_arena *arena, struct mu_doc *doc, struct mu_cib_r
 
     request->subject = request->touched = NULL;
     if (work.scope && mu_doc_is(work.input, "cib")) {
-        work.input = mu_cib_request_section(request->input, work.scope);
+        work.input = mu_cib_request_find_section(request->input, work.scope);
     }
     if (request->is_xpath && request->kind <= MU_CIB_REQUEST_DELETE &&
         (request->kind != MU_CIB_REQUEST_CREATE || request->is_live)) {
@@ -442,23 +444,23 @@ mu_cib_request_apply(struct mu_arena *arena, struct mu_doc *doc, struct mu_cib_r
     }
     switch (request->kind) {
     case MU_CIB_REQUEST_CREATE:
-        return create(&work);
+        return create_apply(&work);
     case MU_CIB_REQUEST_MODIFY:
-        return modify(&work);
+        return modify_apply(&work);
     case MU_CIB_REQUEST_REPLACE:
-        return replace(&work);
+        return replace_apply(&work);
     case MU_CIB_REQUEST_DELETE:
         return delete_matches(&work);
     case MU_CIB_REQUEST_PATCH:
-        return patch(&work);
+        return patch_apply(&work);
     case MU_CIB_REQUEST_ERASE:
-        erase(root, request->is_live);
+        erase_cib(root, request->is_live);
         break;
     case MU_CIB_REQUEST_BUMP:
-        counter_advance(root, "epoch");
+        version_counter_increment(root, "epoch");
         break;
     case MU_CIB_REQUEST_UPGRADE:
-        upgrade(&work, root);
+        upgrade_schema(&work, root);
         break;
     }
     return 0;

@@ -39,11 +39,12 @@ struct mu_cib_request {
 };
 
 /* Returns a CIB that holds nothing. The caller frees it. */
-struct mu_doc *mu_cib_request_empty(int64_t epoch);
+struct mu_doc *mu_cib_request_make_empty_cib(int64_t epoch);
 
 /* Returns the section 'scope' of 'doc', or null if it is missing. Null, "all"
  * and any name that is not a section stand for the root. */
-const struct mu_doc_element *mu_cib_request_section(const struct mu_doc *doc, const char *scope);
+const struct mu_doc_element *mu_cib_request_find_section(const struct mu_doc *doc,
+                                                         const char *scope);
 
 /* Returns the element of the CIB in or below 'top' that 'pattern' would delete.
  */
@@ -52,8 +53,8 @@ const struct mu_doc_element *mu_cib_request_find_to_delete(const struct mu_doc_e
 
 /* Compares the version of 'cib' with the one that 'patch' was made for. 0,
  * -ESTALE if the patch is too old, -EAGAIN if it is too new. */
-MU_NODISCARD int mu_cib_request_patch_check(const struct mu_doc *cib, const struct mu_doc *patch,
-                                            bool is_live);
+MU_NODISCARD int mu_cib_request_patch_check_version(const struct mu_doc *cib,
+                                                    const struct mu_doc *patch, bool is_live);
 
 /* Performs 'request'. 0; -ENXIO if its target is missing; -EEXIST; -EINVAL if
  * the input is missing or does not apply; -ESTALE or -EAGAIN for versions;

@@ -53,7 +53,7 @@ struct check {
 };
 
 int
-mu_cib_schema_next(int version)
+mu_cib_schema_next_version(int version)
 {
     switch (version) {
     case 100:
@@ -86,7 +86,8 @@ mu_cib_schema_version(const char *name)
                                 "pacemaker-4.2")) {
         return MU_CIB_SCHEMA_NEWER;
     }
-    for (int version = MU_CIB_SCHEMA_FIRST; version; version = mu_cib_schema_next(version)) {
+    for (int version = MU_CIB_SCHEMA_FIRST; version;
+         version = mu_cib_schema_next_version(version)) {
         char known[32];
 
         mu_text_format(known, sizeof(known), "pacemaker-%d.%d", version / 100, version % 100);
@@ -99,7 +100,7 @@ mu_cib_schema_version(const char *name)
 
 /* Removes and returns what precedes the first 'separator' in 'rest'. */
 static struct slice
-slice_take(struct slice *rest, char separator)
+slice_next_token(struct slice *rest, char separator)
 {
     const char *end = memchr(rest->text, separator, rest->length);
     struct slice head = {rest->text, end ? (size_t)(end - rest->text) : rest->length};
@@ -172,7 +173,7 @@ value_fits(struct check *check, struct slice values, const char *value,
     bool fits = values.length == 0;
 
     while (!fits && values.length > 0) {
-        struct slice one = slice_take(&values, ',');
+        struct slice one = slice_next_token(&values, ',');
 
         fits = *one.text == '%' ? type_allows(check, one, value, element)
                                 : token_equals(check, one, value);
@@ -184,7 +185,7 @@ static unsigned
 attributes_count(struct check *check, struct slice alternative,
                  const struct mu_doc_element *element)
 {
-    struct slice name = slice_take(&alternative, '=');
+    struct slice name = slice_next_token(&alternative, '=');
 
     for (unsigned i = 0; i < mu_doc_attributes_count(element); i++) {
         if (token_equals(check, name, mu_doc_attribute_name(element, i))) {
@@ -208,9 +209,10 @@ children_count(struct check *check, struct slice alternative, const struct mu_do
 
 /* Returns whether 'terms' account for exactly 'total' attributes or children. */
 static bool
-terms_fit(struct check *check, const char *terms, const struct mu_doc_element *element,
-          unsigned total,
-          unsigned (*count_of)(struct check *, struct slice, const struct mu_doc_element *))
+grammar_terms_match(struct check *check, const char *terms, const struct mu_doc_element *element,
+                    unsigned total,
+                    unsigned (*count_of)(struct check *, struct slice,
+                                         const struct mu_doc_element *))
 {
     struct slice rest = {terms, strlen(terms)};
 
@@ -218,14 +220,14 @@ terms_fit(struct check *check, const char *terms, const struct mu_doc_element *e
         char quantifier = *rest.text;
         bool is_optional = quantifier == '?' || quantifier == '*';
         bool is_repeated = quantifier == '+' || quantifier == '*';
-        struct slice term = slice_take(&rest, ' ');
+        struct slice term = slice_next_token(&rest, ' ');
         unsigned count = 0;
 
         if (is_optional || is_repeated) {
-            (void)slice_take(&term, quantifier);
+            (void)slice_next_token(&term, quantifier);
         }
         while (term.length > 0 && count < total) {
-            count += count_of(check, slice_take(&term, '|'), element);
+            count += count_of(check, slice_next_token(&term, '|'), element);
         }
         if ((count == 0 && !is_optional) || (count > 1 && !is_repeated)) {
             return false;
@@ -236,7 +238,7 @@ terms_fit(struct check *check, const char *terms, const struct mu_doc_element *e
 }
 
 static bool
-has_form(struct check *check, const struct mu_doc_element *element)
+element_matches_grammar(struct check *check, const struct mu_doc_element *element)
 {
     const char *name = mu_doc_name(element);
     const struct form *form = forms;
@@ -252,9 +254,9 @@ has_form(struct check *check, const struct mu_doc_element *element)
     }
     for (; mu_text_equal(form->name, name); form++) {
         check->uses.count = uses_count;
-        if (terms_fit(check, form->attributes, element, mu_doc_attributes_count(element),
-                      attributes_count) &&
-            terms_fit(check, form->children, element, children, children_count)) {
+        if (grammar_terms_match(check, form->attributes, element, mu_doc_attributes_count(element),
+                                attributes_count) &&
+            grammar_terms_match(check, form->children, element, children, children_count)) {
             return true;
         }
     }
@@ -262,7 +264,7 @@ has_form(struct check *check, const struct mu_doc_element *element)
 }
 
 bool
-mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version)
+mu_cib_schema_is_option_removed(const struct mu_doc_element *pair, int version)
 {
     const struct mu_doc_element *set = mu_doc_parent(pair);
     const char *owner = mu_doc_name(mu_doc_parent(set));
@@ -299,7 +301,7 @@ mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version)
 }
 
 static int
-refuse(const struct mu_doc_element *element, const char *reason, struct mu_errbuf *err)
+violation_report(const struct mu_doc_element *element, const char *reason, struct mu_errbuf *err)
 {
     const char *id = mu_doc_get(element, "id");
 
@@ -311,7 +313,7 @@ refuse(const struct mu_doc_element *element, const char *reason, struct mu_errbu
 }
 
 static int
-uses_check(const struct check *check, struct mu_errbuf *err)
+ids_and_references_check(const struct check *check, struct mu_errbuf *err)
 {
     struct mu_index ids;
 
@@ -320,15 +322,16 @@ uses_check(const struct check *check, struct mu_errbuf *err)
         const struct use *use = &check->uses.items[i];
 
         if (!use->is_reference && !mu_index_add(&ids, use->id, 0)) {
-            return refuse(use->element, "duplicate id", err);
+            return violation_report(use->element, "duplicate id", err);
         }
     }
     for (size_t i = 0; i < check->uses.count; i++) {
         const struct use *use = &check->uses.items[i];
 
         if (mu_index_find(&ids, use->id) == MU_INDEX_NONE) {
-            return refuse(use->element,
-                          mu_text_make(check->arena, "no element has the id \"%s\"", use->id), err);
+            return violation_report(
+                use->element, mu_text_make(check->arena, "no element has the id \"%s\"", use->id),
+                err);
         }
     }
     return 0;
@@ -346,26 +349,27 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc, int vers
         return 0;
     }
     if (version == MU_CIB_SCHEMA_UNKNOWN) {
-        return refuse(root, "validate-with specifies an unknown schema", err);
+        return violation_report(root, "validate-with specifies an unknown schema", err);
     }
-    if (!mu_doc_is(root, "cib") || !has_form(&check, root) || !mu_doc_is(top, "configuration")) {
-        return refuse(root,
-                      "expected a <cib> element with admin_epoch, epoch and "
-                      "num_updates that contains <configuration> and <status>",
-                      err);
+    if (!mu_doc_is(root, "cib") || !element_matches_grammar(&check, root) ||
+        !mu_doc_is(top, "configuration")) {
+        return violation_report(root,
+                                "expected a <cib> element with admin_epoch, epoch and "
+                                "num_updates that contains <configuration> and <status>",
+                                err);
     }
     MU_DOC_FOREACH_IN_TREE(one, top)
     {
-        if (!has_form(&check, one)) {
-            return refuse(one,
-                          "an attribute or child element is missing, unknown "
-                          "or invalid in this schema version",
-                          err);
+        if (!element_matches_grammar(&check, one)) {
+            return violation_report(one,
+                                    "an attribute or child element is missing, unknown "
+                                    "or invalid in this schema version",
+                                    err);
         }
         if (version >= MU_CIB_SCHEMA_SUPPORTED && mu_doc_is(one, "nvpair") &&
-            mu_cib_schema_is_removed(one, version)) {
-            return refuse(one, "this option was removed in schema 3.0", err);
+            mu_cib_schema_is_option_removed(one, version)) {
+            return violation_report(one, "this option was removed in schema 3.0", err);
         }
     }
-    return uses_check(&check, err);
+    return ids_and_references_check(&check, err);
 }

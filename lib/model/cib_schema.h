@@ -34,11 +34,11 @@ int mu_cib_schema_version(const char *name);
 const char *mu_cib_schema_name(struct mu_arena *arena, int version);
 
 /* Returns the version after 'version', or 0 after the latest. */
-int mu_cib_schema_next(int version);
+int mu_cib_schema_next_version(int version);
 
 /* Returns whether an nvpair of a configuration sets an option that 'version', 3.0
  * or later, no longer allows. */
-bool mu_cib_schema_is_removed(const struct mu_doc_element *pair, int version);
+bool mu_cib_schema_is_option_removed(const struct mu_doc_element *pair, int version);
 
 /* Checks 'doc' against 'version'. 0, or -EBADMSG with the first fault. */
 MU_NODISCARD int mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc,
@@ -46,7 +46,7 @@ MU_NODISCARD int mu_cib_schema_check(struct mu_arena *scratch, const struct mu_d
 
 /* Returns the version that a document names. */
 static inline int
-mu_cib_schema_of(const struct mu_doc *doc)
+mu_cib_schema_doc_version(const struct mu_doc *doc)
 {
     return mu_cib_schema_version(mu_doc_get(mu_doc_root(doc), "validate-with"));
 }

@@ -10,7 +10,7 @@
 enum { SCORE_MAX = 1000000 };
 
 void
-mu_cib_update_set(struct mu_doc_element *element, const char *name, const char *value)
+mu_cib_update_set_attribute(struct mu_doc_element *element, const char *name, const char *value)
 {
     const char *old = mu_doc_get(element, name);
     size_t length = strlen(name);
@@ -27,7 +27,7 @@ mu_cib_update_set(struct mu_doc_element *element, const char *name, const char *
 }
 
 void
-mu_cib_update_resolve(struct mu_doc *doc)
+mu_cib_update_expand_increments(struct mu_doc *doc)
 {
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
 
@@ -36,7 +36,8 @@ mu_cib_update_resolve(struct mu_doc *doc)
         struct mu_doc_element *next;
 
         for (unsigned i = 0; i < mu_doc_attributes_count(one); i++) {
-            mu_cib_update_set(one, mu_doc_attribute_name(one, i), mu_doc_attribute_value(one, i));
+            mu_cib_update_set_attribute(one, mu_doc_attribute_name(one, i),
+                                        mu_doc_attribute_value(one, i));
         }
         for (struct mu_doc_element *node = mu_doc_first_node(one); node; node = next) {
             next = mu_doc_next_node(node);
@@ -66,7 +67,8 @@ mu_cib_update_merge(struct mu_doc *doc, struct mu_doc_element *to,
                     const struct mu_doc_element *from)
 {
     for (unsigned i = 0; i < mu_doc_attributes_count(from); i++) {
-        mu_cib_update_set(to, mu_doc_attribute_name(from, i), mu_doc_attribute_value(from, i));
+        mu_cib_update_set_attribute(to, mu_doc_attribute_name(from, i),
+                                    mu_doc_attribute_value(from, i));
     }
     for (const struct mu_doc_element *child = mu_doc_first_node(from); child;
          child = mu_doc_next_node(child)) {
@@ -85,7 +87,7 @@ mu_cib_update_merge(struct mu_doc *doc, struct mu_doc_element *to,
 }
 
 int64_t
-mu_cib_update_counter(const struct mu_doc_element *cib, const char *name, int64_t fallback)
+mu_cib_update_counter_get(const struct mu_doc_element *cib, const char *name, int64_t fallback)
 {
     const char *text = mu_doc_get(cib, name);
     int64_t value = 0;
@@ -109,8 +111,8 @@ mu_cib_update_version_cmp(const struct mu_doc_element *a, const struct mu_doc_el
     static const char *const names[] = {"admin_epoch", "epoch", "num_updates"};
 
     for (unsigned i = 0; i < count && i < 3; i++) {
-        int64_t left = mu_cib_update_counter(a, names[i], -1);
-        int64_t right = mu_cib_update_counter(b, names[i], -1);
+        int64_t left = mu_cib_update_counter_get(a, names[i], -1);
+        int64_t right = mu_cib_update_counter_get(b, names[i], -1);
 
         if (left != right) {
             return left < right ? -1 : 1;

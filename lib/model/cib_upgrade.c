@@ -79,7 +79,7 @@ sibling_add(const struct upgrade *upgrade, struct mu_doc_element *next, const ch
 
 /* A user's own permissions move to a role called auto-USER. */
 static void
-holder_convert(const struct upgrade *upgrade, struct mu_doc_element *old)
+acl_entry_convert(const struct upgrade *upgrade, struct mu_doc_element *old)
 {
     const char *id = mu_doc_get(old, "id");
     bool is_user = mu_doc_is(old, "acl_user");
@@ -111,14 +111,14 @@ acls_convert(const struct upgrade *upgrade)
 
     for (struct mu_doc_element *one = acls ? mu_doc_first(acls) : NULL; one; one = next) {
         next = mu_doc_next(one);
-        holder_convert(upgrade, one);
+        acl_entry_convert(upgrade, one);
     }
 }
 
 /* Returns the meta_attributes that the upgrade adds to 'owner'. */
 static struct mu_doc_element *
-set_get(const struct upgrade *upgrade, struct mu_doc_element *owner, const char *stem,
-        const char *suffix)
+meta_set_ensure(const struct upgrade *upgrade, struct mu_doc_element *owner, const char *stem,
+                const char *suffix)
 {
     return mu_doc_ensure_child(owner, "meta_attributes",
                                mu_text_make(upgrade->arena, NEW_ID "%s%s", stem, suffix));
@@ -135,7 +135,7 @@ pair_move(const struct upgrade *upgrade, struct mu_doc_element *pair, struct mu_
     if (rule) {
         struct mu_doc_element *copy = mu_doc_make_copy(upgrade->doc, rule);
 
-        set = set_get(upgrade, owner, mu_doc_get(pair, "id"), "");
+        set = meta_set_ensure(upgrade, owner, mu_doc_get(pair, "id"), "");
         MU_DOC_FOREACH_IN_TREE(one, copy)
         {
             if (mu_doc_get(one, "id")) {
@@ -146,11 +146,12 @@ pair_move(const struct upgrade *upgrade, struct mu_doc_element *pair, struct mu_
         }
         mu_doc_append(set, copy);
     }
-    mu_doc_append(set ? set : set_get(upgrade, owner, stem, ""), pair);
+    mu_doc_append(set ? set : meta_set_ensure(upgrade, owner, stem, ""), pair);
 }
 
 static void
-default_move(const struct upgrade *upgrade, struct mu_doc_element *pair, const char *kind)
+property_move_to_defaults(const struct upgrade *upgrade, struct mu_doc_element *pair,
+                          const char *kind)
 {
     const char *name = mu_text_make(upgrade->arena, "%s_defaults", kind);
     struct mu_doc_element *section = mu_doc_first_named(upgrade->configuration, name);
@@ -195,14 +196,14 @@ property_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
             mu_doc_set(pair, "value", "1");
         }
         if (properties[i].section) {
-            default_move(upgrade, pair, properties[i].section);
+            property_move_to_defaults(upgrade, pair, properties[i].section);
         }
     }
 }
 
 /* Returns the resource of an operation whose "requires" counts, or null. */
 static struct mu_doc_element *
-requirer_of(struct mu_doc_element *op)
+op_requires_resource_find(struct mu_doc_element *op)
 {
     return mu_names_is_among(mu_doc_get(op, "name"), "start promote")
                ? mu_doc_parent(mu_doc_parent(op))
@@ -221,8 +222,8 @@ pair_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
     } else if (op && strcmp(name, "requires") != 0) {
         pair_move(upgrade, pair, op, NULL,
                   mu_text_make(upgrade->arena, "%s-meta", mu_doc_get(op, "id")));
-    } else if (op && requirer_of(op)) {
-        pair_move(upgrade, pair, requirer_of(op), NULL, mu_doc_get(set, "id"));
+    } else if (op && op_requires_resource_find(op)) {
+        pair_move(upgrade, pair, op_requires_resource_find(op), NULL, mu_doc_get(set, "id"));
     } else if (op || strcmp(name, "pcmk_arg_map") == 0) {
         mu_doc_remove(pair);
     } else if (mu_doc_is(set, "instance_attributes")) {
@@ -242,7 +243,7 @@ static void
 element_convert(const struct upgrade *upgrade, struct mu_doc_element *element)
 {
     if (mu_doc_is(element, "nvpair") &&
-        mu_cib_schema_is_removed(element, MU_CIB_SCHEMA_SUPPORTED)) {
+        mu_cib_schema_is_option_removed(element, MU_CIB_SCHEMA_SUPPORTED)) {
         pair_convert(upgrade, element);
     } else if (mu_doc_is(element, "node") &&
                mu_text_equal_or_null(mu_doc_get(element, "type"), "normal")) {
@@ -251,11 +252,11 @@ element_convert(const struct upgrade *upgrade, struct mu_doc_element *element)
         mu_doc_unset(element, "score-attribute");
         mu_doc_unset(element, "score-attribute-mangle");
     } else if (mu_doc_is(element, "op") && mu_doc_get(element, "requires")) {
-        struct mu_doc_element *resource = requirer_of(element);
+        struct mu_doc_element *resource = op_requires_resource_find(element);
 
         if (resource) {
             struct mu_doc_element *pair = mu_doc_add(
-                set_get(upgrade, resource, mu_doc_get(resource, "id"), "-meta"), "nvpair");
+                meta_set_ensure(upgrade, resource, mu_doc_get(resource, "id"), "-meta"), "nvpair");
 
             mu_doc_set(
                 pair, "id",
@@ -288,13 +289,14 @@ mu_cib_upgrade(struct mu_arena *scratch, struct mu_doc *doc)
 {
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
     struct upgrade upgrade = {scratch, doc, mu_doc_first(root)};
-    const int first = mu_cib_schema_of(doc);
+    const int first = mu_cib_schema_doc_version(doc);
     int version = first;
 
     if (first >= MU_CIB_SCHEMA_LATEST || mu_cib_schema_check(scratch, doc, first, NULL)) {
         return false;
     }
-    for (int next = mu_cib_schema_next(first); next; next = mu_cib_schema_next(next)) {
+    for (int next = mu_cib_schema_next_version(first); next;
+         next = mu_cib_schema_next_version(next)) {
         if (next % 100 == 0 && mu_cib_schema_check(scratch, doc, next, NULL)) {
             (next == MU_CIB_SCHEMA_SUPPORTED ? options_convert : acls_convert)(&upgrade);
             if (mu_cib_schema_check(scratch, doc, next, NULL)) {

@@ -31,7 +31,7 @@ mu_config_bundle_primitive(const struct mu_config *config, uint32_t bundle)
 
 /* How many resources each replica has. */
 static uint32_t
-parts_count(const struct mu_config *config, uint32_t bundle)
+resources_per_replica(const struct mu_config *config, uint32_t bundle)
 {
     return 1U + (config->resources[bundle].bundle->ip_range_start ? 1U : 0U) +
            (mu_config_bundle_clone(config, bundle) != MU_CONFIG_NONE ? 1U : 0U);
@@ -41,7 +41,7 @@ struct mu_config_replica
 mu_config_bundle_replica(const struct mu_config *config, uint32_t bundle, uint32_t number)
 {
     const struct mu_config_resource *resource = &config->resources[bundle];
-    uint32_t count = parts_count(config, bundle);
+    uint32_t count = resources_per_replica(config, bundle);
     uint32_t first = resource->first_child + number * count;
 
     mu_assert(number < (uint32_t)resource->bundle->replicas);
@@ -62,5 +62,5 @@ mu_config_bundle_number(const struct mu_config *config, uint32_t index)
         config->resources[index].kind != MU_RESOURCE_PRIMITIVE) {
         return MU_CONFIG_NONE;
     }
-    return (index - config->resources[parent].first_child) / parts_count(config, parent);
+    return (index - config->resources[parent].first_child) / resources_per_replica(config, parent);
 }

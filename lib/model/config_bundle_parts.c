@@ -33,7 +33,7 @@ struct maker {
                           sizeof((const struct mu_pair[]){__VA_ARGS__}) / sizeof(struct mu_pair))
 
 static struct mu_config_resource *
-part_add(struct maker *maker, enum mu_resource_kind kind, const char *id)
+implicit_resource_add(struct maker *maker, enum mu_resource_kind kind, const char *id)
 {
     struct mu_config_resource *part = mu_vec_add(maker->reader->scratch, &maker->parts);
 
@@ -50,7 +50,7 @@ part_add(struct maker *maker, enum mu_resource_kind kind, const char *id)
 static struct mu_config_resource *
 primitive_add(struct maker *maker, const char *id, const char *type)
 {
-    struct mu_config_resource *part = part_add(maker, MU_RESOURCE_PRIMITIVE, id);
+    struct mu_config_resource *part = implicit_resource_add(maker, MU_RESOURCE_PRIMITIVE, id);
     struct mu_config_op *monitor = mu_arena_new(maker->arena, struct mu_config_op, 1);
     bool is_connection = mu_config_is_connection("pacemaker", type);
 
@@ -188,7 +188,7 @@ port_add(struct launch *launch, const struct mu_config_port *port)
 }
 
 static void
-options_write(struct launch *launch)
+run_options_write(struct launch *launch)
 {
     const struct maker *maker = launch->maker;
     const struct mu_config_bundle *bundle = maker->bundle;
@@ -231,7 +231,7 @@ container_add(struct maker *maker, struct launch *launch, const char *id)
 
     mu_text_buffer_init(&launch->options, maker->reader->scratch);
     mu_text_buffer_init(&launch->directories, maker->reader->scratch);
-    options_write(launch);
+    run_options_write(launch);
     options = mu_arena_strdup(maker->arena, launch->options.data);
     directories = mu_arena_strdup(maker->arena, launch->directories.data);
     if (!command && maker->has_primitive) {
@@ -244,7 +244,7 @@ container_add(struct maker *maker, struct launch *launch, const char *id)
 }
 
 static void
-address_add(struct maker *maker, const char *address)
+ip_resource_add(struct maker *maker, const char *address)
 {
     const struct mu_config_bundle *bundle = maker->bundle;
     char *id = mu_arena_strdup(
@@ -272,7 +272,7 @@ replica_add(struct maker *maker, int32_t number)
 
     container_add(maker, &launch, container);
     if (launch.address) {
-        address_add(maker, launch.address);
+        ip_resource_add(maker, launch.address);
     }
     if (maker->has_primitive) {
         connection = primitive_add(maker, launch.name, "remote");
@@ -294,7 +294,7 @@ clone_add(struct maker *maker)
     const char *per_host = mu_text_make(arena, "%d", (int)bundle->replicas_per_host);
     const char *promoted = mu_text_make(arena, "%d", (int)bundle->promoted_max);
 
-    part_add(maker, MU_RESOURCE_CLONE, id)->meta =
+    implicit_resource_add(maker, MU_RESOURCE_CLONE, id)->meta =
         BLOCKS(arena, {"ordered", "true"}, {"clone-max", replicas}, {"clone-node-max", per_host},
                {"globally-unique", bundle->replicas_per_host > 1 ? "true" : "false"},
                {"promotable", is_promotable ? "true" : NULL},
@@ -327,7 +327,7 @@ settings_check(struct maker *maker)
 
 /* Likewise for the ids of what has been made. */
 static const char *
-ids_check(const struct maker *maker)
+id_collisions_check(const struct maker *maker)
 {
     const struct mu_config_reader *reader = maker->reader;
 
@@ -378,7 +378,7 @@ mu_config_bundle_imply(struct mu_config_reader *reader, const struct mu_doc_elem
     if (maker.has_primitive) {
         clone_add(&maker);
     }
-    fault = fault ? fault : ids_check(&maker);
+    fault = fault ? fault : id_collisions_check(&maker);
     if (fault) {
         /* Only a warning: release 0.2 accepts all of this. */
         mu_config_reader_warn(reader, element, "the bundle is not started: %s", fault);

@@ -106,7 +106,7 @@ set_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
     set->has_score = mu_doc_get(element, "score") != NULL;
     set->score = mu_config_reader_score(reader, element, "score", 0);
     set->kind = mu_config_reader_text(reader, element, "kind");
-    set->is_listed = mu_doc_has(element, "ordering", "listed");
+    set->is_listed = mu_doc_attribute_equals(element, "ordering", "listed");
     MU_DOC_FOREACH_NAMED (reference, element, "resource_ref") {
         struct named named;
 

@@ -35,7 +35,7 @@ meta_find(const struct mu_config_resource *resource, const char *name)
 
 /* Returns the element to name in a message about resource 'index'. */
 static const struct mu_doc_element *
-element_of(const struct implied *implied, uint32_t index)
+resource_element_find(const struct implied *implied, uint32_t index)
 {
     const struct mu_config_reader *reader = implied->reader;
 
@@ -110,7 +110,7 @@ connection_make(struct mu_arena *arena, const struct mu_config_resource *contain
 }
 
 static bool
-is_member(const struct mu_config_reader *reader, const char *name)
+is_cluster_node(const struct mu_config_reader *reader, const char *name)
 {
     uint32_t index = mu_index_find(&reader->config->nodes_index, name);
 
@@ -120,7 +120,7 @@ is_member(const struct mu_config_reader *reader, const char *name)
 /* What is wrong here only warns: release 0.2 accepts it, and every member of a cluster must come
  * to the same verdict on a configuration. */
 static void
-guest_add(struct implied *implied, uint32_t index)
+guest_connection_add(struct implied *implied, uint32_t index)
 {
     struct mu_config_reader *reader = implied->reader;
     const struct mu_config_resource *container = &implied->resources[index];
@@ -134,13 +134,13 @@ guest_add(struct implied *implied, uint32_t index)
         fault = "a guest node cannot be cloned; use a bundle, or one resource for each guest";
     } else if (strlen(name) >= MU_NAME_SIZE_MAX || implied->count >= MU_RESOURCES_COUNT_MAX) {
         fault = "the name is too long, or there are too many resources";
-    } else if (is_member(reader, name)) {
+    } else if (is_cluster_node(reader, name)) {
         fault = "a cluster node has this name; choose another name";
     } else if (!mu_index_add(&reader->config->resources_index, name, implied->count)) {
         fault = "a resource or another guest node has this name; choose another name";
     }
     if (fault) {
-        mu_config_reader_warn(reader, element_of(implied, index),
+        mu_config_reader_warn(reader, resource_element_find(implied, index),
                               "remote-node \"%s\" is ignored: %s", name, fault);
         return;
     }
@@ -158,7 +158,7 @@ container_find(const struct implied *implied, uint32_t index)
     }
     found = mu_config_find_resource(implied->reader->config, id);
     if (id && found == MU_CONFIG_NONE) {
-        mu_config_reader_warn(implied->reader, element_of(implied, index),
+        mu_config_reader_warn(implied->reader, resource_element_find(implied, index),
                               "container \"%s\" not found%s", id,
                               mu_config_reader_hint(implied->reader, id));
     }
@@ -166,16 +166,16 @@ container_find(const struct implied *implied, uint32_t index)
 }
 
 static void
-node_add(struct implied *implied, uint32_t index)
+remote_node_add(struct implied *implied, uint32_t index)
 {
     struct mu_config_reader *reader = implied->reader;
     struct mu_config_resource *connection = &implied->resources[index];
     struct mu_index *names = &reader->config->nodes_index;
     struct mu_config_node *node;
 
-    if (is_cloned(implied, index) || is_member(reader, connection->id)) {
+    if (is_cloned(implied, index) || is_cluster_node(reader, connection->id)) {
         mu_config_reader_warn(
-            reader, element_of(implied, index), "this connection is never started: %s",
+            reader, resource_element_find(implied, index), "this connection is never started: %s",
             is_cloned(implied, index) ? "it cannot be cloned; create one for each remote node"
                                       : "a cluster node has its name; rename the resource");
         return;
@@ -224,7 +224,7 @@ mu_config_implied_add(struct mu_config_reader *reader)
         config->resources = implied.resources;
     }
     for (uint32_t i = 0; i < listed && guests > 0 && mu_config_reader_may_go_on(reader); i++) {
-        guest_add(&implied, i);
+        guest_connection_add(&implied, i);
     }
     config->resources_count = implied.count;
     for (uint32_t i = 0; i < implied.count; i++) {
@@ -234,7 +234,7 @@ mu_config_implied_add(struct mu_config_reader *reader)
     }
     for (uint32_t i = 0; i < implied.count && mu_config_reader_may_go_on(reader); i++) {
         if (mu_config_is_connection(implied.resources[i].provider, implied.resources[i].type)) {
-            node_add(&implied, i);
+            remote_node_add(&implied, i);
         }
     }
     config->nodes = reader->nodes.items;

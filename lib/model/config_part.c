@@ -27,7 +27,7 @@ is_quote(unsigned char c)
 
 /* Returns whether 'id' may be the value of any attribute. */
 static bool
-is_mentioned(struct mu_span text, const char *id)
+is_id_mentioned(struct mu_span text, const char *id)
 {
     const unsigned char *end = text.data + text.size;
     size_t length = strlen(id);
@@ -51,8 +51,8 @@ is_mentioned(struct mu_span text, const char *id)
 /* Returns whether 'text' mentions an id that is in 'doc' and not in 'other', or there are too many
  * to check. */
 static bool
-has_mentioned(struct mu_arena *arena, const struct mu_doc *doc, const struct mu_doc *other,
-              struct mu_span text)
+mentions_unshared_id(struct mu_arena *arena, const struct mu_doc *doc, const struct mu_doc *other,
+                     struct mu_span text)
 {
     const struct mu_doc_element *top = mu_doc_root(other);
     struct mu_index known;
@@ -73,7 +73,7 @@ has_mentioned(struct mu_arena *arena, const struct mu_doc *doc, const struct mu_
         const char *id = mu_doc_get(at, "id");
 
         if (id && mu_index_find(&known, id) == MU_INDEX_NONE &&
-            (++count > IDS_COUNT_MAX || is_mentioned(text, id))) {
+            (++count > IDS_COUNT_MAX || is_id_mentioned(text, id))) {
             return true;
         }
     }
@@ -124,8 +124,8 @@ is_same_resource(const struct mu_config_resource *former, const struct mu_config
 
 /* Finds the place of what was read of a part that has 'count' objects. */
 static bool
-position_find(const struct mu_config *config, const struct mu_config *part, uint32_t count,
-              uint32_t *ret_first)
+first_resource_index_find(const struct mu_config *config, const struct mu_config *part,
+                          uint32_t count, uint32_t *ret_first)
 {
     uint32_t first = part->resources_count > 0
                          ? mu_config_find_resource(config, part->resources[0].id)
@@ -152,12 +152,13 @@ part_validate(struct mu_arena *arena, const struct mu_config *config, const stru
 
     return mu_config_read(arena, doc, MU_CONFIG_STRICT, &part, NULL) == 0 &&
            part->warnings_count == 0 && !part->has_references &&
-           position_find(config, part, objects_count(doc), ret_first);
+           first_resource_index_find(config, part, objects_count(doc), ret_first);
 }
 
 bool
-mu_config_part_find(struct mu_arena *arena, const struct mu_config *config, struct mu_span before,
-                    struct mu_span after, struct mu_config_part *ret_part)
+mu_config_part_find_changed(struct mu_arena *arena, const struct mu_config *config,
+                            struct mu_span before, struct mu_span after,
+                            struct mu_config_part *ret_part)
 {
     struct mu_span old_part = before;
     struct mu_span part = after;
@@ -170,7 +171,7 @@ mu_config_part_find(struct mu_arena *arena, const struct mu_config *config, stru
         after.size > TEXT_SIZE_MAX) {
         return false;
     }
-    mu_doc_cut(arena, &old_part, &part);
+    mu_doc_cut_to_difference(arena, &old_part, &part);
     if (part.data == after.data || old_part.size + part.size > after.size / SHARE_MAX) {
         return false;
     }
@@ -178,8 +179,8 @@ mu_config_part_find(struct mu_arena *arena, const struct mu_config *config, stru
                mu_doc_is(mu_doc_root(doc), "configuration") &&
                objects_count(old_doc) == objects_count(doc) &&
                part_validate(arena, config, doc, &ret_part->first) &&
-               !has_mentioned(arena, doc, old_doc, before) &&
-               !has_mentioned(arena, old_doc, doc, after);
+               !mentions_unshared_id(arena, doc, old_doc, before) &&
+               !mentions_unshared_id(arena, old_doc, doc, after);
     ret_part->xml = part;
     mu_doc_free(old_doc);
     mu_doc_free(doc);
@@ -187,8 +188,8 @@ mu_config_part_find(struct mu_arena *arena, const struct mu_config *config, stru
 }
 
 void
-mu_config_part_take(struct mu_arena *arena, const struct mu_config *config,
-                    const struct mu_config_part *part)
+mu_config_part_apply(struct mu_arena *arena, const struct mu_config *config,
+                     const struct mu_config_part *part)
 {
     /* The owner of the arena may modify its contents. */
     struct mu_config_resource *resources =

@@ -20,13 +20,14 @@ struct mu_config_part {
 
 /* Finds what has changed between 'before', from which 'config' was read, and
  * 'after'. Texts of the part are on 'arena'. False: the whole is to be read. */
-MU_NODISCARD bool mu_config_part_find(struct mu_arena *arena, const struct mu_config *config,
-                                      struct mu_span before, struct mu_span after,
-                                      struct mu_config_part *ret_part);
+MU_NODISCARD bool mu_config_part_find_changed(struct mu_arena *arena,
+                                              const struct mu_config *config, struct mu_span before,
+                                              struct mu_span after,
+                                              struct mu_config_part *ret_part);
 
 /* Applies a part to the 'config' that it was found for, which is on 'arena'. This is the only
  * modification of a parsed configuration. The former data stays on the arena. */
-void mu_config_part_take(struct mu_arena *arena, const struct mu_config *config,
-                         const struct mu_config_part *part);
+void mu_config_part_apply(struct mu_arena *arena, const struct mu_config *config,
+                          const struct mu_config_part *part);
 
 #endif /* MU_MODEL_CONFIG_PART_H */

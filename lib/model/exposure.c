@@ -7,7 +7,7 @@
 #include "model/secret.h"
 
 bool
-mu_exposure_may_run(const struct mu_params_context *context)
+mu_exposure_may_run_on_remote(const struct mu_params_context *context)
 {
     const struct mu_config *config = context->config;
     const struct mu_config_resource *resource = &config->resources[context->resource];
@@ -30,7 +30,7 @@ mu_exposure_may_run(const struct mu_params_context *context)
 }
 
 const struct mu_pair *
-mu_exposure_mask(struct mu_arena *arena, const struct mu_pair *params, uint32_t count)
+mu_exposure_mask_secrets(struct mu_arena *arena, const struct mu_pair *params, uint32_t count)
 {
     struct mu_pair *masked = NULL;
 

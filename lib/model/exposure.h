@@ -10,10 +10,10 @@
 #include "model/params.h"
 
 /* Returns whether the primitive of 'context' may run on its node, which is a remote node. */
-bool mu_exposure_may_run(const struct mu_params_context *context);
+bool mu_exposure_may_run_on_remote(const struct mu_params_context *context);
 
 /* Returns 'params' itself if they have no secret, or else a masked copy on 'arena'. */
-const struct mu_pair *mu_exposure_mask(struct mu_arena *arena, const struct mu_pair *params,
-                                       uint32_t count);
+const struct mu_pair *mu_exposure_mask_secrets(struct mu_arena *arena, const struct mu_pair *params,
+                                               uint32_t count);
 
 #endif /* MU_MODEL_EXPOSURE_H */

@@ -24,7 +24,7 @@ mu_failcount_name(struct mu_arena *arena, const struct mu_op *op)
 }
 
 bool
-mu_failcount_read(const char *name, struct mu_failcount_key *ret_key)
+mu_failcount_parse_name(const char *name, struct mu_failcount_key *ret_key)
 {
     bool is_time = strncmp(name, LAST, strlen(LAST)) == 0;
     const char *resource = name + strlen(is_time ? LAST : COUNT);
@@ -58,7 +58,7 @@ text_equals(const char *text, size_t length, const char *wanted)
 }
 
 bool
-mu_failcount_is_of(const struct mu_failcount_key *key, const struct mu_op *op)
+mu_failcount_matches_op(const struct mu_failcount_key *key, const struct mu_op *op)
 {
     return key->op && text_equals(key->resource, key->resource_length, op->resource) &&
            (!op->name || text_equals(key->op, key->op_length, op->name)) &&

@@ -39,11 +39,11 @@ struct mu_failcount_failure {
 const char *mu_failcount_name(struct mu_arena *arena, const struct mu_op *op);
 
 /* Parses the attribute 'name'. Returns false if it is not one of these attributes. */
-bool mu_failcount_read(const char *name, struct mu_failcount_key *ret_key);
+bool mu_failcount_parse_name(const char *name, struct mu_failcount_key *ret_key);
 
 /* Returns whether 'key' is about 'op', in which a null name and an interval of -1 match
  * any. */
-bool mu_failcount_is_of(const struct mu_failcount_key *key, const struct mu_op *op);
+bool mu_failcount_matches_op(const struct mu_failcount_key *key, const struct mu_op *op);
 
 /* Counts a failure on a node with these attributes: 'ret_pairs' are to be set.
  * Returns false when it is not counted, as that of a probe. */

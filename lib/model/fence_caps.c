@@ -69,7 +69,7 @@ mu_fence_caps_read(struct mu_span metadata, struct mu_fence_caps *ret_caps, stru
 }
 
 static const char *
-param_of(const struct mu_call_request *request, const char *name)
+device_param_get(const struct mu_call_request *request, const char *name)
 {
     return mu_pair_find(request->params, request->params_count, name);
 }
@@ -81,10 +81,10 @@ mapped_action(const struct mu_call_request *request, const char *name)
 {
     char parameter[MU_NAME_SIZE_MAX];
     const char *mapped = NULL;
-    const char *plain = param_of(request, "action");
+    const char *plain = device_param_get(request, "action");
 
     if (mu_text_format(parameter, sizeof(parameter), "pcmk_%s_action", name)) {
-        mapped = param_of(request, parameter);
+        mapped = device_param_get(request, parameter);
     }
     if (mapped && *mapped) {
         return mapped;
@@ -124,12 +124,12 @@ call_make(const struct mu_call_request *request, enum mu_call_purpose purpose, c
 /* Returns whether the parameters specify a port. The device then fences only one machine, and needs
  * no query. */
 static bool
-is_port_fixed(const struct mu_call_request *request)
+has_port_parameter(const struct mu_call_request *request)
 {
-    const char *const names[] = {param_of(request, "pcmk_host_argument"), "plug", "port"};
+    const char *const names[] = {device_param_get(request, "pcmk_host_argument"), "plug", "port"};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *port = names[i] ? param_of(request, names[i]) : NULL;
+        const char *port = names[i] ? device_param_get(request, names[i]) : NULL;
 
         if (port && strcmp(port, "dynamic") != 0) {
             return true;
@@ -141,10 +141,10 @@ is_port_fixed(const struct mu_call_request *request)
 /* Adds a check that the device can fence the node, if the parameters require it, or by default if
  * the device supports "list". An agent without a list fails by itself for an unknown node. */
 static int
-check_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
-          struct mu_call *calls, struct mu_errbuf *err)
+host_check_call_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
+                    struct mu_call *calls, struct mu_errbuf *err)
 {
-    const char *check = param_of(request, "pcmk_host_check");
+    const char *check = device_param_get(request, "pcmk_host_check");
     bool is_list = check && strcmp(check, "dynamic-list") == 0;
     bool is_status = check && strcmp(check, "status") == 0;
 
@@ -161,8 +161,8 @@ check_add(const struct mu_fence_caps *caps, const struct mu_call_request *reques
         return 1;
     }
     if (is_list || (!check && caps->takes_port && (caps->actions & MU_FENCE_CAPS_LIST) != 0 &&
-                    !param_of(request, "pcmk_host_list") && !param_of(request, "pcmk_host_map") &&
-                    !is_port_fixed(request))) {
+                    !device_param_get(request, "pcmk_host_list") &&
+                    !device_param_get(request, "pcmk_host_map") && !has_port_parameter(request))) {
         calls[0] = call_make(request, MU_CALL_LIST, "list");
         calls[0].may_fail = !is_list;
         return 1;
@@ -225,7 +225,7 @@ power_on_call_add(const struct mu_fence_caps *caps, const struct mu_call_request
                       request->type);
         return -ENOTSUP;
     }
-    count = check_add(caps, request, calls, err);
+    count = host_check_call_add(caps, request, calls, err);
     if (count < 0) {
         return count;
     }
@@ -241,7 +241,7 @@ static int
 status_call_add(const struct mu_fence_caps *caps, const struct mu_call_request *request,
                 struct mu_call *calls, struct mu_errbuf *err)
 {
-    int count = check_add(caps, request, calls, err);
+    int count = host_check_call_add(caps, request, calls, err);
 
     if (count < 0) {
         return count;
@@ -273,7 +273,7 @@ mu_fence_caps_plan_calls(const struct mu_fence_caps *caps, const struct mu_call_
         calls[0] = call_make(request, MU_CALL_ACT, name);
         return 1;
     }
-    checks = check_add(caps, request, calls, err);
+    checks = host_check_call_add(caps, request, calls, err);
     if (checks < 0) {
         return checks;
     }
@@ -314,7 +314,7 @@ token_equals(struct mu_span word, const char *name)
 
 /* Takes the first line from 'answer': a plug, and behind a comma its name. */
 static bool
-line_take(struct mu_span *answer, struct mu_span *ret_plug, struct mu_span *ret_alias)
+plug_line_parse(struct mu_span *answer, struct mu_span *ret_plug, struct mu_span *ret_alias)
 {
     const char *start = (const char *)answer->data;
     const char *end;
@@ -355,7 +355,7 @@ mu_fence_caps_find_plug(struct mu_span answer, const char *node, char *plug, siz
     struct mu_span alias;
     bool is_list = false;
 
-    while (line_take(&answer, &id, &alias)) {
+    while (plug_line_parse(&answer, &id, &alias)) {
         if (id.size == 0 || is_no_list_notice(id)) {
             continue;
         }

@@ -23,7 +23,7 @@ mu_hook_find(const char *type)
 }
 
 const char *
-mu_hook_describe(struct mu_arena *arena, const struct mu_hook *hook)
+mu_hook_describe_problem(struct mu_arena *arena, const struct mu_hook *hook)
 {
     return mu_text_make(arena,
                         "%s calls " MU_HOOK_DIRECTORY "%s, which is not Muster's command, so %s",

@@ -24,6 +24,6 @@ struct mu_hook {
 const struct mu_hook *mu_hook_find(const char *type);
 
 /* Returns the problem of a machine on which the command of 'hook' is not Muster's. */
-const char *mu_hook_describe(struct mu_arena *arena, const struct mu_hook *hook);
+const char *mu_hook_describe_problem(struct mu_arena *arena, const struct mu_hook *hook);
 
 #endif /* MU_MODEL_HOOK_H */

@@ -20,7 +20,8 @@ checksum_of(const unsigned char values[MU_INVITE_RANDOM_SIZE])
 }
 
 void
-mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE], char ret_code[MU_INVITE_SIZE])
+mu_invite_format_code(const unsigned char random[MU_INVITE_RANDOM_SIZE],
+                      char ret_code[MU_INVITE_SIZE])
 {
     unsigned char values[MU_INVITE_RANDOM_SIZE];
     unsigned at = 0;
@@ -37,7 +38,7 @@ mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE], char ret_code
 }
 
 static int
-value_of(char letter)
+code_letter_value(char letter)
 {
     /* Accepted alternatives for the letters above, at the same positions. */
     static const char small[] = "o123456789abcdefghjkmnpqrstvwxyz";
@@ -55,13 +56,13 @@ value_of(char letter)
 }
 
 int
-mu_invite_read(const char *text, char ret_code[MU_INVITE_SIZE])
+mu_invite_parse_code(const char *text, char ret_code[MU_INVITE_SIZE])
 {
     unsigned char values[MU_INVITE_RANDOM_SIZE + 1];
     unsigned count = 0;
 
     for (; *text; text++) {
-        int value = value_of(*text);
+        int value = code_letter_value(*text);
 
         if (*text == '-' || *text == ' ') {
             continue;
@@ -74,6 +75,6 @@ mu_invite_read(const char *text, char ret_code[MU_INVITE_SIZE])
     if (count != sizeof(values) || values[MU_INVITE_RANDOM_SIZE] != checksum_of(values)) {
         return -EINVAL;
     }
-    mu_invite_write(values, ret_code);
+    mu_invite_format_code(values, ret_code);
     return 0;
 }

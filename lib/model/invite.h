@@ -16,11 +16,11 @@ enum {
 };
 
 /* Makes the code that stands for 'random'. */
-void mu_invite_write(const unsigned char random[MU_INVITE_RANDOM_SIZE],
-                     char ret_code[MU_INVITE_SIZE]);
+void mu_invite_format_code(const unsigned char random[MU_INVITE_RANDOM_SIZE],
+                           char ret_code[MU_INVITE_SIZE]);
 
-/* Reads a code as a user typed it; '*ret_code' is as mu_invite_write() made it. 0, or -EINVAL when
- * it is malformed. */
-MU_NODISCARD int mu_invite_read(const char *text, char ret_code[MU_INVITE_SIZE]);
+/* Reads a code as a user typed it; '*ret_code' is as mu_invite_format_code() made it. 0, or -EINVAL
+ * when it is malformed. */
+MU_NODISCARD int mu_invite_parse_code(const char *text, char ret_code[MU_INVITE_SIZE]);
 
 #endif /* MU_MODEL_INVITE_H */

@@ -12,7 +12,7 @@
 #include "model/witness.h"
 
 enum mu_lease_agent
-mu_lease_classify(const char *type)
+mu_lease_classify_agent(const char *type)
 {
     if (strcmp(type, "fence_watchdog") == 0) {
         return MU_LEASE_AGENT_WATCHDOG;
@@ -28,7 +28,7 @@ mu_lease_is_device(const struct mu_config *config, uint32_t index)
     const struct mu_config_resource *resource = &config->resources[index];
 
     return resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class == MU_AGENT_FENCE &&
-           mu_lease_classify(resource->type) != MU_LEASE_AGENT_NONE;
+           mu_lease_classify_agent(resource->type) != MU_LEASE_AGENT_NONE;
 }
 
 static bool
@@ -57,7 +57,7 @@ mu_lease_list_disks(struct mu_arena *arena, const struct mu_params_context *devi
 }
 
 static bool
-names_witness(const char *value)
+is_witness_configured(const char *value)
 {
     return value && *value && strcmp(value, "none") != 0;
 }
@@ -73,7 +73,7 @@ mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int
     policy.outage_ms = (options.self_fencing_outage_ms + 999) / 1000 * 1000;
     policy.least_ms =
         options.fencing_watchdog_timeout_ms < 0 ? -1 : options.fencing_watchdog_timeout_ms;
-    if (names_witness(options.self_fencing_witness)) {
+    if (is_witness_configured(options.self_fencing_witness)) {
         policy.witness = options.self_fencing_witness;
     }
     policy.is_on = options.self_fencing || policy.least_ms != 0;
@@ -87,7 +87,7 @@ mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int
         }
         policy.is_on = true;
         if (policy.disk_device != MU_CONFIG_NONE ||
-            mu_lease_classify(config->resources[i].type) != MU_LEASE_AGENT_SBD) {
+            mu_lease_classify_agent(config->resources[i].type) != MU_LEASE_AGENT_SBD) {
             continue;
         }
         policy.disk_device = i;
@@ -124,7 +124,7 @@ mu_lease_validate_property(struct mu_arena *arena, const char *name, const char 
         return NULL;
     }
     if (option->type == MU_OPTION_TEXT) {
-        return names_witness(value) ? mu_witness_parse(value, &address) : NULL;
+        return is_witness_configured(value) ? mu_witness_parse(value, &address) : NULL;
     }
     fault = mu_option_judge(option, value, arena);
     if (!fault && option->type == MU_OPTION_DURATION && mu_text_parse_duration(value, &ms) == 0 &&
@@ -183,7 +183,7 @@ mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_context *c
 }
 
 bool
-mu_lease_is_named(const struct mu_config *config, const char *name)
+mu_lease_is_device_name(const struct mu_config *config, const char *name)
 {
     uint32_t index = mu_config_find_resource(config, name);
 
@@ -201,7 +201,7 @@ mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context *con
     for (uint32_t i = 0; i < level->devices_count; i++) {
         const struct mu_config_level one = {.devices = &level->devices[i], .devices_count = 1};
         uint32_t index = mu_config_find_resource(context->config, level->devices[i]);
-        bool is_builtin = mu_lease_is_named(context->config, level->devices[i]) &&
+        bool is_builtin = mu_lease_is_device_name(context->config, level->devices[i]) &&
                           (index == MU_CONFIG_NONE || !mu_lease_is_device(context->config, index));
 
         if (is_builtin ? !mu_lease_allows_target(arena, context, target, &index)
@@ -213,7 +213,7 @@ mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context *con
 }
 
 bool
-mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context)
+mu_lease_covers_node(struct mu_arena *arena, const struct mu_params_context *context)
 {
     const struct mu_config *config = context->config;
     const struct mu_config_level *first = mu_device_topology_find(context);
@@ -226,7 +226,7 @@ mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context)
         const struct mu_config_level *level = &config->levels[i];
 
         for (uint32_t k = 0; k < level->devices_count; k++) {
-            if (mu_lease_is_named(config, level->devices[k]) &&
+            if (mu_lease_is_device_name(config, level->devices[k]) &&
                 mu_device_level_belongs(level, first) &&
                 mu_lease_level_works(arena, context, level, context->node->name)) {
                 return true;

@@ -63,7 +63,7 @@ enum mu_lease_agent {
 };
 
 /* Classifies the type of a resource of class stonith. */
-enum mu_lease_agent mu_lease_classify(const char *type);
+enum mu_lease_agent mu_lease_classify_agent(const char *type);
 
 /* Returns how many disks the SBD device resource of the context names, on 'arena'. That can
  * be more than MU_LEASE_DISKS_MAX. */
@@ -77,7 +77,7 @@ bool mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_conte
                             const char *target, uint32_t *ret_device);
 
 /* Returns whether 'name', a device of a topology level, stands for the lease step. */
-bool mu_lease_is_named(const struct mu_config *config, const char *name);
+bool mu_lease_is_device_name(const struct mu_config *config, const char *name);
 
 /* As mu_device_level_works(), for a level that can also name MU_LEASE_DEVICE. */
 bool mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context *context,
@@ -85,7 +85,7 @@ bool mu_lease_level_works(struct mu_arena *arena, const struct mu_params_context
 
 /* Returns whether a fencing of the node of 'context' includes the lease step, so that the
  * node is to be armed. Of the context, the resource does not count. */
-bool mu_lease_covers(struct mu_arena *arena, const struct mu_params_context *context);
+bool mu_lease_covers_node(struct mu_arena *arena, const struct mu_params_context *context);
 
 enum mu_lease_state {
     MU_LEASE_UNKNOWN,  /* The node has not reported. */

@@ -51,11 +51,11 @@ static const struct parameter parameters[] = {
 enum { PARAMETERS_COUNT = sizeof(parameters) / sizeof(parameters[0]) };
 
 char *
-mu_lease_agent_describe(struct mu_arena *arena, const char *type)
+mu_lease_agent_metadata(struct mu_arena *arena, const char *type)
 {
     static const char *const actions[] = {"start", "stop",   "monitor", "status",  "list",
                                           "off",   "reboot", "on",      "metadata"};
-    enum mu_lease_agent agent = mu_lease_classify(type);
+    enum mu_lease_agent agent = mu_lease_classify_agent(type);
     struct mu_text_buffer xml;
 
     if (agent == MU_LEASE_AGENT_NONE) {

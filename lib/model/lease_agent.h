@@ -11,7 +11,7 @@
 #include "model/lease.h"
 
 /* Returns the metadata of 'type' as XML on 'arena'; null if it is no lease device. */
-char *mu_lease_agent_describe(struct mu_arena *arena, const char *type);
+char *mu_lease_agent_metadata(struct mu_arena *arena, const char *type);
 
 /* Returns why the parameter 'name' with 'value' has no effect on self-fencing, and what to do
  * instead. Null if it is obeyed, or unknown. */

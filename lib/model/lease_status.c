@@ -122,7 +122,7 @@ mu_lease_encode_changes(struct mu_arena *arena, const struct mu_lease_status *st
         [WATCHDOG] = status->watchdog,
         [RESET] = status->last_reset,
         [TEST] = status->last_test,
-        [TIMING] = mu_guard_timing_name(status->timing),
+        [TIMING] = mu_guard_watchdog_timing_name(status->timing),
         [DISKS] = status->disks.encoded,
         [SBD] = status->is_left_to_sbd ? "true" : NULL,
         [STATE] = mu_text_make(arena, "%s %" PRId64 " %" PRId64, state_names[status->state],

@@ -13,7 +13,7 @@ mu_op_equal(struct mu_op a, struct mu_op b)
 }
 
 void
-mu_op_store(struct mu_op_buffer *buffer, struct mu_op op)
+mu_op_copy_to_buffer(struct mu_op_buffer *buffer, struct mu_op op)
 {
     (void)mu_text_format(buffer->resource, sizeof(buffer->resource), "%s", op.resource);
     (void)mu_text_format(buffer->name, sizeof(buffer->name), "%s", op.name);
@@ -21,7 +21,7 @@ mu_op_store(struct mu_op_buffer *buffer, struct mu_op op)
 }
 
 struct mu_op
-mu_op_load(const struct mu_op_buffer *buffer)
+mu_op_from_buffer(const struct mu_op_buffer *buffer)
 {
     return (struct mu_op){buffer->resource, buffer->name, buffer->interval_ms};
 }

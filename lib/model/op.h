@@ -58,9 +58,9 @@ struct mu_op_buffer {
 bool mu_op_equal(struct mu_op a, struct mu_op b);
 
 /* Copies 'op' into 'buffer', truncating strings that do not fit. */
-void mu_op_store(struct mu_op_buffer *buffer, struct mu_op op);
+void mu_op_copy_to_buffer(struct mu_op_buffer *buffer, struct mu_op op);
 
 /* Returns the stored operation; its strings point into 'buffer'. */
-struct mu_op mu_op_load(const struct mu_op_buffer *buffer);
+struct mu_op mu_op_from_buffer(const struct mu_op_buffer *buffer);
 
 #endif /* MU_MODEL_OP_H */

@@ -305,7 +305,7 @@ timeout_find(const struct resolver *resolver, const struct picks *picks)
 static int64_t
 timeout_extension_ms(const struct mu_rule_input *input)
 {
-    int64_t advised_ms = mu_advice_timeout_ms(input);
+    int64_t advised_ms = mu_advice_builtin_timeout_ms(input);
 
     return advised_ms > 0 ? advised_ms - TIMEOUT_DEFAULT_MS : 0;
 }
@@ -332,7 +332,7 @@ timeout_resolve(const struct resolver *resolver, const struct picks *picks)
     } else if (mu_params_is_container(resolver->resource) &&
                strcmp(resolver->op_name, "stop") == 0) {
         /* A bundle has no operations with which a user could override op_defaults. */
-        int64_t missing_ms = mu_advice_timeout_ms(picks->input) - params->timeout_ms;
+        int64_t missing_ms = mu_advice_builtin_timeout_ms(picks->input) - params->timeout_ms;
 
         params->extension_ms = missing_ms > 0 ? missing_ms : 0;
         params->timeout_ms += params->extension_ms;
@@ -353,7 +353,7 @@ origin_delay(const struct resolver *resolver, const char *origin)
         return 0;
     }
     if (is_wall) {
-        origin_s = mu_zone_from_wall_s(resolver->context->config->zone,
+        origin_s = mu_zone_local_to_utc_s(resolver->context->config->zone,
                                        origin_s);
     }
     since_s = (resolver->context->now_ms / 1000 - origin_s) % interval_s;

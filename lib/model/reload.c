@@ -11,7 +11,7 @@
 /* Returns whether the agent conforms to OCF 1.1 or later. In earlier versions "reload" applies new
  * parameters; since then it reloads the service's own files. */
 static bool
-is_recent(const struct mu_doc_element *root)
+is_ocf_1_1_or_later(const struct mu_doc_element *root)
 {
     const struct mu_doc_element *version = mu_doc_first_named(root, "version");
     const char *text = version ? mu_doc_text(version) : NULL;
@@ -21,13 +21,13 @@ is_recent(const struct mu_doc_element *root)
 
 /* Returns the action that takes new parameters, or null. */
 static const char *
-action_find(const struct mu_doc_element *root, bool is_new)
+reload_action_find(const struct mu_doc_element *root, bool is_new)
 {
     const char *wanted = is_new ? "reload-agent" : "reload";
 
     MU_DOC_FOREACH_IN_TREE(at, root)
     {
-        if (mu_doc_is(at, "action") && mu_doc_has(at, "name", wanted)) {
+        if (mu_doc_is(at, "action") && mu_doc_attribute_equals(at, "name", wanted)) {
             return wanted;
         }
     }
@@ -35,14 +35,14 @@ action_find(const struct mu_doc_element *root, bool is_new)
 }
 
 static const char *
-list_finish(const struct mu_text_buffer *list)
+list_text_or_null(const struct mu_text_buffer *list)
 {
     return list->length > 1 ? list->data : NULL;
 }
 
 int
-mu_reload_read(struct mu_arena *arena, struct mu_span metadata, struct mu_reload *ret_reload,
-               struct mu_errbuf *err)
+mu_reload_parse_metadata(struct mu_arena *arena, struct mu_span metadata,
+                         struct mu_reload *ret_reload, struct mu_errbuf *err)
 {
     struct mu_text_buffer restart;
     struct mu_text_buffer secret;
@@ -55,7 +55,7 @@ mu_reload_read(struct mu_arena *arena, struct mu_span metadata, struct mu_reload
         return rc;
     }
     root = mu_doc_root(doc);
-    is_new = is_recent(root);
+    is_new = is_ocf_1_1_or_later(root);
     mu_text_buffer_init(&restart, arena);
     mu_text_buffer_init(&secret, arena);
     mu_text_buffer_add(&restart, " ");
@@ -75,8 +75,8 @@ mu_reload_read(struct mu_arena *arena, struct mu_span metadata, struct mu_reload
             mu_text_buffer_add(&secret, "%s ", name);
         }
     }
-    *ret_reload = (struct mu_reload){.action = action_find(root, is_new),
-                                     .private_params = list_finish(&secret)};
+    *ret_reload = (struct mu_reload){.action = reload_action_find(root, is_new),
+                                     .private_params = list_text_or_null(&secret)};
     if (ret_reload->action) {
         ret_reload->restart_params = restart.data;
     }

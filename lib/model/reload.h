@@ -22,7 +22,7 @@ struct mu_reload {
 
 /* Parses an agent's metadata; strings are on 'arena'. Returns 0, or negative errno with a message
  * if it is invalid. */
-MU_NODISCARD int mu_reload_read(struct mu_arena *arena, struct mu_span metadata,
-                                struct mu_reload *ret_reload, struct mu_errbuf *err);
+MU_NODISCARD int mu_reload_parse_metadata(struct mu_arena *arena, struct mu_span metadata,
+                                          struct mu_reload *ret_reload, struct mu_errbuf *err);
 
 #endif /* MU_MODEL_RELOAD_H */

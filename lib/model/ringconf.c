@@ -48,7 +48,7 @@ struct edit {
 };
 
 static const char *
-trimmed(struct mu_arena *arena, const char *begin, const char *end)
+trimmed_copy(struct mu_arena *arena, const char *begin, const char *end)
 {
     while (begin < end && strchr(" \t\r\n", *begin)) {
         begin++;
@@ -62,7 +62,7 @@ trimmed(struct mu_arena *arena, const char *begin, const char *end)
 static void
 line_read(struct mu_arena *arena, const char *text, struct line *line)
 {
-    const char *all = trimmed(arena, text + line->begin, text + line->end);
+    const char *all = trimmed_copy(arena, text + line->begin, text + line->end);
     const char *brace = strchr(all, '{');
     const char *colon = strchr(all, ':');
 
@@ -70,11 +70,11 @@ line_read(struct mu_arena *arena, const char *text, struct line *line)
     if (*all == '#') {
         line->key = all;
     } else if (brace) {
-        line->key = trimmed(arena, all, brace);
+        line->key = trimmed_copy(arena, all, brace);
         line->is_opening = true;
     } else if (colon) {
-        line->key = trimmed(arena, all, colon);
-        line->value = trimmed(arena, colon + 1, colon + strlen(colon));
+        line->key = trimmed_copy(arena, all, colon);
+        line->value = trimmed_copy(arena, colon + 1, colon + strlen(colon));
     } else if (strchr(all, '}')) {
         line->is_closing = true;
     }
@@ -119,14 +119,14 @@ lines_read(struct mu_arena *arena, const char *text)
 }
 
 static bool
-line_is(const struct line *line, const char *section, const char *key)
+line_has_key(const struct line *line, const char *section, const char *key)
 {
     return line->value && line->depth == 1 && strcmp(line->section, section) == 0 &&
            strcmp(line->key, key) == 0;
 }
 
 static uint32_t
-number_of(const char *text)
+u32_parse_or_zero(const char *text)
 {
     int64_t value;
 
@@ -141,7 +141,7 @@ node_read(struct mu_ringconf_node *node, const struct line *line)
     if (strcmp(line->key, "name") == 0) {
         node->name = line->value;
     } else if (strcmp(line->key, "nodeid") == 0) {
-        node->id = number_of(line->value);
+        node->id = u32_parse_or_zero(line->value);
     } else if (strcmp(line->key, "quorum_votes") == 0) {
         node->votes = line->value;
     } else if (strncmp(line->key, "ring", 4) == 0 && line->key[4] >= '0' &&
@@ -181,16 +181,16 @@ mu_ringconf_read(struct mu_arena *arena, const char *text, struct mu_ringconf *r
     for (size_t i = 0; i < lines.count; i++) {
         const struct line *line = &lines.items[i];
 
-        if (line_is(line, "totem", "cluster_name")) {
+        if (line_has_key(line, "totem", "cluster_name")) {
             conf->cluster_name = line->value;
-        } else if (line_is(line, "totem", "cluster_uuid")) {
+        } else if (line_has_key(line, "totem", "cluster_uuid")) {
             conf->cluster_uuid = line->value;
-        } else if (line_is(line, "totem", "keyfile")) {
+        } else if (line_has_key(line, "totem", "keyfile")) {
             conf->key_path = line->value;
-        } else if (line_is(line, "totem", "token")) {
-            conf->pace.token_ms = number_of(line->value);
-        } else if (line_is(line, "totem", "token_coefficient")) {
-            conf->pace.step_ms = number_of(line->value);
+        } else if (line_has_key(line, "totem", "token")) {
+            conf->pace.token_ms = u32_parse_or_zero(line->value);
+        } else if (line_has_key(line, "totem", "token_coefficient")) {
+            conf->pace.step_ms = u32_parse_or_zero(line->value);
         } else if (strncmp(line->key, chosen, strlen(chosen)) == 0) {
             conf->pace.name = line->key + strlen(chosen);
         } else if (strcmp(line->section, "quorum") == 0 && line->is_opening &&
@@ -206,7 +206,7 @@ mu_ringconf_read(struct mu_arena *arena, const char *text, struct mu_ringconf *r
 }
 
 const struct mu_ringconf_node *
-mu_ringconf_find(const struct mu_ringconf *conf, const char *name)
+mu_ringconf_find_node(const struct mu_ringconf *conf, const char *name)
 {
     return MU_FIND(node, conf->nodes, conf->nodes_count, strcmp(node->name, name) == 0);
 }
@@ -260,7 +260,7 @@ is_valid_name(const char *text)
 }
 
 int
-mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err)
+mu_ringconf_check_node(const struct mu_ringconf_node *node, struct mu_errbuf *err)
 {
     if (!node->name || !is_valid_name(node->name) || strchr(node->name, ':')) {
         mu_errbuf_set(err,
@@ -309,7 +309,7 @@ node_write(struct mu_text_buffer *buffer, const struct mu_ringconf_node *node, c
 /* The quorum device gives quorum to one of two halves. Certificates are created manually, so TLS
  * must be disabled explicitly. */
 static const char *
-device_text(struct mu_arena *arena, const char *host)
+qdevice_section_format(struct mu_arena *arena, const char *host)
 {
     return host ? mu_text_make(arena,
                                "    device {\n"
@@ -326,7 +326,7 @@ device_text(struct mu_arena *arena, const char *host)
 }
 
 char *
-mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf, bool is_container)
+mu_ringconf_format(struct mu_arena *arena, const struct mu_ringconf *conf, bool is_container)
 {
     struct mu_text_buffer buffer;
 
@@ -359,7 +359,7 @@ mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf, bool i
                        "    to_syslog: yes\n"
                        "}\n",
                        conf->nodes_count == 2 && !conf->device_host ? "    two_node: 1\n" : "",
-                       device_text(arena, conf->device_host));
+                       qdevice_section_format(arena, conf->device_host));
     if (is_container) {
         mu_text_buffer_add(&buffer, "# As a container allows it.\n"
                                     "system {\n"
@@ -372,7 +372,7 @@ mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf, bool i
 }
 
 static void
-edit_add(struct edit *edit, size_t at, size_t length, const char *text)
+edit_add_splice(struct edit *edit, size_t at, size_t length, const char *text)
 {
     if (edit->count < SPLICES_COUNT_MAX) {
         edit->items[edit->count++] = (struct splice){at, length, text};
@@ -405,7 +405,7 @@ edit_apply(struct mu_arena *arena, const char *text, struct edit *edit)
 
 /* Returns the leading whitespace of a line. */
 static const char *
-indent_of(struct mu_arena *arena, const struct lines *lines, const struct line *line)
+line_indent(struct mu_arena *arena, const struct lines *lines, const struct line *line)
 {
     const char *begin = lines->text + line->begin;
 
@@ -417,10 +417,10 @@ static void
 value_set(struct mu_arena *arena, const struct lines *lines, const struct line *line,
           const char *value, struct edit *edit)
 {
-    edit_add(edit, line->begin, line->end - line->begin,
-             value ? mu_text_make(arena, "%s%s: %s%s", indent_of(arena, lines, line), line->key,
-                                  value, lines->newline)
-                   : "");
+    edit_add_splice(edit, line->begin, line->end - line->begin,
+                    value ? mu_text_make(arena, "%s%s: %s%s", line_indent(arena, lines, line),
+                                         line->key, value, lines->newline)
+                          : "");
 }
 
 /* Sets every occurrence of "key: value" in a top-level section, or removes it for a null value. A
@@ -439,16 +439,17 @@ key_set(struct mu_arena *arena, const struct lines *lines, const char *section,
         if (line->depth != 1 || strcmp(line->section, section) != 0) {
             continue;
         }
-        indent = line->value ? indent_of(arena, lines, line) : indent;
+        indent = line->value ? line_indent(arena, lines, line) : indent;
         end = line->is_closing ? line : end;
-        if (line_is(line, section, pair[0])) {
+        if (line_has_key(line, section, pair[0])) {
             value_set(arena, lines, line, pair[1], edit);
             is_found = true;
         }
     }
     if (!is_found && end && pair[1]) {
-        edit_add(edit, end->begin, 0,
-                 mu_text_make(arena, "%s%s: %s%s", indent, pair[0], pair[1], lines->newline));
+        edit_add_splice(
+            edit, end->begin, 0,
+            mu_text_make(arena, "%s%s: %s%s", indent, pair[0], pair[1], lines->newline));
     }
 }
 
@@ -460,7 +461,7 @@ key_get(const struct lines *lines, const char *section, const char *key)
     const char *value = NULL;
 
     for (size_t i = 0; i < lines->count; i++) {
-        if (line_is(&lines->items[i], section, key)) {
+        if (line_has_key(&lines->items[i], section, key)) {
             value = lines->items[i].value;
         }
     }
@@ -472,7 +473,7 @@ is_key_enabled(const struct lines *lines, const char *quorum_option)
 {
     const char *value = key_get(lines, "quorum", quorum_option);
 
-    return value && number_of(value) != 0;
+    return value && u32_parse_or_zero(value) != 0;
 }
 
 static bool
@@ -508,7 +509,7 @@ votes_read(const struct lines *lines)
         } else if (!line->value) {
             continue;
         } else if (is_node && strcmp(line->key, "quorum_votes") == 0) {
-            of_node = number_of(line->value);
+            of_node = u32_parse_or_zero(line->value);
         } else if (is_device && strcmp(line->key, "model") == 0) {
             votes.has_device = *line->value != '\0';
         } else if (is_device && strcmp(line->key, "votes") == 0) {
@@ -526,7 +527,7 @@ device_votes(const struct votes *votes)
     if (!votes->has_device) {
         return 0;
     }
-    return votes->of_device ? number_of(votes->of_device->value) : votes->of_nodes - 1;
+    return votes->of_device ? u32_parse_or_zero(votes->of_device->value) : votes->of_nodes - 1;
 }
 
 /* Returns the device's votes. Under lms they let the last node keep the quorum,
@@ -564,7 +565,7 @@ tie_breakers_drop(struct mu_arena *arena, const struct lines *lines, uint32_t id
             const char *one = mu_arena_strndup(arena, at, strcspn(at, " \t"));
 
             at += strlen(one);
-            if (number_of(one) == id) {
+            if (u32_parse_or_zero(one) == id) {
                 is_named = true;
             } else {
                 mu_text_buffer_add(&kept, "%s%s", kept.length ? " " : "", one);
@@ -599,7 +600,7 @@ tie_breaker_adjust(struct mu_arena *arena, const struct lines *lines, const stru
 
 /* Corosync exits on a node that joins with a lower version than the others. */
 static void
-version_raise(struct mu_arena *arena, const struct lines *lines, struct edit *edit)
+config_version_increment(struct mu_arena *arena, const struct lines *lines, struct edit *edit)
 {
     const char *value = key_get(lines, "totem", "config_version");
     int64_t version;
@@ -642,7 +643,7 @@ quorum_adjust(struct mu_arena *arena, const struct lines *old, const char *text,
         key_set(arena, &lines, "quorum", (const char *[]){"expected_votes", value}, &edit);
     }
     key_set(arena, &lines, "quorum", (const char *[]){"two_node", is_two ? "1" : NULL}, &edit);
-    version_raise(arena, &lines, &edit);
+    config_version_increment(arena, &lines, &edit);
     *ret_text = edit_apply(arena, text, &edit);
     return 0;
 }
@@ -680,13 +681,13 @@ mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text, const c
     uint32_t left;
 
     mu_ringconf_read(arena, text, &conf);
-    node = mu_ringconf_find(&conf, name);
+    node = mu_ringconf_find_node(&conf, name);
     if (!node) {
         return true;
     }
-    left = total - (node->votes ? number_of(node->votes) : 1);
-    if (expected && number_of(expected) > total) {
-        total = number_of(expected);
+    left = total - (node->votes ? u32_parse_or_zero(node->votes) : 1);
+    if (expected && u32_parse_or_zero(expected) > total) {
+        total = u32_parse_or_zero(expected);
     }
     if (is_key_enabled(&lines, "auto_tie_breaker")) {
         return 2 * left > total || (2 * left == total && !is_tie_breaker(&lines, &conf, node));
@@ -695,7 +696,7 @@ mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text, const c
 }
 
 const char *
-mu_ringconf_warning(struct mu_arena *arena, const char *text)
+mu_ringconf_quorum_warning(struct mu_arena *arena, const char *text)
 {
     struct lines lines = lines_read(arena, text);
     struct votes votes = votes_read(&lines);
@@ -766,8 +767,8 @@ duplicate_node_check(const struct mu_ringconf *conf, const struct mu_ringconf_no
 }
 
 int
-mu_ringconf_add(struct mu_arena *arena, const char *text, const struct mu_ringconf_node *node,
-                char **ret_text, struct mu_errbuf *err)
+mu_ringconf_add_node(struct mu_arena *arena, const char *text, const struct mu_ringconf_node *node,
+                     char **ret_text, struct mu_errbuf *err)
 {
     struct lines lines = lines_read(arena, text);
     const struct line *end = NULL;
@@ -776,7 +777,7 @@ mu_ringconf_add(struct mu_arena *arena, const char *text, const struct mu_ringco
     struct mu_text_buffer buffer;
     struct mu_ringconf conf;
     struct edit edit = {0};
-    int error = mu_ringconf_check(node, err);
+    int error = mu_ringconf_check_node(node, err);
 
     mu_ringconf_read(arena, text, &conf);
     if (!error) {
@@ -789,7 +790,7 @@ mu_ringconf_add(struct mu_arena *arena, const char *text, const struct mu_ringco
             continue;
         }
         if (line->is_opening && line->depth == 2 && !indent) {
-            indent = indent_of(arena, &lines, line);
+            indent = line_indent(arena, &lines, line);
         }
         end = line->is_closing && line->depth == 1 ? line : NULL;
     }
@@ -803,13 +804,13 @@ mu_ringconf_add(struct mu_arena *arena, const char *text, const struct mu_ringco
     step = *indent ? indent : step;
     mu_text_buffer_init(&buffer, arena);
     node_write(&buffer, node, indent, step, lines.newline);
-    edit_add(&edit, end->begin, 0, buffer.data);
+    edit_add_splice(&edit, end->begin, 0, buffer.data);
     return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit), ret_text, err);
 }
 
 int
-mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name, char **ret_text,
-                   struct mu_errbuf *err)
+mu_ringconf_remove_node(struct mu_arena *arena, const char *text, const char *name, char **ret_text,
+                        struct mu_errbuf *err)
 {
     struct lines lines = lines_read(arena, text);
     const struct line *begin = NULL;
@@ -833,7 +834,7 @@ mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name, c
             begin = line;
             is_found = strcmp(conf.nodes[position++].name, name) == 0;
         } else if (line->is_closing && begin && is_found) {
-            edit_add(&edit, begin->begin, line->end - begin->begin, "");
+            edit_add_splice(&edit, begin->begin, line->end - begin->begin, "");
             tie_breakers_drop(arena, &lines, conf.nodes[position - 1].id, &edit);
             return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit), ret_text, err);
         }
@@ -853,12 +854,13 @@ mu_ringconf_set_token_profile(struct mu_arena *arena, const char *text,
         const struct line *line = &lines.items[i];
 
         if (strncmp(line->key, chosen, strlen(chosen)) == 0) {
-            edit_add(&edit, line->begin, line->end - line->begin, "");
+            edit_add_splice(&edit, line->begin, line->end - line->begin, "");
         }
         if (profile->name && line->is_closing && line->depth == 1 &&
             strcmp(line->section, "totem") == 0) {
-            edit_add(&edit, line->begin, 0,
-                     mu_text_make(arena, "    %s%s%s", chosen, profile->name, lines.newline));
+            edit_add_splice(
+                &edit, line->begin, 0,
+                mu_text_make(arena, "    %s%s%s", chosen, profile->name, lines.newline));
         }
     }
     if (profile->token_ms) {

@@ -47,7 +47,8 @@ struct mu_ringconf {
 void mu_ringconf_read(struct mu_arena *arena, const char *text, struct mu_ringconf *ret_conf);
 
 /* Returns the node called 'name', or null. */
-const struct mu_ringconf_node *mu_ringconf_find(const struct mu_ringconf *conf, const char *name);
+const struct mu_ringconf_node *mu_ringconf_find_node(const struct mu_ringconf *conf,
+                                                     const char *name);
 
 /* Returns whether 'conf' is an example, as packages install it: no node has an address that another
  * machine could reach. */
@@ -58,23 +59,23 @@ uint32_t mu_ringconf_links_count(const struct mu_ringconf *conf);
 
 /* Checks that a node can be written: its name and addresses hold what host names
  * and addresses do. 0 or -EINVAL. */
-MU_NODISCARD int mu_ringconf_check(const struct mu_ringconf_node *node, struct mu_errbuf *err);
+MU_NODISCARD int mu_ringconf_check_node(const struct mu_ringconf_node *node, struct mu_errbuf *err);
 
 /* Returns a new file for 'conf'. 'is_container': Corosync shall run where it may neither lock
  * memory nor set priorities. */
-char *mu_ringconf_write(struct mu_arena *arena, const struct mu_ringconf *conf, bool is_container);
+char *mu_ringconf_format(struct mu_arena *arena, const struct mu_ringconf *conf, bool is_container);
 
 /* Sets '*ret_text' to 'text' with one node more. 0; -EINVAL as above; -EEXIST
  * when its name, id or an address is taken; -ENOENT when there is no nodelist;
  * -ENOTSUP when the quorum options do not allow it. */
-MU_NODISCARD int mu_ringconf_add(struct mu_arena *arena, const char *text,
-                                 const struct mu_ringconf_node *node, char **ret_text,
-                                 struct mu_errbuf *err);
+MU_NODISCARD int mu_ringconf_add_node(struct mu_arena *arena, const char *text,
+                                      const struct mu_ringconf_node *node, char **ret_text,
+                                      struct mu_errbuf *err);
 
 /* Sets '*ret_text' to 'text' without the node 'name'. 0; -ENOENT when it has no
  * such node, -EINVAL when it is the last; -ENOTSUP as above. */
-MU_NODISCARD int mu_ringconf_remove(struct mu_arena *arena, const char *text, const char *name,
-                                    char **ret_text, struct mu_errbuf *err);
+MU_NODISCARD int mu_ringconf_remove_node(struct mu_arena *arena, const char *text, const char *name,
+                                         char **ret_text, struct mu_errbuf *err);
 
 /* Returns whether the other nodes keep quorum between the time at which the node
  * 'name' stops and the reload, provided that a quorum device votes for them. */
@@ -82,7 +83,7 @@ bool mu_ringconf_is_quorate_without(struct mu_arena *arena, const char *text, co
 
 /* Returns a warning about the quorum options of 'text' after
  * its nodelist has changed, or null. */
-const char *mu_ringconf_warning(struct mu_arena *arena, const char *text);
+const char *mu_ringconf_quorum_warning(struct mu_arena *arena, const char *text);
 
 /* Returns 'text' with the timeouts of 'profile'. */
 char *mu_ringconf_set_token_profile(struct mu_arena *arena, const char *text,

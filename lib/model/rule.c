@@ -499,7 +499,7 @@ spec_evaluate(const struct mu_rule *rule, int64_t now_s,
         /* When the clocks are changed, it is time to look again. */
         if (next_s != INT64_MAX) {
             next_lower(next, next_s - (wall_s - now_s));
-            next_lower(next, mu_zone_next_s(rule->zone, now_s));
+            next_lower(next, mu_zone_next_transition_s(rule->zone, now_s));
         }
     }
     return is_true;
@@ -649,7 +649,7 @@ mu_rule_point_s(const struct mu_rule *rule, const struct mu_rule_point *point)
     if (point->s == INT64_MIN || point->s == INT64_MAX) {
         return point->s;
     }
-    return (point->is_wall ? mu_zone_from_wall_s(rule->zone, point->s)
+    return (point->is_wall ? mu_zone_local_to_utc_s(rule->zone, point->s)
                            : point->s) +
            point->after_s;
 }

@@ -158,7 +158,7 @@ day_parse(const char **text, int64_t *ret_days)
 static bool
 sixtieths_read(const char **at, int *value)
 {
-    return !(mu_scan_skip(at, ":") || mu_scan_is_digit(**at)) ||
+    return !(mu_scan_skip_prefix(at, ":") || mu_scan_is_digit(**at)) ||
            (mu_scan_digits(at, 2, value) && *value <= 59);
 }
 

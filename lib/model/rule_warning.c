@@ -83,8 +83,8 @@ date_spec_warning(struct mu_arena *arena, const struct mu_rule *rule)
 
 /* The zone of dates may not be known yet, and is at most a day. */
 static bool
-is_after(const struct mu_rule *a, const struct mu_rule_point *start, const struct mu_rule *b,
-         const struct mu_rule_point *stop)
+starts_after_end(const struct mu_rule *a, const struct mu_rule_point *start,
+                 const struct mu_rule *b, const struct mu_rule_point *stop)
 {
     int64_t start_s = mu_rule_point_s(a, start);
     int64_t stop_s = mu_rule_point_s(b, stop);
@@ -105,7 +105,7 @@ has_disjoint_dates(const struct mu_rule *rule)
             const struct mu_rule *b = rule->parts[k];
 
             if (i != k && a->type == MU_RULE_DATE_RANGE && b->type == MU_RULE_DATE_RANGE &&
-                is_after(a, &a->start, b, &b->stop)) {
+                starts_after_end(a, &a->start, b, &b->stop)) {
                 return true;
             }
         }
@@ -114,7 +114,7 @@ has_disjoint_dates(const struct mu_rule *rule)
 }
 
 static void
-nearby_find(const char *value, struct nearby *ret_nearby)
+boundary_values_make(const char *value, struct nearby *ret_nearby)
 {
     static const char *const tails[] = {"", "1", ".1", "~"};
     int64_t number;
@@ -182,7 +182,7 @@ has_constant_result(const struct mu_rule *rule, const char *attribute)
         if (part->value && strlen(part->value) + 4 > VALUE_SIZE) {
             return false;
         }
-        nearby_find(part->value ? part->value : "", &nearby);
+        boundary_values_make(part->value ? part->value : "", &nearby);
         for (unsigned k = 0; k < nearby.count; k++) {
             if (is_satisfied_by(rule, attribute, nearby.texts[k])) {
                 return false;
@@ -247,7 +247,7 @@ mu_rule_find_warning(struct mu_arena *arena, const struct mu_rule *rule)
     case MU_RULE_ATTRIBUTE:
         return attribute_warning(arena, rule);
     case MU_RULE_DATE_RANGE:
-        return is_after(rule, &rule->start, rule, &rule->stop)
+        return starts_after_end(rule, &rule->start, rule, &rule->stop)
                    ? "the date range never matches, because it ends before it "
                      "starts"
                    : NULL;

@@ -109,7 +109,7 @@ secret_hide(struct masker *masker, const char *from, const char *to)
 }
 
 static bool
-is_token(const char *from, const char *to)
+resembles_access_token(const char *from, const char *to)
 {
     size_t length = (size_t)(to - from);
 
@@ -119,7 +119,7 @@ is_token(const char *from, const char *to)
 
 /* Returns the first of 'stops' from 'from' on, or 'end'. */
 static const char *
-stop_find(const char *from, const char *end, const char *stops)
+delimiter_find(const char *from, const char *end, const char *stops)
 {
     while (from < end && !strchr(stops, *from)) {
         from++;
@@ -132,9 +132,9 @@ static const char *
 url_end_find(const char *authority)
 {
     const char *end = authority + strcspn(authority, URL_END);
-    const char *at = stop_find(authority, end, ";,");
+    const char *at = delimiter_find(authority, end, ";,");
 
-    for (; at < end; at = stop_find(at + 1, end, ";,")) {
+    for (; at < end; at = delimiter_find(at + 1, end, ";,")) {
         size_t length = strspn(at + 1, LETTERS DIGITS "-_");
 
         if (at[1 + length] == '=' && mu_names_is_secret(at + 1, length)) {
@@ -146,7 +146,7 @@ url_end_find(const char *authority)
 
 /* Masks the segments of a path and the values of a query. */
 static void
-path_mask(struct masker *masker, const char *path, const char *end)
+url_path_and_query_mask(struct masker *masker, const char *path, const char *end)
 {
     bool is_whole = masker->paths == MU_SECRET_URL_PATH;
     bool is_query = false;
@@ -156,9 +156,9 @@ path_mask(struct masker *masker, const char *path, const char *end)
         const char *equals;
 
         is_query = is_query || *at != '/';
-        at = stop_find(from, end, is_query ? "&#" : "/?#");
+        at = delimiter_find(from, end, is_query ? "&#" : "/?#");
         equals = is_query ? memchr(from, '=', (size_t)(at - from)) : NULL;
-        if (is_token(equals ? equals + 1 : from, at) ||
+        if (resembles_access_token(equals ? equals + 1 : from, at) ||
             (equals && mu_names_is_secret(from, (size_t)(equals - from)))) {
             secret_record(masker, equals ? equals + 1 : from, at);
         } else if (!equals) {
@@ -178,7 +178,7 @@ static const char *
 url_mask(struct masker *masker, const char *authority)
 {
     const char *end = url_end_find(authority);
-    const char *host = stop_find(authority, end, "/?#");
+    const char *host = delimiter_find(authority, end, "/?#");
     const char *colon = memchr(authority, ':', (size_t)(host - authority));
 
     /* A password can contain an unescaped slash; a port is a number. */
@@ -193,7 +193,7 @@ url_mask(struct masker *masker, const char *authority)
         secret_record(masker, colon && colon < host ? colon + 1 : host - 1, host - 1);
         secret_hide(masker, authority, host - 1);
     }
-    path_mask(masker, stop_find(host, end, "/?#"), end);
+    url_path_and_query_mask(masker, delimiter_find(host, end, "/?#"), end);
     return end;
 }
 
@@ -214,7 +214,7 @@ assignment_mask(struct masker *masker, const char *value)
 
 /* Returns the argument of a secret option ("--password VALUE") at 'word', or null. */
 static const char *
-argument_find(const char *word, size_t length)
+secret_argument_find(const char *word, size_t length)
 {
     const char *value = word + length + strspn(word + length, " \t");
 
@@ -230,7 +230,7 @@ text_mask(struct masker *masker, const char *text)
     masker->copied = text;
     for (const char *at = text; *at;) {
         size_t length = strspn(at, LETTERS DIGITS "-_");
-        const char *argument = argument_find(at, length);
+        const char *argument = secret_argument_find(at, length);
 
         if (length > 0 && strncmp(at + length, "://", 3) == 0) {
             at = url_mask(masker, at + length + 3);

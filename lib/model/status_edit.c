@@ -50,7 +50,7 @@ mu_status_set_node_down(struct mu_status_node *node)
  * though nothing runs there: a plan that would start the resource there must not go
  * on. */
 static bool
-is_expected(const struct mu_status_op *op)
+has_expected_result(const struct mu_status_op *op)
 {
     int32_t rc = op->rc == MU_RC_DEGRADED            ? MU_RC_OK
                  : op->rc == MU_RC_DEGRADED_PROMOTED ? MU_RC_PROMOTED
@@ -69,7 +69,7 @@ mu_status_mark(const struct mu_status_op *op)
     bool is_stopped = op->status == MU_OP_STATUS_DONE && op->rc == MU_RC_NOT_RUNNING;
     bool is_probe_result = is_monitor && !is_recurring && op->status == MU_OP_STATUS_DONE &&
                            (is_stopped || op->rc == MU_RC_OK || op->rc == MU_RC_PROMOTED);
-    struct mu_status_mark mark = {.is_expected = is_expected(op)};
+    struct mu_status_mark mark = {.is_expected = has_expected_result(op)};
 
     mark.is_newest = !is_notice && !is_reload;
     mark.is_reload = is_reload && mark.is_expected;
@@ -93,8 +93,8 @@ is_same_op_kind(const struct mu_status_op *op, const struct mu_status_op *like)
 
 /* Returns a copy without the entries of the same kind as 'like', with space for one more. */
 static struct mu_status_op *
-ops_without(struct mu_arena *arena, const struct mu_status_resource *resource,
-            const struct mu_status_op *like, uint32_t *ret_count)
+ops_copy_except_kind(struct mu_arena *arena, const struct mu_status_resource *resource,
+                     const struct mu_status_op *like, uint32_t *ret_count)
 {
     struct mu_status_op *ops =
         mu_arena_new(arena, struct mu_status_op, (size_t)resource->ops_count + 1);
@@ -114,7 +114,7 @@ mu_status_remove_ops(struct mu_arena *arena, struct mu_status_resource *resource
 {
     uint32_t count;
 
-    resource->ops = ops_without(arena, resource, like, &count);
+    resource->ops = ops_copy_except_kind(arena, resource, like, &count);
     resource->ops_count = count;
 }
 
@@ -123,7 +123,7 @@ mu_status_put_op(struct mu_arena *arena, struct mu_status_resource *resource,
                  const struct mu_status_op *op)
 {
     uint32_t count;
-    struct mu_status_op *ops = ops_without(arena, resource, op, &count);
+    struct mu_status_op *ops = ops_copy_except_kind(arena, resource, op, &count);
 
     ops[count] = *op;
     ops[count].key.resource = resource->id;
@@ -132,8 +132,8 @@ mu_status_put_op(struct mu_arena *arena, struct mu_status_resource *resource,
 }
 
 struct mu_status_ticket *
-mu_status_get_ticket(struct mu_arena *arena, struct mu_status_ticket **tickets, uint32_t *count,
-                     const char *id)
+mu_status_ensure_ticket(struct mu_arena *arena, struct mu_status_ticket **tickets, uint32_t *count,
+                        const char *id)
 {
     struct mu_status_ticket *rows =
         mu_arena_new(arena, struct mu_status_ticket, (size_t)*count + 1);

@@ -44,9 +44,9 @@ void mu_status_put_op(struct mu_arena *arena, struct mu_status_resource *resourc
 
 /* Returns the ticket 'id' of 'tickets', which is reallocated. A new ticket is neither granted nor
  * in standby. */
-struct mu_status_ticket *mu_status_get_ticket(struct mu_arena *arena,
-                                              struct mu_status_ticket **tickets, uint32_t *count,
-                                              const char *id);
+struct mu_status_ticket *mu_status_ensure_ticket(struct mu_arena *arena,
+                                                 struct mu_status_ticket **tickets, uint32_t *count,
+                                                 const char *id);
 
 /* Applies 'verb': grant, revoke, standby or activate. Returns false for any other value. */
 bool mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb, int64_t now_ms);

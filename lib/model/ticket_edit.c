@@ -16,7 +16,7 @@ enum { ATTRIBUTES_COUNT_MAX = 32 };
 
 /* A name becomes one of an XML attribute; some are taken. */
 static bool
-is_free_name(const char *name)
+is_allowed_attribute_name(const char *name)
 {
     static const char *const taken[] = {"id", "granted", "standby", "last-granted"};
 
@@ -36,7 +36,8 @@ attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket, const str
     uint32_t count = 0;
     uint32_t at = 0;
 
-    if (!is_free_name(wanted->name) || (wanted->value && strlen(wanted->value) >= VALUE_SIZE_MAX)) {
+    if (!is_allowed_attribute_name(wanted->name) ||
+        (wanted->value && strlen(wanted->value) >= VALUE_SIZE_MAX)) {
         mu_errbuf_set(err,
                       "ticket \"%s\": cannot set attribute \"%.40s\": the "
                       "name is reserved or invalid, or the value is too "
@@ -67,8 +68,8 @@ attribute_set(struct mu_arena *arena, struct mu_status_ticket *ticket, const str
 }
 
 static int
-line_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line, int64_t now_ms,
-          struct mu_errbuf *err)
+change_line_apply(struct mu_arena *arena, struct mu_status_ticket *ticket, char *line,
+                  int64_t now_ms, struct mu_errbuf *err)
 {
     char *value = strchr(line, '=');
 
@@ -103,7 +104,7 @@ mu_ticket_edit(struct mu_arena *arena, struct mu_status_ticket *ticket, const ch
         if (next) {
             *next++ = '\0';
         }
-        r = line_edit(arena, &edited, line, now_ms, err);
+        r = change_line_apply(arena, &edited, line, now_ms, err);
     }
     if (r == 0) {
         *ticket = edited;

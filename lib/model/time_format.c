@@ -46,7 +46,7 @@ shorthand_expansion(char letter)
 }
 
 static void
-add_zone(struct mu_text_buffer *text, int32_t offset_s)
+add_utc_offset(struct mu_text_buffer *text, int32_t offset_s)
 {
     int32_t minutes = (offset_s < 0 ? -offset_s : offset_s) / 60;
 
@@ -64,7 +64,7 @@ add_fraction(struct mu_text_buffer *text, int32_t ms, int digits)
 
 /* Returns false if the specifier is not a date field. */
 static bool
-add_day(struct mu_text_buffer *text, const struct mu_rule_date *date, char letter)
+add_date_field(struct mu_text_buffer *text, const struct mu_rule_date *date, char letter)
 {
     const char *day = days[date->week_day - 1];
     const char *month = months[date->month - 1];
@@ -149,8 +149,8 @@ add_number(struct mu_text_buffer *text, const struct local_time *local_time, cha
 
 /* Adds what '%' with 'digits' (0: none) and 'letter' stands for. */
 static void
-add_letter(struct mu_text_buffer *text, const struct local_time *local_time, int digits,
-           char letter)
+add_specifier(struct mu_text_buffer *text, const struct local_time *local_time, int digits,
+              char letter)
 {
     switch (letter) {
     case 'N':
@@ -167,13 +167,14 @@ add_letter(struct mu_text_buffer *text, const struct local_time *local_time, int
         break;
     case 'z':
     case 'Z':
-        add_zone(text, local_time->offset_s);
+        add_utc_offset(text, local_time->offset_s);
         break;
     case '%':
         mu_text_buffer_add(text, "%%");
         break;
     default:
-        if (!add_day(text, &local_time->date, letter) && !add_number(text, local_time, letter)) {
+        if (!add_date_field(text, &local_time->date, letter) &&
+            !add_number(text, local_time, letter)) {
             mu_text_buffer_add(text, "%%%c", letter);
         }
     }
@@ -218,7 +219,7 @@ add_format(struct mu_text_buffer *text, const struct local_time *local_time, con
         if (*at == '\0') {
             break;
         }
-        add_letter(text, local_time, digits, *at);
+        add_specifier(text, local_time, digits, *at);
     }
 }
 

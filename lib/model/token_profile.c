@@ -44,7 +44,7 @@ mu_token_profile_token_ms(const struct mu_token_profile *profile, uint32_t nodes
 }
 
 uint32_t
-mu_token_profile_lost_ms(const struct mu_token_profile *profile, uint32_t nodes_count)
+mu_token_profile_detection_ms(const struct mu_token_profile *profile, uint32_t nodes_count)
 {
     uint32_t token_ms = mu_token_profile_token_ms(profile, nodes_count);
 
@@ -52,9 +52,9 @@ mu_token_profile_lost_ms(const struct mu_token_profile *profile, uint32_t nodes_
 }
 
 uint32_t
-mu_token_profile_device_lost_ms(const struct mu_token_profile *profile, uint32_t nodes_count)
+mu_token_profile_qdevice_detect_ms(const struct mu_token_profile *profile, uint32_t nodes_count)
 {
-    uint32_t lost_ms = mu_token_profile_lost_ms(profile, nodes_count);
+    uint32_t lost_ms = mu_token_profile_detection_ms(profile, nodes_count);
 
     return lost_ms > MU_TOKEN_PROFILE_DEVICE_MS ? lost_ms : MU_TOKEN_PROFILE_DEVICE_MS;
 }

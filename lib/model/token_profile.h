@@ -38,10 +38,11 @@ uint32_t mu_token_profile_min_ms(uint32_t round_trip_us);
 uint32_t mu_token_profile_token_ms(const struct mu_token_profile *profile, uint32_t nodes_count);
 
 /* Returns after how long a lost node is known, with that many nodes. */
-uint32_t mu_token_profile_lost_ms(const struct mu_token_profile *profile, uint32_t nodes_count);
+uint32_t mu_token_profile_detection_ms(const struct mu_token_profile *profile,
+                                       uint32_t nodes_count);
 
 /* The same at most, in a cluster with a quorum device. */
-uint32_t mu_token_profile_device_lost_ms(const struct mu_token_profile *profile,
-                                         uint32_t nodes_count);
+uint32_t mu_token_profile_qdevice_detect_ms(const struct mu_token_profile *profile,
+                                            uint32_t nodes_count);
 
 #endif /* MU_MODEL_TOKEN_PROFILE_H */

@@ -6,7 +6,7 @@
 #include "base/array.h"
 
 struct mu_votes *
-mu_votes_assume(struct mu_arena *arena, const struct mu_status *status)
+mu_votes_make_default(struct mu_arena *arena, const struct mu_status *status)
 {
     struct mu_votes *votes = mu_arena_new(arena, struct mu_votes, 1);
     struct mu_votes_node *nodes =
@@ -30,14 +30,14 @@ mu_votes_assume(struct mu_arena *arena, const struct mu_status *status)
 }
 
 uint32_t
-mu_votes_find(const struct mu_votes *votes, const char *name)
+mu_votes_find_node(const struct mu_votes *votes, const char *name)
 {
     return MU_FIND_INDEX(node, votes->nodes, votes->nodes_count, MU_CONFIG_NONE,
                          strcmp(node->name, name) == 0);
 }
 
 static bool
-survives(const struct mu_votes *votes, const bool *lost, uint32_t node)
+node_survives(const struct mu_votes *votes, const bool *lost, uint32_t node)
 {
     return votes->nodes[node].is_member && !(lost && lost[node]);
 }
@@ -48,13 +48,13 @@ survivors_count(const struct mu_votes *votes, const bool *lost)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < votes->nodes_count; i++) {
-        count += survives(votes, lost, i);
+        count += node_survives(votes, lost, i);
     }
     return count;
 }
 
 uint32_t
-mu_votes_quorum(const struct mu_votes *votes)
+mu_votes_quorum_threshold(const struct mu_votes *votes)
 {
     return votes->is_two_node && votes->nodes_count <= 2 ? 1 : votes->expected / 2 + 1;
 }
@@ -70,7 +70,7 @@ mu_votes_total(const struct mu_votes *votes, const bool *lost)
     uint32_t total = 0;
 
     for (uint32_t i = 0; i < votes->nodes_count; i++) {
-        if (survives(votes, lost, i)) {
+        if (node_survives(votes, lost, i)) {
             total += votes->nodes[i].votes;
             has_device = has_device && votes->nodes[i].has_device_vote;
         }
@@ -113,7 +113,7 @@ has_tie_breaker(const struct mu_votes *votes, const bool *lost)
 
         if (votes->nodes[i].is_member && rank < best) {
             best = rank;
-            is_kept = survives(votes, lost, i);
+            is_kept = node_survives(votes, lost, i);
         }
     }
     return is_kept;
@@ -123,7 +123,7 @@ bool
 mu_votes_keep_quorum(const struct mu_votes *votes, const bool *lost)
 {
     uint32_t total = mu_votes_total(votes, lost);
-    uint32_t quorum = mu_votes_quorum(votes);
+    uint32_t quorum = mu_votes_quorum_threshold(votes);
     uint32_t departed = survivors_count(votes, NULL) - survivors_count(votes, lost);
 
     /* Corosync breaks no tie if the departed nodes could be quorate. */

@@ -57,13 +57,13 @@ struct mu_votes {
 
 /* Returns the votes to assume without Corosync: one for each node, two_node for
  * two nodes, no quorum device. */
-struct mu_votes *mu_votes_assume(struct mu_arena *arena, const struct mu_status *status);
+struct mu_votes *mu_votes_make_default(struct mu_arena *arena, const struct mu_status *status);
 
 /* Returns the index of the node 'name', or MU_CONFIG_NONE. */
-uint32_t mu_votes_find(const struct mu_votes *votes, const char *name);
+uint32_t mu_votes_find_node(const struct mu_votes *votes, const char *name);
 
 /* Returns how many votes make a quorum. */
-uint32_t mu_votes_quorum(const struct mu_votes *votes);
+uint32_t mu_votes_quorum_threshold(const struct mu_votes *votes);
 
 /* Returns the votes of the members that are not 'lost', with the device's if it
  * votes for them all. 'lost' is indexed like votes->nodes; null: none is. */

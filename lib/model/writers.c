@@ -20,13 +20,13 @@ struct change {
 };
 
 static bool
-may_be_agents(const struct mu_cib_entry *entry)
+may_be_written_by_agent(const struct mu_cib_entry *entry)
 {
     return entry->kind == MU_CIB_ENTRY_RECORD || entry->kind == MU_CIB_ENTRY_LOCATION;
 }
 
 struct mu_writers
-mu_writers_assume(const struct mu_cib_entries *entries)
+mu_writers_make_default(const struct mu_cib_entries *entries)
 {
     struct mu_writers writers = {
         .is_tracked = true,
@@ -37,7 +37,7 @@ mu_writers_assume(const struct mu_cib_entries *entries)
         const bool is_override = mu_cib_entry_is_override(entry);
 
         /* A node has standby=off only after a standby. */
-        if (is_override || may_be_agents(entry)) {
+        if (is_override || may_be_written_by_agent(entry)) {
             writers.rows[writers.count++] = (struct mu_writers_row){
                 .key = entry->key,
                 .writer = is_override ? MU_WRITER_OVERRIDE : MU_WRITER_UNKNOWN,
@@ -64,7 +64,7 @@ differences_add(struct change *change, const struct mu_cib_entries *side)
 
 /* A hook runs outside any operation, so it is recognized by changing nothing but records. */
 static enum mu_writer_kind
-change_classify(const struct change *change)
+change_classify_writer(const struct change *change)
 {
     bool is_agent = change->source == MU_SOURCE_EXTERNAL;
     bool is_override = change->source != MU_SOURCE_FILE && change->source != MU_SOURCE_BACKUP;
@@ -80,15 +80,15 @@ change_classify(const struct change *change)
     }
     is_agent |= change->source == MU_SOURCE_AGENT;
     if (change->differences.count == 0 || (!is_agent && !is_override) ||
-        !mu_cib_entry_is_rest_equal(change->before, change->after, &change->keys, false)) {
+        !mu_cib_entry_is_equal_except(change->before, change->after, &change->keys, false)) {
         return MU_WRITER_OPERATOR;
     }
     return is_agent ? MU_WRITER_AGENT : MU_WRITER_OVERRIDE;
 }
 
 static enum mu_writer_kind
-entry_classify(const struct change *change, const struct mu_cib_entry *entry,
-               enum mu_writer_kind former)
+entry_classify_writer(const struct change *change, const struct mu_cib_entry *entry,
+                      enum mu_writer_kind former)
 {
     if (mu_cib_entry_is_resource(entry->holder) &&
         !mu_cib_entry_find_holder(change->after, entry->holder)) {
@@ -106,7 +106,7 @@ entry_classify(const struct change *change, const struct mu_cib_entry *entry,
     if (change->writer == MU_WRITER_AGENT) {
         return MU_WRITER_AGENT;
     }
-    if (!may_be_agents(entry)) {
+    if (!may_be_written_by_agent(entry)) {
         return MU_WRITER_OPERATOR;
     }
     /* An agent still relies on a value that an operator has corrected. */
@@ -121,7 +121,7 @@ entry_classify(const struct change *change, const struct mu_cib_entry *entry,
 }
 
 static void
-row_note_value(struct mu_writers_row *row, const struct mu_cib_entry *entry)
+row_record_override_state(struct mu_writers_row *row, const struct mu_cib_entry *entry)
 {
     if (entry && mu_cib_entry_is_override(entry)) {
         row->was_on |= entry->is_active;
@@ -130,7 +130,7 @@ row_note_value(struct mu_writers_row *row, const struct mu_cib_entry *entry)
 }
 
 static void
-deletions_limit(struct mu_writers *writers)
+deleted_rows_trim(struct mu_writers *writers)
 {
     uint32_t deleted = 0;
     uint32_t kept = 0;
@@ -159,7 +159,7 @@ mu_writers_record(struct mu_writers *writers, const struct mu_cib_entries *befor
     mu_map_init(&change.keys, after->arena);
     differences_add(&change, after);
     differences_add(&change, before);
-    change.writer = change_classify(&change);
+    change.writer = change_classify_writer(&change);
     writers->rows =
         mu_arena_new(after->arena, struct mu_writers_row, old.count + change.differences.count + 1);
     writers->count = 0;
@@ -177,15 +177,15 @@ mu_writers_record(struct mu_writers *writers, const struct mu_cib_entries *befor
             row = old.rows[position - 1];
         }
         row.was_declared |= position == 0 && one->before && one->before->is_active;
-        row.writer = entry_classify(&change, one->entry, row.writer);
+        row.writer = entry_classify_writer(&change, one->entry, row.writer);
         row.is_deleted = !one->after;
-        row_note_value(&row, one->before);
-        row_note_value(&row, one->after);
+        row_record_override_state(&row, one->before);
+        row_record_override_state(&row, one->after);
         if (row.writer != MU_WRITER_OPERATOR) {
             writers->rows[writers->count++] = row;
         }
     }
-    deletions_limit(writers);
+    deleted_rows_trim(writers);
     return change.writer;
 }
 

@@ -51,7 +51,7 @@ struct mu_writers {
 };
 
 /* Returns the table for a configuration whose writers were not tracked. */
-struct mu_writers mu_writers_assume(const struct mu_cib_entries *entries);
+struct mu_writers mu_writers_make_default(const struct mu_cib_entries *entries);
 
 /* Replaces '*writers' by the table after a change, on the arena of 'after', and returns the
  * writer of the change. Both lists may omit objects that are the same in both. */

@@ -25,7 +25,7 @@ mu_zone_offset_s(const struct mu_zone *zone, int64_t at_s)
 }
 
 int64_t
-mu_zone_next_s(const struct mu_zone *zone, int64_t at_s)
+mu_zone_next_transition_s(const struct mu_zone *zone, int64_t at_s)
 {
     for (uint32_t i = 0; i < zone->changes_count; i++) {
         if (zone->changes[i].at_s > at_s) {
@@ -36,7 +36,7 @@ mu_zone_next_s(const struct mu_zone *zone, int64_t at_s)
 }
 
 int64_t
-mu_zone_from_wall_s(const struct mu_zone *zone, int64_t wall_s)
+mu_zone_local_to_utc_s(const struct mu_zone *zone, int64_t wall_s)
 {
     int32_t offset_s = zone->offset_s;
 

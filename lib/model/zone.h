@@ -33,10 +33,10 @@ bool mu_zone_is_equal(const struct mu_zone *a, const struct mu_zone *b);
 int32_t mu_zone_offset_s(const struct mu_zone *zone, int64_t at_s);
 
 /* Returns when that changes next; INT64_MAX: never, as far as is known. */
-int64_t mu_zone_next_s(const struct mu_zone *zone, int64_t at_s);
+int64_t mu_zone_next_transition_s(const struct mu_zone *zone, int64_t at_s);
 
 /* Returns when a wall clock shows 'wall_s': the first time when it does so
  * twice, and the change when it leaves that out. */
-int64_t mu_zone_from_wall_s(const struct mu_zone *zone, int64_t wall_s);
+int64_t mu_zone_local_to_utc_s(const struct mu_zone *zone, int64_t wall_s);
 
 #endif /* MU_MODEL_ZONE_H */

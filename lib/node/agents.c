@@ -13,7 +13,7 @@
 #include "replica/removed.h"
 
 struct mu_agents *
-mu_agents_find(struct mu_core *core, uint32_t node_id)
+mu_agents_find_for_node(struct mu_core *core, uint32_t node_id)
 {
     struct mu_core_link *link;
 
@@ -36,7 +36,7 @@ mu_agents_clear(struct mu_agents *agents)
 }
 
 bool
-mu_agents_is_listed(const mu_agents_op_ids *list, uint64_t op_id)
+mu_agents_has_op_id(const mu_agents_op_ids *list, uint64_t op_id)
 {
     return MU_ANY(item, list->items, list->count, *item == op_id);
 }
@@ -44,7 +44,7 @@ mu_agents_is_listed(const mu_agents_op_ids *list, uint64_t op_id)
 void
 mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id)
 {
-    if (!mu_agents_is_listed(list, op_id)) {
+    if (!mu_agents_has_op_id(list, op_id)) {
         *mu_vec_add(&core->execution.arena, list) = op_id;
     }
 }
@@ -81,12 +81,12 @@ mu_agents_add_exec(struct mu_core *core, struct mu_agents *agents, enum mu_core_
     }
     *exec = (struct mu_core_exec){
         .exec_id = core->execution.next_exec_id++, .kind = kind, .began = core->now};
-    mu_op_store(&exec->op, op);
+    mu_op_copy_to_buffer(&exec->op, op);
     return exec;
 }
 
 static struct mu_params_context
-context_make(struct mu_core *core, uint32_t node_id, uint32_t primitive)
+params_context_make(struct mu_core *core, uint32_t node_id, uint32_t primitive)
 {
     return (struct mu_params_context){
         .config = core->state.config,
@@ -97,9 +97,10 @@ context_make(struct mu_core *core, uint32_t node_id, uint32_t primitive)
 }
 
 struct mu_params
-mu_agents_resolve(struct mu_core *core, uint32_t node_id, uint32_t primitive, struct mu_op op)
+mu_agents_resolve_params(struct mu_core *core, uint32_t node_id, uint32_t primitive,
+                         struct mu_op op)
 {
-    const struct mu_params_context context = context_make(core, node_id, primitive);
+    const struct mu_params_context context = params_context_make(core, node_id, primitive);
     struct mu_params params;
 
     mu_params_resolve(&core->scratch, &context, op.name, op.interval_ms, &params);
@@ -117,17 +118,18 @@ secrets_mask(struct mu_core *core, const struct mu_params_context *context,
 
     for (size_t i = 0; i < sizeof(NAMES) / sizeof(NAMES[0]); i++) {
         if (strcmp(exec->op.name, NAMES[i]) == 0) {
-            masked = mu_exposure_mask(&core->scratch, request->params, request->params_count);
+            masked =
+                mu_exposure_mask_secrets(&core->scratch, request->params, request->params_count);
         }
     }
-    if (masked != request->params && !mu_exposure_may_run(context)) {
+    if (masked != request->params && !mu_exposure_may_run_on_remote(context)) {
         request->params = masked;
         exec->is_masked = true;
     }
 }
 
 static bool
-is_excluded(struct mu_core *core, const struct mu_agents *agents, const char *resource)
+is_forbidden_on_remote(struct mu_core *core, const struct mu_agents *agents, const char *resource)
 {
     uint32_t primitive = mu_state_find_primitive(core->state.config, resource);
     struct mu_params_context context;
@@ -135,18 +137,19 @@ is_excluded(struct mu_core *core, const struct mu_agents *agents, const char *re
     if (primitive == MU_CONFIG_NONE) {
         return false;
     }
-    context = context_make(core, agents->node_id, primitive);
-    return !mu_exposure_may_run(&context);
+    context = params_context_make(core, agents->node_id, primitive);
+    return !mu_exposure_may_run_on_remote(&context);
 }
 
 void
-mu_agents_confine(struct mu_core *core, const struct mu_agents *agents,
-                  const struct mu_core_exec *exec, struct mu_link_done *done)
+mu_agents_limit_remote_result(struct mu_core *core, const struct mu_agents *agents,
+                              const struct mu_core_exec *exec, struct mu_link_done *done)
 {
     struct mu_exec_result *result = &done->result;
     bool is_withheld = false;
 
-    if (result->rc == MU_RC_NOT_CONFIGURED && is_excluded(core, agents, exec->op.resource)) {
+    if (result->rc == MU_RC_NOT_CONFIGURED &&
+        is_forbidden_on_remote(core, agents, exec->op.resource)) {
         result->rc = MU_RC_INVALID_PARAM;
     }
     for (uint32_t i = 0; exec->is_masked && i < done->params_count; i++) {
@@ -160,16 +163,18 @@ mu_agents_confine(struct mu_core *core, const struct mu_agents *agents,
 }
 
 static void
-configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
-                uint32_t primitive, struct mu_exec_request *request)
+request_fill_from_config(struct mu_core *core, const struct mu_agents *agents,
+                         struct mu_core_exec *exec, uint32_t primitive,
+                         struct mu_exec_request *request)
 {
     const struct mu_config *config = core->state.config;
     const struct mu_config_resource *resource = &config->resources[primitive];
     const struct mu_params params =
-        mu_agents_resolve(core, agents->node_id, primitive, request->op);
+        mu_agents_resolve_params(core, agents->node_id, primitive, request->op);
 
     mu_params_digest(&params, exec->params_digest);
-    exec->again_ms = mu_recurring_again_ms(&params, exec->op.interval_ms, exec->op.interval_ms);
+    exec->again_ms =
+        mu_recurring_next_delay_ms(&params, exec->op.interval_ms, exec->op.interval_ms);
     exec->timeout_ms = params.timeout_ms;
     exec->limit_ms = params.timeout_ms;
     request->agent_class = resource->agent_class;
@@ -186,7 +191,7 @@ configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_
         request->delay_ms = params.start_delay_ms;
     }
     if (!params.is_timeout_set) {
-        mu_overtime_allow(core, agents, exec, request);
+        mu_overtime_allow_longer_timeout(core, agents, exec, request);
     }
     if (resource->guest_node != MU_CONFIG_NONE &&
         config->nodes[resource->guest_node].remote_kind == MU_REMOTE_KIND_BUNDLE) {
@@ -197,8 +202,8 @@ configured_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_
 /* No daemon remembers the removed resource. Without its parameters most agents fail to stop, and
  * the node would be fenced. */
 static void
-params_recover(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
-               struct mu_exec_request *request)
+removed_params_recover(struct mu_core *core, const struct mu_agents *agents,
+                       struct mu_core_exec *exec, struct mu_exec_request *request)
 {
     const struct mu_config *config =
         mu_removed_read_config(&core->scratch, &core->state, request->op.resource);
@@ -226,9 +231,9 @@ params_recover(struct mu_core *core, const struct mu_agents *agents, struct mu_c
 }
 
 static void
-timeout_cache(struct mu_core *core, uint32_t primitive, struct mu_op op)
+op_timeout_save(struct mu_core *core, uint32_t primitive, struct mu_op op)
 {
-    int64_t timeout_ms = mu_agents_resolve(core, core->node_id, primitive, op).timeout_ms;
+    int64_t timeout_ms = mu_agents_resolve_params(core, core->node_id, primitive, op).timeout_ms;
     const struct mu_pair pair = {"timeout",
                                  mu_text_make(&core->scratch, "%lld", (long long)timeout_ms)};
 
@@ -237,31 +242,31 @@ timeout_cache(struct mu_core *core, uint32_t primitive, struct mu_op op)
 
 /* Keeps the resource's own timeouts for the operations that can follow its removal. */
 static void
-timeouts_cache(struct mu_core *core, uint32_t primitive, const char *name)
+removal_timeouts_save(struct mu_core *core, uint32_t primitive, const char *name)
 {
     const struct mu_config_resource *resource = &core->state.config->resources[primitive];
 
     for (uint32_t i = 0; i < resource->ops_count; i++) {
         if (mu_names_is_among(resource->ops[i].name, "stop demote")) {
-            timeout_cache(core, primitive, (struct mu_op){name, resource->ops[i].name, 0});
+            op_timeout_save(core, primitive, (struct mu_op){name, resource->ops[i].name, 0});
         }
     }
     if (mu_params_is_container(resource)) {
-        timeout_cache(core, primitive, (struct mu_op){name, "stop", 0});
+        op_timeout_save(core, primitive, (struct mu_op){name, "stop", 0});
     }
 }
 
 /* Sets the parameters and the timeout that the resource had. The timeout is 0 if unknown. */
 static void
-removed_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_core_exec *exec,
-             struct mu_exec_request *request)
+request_fill_for_removed(struct mu_core *core, const struct mu_agents *agents,
+                         struct mu_core_exec *exec, struct mu_exec_request *request)
 {
     const struct mu_pair *timeout;
     uint32_t count;
 
     if (agents->link || !mu_param_cache_get(core, mu_param_cache_key(request->op.resource),
                                             &request->params, &request->params_count)) {
-        params_recover(core, agents, exec, request);
+        removed_params_recover(core, agents, exec, request);
     } else if (request->op.interval_ms > 0 ||
                !mu_param_cache_get(core, request->op, &timeout, &count) ||
                mu_text_parse_int64(timeout->value, &request->timeout_ms) < 0) {
@@ -270,8 +275,8 @@ removed_fill(struct mu_core *core, const struct mu_agents *agents, struct mu_cor
 }
 
 struct mu_link_do
-mu_agents_prepare(struct mu_core *core, struct mu_agents *agents, struct mu_core_exec *exec,
-                  uint32_t primitive)
+mu_agents_prepare_request(struct mu_core *core, struct mu_agents *agents, struct mu_core_exec *exec,
+                          uint32_t primitive)
 {
     struct mu_link_do run = {
         .is_removed = primitive == MU_CONFIG_NONE || !core->state.config,
@@ -283,20 +288,21 @@ mu_agents_prepare(struct mu_core *core, struct mu_agents *agents, struct mu_core
     const struct mu_op key = mu_param_cache_key(request->op.resource);
 
     if (strcmp(exec->op.name, "stop") == 0) {
-        mu_jobs_stop_bound(core, agents->node_id, exec->op.resource);
+        mu_jobs_stop_for_resource(core, agents->node_id, exec->op.resource);
     }
     if (run.is_removed) {
-        removed_fill(core, agents, exec, request);
+        request_fill_for_removed(core, agents, exec, request);
         return run;
     }
-    configured_fill(core, agents, exec, primitive, request);
+    request_fill_from_config(core, agents, exec, primitive, request);
     if (agents->link) {
-        const struct mu_params_context context = context_make(core, agents->node_id, primitive);
+        const struct mu_params_context context =
+            params_context_make(core, agents->node_id, primitive);
 
         secrets_mask(core, &context, exec, request);
     } else {
         mu_param_cache_put(core, key, request->params, request->params_count);
-        timeouts_cache(core, primitive, request->op.resource);
+        removal_timeouts_save(core, primitive, request->op.resource);
     }
     return run;
 }
@@ -321,7 +327,8 @@ mu_agents_add_meta(struct mu_core *core, struct mu_link_do *run, const struct mu
 }
 
 void
-mu_agents_start(struct mu_core *core, struct mu_agents *agents, const struct mu_link_do *run)
+mu_agents_start_operation(struct mu_core *core, struct mu_agents *agents,
+                          const struct mu_link_do *run)
 {
     struct mu_effect_link *effect;
 
@@ -338,7 +345,7 @@ mu_agents_start(struct mu_core *core, struct mu_agents *agents, const struct mu_
 }
 
 void
-mu_agents_kill(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id)
+mu_agents_kill_operation(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id)
 {
     if (agents->link) {
         (void)mu_links_send(core, agents->link,

@@ -74,10 +74,10 @@ struct mu_agents {
 
 /* agents.c: the running agents, and the requests for them. */
 /* Returns those of a node, or null if this member does not run its operations now. */
-struct mu_agents *mu_agents_find(struct mu_core *core, uint32_t node_id);
+struct mu_agents *mu_agents_find_for_node(struct mu_core *core, uint32_t node_id);
 /* Discards everything, and keeps the memory. */
 void mu_agents_clear(struct mu_agents *agents);
-bool mu_agents_is_listed(const mu_agents_op_ids *list, uint64_t op_id);
+bool mu_agents_has_op_id(const mu_agents_op_ids *list, uint64_t op_id);
 /* Adds 'op_id' to one of the vectors, unless it is there. */
 void mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id);
 /* Returns a pending operation of 'resource' on the node, or null. */
@@ -88,44 +88,47 @@ const struct mu_pending_op *mu_agents_find_pending(const struct mu_core *core,
 struct mu_core_exec *mu_agents_find_exec(struct mu_agents *agents, uint64_t exec_id);
 struct mu_core_exec *mu_agents_add_exec(struct mu_core *core, struct mu_agents *agents,
                                         enum mu_core_exec_kind kind, struct mu_op op);
-struct mu_params mu_agents_resolve(struct mu_core *core, uint32_t node_id, uint32_t primitive,
-                                   struct mu_op op);
+struct mu_params mu_agents_resolve_params(struct mu_core *core, uint32_t node_id,
+                                          uint32_t primitive, struct mu_op op);
 /* Returns the request for 'exec'. 'primitive' is NONE for a removed resource. */
-struct mu_link_do mu_agents_prepare(struct mu_core *core, struct mu_agents *agents,
-                                    struct mu_core_exec *exec, uint32_t primitive);
+struct mu_link_do mu_agents_prepare_request(struct mu_core *core, struct mu_agents *agents,
+                                            struct mu_core_exec *exec, uint32_t primitive);
 /* Adds what only the plan knows to the meta attributes. They must outlive the step. */
 void mu_agents_add_meta(struct mu_core *core, struct mu_link_do *run, const struct mu_pair *pairs,
                         uint32_t count);
-void mu_agents_start(struct mu_core *core, struct mu_agents *agents, const struct mu_link_do *run);
-void mu_agents_kill(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id);
+void mu_agents_start_operation(struct mu_core *core, struct mu_agents *agents,
+                               const struct mu_link_do *run);
+void mu_agents_kill_operation(struct mu_core *core, struct mu_agents *agents, uint64_t exec_id);
 struct mu_op_result mu_agents_make_result(struct mu_core *core, const struct mu_exec_result *event);
 
 /* overtime.c: extends the deadlines of pending operations. */
 /* Lets the executor raise the timeout of 'request', which is not configured, where it can. */
-void mu_overtime_allow(const struct mu_core *core, const struct mu_agents *agents,
-                       struct mu_core_exec *exec, struct mu_exec_request *request);
+void mu_overtime_allow_longer_timeout(const struct mu_core *core, const struct mu_agents *agents,
+                                      struct mu_core_exec *exec, struct mu_exec_request *request);
 /* Extends the operations that run beyond their planned timeout. */
-void mu_overtime_consider(struct mu_core *core, struct mu_agents *agents);
+void mu_overtime_extend_overdue_ops(struct mu_core *core, struct mu_agents *agents);
 /* Call this repeatedly while 'cause' delays the result of the operation 'op_id'. */
-void mu_overtime_extend(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id);
+void mu_overtime_extend_timeout(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id);
 
 /* recurring.c: repeats the recurring operations that the node's history lists. */
-void mu_recurring_consider(struct mu_core *core, struct mu_agents *agents);
+void mu_recurring_run_due_ops(struct mu_core *core, struct mu_agents *agents);
 struct mu_instant mu_recurring_deadline(const struct mu_agents *agents);
-void mu_recurring_result(struct mu_core *core, struct mu_agents *agents,
-                         const struct mu_core_exec *exec, const struct mu_exec_result *event);
+void mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
+                                const struct mu_core_exec *exec,
+                                const struct mu_exec_result *event);
 /* Brings the monitors of a resource forward: something about it has changed. */
-void mu_recurring_check(struct mu_core *core, struct mu_agents *agents, const char *resource);
+void mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents,
+                                    const char *resource);
 /* Returns the time until the next run: a moment that interval-origin names, not sooner than after
  * half an interval, or 'usual_ms'. */
-int64_t mu_recurring_again_ms(const struct mu_params *params, int64_t interval_ms,
-                              int64_t usual_ms);
+int64_t mu_recurring_next_delay_ms(const struct mu_params *params, int64_t interval_ms,
+                                   int64_t usual_ms);
 
 /* no_primary.c: an instance is being notified; and whether a monitor is to run before its time
  * because of that. */
 void mu_no_primary_on_notify(struct mu_agents *agents, const struct mu_pending_op *notify);
-bool mu_no_primary_is_due(const struct mu_core *core, const struct mu_agents *agents,
-                          const struct mu_core_recurring *recurring);
+bool mu_no_primary_is_monitor_due(const struct mu_core *core, const struct mu_agents *agents,
+                                  const struct mu_core_recurring *recurring);
 
 /* migration.c: a live migration starts only when the executor of its target has acknowledged it.
  * Otherwise the resource could arrive where no probe follows, should the source be lost. */
@@ -134,13 +137,13 @@ void mu_migration_acknowledge(struct mu_core *core, const struct mu_pending_op *
 /* The same for every pending migration from or to 'node_id'; 0: any node. */
 void mu_migration_acknowledge_all(struct mu_core *core, uint32_t node_id);
 /* Takes the acknowledgement of the member 'sender_id'. */
-void mu_migration_receive(struct mu_core *core, uint32_t sender_id, uint64_t op_id);
+void mu_migration_receive_ack(struct mu_core *core, uint32_t sender_id, uint64_t op_id);
 /* Retries acknowledgements, and gives up migrations whose target cannot take them. */
-void mu_migration_consider(struct mu_core *core, struct mu_agents *agents);
+void mu_migration_retry_or_abort(struct mu_core *core, struct mu_agents *agents);
 
 /* Adjusts the result that a remote node reports for a resource that may not run there:
  * "not configured" would stop the resource on all nodes, and a failed stop needs a remedy. */
-void mu_agents_confine(struct mu_core *core, const struct mu_agents *agents,
-                       const struct mu_core_exec *exec, struct mu_link_done *done);
+void mu_agents_limit_remote_result(struct mu_core *core, const struct mu_agents *agents,
+                                   const struct mu_core_exec *exec, struct mu_link_done *done);
 
 #endif /* MU_NODE_AGENTS_H */

@@ -4,7 +4,7 @@
 #include "node/core_private.h"
 
 const struct mu_applied *
-mu_applied_get(const struct mu_core *core)
+mu_applied_get_messages(const struct mu_core *core)
 {
     return &core->applied;
 }
@@ -16,7 +16,7 @@ mu_applied_reset(struct mu_core *core)
 }
 
 void
-mu_applied_add(struct mu_core *core, struct mu_applied_message message)
+mu_applied_add_message(struct mu_core *core, struct mu_applied_message message)
 {
     /* The buffer of a reassembled message can be released before the step ends. */
     message.body.data = mu_arena_copy(&core->scratch, message.body.data, message.body.size);

@@ -28,11 +28,11 @@ struct mu_applied {
 };
 
 /* The result is borrowed until the next step. */
-const struct mu_applied *mu_applied_get(const struct mu_core *core);
+const struct mu_applied *mu_applied_get_messages(const struct mu_core *core);
 
 /* For lib/node. */
 void mu_applied_reset(struct mu_core *core);
-void mu_applied_add(struct mu_core *core, struct mu_applied_message message);
+void mu_applied_add_message(struct mu_core *core, struct mu_applied_message message);
 void mu_applied_mark_replaced(struct mu_core *core);
 void mu_applied_set_digest(struct mu_core *core, struct mu_digest digest);
 

@@ -30,7 +30,7 @@ mu_arming_done(struct mu_core *core)
 }
 
 static struct mu_guard_order *
-order_get(struct mu_core *core)
+guard_order_get(struct mu_core *core)
 {
     if (!core->arming.order) {
         core->arming.order = mu_arena_new(&core->boot_arena, struct mu_guard_order, 1);
@@ -39,7 +39,7 @@ order_get(struct mu_core *core)
 }
 
 void
-mu_arming_site(struct mu_core *core, const struct mu_site *site)
+mu_arming_set_site(struct mu_core *core, const struct mu_site *site)
 {
     mu_arena_reset(&core->arming.site_arena);
     core->arming.site = mu_site_copy(&core->arming.site_arena, site);
@@ -47,14 +47,14 @@ mu_arming_site(struct mu_core *core, const struct mu_site *site)
 }
 
 void
-mu_arming_link(struct mu_core *core, const struct mu_event_guard_link *link)
+mu_arming_on_guard_connection(struct mu_core *core, const struct mu_event_guard_link *link)
 {
     struct mu_core_arming *arming = &core->arming;
 
     /* The guard might have lapsed and dropped its binding without a report. */
-    if (arming->is_connected && mu_arming_is_gated(core)) {
+    if (arming->is_connected && mu_arming_needs_guard_consent(core)) {
         mu_execution_give_back(core);
-        mu_lease_note_pause(&core->lease);
+        mu_lease_on_daemon_stall(&core->lease);
     }
     arming->is_connected = link->is_connected;
     arming->is_record_bound = link->is_record_bound;
@@ -68,7 +68,7 @@ mu_arming_link(struct mu_core *core, const struct mu_event_guard_link *link)
 }
 
 void
-mu_arming_report(struct mu_core *core, const struct mu_guard_report *report)
+mu_arming_on_guard_report(struct mu_core *core, const struct mu_guard_report *report)
 {
     struct mu_core_arming *arming = &core->arming;
     struct mu_guard_report *copy;
@@ -76,7 +76,7 @@ mu_arming_report(struct mu_core *core, const struct mu_guard_report *report)
     if (!arming->is_connected) {
         return;
     }
-    if (report->order_number >= order_get(core)->number) {
+    if (report->order_number >= guard_order_get(core)->number) {
         arming->asked = MU_INSTANT_NEVER;
     } else if (!arming->report || report->order_number > arming->report->order_number) {
         arming->asked = core->now;
@@ -93,13 +93,14 @@ mu_arming_report(struct mu_core *core, const struct mu_guard_report *report)
 /* ---- Policy ---- */
 
 static void
-terms_update(struct mu_core *core, const struct mu_lease_policy *policy)
+lease_terms_update(struct mu_core *core, const struct mu_lease_policy *policy)
 {
     struct mu_core_arming *arming = &core->arming;
     const struct mu_site *site = arming->site;
-    struct mu_guard_order *order = order_get(core);
+    struct mu_guard_order *order = guard_order_get(core);
     struct mu_guard_terms *terms = mu_arena_new(&core->scratch, struct mu_guard_terms, 1);
-    const char *fault = mu_site_make_terms(&core->scratch, site, policy, core->node_id, terms);
+    const char *fault =
+        mu_site_make_lease_terms(&core->scratch, site, policy, core->node_id, terms);
     bool is_outage_default = policy->outage_ms == 0;
 
     (void)mu_text_format(arming->policy.fault, sizeof(arming->policy.fault), "%s",
@@ -138,11 +139,11 @@ policy_update(struct mu_core *core)
                                                     .due = mu_instant_after(core->now, POLICY_MS)};
     if (policy.is_on) {
         context.node = mu_state_node_status(state, core->node_id, &core->scratch);
-        arming->policy.is_covered = context.node && mu_lease_covers(&core->scratch, &context);
+        arming->policy.is_covered = context.node && mu_lease_covers_node(&core->scratch, &context);
         arming->policy.has_disk_device = policy.disk_device != MU_CONFIG_NONE;
     }
     if (policy.is_on && arming->site) {
-        terms_update(core, &policy);
+        lease_terms_update(core, &policy);
     } else if (arming->order && arming->order->terms.voters_count > 0) {
         arming->order->terms = (struct mu_guard_terms){0};
         arming->is_order_changed = true;
@@ -151,7 +152,7 @@ policy_update(struct mu_core *core)
 
 /* Counts the other voters that are not known to be down: all, or only those outside the view. */
 static uint32_t
-others_count(const struct mu_core *core, bool are_members_counted)
+other_live_voters_count(const struct mu_core *core, bool are_members_counted)
 {
     const struct mu_state *state = &core->state;
     uint32_t count = 0;
@@ -202,11 +203,11 @@ may_get_lease(const struct mu_core *core)
 /* A minority is also forced in order to repair its fencing, while the others might still run.
  * Half of the nodes with a quorum device need a forced start only for their leases. */
 static bool
-is_forced(const struct mu_core *core)
+is_quorum_forced(const struct mu_core *core)
 {
     return (core->state.is_forced || core->force.is_unblocked ||
             (core->force.is_applied && !has_lease_majority(core) && !may_get_lease(core))) &&
-           others_count(core, false) == 0;
+           other_live_voters_count(core, false) == 0;
 }
 
 static bool
@@ -223,17 +224,18 @@ mu_arming_find_exemption(const struct mu_core *core)
     if (has_left_unmanaged(core)) {
         return "musterd has stopped, and has left resources running";
     }
-    if (mu_state_count_voters(&core->state) == 2 && others_count(core, true) == 0) {
+    if (mu_state_count_voters(&core->state) == 2 && other_live_voters_count(core, true) == 0) {
         return "the other node is down, so no node could take over; it is armed when that node "
                "joins";
     }
-    return is_forced(core) ? "the cluster was forced to run without a majority; it is armed when "
-                             "the other nodes join"
-                           : NULL;
+    return is_quorum_forced(core)
+               ? "the cluster was forced to run without a majority; it is armed when "
+                 "the other nodes join"
+               : NULL;
 }
 
 static bool
-may_drop(const struct mu_core *core)
+may_drop_bindings(const struct mu_core *core)
 {
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
 
@@ -241,24 +243,25 @@ may_drop(const struct mu_core *core)
         self->state == MU_NODE_STATE_UNCLEAN) {
         return false;
     }
-    return is_forced(core) ||
-           (core->state.is_complete && others_count(core, core->arming.policy.is_on) == 0);
+    return is_quorum_forced(core) ||
+           (core->state.is_complete &&
+            other_live_voters_count(core, core->arming.policy.is_on) == 0);
 }
 
 /* ---- The gate ---- */
 
 bool
-mu_arming_is_bound(const struct mu_core *core)
+mu_arming_is_armed(const struct mu_core *core)
 {
     return core->arming.report && core->arming.report->is_bound;
 }
 
 bool
-mu_arming_may_be_fenced(const struct mu_core *core)
+mu_arming_may_have_been_fenced(const struct mu_core *core)
 {
     const struct mu_guard_report *report = core->arming.report;
 
-    return mu_arming_is_gated(core) &&
+    return mu_arming_needs_guard_consent(core) &&
            (!report || report->state == MU_GUARD_NO_LEASE ||
             (report->has_lapsed && report->lease_id != core->arming.lease_id));
 }
@@ -266,7 +269,7 @@ mu_arming_may_be_fenced(const struct mu_core *core)
 /* Only a connected guard binds, and only after an order with NONE. The first such order follows the
  * first report, which shows whether the guard wants to bind. */
 static bool
-may_be_bound(const struct mu_core_arming *arming)
+may_be_armed(const struct mu_core_arming *arming)
 {
     const struct mu_guard_report *report = arming->report;
 
@@ -278,15 +281,15 @@ may_be_bound(const struct mu_core_arming *arming)
 }
 
 bool
-mu_arming_is_gated(const struct mu_core *core)
+mu_arming_needs_guard_consent(const struct mu_core *core)
 {
-    return (core->arming.is_connected && core->arming.policy.is_on) || may_be_bound(&core->arming);
+    return (core->arming.is_connected && core->arming.policy.is_on) || may_be_armed(&core->arming);
 }
 
 bool
 mu_arming_needs_watchdog(const struct mu_core *core)
 {
-    return core->arming.policy.is_covered || may_be_bound(&core->arming);
+    return core->arming.policy.is_covered || may_be_armed(&core->arming);
 }
 
 bool
@@ -295,13 +298,13 @@ mu_arming_may_launch(const struct mu_core *core)
     const struct mu_core_arming *arming = &core->arming;
     const struct mu_guard_report *report = arming->report;
 
-    return !mu_arming_is_gated(core) ||
+    return !mu_arming_needs_guard_consent(core) ||
            (report && report->is_holding && report->order_number > arming->none_number &&
             report->lease_id != 0 && report->lease_id == arming->lease_id);
 }
 
 bool
-mu_arming_admit(struct mu_core *core)
+mu_arming_admit_work(struct mu_core *core)
 {
     core->arming.work = MU_GUARD_WORK_SOME;
     return mu_arming_may_launch(core);
@@ -310,7 +313,7 @@ mu_arming_admit(struct mu_core *core)
 /* After a lapse the node might have been fenced. Only a node that would know can confirm that it
  * was not: one of two nodes is quorate alone. */
 static bool
-may_confirm(const struct mu_core *core)
+may_confirm_lease(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_state_node *self = mu_state_find_node(state, core->node_id);
@@ -322,7 +325,8 @@ may_confirm(const struct mu_core *core)
         return false;
     }
     if (core->arming.report->has_lapsed) {
-        return state->is_quorate && (state->members_count >= 2 || others_count(core, true) == 0);
+        return state->is_quorate &&
+               (state->members_count >= 2 || other_live_voters_count(core, true) == 0);
     }
     return state->is_quorate ||
            (state->config && (state->config->options.quorum_policy == MU_QUORUM_IGNORE ||
@@ -336,16 +340,16 @@ lease_confirm(struct mu_core *core)
     const struct mu_guard_report *report = arming->report;
 
     if (!report || report->lease_id == 0 || report->lease_id == arming->lease_id ||
-        !mu_arming_is_gated(core)) {
+        !mu_arming_needs_guard_consent(core)) {
         return;
     }
-    if (!may_confirm(core)) {
+    if (!may_confirm_lease(core)) {
         arming->awaited_lease_id = 0;
         return;
     }
     if (arming->awaited_lease_id != report->lease_id) {
         arming->awaited_lease_id = report->lease_id;
-        mu_lease_note_pause(&core->lease);
+        mu_lease_on_daemon_stall(&core->lease);
     }
     if (!mu_execution_may_begin(core)) {
         return;
@@ -357,7 +361,7 @@ lease_confirm(struct mu_core *core)
 }
 
 void
-mu_arming_prepare(struct mu_core *core)
+mu_arming_refresh_lease(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
 
@@ -389,17 +393,17 @@ is_agent_running(const struct mu_core *core)
 }
 
 static bool
-is_work_stale(const struct mu_core *core)
+is_workload_stale(const struct mu_core *core)
 {
     return core->arming.report && core->phase == MU_CORE_ACTIVE && !core->arming.is_work_current;
 }
 
 static void
-work_derive(struct mu_core *core)
+workload_assess(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
 
-    arming->work = mu_work_assess(&core->state, core->node_id);
+    arming->work = mu_work_assess_node(&core->state, core->node_id);
     arming->is_work_current = true;
     arming->work_version = core->state.version;
     arming->work_due = mu_instant_after(core->now, WORK_MS);
@@ -415,7 +419,7 @@ work_derive(struct mu_core *core)
 }
 
 static void
-work_update(struct mu_core *core)
+workload_update(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
 
@@ -424,15 +428,15 @@ work_update(struct mu_core *core)
     }
     arming->is_work_current &= core->phase == MU_CORE_ACTIVE && !core->is_changed &&
                                !core->has_heartbeat && arming->work_version == core->state.version;
-    if (is_work_stale(core) && mu_instant_is_due(arming->work_due, core->now)) {
-        work_derive(core);
+    if (is_workload_stale(core) && mu_instant_is_due(arming->work_due, core->now)) {
+        workload_assess(core);
     }
 }
 
 /* A node that is cut off learns the action of its fencing only from a disk. Without one, it has to
  * assume fencing-action. SBD_TIMEOUT_ACTION=off or crashdump takes precedence. */
 static enum mu_guard_action
-action_choose(const struct mu_core *core)
+reset_action_choose(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     bool is_off;
@@ -453,17 +457,17 @@ action_choose(const struct mu_core *core)
 
 /* To be disarmed is always safe, so a node that leaves its resources needs no quorum for it. */
 static void
-order_update(struct mu_core *core)
+guard_order_update(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
-    struct mu_guard_order *order = order_get(core);
+    struct mu_guard_order *order = guard_order_get(core);
     bool has_policy = (mu_core_is_quorate(core) || has_left_unmanaged(core)) &&
                       (arming->site || !arming->policy.is_on);
     bool is_wanted = has_policy && arming->policy.is_covered && order->terms.voters_count > 0 &&
                      !mu_arming_find_exemption(core);
-    bool is_droppable = has_policy && may_drop(core);
+    bool is_droppable = has_policy && may_drop_bindings(core);
     enum mu_guard_action action =
-        has_policy && arming->policy.is_on ? action_choose(core) : order->action;
+        has_policy && arming->policy.is_on ? reset_action_choose(core) : order->action;
 
     arming->is_order_changed |= order->has_policy != has_policy || order->is_wanted != is_wanted ||
                                 order->may_drop != is_droppable || order->work != arming->work ||
@@ -474,16 +478,16 @@ order_update(struct mu_core *core)
     order->may_drop = is_droppable;
     order->work = arming->work;
     order->lease_id = arming->lease_id;
-    arming->is_order_changed |= mu_revocation_fill(core, order);
+    arming->is_order_changed |= mu_revocation_fill_guard_order(core, order);
 }
 
 static void
-order_send(struct mu_core *core)
+guard_order_send(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
-    struct mu_guard_order *order = order_get(core);
+    struct mu_guard_order *order = guard_order_get(core);
 
-    order_update(core);
+    guard_order_update(core);
     if (!arming->is_order_changed) {
         return;
     }
@@ -500,25 +504,25 @@ order_send(struct mu_core *core)
 }
 
 void
-mu_arming_consider(struct mu_core *core)
+mu_arming_update_guard(struct mu_core *core)
 {
     if (core->arming.is_connected && core->phase != MU_CORE_ENDED) {
-        work_update(core);
-        order_send(core);
+        workload_update(core);
+        guard_order_send(core);
     }
 }
 
 struct mu_instant
 mu_arming_deadline(const struct mu_core *core)
 {
-    return is_work_stale(core) ? core->arming.work_due : MU_INSTANT_NEVER;
+    return is_workload_stale(core) ? core->arming.work_due : MU_INSTANT_NEVER;
 }
 
 void
-mu_arming_leave(struct mu_core *core)
+mu_arming_send_final_order(struct mu_core *core)
 {
     if (core->arming.is_connected) {
         core->arming.work = has_left_unmanaged(core) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
-        order_send(core);
+        guard_order_send(core);
     }
 }

@@ -60,31 +60,31 @@ struct mu_core_arming {
 void mu_arming_init(struct mu_core *core);
 void mu_arming_done(struct mu_core *core);
 
-void mu_arming_site(struct mu_core *core, const struct mu_site *site);
-void mu_arming_link(struct mu_core *core, const struct mu_event_guard_link *link);
-void mu_arming_report(struct mu_core *core, const struct mu_guard_report *report);
+void mu_arming_set_site(struct mu_core *core, const struct mu_site *site);
+void mu_arming_on_guard_connection(struct mu_core *core, const struct mu_event_guard_link *link);
+void mu_arming_on_guard_report(struct mu_core *core, const struct mu_guard_report *report);
 
 /* Reads the policy and confirms the lease. Called after every event, before any launch. */
-void mu_arming_prepare(struct mu_core *core);
+void mu_arming_refresh_lease(struct mu_core *core);
 /* Sends the order if it has changed. Called after every event, after all launches. */
-void mu_arming_consider(struct mu_core *core);
+void mu_arming_update_guard(struct mu_core *core);
 struct mu_instant mu_arming_deadline(const struct mu_core *core);
 /* Sends the last order of a node that has left the cluster in order. */
-void mu_arming_leave(struct mu_core *core);
+void mu_arming_send_final_order(struct mu_core *core);
 
 /* Returns whether work needs the guard's consent. */
-bool mu_arming_is_gated(const struct mu_core *core);
+bool mu_arming_needs_guard_consent(const struct mu_core *core);
 
 /* Returns whether the guard uses the watchdog, or can be ordered to at any moment. */
 bool mu_arming_needs_watchdog(const struct mu_core *core);
 /* Returns whether work may be launched now. */
 bool mu_arming_may_launch(const struct mu_core *core);
 /* The same, and announces the work to the guard. A caller that is refused asks again later. */
-bool mu_arming_admit(struct mu_core *core);
+bool mu_arming_admit_work(struct mu_core *core);
 /* Returns whether the guard has reported that this node is bound. */
-bool mu_arming_is_bound(const struct mu_core *core);
+bool mu_arming_is_armed(const struct mu_core *core);
 /* Returns whether another node might have fenced this one by its lease. */
-bool mu_arming_may_be_fenced(const struct mu_core *core);
+bool mu_arming_may_have_been_fenced(const struct mu_core *core);
 /* Returns why a covered node is not to be armed at present, or null. */
 const char *mu_arming_find_exemption(const struct mu_core *core);
 

@@ -26,7 +26,7 @@ has_open_batch(const struct mu_state *state)
 
 /* Whether the last batch is the newest committed one, or the one that is being decided. */
 static bool
-is_current(const struct mu_backlog *backlog, const struct mu_state *state)
+has_newest_batch(const struct mu_backlog *backlog, const struct mu_state *state)
 {
     if (backlog->batches.count == 0 || backlog->epoch != state->epoch ||
         backlog->view != state->view) {
@@ -38,11 +38,12 @@ is_current(const struct mu_backlog *backlog, const struct mu_state *state)
 }
 
 void
-mu_backlog_update(struct mu_backlog *backlog, const struct mu_state *state, uint64_t stored_index)
+mu_backlog_record_proposal(struct mu_backlog *backlog, const struct mu_state *state,
+                           uint64_t stored_index)
 {
     const struct mu_state_proposal *proposal = &state->proposal;
 
-    if (!is_current(backlog, state) || backlog->arena.used > MU_BACKLOG_SIZE_MAX ||
+    if (!has_newest_batch(backlog, state) || backlog->arena.used > MU_BACKLOG_SIZE_MAX ||
         (last_index(backlog) == mu_state_sequence(state) && stored_index >= last_index(backlog))) {
         mu_backlog_clear(backlog);
     }
@@ -62,12 +63,12 @@ mu_backlog_update(struct mu_backlog *backlog, const struct mu_state *state, uint
 }
 
 struct mu_backlog_batches
-mu_backlog_find(const struct mu_backlog *backlog, const struct mu_state *state,
-                uint64_t stored_index)
+mu_backlog_batches_after(const struct mu_backlog *backlog, const struct mu_state *state,
+                         uint64_t stored_index)
 {
     uint64_t sequence = mu_state_sequence(state);
 
-    if (!is_current(backlog, state) || stored_index + 1 < backlog->first ||
+    if (!has_newest_batch(backlog, state) || stored_index + 1 < backlog->first ||
         stored_index >= sequence) {
         return (struct mu_backlog_batches){0};
     }

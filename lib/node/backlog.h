@@ -37,13 +37,14 @@ struct mu_backlog_batches {
 
 /* Records the open proposal of 'state'; to be called after every event. The disk has
  * everything up to 'stored_index'. */
-void mu_backlog_update(struct mu_backlog *backlog, const struct mu_state *state,
-                       uint64_t stored_index);
+void mu_backlog_record_proposal(struct mu_backlog *backlog, const struct mu_state *state,
+                                uint64_t stored_index);
 
 /* Returns all batches that were committed after 'stored_index', or none if one is missing.
  * They are valid until the backlog changes. */
-struct mu_backlog_batches mu_backlog_find(const struct mu_backlog *backlog,
-                                          const struct mu_state *state, uint64_t stored_index);
+struct mu_backlog_batches mu_backlog_batches_after(const struct mu_backlog *backlog,
+                                                   const struct mu_state *state,
+                                                   uint64_t stored_index);
 
 void mu_backlog_clear(struct mu_backlog *backlog);
 

@@ -152,7 +152,7 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
         return;
     }
     if (event->type == MU_REQUEST_CONFIRM && core->membership.shows_stored && !core->membership.is_decided) {
-        mu_force_confirm(core, event);
+        mu_force_confirm_node_off(core, event);
         return;
     }
     /* Its client would give up before the deadline brings this answer. */
@@ -162,7 +162,7 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
         return;
     }
     if (event->type == MU_REQUEST_CONFIG) {
-        mu_force_prepare(core, event->xml);
+        mu_force_request_before_change(core, event->xml);
     }
     owed = mu_client_enqueue(core, event);
     owed->is_for_now = event->type == MU_REQUEST_CONFIRM;

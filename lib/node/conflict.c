@@ -51,7 +51,7 @@ mu_conflict_reset(struct mu_core *core)
 
 /* Names the original author, unless that would exceed the limit of a change. */
 static const char *
-message_make(struct mu_arena *arena, const struct mu_revision *former)
+revision_message_make(struct mu_arena *arena, const struct mu_revision *former)
 {
     const char *brief =
         mu_text_make(arena, "kept, not applied: formerly revision %lld.%lld",
@@ -63,7 +63,7 @@ message_make(struct mu_arena *arena, const struct mu_revision *former)
 }
 
 static bool
-is_shared(const struct mu_revision *own, const struct mu_revisions *log)
+is_revision_in_log(const struct mu_revision *own, const struct mu_revisions *log)
 {
     return MU_ANY(other, log->items, log->count,
                   other->index == own->index && other->author.wall_ms == own->author.wall_ms &&
@@ -72,10 +72,10 @@ is_shared(const struct mu_revision *own, const struct mu_revisions *log)
 
 /* Without a shared revision, the fork can be as old as the first one. */
 static uint64_t
-fork_find(const struct mu_revisions *stored, const struct mu_revisions *current)
+fork_revision_find(const struct mu_revisions *stored, const struct mu_revisions *current)
 {
     for (uint32_t i = stored->count; i-- > 0;) {
-        if (is_shared(&stored->items[i], current)) {
+        if (is_revision_in_log(&stored->items[i], current)) {
             return stored->items[i].index;
         }
     }
@@ -83,7 +83,7 @@ fork_find(const struct mu_revisions *stored, const struct mu_revisions *current)
 }
 
 bool
-mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revisions *log)
+mu_conflict_check_config(struct mu_core *core, struct mu_span xml, const struct mu_revisions *log)
 {
     const struct mu_revision *newest = &log->items[log->count - 1];
     struct mu_arena *arena = &core->boot_arena; /* Conflicts are rare. */
@@ -94,8 +94,8 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revi
     if (!mu_span_is_equal(xml, core->force.conflict.xml)) {
         core->force.conflict =
             (struct mu_core_conflict){.xml = {mu_arena_copy(arena, xml.data, xml.size), xml.size},
-                                      .message = message_make(arena, newest),
-                                      .index = fork_find(log, &core->state.revisions),
+                                      .message = revision_message_make(arena, newest),
+                                      .index = fork_revision_find(log, &core->state.revisions),
                                       .request = mu_outbox_next_request(core)};
         mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
                       "revision %lld.%lld on this node conflicts with the cluster's "
@@ -109,7 +109,7 @@ mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revi
 }
 
 void
-mu_conflict_note_jobs(struct mu_core *core, uint32_t count)
+mu_conflict_record_lost_jobs(struct mu_core *core, uint32_t count)
 {
     if (count > 0) {
         core->force.lost_jobs = (struct mu_core_lost_jobs){.count = count};
@@ -150,7 +150,7 @@ lost_jobs_report(struct mu_core *core)
 }
 
 static void
-strays_note(struct mu_core *core)
+stray_remotes_warn(struct mu_core *core)
 {
     struct mu_core_force *force = &core->force;
     const char *names = mu_apply_remote_find_unfenced(&core->scratch, &core->state,
@@ -166,7 +166,7 @@ strays_note(struct mu_core *core)
 }
 
 void
-mu_conflict_consider(struct mu_core *core)
+mu_conflict_propose_revision(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     struct mu_core_conflict *conflict = &core->force.conflict;
@@ -204,7 +204,7 @@ mu_conflict_consider(struct mu_core *core)
     if (state->is_complete && (!state->proposal.is_present || state->proposal.is_jobs) &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
-        strays_note(core);
+        stray_remotes_warn(core);
         config.kept_index = mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE ? conflict->index : 0;
         (void)mu_outbox_send(core, MU_MSG_CONFIG, MU_LANE_CONFIG,
                              mu_body_encode(&core->scratch, mu_body_config, &config));
@@ -212,7 +212,7 @@ mu_conflict_consider(struct mu_core *core)
 }
 
 void
-mu_conflict_saved(struct mu_core *core, bool is_jobs)
+mu_conflict_on_copy_saved(struct mu_core *core, bool is_jobs)
 {
     if (is_jobs) {
         core->force.lost_jobs.is_saved = core->force.lost_jobs.count > 0;

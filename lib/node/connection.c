@@ -23,8 +23,9 @@ params_resolve(struct mu_core *core, struct mu_op op)
 {
     uint32_t primitive = mu_state_find_primitive(core->state.config, op.resource);
 
-    return primitive == MU_CONFIG_NONE ? (struct mu_params){.params = NULL}
-                                       : mu_agents_resolve(core, core->node_id, primitive, op);
+    return primitive == MU_CONFIG_NONE
+               ? (struct mu_params){.params = NULL}
+               : mu_agents_resolve_params(core, core->node_id, primitive, op);
 }
 
 static void
@@ -72,8 +73,8 @@ address_read(const struct mu_params *params, const char *node)
 
 /* Returns the node that runs the container of 'guest', or null. */
 static const struct mu_state_node *
-host_find(const struct mu_core *core, const struct mu_pending_op *pending,
-          const struct mu_config_node *guest)
+container_host_find(const struct mu_core *core, const struct mu_pending_op *pending,
+                    const struct mu_config_node *guest)
 {
     const struct mu_state *state = &core->state;
     const char *name = mu_pair_find(pending->meta, pending->meta_count, "container_host");
@@ -82,7 +83,7 @@ host_find(const struct mu_core *core, const struct mu_pending_op *pending,
         return mu_state_find_node_by_name(state, name);
     }
     for (uint32_t i = 0; guest->container != MU_CONFIG_NONE && i < state->nodes_count; i++) {
-        const struct mu_state_history *last = mu_evidence_find_last(
+        const struct mu_state_history *last = mu_evidence_find_last_op(
             state, state->nodes[i].id, state->config->resources[guest->container].id);
 
         if (last && mu_evidence_get_activity(state, last) == MU_HOLD_YES) {
@@ -105,10 +106,10 @@ host_address(struct mu_core *core, const struct mu_state_node *host)
 }
 
 static void
-try_refuse(struct mu_core *core, struct mu_core_link *link, const char *reason)
+attempt_abort(struct mu_core *core, struct mu_core_link *link, const char *reason)
 {
     link->attempt_end.ms = 0;
-    mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED, reason);
+    mu_links_mark_lost(core, link, MU_LINK_CAUSE_CLOSED, reason);
 }
 
 /* Returns the newest configuration that has the connection of 'node', or null. */
@@ -135,7 +136,7 @@ start_params_resolve(struct mu_core *core, const struct mu_config *config, struc
 }
 
 void
-mu_connection_try(struct mu_core *core, struct mu_core_link *link)
+mu_connection_start_attempt(struct mu_core *core, struct mu_core_link *link)
 {
     const struct mu_pending_op *pending =
         mu_state_find_pending_op(&core->state, link->number.op_id);
@@ -149,20 +150,20 @@ mu_connection_try(struct mu_core *core, struct mu_core_link *link)
     int64_t port = MU_LINK_PORT;
 
     if (!pending || !entry || entry->connection == MU_CONFIG_NONE) {
-        try_refuse(core, link, "the connection is no longer configured");
+        attempt_abort(core, link, "the connection is no longer configured");
         return;
     }
     params = start_params_resolve(core, config, pending->op);
     port_text = mu_pair_find(params.params, params.params_count, "port");
     address = address_read(&params, node->name);
     if (config == core->state.config && strcmp(address, MU_BUNDLE_HOST_ADDRESS) == 0) {
-        address = host_address(core, host_find(core, pending, entry));
+        address = host_address(core, container_host_find(core, pending, entry));
     }
     if (!address) {
-        try_refuse(core, link, "the container is not running on any node");
+        attempt_abort(core, link, "the container is not running on any node");
     } else if (port_text && *port_text &&
                (mu_text_parse_int64(port_text, &port) < 0 || port < 1 || port > UINT16_MAX)) {
-        try_refuse(
+        attempt_abort(
             core, link,
             mu_text_make(&core->scratch, "invalid port \"%s\"; expected 1 to 65535", port_text));
     } else {
@@ -176,7 +177,7 @@ mu_connection_try(struct mu_core *core, struct mu_core_link *link)
 }
 
 void
-mu_connection_fail(struct mu_core *core, struct mu_core_link *link)
+mu_connection_on_attempt_failed(struct mu_core *core, struct mu_core_link *link)
 {
     const struct mu_pending_op *pending =
         mu_state_find_pending_op(&core->state, link->number.op_id);
@@ -201,7 +202,7 @@ mu_connection_fail(struct mu_core *core, struct mu_core_link *link)
 }
 
 void
-mu_connection_succeed(struct mu_core *core, const struct mu_core_link *link)
+mu_connection_on_established(struct mu_core *core, const struct mu_core_link *link)
 {
     const struct mu_pending_op *pending =
         mu_state_find_pending_op(&core->state, link->number.op_id);
@@ -245,11 +246,11 @@ mu_connection_stop(struct mu_core *core, struct mu_core_link *link)
         return false;
     }
     if (link->phase == MU_LINK_PHASE_UP) {
-        if (!mu_remote_work_vacate(core, link->node_id) ||
+        if (!mu_remote_work_stop_node_runs(core, link->node_id) ||
             is_result_awaited(&core->state, pending)) {
             return false;
         }
-        mu_link_lease_release(core, link);
+        mu_link_lease_notify_before_stop(core, link);
         (void)mu_links_send(core, link, &(struct mu_link_frame){.type = MU_LINK_BYE});
     }
     mu_links_remove(core, link);
@@ -274,7 +275,7 @@ attempt_start(struct mu_core *core, const struct mu_pending_op *pending,
 }
 
 void
-mu_connection_launch(struct mu_core *core, const struct mu_pending_op *pending)
+mu_connection_execute_op(struct mu_core *core, const struct mu_pending_op *pending)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, pending->remote_id);
     struct mu_core_link *link = mu_links_find(core, pending->remote_id);

@@ -97,7 +97,7 @@ static bool
 is_any_lease_open(const struct mu_state *state)
 {
     for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
-        if (mu_remotes_is_lease_open(&state->nodes[i])) {
+        if (mu_remotes_may_hold_lease(&state->nodes[i])) {
             return true;
         }
     }

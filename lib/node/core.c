@@ -126,7 +126,7 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     core->allows_minority = event->allows_minority;
     mu_execution_boot(core, event);
     mu_storage_boot(core, event);
-    mu_fallback_boot(core, event->fallback);
+    mu_fallback_load_at_boot(core, event->fallback);
     mu_core_add(core, MU_EFFECT_WATCHDOG)->watchdog_feed = true;
     core->phase = MU_CORE_OFFLINE;
 }
@@ -186,34 +186,34 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_TIMER:
         break; /* What is due is found below. */
     case MU_EVENT_CHECK:
-        mu_recurring_check(core, mu_agents_find(core, core->node_id), event->check_resource);
+        mu_recurring_expedite_monitors(core, mu_agents_find_for_node(core, core->node_id), event->check_resource);
         break;
     case MU_EVENT_NODELIST:
         nodelist_change(core, &event->nodelist);
         break;
     case MU_EVENT_JOB:
-        mu_jobs_request(core, &event->job);
+        mu_jobs_handle_request(core, &event->job);
         break;
     case MU_EVENT_JOB_END:
-        mu_jobs_ended(core, &event->job_end);
+        mu_jobs_on_run_finished(core, &event->job_end);
         break;
     case MU_EVENT_SITE:
-        mu_arming_site(core, event->site);
+        mu_arming_set_site(core, event->site);
         break;
     case MU_EVENT_GUARD_LINK:
-        mu_arming_link(core, &event->guard_link);
+        mu_arming_on_guard_connection(core, &event->guard_link);
         break;
     case MU_EVENT_GUARD_REPORT:
-        mu_arming_report(core, event->guard_report);
+        mu_arming_on_guard_report(core, event->guard_report);
         break;
     case MU_EVENT_REMOTE_QUERY:
-        mu_remote_work_query(core, &event->remote_query);
+        mu_remote_work_relay_query(core, &event->remote_query);
         break;
     case MU_EVENT_LOAD:
-        mu_loads_measured(core, event->load);
+        mu_loads_on_local_sample(core, event->load);
         break;
     case MU_EVENT_LINK:
-        mu_link_receive(core, &event->link);
+        mu_link_receive_event(core, &event->link);
         break;
     case MU_EVENT_SHUTDOWN:
         shutdown_start(core, event->is_cluster_shutdown);
@@ -231,22 +231,22 @@ consider(struct mu_core *core)
     mu_client_repeat_shutdown(core);
     mu_outbox_resend(core, false);
     mu_client_withdraw(core);
-    mu_ticket_timers_consider(core);
-    mu_force_consider(core);
-    mu_fallback_consider(core);
+    mu_ticket_timers_check_expiry(core);
+    mu_force_request_if_needed(core);
+    mu_fallback_save_if_due(core);
     mu_storage_consider(core);
-    mu_conflict_consider(core);
+    mu_conflict_propose_revision(core);
     mu_coordination_consider(core);
-    mu_arming_prepare(core);
-    mu_execution_consider(core, mu_agents_find(core, core->node_id));
-    mu_links_consider(core);
-    mu_jobs_consider(core);
-    mu_remote_work_consider(core);
-    mu_revocation_consider(core);
-    mu_arming_consider(core);
-    mu_lease_report_consider(core);
-    mu_loads_consider(core);
-    mu_load_attributes_consider(core);
+    mu_arming_refresh_lease(core);
+    mu_execution_consider(core, mu_agents_find_for_node(core, core->node_id));
+    mu_links_process_due(core);
+    mu_jobs_reconcile(core);
+    mu_remote_work_process_due(core);
+    mu_revocation_sync_and_report(core);
+    mu_arming_update_guard(core);
+    mu_lease_report_publish(core);
+    mu_loads_send_if_due(core);
+    mu_load_attributes_update_local(core);
     if (core->is_shutting && core->phase != MU_CORE_ENDED &&
         mu_instant_is_due(core->shutdown_deadline, core->now)) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
@@ -268,7 +268,7 @@ mu_core_step(struct mu_core *core, const struct mu_event *event,
     memset(&core->effects, 0, sizeof(core->effects));
     mu_applied_reset(core);
     if (event->now.ms - core->now.ms > FROZEN_MS) {
-        mu_lease_note_pause(&core->lease);
+        mu_lease_on_daemon_stall(&core->lease);
     }
     core->now = event->now;
     core->wall_ms = event->wall_ms;
@@ -346,9 +346,9 @@ struct mu_core_guarding
 mu_core_get_guarding(const struct mu_core *core)
 {
     return (struct mu_core_guarding){.is_on = core->arming.policy.is_on,
-                                     .is_gated = mu_arming_is_gated(core),
+                                     .is_gated = mu_arming_needs_guard_consent(core),
                                      .has_watchdog = mu_arming_needs_watchdog(core),
-                                     .is_bound = mu_arming_is_bound(core)};
+                                     .is_bound = mu_arming_is_armed(core)};
 }
 
 const char *
@@ -416,14 +416,14 @@ has_work(const struct mu_state *state)
         return true;
     }
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        if (!mu_remotes_is_retried(state, state->pending_ops[i].op.resource)) {
+        if (!mu_remotes_is_retrying_connection(state, state->pending_ops[i].op.resource)) {
             return true;
         }
     }
     return state->config && MU_ANY(action, state->actions, state->actions_count,
                                    state->remotes_count == 0 ||
                                        (action->run != MU_RUN_DONE &&
-                                        !mu_remotes_is_retried(state, action->op.resource)));
+                                        !mu_remotes_is_retrying_connection(state, action->op.resource)));
 }
 
 bool
@@ -545,10 +545,10 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
         break;
     case MU_OUTCOME_MAY_LEAVE:
         if (outcome->node_id == core->node_id) {
-            mu_jobs_leave(core);
+            mu_jobs_stop_for_shutdown(core);
             core->phase = MU_CORE_ENDED;
-            mu_arming_leave(core);
-            mu_lease_report_leave(core);
+            mu_arming_send_final_order(core);
+            mu_lease_report_publish_disarm(core);
             mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
         }
         break;
@@ -580,6 +580,6 @@ mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply)
         mu_view_clear_splits(core);
     }
     if (apply->has_forced_start) {
-        mu_force_note_applied(core, apply);
+        mu_force_on_applied(core, apply);
     }
 }

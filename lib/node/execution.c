@@ -78,7 +78,7 @@ way_clear(struct mu_core *core, struct mu_agents *agents, const struct mu_pendin
             return false;
         }
         if (is_spared(core, other, flight)) {
-            mu_overtime_extend(core, other, flight->op_id);
+            mu_overtime_extend_timeout(core, other, flight->op_id);
             return false;
         }
     }
@@ -86,7 +86,7 @@ way_clear(struct mu_core *core, struct mu_agents *agents, const struct mu_pendin
         const struct mu_core_exec *other = &agents->execs.items[i];
 
         if (is_monitor_of(other, flight->op.resource)) {
-            mu_agents_kill(core, agents, other->exec_id);
+            mu_agents_kill_operation(core, agents, other->exec_id);
         }
     }
     return true;
@@ -97,7 +97,7 @@ static bool
 is_by_former_agent(const struct mu_core *core, const struct mu_pending_op *flight)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(&core->state, flight->node_id, flight->op.resource);
+        mu_evidence_find_last_op(&core->state, flight->node_id, flight->op.resource);
 
     return (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE) && last &&
            mu_evidence_has_former_agent(&core->state, last);
@@ -128,7 +128,7 @@ probe_substitute(const struct mu_core *core, const struct mu_pending_op *flight,
                  struct mu_core_exec *exec, struct mu_link_do *run)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(&core->state, flight->node_id, flight->op.resource);
+        mu_evidence_find_last_op(&core->state, flight->node_id, flight->op.resource);
     int64_t timeout_ms =
         flight->timeout_ms < PROBE_FOR_STOP_MS ? flight->timeout_ms : PROBE_FOR_STOP_MS;
 
@@ -155,10 +155,10 @@ static bool
 is_admitted(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight)
 {
     if (!agents->link) {
-        return !mu_work_is_launch(flight) || mu_arming_admit(core);
+        return !mu_work_is_activating_op(flight) || mu_arming_admit_work(core);
     }
-    return !mu_links_is_yielding(core) &&
-           (!mu_work_is_launch(flight) || mu_links_admit(core, agents->node_id));
+    return !mu_links_awaits_takeover(core) &&
+           (!mu_work_is_activating_op(flight) || mu_links_admit_work(core, agents->node_id));
 }
 
 /* The plan knows only the defaults for a removed resource, whose stop takes as long as ever. */
@@ -180,7 +180,7 @@ timeout_set(struct mu_core *core, const struct mu_agents *agents,
     }
     if (run->is_removed && core->state.config &&
         !mu_params_has_default_timeout(core->state.config, &input)) {
-        mu_overtime_allow(core, agents, exec, &run->request);
+        mu_overtime_allow_longer_timeout(core, agents, exec, &run->request);
     } else if (!run->is_removed && run->request.timeout_ms != pending->timeout_ms) {
         /* Agents pace themselves by it, and an older coordinator has other defaults. */
         const struct mu_pair timeout = {
@@ -209,7 +209,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
         return;
     }
     if (flight->remote_id != 0 && !agents->link) {
-        mu_connection_launch(core, flight);
+        mu_connection_execute_op(core, flight);
         return;
     }
     primitive = is_by_former_agent(core, flight)
@@ -218,7 +218,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_FLIGHT, flight->op);
     exec->op_id = flight->op_id;
     exec->is_inherited = mu_execution_is_inherited(agents, flight);
-    run = mu_agents_prepare(core, agents, exec, primitive);
+    run = mu_agents_prepare_request(core, agents, exec, primitive);
     run.sequence = flight->sequence;
     run.request.agent_class = mu_names_agent_class(flight->agent.class_name);
     run.request.provider = *flight->agent.provider ? flight->agent.provider : NULL;
@@ -229,7 +229,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     if (!probe) {
         probe_substitute(core, flight, exec, &run);
     }
-    mu_agents_start(core, agents, &run);
+    mu_agents_start_operation(core, agents, &run);
     if (flight->task == MU_TASK_NOTIFY) {
         mu_no_primary_on_notify(agents, flight);
     }
@@ -344,7 +344,7 @@ mu_execution_fail(struct mu_core *core, const struct mu_pending_op *pending, con
     const struct mu_link_done done = {
         .result = {.end = MU_OP_END_ERROR, .rc = 1, .exit_reason = reason}};
 
-    mu_op_store(&exec.op, pending->op);
+    mu_op_copy_to_buffer(&exec.op, pending->op);
     if (pending->node_id == core->node_id) {
         local_result(core, &exec, &done.result);
     } else {
@@ -363,7 +363,7 @@ void
 mu_execution_launch(struct mu_core *core, uint64_t op_id)
 {
     const struct mu_pending_op *flight = mu_state_find_pending_op(&core->state, op_id);
-    struct mu_agents *agents = flight ? mu_agents_find(core, flight->node_id) : NULL;
+    struct mu_agents *agents = flight ? mu_agents_find_for_node(core, flight->node_id) : NULL;
 
     if (flight) {
         mu_migration_acknowledge(core, flight);
@@ -435,26 +435,26 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
                               (struct mu_op){fence->device, attempt.action, 0});
     exec->op_id = op_id;
     exec->attempt = fence->attempt;
-    run = mu_agents_prepare(core, agents, exec, attempt.device);
+    run = mu_agents_prepare_request(core, agents, exec, attempt.device);
     run.request.timeout_ms = attempt.timeout_ms;
     run.request.delay_ms = attempt.delay_ms;
     run.request.target = target->name;
     run.request.target_port = attempt.port;
     run.request.is_return = attempt.is_return;
-    mu_agents_start(core, agents, &run);
+    mu_agents_start_operation(core, agents, &run);
 }
 
 void
 mu_execution_cancel(struct mu_core *core, uint32_t node_id, uint64_t op_id)
 {
-    struct mu_agents *agents = mu_agents_find(core, node_id);
+    struct mu_agents *agents = mu_agents_find_for_node(core, node_id);
 
     agents = agents ? agents : &core->execution.local;
     for (size_t i = 0; i < agents->execs.count; i++) {
         struct mu_core_exec *exec = &agents->execs.items[i];
 
         if (exec->exec_id != 0 && exec->op_id == op_id) {
-            mu_agents_kill(core, agents, exec->exec_id);
+            mu_agents_kill_operation(core, agents, exec->exec_id);
             exec->op_id = 0;
         }
     }
@@ -466,10 +466,10 @@ mu_execution_run_unplanned(struct mu_core *core, const char *resource, const cha
     struct mu_agents *agents = &core->execution.local;
     struct mu_core_exec *exec =
         mu_agents_add_exec(core, agents, MU_CORE_EXEC_END, (struct mu_op){resource, op_name, 0});
-    const struct mu_link_do run = mu_agents_prepare(
+    const struct mu_link_do run = mu_agents_prepare_request(
         core, agents, exec, mu_state_find_primitive(core->state.config, resource));
 
-    mu_agents_start(core, agents, &run);
+    mu_agents_start_operation(core, agents, &run);
 }
 
 static void
@@ -479,7 +479,7 @@ probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
     const struct mu_pending_op *flight = mu_state_find_pending_op(&core->state, exec->op_id);
     struct mu_exec_result stopped = *event;
 
-    if (mu_link_is_absent(event)) {
+    if (mu_link_probe_found_inactive(event)) {
         stopped.rc = MU_RC_OK;
         stopped.exit_reason = NULL;
         local_result(core, exec, &stopped);
@@ -502,7 +502,7 @@ mu_execution_result(struct mu_core *core, const struct mu_exec_result *event)
     if (exec.kind == MU_CORE_EXEC_END) {
         mu_fenced_result(core, &exec, event);
     } else if (exec.kind == MU_CORE_EXEC_RECURRING) {
-        mu_recurring_result(core, &core->execution.local, &exec, event);
+        mu_recurring_handle_result(core, &core->execution.local, &exec, event);
     } else if (exec.op_id != 0 && exec.is_probe_for_stop) {
         probe_for_stop_result(core, &exec, event);
     } else if (exec.op_id != 0) {
@@ -523,7 +523,7 @@ digest_inherit(struct mu_core *core, const struct mu_agents *agents, struct mu_c
 
     if (exec->is_inherited && !exec->is_masked && exec->params_digest[0] &&
         primitive != MU_CONFIG_NONE) {
-        params = mu_agents_resolve(core, agents->node_id, primitive, mu_op_load(&exec->op));
+        params = mu_agents_resolve_params(core, agents->node_id, primitive, mu_op_from_buffer(&exec->op));
         params.params = done->params;
         params.params_count = done->params_count;
         mu_params_digest(&params, exec->params_digest);
@@ -542,14 +542,14 @@ mu_execution_done(struct mu_core *core, struct mu_agents *agents, uint64_t exec_
     }
     exec = *found;
     found->exec_id = 0;
-    mu_agents_confine(core, agents, &exec, done);
+    mu_agents_limit_remote_result(core, agents, &exec, done);
     /* A masked value must not make the configuration look invalid. */
     if (exec.is_masked && is_look(&exec) &&
         (done->result.rc == MU_RC_NOT_CONFIGURED || done->result.rc == MU_RC_INVALID_PARAM)) {
         done->result.rc = MU_RC_NOT_RUNNING;
     }
     if (exec.kind == MU_CORE_EXEC_RECURRING) {
-        mu_recurring_result(core, agents, &exec, &done->result);
+        mu_recurring_handle_result(core, agents, &exec, &done->result);
     } else if (exec.op_id != 0) {
         digest_inherit(core, agents, &exec, done);
         flight_result(core, &exec, done);
@@ -590,7 +590,7 @@ is_work(const struct mu_core *core, uint64_t op_id)
 {
     for (uint32_t i = 0; i < core->state.pending_ops_count; i++) {
         if (core->state.pending_ops[i].op_id == op_id) {
-            return mu_work_is_launch(&core->state.pending_ops[i]);
+            return mu_work_is_activating_op(&core->state.pending_ops[i]);
         }
     }
     return false;
@@ -651,13 +651,13 @@ mu_execution_consider(struct mu_core *core, struct mu_agents *agents)
         return; /* What we run is being ended, not looked after. */
     }
     if (core->phase == MU_CORE_ACTIVE) {
-        mu_migration_consider(core, agents);
+        mu_migration_retry_or_abort(core, agents);
     }
     if (agents->deferred.count > 0 && mu_execution_may_begin(core)) {
         deferred_retry(core, agents);
     }
-    mu_recurring_consider(core, agents);
-    mu_overtime_consider(core, agents);
+    mu_recurring_run_due_ops(core, agents);
+    mu_overtime_extend_overdue_ops(core, agents);
 }
 
 struct mu_instant

@@ -176,7 +176,7 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
         if (mu_intent_is_met(one, snapshot, plan)) {
             if (one->role != MU_ROLE_PROMOTED ||
                 (is_idle && mu_plan_is_empty(plan) &&
-                 mu_intent_is_lasting(&core->scratch, one, snapshot))) {
+                 mu_intent_is_move_stable(&core->scratch, one, snapshot))) {
                 end_add(endings, one,
                         one->kind == MU_OVERRIDE_RESTART
                             ? "has finished its stop phase"

@@ -25,7 +25,7 @@ disk_digest(const struct mu_core *core)
 }
 
 void
-mu_fallback_boot(struct mu_core *core, struct mu_span bytes)
+mu_fallback_load_at_boot(struct mu_core *core, struct mu_span bytes)
 {
     if (bytes.size > 0 &&
         !mu_body_decode(&core->fallback.arena, bytes, fallback_visit, &core->fallback)) {
@@ -34,7 +34,7 @@ mu_fallback_boot(struct mu_core *core, struct mu_span bytes)
 }
 
 static void
-fallback_make(struct mu_core *core)
+fallback_record_encode(struct mu_core *core)
 {
     struct mu_core_fallback *fallback = &core->fallback;
     struct mu_span bytes;
@@ -74,7 +74,7 @@ has_current_tickets(struct mu_core *core)
 
 /* No deadline of its own: a TICK comes every second. */
 void
-mu_fallback_consider(struct mu_core *core)
+mu_fallback_save_if_due(struct mu_core *core)
 {
     struct mu_core_fallback *fallback = &core->fallback;
     const struct mu_core_storage *storage = &core->storage;
@@ -96,7 +96,7 @@ mu_fallback_consider(struct mu_core *core)
                           has_current_tickets(core);
 
         if (!is_current && (has_failed || mu_instant_is_due(fallback->disk_overdue, core->now))) {
-            fallback_make(core);
+            fallback_record_encode(core);
         }
     } else if (fallback->record.size > 0 && storage->record.place.index >= fallback->needed_index) {
         fallback->record = (struct mu_span){0};
@@ -106,7 +106,7 @@ mu_fallback_consider(struct mu_core *core)
 }
 
 struct mu_span
-mu_fallback_find(const struct mu_core *core)
+mu_fallback_get_if_newer(const struct mu_core *core)
 {
     const struct mu_core_fallback *fallback = &core->fallback;
 

@@ -25,12 +25,12 @@ struct mu_core_fallback {
     struct mu_instant disk_overdue; /* When the disk should have reached that place. */
 };
 
-void mu_fallback_boot(struct mu_core *core, struct mu_span bytes);
+void mu_fallback_load_at_boot(struct mu_core *core, struct mu_span bytes);
 
 /* Makes or deletes the fallback. Called after every event. */
-void mu_fallback_consider(struct mu_core *core);
+void mu_fallback_save_if_due(struct mu_core *core);
 
 /* Returns the record if it is valid and newer than the disk; otherwise an empty span. */
-struct mu_span mu_fallback_find(const struct mu_core *core);
+struct mu_span mu_fallback_get_if_newer(const struct mu_core *core);
 
 #endif /* MU_NODE_FALLBACK_H */

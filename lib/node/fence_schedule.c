@@ -18,8 +18,8 @@ static const size_t arena_size_max = (size_t)1 << 30;
 /* Adds which devices would fence a node, and which nodes would run them. A new
  * daemon has no earlier answers, so its incarnation counts too. */
 static void
-fence_methods_add(struct mu_text_buffer *text, const struct mu_state *state,
-                  const struct mu_state_node *node)
+fence_methods_append(struct mu_text_buffer *text, const struct mu_state *state,
+                     const struct mu_state_node *node)
 {
     const struct mu_fence_way *ways;
     struct mu_arena arena;
@@ -36,7 +36,7 @@ fence_methods_add(struct mu_text_buffer *text, const struct mu_state *state,
 }
 
 static void
-params_add(struct mu_text_buffer *text, const struct mu_config_resource *device)
+device_params_append(struct mu_text_buffer *text, const struct mu_config_resource *device)
 {
     for (uint32_t i = 0; i < device->params.count; i++) {
         const struct mu_config_block *block = &device->params.blocks[i];
@@ -61,11 +61,11 @@ devices_digest(const struct mu_state *state)
     mu_arena_init(&arena, arena_size_max);
     mu_text_buffer_init(&text, &arena);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        fence_methods_add(&text, state, &state->nodes[i]);
+        fence_methods_append(&text, state, &state->nodes[i]);
     }
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
         if (state->config->resources[i].agent_class == MU_AGENT_FENCE) {
-            params_add(&text, &state->config->resources[i]);
+            device_params_append(&text, &state->config->resources[i]);
         }
     }
     digest = mu_digest_of(text.data, text.length);
@@ -74,7 +74,7 @@ devices_digest(const struct mu_state *state)
 }
 
 bool
-mu_fence_schedule_is_active(const struct mu_core *core)
+mu_fence_schedule_runs_device_checks(const struct mu_core *core)
 {
     const struct mu_config *config = mu_core_get_state(core)->config;
 

@@ -25,7 +25,7 @@ struct mu_fence_schedule_step {
 };
 
 /* Returns whether this node schedules checks. */
-bool mu_fence_schedule_is_active(const struct mu_core *core);
+bool mu_fence_schedule_runs_device_checks(const struct mu_core *core);
 
 /* Call only while the schedule is active. */
 struct mu_fence_schedule_step mu_fence_schedule_step(struct mu_fence_schedule *schedule,

@@ -15,10 +15,10 @@
 
 /* Returns whether a fencing is to power this node off, and no device has done it. */
 static bool
-is_off_due(const struct mu_core *core)
+is_power_off_pending(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    const struct mu_state_fence *ended = mu_fence_lease_find_ended(state, core->node_id);
+    const struct mu_state_fence *ended = mu_fence_lease_find_completed(state, core->node_id);
 
     return mu_fence_request_is_off_pending(state, mu_state_find_node(state, core->node_id)) ||
            (core->execution.is_fenced && ended && strcmp(ended->action, "off") == 0 &&
@@ -29,7 +29,7 @@ static void
 reset_self(struct mu_core *core, const char *why)
 {
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF, "%s", why)->kind = MU_LOG_SELF_FENCING;
-    mu_core_add(core, MU_EFFECT_RESET)->is_power_off = is_off_due(core);
+    mu_core_add(core, MU_EFFECT_RESET)->is_power_off = is_power_off_pending(core);
     mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 1;
     core->phase = MU_CORE_ENDED;
 }
@@ -37,12 +37,12 @@ reset_self(struct mu_core *core, const char *why)
 static bool
 has_watchdog(const struct mu_core *core)
 {
-    return core->has_watchdog || mu_arming_is_bound(core);
+    return core->has_watchdog || mu_arming_is_armed(core);
 }
 
 /* Most agents refuse to stop a promoted instance, and the state no longer records the role. */
 static void
-round_start(struct mu_core *core)
+stop_round_start(struct mu_core *core)
 {
     struct mu_core_fenced *fenced = &core->execution.fenced;
     const struct mu_config *config = core->state.config;
@@ -66,13 +66,13 @@ round_start(struct mu_core *core)
 /* A stop can fail because another resource still depended on it: the failed ones are
  * repeated for as long as that helps. */
 static void
-round_finish(struct mu_core *core)
+stop_round_finish(struct mu_core *core)
 {
     struct mu_core_fenced *fenced = &core->execution.fenced;
 
     if (fenced->running_count == 0 && fenced->active.count > 0 &&
         fenced->active.count < fenced->round_count) {
-        round_start(core);
+        stop_round_start(core);
     }
     if (fenced->running_count > 0) {
         return;
@@ -91,7 +91,7 @@ round_finish(struct mu_core *core)
 }
 
 static void
-active_add(struct mu_core *core, const char *resource)
+active_resource_add(struct mu_core *core, const char *resource)
 {
     struct mu_core_fenced *fenced = &core->execution.fenced;
 
@@ -122,14 +122,14 @@ mu_fenced_result(struct mu_core *core, const struct mu_core_exec *exec,
                           ? mu_names_exit_reason(&core->scratch, event->end == MU_OP_END_TIMEOUT,
                                                  event->exit_reason)
                           : "the agent gave no reason");
-        active_add(core, exec->op.resource);
+        active_resource_add(core, exec->op.resource);
     }
-    round_finish(core);
+    stop_round_finish(core);
 }
 
 /* Stops every resource for which this daemon has run an agent. */
 static void
-stop_all(struct mu_core *core)
+stop_all_resources(struct mu_core *core)
 {
     const struct mu_config *config = core->state.config;
 
@@ -148,12 +148,12 @@ stop_all(struct mu_core *core)
 
         if (primitive != MU_CONFIG_NONE &&
             config->resources[primitive].agent_class != MU_AGENT_FENCE) {
-            active_add(core, resource);
+            active_resource_add(core, resource);
         }
     }
-    round_start(core);
+    stop_round_start(core);
     core->execution.fenced.round_count++; /* The first round is always repeated. */
-    round_finish(core);
+    stop_round_finish(core);
 }
 
 /* Returns whether this node must be fenced, for example because a stop failed, and no node can do
@@ -169,12 +169,12 @@ is_unfenceable(struct mu_core *core)
 
 /* Returns whether the guard's report has decided what this fenced node does. */
 static bool
-lease_react(struct mu_core *core)
+guard_report_handle(struct mu_core *core)
 {
     const struct mu_guard_report *report = core->arming.report;
-    bool is_by_lease = mu_fence_lease_find_ended(&core->state, core->node_id) != NULL;
+    bool is_by_lease = mu_fence_lease_find_completed(&core->state, core->node_id) != NULL;
 
-    if (is_by_lease && is_off_due(core)) {
+    if (is_by_lease && is_power_off_pending(core)) {
         reset_self(core, "self-fencing: this node was fenced with the action \"off\"; powering "
                          "it off");
         return true;
@@ -208,8 +208,8 @@ mu_fenced_consider(struct mu_core *core)
         return;
     }
     /* See mu_fence_request_outlasts_join(). */
-    if (core->phase == MU_CORE_ACTIVE && is_unfenceable(core) && is_off_due(core) && self &&
-        strcmp(self->boot_id, core->boot_id) != 0) {
+    if (core->phase == MU_CORE_ACTIVE && is_unfenceable(core) && is_power_off_pending(core) &&
+        self && strcmp(self->boot_id, core->boot_id) != 0) {
         mu_view_rejoin(core, "this node has rebooted, and no device could power it off");
         return;
     }
@@ -225,7 +225,7 @@ mu_fenced_consider(struct mu_core *core)
                          "running; resetting it (fence-reaction=panic)");
         return;
     }
-    if (lease_react(core)) {
+    if (guard_report_handle(core)) {
         return;
     }
     mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
@@ -234,5 +234,5 @@ mu_fenced_consider(struct mu_core *core)
         ->kind = MU_LOG_FENCED_BUT_RUNNING;
     core->is_shutting = true;
     core->shutdown_deadline = mu_instant_after(core->now, options.shutdown_escalation_ms);
-    stop_all(core);
+    stop_all_resources(core);
 }

@@ -54,7 +54,7 @@ mu_force_cancel(struct mu_core *core)
 }
 
 static bool
-is_confirmed(const struct mu_core *core, uint32_t node_id)
+is_confirmed_off(const struct mu_core *core, uint32_t node_id)
 {
     for (uint32_t i = 0; i < core->force.confirmed_count; i++) {
         if (core->force.confirmed_ids[i] == node_id) {
@@ -66,7 +66,7 @@ is_confirmed(const struct mu_core *core, uint32_t node_id)
 
 /* Returns the ids of the nodes outside the ring, separated by spaces. */
 static const char *
-absent_list(struct mu_core *core)
+absent_node_ids_join(struct mu_core *core)
 {
     struct mu_text_buffer text;
 
@@ -82,7 +82,7 @@ absent_list(struct mu_core *core)
 
 /* Returns why the nodes in the ring cannot be forced, or null. */
 static const char *
-obstacle_find(struct mu_core *core)
+refusal_reason_find(struct mu_core *core)
 {
     if (!core->membership.has_ring || !core->membership.is_in_group) {
         return "this node is not connected to Corosync; run \"muster cluster "
@@ -126,7 +126,7 @@ force_enqueue(struct mu_core *core, struct mu_request request, const char *ids)
 
 /* 'names' are the nodes that the user was asked about; null stands for all. */
 static const char *
-unconfirmed_find(struct mu_core *core, const char *names)
+unconfirmed_node_find(struct mu_core *core, const char *names)
 {
     const char *list = mu_text_make(&core->scratch, ", %s,", names ? names : "");
 
@@ -161,7 +161,7 @@ mu_force_get_start(const struct mu_core *core)
 }
 
 void
-mu_force_note_applied(struct mu_core *core, const struct mu_apply *apply)
+mu_force_on_applied(struct mu_core *core, const struct mu_apply *apply)
 {
     struct mu_core_force *force = &core->force;
 
@@ -191,27 +191,27 @@ mu_force_note_applied(struct mu_core *core, const struct mu_apply *apply)
 void
 mu_force_start(struct mu_core *core, const struct mu_request *event)
 {
-    const char *obstacle = obstacle_find(core);
+    const char *obstacle = refusal_reason_find(core);
 
-    obstacle = obstacle ? obstacle : unconfirmed_find(core, event->value);
+    obstacle = obstacle ? obstacle : unconfirmed_node_find(core, event->value);
     if (obstacle) {
         mu_client_reply(core, event, -EPROTO,
                         mu_text_make(&core->scratch, "cannot force a start: %s", obstacle));
         return;
     }
     quorum_unblock(core);
-    force_enqueue(core, *event, absent_list(core))->obstacle =
+    force_enqueue(core, *event, absent_node_ids_join(core))->obstacle =
         "cannot force a start: Corosync did not grant quorum; see the log of "
         "musterd and "
         "\"corosync-quorumtool -s\"";
 }
 
 void
-mu_force_confirm(struct mu_core *core, const struct mu_request *event)
+mu_force_confirm_node_off(struct mu_core *core, const struct mu_request *event)
 {
     const struct mu_state_node *node =
         mu_state_find_node_by_name(&core->state, event->node ? event->node : "");
-    const char *obstacle = obstacle_find(core);
+    const char *obstacle = refusal_reason_find(core);
     bool is_complete = true;
 
     if (!node || mu_view_has_ring_node(core, node->id) || obstacle) {
@@ -223,17 +223,17 @@ mu_force_confirm(struct mu_core *core, const struct mu_request *event)
                                                 : "the node is a Corosync member"));
         return;
     }
-    if (!is_confirmed(core, node->id)) {
+    if (!is_confirmed_off(core, node->id)) {
         core->force.confirmed_ids[core->force.confirmed_count++] = node->id;
     }
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
         uint32_t id = core->nodelist[i].id;
 
-        is_complete &= mu_view_has_ring_node(core, id) || is_confirmed(core, id);
+        is_complete &= mu_view_has_ring_node(core, id) || is_confirmed_off(core, id);
     }
     if (is_complete && !mu_force_is_pending(core)) {
-        force_enqueue(core, (struct mu_request){.user = event->user}, absent_list(core))->deadline =
-            mu_instant_after(core->now, CONFIRMED_MS);
+        force_enqueue(core, (struct mu_request){.user = event->user}, absent_node_ids_join(core))
+            ->deadline = mu_instant_after(core->now, CONFIRMED_MS);
     }
     mu_client_reply(core, event, 0,
                     is_complete ? "confirmed; the cluster starts once Corosync has quorum"
@@ -250,7 +250,7 @@ is_eligible_minority(const struct mu_core *core)
 }
 
 void
-mu_force_prepare(struct mu_core *core, struct mu_span xml)
+mu_force_request_before_change(struct mu_core *core, struct mu_span xml)
 {
     const struct mu_state *state = &core->state;
     bool is_wanted;
@@ -285,34 +285,35 @@ mu_force_is_disarming(const struct mu_core *core)
 /* An armed node that joins the forced nodes can lack the voters for a lease. Repeating the forced
  * start disarms it, and confirms nothing new: no node has left, and the others are still down. */
 static bool
-must_repeat(struct mu_core *core)
+must_repeat_forced_start(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
     return core->force.is_applied && core->force.applied_view != state->view &&
            mu_core_is_quorate(core) && mu_apply_are_others_down(state) &&
-           has_lapsed_member(state) && !obstacle_find(core);
+           has_lapsed_member(state) && !refusal_reason_find(core);
 }
 
 void
-mu_force_consider(struct mu_core *core)
+mu_force_request_if_needed(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (must_repeat(core)) {
+    if (must_repeat_forced_start(core)) {
         core->force.applied_view = state->view;
-        (void)force_enqueue(core, (struct mu_request){.user = "musterd"}, absent_list(core));
+        (void)force_enqueue(core, (struct mu_request){.user = "musterd"},
+                            absent_node_ids_join(core));
     }
     MU_KEEP_IF(id, core->force.absent_ids, core->force.absent_count,
                !mu_state_find_member(state, *id));
     if (!state->is_complete && (state->proposal.is_present || state->jobs.jobs_count > 0) &&
         mu_view_coordinator(core) == core->node_id) {
-        mu_force_prepare(core, (struct mu_span){0});
+        mu_force_request_before_change(core, (struct mu_span){0});
     }
 }
 
 void
-mu_force_end(struct mu_core *core)
+mu_force_clear_forced_quorum(struct mu_core *core)
 {
     core->force.is_unblocked = false;
     core->force.is_applied = false;

@@ -59,12 +59,12 @@ struct mu_core_force {
 /* force.c: "cluster force-start"; and the confirmation that one node is off, while this
  * node waits to start from its disk. */
 void mu_force_start(struct mu_core *core, const struct mu_request *event);
-void mu_force_confirm(struct mu_core *core, const struct mu_request *event);
+void mu_force_confirm_node_off(struct mu_core *core, const struct mu_request *event);
 /* A change is about to be proposed ('xml' is empty for jobs): asks for forced operation
  * first, where a quorate minority needs it and may have it. */
-void mu_force_prepare(struct mu_core *core, struct mu_span xml);
+void mu_force_request_before_change(struct mu_core *core, struct mu_span xml);
 /* Likewise for what waits to be stored. Called after every event. */
-void mu_force_consider(struct mu_core *core);
+void mu_force_request_if_needed(struct mu_core *core);
 /* Returns whether a forced start is about to disarm a member that has no lease. A plan would put
  * all resources on the member that disarms first. */
 bool mu_force_is_disarming(const struct mu_core *core);
@@ -72,21 +72,22 @@ bool mu_force_is_pending(const struct mu_core *core);
 /* The ring has other nodes: what was confirmed does not count any more. */
 void mu_force_cancel(struct mu_core *core);
 /* The members have applied a user's forced start. */
-void mu_force_note_applied(struct mu_core *core, const struct mu_apply *apply);
+void mu_force_on_applied(struct mu_core *core, const struct mu_apply *apply);
 const struct mu_forced_start *mu_force_get_start(const struct mu_core *core);
 /* Quorum no longer rests on a forced start. */
-void mu_force_end(struct mu_core *core);
+void mu_force_clear_forced_quorum(struct mu_core *core);
 
 /* conflict.c: the state is replaced, so what was found against the former one is void. */
 void mu_conflict_reset(struct mu_core *core);
 /* Returns whether 'xml', the content of the newest revision of 'log', conflicts with the
  * state, and keeps it if so. */
-bool mu_conflict_check(struct mu_core *core, struct mu_span xml, const struct mu_revisions *log);
+bool mu_conflict_check_config(struct mu_core *core, struct mu_span xml,
+                              const struct mu_revisions *log);
 /* Proposes the revision that keeps it. Called after every event. */
-void mu_conflict_consider(struct mu_core *core);
+void mu_conflict_propose_revision(struct mu_core *core);
 /* Its copy, or that of the lost jobs, is on disk. */
-void mu_conflict_saved(struct mu_core *core, bool is_jobs);
+void mu_conflict_on_copy_saved(struct mu_core *core, bool is_jobs);
 /* The cluster lacks 'count' jobs from this disk. */
-void mu_conflict_note_jobs(struct mu_core *core, uint32_t count);
+void mu_conflict_record_lost_jobs(struct mu_core *core, uint32_t count);
 
 #endif /* MU_NODE_FORCE_H */

@@ -90,7 +90,7 @@ mu_gather_hello(struct mu_core *core)
         hello.is_outvoted = core->membership.is_outvoted;
         hello.digest_high = digest.high;
         hello.digest_low = digest.low;
-    } else if (core->feature_level >= MU_FEATURE_FALLBACK && mu_fallback_find(core).size > 0) {
+    } else if (core->feature_level >= MU_FEATURE_FALLBACK && mu_fallback_get_if_newer(core).size > 0) {
         hello.state_index = core->fallback.index; /* Older daemons ignore it. */
     }
     core->membership.is_hello_sent = true;

@@ -41,19 +41,20 @@ entries_encode(struct mu_core *core, struct mu_job_entry *entries, uint32_t coun
 }
 
 static const char *
-request_refuse(const struct mu_core *core, const struct mu_job_entry *entry, struct mu_errbuf *err,
-               int *ret_error)
+request_refusal_reason(const struct mu_core *core, const struct mu_job_entry *entry,
+                       struct mu_errbuf *err, int *ret_error)
 {
     *ret_error = -EPROTO;
     if (core->is_shutting) {
         return "this node is shutting down; run the command on another node";
     }
-    *ret_error = entry->type == MU_JOB_ENTRY_SUBMIT ? mu_job_check(&entry->job, err) : 0;
+    *ret_error =
+        entry->type == MU_JOB_ENTRY_SUBMIT ? mu_job_validate_submission(&entry->job, err) : 0;
     return *ret_error == 0 ? NULL : err->text;
 }
 
 void
-mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
+mu_jobs_handle_request(struct mu_core *core, const struct mu_event_job *event)
 {
     struct mu_job_entry entry = *event->entry;
     struct mu_errbuf err = {.text = ""};
@@ -64,7 +65,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
 
     entry.request = event->request;
     body = entries_encode(core, &entry, 1); /* Texts that are left out are empty now. */
-    refusal = request_refuse(core, &entry, &err, &error);
+    refusal = request_refusal_reason(core, &entry, &err, &error);
     if (refusal) {
         struct mu_effect *effect = mu_core_add(core, MU_EFFECT_REPLY);
 
@@ -74,7 +75,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
         effect->reply.text = mu_arena_strdup(&core->scratch, refusal);
         return;
     }
-    mu_force_prepare(core, (struct mu_span){0});
+    mu_force_request_before_change(core, (struct mu_span){0});
     queued = mu_outbox_enqueue(core, MU_MSG_JOBS, MU_LANE_CONFIG, body);
     queued->client = event->client;
     queued->request = event->request;
@@ -83,7 +84,7 @@ mu_jobs_request(struct mu_core *core, const struct mu_event_job *event)
 }
 
 static struct mu_runs *
-own_runs(struct mu_core *core)
+local_runs_get(struct mu_core *core)
 {
     core->jobs.runs.arena = &core->jobs.arena;
     core->jobs.runs.node_id = core->node_id;
@@ -91,25 +92,26 @@ own_runs(struct mu_core *core)
 }
 
 void
-mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event)
+mu_jobs_on_run_finished(struct mu_core *core, const struct mu_event_job_end *event)
 {
-    mu_runs_ended(core, own_runs(core), event);
+    mu_runs_record_result(core, local_runs_get(core), event);
 }
 
 bool
 mu_core_has_run_ended(const struct mu_core *core, const struct mu_job_run *run)
 {
-    const struct mu_runs *runs =
-        run->node_id == core->node_id ? &core->jobs.runs : mu_remote_work_runs(core, run->node_id);
+    const struct mu_runs *runs = run->node_id == core->node_id
+                                     ? &core->jobs.runs
+                                     : mu_remote_work_get_runs(core, run->node_id);
 
     return runs && mu_runs_has_ended(runs, run->number);
 }
 
 void
-mu_jobs_disown(struct mu_core *core)
+mu_jobs_reset_run_tracking(struct mu_core *core)
 {
-    mu_runs_disown(&core->jobs.runs);
-    mu_remote_work_disown(core);
+    mu_runs_reset_tracking(&core->jobs.runs);
+    mu_remote_work_force_resync(core);
     core->jobs.seen = (struct mu_runs_stamp){0};
     core->jobs.pick_seen = (struct mu_runs_stamp){0};
     core->jobs.pick_sequence = 0;
@@ -117,23 +119,23 @@ mu_jobs_disown(struct mu_core *core)
 }
 
 void
-mu_jobs_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource)
+mu_jobs_stop_for_resource(struct mu_core *core, uint32_t node_id, const char *resource)
 {
     if (node_id == core->node_id) {
-        mu_runs_stop_bound(core, own_runs(core), resource);
+        mu_runs_stop_for_resource(core, local_runs_get(core), resource);
     } else {
-        mu_remote_work_stop_bound(core, node_id, resource);
+        mu_remote_work_stop_for_resource(core, node_id, resource);
     }
 }
 
 void
 mu_jobs_stop_all(struct mu_core *core)
 {
-    mu_runs_stop(core, own_runs(core), core->jobs.runs.last_started);
+    mu_runs_stop(core, local_runs_get(core), core->jobs.runs.last_started);
 }
 
 void
-mu_jobs_leave(struct mu_core *core)
+mu_jobs_stop_for_shutdown(struct mu_core *core)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, core->node_id);
 
@@ -143,33 +145,33 @@ mu_jobs_leave(struct mu_core *core)
 }
 
 static void
-runs_consider(struct mu_core *core)
+local_runs_reconcile(struct mu_core *core)
 {
     const struct mu_jobs *jobs = &core->state.jobs;
-    struct mu_runs_stamp stamp = mu_runs_stamp_make(core);
+    struct mu_runs_stamp stamp = mu_runs_state_stamp(core);
     bool is_changed = !mu_runs_stamp_is_equal(&stamp, &core->jobs.seen);
-    struct mu_runs *runs = own_runs(core);
+    struct mu_runs *runs = local_runs_get(core);
 
     if (is_changed) {
         core->jobs.seen = stamp;
         runs->life = mu_job_hash_boot_id(core->boot_id);
         runs->numbers.count = 0;
         for (uint32_t i = 0; i < jobs->runs_count; i++) {
-            mu_runs_offer(runs, &jobs->runs[i]);
+            mu_runs_add_if_assigned(runs, &jobs->runs[i]);
         }
     }
     if (is_changed || runs->is_waiting) {
-        mu_runs_start(core, runs);
+        mu_runs_start_and_stop(core, runs);
     }
     if (jobs->runs_count > 0 && mu_runs_must_stop(core)) {
         mu_jobs_stop_all(core);
     }
-    mu_runs_report(core, runs);
+    mu_runs_report_results(core, runs);
 }
 
 /* Whether what the coordinator wanted last is still on its way into the table. */
 static bool
-is_order_waiting(const struct mu_core *core)
+is_pick_uncommitted(const struct mu_core *core)
 {
     if (core->jobs.pick_sequence != 0 &&
         core->now.ms - core->jobs.pick_sent.ms < MU_RUNS_RESEND_MS) {
@@ -200,7 +202,7 @@ entries_new(struct mu_core *core, size_t runs, size_t series, size_t picked)
 
 /* Schedules that were removed. */
 static uint32_t
-series_review(const struct mu_core *core, int64_t wall_ms, struct mu_job_entry *entries)
+removed_schedules_prune(const struct mu_core *core, int64_t wall_ms, struct mu_job_entry *entries)
 {
     const struct mu_jobs *jobs = &core->state.jobs;
     uint32_t count = 0;
@@ -220,7 +222,7 @@ series_review(const struct mu_core *core, int64_t wall_ms, struct mu_job_entry *
 
 /* Gives runs on nodes that are to be empty the time to end by themselves. */
 static void
-drains_update(struct mu_core *core, struct mu_job_context *context)
+drain_deadlines_update(struct mu_core *core, struct mu_job_context *context)
 {
     const struct mu_core_drain *before =
         mu_arena_copy(&core->scratch, core->jobs.drains, core->jobs.drains_count * sizeof(*before));
@@ -239,8 +241,9 @@ drains_update(struct mu_core *core, struct mu_job_context *context)
             struct mu_instant since = position > 0 ? before[position - 1].since : core->now;
 
             core->jobs.drains[core->jobs.drains_count++] = (struct mu_core_drain){node->id, since};
-            node->is_leaving = core->now.ms - since.ms >= DRAIN_MS ||
-                               mu_procedure_must_evict(context->jobs, node->name, context->wall_ms);
+            node->is_leaving =
+                core->now.ms - since.ms >= DRAIN_MS ||
+                mu_procedure_must_evict_tasks(context->jobs, node->name, context->wall_ms);
         }
     }
 }
@@ -261,7 +264,7 @@ finished_runs_count(const struct mu_jobs *jobs)
 
 /* The pause that the size of the cluster and of the job table requires between picks. */
 static int64_t
-pick_pause_ms(const struct mu_core *core)
+scheduling_pause_ms(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     int64_t cost = state->jobs.totals.open;
@@ -275,13 +278,13 @@ pick_pause_ms(const struct mu_core *core)
 }
 
 static struct mu_instant
-pick_due(const struct mu_core *core)
+next_scheduling_time(const struct mu_core *core)
 {
-    struct mu_runs_stamp stamp = mu_runs_stamp_make(core);
+    struct mu_runs_stamp stamp = mu_runs_state_stamp(core);
     int64_t pause_ms = PICK_MS_MAX;
 
     if (stamp.decided != core->jobs.pick_seen.decided) {
-        pause_ms = pick_pause_ms(core);
+        pause_ms = scheduling_pause_ms(core);
     } else if (!mu_runs_stamp_is_equal(&stamp, &core->jobs.pick_seen) ||
                (core->state.jobs.totals.open > 0 &&
                 core->state.wall_ms != core->jobs.pick_wall_ms)) {
@@ -291,7 +294,7 @@ pick_due(const struct mu_core *core)
 }
 
 static void
-pick_consider(struct mu_core *core)
+tasks_schedule_if_due(struct mu_core *core)
 {
     struct mu_loads loads;
     struct mu_job_context context;
@@ -300,23 +303,23 @@ pick_consider(struct mu_core *core)
     uint32_t count;
     uint32_t picked_count;
 
-    if (!is_scheduling_jobs(core) || is_order_waiting(core) ||
-        !mu_instant_is_due(pick_due(core), core->now)) {
+    if (!is_scheduling_jobs(core) || is_pick_uncommitted(core) ||
+        !mu_instant_is_due(next_scheduling_time(core), core->now)) {
         return;
     }
     core->jobs.pick_sent = core->now;
-    core->jobs.pick_seen = mu_runs_stamp_make(core);
+    core->jobs.pick_seen = mu_runs_state_stamp(core);
     core->jobs.pick_wall_ms = core->state.wall_ms;
     core->jobs.pick_ends = finished_runs_count(&core->state.jobs);
     loads = mu_core_loads(core, &core->scratch, core->now);
     context =
         mu_job_context_make(&core->state, &loads, mu_coordination_wall_ms(core), &core->scratch);
-    drains_update(core, &context);
-    picked_count = mu_job_pick(&context, &core->scratch, ENTRIES_MAX, &picked);
+    drain_deadlines_update(core, &context);
+    picked_count = mu_job_pick_next_entries(&context, &core->scratch, ENTRIES_MAX, &picked);
     entries =
         entries_new(core, core->state.jobs.runs_count, core->state.jobs.series_count, picked_count);
-    count = mu_job_context_review(&core->state, &core->scratch, entries, ENTRIES_MAX);
-    count += series_review(core, mu_coordination_wall_ms(core), entries + count);
+    count = mu_job_context_find_stale_runs(&core->state, &core->scratch, entries, ENTRIES_MAX);
+    count += removed_schedules_prune(core, mu_coordination_wall_ms(core), entries + count);
     /* One is enough: its cancellation changes the table, which causes the next pick. */
     count += mu_job_context_find_orphan(&core->state, entries + count);
     for (uint32_t i = 0; i < picked_count; i++) {
@@ -329,13 +332,13 @@ pick_consider(struct mu_core *core)
 }
 
 void
-mu_jobs_consider(struct mu_core *core)
+mu_jobs_reconcile(struct mu_core *core)
 {
     if (core->phase != MU_CORE_ACTIVE) {
         return;
     }
-    runs_consider(core);
-    pick_consider(core);
+    local_runs_reconcile(core);
+    tasks_schedule_if_due(core);
 }
 
 struct mu_instant
@@ -344,14 +347,14 @@ mu_jobs_deadline(const struct mu_core *core)
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
     if (is_scheduling_jobs(core)) {
-        deadline =
-            is_order_waiting(core) ? mu_instant_after(core->now, PICK_MS_MAX) : pick_due(core);
+        deadline = is_pick_uncommitted(core) ? mu_instant_after(core->now, PICK_MS_MAX)
+                                             : next_scheduling_time(core);
     }
     return mu_instant_min(deadline, mu_runs_deadline(core, &core->jobs.runs));
 }
 
 void
-mu_jobs_delivered(struct mu_core *core, uint64_t sequence)
+mu_jobs_on_delivered(struct mu_core *core, uint64_t sequence)
 {
     if (sequence == core->jobs.pick_sequence) {
         core->jobs.pick_sequence = 0;

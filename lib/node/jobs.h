@@ -32,21 +32,21 @@ struct mu_core_jobs {
 };
 
 /* jobs.c: submissions, control requests, and ends of runs. */
-void mu_jobs_request(struct mu_core *core, const struct mu_event_job *event);
-void mu_jobs_ended(struct mu_core *core, const struct mu_event_job_end *event);
+void mu_jobs_handle_request(struct mu_core *core, const struct mu_event_job *event);
+void mu_jobs_on_run_finished(struct mu_core *core, const struct mu_event_job_end *event);
 /* Starts and stops runs according to the job table, and reports their results. The coordinator also
  * assigns tasks to nodes. Called after every event. */
-void mu_jobs_consider(struct mu_core *core);
+void mu_jobs_reconcile(struct mu_core *core);
 struct mu_instant mu_jobs_deadline(const struct mu_core *core);
 /* This node's message 'sequence' was delivered to it. */
-void mu_jobs_delivered(struct mu_core *core, uint64_t sequence);
+void mu_jobs_on_delivered(struct mu_core *core, uint64_t sequence);
 /* The state that asked for runs is gone: the next one asks again. */
-void mu_jobs_disown(struct mu_core *core);
+void mu_jobs_reset_run_tracking(struct mu_core *core);
 /* Stops the local runs for a clean shutdown, unless the node is in maintenance. */
-void mu_jobs_leave(struct mu_core *core);
+void mu_jobs_stop_for_shutdown(struct mu_core *core);
 /* Stops all local runs, because this node was fenced. */
 void mu_jobs_stop_all(struct mu_core *core);
 /* Stops the runs on a node that are bound to the instance 'resource', or to its group or clone. */
-void mu_jobs_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource);
+void mu_jobs_stop_for_resource(struct mu_core *core, uint32_t node_id, const char *resource);
 
 #endif /* MU_NODE_JOBS_H */

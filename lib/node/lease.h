@@ -26,7 +26,7 @@ mu_lease_renew(struct mu_core_lease *lease, struct mu_instant now)
 }
 
 static inline void
-mu_lease_note_pause(struct mu_core_lease *lease)
+mu_lease_on_daemon_stall(struct mu_core_lease *lease)
 {
     lease->is_behind = true;
     lease->behind_sequence = 0;
@@ -34,13 +34,13 @@ mu_lease_note_pause(struct mu_core_lease *lease)
 
 /* A message that was sent in the former ring may be lost. */
 static inline void
-mu_lease_note_ring(struct mu_core_lease *lease)
+mu_lease_on_ring_change(struct mu_core_lease *lease)
 {
     lease->behind_sequence = 0;
 }
 
 static inline void
-mu_lease_note_sent(struct mu_core_lease *lease, uint64_t sequence)
+mu_lease_on_message_sent(struct mu_core_lease *lease, uint64_t sequence)
 {
     if (lease->behind_sequence == 0) {
         lease->behind_sequence = sequence;
@@ -49,7 +49,7 @@ mu_lease_note_sent(struct mu_core_lease *lease, uint64_t sequence)
 
 /* 'sequence' is that of a message of this daemon. */
 static inline void
-mu_lease_note_delivered(struct mu_core_lease *lease, uint64_t sequence)
+mu_lease_on_message_delivered(struct mu_core_lease *lease, uint64_t sequence)
 {
     if (lease->behind_sequence != 0 && sequence >= lease->behind_sequence) {
         lease->is_behind = false;

@@ -36,7 +36,7 @@ mu_lease_report_get_last_reset(const struct mu_core *core, struct mu_arena *aren
 
 /* Starts '*since' unless it runs. Returns whether it has lasted; if not, asks for a step then. */
 static bool
-has_lasted(struct mu_core *core, struct mu_instant *since, int64_t duration_ms)
+has_timer_elapsed(struct mu_core *core, struct mu_instant *since, int64_t duration_ms)
 {
     struct mu_instant end;
 
@@ -54,7 +54,7 @@ has_lasted(struct mu_core *core, struct mu_instant *since, int64_t duration_ms)
 }
 
 static const char *
-link_explain(const struct mu_core *core)
+guard_disconnect_explain(const struct mu_core *core)
 {
     return *core->arming.link_fault
                ? core->arming.link_fault
@@ -63,17 +63,17 @@ link_explain(const struct mu_core *core)
 
 /* Returns why no work can start here now, or null. */
 static const char *
-block_explain(const struct mu_core *core, bool is_waiting)
+blocked_launch_explain(const struct mu_core *core, bool is_waiting)
 {
     const struct mu_core_arming *arming = &core->arming;
     const struct mu_guard_report *report = arming->report;
     const bool is_asked = arming->asked.ms != INT64_MAX;
 
-    if (!mu_arming_is_gated(core)) {
+    if (!mu_arming_needs_guard_consent(core)) {
         return NULL;
     }
     if (!arming->is_connected) {
-        return link_explain(core);
+        return guard_disconnect_explain(core);
     }
     if (!report || (is_asked && core->now.ms - arming->asked.ms >= SETTLE_MS)) {
         return "muster-guard does not answer; run \"systemctl restart muster-guard\"";
@@ -103,7 +103,7 @@ unarmed_explain(const struct mu_core *core)
         return arming->policy.fault;
     }
     if (!arming->report) {
-        return link_explain(core);
+        return guard_disconnect_explain(core);
     }
     if (arming->report->state != MU_GUARD_DISABLED) {
         return NULL;
@@ -158,7 +158,7 @@ send_attributes(struct mu_core *core, const char *node, const struct mu_lease_at
 }
 
 static int64_t
-settle_ms(enum mu_lease_state published, const struct mu_lease_status *status)
+publish_delay_ms(enum mu_lease_state published, const struct mu_lease_status *status)
 {
     if (status->state == MU_LEASE_LAPSED || published == MU_LEASE_LAPSED) {
         return status->state == published ? SETTLE_MS : 0;
@@ -170,8 +170,8 @@ settle_ms(enum mu_lease_state published, const struct mu_lease_status *status)
 }
 
 static void
-publish(struct mu_core *core, const struct mu_state_node *self,
-        const struct mu_lease_status *status)
+publish_lease_attributes(struct mu_core *core, const struct mu_state_node *self,
+                         const struct mu_lease_status *status)
 {
     struct mu_core_lease_report *own = &core->lease_report;
     const struct mu_lease_attributes changes = mu_lease_encode_changes(
@@ -183,13 +183,14 @@ publish(struct mu_core *core, const struct mu_state_node *self,
         own->differs = own->sent = (struct mu_instant){0};
         return;
     }
-    if (!has_lasted(core, &own->differs, settle_ms(mu_fence_lease_status(self).state, status)) ||
-        (own->sent.ms != 0 && !has_lasted(core, &own->sent, RESEND_MS))) {
+    if (!has_timer_elapsed(core, &own->differs,
+                           publish_delay_ms(mu_fence_lease_status(self).state, status)) ||
+        (own->sent.ms != 0 && !has_timer_elapsed(core, &own->sent, RESEND_MS))) {
         return;
     }
     send_attributes(core, self->name, &changes);
     own->sent = core->now;
-    (void)has_lasted(core, &own->sent, RESEND_MS);
+    (void)has_timer_elapsed(core, &own->sent, RESEND_MS);
 }
 
 /* A node that joins a minority without a lease will not get one soon. It must report that before
@@ -206,52 +207,52 @@ is_joining_without_lease(const struct mu_core *core, const struct mu_state_node 
 }
 
 static void
-report_consider(struct mu_core *core, const struct mu_state_node *self)
+lease_status_update(struct mu_core *core, const struct mu_state_node *self)
 {
     struct mu_core_lease_report *own = &core->lease_report;
     bool is_waiting = !mu_arming_may_launch(core) && mu_execution_has_waiting_work(core);
     bool is_busy = core->arming.was_holding && !is_waiting;
-    const char *block = block_explain(core, is_waiting);
+    const char *block = blocked_launch_explain(core, is_waiting);
     struct mu_lease_status status = status_make(core, block);
 
     if (!is_waiting) {
         own->waits = (struct mu_instant){0};
-    } else if (has_lasted(core, &own->waits, GIVE_BACK_MS) &&
+    } else if (has_timer_elapsed(core, &own->waits, GIVE_BACK_MS) &&
                mu_fence_lease_status(self).state == MU_LEASE_LAPSED) {
         mu_execution_give_back(core);
     }
     if (!block) {
         own->blocked = (struct mu_instant){0};
-    } else if (!has_lasted(core, &own->blocked, is_busy ? MOVE_MS : SETTLE_MS) &&
+    } else if (!has_timer_elapsed(core, &own->blocked, is_busy ? MOVE_MS : SETTLE_MS) &&
                !is_joining_without_lease(core, self)) {
         return;
     }
-    publish(core, self, &status);
+    publish_lease_attributes(core, self, &status);
 }
 
 void
-mu_lease_report_consider(struct mu_core *core)
+mu_lease_report_publish(struct mu_core *core)
 {
     const struct mu_state_node *self =
         core->phase == MU_CORE_ACTIVE ? mu_state_find_node(&core->state, core->node_id) : NULL;
 
     core->lease_report.due = (struct mu_instant){0};
     if (self && (self->state == MU_NODE_STATE_ACTIVE || self->state == MU_NODE_STATE_LEAVING) &&
-        (core->arming.policy.is_on || mu_arming_is_gated(core) ||
+        (core->arming.policy.is_on || mu_arming_needs_guard_consent(core) ||
          mu_lease_has_status(&(struct mu_status_node){
              .attributes = self->attributes, .attributes_count = self->attributes_count}))) {
-        report_consider(core, self);
+        lease_status_update(core, self);
     } else {
         core->lease_report = (struct mu_core_lease_report){0};
     }
 }
 
 void
-mu_lease_report_leave(struct mu_core *core)
+mu_lease_report_publish_disarm(struct mu_core *core)
 {
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
 
-    if (self && mu_state_is_left_alone(self) && mu_arming_is_bound(core)) {
+    if (self && mu_state_is_left_alone(self) && mu_arming_is_armed(core)) {
         const struct mu_lease_status status = {.state = MU_LEASE_UNARMED,
                                                .problem = mu_arming_find_exemption(core)};
         /* An earlier report can still be in flight, so the published one does not count. */

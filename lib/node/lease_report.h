@@ -21,10 +21,10 @@ struct mu_core_lease_report {
 };
 
 /* Called after every event. */
-void mu_lease_report_consider(struct mu_core *core);
+void mu_lease_report_publish(struct mu_core *core);
 struct mu_instant mu_lease_report_deadline(const struct mu_core *core);
 /* Publishes that a node which leaves its resources running is being disarmed. */
-void mu_lease_report_leave(struct mu_core *core);
+void mu_lease_report_publish_disarm(struct mu_core *core);
 
 /* Returns whether 'node' has published that it cannot start anything. */
 bool mu_lease_report_is_lapsed(const struct mu_core *core, const char *node);

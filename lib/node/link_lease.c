@@ -18,7 +18,8 @@ static const uint32_t HASTE_COUNT_MAX = 4;
 static const int64_t PUBLISH_MS = 2000;
 
 static bool
-is_empty(struct mu_core *core, struct mu_core_link *link, const struct mu_state_node *node)
+is_remote_node_idle(struct mu_core *core, struct mu_core_link *link,
+                    const struct mu_state_node *node)
 {
     struct mu_link_lease *lease = &link->lease;
 
@@ -46,7 +47,7 @@ grant_advance(const struct mu_core *core, struct mu_link_lease *lease)
 }
 
 static void
-beat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_empty)
+heartbeat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_empty)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
     struct mu_link_frame frame = {.type = MU_LINK_BEAT, .beat.is_empty = has_sent_empty};
@@ -69,29 +70,30 @@ beat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_empty)
 }
 
 void
-mu_link_lease_beat(struct mu_core *core, struct mu_core_link *link)
+mu_link_lease_send_heartbeat(struct mu_core *core, struct mu_core_link *link)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
 
     /* All links beat in the same step. */
     link->beat_due.ms = core->now.ms - core->now.ms % MU_LINK_BEAT_MS + MU_LINK_BEAT_MS;
-    beat_send(core, link, node && is_empty(core, link, node));
+    heartbeat_send(core, link, node && is_remote_node_idle(core, link, node));
 }
 
 void
-mu_link_lease_release(struct mu_core *core, struct mu_core_link *link)
+mu_link_lease_notify_before_stop(struct mu_core *core, struct mu_core_link *link)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
 
     /* Unmanaged resources go on running, and are not recovered elsewhere. */
-    beat_send(core, link,
-              node && (is_empty(core, link, node) || mu_safety_is_left_alone(&core->state, node)));
+    heartbeat_send(core, link,
+                   node && (is_remote_node_idle(core, link, node) ||
+                            mu_safety_is_left_alone(&core->state, node)));
     core->links.engaged = NULL;
 }
 
 static void
-fault_note(struct mu_core *core, struct mu_core_link *link, const struct mu_state_node *node,
-           const char *fault)
+watchdog_fault_log(struct mu_core *core, struct mu_core_link *link,
+                   const struct mu_state_node *node, const char *fault)
 {
     if (*fault && !link->lease.is_fault_logged) {
         link->lease.is_fault_logged = true;
@@ -131,8 +133,8 @@ watchdog_publish(struct mu_core *core, struct mu_core_link *link, const struct m
 }
 
 void
-mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
-                      const struct mu_link_beat *beat)
+mu_link_lease_on_heartbeat(struct mu_core *core, struct mu_core_link *link,
+                           const struct mu_link_beat *beat)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
     struct mu_link_lease *lease = &link->lease;
@@ -142,13 +144,13 @@ mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
     }
     if (!mu_link_terms_equal(lease->terms, beat->terms) || lease->has_fault != !!*beat->fault) {
         mu_links_wake(core, link);
-        mu_remote_work_changed(core, link->node_id);
+        mu_remote_work_on_link_change(core, link->node_id);
     }
     if (beat->received_count >= lease->disarming_count) {
         lease->terms = beat->terms;
     }
     lease->is_holding = !beat->is_empty;
-    fault_note(core, link, node, beat->fault);
+    watchdog_fault_log(core, link, node, beat->fault);
     if (beat->has_watchdog) {
         watchdog_publish(core, link, node, &beat->watchdog);
     }
@@ -166,7 +168,7 @@ mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
 
 /* The node takes frames in order, so it holds work before any that follows this BEAT. */
 bool
-mu_link_lease_admit(struct mu_core *core, struct mu_core_link *link)
+mu_link_lease_admit_work(struct mu_core *core, struct mu_core_link *link)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
 
@@ -177,15 +179,15 @@ mu_link_lease_admit(struct mu_core *core, struct mu_core_link *link)
         return false;
     }
     if (link->lease.has_sent_empty) {
-        beat_send(core, link, false);
+        heartbeat_send(core, link, false);
         link->lease.is_holding = false;
     }
     return true;
 }
 
 bool
-mu_link_lease_admit_arrival(struct mu_core *core, struct mu_core_link *link)
+mu_link_lease_admit_migration(struct mu_core *core, struct mu_core_link *link)
 {
-    return mu_link_lease_admit(core, link) &&
+    return mu_link_lease_admit_work(core, link) &&
            (link->lease.terms.lease_ms == 0 || link->lease.is_holding);
 }

@@ -22,13 +22,13 @@ static const int64_t HANDOVER_MS = 3000;
 static const int64_t HANDSHAKE_MS = 6000;
 
 static void
-protocol_violation(struct mu_core *core, struct mu_core_link *link, const char *what)
+close_for_violation(struct mu_core *core, struct mu_core_link *link, const char *what)
 {
     link->attempt_end.ms = 0;
-    mu_links_lose(core, link, MU_LINK_CAUSE_MISBEHAVED,
-                  mu_text_make(&core->scratch,
-                               "the node %s; check the machine, and restart muster-remoted on it",
-                               what));
+    mu_links_mark_lost(
+        core, link, MU_LINK_CAUSE_MISBEHAVED,
+        mu_text_make(&core->scratch,
+                     "the node %s; check the machine, and restart muster-remoted on it", what));
 }
 
 static void
@@ -66,8 +66,8 @@ on_opened(struct mu_core *core, struct mu_core_link *link, const char *cluster)
 
 /* The adapter's remedy, after the semicolon, is for a machine. A replica has no systemd. */
 static const char *
-closed_text(struct mu_core *core, const struct mu_core_link *link,
-            const struct mu_event_link *event)
+close_reason_format(struct mu_core *core, const struct mu_core_link *link,
+                    const struct mu_event_link *event)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
     const struct mu_config_node *entry = node ? mu_remotes_find_config(&core->state, node) : NULL;
@@ -94,9 +94,9 @@ on_closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event
 
     link->id = 0;
     if (event->fault == MU_LINK_FAULT_QUIET) {
-        mu_links_lose_silent(core, link);
+        mu_links_mark_unresponsive(core, link);
     } else {
-        mu_links_lose(core, link, cause, closed_text(core, link, event));
+        mu_links_mark_lost(core, link, cause, close_reason_format(core, link, event));
     }
 }
 
@@ -104,7 +104,7 @@ static void
 on_welcome(struct mu_core *core, struct mu_core_link *link, const struct mu_link_welcome *welcome)
 {
     if (welcome->version < MU_LINK_VERSION_MIN || welcome->version > MU_LINK_VERSION) {
-        protocol_violation(core, link, "has chosen a protocol version that was not offered");
+        close_for_violation(core, link, "has chosen a protocol version that was not offered");
         return;
     }
     link->phase = MU_LINK_PHASE_WELCOMED;
@@ -130,7 +130,7 @@ text_clean(struct mu_core *core, const char *text)
 }
 
 static void
-done_receive(struct mu_core *core, struct mu_core_link *link, struct mu_link_frame *frame)
+op_result_receive(struct mu_core *core, struct mu_core_link *link, struct mu_link_frame *frame)
 {
     struct mu_exec_result *result = &frame->done.result;
     char reason[MU_REASON_SIZE_MAX];
@@ -146,14 +146,14 @@ done_receive(struct mu_core *core, struct mu_core_link *link, struct mu_link_fra
     result->restart_params = text_clean(core, result->restart_params);
     result->private_params = text_clean(core, result->private_params);
     if (!mu_execution_done(core, &link->agents, frame->number, &frame->done)) {
-        protocol_violation(core, link, "has reported on an operation that it was not given");
+        close_for_violation(core, link, "has reported on an operation that it was not given");
     } else if (link->agents.deferred.count > 0) {
         mu_links_wake(core, link);
     }
 }
 
 static void
-beat_receive(struct mu_core *core, struct mu_core_link *link, const struct mu_link_beat *beat)
+heartbeat_receive(struct mu_core *core, struct mu_core_link *link, const struct mu_link_beat *beat)
 {
     /* The count is only as recent as the BEAT, which can have waited for this daemon. */
     link->unread_count =
@@ -163,10 +163,10 @@ beat_receive(struct mu_core *core, struct mu_core_link *link, const struct mu_li
     link->beats_read = beat->received_count;
     if (link->unread_count > UNREAD_BEATS_MAX &&
         link->beats_sent - link->beats_read > UNREAD_BEATS_MAX / 2) {
-        protocol_violation(core, link, "has stopped reading its connection");
+        close_for_violation(core, link, "has stopped reading its connection");
         return;
     }
-    mu_link_lease_receive(core, link, beat);
+    mu_link_lease_on_heartbeat(core, link, beat);
 }
 
 static void
@@ -177,7 +177,7 @@ job_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span payl
                               : NULL;
 
     if (offense) {
-        protocol_violation(core, link, offense);
+        close_for_violation(core, link, offense);
     }
 }
 
@@ -199,13 +199,13 @@ frame_dispatch(struct mu_core *core, struct mu_core_link *link, struct mu_link_f
 {
     switch (frame->type) {
     case MU_LINK_BEAT:
-        beat_receive(core, link, &frame->beat);
+        heartbeat_receive(core, link, &frame->beat);
         return true;
     case MU_LINK_DONE:
-        done_receive(core, link, frame);
+        op_result_receive(core, link, frame);
         return true;
     case MU_LINK_NEWS:
-        mu_recurring_check(core, &link->agents, frame->text);
+        mu_recurring_expedite_monitors(core, &link->agents, frame->text);
         mu_links_wake(core, link);
         return true;
     case MU_LINK_LEAVE:
@@ -215,8 +215,8 @@ frame_dispatch(struct mu_core *core, struct mu_core_link *link, struct mu_link_f
     case MU_LINK_MOVED:
         mu_links_record_takeover(core, link);
         link->attempt_end.ms = 0;
-        mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED,
-                      "another cluster node has taken the connection over");
+        mu_links_mark_lost(core, link, MU_LINK_CAUSE_CLOSED,
+                           "another cluster node has taken the connection over");
         link->report_due = mu_instant_after(core->now, HANDOVER_MS);
         return true;
     case MU_LINK_JOB:
@@ -256,12 +256,12 @@ frame_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span by
     struct mu_link_frame frame;
 
     if (is_flood(core, link, bytes.size)) {
-        protocol_violation(core, link, "floods its connection");
+        close_for_violation(core, link, "floods its connection");
         return;
     }
     if (bytes.size > MU_LINK_REMOTE_SIZE_MAX ||
         !mu_link_frame_decode(&core->scratch, bytes, &frame)) {
-        protocol_violation(core, link, "has sent a frame that cannot be decoded");
+        close_for_violation(core, link, "has sent a frame that cannot be decoded");
         return;
     }
     link->limit = mu_instant_after(core->now, MU_LINK_SILENCE_MS);
@@ -269,17 +269,17 @@ frame_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span by
     if (is_taking && frame.type == MU_LINK_WELCOME) {
         on_welcome(core, link, &frame.welcome);
     } else if (is_taking && frame.type == MU_LINK_REFUSED) {
-        mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED, frame.text);
+        mu_links_mark_lost(core, link, MU_LINK_CAUSE_CLOSED, frame.text);
     } else if (link->phase < MU_LINK_PHASE_WELCOMED || !frame_dispatch(core, link, &frame)) {
-        protocol_violation(core, link,
-                           mu_text_make(&core->scratch,
-                                        "has sent an unexpected or invalid %s frame",
-                                        mu_link_frame_name(frame.type)));
+        close_for_violation(core, link,
+                            mu_text_make(&core->scratch,
+                                         "has sent an unexpected or invalid %s frame",
+                                         mu_link_frame_name(frame.type)));
     }
 }
 
 void
-mu_link_receive(struct mu_core *core, const struct mu_event_link *event)
+mu_link_receive_event(struct mu_core *core, const struct mu_event_link *event)
 {
     struct mu_core_link *link = mu_links_find(core, (uint32_t)event->id);
 

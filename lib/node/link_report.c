@@ -18,8 +18,8 @@ watchdog_ms(const struct mu_core_link *link)
 
 /* Returns whether the state lacks something of the link, and what. */
 static bool
-change_find(const struct mu_core *core, const struct mu_core_link *link,
-            enum mu_link_news *ret_change)
+unreported_change_find(const struct mu_core *core, const struct mu_core_link *link,
+                       enum mu_link_news *ret_change)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
 
@@ -36,11 +36,11 @@ change_find(const struct mu_core *core, const struct mu_core_link *link,
 }
 
 struct mu_instant
-mu_link_report_collect(struct mu_core *core, struct mu_core_link *link)
+mu_link_report_queue_change(struct mu_core *core, struct mu_core_link *link)
 {
     enum mu_link_news change;
 
-    if (!change_find(core, link, &change)) {
+    if (!unreported_change_find(core, link, &change)) {
         return MU_INSTANT_NEVER;
     }
     if (mu_instant_is_due(link->report_due, core->now)) {
@@ -67,7 +67,7 @@ body_make(struct mu_core *core)
             continue;
         }
         link->has_change = false;
-        if (change_find(core, link, &change)) {
+        if (unreported_change_find(core, link, &change)) {
             body.entries[body.entries_count++] =
                 (struct mu_body_link){.news = change,
                                       .node_id = link->node_id,
@@ -88,7 +88,7 @@ body_make(struct mu_core *core)
 }
 
 void
-mu_link_report_consider(struct mu_core *core)
+mu_link_report_send_if_due(struct mu_core *core)
 {
     struct mu_core_links *links = &core->links;
     bool is_wanted = links->news.count > 0 || links->is_grant_awaited;
@@ -114,7 +114,7 @@ mu_link_report_consider(struct mu_core *core)
 }
 
 void
-mu_link_report_delivered(struct mu_core *core, uint64_t sequence)
+mu_link_report_on_delivered(struct mu_core *core, uint64_t sequence)
 {
     struct mu_core_links *links = &core->links;
     const struct mu_state_member *member = mu_state_find_member(&core->state, core->node_id);
@@ -129,7 +129,7 @@ mu_link_report_delivered(struct mu_core *core, uint64_t sequence)
         return;
     }
     /* One of two nodes keeps its quorum when it is fenced by its lease. */
-    if (mu_arming_may_be_fenced(core) && !mu_remotes_has_sole_quorum(&core->state)) {
+    if (mu_arming_may_have_been_fenced(core) && !mu_remotes_has_sole_quorum(&core->state)) {
         return;
     }
     links->confirmed_round = links->round;

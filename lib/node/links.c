@@ -20,7 +20,7 @@ static const int64_t OVERDUE_MS = 60000;
 static const size_t EXECS_COUNT_MAX = 16384;
 
 static size_t
-position_find(const struct mu_core *core, uint32_t node_id)
+link_index_lower_bound(const struct mu_core *core, uint32_t node_id)
 {
     return MU_LOWER_BOUND(link, core->links.sorted.items, core->links.sorted.count,
                           (*link)->node_id < node_id);
@@ -29,7 +29,7 @@ position_find(const struct mu_core *core, uint32_t node_id)
 struct mu_core_link *
 mu_links_find(const struct mu_core *core, uint32_t node_id)
 {
-    size_t at = position_find(core, node_id);
+    size_t at = link_index_lower_bound(core, node_id);
 
     return at < core->links.sorted.count && core->links.sorted.items[at]->node_id == node_id
                ? core->links.sorted.items[at]
@@ -99,7 +99,7 @@ mu_links_close(struct mu_core *core, struct mu_core_link *link)
     if (link->phase == MU_LINK_PHASE_UP) {
         link->phase = MU_LINK_PHASE_LOST;
         mu_agents_clear(&link->agents);
-        mu_remote_work_changed(core, link->node_id);
+        mu_remote_work_on_link_change(core, link->node_id);
     }
 }
 
@@ -122,7 +122,7 @@ mu_links_remove(struct mu_core *core, struct mu_core_link *link)
     size_t at;
 
     mu_links_close(core, link);
-    at = position_find(core, link->node_id);
+    at = link_index_lower_bound(core, link->node_id);
     memmove(&links->sorted.items[at], &links->sorted.items[at + 1],
             (--links->sorted.count - at) * sizeof(struct mu_core_link *));
     last = links->heap.items[--links->heap.count];
@@ -154,7 +154,7 @@ mu_links_add(struct mu_core *core, uint32_t node_id, struct mu_state_link number
     link->number = number;
     agents.link = link;
     link->agents = agents;
-    at = position_find(core, node_id);
+    at = link_index_lower_bound(core, node_id);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): a vector of pointers. */
     (void)mu_vec_add(arena, &links->sorted);
     memmove(&links->sorted.items[at + 1], &links->sorted.items[at],
@@ -178,8 +178,8 @@ mu_links_close_all(struct mu_core *core)
 }
 
 void
-mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link_cause cause,
-              const char *reason)
+mu_links_mark_lost(struct mu_core *core, struct mu_core_link *link, enum mu_link_cause cause,
+                   const char *reason)
 {
     bool was_up = link->phase == MU_LINK_PHASE_UP;
 
@@ -189,7 +189,7 @@ mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link_caus
     mu_links_close(core, link);
     mu_links_wake(core, link);
     if (!was_up) {
-        mu_connection_fail(core, link);
+        mu_connection_on_attempt_failed(core, link);
     }
 }
 
@@ -201,16 +201,17 @@ mu_links_record_takeover(struct mu_core *core, const struct mu_core_link *link)
 }
 
 void
-mu_links_lose_silent(struct mu_core *core, struct mu_core_link *link)
+mu_links_mark_unresponsive(struct mu_core *core, struct mu_core_link *link)
 {
     if (link->is_accepted && link->phase < MU_LINK_PHASE_WELCOMED) {
         /* An overloaded machine gets as much time as one whose daemon restarts. */
-        mu_links_lose(core, link, MU_LINK_CAUSE_CLOSED,
-                      "the machine answers, but muster-remoted does not; check the load of the "
-                      "machine, and restart muster-remoted if it hangs");
+        mu_links_mark_lost(
+            core, link, MU_LINK_CAUSE_CLOSED,
+            "the machine answers, but muster-remoted does not; check the load of the "
+            "machine, and restart muster-remoted if it hangs");
         return;
     }
-    mu_links_lose(
+    mu_links_mark_lost(
         core, link, MU_LINK_CAUSE_SILENT,
         mu_text_make(
             &core->scratch,
@@ -231,8 +232,8 @@ link_establish(struct mu_core *core, struct mu_core_link *link, const struct mu_
 
     link->phase = MU_LINK_PHASE_UP;
     link->report_due = link->beat_due = core->now;
-    mu_connection_succeed(core, link);
-    mu_remote_work_changed(core, link->node_id);
+    mu_connection_on_established(core, link);
+    mu_remote_work_on_link_change(core, link->node_id);
     while ((pending = mu_state_next_pending_op(&core->state, node, pending))) {
         mu_execution_launch(core, pending->op_id);
     }
@@ -281,14 +282,14 @@ mu_links_reconcile(struct mu_core *core, uint32_t node_id)
     mu_links_wake(core, link);
     if (link) {
         link->beat_due = core->now; /* The terms of its lease might have changed. */
-        mu_remote_work_changed(core, node_id);
+        mu_remote_work_on_link_change(core, node_id);
     }
     /* A new executor of a source has not seen the acknowledgement. */
     mu_migration_acknowledge_all(core, node_id);
 }
 
 bool
-mu_links_is_yielding(const struct mu_core *core)
+mu_links_awaits_takeover(const struct mu_core *core)
 {
     const struct mu_config *config = core->state.config;
     struct mu_instant since = core->links.unquorate_since;
@@ -299,7 +300,7 @@ mu_links_is_yielding(const struct mu_core *core)
 }
 
 uint64_t
-mu_links_session(const struct mu_core *core, uint32_t node_id)
+mu_links_session_id(const struct mu_core *core, uint32_t node_id)
 {
     const struct mu_core_link *link = mu_links_find(core, node_id);
 
@@ -318,16 +319,16 @@ mu_links_send_job(struct mu_core *core, uint32_t node_id, struct mu_span payload
 }
 
 bool
-mu_links_admit(struct mu_core *core, uint32_t node_id)
+mu_links_admit_work(struct mu_core *core, uint32_t node_id)
 {
     struct mu_core_link *link = mu_links_find(core, node_id);
 
-    return link && link->phase == MU_LINK_PHASE_UP && mu_link_lease_admit(core, link);
+    return link && link->phase == MU_LINK_PHASE_UP && mu_link_lease_admit_work(core, link);
 }
 
 /* Returns how the node neglects its link, or null. */
 static const char *
-stall_find(const struct mu_core *core, const struct mu_core_link *link)
+stall_reason_find(const struct mu_core *core, const struct mu_core_link *link)
 {
     if (link->agents.execs.count > EXECS_COUNT_MAX) {
         return "the node does not answer operations; restart muster-remoted on it";
@@ -345,7 +346,7 @@ stall_find(const struct mu_core *core, const struct mu_core_link *link)
 }
 
 static bool
-is_waiting(const struct mu_core_link *link)
+has_deferred_work(const struct mu_core_link *link)
 {
     const struct mu_agents *agents = &link->agents;
 
@@ -360,34 +361,35 @@ is_waiting(const struct mu_core_link *link)
 
 /* Returns when the link that is up needs the next visit. */
 static struct mu_instant
-link_serve(struct mu_core *core, struct mu_core_link *link)
+established_link_service(struct mu_core *core, struct mu_core_link *link)
 {
     struct mu_instant due;
 
     if (mu_instant_is_due(link->beat_due, core->now)) {
-        const char *neglect = stall_find(core, link);
+        const char *neglect = stall_reason_find(core, link);
 
         if (neglect) {
-            mu_links_lose(core, link, MU_LINK_CAUSE_MISBEHAVED, neglect);
+            mu_links_mark_lost(core, link, MU_LINK_CAUSE_MISBEHAVED, neglect);
             return MU_INSTANT_NEVER;
         }
-        mu_link_lease_beat(core, link);
+        mu_link_lease_send_heartbeat(core, link);
     }
     mu_execution_consider(core, &link->agents);
     due = mu_instant_min(link->beat_due, mu_execution_deadline(core, &link->agents));
-    return is_waiting(link) ? mu_instant_min(due, mu_instant_after(core->now, POLL_MS)) : due;
+    return has_deferred_work(link) ? mu_instant_min(due, mu_instant_after(core->now, POLL_MS))
+                                   : due;
 }
 
 /* Two silences get a node fenced, so an answer that this daemon has not read yet is none. */
 static void
-limit_enforce(struct mu_core *core, struct mu_core_link *link, bool is_late)
+link_timeout_handle(struct mu_core *core, struct mu_core_link *link, bool is_late)
 {
     if (link->phase == MU_LINK_PHASE_PAUSING) {
-        mu_connection_try(core, link);
+        mu_connection_start_attempt(core, link);
         return;
     }
     if (link->extensions_count == EXTENSIONS_COUNT_MAX) {
-        mu_links_lose_silent(core, link);
+        mu_links_mark_unresponsive(core, link);
         return;
     }
     /* If the whole machine has paused, not even the kernel has the answer yet. */
@@ -399,7 +401,7 @@ limit_enforce(struct mu_core *core, struct mu_core_link *link, bool is_late)
 }
 
 static void
-link_visit(struct mu_core *core, uint32_t node_id, bool is_late)
+link_process(struct mu_core *core, uint32_t node_id, bool is_late)
 {
     struct mu_core_link *link = link_reconcile(core, node_id);
     struct mu_instant due = MU_INSTANT_NEVER;
@@ -408,23 +410,23 @@ link_visit(struct mu_core *core, uint32_t node_id, bool is_late)
         return;
     }
     if (link->phase != MU_LINK_PHASE_LOST && mu_instant_is_due(link->limit, core->now)) {
-        limit_enforce(core, link, is_late);
+        link_timeout_handle(core, link, is_late);
     }
     if (mu_links_find(core, node_id) != link) {
         return;
     }
     if (link->phase == MU_LINK_PHASE_UP) {
-        due = link_serve(core, link);
+        due = established_link_service(core, link);
     }
     if (link->phase != MU_LINK_PHASE_LOST) {
         due = mu_instant_min(due, link->limit);
     }
-    due = mu_instant_min(due, mu_link_report_collect(core, link));
+    due = mu_instant_min(due, mu_link_report_queue_change(core, link));
     link_schedule(&core->links, link, due.ms > core->now.ms ? due : mu_instant_after(core->now, 1));
 }
 
 static void
-view_note(struct mu_core *core)
+view_change_handle(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
@@ -439,7 +441,7 @@ view_note(struct mu_core *core)
 }
 
 void
-mu_links_consider(struct mu_core *core)
+mu_links_process_due(struct mu_core *core)
 {
     struct mu_core_links *links = &core->links;
 
@@ -453,14 +455,14 @@ mu_links_consider(struct mu_core *core)
         return;
     }
     if (core->phase == MU_CORE_ACTIVE && links->seen_view != core->state.view) {
-        view_note(core);
+        view_change_handle(core);
     }
     while (links->heap.count > 0 && mu_instant_is_due(links->heap.items[0]->due, core->now)) {
         const struct mu_core_link *link = links->heap.items[0];
 
-        link_visit(core, link->node_id, core->now.ms - link->due.ms > LATE_MS);
+        link_process(core, link->node_id, core->now.ms - link->due.ms > LATE_MS);
     }
-    mu_link_report_consider(core);
+    mu_link_report_send_if_due(core);
     links->engaged = NULL;
 }
 

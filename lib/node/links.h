@@ -128,10 +128,10 @@ struct mu_effect_link *mu_links_send(struct mu_core *core, const struct mu_core_
 /* Has the link visited in this step. Null is accepted. */
 void mu_links_wake(struct mu_core *core, struct mu_core_link *link);
 /* Closes a link or ends a try, and reports that. 'reason' has the remedy. */
-void mu_links_lose(struct mu_core *core, struct mu_core_link *link, enum mu_link_cause cause,
-                   const char *reason);
+void mu_links_mark_lost(struct mu_core *core, struct mu_core_link *link, enum mu_link_cause cause,
+                        const char *reason);
 /* As above, because the node does not answer. */
-void mu_links_lose_silent(struct mu_core *core, struct mu_core_link *link);
+void mu_links_mark_unresponsive(struct mu_core *core, struct mu_core_link *link);
 /* Records that another node has taken 'link' over; see mu_core_get_takeover(). */
 void mu_links_record_takeover(struct mu_core *core, const struct mu_core_link *link);
 /* Brings the link to a node in line with the state. */
@@ -139,45 +139,45 @@ void mu_links_reconcile(struct mu_core *core, uint32_t node_id);
 /* Closes all without a report: the state that gave them to this member is gone. */
 void mu_links_close_all(struct mu_core *core);
 /* Returns whether operations wait, so that a partition with quorum can take the links. */
-bool mu_links_is_yielding(const struct mu_core *core);
+bool mu_links_awaits_takeover(const struct mu_core *core);
 /* Returns a number that no other link has had if this member commands the node; else 0. */
-uint64_t mu_links_session(const struct mu_core *core, uint32_t node_id);
+uint64_t mu_links_session_id(const struct mu_core *core, uint32_t node_id);
 /* Sends a JOB frame; it is dropped without a session. */
 void mu_links_send_job(struct mu_core *core, uint32_t node_id, struct mu_span payload);
 /* Returns whether work may start on the node now. */
-bool mu_links_admit(struct mu_core *core, uint32_t node_id);
+bool mu_links_admit_work(struct mu_core *core, uint32_t node_id);
 /* Called after every event. */
-void mu_links_consider(struct mu_core *core);
+void mu_links_process_due(struct mu_core *core);
 struct mu_instant mu_links_deadline(const struct mu_core *core);
 
 /* link_receive.c: takes MU_EVENT_LINK, and contains a node that violates the protocol. */
-void mu_link_receive(struct mu_core *core, const struct mu_event_link *event);
+void mu_link_receive_event(struct mu_core *core, const struct mu_event_link *event);
 
 /* link_report.c: the LINKS message. */
 /* Lists the link for the next message if the state lacks something. Returns when to ask again. */
-struct mu_instant mu_link_report_collect(struct mu_core *core, struct mu_core_link *link);
-void mu_link_report_consider(struct mu_core *core);
+struct mu_instant mu_link_report_queue_change(struct mu_core *core, struct mu_core_link *link);
+void mu_link_report_send_if_due(struct mu_core *core);
 /* This node's message 'sequence' was delivered to it. */
-void mu_link_report_delivered(struct mu_core *core, uint64_t sequence);
+void mu_link_report_on_delivered(struct mu_core *core, uint64_t sequence);
 
 /* link_lease.c: BEAT frames, which grant the lease. */
-void mu_link_lease_beat(struct mu_core *core, struct mu_core_link *link);
-void mu_link_lease_receive(struct mu_core *core, struct mu_core_link *link,
-                           const struct mu_link_beat *beat);
+void mu_link_lease_send_heartbeat(struct mu_core *core, struct mu_core_link *link);
+void mu_link_lease_on_heartbeat(struct mu_core *core, struct mu_core_link *link,
+                                const struct mu_link_beat *beat);
 /* Notifies the node whether it holds work, before its connection is stopped. */
-void mu_link_lease_release(struct mu_core *core, struct mu_core_link *link);
-bool mu_link_lease_admit(struct mu_core *core, struct mu_core_link *link);
+void mu_link_lease_notify_before_stop(struct mu_core *core, struct mu_core_link *link);
+bool mu_link_lease_admit_work(struct mu_core *core, struct mu_core_link *link);
 /* The same for work that arrives by a live migration, and so not through this link. */
-bool mu_link_lease_admit_arrival(struct mu_core *core, struct mu_core_link *link);
+bool mu_link_lease_admit_migration(struct mu_core *core, struct mu_core_link *link);
 
 /* connection.c: answers the operations of connection resources. */
-void mu_connection_launch(struct mu_core *core, const struct mu_pending_op *pending);
+void mu_connection_execute_op(struct mu_core *core, const struct mu_pending_op *pending);
 /* Starts the next try of a link that is PAUSING. */
-void mu_connection_try(struct mu_core *core, struct mu_core_link *link);
+void mu_connection_start_attempt(struct mu_core *core, struct mu_core_link *link);
 /* A try has failed with the link's 'cause' and 'reason'. The link may be removed. */
-void mu_connection_fail(struct mu_core *core, struct mu_core_link *link);
+void mu_connection_on_attempt_failed(struct mu_core *core, struct mu_core_link *link);
 /* The state shows the link. */
-void mu_connection_succeed(struct mu_core *core, const struct mu_core_link *link);
+void mu_connection_on_established(struct mu_core *core, const struct mu_core_link *link);
 /* Goes on with the link's 'stop_op_id'. Returns whether the link was removed. */
 bool mu_connection_stop(struct mu_core *core, struct mu_core_link *link);
 

@@ -9,7 +9,7 @@
 static const int64_t RESEND_MS = 2000;
 
 static bool
-is_mentioned(struct mu_span xml, const char *name)
+config_mentions_name(struct mu_span xml, const char *name)
 {
     size_t length = strlen(name);
 
@@ -25,7 +25,7 @@ is_mentioned(struct mu_span xml, const char *name)
 }
 
 static void
-mentions_update(struct mu_core *core)
+used_attributes_update(struct mu_core *core)
 {
     struct mu_core_load_attributes *all = &core->load_attributes;
 
@@ -34,13 +34,14 @@ mentions_update(struct mu_core *core)
     }
     all->config_digest = core->state.config_digest;
     for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
-        all->is_mentioned[kind] = is_mentioned(core->state.config_xml, mu_load_level_name(kind));
+        all->is_mentioned[kind] =
+            config_mentions_name(core->state.config_xml, mu_load_level_name(kind));
     }
 }
 
 /* Returns null while nothing can be published of the node. */
 static const struct mu_state_node *
-node_find(const struct mu_core *core, const struct mu_load *load)
+active_node_find(const struct mu_core *core, const struct mu_load *load)
 {
     const struct mu_state_node *node = core->phase == MU_CORE_ACTIVE && load->node_id != 0
                                            ? mu_state_find_node(&core->state, load->node_id)
@@ -67,7 +68,7 @@ level_update(struct mu_core *core, struct mu_load_publisher *publisher, const st
         *level = (struct mu_load_level){.is_set = true, .value = (int32_t)value};
     }
     publisher->delay_ms = mu_core_get_load_policy(core).hold_ms / 2;
-    mu_load_level_take(level, mu_load_level_figure(load, kind), core->now, publisher->delay_ms);
+    mu_load_level_update(level, mu_load_level_percent(load, kind), core->now, publisher->delay_ms);
     return level->is_set ? mu_text_make(&core->scratch, "%d", (int)level->value) : NULL;
 }
 
@@ -75,14 +76,14 @@ void
 mu_load_attributes_publish(struct mu_core *core, struct mu_load_publisher *publisher,
                            const struct mu_load *load)
 {
-    const struct mu_state_node *node = node_find(core, load);
+    const struct mu_state_node *node = active_node_find(core, load);
     bool may_send = publisher->resend.ms <= core->now.ms;
     bool differs = false;
 
     if (!node) {
         return;
     }
-    mentions_update(core);
+    used_attributes_update(core);
     for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
         struct mu_pair wanted = {.name = mu_load_level_name(kind)};
         const char *published = mu_state_get_attribute(node, wanted.name);
@@ -101,7 +102,7 @@ mu_load_attributes_publish(struct mu_core *core, struct mu_load_publisher *publi
 }
 
 void
-mu_load_attributes_consider(struct mu_core *core)
+mu_load_attributes_update_local(struct mu_core *core)
 {
     const struct mu_load *load = &core->loads.own.load;
 
@@ -115,7 +116,8 @@ mu_load_attributes_deadline(const struct mu_core *core)
     struct mu_instant deadline = own->resend.ms != 0 ? own->resend : MU_INSTANT_NEVER;
 
     for (size_t i = 0; i < MU_LOAD_LEVELS_COUNT; i++) {
-        deadline = mu_instant_min(deadline, mu_load_level_deadline(&own->levels[i], own->delay_ms));
+        deadline =
+            mu_instant_min(deadline, mu_load_level_next_change(&own->levels[i], own->delay_ms));
     }
-    return node_find(core, &core->loads.own.load) ? deadline : MU_INSTANT_NEVER;
+    return active_node_find(core, &core->loads.own.load) ? deadline : MU_INSTANT_NEVER;
 }

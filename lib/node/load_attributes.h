@@ -29,7 +29,7 @@ void mu_load_attributes_publish(struct mu_core *core, struct mu_load_publisher *
                                 const struct mu_load *load);
 
 /* Called after every event. */
-void mu_load_attributes_consider(struct mu_core *core);
+void mu_load_attributes_update_local(struct mu_core *core);
 struct mu_instant mu_load_attributes_deadline(const struct mu_core *core);
 
 #endif /* MU_NODE_LOAD_ATTRIBUTES_H */

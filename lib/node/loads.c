@@ -20,7 +20,7 @@ mu_loads_done(struct mu_core *core)
 }
 
 static bool
-is_fresh(const struct mu_core *core, const struct mu_core_load *slot, struct mu_instant now)
+is_report_fresh(const struct mu_core *core, const struct mu_core_load *slot, struct mu_instant now)
 {
     for (uint32_t i = 0; i < core->state.members_count; i++) {
         if (core->state.members[i].incarnation == slot->incarnation) {
@@ -50,7 +50,8 @@ slot_choose(struct mu_core *core, uint32_t node_id)
 
 /* A body that cannot be decoded leaves the slot free. */
 static void
-slot_fill(struct mu_core *core, struct mu_core_load *slot, uint32_t node_id, struct mu_span body)
+slot_store_report(struct mu_core *core, struct mu_core_load *slot, uint32_t node_id,
+                  struct mu_span body)
 {
     if (slot->arena.size_max == 0) {
         mu_arena_init(&slot->arena, ARENA_SIZE_MAX);
@@ -60,7 +61,7 @@ slot_fill(struct mu_core *core, struct mu_core_load *slot, uint32_t node_id, str
     if (body.size <= REPORT_SIZE_MAX && mu_load_decode(body, &slot->arena, &slot->load)) {
         slot->load.node_id = node_id;
     } else {
-        slot->load = mu_load_unknown();
+        slot->load = mu_load_make_unknown();
     }
 }
 
@@ -69,7 +70,7 @@ mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnation, s
 {
     struct mu_core_load *slot = slot_choose(core, node_id);
 
-    slot_fill(core, slot, node_id, body);
+    slot_store_report(core, slot, node_id, body);
     slot->incarnation = incarnation;
     core->loads.serial++;
 }
@@ -96,7 +97,8 @@ static void
 local_load_send(struct mu_core *core)
 {
     struct mu_core_loads *loads = &core->loads;
-    struct mu_load load = mu_load_age(&loads->own.load, core->now.ms - loads->own.arrived.ms);
+    struct mu_load load =
+        mu_load_advance_age(&loads->own.load, core->now.ms - loads->own.arrived.ms);
 
     (void)mu_outbox_send(core, MU_MSG_LOAD, MU_LANE_BULK, mu_load_encode(&load, &core->scratch));
     loads->sent_members = mu_loads_members_checksum(&core->state);
@@ -104,14 +106,14 @@ local_load_send(struct mu_core *core)
 }
 
 void
-mu_loads_measured(struct mu_core *core, const struct mu_load *load)
+mu_loads_on_local_sample(struct mu_core *core, const struct mu_load *load)
 {
-    slot_fill(core, &core->loads.own, core->node_id, mu_load_encode(load, &core->scratch));
+    slot_store_report(core, &core->loads.own, core->node_id, mu_load_encode(load, &core->scratch));
     core->loads.is_unsent = true;
 }
 
 void
-mu_loads_consider(struct mu_core *core)
+mu_loads_send_if_due(struct mu_core *core)
 {
     struct mu_core_loads *loads = &core->loads;
 
@@ -134,7 +136,7 @@ fresh_report_find(const struct mu_core *core, const struct mu_state_node *node,
                   struct mu_instant now, struct mu_instant *ret_arrived)
 {
     if (node->is_remote) {
-        const struct mu_core_remote_load *slot = mu_remote_loads_at(core, node->id, now);
+        const struct mu_core_remote_load *slot = mu_remote_loads_find_fresh_at(core, node->id, now);
 
         *ret_arrived = slot ? slot->arrived : now;
         return slot ? &slot->load : NULL;
@@ -142,7 +144,7 @@ fresh_report_find(const struct mu_core *core, const struct mu_state_node *node,
     for (uint32_t i = 0; node->id != 0 && i < core->loads.slots_count; i++) {
         const struct mu_core_load *slot = &core->loads.slots[i];
 
-        if (slot->load.node_id == node->id && is_fresh(core, slot, now)) {
+        if (slot->load.node_id == node->id && is_report_fresh(core, slot, now)) {
             *ret_arrived = slot->arrived;
             return &slot->load;
         }
@@ -162,7 +164,7 @@ mu_core_loads(const struct mu_core *core, struct mu_arena *arena, struct mu_inst
         const struct mu_load *load = fresh_report_find(core, node, now, &arrived);
 
         if (load) {
-            items[count] = mu_load_age(load, now.ms - arrived.ms);
+            items[count] = mu_load_advance_age(load, now.ms - arrived.ms);
             items[count++].node = node->name;
         }
     }

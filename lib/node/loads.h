@@ -34,7 +34,7 @@ struct mu_core_loads {
 void mu_loads_done(struct mu_core *core);
 
 /* Takes MU_EVENT_LOAD. */
-void mu_loads_measured(struct mu_core *core, const struct mu_load *load);
+void mu_loads_on_local_sample(struct mu_core *core, const struct mu_load *load);
 
 /* Takes the body of a LOAD message. */
 void mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnation,
@@ -44,6 +44,6 @@ void mu_loads_receive(struct mu_core *core, uint32_t node_id, uint64_t incarnati
 uint64_t mu_loads_members_checksum(const struct mu_state *state);
 
 /* Called after every event. */
-void mu_loads_consider(struct mu_core *core);
+void mu_loads_send_if_due(struct mu_core *core);
 
 #endif /* MU_NODE_LOADS_H */

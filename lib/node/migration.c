@@ -15,13 +15,14 @@ void
 mu_migration_acknowledge(struct mu_core *core, const struct mu_pending_op *pending)
 {
     const struct mu_state_node *target = target_find(core, pending);
-    struct mu_agents *agents = target ? mu_agents_find(core, target->id) : NULL;
+    struct mu_agents *agents = target ? mu_agents_find_for_node(core, target->id) : NULL;
     struct mu_body_synced synced = {.view = MU_SYNCED_MOVE | pending->op_id};
 
     if (!agents || pending->remote_id != 0) {
         return;
     }
-    if (agents->link ? !mu_link_lease_admit_arrival(core, agents->link) : !mu_arming_admit(core)) {
+    if (agents->link ? !mu_link_lease_admit_migration(core, agents->link)
+                     : !mu_arming_admit_work(core)) {
         mu_agents_list(core, &agents->arrivals, pending->op_id);
         return;
     }
@@ -43,11 +44,11 @@ mu_migration_acknowledge_all(struct mu_core *core, uint32_t node_id)
 }
 
 void
-mu_migration_receive(struct mu_core *core, uint32_t sender_id, uint64_t op_id)
+mu_migration_receive_ack(struct mu_core *core, uint32_t sender_id, uint64_t op_id)
 {
     const struct mu_pending_op *pending = mu_state_find_pending_op(&core->state, op_id);
     const struct mu_state_node *target = pending ? target_find(core, pending) : NULL;
-    struct mu_agents *agents = target ? mu_agents_find(core, pending->node_id) : NULL;
+    struct mu_agents *agents = target ? mu_agents_find_for_node(core, pending->node_id) : NULL;
 
     if (!agents || sender_id != (target->is_remote ? target->executor_id : target->id)) {
         return;
@@ -64,8 +65,8 @@ mu_migration_receive(struct mu_core *core, uint32_t sender_id, uint64_t op_id)
 /* Returns whether the migration goes on waiting. Only the source can give it back, and does so when
  * the target has published that it has no lease. */
 static bool
-departure_consider(struct mu_core *core, struct mu_agents *agents,
-                   const struct mu_pending_op *pending)
+outgoing_wait_or_abort(struct mu_core *core, struct mu_agents *agents,
+                       const struct mu_pending_op *pending)
 {
     const struct mu_state_node *target = target_find(core, pending);
 
@@ -85,7 +86,7 @@ departure_consider(struct mu_core *core, struct mu_agents *agents,
 }
 
 void
-mu_migration_consider(struct mu_core *core, struct mu_agents *agents)
+mu_migration_retry_or_abort(struct mu_core *core, struct mu_agents *agents)
 {
     size_t count = agents->arrivals.count;
     size_t kept = 0;
@@ -103,7 +104,7 @@ mu_migration_consider(struct mu_core *core, struct mu_agents *agents)
         const struct mu_pending_op *pending =
             mu_state_find_pending_op(&core->state, agents->unheard.items[i]);
 
-        if (pending && departure_consider(core, agents, pending)) {
+        if (pending && outgoing_wait_or_abort(core, agents, pending)) {
             agents->unheard.items[kept++] = pending->op_id;
         }
     }

@@ -21,7 +21,7 @@ meta_equals(const struct mu_pending_op *notify, const char *name, const char *va
 
 /* One monitor is enough; more would delay the promotion. */
 static void
-monitor_mark(struct mu_agents *agents, const char *resource, bool has_no_primary)
+monitor_mark_early(struct mu_agents *agents, const char *resource, bool has_no_primary)
 {
     for (size_t i = 0; i < agents->recurring.count; i++) {
         struct mu_core_recurring *recurring = &agents->recurring.items[i];
@@ -38,16 +38,16 @@ void
 mu_no_primary_on_notify(struct mu_agents *agents, const struct mu_pending_op *notify)
 {
     if (meta_equals(notify, "notify_operation", "promote")) {
-        monitor_mark(agents, notify->op.resource, false);
+        monitor_mark_early(agents, notify->op.resource, false);
     } else if (meta_equals(notify, "notify_operation", "demote") &&
                meta_equals(notify, "notify_type", "post")) {
-        monitor_mark(agents, notify->op.resource, true);
+        monitor_mark_early(agents, notify->op.resource, true);
     }
 }
 
 bool
-mu_no_primary_is_due(const struct mu_core *core, const struct mu_agents *agents,
-                     const struct mu_core_recurring *recurring)
+mu_no_primary_is_monitor_due(const struct mu_core *core, const struct mu_agents *agents,
+                             const struct mu_core_recurring *recurring)
 {
     const struct mu_state *state = &core->state;
 

@@ -24,7 +24,7 @@ mu_outbox_send(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane,
 
     mu_assert(core->membership.has_ring);
     mu_assert(body.size <= MU_LONG_SIZE_MAX);
-    mu_lease_note_sent(&core->lease, sequence);
+    mu_lease_on_message_sent(&core->lease, sequence);
     do {
         size_t size = body.size - offset;
         struct mu_msg msg = {.type = type,
@@ -165,13 +165,13 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
         node->state == MU_NODE_STATE_DOWN) {
         return;
     }
-    mu_applied_add(core, (struct mu_applied_message){message->type, message->node_id,
+    mu_applied_add_message(core, (struct mu_applied_message){message->type, message->node_id,
                                                      message->incarnation, message->body});
     mu_apply_message(&apply, message->type, message->body);
     if (message->type == MU_MSG_SYNCED &&
         mu_body_decode(&core->scratch, message->body, mu_body_synced, &synced) &&
         (synced.view & MU_SYNCED_MOVE) != 0) {
-        mu_migration_receive(core, message->node_id, synced.view & ~MU_SYNCED_MOVE);
+        mu_migration_receive_ack(core, message->node_id, synced.view & ~MU_SYNCED_MOVE);
         return;
     }
     if (message->type == MU_MSG_TICK) {
@@ -256,8 +256,8 @@ static void
 owed_settle(struct mu_core *core, uint64_t sequence)
 {
     mu_coordination_delivered(core, sequence);
-    mu_jobs_delivered(core, sequence);
-    mu_link_report_delivered(core, sequence);
+    mu_jobs_on_delivered(core, sequence);
+    mu_link_report_on_delivered(core, sequence);
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
@@ -289,7 +289,7 @@ mu_outbox_receive(struct mu_core *core, const struct mu_event_message *event)
     if (msg.incarnation == core->incarnation &&
         event->node_id == core->node_id) {
         core->outbox.own_sequence = msg.sequence;
-        mu_lease_note_delivered(&core->lease, msg.sequence);
+        mu_lease_on_message_delivered(&core->lease, msg.sequence);
     }
     message_dispatch(core, event->pid, msg.sequence, &message);
     if (core->outbox.own_sequence != 0) {

@@ -11,7 +11,7 @@
 static const int64_t PERIOD_MS_MIN = 500;
 
 void
-mu_overtime_extend(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id)
+mu_overtime_extend_timeout(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id)
 {
     int64_t period_ms = mu_runner_patience_ms(&core->state);
     struct mu_body_extend body = {.op_id = op_id};
@@ -28,8 +28,8 @@ mu_overtime_extend(struct mu_core *core, struct mu_core_exec *cause, uint64_t op
 }
 
 void
-mu_overtime_allow(const struct mu_core *core, const struct mu_agents *agents,
-                  struct mu_core_exec *exec, struct mu_exec_request *request)
+mu_overtime_allow_longer_timeout(const struct mu_core *core, const struct mu_agents *agents,
+                                 struct mu_core_exec *exec, struct mu_exec_request *request)
 {
     /* An overdue monitor is how the cluster finds a remote daemon that does not answer. */
     if (agents->link && (agents->link->version < MU_LINK_VERSION_OPEN_TIMEOUT ||
@@ -45,7 +45,7 @@ mu_overtime_allow(const struct mu_core *core, const struct mu_agents *agents,
 }
 
 void
-mu_overtime_consider(struct mu_core *core, struct mu_agents *agents)
+mu_overtime_extend_overdue_ops(struct mu_core *core, struct mu_agents *agents)
 {
     for (size_t i = 0; i < agents->execs.count; i++) {
         struct mu_core_exec *exec = &agents->execs.items[i];
@@ -53,7 +53,7 @@ mu_overtime_consider(struct mu_core *core, struct mu_agents *agents)
 
         if (exec->exec_id != 0 && exec->op_id != 0 && exec->kind == MU_CORE_EXEC_FLIGHT &&
             elapsed_ms > exec->timeout_ms && elapsed_ms < exec->limit_ms) {
-            mu_overtime_extend(core, exec, exec->op_id);
+            mu_overtime_extend_timeout(core, exec, exec->op_id);
         }
     }
 }

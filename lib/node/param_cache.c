@@ -24,7 +24,7 @@ static struct mu_core_param_cache *
 entry_find(const struct mu_core *core, struct mu_op key)
 {
     return MU_FIND(entry, core->execution.memories.items, core->execution.memories.count,
-                   mu_op_equal(mu_op_load(&entry->op), key));
+                   mu_op_equal(mu_op_from_buffer(&entry->op), key));
 }
 
 static const struct mu_pair *
@@ -40,7 +40,7 @@ pairs_copy(struct mu_arena *arena, const struct mu_pair *pairs, uint32_t count)
 }
 
 static bool
-has_pairs(const struct mu_core_param_cache *entry, const struct mu_pair *pairs, uint32_t count)
+has_same_pairs(const struct mu_core_param_cache *entry, const struct mu_pair *pairs, uint32_t count)
 {
     if (entry->pairs_count != count) {
         return false;
@@ -88,14 +88,14 @@ mu_param_cache_put(struct mu_core *core, struct mu_op key, const struct mu_pair 
 {
     struct mu_core_param_cache *entry = entry_find(core, key);
 
-    if (entry && has_pairs(entry, pairs, count)) {
+    if (entry && has_same_pairs(entry, pairs, count)) {
         return;
     }
     compact(core);
     entry = entry_find(core, key);
     if (!entry) {
         entry = mu_vec_add(&core->execution.memory_arena, &core->execution.memories);
-        mu_op_store(&entry->op, key);
+        mu_op_copy_to_buffer(&entry->op, key);
     }
     entry->pairs = pairs_copy(&core->execution.memory_arena, pairs, count);
     entry->pairs_count = count;

@@ -15,7 +15,7 @@ static const int64_t CHECK_AGAIN_MS = 100;
 static const int64_t REST_MS = 10000;
 
 int64_t
-mu_recurring_again_ms(const struct mu_params *params, int64_t interval_ms, int64_t usual_ms)
+mu_recurring_next_delay_ms(const struct mu_params *params, int64_t interval_ms, int64_t usual_ms)
 {
     if (!params->has_origin) {
         return usual_ms;
@@ -28,11 +28,11 @@ static struct mu_core_recurring *
 recurring_find(struct mu_agents *agents, struct mu_op op)
 {
     return MU_FIND(recurring, agents->recurring.items, agents->recurring.count,
-                   recurring->op.resource[0] && mu_op_equal(mu_op_load(&recurring->op), op));
+                   recurring->op.resource[0] && mu_op_equal(mu_op_from_buffer(&recurring->op), op));
 }
 
 static const struct mu_state_history *
-row_find(const struct mu_core *core, uint32_t node_id, struct mu_op op)
+history_row_find(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 {
     const struct mu_state_history key = {.node_id = node_id, .op = op, .slot = MU_SLOT_RECURRING};
 
@@ -51,12 +51,13 @@ is_result_relevant(const struct mu_core *core, const struct mu_pending_op *pendi
 }
 
 void
-mu_recurring_result(struct mu_core *core, struct mu_agents *agents, const struct mu_core_exec *exec,
-                    const struct mu_exec_result *event)
+mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
+                           const struct mu_core_exec *exec, const struct mu_exec_result *event)
 {
-    struct mu_core_recurring *recurring = recurring_find(agents, mu_op_load(&exec->op));
-    const struct mu_state_history *row = row_find(core, agents->node_id, mu_op_load(&exec->op));
-    struct mu_body_recurring report = {.op = mu_op_load(&exec->op),
+    struct mu_core_recurring *recurring = recurring_find(agents, mu_op_from_buffer(&exec->op));
+    const struct mu_state_history *row =
+        history_row_find(core, agents->node_id, mu_op_from_buffer(&exec->op));
+    struct mu_body_recurring report = {.op = mu_op_from_buffer(&exec->op),
                                        .result = mu_agents_make_result(core, event),
                                        .node_id = agents->link ? agents->node_id : 0};
     bool is_ok = event->end == MU_OP_END_EXITED;
@@ -104,16 +105,17 @@ recurring_add(struct mu_core *core, struct mu_agents *agents, const struct mu_st
         recurring = mu_vec_add(&core->execution.arena, &agents->recurring);
     }
     *recurring = (struct mu_core_recurring){.is_wanted = true};
-    mu_op_store(&recurring->op, row->op);
+    mu_op_copy_to_buffer(&recurring->op, row->op);
     spread = mu_digest_of(row->op.resource, strlen(row->op.resource)).low ^
              (agents->link ? agents->node_id : 0);
     primitive = mu_state_find_primitive(core->state.config, row->op.resource);
     if (primitive != MU_CONFIG_NONE) {
-        params = mu_agents_resolve(core, agents->node_id, primitive, row->op);
+        params = mu_agents_resolve_params(core, agents->node_id, primitive, row->op);
     }
     recurring->due = mu_instant_after(
-        core->now, mu_recurring_again_ms(&params, row->op.interval_ms,
-                                         half_ms + (int64_t)(spread % (uint64_t)(half_ms + 1))));
+        core->now,
+        mu_recurring_next_delay_ms(&params, row->op.interval_ms,
+                                   half_ms + (int64_t)(spread % (uint64_t)(half_ms + 1))));
 }
 
 /* Brings the list in line with the history. A connection is monitored by its link. */
@@ -156,7 +158,7 @@ static bool
 is_paused_for_role_change(const struct mu_core *core, uint32_t node_id,
                           struct mu_core_recurring *recurring)
 {
-    if (!is_cancel_planned(core, node_id, mu_op_load(&recurring->op))) {
+    if (!is_cancel_planned(core, node_id, mu_op_from_buffer(&recurring->op))) {
         recurring->rests_until = (struct mu_instant){.ms = 0};
         return false;
     }
@@ -169,11 +171,11 @@ is_paused_for_role_change(const struct mu_core *core, uint32_t node_id,
 /* An instance whose notification hangs might have died of it, so it is monitored again after half
  * of the timeout. */
 static bool
-is_suspended(const struct mu_core *core, const struct mu_agents *agents,
-             const struct mu_pending_op *pending)
+is_monitor_suspended(const struct mu_core *core, const struct mu_agents *agents,
+                     const struct mu_pending_op *pending)
 {
     return pending && (pending->task != MU_TASK_NOTIFY ||
-                       mu_agents_is_listed(&agents->deferred, pending->op_id) ||
+                       mu_agents_has_op_id(&agents->deferred, pending->op_id) ||
                        mu_runner_age_ms(&core->state, pending) < pending->timeout_ms / 2);
 }
 
@@ -181,8 +183,9 @@ is_suspended(const struct mu_core *core, const struct mu_agents *agents,
 static bool
 is_of_former_role(const struct mu_core *core, uint32_t node_id, struct mu_op op)
 {
-    const struct mu_state_history *row = row_find(core, node_id, op);
-    const struct mu_state_history *last = mu_evidence_find_last(&core->state, node_id, op.resource);
+    const struct mu_state_history *row = history_row_find(core, node_id, op);
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(&core->state, node_id, op.resource);
     enum mu_op_task task = last ? mu_names_op_task(last->op.name) : MU_OP_TASK_OTHER;
     bool is_for_promoted = row && row->expected_rc == MU_RC_PROMOTED;
 
@@ -202,7 +205,7 @@ has_joined(const struct mu_core *core, uint32_t node_id)
 static void
 recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_recurring *recurring)
 {
-    const struct mu_op op = mu_op_load(&recurring->op);
+    const struct mu_op op = mu_op_from_buffer(&recurring->op);
     const struct mu_pending_op *pending = mu_agents_find_pending(core, agents, op.resource);
     uint32_t primitive = mu_state_find_primitive(core->state.config, op.resource);
     const struct mu_pair *planned = NULL;
@@ -213,7 +216,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
 
     recurring->due = mu_instant_after(core->now, op.interval_ms);
     if (is_paused_for_role_change(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
-        is_suspended(core, agents, pending) || primitive == MU_CONFIG_NONE ||
+        is_monitor_suspended(core, agents, pending) || primitive == MU_CONFIG_NONE ||
         is_of_former_role(core, agents->node_id, op)) {
         return;
     }
@@ -224,18 +227,18 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_RECURRING, op);
     recurring->exec_id = exec->exec_id;
     recurring->is_to_choose = false;
-    run = mu_agents_prepare(core, agents, exec, primitive);
+    run = mu_agents_prepare_request(core, agents, exec, primitive);
     recurring->due = mu_instant_after(core->now, exec->again_ms);
     mu_assert(run.request.timeout_ms >= 0);
     run.request.is_beside = pending != NULL;
     if (is_cached) {
         mu_agents_add_meta(core, &run, planned, planned_count);
     }
-    mu_agents_start(core, agents, &run);
+    mu_agents_start_operation(core, agents, &run);
 }
 
 void
-mu_recurring_consider(struct mu_core *core, struct mu_agents *agents)
+mu_recurring_run_due_ops(struct mu_core *core, struct mu_agents *agents)
 {
     if (agents->serial != core->execution.serial) {
         monitors_refresh(core, agents);
@@ -243,7 +246,7 @@ mu_recurring_consider(struct mu_core *core, struct mu_agents *agents)
     for (size_t i = 0; i < agents->recurring.count; i++) {
         struct mu_core_recurring *recurring = &agents->recurring.items[i];
 
-        if (mu_no_primary_is_due(core, agents, recurring)) {
+        if (mu_no_primary_is_monitor_due(core, agents, recurring)) {
             recurring->is_to_choose = false;
             recurring->due = core->now;
         }
@@ -254,7 +257,7 @@ mu_recurring_consider(struct mu_core *core, struct mu_agents *agents)
 }
 
 void
-mu_recurring_check(struct mu_core *core, struct mu_agents *agents, const char *resource)
+mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents, const char *resource)
 {
     for (size_t i = 0; i < agents->recurring.count; i++) {
         struct mu_core_recurring *recurring = &agents->recurring.items[i];

@@ -38,7 +38,7 @@ slot_position(const struct mu_core_remote_loads *loads, uint32_t node_id)
 }
 
 const struct mu_core_remote_load *
-mu_remote_loads_at(const struct mu_core *core, uint32_t node_id, struct mu_instant now)
+mu_remote_loads_find_fresh_at(const struct mu_core *core, uint32_t node_id, struct mu_instant now)
 {
     const struct mu_core_remote_loads *loads = &core->remote_loads;
     const struct mu_state_node *node = mu_state_find_node(&core->state, node_id);
@@ -55,14 +55,15 @@ mu_remote_loads_at(const struct mu_core *core, uint32_t node_id, struct mu_insta
 const struct mu_load *
 mu_remote_loads_find(const struct mu_core *core, uint32_t node_id)
 {
-    const struct mu_core_remote_load *slot = mu_remote_loads_at(core, node_id, core->now);
+    const struct mu_core_remote_load *slot =
+        mu_remote_loads_find_fresh_at(core, node_id, core->now);
 
     return slot ? &slot->load : NULL;
 }
 
 /* Frees the reports that were replaced, and those that are stale. */
 static void
-compact(struct mu_core *core)
+compact_reports(struct mu_core *core)
 {
     struct mu_core_remote_loads *loads = &core->remote_loads;
     struct mu_core_remote_loads old = *loads;
@@ -90,7 +91,7 @@ slot_store(struct mu_core *core, struct mu_core_remote_load slot)
     struct mu_core_remote_loads *loads = &core->remote_loads;
     size_t at;
 
-    compact(core);
+    compact_reports(core);
     at = slot_position(loads, slot.load.node_id);
     if (at == loads->slots.count || loads->slots.items[at].load.node_id != slot.load.node_id) {
         (void)mu_vec_add(&loads->arena, &loads->slots);
@@ -124,7 +125,7 @@ load_sanitize(struct mu_core *core, struct mu_load *load)
 }
 
 bool
-mu_remote_loads_measured(struct mu_core *core, uint32_t node_id, struct mu_span report)
+mu_remote_loads_store_report(struct mu_core *core, uint32_t node_id, struct mu_span report)
 {
     struct mu_core_remote_load slot = {.arrived = core->now, .is_unsent = true};
 
@@ -162,7 +163,7 @@ mu_remote_loads_send(struct mu_core *core)
                               .age_ms = core->now.ms - slot->arrived.ms};
 
         if (slot->is_unsent && entry.age_ms < MU_LOAD_STALE_MS &&
-            mu_links_session(core, entry.node_id) != 0) {
+            mu_links_session_id(core, entry.node_id) != 0) {
             entry.report = mu_load_encode(&slot->load, &core->scratch);
             entry_visit(&(struct mu_archive){.writer = &writer}, &entry);
         }

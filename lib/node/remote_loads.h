@@ -30,8 +30,8 @@ struct mu_core_remote_loads {
 };
 
 /* Takes a report from a node of this member. Returns false if it is malformed. */
-MU_NODISCARD bool mu_remote_loads_measured(struct mu_core *core, uint32_t node_id,
-                                           struct mu_span report);
+MU_NODISCARD bool mu_remote_loads_store_report(struct mu_core *core, uint32_t node_id,
+                                               struct mu_span report);
 
 /* Multicasts the reports that the other members lack. */
 void mu_remote_loads_send(struct mu_core *core);
@@ -40,8 +40,8 @@ void mu_remote_loads_send(struct mu_core *core);
 void mu_remote_loads_receive(struct mu_core *core, uint32_t sender_id, struct mu_span body);
 
 /* Returns the report of a node if it is fresh at 'now'; else null. */
-const struct mu_core_remote_load *mu_remote_loads_at(const struct mu_core *core, uint32_t node_id,
-                                                     struct mu_instant now);
+const struct mu_core_remote_load *
+mu_remote_loads_find_fresh_at(const struct mu_core *core, uint32_t node_id, struct mu_instant now);
 /* The same at the time of the present step. */
 const struct mu_load *mu_remote_loads_find(const struct mu_core *core, uint32_t node_id);
 

@@ -69,9 +69,9 @@ node_wake(struct mu_core *core, struct mu_remote_work_node *node)
 
 /* All orders are resent to the node, from a new list of its runs. */
 static void
-node_disown(struct mu_core *core, struct mu_remote_work_node *node)
+node_force_resync(struct mu_core *core, struct mu_remote_work_node *node)
 {
-    mu_runs_disown(&node->runs);
+    mu_runs_reset_tracking(&node->runs);
     node->is_synced = false;
     node->measure_sum = 0;
     node->publisher = (struct mu_load_publisher){0};
@@ -80,9 +80,9 @@ node_disown(struct mu_core *core, struct mu_remote_work_node *node)
 }
 
 void
-mu_remote_work_changed(struct mu_core *core, uint32_t node_id)
+mu_remote_work_on_link_change(struct mu_core *core, uint32_t node_id)
 {
-    uint64_t session = mu_links_session(core, node_id);
+    uint64_t session = mu_links_session_id(core, node_id);
     struct mu_remote_work_node *node = node_find(core, node_id);
 
     if (!node && session == 0) {
@@ -94,26 +94,26 @@ mu_remote_work_changed(struct mu_core *core, uint32_t node_id)
         node->unread_size = 0;
         node->is_pinging = false;
         node->askers_count = 0;
-        node_disown(core, node);
+        node_force_resync(core, node);
     }
     node_wake(core, node);
 }
 
 void
-mu_remote_work_disown(struct mu_core *core)
+mu_remote_work_force_resync(struct mu_core *core)
 {
     for (size_t i = 0; i < core->remote_work.nodes.count; i++) {
-        node_disown(core, core->remote_work.nodes.items[i]);
+        node_force_resync(core, core->remote_work.nodes.items[i]);
     }
 }
 
 /* Renews the lists of runs if the job table might have changed. */
 static void
-nodes_refresh(struct mu_core *core)
+run_lists_refresh(struct mu_core *core)
 {
     struct mu_core_remote_work *all = &core->remote_work;
     const struct mu_jobs *jobs = &core->state.jobs;
-    struct mu_runs_stamp stamp = mu_runs_stamp_make(core);
+    struct mu_runs_stamp stamp = mu_runs_state_stamp(core);
 
     if ((jobs->runs_count == 0 && !all->had_runs) || mu_runs_stamp_is_equal(&stamp, &all->seen)) {
         return;
@@ -140,7 +140,7 @@ nodes_refresh(struct mu_core *core)
             node->runs.life = row ? mu_job_hash_boot_id(row->boot_id) : 0;
             node_wake(core, node);
         }
-        mu_runs_offer(&node->runs, &jobs->runs[i]);
+        mu_runs_add_if_assigned(&node->runs, &jobs->runs[i]);
     }
 }
 
@@ -169,7 +169,7 @@ query_send(struct mu_core *core, struct mu_remote_work_node *node, struct mu_wor
 }
 
 bool
-mu_remote_work_admit(struct mu_core *core, uint32_t node_id)
+mu_remote_work_check_send_window(struct mu_core *core, uint32_t node_id)
 {
     struct mu_remote_work_node *node = node_find(core, node_id);
 
@@ -178,12 +178,12 @@ mu_remote_work_admit(struct mu_core *core, uint32_t node_id)
         query_send(core, node, (struct mu_work_query){.is_ping = true},
                    (struct mu_remote_work_asker){0});
     }
-    return !node->is_pinging && mu_links_admit(core, node_id);
+    return !node->is_pinging && mu_links_admit_work(core, node_id);
 }
 
 /* The primitives that were probed on the node: it has seen their agents already. */
 static void
-resources_list(struct mu_core *core, uint32_t node_id, struct mu_work_query *query)
+probed_resources_list(struct mu_core *core, uint32_t node_id, struct mu_work_query *query)
 {
     const struct mu_config *config = core->state.config;
     const struct mu_state_node_history *history = mu_state_node_history(&core->state, node_id);
@@ -208,11 +208,11 @@ query_relay(struct mu_core *core, struct mu_remote_work_node *node,
     struct mu_work_query query = {.text = event->text};
 
     if (!node || node->session == 0 || node->askers_count >= MU_REMOTE_WORK_QUERIES_MAX ||
-        !mu_job_context_is_host(&core->state, node->runs.node_id)) {
+        !mu_job_context_is_job_host(&core->state, node->runs.node_id)) {
         return;
     }
     if (event->is_about_resources) {
-        resources_list(core, node->runs.node_id, &query);
+        probed_resources_list(core, node->runs.node_id, &query);
     }
     query_send(
         core, node, query,
@@ -220,7 +220,7 @@ query_relay(struct mu_core *core, struct mu_remote_work_node *node,
 }
 
 void
-mu_remote_work_query(struct mu_core *core, const struct mu_event_remote_query *event)
+mu_remote_work_relay_query(struct mu_core *core, const struct mu_event_remote_query *event)
 {
     if (event->node_id != 0) {
         query_relay(core, node_find(core, event->node_id), event);
@@ -232,7 +232,7 @@ mu_remote_work_query(struct mu_core *core, const struct mu_event_remote_query *e
 }
 
 const struct mu_runs *
-mu_remote_work_runs(const struct mu_core *core, uint32_t node_id)
+mu_remote_work_get_runs(const struct mu_core *core, uint32_t node_id)
 {
     const struct mu_remote_work_node *node = node_find(core, node_id);
 
@@ -240,19 +240,19 @@ mu_remote_work_runs(const struct mu_core *core, uint32_t node_id)
 }
 
 void
-mu_remote_work_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource)
+mu_remote_work_stop_for_resource(struct mu_core *core, uint32_t node_id, const char *resource)
 {
     struct mu_remote_work_node *node = node_find(core, node_id);
 
     if (node) {
-        nodes_refresh(core);
-        mu_runs_stop_bound(core, &node->runs, resource);
+        run_lists_refresh(core);
+        mu_runs_stop_for_resource(core, &node->runs, resource);
     }
 }
 
 /* A partition that cannot store the ends has done all it can once it knows them. */
 bool
-mu_remote_work_vacate(struct mu_core *core, uint32_t node_id)
+mu_remote_work_stop_node_runs(struct mu_core *core, uint32_t node_id)
 {
     struct mu_remote_work_node *node = node_find(core, node_id);
     bool can_store = core->state.is_quorate && core->state.is_complete;
@@ -260,7 +260,7 @@ mu_remote_work_vacate(struct mu_core *core, uint32_t node_id)
     if (!node || node->session == 0) {
         return true;
     }
-    nodes_refresh(core);
+    run_lists_refresh(core);
     mu_runs_stop(core, &node->runs, UINT64_MAX);
     for (size_t i = 0; i < node->runs.numbers.count; i++) {
         const uint64_t number = node->runs.numbers.items[i];
@@ -277,7 +277,8 @@ mu_remote_work_vacate(struct mu_core *core, uint32_t node_id)
 
 /* A run that the table does not have yet reports its end again when it is started. */
 static bool
-end_receive(struct mu_core *core, struct mu_remote_work_node *node, const struct mu_work *work)
+run_result_receive(struct mu_core *core, struct mu_remote_work_node *node,
+                   const struct mu_work *work)
 {
     const struct mu_job_run *run = mu_job_table_find_run(&core->state.jobs, work->number);
 
@@ -285,12 +286,13 @@ end_receive(struct mu_core *core, struct mu_remote_work_node *node, const struct
         return false;
     }
     if (run) {
-        mu_runs_ended(core, &node->runs,
-                      &(struct mu_event_job_end){
-                          .number = work->number,
-                          .how = work->result.how,
-                          .rc = work->result.rc,
-                          .text = mu_text_clean(&core->scratch, work->result.text, MU_TEXT_LINE)});
+        mu_runs_record_result(
+            core, &node->runs,
+            &(struct mu_event_job_end){
+                .number = work->number,
+                .how = work->result.how,
+                .rc = work->result.rc,
+                .text = mu_text_clean(&core->scratch, work->result.text, MU_TEXT_LINE)});
         node_wake(core, node);
     } else if (work->number < core->state.jobs.next_run) {
         mu_remote_work_send(core, node->runs.node_id,
@@ -339,17 +341,19 @@ mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span pa
         return NULL;
     }
     if (work.type == MU_WORK_LOAD) {
-        return mu_remote_loads_measured(core, node_id, work.bytes)
+        return mu_remote_loads_store_report(core, node_id, work.bytes)
                    ? NULL
                    : "has sent an invalid load report";
     }
     if (work.type == MU_WORK_END && core->phase != MU_CORE_ACTIVE) {
-        node_disown(core, node); /* The node repeats the end when its runs are started again. */
+        node_force_resync(core,
+                          node); /* The node repeats the end when its runs are started again. */
         return NULL;
     }
     if (work.type == MU_WORK_END) {
-        return end_receive(core, node, &work) ? NULL
-                                              : "has reported on a job run that it was not given";
+        return run_result_receive(core, node, &work)
+                   ? NULL
+                   : "has reported on a job run that it was not given";
     }
     return reply_receive(core, node, work.text) ? NULL
                                                 : "has replied to a query that it was not sent";
@@ -358,7 +362,7 @@ mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span pa
 /* ---- After each event ----------------------------------------------------------------- */
 
 static void
-sync_send(struct mu_core *core, struct mu_remote_work_node *node)
+run_list_send(struct mu_core *core, struct mu_remote_work_node *node)
 {
     node->is_synced = true;
     node->has_listed = node->runs.numbers.count > 0;
@@ -371,7 +375,7 @@ sync_send(struct mu_core *core, struct mu_remote_work_node *node)
 
 /* The checksum of the targets includes the revision, and so most changes of the policy. */
 static void
-measure_send(struct mu_core *core, struct mu_remote_work_node *node)
+load_targets_send(struct mu_core *core, struct mu_remote_work_node *node)
 {
     const struct mu_state *state = &core->state;
     uint32_t node_id = node->runs.node_id;
@@ -383,7 +387,7 @@ measure_send(struct mu_core *core, struct mu_remote_work_node *node)
                        << 1 |
                    1;
 
-    if (sum != node->measure_sum && mu_job_context_is_host(state, node_id)) {
+    if (sum != node->measure_sum && mu_job_context_is_job_host(state, node_id)) {
         measure.targets = mu_load_targets_list(state, node_id, &core->scratch);
         mu_remote_work_send(core, node_id,
                             &(struct mu_work){.type = MU_WORK_MEASURE, .measure = measure});
@@ -392,7 +396,7 @@ measure_send(struct mu_core *core, struct mu_remote_work_node *node)
 }
 
 static bool
-must_stop(const struct mu_core *core)
+must_stop_runs(const struct mu_core *core)
 {
     return mu_runs_must_stop(core) &&
            (!core->state.config->options.fencing_enabled ||
@@ -400,7 +404,7 @@ must_stop(const struct mu_core *core)
 }
 
 static void
-node_serve(struct mu_core *core, struct mu_remote_work_node *node)
+node_runs_reconcile(struct mu_core *core, struct mu_remote_work_node *node)
 {
     struct mu_runs *runs = &node->runs;
 
@@ -408,18 +412,18 @@ node_serve(struct mu_core *core, struct mu_remote_work_node *node)
     if (node->session != 0 &&
         (!node->is_synced || (node->has_listed && runs->numbers.count == 0)) &&
         !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id)) {
-        sync_send(core, node);
+        run_list_send(core, node);
     }
     if (node->session != 0 && node->measure_sum == 0) {
-        measure_send(core, node);
+        load_targets_send(core, node);
     }
     if (node->is_synced) {
-        mu_runs_start(core, runs);
+        mu_runs_start_and_stop(core, runs);
     }
-    if (must_stop(core)) {
+    if (must_stop_runs(core)) {
         mu_runs_stop(core, runs, UINT64_MAX);
     }
-    mu_runs_report(core, runs);
+    mu_runs_report_results(core, runs);
     node->due = mu_runs_deadline(core, runs);
     if (mu_instant_is_due(node->due, core->now) ||
         (runs->is_waiting && runs->prefetched == 0 && core->state.is_quorate)) {
@@ -429,7 +433,7 @@ node_serve(struct mu_core *core, struct mu_remote_work_node *node)
 
 /* Does what is not urgent, and drops the nodes that are no longer ours. */
 static void
-tick(struct mu_core *core)
+periodic_housekeeping(struct mu_core *core)
 {
     struct mu_core_remote_work *all = &core->remote_work;
     /* The expected result of a start or stop changes the targets, but not the state's version. */
@@ -457,13 +461,13 @@ tick(struct mu_core *core)
     }
     all->nodes.count = kept;
     for (size_t i = 0; is_changed && i < all->nodes.count; i++) {
-        measure_send(core, all->nodes.items[i]);
+        load_targets_send(core, all->nodes.items[i]);
     }
     mu_remote_loads_send(core);
 }
 
 void
-mu_remote_work_consider(struct mu_core *core)
+mu_remote_work_process_due(struct mu_core *core)
 {
     struct mu_core_remote_work *all = &core->remote_work;
 
@@ -473,9 +477,9 @@ mu_remote_work_consider(struct mu_core *core)
     if (core->state.is_quorate || all->unquorate_since.ms == 0) {
         all->unquorate_since.ms = core->state.is_quorate ? 0 : core->now.ms;
     }
-    nodes_refresh(core);
+    run_lists_refresh(core);
     if (mu_instant_is_due(all->tick, core->now)) {
-        tick(core);
+        periodic_housekeeping(core);
     }
     if (!mu_instant_is_due(all->due, core->now)) {
         return;
@@ -485,7 +489,7 @@ mu_remote_work_consider(struct mu_core *core)
         struct mu_remote_work_node *node = all->nodes.items[i];
 
         if (mu_instant_is_due(node->due, core->now)) {
-            node_serve(core, node);
+            node_runs_reconcile(core, node);
         }
         all->due = mu_instant_min(all->due, node->due);
     }

@@ -22,7 +22,7 @@ struct mu_remote_work_asker {
 
 struct mu_remote_work_node {
     struct mu_runs runs;
-    uint64_t session; /* See mu_links_session(). */
+    uint64_t session; /* See mu_links_session_id(). */
     struct mu_instant due;
     bool is_synced;
     bool has_listed;    /* The last SYNC has listed runs. */
@@ -47,28 +47,28 @@ struct mu_core_remote_work {
 };
 
 /* The session of a node has changed, or work is admitted there now. */
-void mu_remote_work_changed(struct mu_core *core, uint32_t node_id);
+void mu_remote_work_on_link_change(struct mu_core *core, uint32_t node_id);
 
 /* Takes the payload of a JOB frame. Returns null, or how the node has violated the protocol. */
 const char *mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span payload);
 
 /* Takes MU_EVENT_REMOTE_QUERY. */
-void mu_remote_work_query(struct mu_core *core, const struct mu_event_remote_query *event);
+void mu_remote_work_relay_query(struct mu_core *core, const struct mu_event_remote_query *event);
 
 /* Stops the runs of a node whose connection is to stop. Returns whether that is done. */
-bool mu_remote_work_vacate(struct mu_core *core, uint32_t node_id);
+bool mu_remote_work_stop_node_runs(struct mu_core *core, uint32_t node_id);
 
 /* For jobs.c. */
-const struct mu_runs *mu_remote_work_runs(const struct mu_core *core, uint32_t node_id);
-void mu_remote_work_stop_bound(struct mu_core *core, uint32_t node_id, const char *resource);
-void mu_remote_work_disown(struct mu_core *core);
+const struct mu_runs *mu_remote_work_get_runs(const struct mu_core *core, uint32_t node_id);
+void mu_remote_work_stop_for_resource(struct mu_core *core, uint32_t node_id, const char *resource);
+void mu_remote_work_force_resync(struct mu_core *core);
 
 /* For runs.c. A message without a session is dropped. */
 void mu_remote_work_send(struct mu_core *core, uint32_t node_id, const struct mu_work *work);
-bool mu_remote_work_admit(struct mu_core *core, uint32_t node_id);
+bool mu_remote_work_check_send_window(struct mu_core *core, uint32_t node_id);
 
 /* Called after every event. */
-void mu_remote_work_consider(struct mu_core *core);
+void mu_remote_work_process_due(struct mu_core *core);
 struct mu_instant mu_remote_work_deadline(const struct mu_core *core);
 
 #endif /* MU_NODE_REMOTE_WORK_H */

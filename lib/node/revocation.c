@@ -24,7 +24,7 @@ requests_list(struct mu_core *core, const struct mu_fence_lease **ret_requests)
         core->phase == MU_CORE_ENDED || mu_revocation_is_left_to_sbd(core)) {
         return 0;
     }
-    return mu_fence_lease_list(&core->state, core->node_id, &core->scratch, ret_requests);
+    return mu_fence_lease_list_requests(&core->state, core->node_id, &core->scratch, ret_requests);
 }
 
 static bool
@@ -34,7 +34,7 @@ is_same_request(const struct mu_fence_lease *a, const struct mu_fence_lease *b)
 }
 
 static void
-requests_follow(struct mu_core *core)
+requests_sync_with_state(struct mu_core *core)
 {
     struct mu_core_revocations *revocations = &core->revocations;
     const struct mu_fence_lease *requests = NULL;
@@ -114,9 +114,9 @@ result_send(struct mu_core *core, struct mu_core_revocation *revocation, const c
 }
 
 void
-mu_revocation_consider(struct mu_core *core)
+mu_revocation_sync_and_report(struct mu_core *core)
 {
-    requests_follow(core);
+    requests_sync_with_state(core);
     for (size_t i = 0; i < core->revocations.all.count; i++) {
         struct mu_core_revocation *revocation = &core->revocations.all.items[i];
         struct mu_guard_proof proof = proof_find(core, revocation);
@@ -143,7 +143,7 @@ mu_revocation_deadline(const struct mu_core *core)
 }
 
 bool
-mu_revocation_fill(const struct mu_core *core, struct mu_guard_order *order)
+mu_revocation_fill_guard_order(const struct mu_core *core, struct mu_guard_order *order)
 {
     bool is_changed = false;
     uint32_t count = 0;

@@ -27,11 +27,11 @@ struct mu_core_revocations {
 };
 
 /* Follows the state, and sends the results. Called after every event. */
-void mu_revocation_consider(struct mu_core *core);
+void mu_revocation_sync_and_report(struct mu_core *core);
 struct mu_instant mu_revocation_deadline(const struct mu_core *core);
 
 /* Writes the unanswered revocations into 'order'. Returns whether that has changed it. */
-bool mu_revocation_fill(const struct mu_core *core, struct mu_guard_order *order);
+bool mu_revocation_fill_guard_order(const struct mu_core *core, struct mu_guard_order *order);
 
 /* Returns whether an SBD fence device runs its agent here, because the daemon sbd is running. */
 bool mu_revocation_is_left_to_sbd(const struct mu_core *core);

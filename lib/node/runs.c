@@ -10,7 +10,7 @@
 #include "replica/job_context.h"
 
 struct mu_runs_stamp
-mu_runs_stamp_make(const struct mu_core *core)
+mu_runs_state_stamp(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
@@ -29,7 +29,7 @@ mu_runs_stamp_is_equal(const struct mu_runs_stamp *a, const struct mu_runs_stamp
 }
 
 void
-mu_runs_offer(struct mu_runs *runs, const struct mu_job_run *run)
+mu_runs_add_if_assigned(struct mu_runs *runs, const struct mu_job_run *run)
 {
     if (run->node_id == runs->node_id && run->life == runs->life) {
         *mu_vec_add(runs->arena, &runs->numbers) = run->number;
@@ -37,7 +37,7 @@ mu_runs_offer(struct mu_runs *runs, const struct mu_job_run *run)
 }
 
 void
-mu_runs_disown(struct mu_runs *runs)
+mu_runs_reset_tracking(struct mu_runs *runs)
 {
     runs->last_started = 0;
     runs->prefetched = 0;
@@ -58,7 +58,7 @@ is_local_node(const struct mu_core *core, const struct mu_runs *runs)
 }
 
 static void
-binding_remove(struct mu_runs *runs, uint64_t number)
+resource_binding_remove(struct mu_runs *runs, uint64_t number)
 {
     for (size_t i = runs->bindings.count; i > 0; i--) {
         if (runs->bindings.items[i - 1].number == number) {
@@ -71,7 +71,7 @@ binding_remove(struct mu_runs *runs, uint64_t number)
 
 /* Returns false if the run was ordered to stop before. */
 static bool
-stop_record(struct mu_runs *runs, uint64_t number)
+stop_request_record(struct mu_runs *runs, uint64_t number)
 {
     if (MU_ANY(stop, runs->stops.items, runs->stops.count, *stop == number)) {
         return false;
@@ -83,7 +83,7 @@ stop_record(struct mu_runs *runs, uint64_t number)
 static void
 run_stop(struct mu_core *core, struct mu_runs *runs, uint64_t number)
 {
-    if (!stop_record(runs, number)) {
+    if (!stop_request_record(runs, number)) {
         return;
     }
     if (is_local_node(core, runs)) {
@@ -100,7 +100,7 @@ mu_runs_is_exempt_from_stop(const struct mu_core *core, uint64_t number)
     const struct mu_job_run *run = mu_job_table_find_run(&core->state.jobs, number);
     const struct mu_state_node *node = run ? mu_state_find_node(&core->state, run->node_id) : NULL;
 
-    return node && mu_update_is_command(&core->state.jobs.update, run->job) &&
+    return node && mu_update_is_command_job(&core->state.jobs.update, run->job) &&
            !(node->is_remote && node->remote.lease_ms > 0);
 }
 
@@ -118,7 +118,7 @@ mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last)
 /* The coordinator orders these runs to stop as well, but only after a majority has stored
  * that order. By then the resource would be gone. */
 void
-mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resource)
+mu_runs_stop_for_resource(struct mu_core *core, struct mu_runs *runs, const char *resource)
 {
     const struct mu_config *config = core->state.config;
     const struct mu_jobs *jobs = &core->state.jobs;
@@ -192,7 +192,8 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
                                    .memory_limit_mib = memory_limit_mib};
     } else {
         struct mu_work work = {.type = MU_WORK_BEGIN,
-                               .is_stopping = is_stopping && stop_record(runs, run->number)};
+                               .is_stopping =
+                                   is_stopping && stop_request_record(runs, run->number)};
 
         (void)mu_job_order_make(job, run, mu_state_find_node(&core->state, run->node_id)->name,
                                 &core->scratch, &work.order);
@@ -203,8 +204,8 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
         run_stop(core, runs, run->number);
     }
     runs->last_started = run->number;
-    mu_wave_add(&runs->wave, runs->arena, run->number, core->now);
-    binding_remove(runs, run->number);
+    mu_wave_add_started_run(&runs->wave, runs->arena, run->number, core->now);
+    resource_binding_remove(runs, run->number);
     if (*job->resource) {
         struct mu_runs_binding *binding = mu_vec_add(runs->arena, &runs->bindings);
 
@@ -215,7 +216,7 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
 
 /* Returns the runs that wait for a CPU or, once they have waited too long, the surplus. */
 static struct mu_job_prefetch
-prefetch_find(struct mu_core *core, struct mu_runs *runs)
+prefetched_runs_find(struct mu_core *core, struct mu_runs *runs)
 {
     const struct mu_load *load = load_find(core, runs);
     uint64_t *finished = mu_arena_new(&core->scratch, uint64_t, runs->ends.count + 1);
@@ -231,7 +232,7 @@ prefetch_find(struct mu_core *core, struct mu_runs *runs)
     for (size_t i = 0; i < runs->ends.count; i++) {
         finished[i] = runs->ends.items[i].number;
     }
-    prefetch = mu_job_prefetch_find(&core->state.jobs, &node);
+    prefetch = mu_job_prefetch_find_runs(&core->state.jobs, &node);
     runs->is_prefetch_over |=
         runs->prefetched > 0 && mu_instant_is_due(runs->prefetch_until, core->now);
     if (runs->is_prefetch_over) {
@@ -242,15 +243,15 @@ prefetch_find(struct mu_core *core, struct mu_runs *runs)
 }
 
 static bool
-is_admitted(struct mu_core *core, const struct mu_runs *runs)
+may_launch_runs(struct mu_core *core, const struct mu_runs *runs)
 {
     return mu_execution_may_begin(core) &&
-           (is_local_node(core, runs) ? mu_arming_admit(core)
-                                      : mu_remote_work_admit(core, runs->node_id));
+           (is_local_node(core, runs) ? mu_arming_admit_work(core)
+                                      : mu_remote_work_check_send_window(core, runs->node_id));
 }
 
 void
-mu_runs_start(struct mu_core *core, struct mu_runs *runs)
+mu_runs_start_and_stop(struct mu_core *core, struct mu_runs *runs)
 {
     const struct mu_jobs *jobs = &core->state.jobs;
     uint64_t last_started = runs->last_started;
@@ -260,7 +261,7 @@ mu_runs_start(struct mu_core *core, struct mu_runs *runs)
                      !core->execution.is_fenced && core->state.is_quorate &&
                      !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id);
     struct mu_job_prefetch prefetch =
-        may_begin ? prefetch_find(core, runs) : (struct mu_job_prefetch){0};
+        may_begin ? prefetched_runs_find(core, runs) : (struct mu_job_prefetch){0};
 
     runs->first_fresh = runs->first_fresh != 0 ? runs->first_fresh : jobs->next_run;
     runs->is_waiting = false;
@@ -272,7 +273,7 @@ mu_runs_start(struct mu_core *core, struct mu_runs *runs)
             if (is_stopping) {
                 run_stop(core, runs, run->number);
             }
-        } else if (may_begin && run->number != prefetch.first && is_admitted(core, runs)) {
+        } else if (may_begin && run->number != prefetch.first && may_launch_runs(core, runs)) {
             run_start(core, runs, run,
                       is_stopping || (prefetch.surplus != 0 && run->number >= prefetch.surplus &&
                                       run->number >= runs->first_fresh));
@@ -298,19 +299,21 @@ mu_runs_has_ended(const struct mu_runs *runs, uint64_t number)
 }
 
 void
-mu_runs_ended(struct mu_core *core, struct mu_runs *runs, const struct mu_event_job_end *end)
+mu_runs_record_result(struct mu_core *core, struct mu_runs *runs,
+                      const struct mu_event_job_end *end)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, runs->node_id);
     uint32_t processors = node && node->is_remote ? node->remote.processors : core->processors;
     struct mu_runs_end *kept;
 
-    binding_remove(runs, end->number);
+    resource_binding_remove(runs, end->number);
     if (mu_runs_has_ended(runs, end->number)) {
         return;
     }
     /* A run that waits for a CPU joins the wave in this step. */
-    mu_wave_end(&runs->wave, end->number,
-                processors > runs->prefetched ? processors - runs->prefetched : 0, core->now);
+    mu_wave_remove_finished_run(&runs->wave, end->number,
+                                processors > runs->prefetched ? processors - runs->prefetched : 0,
+                                core->now);
     kept = mu_vec_add(runs->arena, &runs->ends);
     kept->number = end->number;
     kept->at = core->now;
@@ -320,7 +323,7 @@ mu_runs_ended(struct mu_core *core, struct mu_runs *runs, const struct mu_event_
 }
 
 static void
-end_release(struct mu_core *core, const struct mu_runs *runs, uint64_t number)
+run_result_acknowledge(struct mu_core *core, const struct mu_runs *runs, uint64_t number)
 {
     if (is_local_node(core, runs)) {
         mu_core_add(core, MU_EFFECT_JOB_TAKEN)->job.number = number;
@@ -332,7 +335,7 @@ end_release(struct mu_core *core, const struct mu_runs *runs, uint64_t number)
 
 /* Returns the cluster's time of an end that has waited to be reported; otherwise 0. */
 static int64_t
-late_time_ms(const struct mu_core *core, const struct mu_runs_end *end)
+delayed_result_wall_ms(const struct mu_core *core, const struct mu_runs_end *end)
 {
     int64_t age_ms = core->now.ms - end->at.ms;
 
@@ -341,7 +344,7 @@ late_time_ms(const struct mu_core *core, const struct mu_runs_end *end)
 
 /* While the node has tasks in stock, one commit can serve several ends. */
 static bool
-may_report(const struct mu_core *core, const struct mu_runs *runs)
+may_report_results(const struct mu_core *core, const struct mu_runs *runs)
 {
     return core->state.is_complete && runs->prefetched <= 1;
 }
@@ -349,13 +352,13 @@ may_report(const struct mu_core *core, const struct mu_runs *runs)
 /* A run that the table no longer has is finished, but only a complete state proves that. An entry
  * committed under another state might still be a proposal in this one. */
 void
-mu_runs_report(struct mu_core *core, struct mu_runs *runs)
+mu_runs_report_results(struct mu_core *core, struct mu_runs *runs)
 {
     bool is_due = mu_instant_is_due(runs->wave.due, core->now);
     struct mu_body_jobs body = {0};
     size_t kept = 0;
 
-    if (runs->ends.count == 0 || !may_report(core, runs)) {
+    if (runs->ends.count == 0 || !may_report_results(core, runs)) {
         return;
     }
     body.entries = mu_arena_new(&core->scratch, struct mu_job_entry,
@@ -366,7 +369,7 @@ mu_runs_report(struct mu_core *core, struct mu_runs *runs)
         bool is_running = mu_job_table_find_run(&core->state.jobs, end->number) != NULL;
 
         if (!is_running && (end->sent.ms != 0 || !core->state.proposal.is_present)) {
-            end_release(core, runs, end->number);
+            run_result_acknowledge(core, runs, end->number);
             continue;
         }
         if (is_running && body.entries_count < MU_RUNS_ENTRIES_MAX &&
@@ -374,7 +377,7 @@ mu_runs_report(struct mu_core *core, struct mu_runs *runs)
             end->sent = core->now;
             body.entries[body.entries_count++] =
                 (struct mu_job_entry){.type = MU_JOB_ENTRY_END,
-                                      .wall_ms = late_time_ms(core, end),
+                                      .wall_ms = delayed_result_wall_ms(core, end),
                                       .number = end->number,
                                       .how = end->how,
                                       .rc = end->rc,
@@ -395,7 +398,7 @@ mu_runs_deadline(const struct mu_core *core, const struct mu_runs *runs)
     struct mu_instant deadline = MU_INSTANT_NEVER;
     bool is_active = core->phase == MU_CORE_ACTIVE;
 
-    for (size_t i = 0; is_active && may_report(core, runs) && i < runs->ends.count; i++) {
+    for (size_t i = 0; is_active && may_report_results(core, runs) && i < runs->ends.count; i++) {
         struct mu_instant sent = runs->ends.items[i].sent;
 
         if (sent.ms != 0) { /* Else it waits for a message that is under way. */

@@ -64,23 +64,24 @@ struct mu_runs {
     struct mu_instant prefetch_until; /* When they start anyway. */
 };
 
-struct mu_runs_stamp mu_runs_stamp_make(const struct mu_core *core);
+struct mu_runs_stamp mu_runs_state_stamp(const struct mu_core *core);
 bool mu_runs_stamp_is_equal(const struct mu_runs_stamp *a, const struct mu_runs_stamp *b);
 
 /* Adds 'run' to 'numbers' if it belongs there. The owner empties and refills 'numbers' whenever
  * the stamp changes. */
-void mu_runs_offer(struct mu_runs *runs, const struct mu_job_run *run);
+void mu_runs_add_if_assigned(struct mu_runs *runs, const struct mu_job_run *run);
 
 /* Starts what is new, and stops what has to end. It is due after 'numbers' was refilled, and
  * for as long as 'is_waiting' is set. */
-void mu_runs_start(struct mu_core *core, struct mu_runs *runs);
+void mu_runs_start_and_stop(struct mu_core *core, struct mu_runs *runs);
 
 /* Takes the end of a run; it may come repeatedly. */
-void mu_runs_ended(struct mu_core *core, struct mu_runs *runs, const struct mu_event_job_end *end);
+void mu_runs_record_result(struct mu_core *core, struct mu_runs *runs,
+                           const struct mu_event_job_end *end);
 bool mu_runs_has_ended(const struct mu_runs *runs, uint64_t number);
 
 /* Multicasts the ends that are due, and releases those that the table has. */
-void mu_runs_report(struct mu_core *core, struct mu_runs *runs);
+void mu_runs_report_results(struct mu_core *core, struct mu_runs *runs);
 struct mu_instant mu_runs_deadline(const struct mu_core *core, const struct mu_runs *runs);
 
 /* Stops the runs up to the number 'last'. */
@@ -90,12 +91,12 @@ void mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last);
  * except on a remote node that would reset itself if its lease ended during a run. */
 bool mu_runs_is_exempt_from_stop(const struct mu_core *core, uint64_t number);
 /* Stops the runs that are bound to the instance 'resource', or to its group or clone. */
-void mu_runs_stop_bound(struct mu_core *core, struct mu_runs *runs, const char *resource);
+void mu_runs_stop_for_resource(struct mu_core *core, struct mu_runs *runs, const char *resource);
 
 /* Whether no-quorum-policy requires that runs stop. */
 bool mu_runs_must_stop(const struct mu_core *core);
 
 /* Discards what was ordered, so that all is ordered again. */
-void mu_runs_disown(struct mu_runs *runs);
+void mu_runs_reset_tracking(struct mu_runs *runs);
 
 #endif /* MU_NODE_RUNS_H */

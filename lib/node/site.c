@@ -29,28 +29,28 @@ mu_site_copy(struct mu_arena *arena, const struct mu_site *site)
 
 /* A cluster that only sets self-fencing does not depend on a file that sbd has left behind. */
 static bool
-is_from_sbd(const struct mu_lease_policy *policy)
+uses_sbd_settings(const struct mu_lease_policy *policy)
 {
     return policy->disk_device != MU_CONFIG_NONE || policy->least_ms != 0;
 }
 
 static int64_t
-outage_ms(const struct mu_site *site, const struct mu_lease_policy *policy)
+tolerated_outage_ms(const struct mu_site *site, const struct mu_lease_policy *policy)
 {
     int64_t least_ms = site->detection_ms;
 
     if (policy->outage_ms > 0) {
         return policy->outage_ms;
     }
-    if (is_from_sbd(policy) && site->sbd_timeout_ms > least_ms) {
+    if (uses_sbd_settings(policy) && site->sbd_timeout_ms > least_ms) {
         least_ms = site->sbd_timeout_ms;
     }
     return mu_guard_default_outage_ms(least_ms);
 }
 
 static const char *
-nodes_add(struct mu_arena *arena, const struct mu_site *site, bool has_witness,
-          struct mu_guard_terms *terms)
+node_voters_add(struct mu_arena *arena, const struct mu_site *site, bool has_witness,
+                struct mu_guard_terms *terms)
 {
     struct mu_votes_node *nodes = mu_arena_new(arena, struct mu_votes_node, site->nodes_count + 1);
     const struct mu_votes votes = {.nodes = nodes,
@@ -92,7 +92,7 @@ nodes_add(struct mu_arena *arena, const struct mu_site *site, bool has_witness,
 }
 
 static const char *
-owner_find(const struct mu_guard_terms *terms, const struct mu_witness_address *address)
+voter_name_by_address(const struct mu_guard_terms *terms, const struct mu_witness_address *address)
 {
     for (uint32_t i = 0; i < terms->voters_count; i++) {
         for (uint32_t k = 0; k < terms->voters[i].addresses_count; k++) {
@@ -114,11 +114,11 @@ witness_add(struct mu_arena *arena, const char *text, struct mu_guard_terms *ter
     if (fault) {
         return mu_text_make(arena, "invalid self-fencing-witness: \"%s\" %s", text, fault);
     }
-    if (owner_find(terms, &address)) {
+    if (voter_name_by_address(terms, &address)) {
         return mu_text_make(arena,
                             "self-fencing-witness is an address of node \"%s\"; run the witness "
                             "on a machine outside the cluster",
-                            owner_find(terms, &address));
+                            voter_name_by_address(terms, &address));
     }
     terms->voters_count++;
     *voter = (struct mu_guard_voter){.id = MU_GUARD_WITNESS_ID,
@@ -160,7 +160,7 @@ disks_add(struct mu_arena *arena, const struct mu_site *site, const struct mu_le
 }
 
 static const char *
-obstacle_find(const struct mu_site *site, const struct mu_lease_policy *policy)
+arming_obstacle_find(const struct mu_site *site, const struct mu_lease_policy *policy)
 {
     if (site->is_sbd_running) {
         return "the daemon sbd runs on this node; to use leases instead, see \"muster cluster "
@@ -169,34 +169,34 @@ obstacle_find(const struct mu_site *site, const struct mu_lease_policy *policy)
     if (site->fault) {
         return site->fault;
     }
-    if (site->sbd_fault && is_from_sbd(policy)) {
+    if (site->sbd_fault && uses_sbd_settings(policy)) {
         return site->sbd_fault;
     }
     if (site->is_last_man_standing && policy->disk_device == MU_CONFIG_NONE) {
         return "last_man_standing keeps a minority quorate, but a minority has no lease; remove "
                "it from corosync.conf, or add an SBD disk";
     }
-    return outage_ms(site, policy) > MU_GUARD_OUTAGE_MS_MAX
+    return tolerated_outage_ms(site, policy) > MU_GUARD_OUTAGE_MS_MAX
                ? "the outage to survive is longer than 1 h; set self-fencing-outage"
                : NULL;
 }
 
 const char *
-mu_site_make_terms(struct mu_arena *arena, const struct mu_site *site,
-                   const struct mu_lease_policy *policy, uint32_t self_id,
-                   struct mu_guard_terms *ret_terms)
+mu_site_make_lease_terms(struct mu_arena *arena, const struct mu_site *site,
+                         const struct mu_lease_policy *policy, uint32_t self_id,
+                         struct mu_guard_terms *ret_terms)
 {
-    const char *fault = obstacle_find(site, policy);
+    const char *fault = arming_obstacle_find(site, policy);
 
     *ret_terms = (struct mu_guard_terms){.self_id = self_id,
                                          .cluster = site->cluster,
                                          .key = site->key,
-                                         .outage_ms = outage_ms(site, policy)};
+                                         .outage_ms = tolerated_outage_ms(site, policy)};
     if (!fault) {
         fault = disks_add(arena, site, policy, ret_terms);
     }
     if (!fault) {
-        fault = nodes_add(arena, site, policy->witness != NULL, ret_terms);
+        fault = node_voters_add(arena, site, policy->witness != NULL, ret_terms);
     }
     if (!fault && policy->witness) {
         fault = witness_add(arena, policy->witness, ret_terms);

@@ -47,9 +47,9 @@ const struct mu_site *mu_site_copy(struct mu_arena *arena, const struct mu_site 
 
 /* Makes the terms of node 'self_id'. Returns null, or why there can be none: cause and remedy,
  * borrowed from 'site' or on 'arena'. The terms then have no voters. */
-const char *mu_site_make_terms(struct mu_arena *arena, const struct mu_site *site,
-                               const struct mu_lease_policy *policy, uint32_t self_id,
-                               struct mu_guard_terms *ret_terms);
+const char *mu_site_make_lease_terms(struct mu_arena *arena, const struct mu_site *site,
+                                     const struct mu_lease_policy *policy, uint32_t self_id,
+                                     struct mu_guard_terms *ret_terms);
 
 /* Returns how long a fencing by lease takes at least. */
 int64_t mu_site_min_fencing_ms(const struct mu_site *site, const struct mu_lease_policy *policy);

@@ -386,17 +386,17 @@ mu_storage_compare(struct mu_core *core)
         (record.revisions.count > 0 &&
          (own != theirs || record.index + MU_REVISION_AGENTS_MAX > core->state.config_index ||
           record.revisions.items[record.revisions.count - 1].author.writer != MU_WRITER_AGENT) &&
-         mu_conflict_check(core, record.xml, &record.revisions)) ||
+         mu_conflict_check_config(core, record.xml, &record.revisions)) ||
         own != theirs;
     if (core->storage.record.is_superseded) {
-        mu_conflict_note_jobs(core, lost_jobs_describe(core, &(struct mu_span){0}));
+        mu_conflict_record_lost_jobs(core, lost_jobs_describe(core, &(struct mu_span){0}));
     }
 }
 
 void
 mu_storage_load(struct mu_core *core, bool is_forced)
 {
-    const struct mu_span fallback = is_forced ? mu_fallback_find(core) : (struct mu_span){0};
+    const struct mu_span fallback = is_forced ? mu_fallback_get_if_newer(core) : (struct mu_span){0};
     const struct mu_span bytes = fallback.size > 0 ? fallback : core->storage.record.bytes;
     struct record record = {0};
     struct mu_state *state = &core->state;
@@ -552,7 +552,7 @@ kept_encode(struct mu_core *core)
     uint32_t locks = 0;
 
     kept->remotes = mu_remotes_saved_make(&state, &core->scratch);
-    reserved = mu_removed_reserve(&state);
+    reserved = mu_removed_reserved_disk_size(&state);
     size = mu_remotes_saved_size(&kept->remotes) + reserved;
     while (tickets < state.tickets_count) {
         size += mu_ticket_size(&state.tickets[tickets]);
@@ -919,7 +919,7 @@ backlog_persist(struct mu_core *core)
     const struct mu_state *state = &core->state;
     const struct mu_core_record *record = &core->storage.record;
     struct mu_backlog_batches missed =
-        mu_backlog_find(&core->storage.backlog, state, record->place.index);
+        mu_backlog_batches_after(&core->storage.backlog, state, record->place.index);
 
     if (missed.count == 0 || record->is_superseded || record->place.epoch != state->epoch ||
         !may_step(core) || (state->proposal.is_present && !state->proposal.is_jobs)) {
@@ -1121,7 +1121,7 @@ mu_storage_consider(struct mu_core *core)
     struct promise promise;
 
     if (core->phase == MU_CORE_ACTIVE) {
-        mu_backlog_update(&core->storage.backlog, &core->state, core->storage.record.place.index);
+        mu_backlog_record_proposal(&core->storage.backlog, &core->state, core->storage.record.place.index);
     } else {
         mu_backlog_clear(&core->storage.backlog);
     }
@@ -1199,7 +1199,7 @@ config_answered(struct mu_core *core, int error)
     core->storage.is_dropping = false;
     core->storage.is_saving = false;
     if (is_saving && error == 0) {
-        mu_conflict_saved(core, core->storage.is_saving_jobs);
+        mu_conflict_on_copy_saved(core, core->storage.is_saving_jobs);
         return;
     }
     if (error == 0) {

@@ -79,7 +79,7 @@ mu_ticket_commit_start(struct mu_core *core, struct mu_outbox_entry *entry)
 {
     entry->ticket.change = entry->body;
     change_start(core, entry);
-    if (entry->ticket.undo && mu_ticket_has_barrier(&core->state)) {
+    if (entry->ticket.undo && mu_ticket_supports_barrier(&core->state)) {
         barrier_start(core, entry, MU_TICKET_STAGE_PREPARE);
     }
 }
@@ -104,7 +104,7 @@ failure_describe(struct mu_arena *arena, const struct mu_ticket_commit *commit, 
 }
 
 static void
-finish(struct mu_core *core, struct mu_outbox_entry *entry, int error, const char *text)
+commit_finish(struct mu_core *core, struct mu_outbox_entry *entry, int error, const char *text)
 {
     const struct mu_body_request change = change_decode(core, entry);
 
@@ -144,13 +144,13 @@ mu_ticket_commit_advance(struct mu_core *core, struct mu_outbox_entry *entry, in
                          const char *cause)
 {
     if (error != 0) {
-        finish(core, entry, error, cause);
+        commit_finish(core, entry, error, cause);
     } else if (is_change_due(core, entry)) {
         change_start(core, entry);
     } else if (entry->ticket.stage == MU_TICKET_STAGE_CHANGE &&
-               mu_ticket_has_barrier(&core->state)) {
+               mu_ticket_supports_barrier(&core->state)) {
         barrier_start(core, entry, MU_TICKET_STAGE_COMMIT);
     } else {
-        finish(core, entry, 0, "done");
+        commit_finish(core, entry, 0, "done");
     }
 }

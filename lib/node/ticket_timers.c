@@ -10,7 +10,7 @@ static const int64_t RESEND_MS = 2000;
 
 /* One clock that is ahead shortens no lease, and none that is behind prolongs it. */
 static int64_t
-remaining_ms(const struct mu_core *core, const struct mu_ticket_timer *timer)
+lease_remaining_ms(const struct mu_core *core, const struct mu_ticket_timer *timer)
 {
     int64_t now_ms = core->wall_ms < core->state.wall_ms ? core->wall_ms : core->state.wall_ms;
     int64_t granted_ms = timer->record.granted_s * 1000;
@@ -30,10 +30,10 @@ timer_update(const struct mu_core *core, struct mu_ticket_timer *timer,
         timer->record.was_leased = former.was_leased;
     } else if (mu_ticket_has_lease(ticket)) {
         timer->record.was_leased = true;
-        timer->due = mu_instant_after(core->now, remaining_ms(core, timer));
+        timer->due = mu_instant_after(core->now, lease_remaining_ms(core, timer));
     } else if (mu_state_level(&core->state) < MU_FEATURE_TICKET_COMMIT &&
                former.expiry_s != timer->record.expiry_s &&
-               mu_ticket_is_late(former, timer->record)) {
+               mu_ticket_is_late_grant(former, timer->record)) {
         /* Older members accept a late grant. An administrator's grant keeps "expires". */
         timer->record.was_leased = true;
         timer->due = core->now;
@@ -58,7 +58,7 @@ timer_get(struct mu_core *core, const struct mu_status_ticket *ticket)
 }
 
 static void
-lease_check(struct mu_core *core, const struct mu_status_ticket *ticket)
+lease_expiry_check(struct mu_core *core, const struct mu_status_ticket *ticket)
 {
     struct mu_ticket_timer *timer = timer_get(core, ticket);
 
@@ -76,7 +76,7 @@ lease_check(struct mu_core *core, const struct mu_status_ticket *ticket)
 }
 
 void
-mu_ticket_timers_consider(struct mu_core *core)
+mu_ticket_timers_check_expiry(struct mu_core *core)
 {
     struct mu_core_ticket_timers *timers = &core->ticket_timers;
     size_t count = 0;
@@ -86,7 +86,7 @@ mu_ticket_timers_consider(struct mu_core *core)
     }
     for (uint32_t i = 0; i < core->state.tickets_count; i++) {
         if (mu_ticket_expiry_s(&core->state.tickets[i]) != INT64_MAX) {
-            lease_check(core, &core->state.tickets[i]);
+            lease_expiry_check(core, &core->state.tickets[i]);
         }
     }
     for (size_t i = 0; i < timers->all.count; i++) {

@@ -25,6 +25,6 @@ struct mu_core_ticket_timers {
 };
 
 /* Called after every event. */
-void mu_ticket_timers_consider(struct mu_core *core);
+void mu_ticket_timers_check_expiry(struct mu_core *core);
 
 #endif /* MU_NODE_TICKET_TIMERS_H */

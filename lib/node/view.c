@@ -53,7 +53,7 @@ state_give_up(struct mu_core *core)
     mu_applied_mark_replaced(core);
     mu_conflict_reset(core);
     mu_execution_disown(core);
-    mu_jobs_disown(core);
+    mu_jobs_reset_run_tracking(core);
     mu_outbox_forget_results(core);
 }
 
@@ -93,14 +93,14 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     }
     if (stayed < core->membership.ring_nodes_count ||
         event->ring_nodes_count >= core->nodelist_count) {
-        mu_force_end(core);
+        mu_force_clear_forced_quorum(core);
     }
     if (stayed != core->membership.ring_nodes_count ||
         event->ring_nodes_count != core->membership.ring_nodes_count) {
         mu_force_cancel(core);
     }
     core->membership.has_ring = true;
-    mu_lease_note_ring(&core->lease);
+    mu_lease_on_ring_change(&core->lease);
     core->membership.ring = event->ring;
     core->membership.ring_started = core->now;
     if (event->is_contested) {
@@ -642,7 +642,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     if (own && own->state == MU_NODE_STATE_PENDING) {
         join_finish(core); /* A ring came between the state and its receipt. */
     }
-    mu_migration_consider(core, mu_agents_find(core, core->node_id));
+    mu_migration_retry_or_abort(core, mu_agents_find_for_node(core, core->node_id));
     mu_outbox_resend(core, true);
 }
 
@@ -764,7 +764,7 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
         return;
     }
     core->membership.is_decided = true;
-    mu_applied_add(core, (struct mu_applied_message){MU_MSG_VIEW, view.source_id, core->incarnation,
+    mu_applied_add_message(core, (struct mu_applied_message){MU_MSG_VIEW, view.source_id, core->incarnation,
                                                      body});
     view_enter(core, &view);
 }

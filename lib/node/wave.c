@@ -4,13 +4,15 @@
 #include <stdbool.h>
 
 void
-mu_wave_add(struct mu_wave *wave, struct mu_arena *arena, uint64_t number, struct mu_instant now)
+mu_wave_add_started_run(struct mu_wave *wave, struct mu_arena *arena, uint64_t number,
+                        struct mu_instant now)
 {
     *mu_vec_add(arena, &wave->runs) = (struct mu_wave_run){.number = number, .started = now};
 }
 
 void
-mu_wave_end(struct mu_wave *wave, uint64_t number, uint32_t processors, struct mu_instant now)
+mu_wave_remove_finished_run(struct mu_wave *wave, uint64_t number, uint32_t processors,
+                            struct mu_instant now)
 {
     bool is_of_wave = false;
     size_t kept = 0;

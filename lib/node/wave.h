@@ -31,10 +31,11 @@ struct mu_wave {
     struct mu_instant latest;        /* The limit for 'due'. */
 };
 
-void mu_wave_add(struct mu_wave *wave, struct mu_arena *arena, uint64_t number,
-                 struct mu_instant now);
+void mu_wave_add_started_run(struct mu_wave *wave, struct mu_arena *arena, uint64_t number,
+                             struct mu_instant now);
 
 /* Removes a run that has ended, and sets 'due'. */
-void mu_wave_end(struct mu_wave *wave, uint64_t number, uint32_t processors, struct mu_instant now);
+void mu_wave_remove_finished_run(struct mu_wave *wave, uint64_t number, uint32_t processors,
+                                 struct mu_instant now);
 
 #endif /* MU_NODE_WAVE_H */

@@ -13,41 +13,42 @@
 
 /* A connection needs no fencing of its executor before it starts elsewhere. */
 static bool
-is_exempt(const struct mu_agent_spec *agent)
+is_fence_or_connection_agent(const struct mu_agent_spec *agent)
 {
     return strcmp(agent->class_name, "stonith") == 0 ||
            mu_config_is_connection(agent->provider, agent->type);
 }
 
 bool
-mu_work_is_launch(const struct mu_pending_op *op)
+mu_work_is_activating_op(const struct mu_pending_op *op)
 {
     return (op->task == MU_TASK_START || op->task == MU_TASK_PROMOTE ||
             op->task == MU_TASK_MIGRATE_TO || op->task == MU_TASK_MIGRATE_FROM) &&
-           !is_exempt(&op->agent);
+           !is_fence_or_connection_agent(&op->agent);
 }
 
 /* SOME outweighs UNKNOWN, which outweighs NONE. */
 static enum mu_guard_work
-join(enum mu_guard_work a, enum mu_guard_work b)
+workloads_combine(enum mu_guard_work a, enum mu_guard_work b)
 {
     return a == MU_GUARD_WORK_NONE || b == MU_GUARD_WORK_SOME ? b : a;
 }
 
 static enum mu_guard_work
-pending_assess(const struct mu_state *state, const struct mu_state_node *node)
+workload_of_pending_ops(const struct mu_state *state, const struct mu_state_node *node)
 {
     enum mu_guard_work work = MU_GUARD_WORK_NONE;
 
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *op = &state->pending_ops[i];
 
-        if (op->task == MU_TASK_MIGRATE_TO && !is_exempt(&op->agent) &&
+        if (op->task == MU_TASK_MIGRATE_TO && !is_fence_or_connection_agent(&op->agent) &&
             strcmp(op->migrate_target, node->name) == 0) {
             return MU_GUARD_WORK_SOME;
         }
-        if (op->node_id == node->id && !is_exempt(&op->agent)) {
-            work = join(work, mu_work_is_launch(op) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_UNKNOWN);
+        if (op->node_id == node->id && !is_fence_or_connection_agent(&op->agent)) {
+            work = workloads_combine(work, mu_work_is_activating_op(op) ? MU_GUARD_WORK_SOME
+                                                                        : MU_GUARD_WORK_UNKNOWN);
         }
     }
     for (uint32_t i = 0; i < state->moves_count; i++) {
@@ -60,7 +61,7 @@ pending_assess(const struct mu_state *state, const struct mu_state_node *node)
 
 /* A live migration leaves its row on the source, so the rows of all nodes count. */
 static enum mu_guard_work
-history_assess(const struct mu_state *state, const struct mu_state_node *node)
+workload_of_history(const struct mu_state *state, const struct mu_state_node *node)
 {
     struct mu_state_history_cursor cursor = {0};
     enum mu_guard_work work = MU_GUARD_WORK_NONE;
@@ -72,9 +73,9 @@ history_assess(const struct mu_state *state, const struct mu_state_node *node)
         if (row->slot != MU_SLOT_LAST) {
             continue;
         }
-        if (row->node_id == node->id && !is_exempt(&row->agent)) {
+        if (row->node_id == node->id && !is_fence_or_connection_agent(&row->agent)) {
             hold = mu_evidence_get_activity(state, row);
-        } else if (*row->migrate_target && !is_exempt(&row->agent) &&
+        } else if (*row->migrate_target && !is_fence_or_connection_agent(&row->agent) &&
                    strcmp(row->migrate_target, node->name) == 0) {
             hold = mu_safety_hold(state, node, row->op.resource);
         }
@@ -105,7 +106,7 @@ has_history(const struct mu_state *state, uint32_t node_id, const char *id)
 
     return (at < history->count &&
             instance_compare(history->rows[at].op.resource, id, length) == 0) ||
-           mu_evidence_find_last(state, node_id, id) != NULL;
+           mu_evidence_find_last_op(state, node_id, id) != NULL;
 }
 
 /* Only the scheduler knows where resource-discovery allows a probe. */
@@ -136,7 +137,7 @@ is_probe_certain(const struct mu_state *state, uint32_t primitive)
 }
 
 static bool
-is_probed(const struct mu_state *state, uint32_t node_id)
+are_all_resources_probed(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_config *config = state->config;
     bool is_probe_due = may_probe_follow(state, node_id);
@@ -157,7 +158,7 @@ is_probed(const struct mu_state *state, uint32_t node_id)
 }
 
 enum mu_guard_work
-mu_work_assess(const struct mu_state *state, uint32_t node_id)
+mu_work_assess_node(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
     enum mu_guard_work work;
@@ -169,11 +170,14 @@ mu_work_assess(const struct mu_state *state, uint32_t node_id)
     if (!node || (node->state != MU_NODE_STATE_ACTIVE && node->state != MU_NODE_STATE_LEAVING)) {
         return MU_GUARD_WORK_UNKNOWN;
     }
-    work = mu_safety_has_runs(state, node_id) ? MU_GUARD_WORK_SOME : pending_assess(state, node);
+    work = mu_safety_has_runs(state, node_id) ? MU_GUARD_WORK_SOME
+                                              : workload_of_pending_ops(state, node);
     if (work != MU_GUARD_WORK_SOME) {
-        work = join(work, history_assess(state, node));
+        work = workloads_combine(work, workload_of_history(state, node));
     }
-    return work == MU_GUARD_WORK_NONE && !is_probed(state, node_id) ? MU_GUARD_WORK_UNKNOWN : work;
+    return work == MU_GUARD_WORK_NONE && !are_all_resources_probed(state, node_id)
+               ? MU_GUARD_WORK_UNKNOWN
+               : work;
 }
 
 bool
@@ -212,7 +216,8 @@ mu_work_list_busy_nodes(struct mu_arena *arena, const struct mu_state *state)
         }
     }
     while ((row = mu_state_next_history(state, &cursor))) {
-        if (row->slot == MU_SLOT_LAST && *row->migrate_target && !is_exempt(&row->agent) &&
+        if (row->slot == MU_SLOT_LAST && *row->migrate_target &&
+            !is_fence_or_connection_agent(&row->agent) &&
             (node = mu_state_find_node_by_name(state, row->migrate_target)) &&
             mu_safety_hold(state, node, row->op.resource) != MU_HOLD_NO) {
             *mu_map_at(engaged, node->id) = 1;
@@ -222,7 +227,7 @@ mu_work_list_busy_nodes(struct mu_arena *arena, const struct mu_state *state)
 }
 
 static bool
-meta_is(const struct mu_params_context *context, const char *name, bool wanted)
+meta_bool_equals(const struct mu_params_context *context, const char *name, bool wanted)
 {
     const char *text = mu_params_meta(context, name, NULL);
     bool value;
@@ -247,8 +252,8 @@ mu_work_has_unmanaged(const struct mu_state *state, uint32_t node_id)
         const struct mu_config_resource *resource = &state->config->resources[context.resource];
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class != MU_AGENT_FENCE &&
-            (is_all || meta_is(&context, "is-managed", false) ||
-             meta_is(&context, "maintenance", true))) {
+            (is_all || meta_bool_equals(&context, "is-managed", false) ||
+             meta_bool_equals(&context, "maintenance", true))) {
             return true;
         }
     }

@@ -16,10 +16,10 @@
 #include "replica/state.h"
 
 /* Returns whether 'op' makes a resource active or promoted on its node, or moves it live. */
-bool mu_work_is_launch(const struct mu_pending_op *op);
+bool mu_work_is_activating_op(const struct mu_pending_op *op);
 
 /* Returns what 'state' shows of the member 'node_id'. */
-enum mu_guard_work mu_work_assess(const struct mu_state *state, uint32_t node_id);
+enum mu_guard_work mu_work_assess_node(const struct mu_state *state, uint32_t node_id);
 
 /* Returns whether the history and the pending operations of the remote 'node' show no work. */
 bool mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node *node);

@@ -30,7 +30,7 @@ history_make(struct mu_arena *arena, const struct mu_state *state)
 
     for (uint32_t i = state->revisions.count; i > 0; i--) {
         const struct mu_revision *one = &state->revisions.items[i - 1];
-        const struct mu_procedure_change *change = mu_procedure_find_change(state, one);
+        const struct mu_procedure_change *change = mu_procedure_find_balance_change(state, one);
         const struct mu_balance_revision revision = {
             .name = revision_name(arena, one->admin_epoch, one->config_epoch),
             .user = one->author.user,
@@ -39,7 +39,7 @@ history_make(struct mu_arena *arena, const struct mu_state *state)
             .wall_ms = one->author.wall_ms};
 
         if (mu_revision_writer(&one->author) != MU_WRITER_AGENT) {
-            mu_balance_record_add(arena, &history, &revision);
+            mu_balance_record_add_revision(arena, &history, &revision);
         }
     }
     return history;
@@ -51,7 +51,7 @@ mu_balance_step_is_committed(const struct mu_state *state)
     const struct mu_procedures *record = &state->jobs.procedures;
 
     for (uint32_t i = 0; record->changes_count > 0 && i < state->revisions.count; i++) {
-        if (mu_procedure_find_change(state, &state->revisions.items[i]) ==
+        if (mu_procedure_find_balance_change(state, &state->revisions.items[i]) ==
             &record->changes[record->changes_count - 1]) {
             return true;
         }
@@ -68,7 +68,7 @@ mu_balance_step_poll(struct mu_arena *arena, const struct mu_procedure_input *in
     struct mu_balance_policy policy;
 
     if (!state->config || !state->is_quorate ||
-        mu_procedure_find(&state->jobs, state->wall_ms).kind != MU_PROCEDURE_NONE) {
+        mu_procedure_find_active(&state->jobs, state->wall_ms).kind != MU_PROCEDURE_NONE) {
         return poll;
     }
     policy = mu_balance_policy(state->config, state->wall_ms);
@@ -87,8 +87,8 @@ mu_balance_step_poll(struct mu_arena *arena, const struct mu_procedure_input *in
 
 /* Sets the request of 'step', or a notice if the configuration does not permit the change. */
 static void
-request_make(struct mu_arena *arena, const struct mu_state *state,
-             const struct mu_balance_step *decision, struct mu_procedure_step *step)
+config_request_make(struct mu_arena *arena, const struct mu_state *state,
+                    const struct mu_balance_step *decision, struct mu_procedure_step *step)
 {
     const struct mu_balance_move *move = decision->move;
     const struct mu_edit_place place = {.resource = move ? move->resource : NULL,
@@ -126,7 +126,7 @@ request_make(struct mu_arena *arena, const struct mu_state *state,
 
 /* Returns the change of the procedure in progress, if 'wanted' differs from it only in figures. */
 static const struct mu_balance_change *
-admitted_find(const struct mu_procedures *record, const struct mu_procedure_change *wanted)
+admitted_change_find(const struct mu_procedures *record, const struct mu_procedure_change *wanted)
 {
     const struct mu_procedure_change *stored =
         record->current.kind == MU_PROCEDURE_BALANCE && record->changes_count > 0
@@ -172,11 +172,11 @@ mu_balance_step_compute(struct mu_arena *arena, const struct mu_procedure_input 
         start.change.balance.move = *decision.move;
         start.node = decision.move->from.node;
     }
-    admitted = admitted_find(&state->jobs.procedures, &start.change);
+    admitted = admitted_change_find(&state->jobs.procedures, &start.change);
     if (admitted && decision.move) {
-        decision.message = mu_balance_record_move(arena, &admitted->move);
+        decision.message = mu_balance_format_move_message(arena, &admitted->move);
     }
-    request_make(arena, state, &decision, &step);
+    config_request_make(arena, state, &decision, &step);
     if (step.request.xml.size > 0 && !admitted && mu_state_level(state) >= MU_FEATURE_PROCEDURE) {
         step.request = (struct mu_request){0};
         step.entry = mu_procedure_make_entry(start, arena);

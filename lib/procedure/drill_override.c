@@ -41,8 +41,8 @@ mu_drill_override_list_remotes(struct mu_arena *arena, const struct mu_doc *cib)
 
 /* An override that names a remote node creates an entry for that node. */
 static bool
-is_own(const struct mu_drill_record *drill, const struct mu_doc_element *element,
-       struct mu_arena *arena)
+is_created_by_drill(const struct mu_drill_record *drill, const struct mu_doc_element *element,
+                    struct mu_arena *arena)
 {
     const struct mu_doc_element *rule = mu_doc_first_named(element, "rule");
     const struct mu_doc_element *date = rule ? mu_doc_first_named(rule, "date_expression") : NULL;
@@ -58,8 +58,8 @@ is_own(const struct mu_drill_record *drill, const struct mu_doc_element *element
 }
 
 static int
-failover_add(const struct mu_drill_record *drill, const char *until, struct mu_doc *cib,
-             struct mu_report *report)
+failover_override_add(const struct mu_drill_record *drill, const char *until, struct mu_doc *cib,
+                      struct mu_report *report)
 {
     struct mu_edit_place place = {.resource = drill->resource,
                                   .node = drill->origin,
@@ -85,8 +85,8 @@ failover_add(const struct mu_drill_record *drill, const char *until, struct mu_d
 /* Promotion scores follow a promotion with a delay, so the cluster decides when such a move ends.
  * Nothing tells whether an agent's demote stops writes, and a drill must not find that out. */
 static int
-service_add(const struct mu_drill_record *drill, const struct mu_drill_service *service,
-            const char *until, struct mu_doc *cib, struct mu_report *report)
+service_override_add(const struct mu_drill_record *drill, const struct mu_drill_service *service,
+                     const char *until, struct mu_doc *cib, struct mu_report *report)
 {
     const char *host = mu_drill_record_find_host(service->home, drill->origin);
     const struct mu_edit_timed stop = {
@@ -128,14 +128,14 @@ mu_drill_override_apply(const struct mu_drill_record *drill, struct mu_doc *cib,
     int error;
 
     for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
-        if (is_own(drill, one, report->arena)) {
+        if (is_created_by_drill(drill, one, report->arena)) {
             mu_doc_remove(mu_doc_edit(cib, one));
             one = top;
         }
     }
-    error = stage == MU_DRILL_LEAVING ? failover_add(drill, until, cib, report) : 0;
+    error = stage == MU_DRILL_LEAVING ? failover_override_add(drill, until, cib, report) : 0;
     for (uint32_t i = 0; !error && stage < MU_DRILL_RELEASING && i < drill->services_count; i++) {
-        error = service_add(drill, &drill->services[i], until, cib, report);
+        error = service_override_add(drill, &drill->services[i], until, cib, report);
     }
     return error;
 }
@@ -159,7 +159,7 @@ mu_drill_override_is_permitted(const struct mu_drill_record *drill, const struct
     is_permitted = !mu_acl_is_enforced(before, &user) ||
                    (mu_drill_override_apply(drill, after, &report) == 0 &&
                     mu_acl_override_check(arena, before, after, &user, &err) == 0 &&
-                    mu_acl_root_check(arena, before, after, &user, &err) == 0);
+                    mu_acl_root_check_escalation(arena, before, after, &user, &err) == 0);
     mu_doc_free(after);
     mu_doc_free(before);
     return is_permitted;

@@ -32,9 +32,9 @@ struct stepping {
 /* ---- Observations --------------------------------------------------------------------- */
 
 struct mu_drill_nodes
-mu_drill_step_list_nodes(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                         const struct mu_plan *plan, const struct mu_drill_service *service,
-                         bool is_after)
+mu_drill_step_list_service_nodes(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                 const struct mu_plan *plan, const struct mu_drill_service *service,
+                                 bool is_after)
 {
     const struct mu_status_node *nodes = snapshot->status->nodes;
     const struct mu_plan_placement *all = is_after ? plan->after : plan->before;
@@ -57,14 +57,14 @@ mu_drill_step_list_nodes(struct mu_arena *arena, const struct mu_snapshot *snaps
              at--) {
             list.items[at] = list.items[at - 1];
         }
-        list.items[at] = (struct mu_pair){nodes[one->node].name,
-                                          nodes[mu_intent_host(snapshot, all, count, one)].name};
+        list.items[at] = (struct mu_pair){
+            nodes[one->node].name, nodes[mu_intent_find_host_node(snapshot, all, count, one)].name};
     }
     return (struct mu_drill_nodes){list.items, (uint32_t)list.count};
 }
 
 bool
-mu_drill_step_is_home(const struct mu_drill_service *service, struct mu_drill_nodes nodes)
+mu_drill_step_is_on_home_nodes(const struct mu_drill_service *service, struct mu_drill_nodes nodes)
 {
     for (uint32_t i = 0; !service->has_copies && i < service->home.count; i++) {
         if (!mu_drill_record_find_host(nodes, service->home.items[i].name)) {
@@ -76,7 +76,7 @@ mu_drill_step_is_home(const struct mu_drill_service *service, struct mu_drill_no
 
 /* Returns whether transient promotion scores permit a promotion at home. */
 static bool
-has_score(const struct stepping *work, const struct mu_drill_service *service)
+has_home_promotion_score(const struct stepping *work, const struct mu_drill_service *service)
 {
     const struct mu_status *status = work->snapshot->status;
     const char *name = mu_text_make(work->arena, "master-%s", service->id);
@@ -112,7 +112,7 @@ struct calls {
 /* Reads the history of the primitive 'id', or of all. It omits the node that the drill fences, and
  * the connection of that node. */
 static struct calls
-calls_find(const struct stepping *work, const char *id)
+op_history_summarize(const struct stepping *work, const char *id)
 {
     const struct mu_status *status = work->snapshot->status;
     struct calls calls = {0};
@@ -195,13 +195,13 @@ overrides_find(const struct stepping *work, const char *top)
 /* ---- Goals ---------------------------------------------------------------------------- */
 
 static bool
-has_arrived(const struct stepping *work, const struct mu_drill_service *service,
-            struct mu_drill_nodes nodes)
+is_service_at_destination(const struct stepping *work, const struct mu_drill_service *service,
+                          struct mu_drill_nodes nodes)
 {
     /* A move outweighs a finite score, so it must wait until the agent accepts the replica again.
      */
     if (work->progress->stage == MU_DRILL_AWAY) {
-        return !service->had_score || has_score(work, service);
+        return !service->had_score || has_home_promotion_score(work, service);
     }
     /* After an incident, a clone can lack a node that the drill cannot bring back. */
     if (work->progress->stage > MU_DRILL_AWAY && service->has_copies &&
@@ -210,20 +210,20 @@ has_arrived(const struct stepping *work, const struct mu_drill_service *service,
         return nodes.count > 0;
     }
     if (work->progress->stage > MU_DRILL_AWAY) {
-        return mu_drill_step_is_home(service, nodes) &&
+        return mu_drill_step_is_on_home_nodes(service, nodes) &&
                !(overrides_find(work, service->top) & FOUND_ONCE);
     }
     if (service->is_tested && mu_drill_record_find_host(nodes, work->drill->origin)) {
         /* A fenced node can rejoin, and get its services back, between two steps. */
         return work->drill->method == MU_DRILL_FENCE &&
                (service->has_copies || service->is_stopping ||
-                calls_find(work, service->id).action > work->progress->call_id);
+                op_history_summarize(work, service->id).action > work->progress->call_id);
     }
     return nodes.count > 0 || service->is_stopping;
 }
 
 static struct mu_drill_outcome
-wait_find(const struct stepping *work)
+wait_reason_find(const struct stepping *work)
 {
     const struct mu_drill_record *drill = work->drill;
     const struct mu_plan_node *origin = &work->plan->nodes_before[work->origin];
@@ -237,7 +237,7 @@ wait_find(const struct stepping *work)
         return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_ORIGIN};
     }
     for (uint32_t i = 0; i < drill->services_count; i++) {
-        if (!has_arrived(work, &drill->services[i], work->nodes[i])) {
+        if (!is_service_at_destination(work, &drill->services[i], work->nodes[i])) {
             return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_SERVICE,
                                              .service = drill->services[i].id};
         }
@@ -251,7 +251,7 @@ wait_find(const struct stepping *work)
 
 /* Returns whether a user has overruled what the stage waits for. */
 static bool
-is_overruled(const struct stepping *work)
+is_overruled_by_user(const struct stepping *work)
 {
     const struct mu_drill_record *drill = work->drill;
 
@@ -286,7 +286,7 @@ interruption_find(const struct stepping *work)
     if (progress->is_aborted) {
         return MU_DRILL_CAUSE_ABORTED;
     }
-    if (work->has_removal || is_overruled(work)) {
+    if (work->has_removal || is_overruled_by_user(work)) {
         return MU_DRILL_CAUSE_CHANGED;
     }
     return progress->stage == MU_DRILL_LEAVING && members_count(work) < progress->members_count
@@ -320,11 +320,11 @@ has_lost_tolerance(const struct stepping *work, enum mu_drill_wait wait)
 /* An idle cluster can still reach the goal, when a node boots or a replica catches up. That is not
  * awaited if the overrides might keep a service down. */
 static struct mu_drill_outcome
-outcome_find(const struct stepping *work)
+stage_outcome_find(const struct stepping *work)
 {
     const struct mu_drill_progress *progress = work->progress;
     const int64_t now_ms = work->snapshot->now_ms;
-    struct mu_drill_outcome outcome = wait_find(work);
+    struct mu_drill_outcome outcome = wait_reason_find(work);
     const bool is_stuck = work->input->is_idle && outcome.wait == MU_DRILL_WAIT_SERVICE;
     const bool is_moving =
         progress->stage == MU_DRILL_LEAVING && work->drill->method != MU_DRILL_FENCE &&
@@ -372,7 +372,7 @@ overrides_renew(const struct stepping *work)
 
 /* A failover that has failed is still followed by the failback. */
 static enum mu_drill_step
-stage_end(const struct stepping *work, struct mu_drill_outcome outcome)
+stage_finish(const struct stepping *work, struct mu_drill_outcome outcome)
 {
     struct mu_drill_record *drill = work->drill;
     struct mu_drill_progress *progress = work->progress;
@@ -386,11 +386,11 @@ stage_end(const struct stepping *work, struct mu_drill_outcome outcome)
     for (uint32_t i = 0; i < drill->services_count; i++) {
         struct mu_drill_service *service = &drill->services[i];
 
-        service->had_score |=
-            stage == MU_DRILL_PLANNED && service->is_promoted && has_score(work, service);
+        service->had_score |= stage == MU_DRILL_PLANNED && service->is_promoted &&
+                              has_home_promotion_score(work, service);
         service->away = stage == MU_DRILL_LEAVING ? work->nodes[i] : service->away;
         service->is_returning =
-            !service->has_copies && !mu_drill_step_is_home(service, work->nodes[i]);
+            !service->has_copies && !mu_drill_step_is_on_home_nodes(service, work->nodes[i]);
     }
     outcome.ended_ms = work->snapshot->now_ms;
     outcome.was_idle = work->input->is_idle;
@@ -406,13 +406,13 @@ stage_end(const struct stepping *work, struct mu_drill_outcome outcome)
 
 /* Records the facts that a later snapshot might not show. Returns whether there are new ones. */
 static bool
-facts_record(const struct stepping *work)
+progress_record(const struct stepping *work)
 {
     struct mu_drill_progress *progress = work->progress;
     const struct mu_drill_progress old = *progress;
 
     progress->is_fenced |= work->input->is_fenced;
-    progress->has_failure |= calls_find(work, NULL).failure > progress->call_id;
+    progress->has_failure |= op_history_summarize(work, NULL).failure > progress->call_id;
     if (!work->down) {
         progress->down_ms = 0;
     } else if (progress->down_ms == 0 && work->input->is_idle) {
@@ -429,11 +429,11 @@ stage_advance(const struct stepping *work)
     const unsigned found = overrides_find(work, NULL);
     struct mu_drill_outcome outcome = {.cause = interruption_find(work)};
 
-    if (facts_record(work) && !work->input->is_refused) {
+    if (progress_record(work) && !work->input->is_refused) {
         return MU_DRILL_STEP_STORE;
     }
     if (outcome.cause != MU_DRILL_CAUSE_NONE) {
-        return stage_end(work, outcome);
+        return stage_finish(work, outcome);
     }
     if (!progress->is_applied) {
         /* The release also removes node entries, which the snapshot does not show. */
@@ -448,13 +448,13 @@ stage_advance(const struct stepping *work)
         progress->is_applied = false; /* The request of an earlier stage was delayed. */
         return MU_DRILL_STEP_STORE;
     }
-    outcome = outcome_find(work);
+    outcome = stage_outcome_find(work);
     if (progress->stage == MU_DRILL_RELEASING &&
         progress->outcomes[MU_DRILL_RETURNING].cause != MU_DRILL_CAUSE_COMPLETED) {
         outcome = (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_COMPLETED};
     }
     if (outcome.cause != MU_DRILL_CAUSE_NONE) {
-        return stage_end(work, outcome);
+        return stage_finish(work, outcome);
     }
     return progress->until_ms - work->snapshot->now_ms < MU_DRILL_LIFETIME_MS / 2
                ? overrides_renew(work)
@@ -481,7 +481,8 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
     for (uint32_t i = 0; i < drill->services_count; i++) {
         const struct mu_drill_service *service = &drill->services[i];
 
-        work.nodes[i] = mu_drill_step_list_nodes(arena, snapshot, work.plan, service, false);
+        work.nodes[i] =
+            mu_drill_step_list_service_nodes(arena, snapshot, work.plan, service, false);
         work.has_removal |=
             mu_config_find_resource(snapshot->config, service->id) == MU_CONFIG_NONE;
         /* A service can be down because it waits for a promotion, which has the longer grace. */
@@ -491,18 +492,18 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
         }
     }
     if (drill->progress.stage == MU_DRILL_PLANNED) {
-        drill->progress.call_id = calls_find(&work, NULL).any;
+        drill->progress.call_id = op_history_summarize(&work, NULL).any;
         drill->progress.members_count = members_count(&work);
         /* After a fencing, only the failback is left. */
         drill->progress.tolerance = drill->method == MU_DRILL_FENCE ? 0 : tolerance_measure(&work);
     }
     if (input->is_expired) {
         return drill->progress.stage < MU_DRILL_RELEASING
-                   ? stage_end(&work, (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_TIMEOUT})
+                   ? stage_finish(&work, (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_TIMEOUT})
                    : overrides_renew(&work);
     }
     if (drill->progress.stage == MU_DRILL_PLANNED) {
-        return stage_end(&work, (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_COMPLETED});
+        return stage_finish(&work, (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_COMPLETED});
     }
     return drill->progress.stage == MU_DRILL_DONE ? MU_DRILL_STEP_WAIT : stage_advance(&work);
 }

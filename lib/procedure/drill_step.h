@@ -19,7 +19,7 @@ enum { MU_DRILL_LIFETIME_MS = 120000 }; /* Of an override. It is renewed after h
 struct mu_drill_step_input {
     const struct mu_snapshot *snapshot;
     struct mu_audit_facts facts;
-    bool is_occupied; /* The origin is not empty; see mu_procedure_is_empty(). */
+    bool is_occupied; /* The origin is not empty; see mu_procedure_is_node_empty(). */
     bool is_idle;
     bool is_expired; /* Its procedure has expired, so the drill only removes its overrides. */
     bool is_fenced;  /* The origin has been fenced since the start. */
@@ -41,12 +41,13 @@ enum mu_drill_step mu_drill_step(struct mu_arena *arena, const struct mu_drill_s
 int64_t mu_drill_step_duration_ms(const struct mu_drill_record *drill);
 
 /* Returns the nodes that run 'service' before or after 'plan', in natural order. */
-struct mu_drill_nodes mu_drill_step_list_nodes(struct mu_arena *arena,
-                                               const struct mu_snapshot *snapshot,
-                                               const struct mu_plan *plan,
-                                               const struct mu_drill_service *service,
-                                               bool is_after);
+struct mu_drill_nodes mu_drill_step_list_service_nodes(struct mu_arena *arena,
+                                                       const struct mu_snapshot *snapshot,
+                                                       const struct mu_plan *plan,
+                                                       const struct mu_drill_service *service,
+                                                       bool is_after);
 
-bool mu_drill_step_is_home(const struct mu_drill_service *service, struct mu_drill_nodes nodes);
+bool mu_drill_step_is_on_home_nodes(const struct mu_drill_service *service,
+                                    struct mu_drill_nodes nodes);
 
 #endif /* MU_PROCEDURE_DRILL_STEP_H */

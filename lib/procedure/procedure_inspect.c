@@ -12,8 +12,8 @@
 enum { CLOCK_LAG_MS = 60000 };
 
 const struct mu_procedure_work *
-mu_procedure_list_work(struct mu_arena *arena, const struct mu_state *state,
-                       const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+mu_procedure_list_node_workloads(struct mu_arena *arena, const struct mu_state *state,
+                                 const struct mu_snapshot *snapshot, const struct mu_plan *plan)
 {
     const struct mu_status *status = snapshot->status;
     const struct mu_jobs *jobs = &state->jobs;
@@ -29,7 +29,7 @@ mu_procedure_list_work(struct mu_arena *arena, const struct mu_state *state,
     mu_map_init(&tasks, arena);
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
         *mu_map_at(&tasks, jobs->runs[i].node_id) +=
-            !mu_update_is_command(&jobs->update, jobs->runs[i].job);
+            !mu_update_is_command_job(&jobs->update, jobs->runs[i].job);
     }
     for (uint32_t i = 0; jobs->runs_count > 0 && i < status->nodes_count; i++) {
         const struct mu_state_node *node = mu_state_find_node_by_name(state, status->nodes[i].name);
@@ -68,7 +68,7 @@ has_failure(const struct mu_state *state, uint32_t node_id, int64_t since_ms)
             row->agent_class != MU_AGENT_FENCE &&
             (row->op.interval_ms > 0 || strcmp(row->op.name, "monitor") != 0) &&
             !mu_state_find_node_by_name(state, row->op.resource) &&
-            !(state->config && mu_evidence_is_ignored(state, row))) {
+            !(state->config && mu_evidence_is_failure_ignored(state, row))) {
             return true;
         }
     }
@@ -100,7 +100,7 @@ mu_procedure_find_incident(struct mu_arena *arena, const struct mu_state *state,
 }
 
 const struct mu_procedure_change *
-mu_procedure_find_change(const struct mu_state *state, const struct mu_revision *revision)
+mu_procedure_find_balance_change(const struct mu_state *state, const struct mu_revision *revision)
 {
     const struct mu_procedures *record = &state->jobs.procedures;
     const struct mu_revision_author *author = &revision->author;

@@ -16,16 +16,16 @@ struct mu_procedure_work {
 };
 
 static inline bool
-mu_procedure_is_empty(const struct mu_procedure_work *work)
+mu_procedure_is_node_empty(const struct mu_procedure_work *work)
 {
     return !work->resource && work->tasks_count == 0;
 }
 
 /* Returns one entry for each node of 'snapshot', which is that of 'state' and of 'plan'. */
-const struct mu_procedure_work *mu_procedure_list_work(struct mu_arena *arena,
-                                                       const struct mu_state *state,
-                                                       const struct mu_snapshot *snapshot,
-                                                       const struct mu_plan *plan);
+const struct mu_procedure_work *mu_procedure_list_node_workloads(struct mu_arena *arena,
+                                                                 const struct mu_state *state,
+                                                                 const struct mu_snapshot *snapshot,
+                                                                 const struct mu_plan *plan);
 
 /* Describes a fencing that has started after the wall clock 'since_ms', or returns null. */
 const char *mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state,
@@ -38,7 +38,7 @@ const char *mu_procedure_find_incident(struct mu_arena *arena, const struct mu_s
                                        const char *name, int64_t since_ms);
 
 /* Returns the change of load balancing that 'revision' has made, or null. */
-const struct mu_procedure_change *mu_procedure_find_change(const struct mu_state *state,
-                                                           const struct mu_revision *revision);
+const struct mu_procedure_change *
+mu_procedure_find_balance_change(const struct mu_state *state, const struct mu_revision *revision);
 
 #endif /* MU_PROCEDURE_PROCEDURE_INSPECT_H */

@@ -23,8 +23,8 @@ typedef struct mu_procedure_step step_function(struct mu_arena *arena,
                                                const struct mu_procedure_input *input);
 
 static struct mu_procedure_step
-end_make(struct mu_arena *arena, const struct mu_procedure_input *input,
-         enum mu_procedure_action action)
+final_step_make(struct mu_arena *arena, const struct mu_procedure_input *input,
+                enum mu_procedure_action action)
 {
     const struct mu_procedure *current = &input->state->jobs.procedures.current;
     const struct mu_procedure_request request = {
@@ -40,15 +40,15 @@ is_client_late(const struct mu_state *state)
 }
 
 /* A resource that is still on the node of an idle cluster will not move. Tasks count as in
- * mu_procedure_list_work(). */
+ * mu_procedure_list_node_workloads(). */
 static bool
-is_busy(const struct mu_procedure_input *input, const struct mu_state_node *node)
+is_node_busy(const struct mu_procedure_input *input, const struct mu_state_node *node)
 {
     const struct mu_jobs *jobs = &input->state->jobs;
 
     return !input->is_idle ||
            MU_ANY(run, jobs->runs, jobs->runs_count,
-                  run->node_id == node->id && !mu_update_is_command(&jobs->update, run->job));
+                  run->node_id == node->id && !mu_update_is_command_job(&jobs->update, run->job));
 }
 
 /* An incident does not end the standby, so it does not end the drain. */
@@ -59,10 +59,11 @@ drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const struct mu_state_node *node =
         mu_state_find_node_by_name(state, state->jobs.procedures.current.node);
     const bool is_over = !node || node->state != MU_NODE_STATE_ACTIVE ||
-                         (mu_safety_is_said_of(state, node, "standby") ? !is_busy(input, node)
+                         (mu_safety_is_said_of(state, node, "standby") ? !is_node_busy(input, node)
                                                                        : is_client_late(state));
 
-    return is_over ? end_make(arena, input, MU_PROCEDURE_FINISH) : (struct mu_procedure_step){0};
+    return is_over ? final_step_make(arena, input, MU_PROCEDURE_FINISH)
+                   : (struct mu_procedure_step){0};
 }
 
 /* The cluster renews a removal while its client waits for the node, so that the lifetime can be
@@ -80,12 +81,12 @@ removal_step(struct mu_arena *arena, const struct mu_procedure_input *input)
                                                  .duration_ms = MU_PROCEDURE_REMOVAL_MS};
 
     if (!node) {
-        return end_make(arena, input, MU_PROCEDURE_FINISH);
+        return final_step_make(arena, input, MU_PROCEDURE_FINISH);
     }
     if (current->until_ms - state->wall_ms <= MU_PROCEDURE_REMOVAL_MS / 2 &&
         state->wall_ms - current->started_ms < RENEWALS_MS &&
         (node->state == MU_NODE_STATE_LEAVING ||
-         (mu_safety_is_said_of(state, node, "standby") && is_busy(input, node)))) {
+         (mu_safety_is_said_of(state, node, "standby") && is_node_busy(input, node)))) {
         return (struct mu_procedure_step){.entry = mu_procedure_make_entry(renewal, arena)};
     }
     return (struct mu_procedure_step){0};
@@ -101,14 +102,14 @@ move_step(struct mu_arena *arena, const struct mu_procedure_input *input)
         return step;
     }
     if (mu_balance_step_is_committed(state)) {
-        return end_make(arena, input, MU_PROCEDURE_FINISH);
+        return final_step_make(arena, input, MU_PROCEDURE_FINISH);
     }
     if (state->jobs.procedures.current.owner != MU_PROCEDURE_OWNER_CLUSTER) {
-        return is_client_late(state) ? end_make(arena, input, MU_PROCEDURE_CANCEL) : step;
+        return is_client_late(state) ? final_step_make(arena, input, MU_PROCEDURE_CANCEL) : step;
     }
     step = mu_balance_step_compute(arena, input);
     if (step.entry.update.size + step.request.xml.size == 0) {
-        step.entry = end_make(arena, input, MU_PROCEDURE_CANCEL).entry;
+        step.entry = final_step_make(arena, input, MU_PROCEDURE_CANCEL).entry;
     }
     return step;
 }
@@ -153,10 +154,10 @@ is_occupied(struct mu_arena *arena, const struct mu_procedure_input *input, cons
 {
     const struct mu_snapshot *snapshot = input->snapshot;
     const uint32_t node = mu_status_find_node(snapshot->status, name);
-    const struct mu_procedure_work *work = mu_procedure_list_work(
+    const struct mu_procedure_work *work = mu_procedure_list_node_workloads(
         arena, input->state, snapshot, mu_sched_plan(arena, snapshot, MU_SCHED_STATE));
 
-    return node != MU_CONFIG_NONE && !mu_procedure_is_empty(&work[node]);
+    return node != MU_CONFIG_NONE && !mu_procedure_is_node_empty(&work[node]);
 }
 
 static struct mu_procedure_step
@@ -171,7 +172,7 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
         .is_idle = input->is_idle,
         .is_occupied = input->is_idle && mu_drill_record_is_draining(&record->drill) &&
                        is_occupied(arena, input, record->drill.origin),
-        .is_expired = !mu_procedure_is_current(&record->current, state->wall_ms)};
+        .is_expired = !mu_procedure_is_unexpired(&record->current, state->wall_ms)};
     struct mu_procedure_request next = {.kind = MU_PROCEDURE_DRILL,
                                         .owner = record->drill.owner,
                                         .duration_ms = mu_drill_step_duration_ms(&record->drill),
@@ -205,13 +206,13 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 static struct mu_procedure_step
 expiry_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
-    return end_make(arena, input, MU_PROCEDURE_FINISH);
+    return final_step_make(arena, input, MU_PROCEDURE_FINISH);
 }
 
 /* Returns the function that the coordinator must call now, or null. A kind without a function is
  * directed by its client. */
 static step_function *
-function_find(const struct mu_procedure_input *input)
+step_function_find(const struct mu_procedure_input *input)
 {
     static step_function *const functions[MU_PROCEDURE_KINDS_COUNT] = {
         [MU_PROCEDURE_BALANCE] = move_step,
@@ -228,7 +229,7 @@ function_find(const struct mu_procedure_input *input)
         return NULL;
     }
     if (current->kind != MU_PROCEDURE_NONE && !has_drill &&
-        !mu_procedure_is_current(current, state->wall_ms)) {
+        !mu_procedure_is_unexpired(current, state->wall_ms)) {
         return expiry_step;
     }
     return has_drill ? drill_step : functions[current->kind];
@@ -241,9 +242,9 @@ is_update_due(const struct mu_procedure_input *input)
 }
 
 bool
-mu_procedure_is_open(const struct mu_state *state)
+mu_procedure_is_in_progress(const struct mu_state *state)
 {
-    return mu_update_is_open(&state->jobs.update) ||
+    return mu_update_is_unfinished(&state->jobs.update) ||
            state->jobs.procedures.current.kind != MU_PROCEDURE_NONE;
 }
 
@@ -252,10 +253,10 @@ mu_procedure_poll(struct mu_arena *arena, const struct mu_procedure_input *input
 {
     struct mu_procedure_poll poll = mu_balance_step_poll(arena, input);
 
-    if (function_find(input) || is_update_due(input)) {
+    if (step_function_find(input) || is_update_due(input)) {
         poll.need = MU_PROCEDURE_NEED_STEP;
     }
-    poll.interval_ms = mu_procedure_is_open(input->state) ? POLL_MS : poll.interval_ms;
+    poll.interval_ms = mu_procedure_is_in_progress(input->state) ? POLL_MS : poll.interval_ms;
     return poll;
 }
 
@@ -263,11 +264,11 @@ mu_procedure_poll(struct mu_arena *arena, const struct mu_procedure_input *input
 struct mu_procedure_step
 mu_procedure_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
-    step_function *const function = function_find(input);
+    step_function *const function = step_function_find(input);
     struct mu_procedure_step step = {0};
 
     if (is_update_due(input)) {
-        step = mu_update_step(arena, input);
+        step = mu_update_step_compute(arena, input);
     } else if (!function && mu_balance_step_poll(arena, input).need == MU_PROCEDURE_NEED_ANALYSIS) {
         step = mu_balance_step_compute(arena, input);
     }

@@ -57,7 +57,7 @@ struct mu_procedure_step {
 
 /* Returns whether each change of 'state' can make a step due. Otherwise only a new configuration,
  * the load or time can. */
-bool mu_procedure_is_open(const struct mu_state *state);
+bool mu_procedure_is_in_progress(const struct mu_state *state);
 
 /* Costs no plan. */
 struct mu_procedure_poll mu_procedure_poll(struct mu_arena *arena,

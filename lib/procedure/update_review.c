@@ -43,7 +43,7 @@ mu_update_review_find_departure(struct mu_arena *arena, const struct mu_state *s
         /* A user can accept a fencing before it has finished. */
         if (node->state == MU_NODE_STATE_DOWN && mu_state_is_voter(node) &&
             node->since_ms > since_ms && node->since_ms <= state->wall_ms &&
-            !mu_update_is_drained(update, node->name) &&
+            !mu_update_is_node_drained(update, node->name) &&
             (!node->was_fenced || mu_procedure_find_fencing(arena, state, since_ms))) {
             return mu_text_make(arena, "node \"%s\" has left the cluster", node->name);
         }
@@ -77,8 +77,8 @@ hold_end_ms(const struct mu_update *update)
 
 /* Tolerance can return by itself, as when a standby becomes synchronous. */
 static void
-tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input,
-                  struct mu_update *next, int64_t hold_ms)
+fault_tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input,
+                        struct mu_update *next, int64_t hold_ms)
 {
     struct mu_update_baseline *baseline = &next->baseline;
     const int64_t wall_ms = input->state->wall_ms;
@@ -104,8 +104,8 @@ tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input
 
 /* The audit is a step of its own, because a step that drains is void if it takes too long. */
 bool
-mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
-                 struct mu_update *next, bool has_pending)
+mu_update_review_before_batch(struct mu_arena *arena, const struct mu_procedure_input *input,
+                              struct mu_update *next, bool has_pending)
 {
     const struct mu_state *state = input->state;
     struct mu_update_baseline *baseline = &next->baseline;
@@ -127,7 +127,7 @@ mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
         mu_time_format(hold_end_ms(next), end);
         next->waiting = mu_text_make(arena, "the hold time (--hold) ends at %s", end);
     } else if (!baseline->is_met) {
-        tolerance_compare(arena, input, next, has_pending ? next->options.hold_ms : 0);
+        fault_tolerance_compare(arena, input, next, has_pending ? next->options.hold_ms : 0);
         if (baseline->is_met) {
             next->changed_ms = state->wall_ms; /* The timeout of the next batch starts now. */
         }
@@ -138,12 +138,12 @@ mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
 }
 
 bool
-mu_update_review_confirm(struct mu_arena *arena, const struct mu_procedure_input *input,
-                         struct mu_update *next)
+mu_update_review_confirm_batch(struct mu_arena *arena, const struct mu_procedure_input *input,
+                               struct mu_update *next)
 {
     if (!next->baseline.has_waited) {
         return true;
     }
-    tolerance_compare(arena, input, next, 0);
+    fault_tolerance_compare(arena, input, next, 0);
     return false;
 }

@@ -11,13 +11,13 @@
 
 /* Returns true if 'next' may start a batch now or, unless 'has_pending', be done. Otherwise it
  * records why in 'next', or that the review has passed. */
-bool mu_update_review(struct mu_arena *arena, const struct mu_procedure_input *input,
-                      struct mu_update *next, bool has_pending);
+bool mu_update_review_before_batch(struct mu_arena *arena, const struct mu_procedure_input *input,
+                                   struct mu_update *next, bool has_pending);
 
 /* Returns true if a batch that is ready may start. After a wait, the tolerance is compared again
  * instead, and the result is recorded in 'next'. */
-bool mu_update_review_confirm(struct mu_arena *arena, const struct mu_procedure_input *input,
-                              struct mu_update *next);
+bool mu_update_review_confirm_batch(struct mu_arena *arena, const struct mu_procedure_input *input,
+                                    struct mu_update *next);
 
 /* Describes a fencing or a failed resource that no user has accepted, or returns null. */
 const char *mu_update_review_find_incident(struct mu_arena *arena,

@@ -73,7 +73,7 @@ mu_update_step_select_nodes(struct mu_arena *arena, const struct mu_state *state
         const struct mu_state_node *node = mu_state_find_node_by_name(state, name);
         const char *reason = skip_reason(state, node);
 
-        if (!node || mu_job_context_is_host(state, node->id)) {
+        if (!node || mu_job_context_is_job_host(state, node->id)) {
             update.nodes[update.nodes_count++] = (struct mu_update_node){
                 .name = name,
                 .phase = reason ? MU_UPDATE_NODE_SKIPPED : MU_UPDATE_NODE_PENDING,
@@ -90,7 +90,7 @@ is_in_phase(const struct mu_update_node *node, enum mu_update_phase phase)
 }
 
 static struct mu_update_plan_input
-phase_list(const struct stepping *work, enum mu_update_phase phase)
+nodes_in_phase_list(const struct stepping *work, enum mu_update_phase phase)
 {
     const char **names = mu_arena_new(work->arena, const char *, work->next.nodes_count + 1);
     struct mu_update_plan_input list = {.snapshot = work->input->snapshot,
@@ -114,8 +114,8 @@ struct mu_update_plan_input
 mu_update_step_list_pending(struct mu_arena *arena, const struct mu_procedure_input *input,
                             const struct mu_update *update)
 {
-    return phase_list(&(struct stepping){.arena = arena, .input = input, .next = *update},
-                      MU_UPDATE_NODE_PENDING);
+    return nodes_in_phase_list(&(struct stepping){.arena = arena, .input = input, .next = *update},
+                               MU_UPDATE_NODE_PENDING);
 }
 
 /* ---- Failures and timeouts ------------------------------------------------------------ */
@@ -138,7 +138,7 @@ lacks_only_reboot(const struct mu_update_node *node)
 
 /* Returns whether nothing suggests that the update has damaged the node. */
 static bool
-is_intact(const struct stepping *work, const struct mu_update_node *node)
+is_node_undamaged(const struct stepping *work, const struct mu_update_node *node)
 {
     return node->job == 0 || (lacks_only_reboot(node) && is_online(work->state, node));
 }
@@ -152,7 +152,7 @@ node_mark_failed(struct stepping *work, struct mu_update_node *node, const char 
         work->arena, "%s%.*s",
         lacks_only_reboot(node) ? "the command has succeeded, but the reboot cannot start: " : "",
         REASON_LENGTH_MAX, reason);
-    if (is_intact(work, node)) {
+    if (is_node_undamaged(work, node)) {
         node->phase = MU_UPDATE_NODE_PENDING;
     }
     if (work->next.state != MU_UPDATE_ABORTING) {
@@ -183,7 +183,7 @@ timeout_describe(const struct stepping *work, int64_t timeout_ms, const char *op
 
 /* Records what 'node' waits for, or fails the node if its phase has timed out. */
 static void
-node_wait(struct stepping *work, struct mu_update_node *node, const char *what)
+node_wait_or_time_out(struct stepping *work, struct mu_update_node *node, const char *what)
 {
     const struct mu_update_options *options = &work->next.options;
     const struct mu_state *state = work->state;
@@ -222,7 +222,7 @@ check_result_apply(struct stepping *work, struct mu_update_node *node,
     if (check.state == MU_UPDATE_PLAN_FAILED) {
         node_fail(work, node, check.text);
     } else if (check.state == MU_UPDATE_PLAN_WAITING) {
-        node_wait(work, node, check.text);
+        node_wait_or_time_out(work, node, check.text);
     }
     return check.state == MU_UPDATE_PLAN_READY;
 }
@@ -231,7 +231,7 @@ check_result_apply(struct stepping *work, struct mu_update_node *node,
 
 /* Returns how the run of 'job' has ended, or null if that is not known. */
 static const struct mu_job_end *
-end_find(const struct mu_jobs *jobs, uint64_t job)
+job_result_find(const struct mu_jobs *jobs, uint64_t job)
 {
     for (uint32_t i = jobs->ends_count; i > 0; i--) {
         if (jobs->ends[i - 1].job == job) {
@@ -242,7 +242,7 @@ end_find(const struct mu_jobs *jobs, uint64_t job)
 }
 
 static const char *
-end_describe(const struct stepping *work, const struct mu_job_end *end)
+job_result_describe(const struct stepping *work, const struct mu_job_end *end)
 {
     switch (end->how) {
     case MU_JOB_EXITED:
@@ -265,19 +265,20 @@ end_describe(const struct stepping *work, const struct mu_job_end *end)
 }
 
 static void
-job_fail(struct stepping *work, struct mu_update_node *node, uint64_t job)
+node_fail_for_command(struct stepping *work, struct mu_update_node *node, uint64_t job)
 {
-    const struct mu_job_end *end = end_find(&work->state->jobs, job);
+    const struct mu_job_end *end = job_result_find(&work->state->jobs, job);
 
     node_fail(work, node,
               mu_text_make(work->arena, "the %scommand %s; see \"muster job output %" PRIu64 "\"",
                            job == node->job ? "" : "reboot ",
-                           end ? end_describe(work, end) : "is not known to have succeeded", job));
+                           end ? job_result_describe(work, end) : "is not known to have succeeded",
+                           job));
 }
 
 /* An offline node cannot confirm a cancellation, and might never return. */
 static void
-offline_await(struct stepping *work, struct mu_update_node *node)
+offline_node_command_await(struct stepping *work, struct mu_update_node *node)
 {
     const struct mu_jobs *jobs = &work->state->jobs;
     const struct mu_state_node *machine = mu_state_find_node_by_name(work->state, node->name);
@@ -296,11 +297,12 @@ offline_await(struct stepping *work, struct mu_update_node *node)
             return;
         }
     }
-    node_wait(work, node,
-              mu_text_make(work->arena,
-                           "node \"%s\" has left the cluster during the command; if it does not "
-                           "return, start it or run \"muster job cancel %" PRIu64 "\"",
-                           node->name, node->job));
+    node_wait_or_time_out(
+        work, node,
+        mu_text_make(work->arena,
+                     "node \"%s\" has left the cluster during the command; if it does not "
+                     "return, start it or run \"muster job cancel %" PRIu64 "\"",
+                     node->name, node->job));
 }
 
 static void
@@ -309,17 +311,18 @@ command_await(struct stepping *work, struct mu_update_node *node)
     const struct mu_job *job = mu_job_table_find(&work->state->jobs, node->job);
 
     if (job && job->running > 0 && !is_online(work->state, node)) {
-        offline_await(work, node);
+        offline_node_command_await(work, node);
     } else if (job && job->running > 0) {
-        node_wait(work, node,
-                  mu_text_make(work->arena,
-                               "the command has not finished; to kill it, run \"muster job cancel "
-                               "%" PRIu64 "\"",
-                               node->job));
+        node_wait_or_time_out(
+            work, node,
+            mu_text_make(work->arena,
+                         "the command has not finished; to kill it, run \"muster job cancel "
+                         "%" PRIu64 "\"",
+                         node->job));
     } else if (job && job->counts.ok > 0) {
         node->phase = MU_UPDATE_NODE_UPDATED;
     } else {
-        job_fail(work, node, node->job);
+        node_fail_for_command(work, node, node->job);
     }
 }
 
@@ -335,21 +338,22 @@ static void
 reboot_await(struct stepping *work, struct mu_update_node *node,
              const struct mu_state_node *machine)
 {
-    const struct mu_job_end *end = end_find(&work->state->jobs, node->reboot_job);
+    const struct mu_job_end *end = job_result_find(&work->state->jobs, node->reboot_job);
 
     if (has_rebooted(node, machine)) {
         node->phase = MU_UPDATE_NODE_PROBING;
     } else if (machine->state != MU_NODE_STATE_ACTIVE) {
-        node_wait(work, node,
-                  "the node has not rejoined the cluster; if it has booted, check that "
-                  "Muster starts at boot");
+        node_wait_or_time_out(work, node,
+                              "the node has not rejoined the cluster; if it has booted, check that "
+                              "Muster starts at boot");
     } else if (end && (end->how == MU_JOB_REFUSED || (end->how == MU_JOB_EXITED && end->rc != 0 &&
                                                       end->rc < MU_JOB_STATUS_SIGNAL))) {
-        job_fail(work, node, node->reboot_job);
+        node_fail_for_command(work, node, node->reboot_job);
     } else if (work->next.state == MU_UPDATE_ABORTING) {
-        node_wait(work, node, "the node has not shut down; if it will not, repeat --abort");
+        node_wait_or_time_out(work, node,
+                              "the node has not shut down; if it will not, repeat --abort");
     } else {
-        node_wait(work, node, "the node has not shut down");
+        node_wait_or_time_out(work, node, "the node has not shut down");
     }
 }
 
@@ -381,10 +385,10 @@ node_advance(struct stepping *work, struct mu_update_node *node)
                (work->next.options.reboot.size == 0 || has_rebooted(node, machine))) {
         node->phase = MU_UPDATE_NODE_PROBING;
     } else if (node->phase == MU_UPDATE_NODE_UPDATED && has_earlier_failure(&work->next, node) &&
-               is_intact(work, node)) {
+               is_node_undamaged(work, node)) {
         node->phase = MU_UPDATE_NODE_PENDING; /* Its old kernel might be the last that works. */
     } else if (node->phase == MU_UPDATE_NODE_DRAINING && work->next.state == MU_UPDATE_FAILED) {
-        if (is_intact(work, node)) {
+        if (is_node_undamaged(work, node)) {
             node->phase = MU_UPDATE_NODE_PENDING;
         } else {
             node_fail(work, node, "another node of its batch has failed");
@@ -407,18 +411,18 @@ node_get(const struct stepping *work, const char *name)
 
 /* Returns why the node 'name' is not empty, or null. */
 static const char *
-work_describe(struct stepping *work, const char *name)
+remaining_work_describe(struct stepping *work, const char *name)
 {
     const struct mu_snapshot *snapshot = work->input->snapshot;
     const struct mu_procedure_work *left;
 
     if (!work->running) {
         work->running =
-            mu_procedure_list_work(work->arena, work->state, snapshot,
-                                   mu_sched_plan(work->arena, snapshot, MU_SCHED_STATE));
+            mu_procedure_list_node_workloads(work->arena, work->state, snapshot,
+                                             mu_sched_plan(work->arena, snapshot, MU_SCHED_STATE));
     }
     left = &work->running[mu_status_find_node(snapshot->status, name)];
-    if (mu_procedure_is_empty(left)) {
+    if (mu_procedure_is_node_empty(left)) {
         return NULL;
     }
     return left->resource
@@ -431,7 +435,7 @@ work_describe(struct stepping *work, const char *name)
 
 /* Returns why nothing may be done to the node 'name' now, or null. */
 static const char *
-obstacle_find(struct stepping *work, const char *name)
+node_obstacle_find(struct stepping *work, const char *name)
 {
     const struct mu_state_node *node = mu_state_find_node_by_name(work->state, name);
 
@@ -441,7 +445,8 @@ obstacle_find(struct stepping *work, const char *name)
     if (mu_job_context_is_in_maintenance(work->state, node)) {
         return mu_text_make(work->arena, "node \"%s\" or the cluster is in maintenance", name);
     }
-    return mu_update_is_drained(&work->next, name) ? work_describe(work, name) : NULL;
+    return mu_update_is_node_drained(&work->next, name) ? remaining_work_describe(work, name)
+                                                        : NULL;
 }
 
 /* Returns whether any of 'names' has an obstacle. Only such a node can time out, so that --skip
@@ -452,10 +457,10 @@ obstacles_await(struct stepping *work, const char *const *names, uint32_t count)
     bool is_blocked = false;
 
     for (uint32_t i = 0; i < count; i++) {
-        const char *obstacle = obstacle_find(work, names[i]);
+        const char *obstacle = node_obstacle_find(work, names[i]);
 
         if (obstacle) {
-            node_wait(work, node_get(work, names[i]), obstacle);
+            node_wait_or_time_out(work, node_get(work, names[i]), obstacle);
             is_blocked = true;
         }
     }
@@ -464,14 +469,14 @@ obstacles_await(struct stepping *work, const char *const *names, uint32_t count)
 
 /* Returns whether an incident during the drain has stopped the batch. */
 static bool
-drain_review(struct stepping *work, const struct mu_update_plan_input *list)
+drain_incident_check(struct stepping *work, const struct mu_update_plan_input *list)
 {
     const char *incident = mu_update_review_find_incident(work->arena, work->input);
 
     for (uint32_t i = 0; incident && i < list->nodes_count; i++) {
         struct mu_update_node *node = node_get(work, list->nodes[i]);
 
-        if (is_intact(work, node)) {
+        if (is_node_undamaged(work, node)) {
             node->phase = MU_UPDATE_NODE_PENDING;
         } else {
             node_mark_failed(work, node, incident);
@@ -487,7 +492,7 @@ drain_review(struct stepping *work, const struct mu_update_plan_input *list)
 static void
 batch_launch(struct stepping *work, enum mu_update_phase phase)
 {
-    const struct mu_update_plan_input list = phase_list(work, phase);
+    const struct mu_update_plan_input list = nodes_in_phase_list(work, phase);
     const char *departure = mu_update_review_find_departure(work->arena, work->state);
     struct mu_update_plan_check check = {MU_UPDATE_PLAN_WAITING, BUSY};
 
@@ -501,7 +506,7 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
         return;
     }
     if (phase == MU_UPDATE_NODE_DRAINING && check.state == MU_UPDATE_PLAN_READY &&
-        drain_review(work, &list)) {
+        drain_incident_check(work, &list)) {
         return;
     }
     if (check.state == MU_UPDATE_PLAN_READY && departure) {
@@ -570,11 +575,12 @@ arming_await(struct stepping *work, struct mu_update_node *node)
     if (!leases || (!is_known && !has_armed_peer(work->state, leases, node->name))) {
         return true;
     }
-    node_wait(work, node,
-              mu_text_make(work->arena,
-                           "node \"%s\" is %s armed for self-fencing; for the cause, run "
-                           "\"muster status\"",
-                           node->name, is_known ? "no longer" : "not"));
+    node_wait_or_time_out(
+        work, node,
+        mu_text_make(work->arena,
+                     "node \"%s\" is %s armed for self-fencing; for the cause, run "
+                     "\"muster status\"",
+                     node->name, is_known ? "no longer" : "not"));
     return false;
 }
 
@@ -583,7 +589,7 @@ arming_await(struct stepping *work, struct mu_update_node *node)
 static struct mu_update_plan_input
 phase_finish(struct stepping *work, enum mu_update_phase phase, mu_update_return_function *check)
 {
-    struct mu_update_plan_input list = phase_list(work, phase);
+    struct mu_update_plan_input list = nodes_in_phase_list(work, phase);
     const char **passed = mu_arena_new(work->arena, const char *, list.nodes_count + 1);
     const bool is_late =
         work->state->wall_ms - work->next.changed_ms > work->next.options.wait_timeout_ms;
@@ -650,7 +656,7 @@ failback_report(struct stepping *work, struct mu_update_plan_input list)
 
 /* The last phase comes first, because the snapshot does not show a node's new phase yet. */
 static void
-batch_return(struct stepping *work)
+batch_return_to_service(struct stepping *work)
 {
     failback_report(work, phase_finish(work, MU_UPDATE_NODE_FAILING_BACK, mu_update_return_check));
     failback_start(work, phase_finish(work, MU_UPDATE_NODE_CATCHING_UP, mu_update_return_check));
@@ -660,7 +666,7 @@ batch_return(struct stepping *work)
 /* A service that the command has broken can fail later, as when a drain moves it to an updated
  * node. Returns whether such a node has been found and failed. */
 static bool
-done_review(struct stepping *work)
+updated_nodes_recheck(struct stepping *work)
 {
     const struct mu_snapshot *snapshot = work->input->snapshot;
     const char **names = mu_arena_new(work->arena, const char *, work->next.nodes_count + 1);
@@ -695,15 +701,16 @@ static void
 batch_start(struct stepping *work)
 {
     struct mu_update *next = &work->next;
-    const struct mu_update_plan_input list = phase_list(work, MU_UPDATE_NODE_PENDING);
-    const struct mu_update_plan_step step = mu_update_plan_next(work->arena, &list);
+    const struct mu_update_plan_input list = nodes_in_phase_list(work, MU_UPDATE_NODE_PENDING);
+    const struct mu_update_plan_step step = mu_update_plan_next_batch(work->arena, &list);
     const char *obstacle = work->input->is_idle ? step.obstacle : BUSY;
     const bool is_blocked = obstacles_await(work, step.nodes, step.nodes_count);
     uint32_t batch = 0;
 
     obstacle = obstacle ? obstacle : mu_update_review_find_departure(work->arena, work->state);
     next->baseline.has_waited |= (is_blocked || obstacle) && next->baseline.tolerance > 0;
-    if (is_blocked || (!obstacle && !mu_update_review_confirm(work->arena, work->input, next))) {
+    if (is_blocked ||
+        (!obstacle && !mu_update_review_confirm_batch(work->arena, work->input, next))) {
         return;
     }
     for (uint32_t i = 0; i < next->nodes_count; i++) {
@@ -713,7 +720,7 @@ batch_start(struct stepping *work)
         struct mu_update_node *node = node_get(work, step.nodes[i]);
 
         if (obstacle) {
-            node_wait(work, node, obstacle);
+            node_wait_or_time_out(work, node, obstacle);
         } else {
             node->phase = MU_UPDATE_NODE_DRAINING;
             node->batch = batch + 1;
@@ -731,7 +738,7 @@ batch_start(struct stepping *work)
 /* A forced start can lose the newest steps. Its generation is its time in seconds. Returns whether
  * the update has been stopped for that reason. */
 static bool
-force_review(struct stepping *work)
+stop_if_force_started(struct stepping *work)
 {
     static const char cause[] = "the cluster was force-started, so the command might already have "
                                 "run on a pending node; check those nodes";
@@ -795,9 +802,9 @@ update_abort(struct stepping *work)
 static void
 update_continue(struct stepping *work)
 {
-    const bool has_pending = phase_list(work, MU_UPDATE_NODE_PENDING).nodes_count > 0;
+    const bool has_pending = nodes_in_phase_list(work, MU_UPDATE_NODE_PENDING).nodes_count > 0;
 
-    if (!mu_update_review(work->arena, work->input, &work->next, has_pending)) {
+    if (!mu_update_review_before_batch(work->arena, work->input, &work->next, has_pending)) {
         return;
     }
     if (has_pending) {
@@ -827,16 +834,16 @@ update_advance(struct stepping *work)
         }
     }
     /* The snapshot does not show such a change yet. A batch reboots together. */
-    if (is_changed || phase_list(work, MU_UPDATE_NODE_UPDATING).nodes_count > 0) {
+    if (is_changed || nodes_in_phase_list(work, MU_UPDATE_NODE_UPDATING).nodes_count > 0) {
         return;
     }
-    if (next->state <= MU_UPDATE_PAUSED && done_review(work)) {
+    if (next->state <= MU_UPDATE_PAUSED && updated_nodes_recheck(work)) {
         return;
     }
     if (next->state == MU_UPDATE_ABORTING) {
         update_abort(work);
     } else if (mu_update_has_active_node(next)) {
-        batch_return(work);
+        batch_return_to_service(work);
         batch_launch(work, MU_UPDATE_NODE_UPDATED);
         if (next->state != MU_UPDATE_FAILED) {
             batch_launch(work, MU_UPDATE_NODE_DRAINING);
@@ -851,7 +858,7 @@ mu_update_step_is_due(const struct mu_state *state)
 {
     const struct mu_update *update = &state->jobs.update;
 
-    if (!mu_update_is_open(update) || !state->is_quorate || !state->is_complete ||
+    if (!mu_update_is_unfinished(update) || !state->is_quorate || !state->is_complete ||
         mu_job_context_has_entry(state, MU_JOB_ENTRY_UPDATE, 0)) {
         return false;
     }
@@ -866,7 +873,7 @@ mu_update_step_describe_wait(const struct mu_state *state, struct mu_arena *aren
 {
     const struct mu_update *update = &state->jobs.update;
     const char *cause =
-        mu_update_is_open(update) ? mu_job_context_why_unstored(state, arena) : NULL;
+        mu_update_is_unfinished(update) ? mu_job_context_explain_read_only(state, arena) : NULL;
 
     if (!cause && update->state == MU_UPDATE_RUNNING &&
         state->wall_ms >= update->options.start_ms) {
@@ -876,7 +883,7 @@ mu_update_step_describe_wait(const struct mu_state *state, struct mu_arena *aren
 }
 
 struct mu_procedure_step
-mu_update_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+mu_update_step_compute(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
     const struct mu_state *state = input->state;
     struct stepping work = {arena, input, state, state->jobs.update, false, NULL};
@@ -888,7 +895,7 @@ mu_update_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     next->nodes = mu_arena_copy(arena, next->nodes, next->nodes_count * sizeof(*next->nodes));
     if (conflict && next->state != MU_UPDATE_ABORTING) {
         next->waiting = conflict;
-    } else if (!force_review(&work)) {
+    } else if (!stop_if_force_started(&work)) {
         (next->started_ms == 0 ? update_start : update_advance)(&work);
     }
     after = mu_body_encode(arena, mu_update_visit, next);

@@ -11,12 +11,12 @@
 #include "procedure/procedure_step.h"
 #include "whatif/update_plan.h"
 
-/* Checks cheaply whether mu_update_step() might find something to do. */
+/* Checks cheaply whether mu_update_step_compute() might find something to do. */
 bool mu_update_step_is_due(const struct mu_state *state);
 
 /* Requires mu_update_step_is_due(). The result is on 'arena'. */
-struct mu_procedure_step mu_update_step(struct mu_arena *arena,
-                                        const struct mu_procedure_input *input);
+struct mu_procedure_step mu_update_step_compute(struct mu_arena *arena,
+                                                const struct mu_procedure_input *input);
 
 /* Returns the update of 'state' as its first step leaves it: each node is pending or skipped. */
 struct mu_update mu_update_step_select_nodes(struct mu_arena *arena, const struct mu_state *state);

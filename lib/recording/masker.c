@@ -39,7 +39,8 @@ mu_masker_mask_text(const struct mu_masker *masker, const char *text, struct mu_
 }
 
 static const char *
-add_number(struct mu_masker *masker, const char *value, const char *masked, struct mu_arena *arena)
+numbered_placeholder_make(struct mu_masker *masker, const char *value, const char *masked,
+                          struct mu_arena *arena)
 {
     if (strcmp(value, masked) == 0) {
         return value;
@@ -75,12 +76,13 @@ mu_masker_mask_value(struct mu_masker *masker, const char *name, const char *val
     }
     if (mu_names_is_secret(name, strlen(name))) {
         mu_secret_values_add(masker->arena, masker->secrets, value);
-        return add_number(masker, value, MU_NAMES_HIDDEN, arena);
+        return numbered_placeholder_make(masker, value, MU_NAMES_HIDDEN, arena);
     }
     if (affects_scheduling(name, value)) {
         return value;
     }
-    return add_number(masker, value, mu_masker_mask_text(masker, value, arena), arena);
+    return numbered_placeholder_make(masker, value, mu_masker_mask_text(masker, value, arena),
+                                     arena);
 }
 
 static void
@@ -105,7 +107,7 @@ mask_attribute(struct mu_masker *masker, struct mu_doc_element *element, unsigne
         mu_secret_values_add(masker->arena, masker->secrets, found.items[i]);
     }
     if (masked != value) {
-        mu_doc_set(element, name, add_number(masker, value, masked, arena));
+        mu_doc_set(element, name, numbered_placeholder_make(masker, value, masked, arena));
     }
 }
 

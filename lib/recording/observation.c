@@ -22,7 +22,7 @@ static_assert(sizeof(struct mu_readings) < READINGS_COUNT * sizeof(void *) + 2 *
               "list the new member of struct mu_readings above");
 
 static const json_t **
-find_reading(struct mu_readings *all, size_t index)
+reading_field_address(struct mu_readings *all, size_t index)
 {
     return (void *)((char *)all + readings[index].offset);
 }
@@ -40,7 +40,7 @@ text_json(const char *text)
 }
 
 json_t *
-mu_observation_of_role(const struct mu_status_context *context)
+mu_observation_make_role_json(const struct mu_status_context *context)
 {
     return json_pack("{s:i, s:I, s:I, s:b, s:b}", "phase", (int)context->phase, "node_id",
                      (json_int_t)context->node_id, "coordinator", (json_int_t)context->coordinator,
@@ -60,7 +60,7 @@ tolerance_json(const struct mu_resilience_answer *answer)
 }
 
 json_t *
-mu_observation_of_daemon(const struct mu_status_context *context)
+mu_observation_make_daemon_json(const struct mu_status_context *context)
 {
     json_t *splits = json_array();
 
@@ -115,13 +115,13 @@ mu_observation_digest_daemon(const struct mu_status_context *context)
 }
 
 json_t *
-mu_observation_of_readings(const struct mu_status_context *context, const json_t *known)
+mu_observation_make_readings_json(const struct mu_status_context *context, const json_t *known)
 {
     struct mu_readings all = context->readings;
     json_t *fields = json_object();
 
     for (size_t i = 0; i < READINGS_COUNT; i++) {
-        const json_t *value = *find_reading(&all, i);
+        const json_t *value = *reading_field_address(&all, i);
 
         value = value ? value : json_null();
         if (!json_equal(value, json_object_get(known, readings[i].name))) {
@@ -167,7 +167,7 @@ read_splits(const json_t *json, struct mu_arena *arena)
 }
 
 struct mu_status_context
-mu_observation_read(const json_t *fields, struct mu_arena *arena)
+mu_observation_to_status_context(const json_t *fields, struct mu_arena *arena)
 {
     const json_t *takeover = json_object_get(fields, "takeover");
     uint64_t phase = (uint64_t)mu_field_number(fields, "phase");
@@ -192,7 +192,7 @@ mu_observation_read(const json_t *fields, struct mu_arena *arena)
     for (size_t i = 0; i < READINGS_COUNT; i++) {
         const json_t *value = json_object_get(fields, readings[i].name);
 
-        *find_reading(&context.readings, i) = json_is_null(value) ? NULL : value;
+        *reading_field_address(&context.readings, i) = json_is_null(value) ? NULL : value;
     }
     return context;
 }

@@ -6,15 +6,15 @@
 #include "show/show.h"
 
 void
-mu_past_open(struct mu_past *past, const struct mu_player *player, int64_t wall_ms)
+mu_past_init_context(struct mu_past *past, const struct mu_player *player, int64_t wall_ms)
 {
-    past->sight = mu_observation_read(player->observed, past->arena);
+    past->sight = mu_observation_to_status_context(player->observed, past->arena);
     past->sight.state = &player->state;
     past->sight.wall_ms = wall_ms;
 }
 
 static const struct mu_status_context *
-with_plan(struct mu_past *past)
+context_ensure_plan(struct mu_past *past)
 {
     struct mu_status_context *context = &past->sight;
 
@@ -30,7 +30,7 @@ with_plan(struct mu_past *past)
 static json_t *
 make_status(struct mu_past *past)
 {
-    struct mu_status_context context = *with_plan(past);
+    struct mu_status_context context = *context_ensure_plan(past);
     struct mu_origins origins = {0};
 
     if (context.snapshot) {
@@ -43,7 +43,7 @@ make_status(struct mu_past *past)
 }
 
 json_t *
-mu_past_answer(struct mu_past *past, const char *name, struct mu_errbuf *err)
+mu_past_answer_request(struct mu_past *past, const char *name, struct mu_errbuf *err)
 {
     const struct mu_status_context *context = &past->sight;
     json_t *result = NULL;
@@ -53,9 +53,9 @@ mu_past_answer(struct mu_past *past, const char *name, struct mu_errbuf *err)
     } else if (strcmp(name, "nodes") == 0) {
         result = mu_show_nodes(context, past->arena);
     } else if (strcmp(name, "plan") == 0) {
-        result = mu_show_plan(with_plan(past), past->arena);
+        result = mu_show_plan(context_ensure_plan(past), past->arena);
     } else if (strcmp(name, "cib") == 0) {
-        result = mu_show_cib(with_plan(past), true, past->arena);
+        result = mu_show_cib(context_ensure_plan(past), true, past->arena);
     } else if (strcmp(name, "revisions") == 0) {
         result = mu_show_revisions(context->state);
     } else if (strcmp(name, "jobs") == 0) {

@@ -20,10 +20,10 @@ struct mu_past {
 };
 
 /* Sets the status context to the state of 'player' at 'wall_ms'. It borrows from the player. */
-void mu_past_open(struct mu_past *past, const struct mu_player *player, int64_t wall_ms);
+void mu_past_init_context(struct mu_past *past, const struct mu_player *player, int64_t wall_ms);
 
 /* Returns the result of the request 'name' with the field "recorded", a new reference; or null
  * with a message. */
-json_t *mu_past_answer(struct mu_past *past, const char *name, struct mu_errbuf *err);
+json_t *mu_past_answer_request(struct mu_past *past, const char *name, struct mu_errbuf *err);
 
 #endif /* MU_RECORDING_PAST_H */

@@ -71,7 +71,7 @@ apply_message(struct mu_player *player, const struct mu_applied_message *message
 }
 
 static bool
-merge_fields(struct mu_player *player, struct mu_span bytes)
+merge_observed_fields(struct mu_player *player, struct mu_span bytes)
 {
     json_t *fields = json_loadb((const char *)bytes.data, bytes.size, 0, NULL);
     int rc = json_object_update(player->observed, fields);
@@ -97,7 +97,7 @@ verify_digest(struct mu_player *player, const struct mu_entry *entry, struct mu_
 }
 
 int
-mu_player_apply(struct mu_player *player, const struct mu_entry *entry, struct mu_errbuf *err)
+mu_player_apply_entry(struct mu_player *player, const struct mu_entry *entry, struct mu_errbuf *err)
 {
     bool is_valid = false;
 
@@ -115,7 +115,7 @@ mu_player_apply(struct mu_player *player, const struct mu_entry *entry, struct m
         is_valid = player->observed && apply_message(player, &entry->message);
         break;
     case MU_ENTRY_OBSERVATION:
-        is_valid = merge_fields(player, entry->bytes);
+        is_valid = merge_observed_fields(player, entry->bytes);
         break;
     case MU_ENTRY_DIGEST:
         return verify_digest(player, entry, err);
@@ -124,15 +124,15 @@ mu_player_apply(struct mu_player *player, const struct mu_entry *entry, struct m
 }
 
 int
-mu_player_next(struct mu_player *player, struct mu_reader *reader, struct mu_entry *ret_entry,
-               struct mu_errbuf *err)
+mu_player_apply_next(struct mu_player *player, struct mu_reader *reader, struct mu_entry *ret_entry,
+                     struct mu_errbuf *err)
 {
     int rc;
 
     if (!mu_entry_read(reader, ret_entry)) {
         return reader->has_failed ? refuse_entry(err) : 0;
     }
-    rc = mu_player_apply(player, ret_entry, err);
+    rc = mu_player_apply_entry(player, ret_entry, err);
     return rc < 0 ? rc : 1;
 }
 
@@ -152,7 +152,7 @@ mu_player_seek(struct mu_player *player, struct mu_span entries, int64_t wall_ms
     mu_reader_init(&reader, entries);
     while (rc == 0 && mu_entry_read(&reader, &entry) && entry.wall_ms <= wall_ms) {
         if (entry.type != MU_ENTRY_DIGEST || --digests_left == 0) {
-            rc = mu_player_apply(player, &entry, err);
+            rc = mu_player_apply_entry(player, &entry, err);
         }
     }
     return rc == 0 && (reader.has_failed || !player->observed) ? refuse_entry(err) : rc;

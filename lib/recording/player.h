@@ -26,12 +26,12 @@ struct mu_player *mu_player_new(struct mu_arena *arena);
 void mu_player_done(struct mu_player *player);
 
 /* Returns 0, -EBADMSG for an invalid entry, or -EILSEQ if a digest differs; with a message. */
-MU_NODISCARD int mu_player_apply(struct mu_player *player, const struct mu_entry *entry,
-                                 struct mu_errbuf *err);
+MU_NODISCARD int mu_player_apply_entry(struct mu_player *player, const struct mu_entry *entry,
+                                       struct mu_errbuf *err);
 
 /* Applies the next entry of 'reader'. Returns 1, 0 at the end, or an error as above. */
-MU_NODISCARD int mu_player_next(struct mu_player *player, struct mu_reader *reader,
-                                struct mu_entry *ret_entry, struct mu_errbuf *err);
+MU_NODISCARD int mu_player_apply_next(struct mu_player *player, struct mu_reader *reader,
+                                      struct mu_entry *ret_entry, struct mu_errbuf *err);
 
 /* Applies the entries of a segment up to 'wall_ms', and verifies the last digest among them. */
 MU_NODISCARD int mu_player_seek(struct mu_player *player, struct mu_span entries, int64_t wall_ms,

@@ -67,7 +67,7 @@ batch_emit(struct mu_recorder *recorder, bool is_last)
 }
 
 static void
-add(struct mu_recorder *recorder, struct mu_entry entry)
+add_entry(struct mu_recorder *recorder, struct mu_entry entry)
 {
     size_t before = recorder->writer.size;
 
@@ -79,16 +79,17 @@ add(struct mu_recorder *recorder, struct mu_entry entry)
 static void
 add_digest(struct mu_recorder *recorder, struct mu_digest digest)
 {
-    add(recorder, (struct mu_entry){.type = MU_ENTRY_DIGEST, .digest = digest});
+    add_entry(recorder, (struct mu_entry){.type = MU_ENTRY_DIGEST, .digest = digest});
     recorder->digest_ms = recorder->stamp_ms;
     recorder->has_change = false;
 }
 
 static void
-add_fields(struct mu_recorder *recorder, const json_t *fields)
+add_observation(struct mu_recorder *recorder, const json_t *fields)
 {
-    add(recorder, (struct mu_entry){.type = MU_ENTRY_OBSERVATION,
-                                    .bytes = mu_observation_encode(fields, &recorder->arena)});
+    add_entry(recorder,
+              (struct mu_entry){.type = MU_ENTRY_OBSERVATION,
+                                .bytes = mu_observation_encode(fields, &recorder->arena)});
 }
 
 /* Takes the reference to 'fields'. */
@@ -107,14 +108,14 @@ add_changed_fields(struct mu_recorder *recorder, json_t *fields)
     }
     (void)json_object_update(recorder->observed, fields);
     if (recorder->is_open && json_object_size(fields) > 0) {
-        add_fields(recorder, fields);
+        add_observation(recorder, fields);
     }
     json_decref(fields);
 }
 
 /* These fields follow from the state, so they must change in the same instant. */
 static void
-add_role(struct mu_recorder *recorder)
+add_daemon_role(struct mu_recorder *recorder)
 {
     const struct mu_core *core = recorder->core;
     const struct mu_status_context *old = &recorder->role;
@@ -127,7 +128,7 @@ add_role(struct mu_recorder *recorder)
     if (role.phase != old->phase || role.coordinator != old->coordinator ||
         role.is_quorate != old->is_quorate || role.is_idle != old->is_idle) {
         recorder->role = role;
-        add_changed_fields(recorder, mu_observation_of_role(&role));
+        add_changed_fields(recorder, mu_observation_make_role_json(&role));
     }
 }
 
@@ -152,7 +153,7 @@ add_message(struct mu_recorder *recorder, struct mu_applied_message message)
     if (is_node_query(recorder, &message)) {
         message.body = (struct mu_span){0};
     }
-    add(recorder, (struct mu_entry){.type = MU_ENTRY_MESSAGE, .message = message});
+    add_entry(recorder, (struct mu_entry){.type = MU_ENTRY_MESSAGE, .message = message});
     recorder->cost += state->nodes_count;
     if (message.type == MU_MSG_TICK || message.body.size <= sizeof(uint32_t)) {
         return false; /* The latter is a node query, or an empty list of links. */
@@ -201,14 +202,14 @@ segment_open(struct mu_recorder *recorder)
     recorder->cost = 0;
     recorder->cost_max =
         bytes.size > COST_MAX / CHECKPOINT_SHARE ? bytes.size * CHECKPOINT_SHARE : COST_MAX;
-    add(recorder, (struct mu_entry){.type = MU_ENTRY_CHECKPOINT, .bytes = bytes});
-    add_fields(recorder, recorder->observed);
+    add_entry(recorder, (struct mu_entry){.type = MU_ENTRY_CHECKPOINT, .bytes = bytes});
+    add_observation(recorder, recorder->observed);
 }
 
 bool
-mu_recorder_step(struct mu_recorder *recorder, int64_t wall_ms)
+mu_recorder_record_core_step(struct mu_recorder *recorder, int64_t wall_ms)
 {
-    const struct mu_applied *applied = mu_applied_get(recorder->core);
+    const struct mu_applied *applied = mu_applied_get_messages(recorder->core);
     bool is_change = applied->is_replaced;
 
     timestamp_advance(recorder, wall_ms);
@@ -222,7 +223,7 @@ mu_recorder_step(struct mu_recorder *recorder, int64_t wall_ms)
         (recorder->has_change || recorder->stamp_ms - recorder->digest_ms >= QUIET_DIGEST_MS)) {
         add_digest(recorder, applied->digest);
     }
-    add_role(recorder);
+    add_daemon_role(recorder);
     segment_open(recorder);
     if (is_change && recorder->unsynced_ms == 0) {
         recorder->unsynced_ms = recorder->stamp_ms;
@@ -231,7 +232,7 @@ mu_recorder_step(struct mu_recorder *recorder, int64_t wall_ms)
 }
 
 int64_t
-mu_recorder_adjust_time(const struct mu_recorder *recorder, int64_t wall_ms)
+mu_recorder_get_status_time(const struct mu_recorder *recorder, int64_t wall_ms)
 {
     int64_t lead_ms = recorder->stamp_ms - wall_ms;
 
@@ -239,18 +240,19 @@ mu_recorder_adjust_time(const struct mu_recorder *recorder, int64_t wall_ms)
 }
 
 void
-mu_recorder_observe(struct mu_recorder *recorder, const struct mu_status_context *context)
+mu_recorder_record_status(struct mu_recorder *recorder, const struct mu_status_context *context)
 {
     const struct mu_digest digest = mu_observation_digest_daemon(context);
 
     timestamp_advance(recorder, context->wall_ms);
     if (!mu_digest_is_equal(digest, recorder->daemon_digest)) {
         recorder->daemon_digest = digest;
-        add_changed_fields(recorder, mu_observation_of_daemon(context));
+        add_changed_fields(recorder, mu_observation_make_daemon_json(context));
     }
     if (context->readings.version != recorder->readings_version) {
         recorder->readings_version = context->readings.version;
-        add_changed_fields(recorder, mu_observation_of_readings(context, recorder->observed));
+        add_changed_fields(recorder,
+                           mu_observation_make_readings_json(context, recorder->observed));
     }
     segment_open(recorder);
     timestamp_advance(recorder, context->wall_ms + 1);
@@ -261,7 +263,7 @@ mu_recorder_flush(struct mu_recorder *recorder, int64_t wall_ms)
 {
     timestamp_advance(recorder, wall_ms);
     if (recorder->cost > recorder->cost_max * checkpoint_delay_factor(recorder)) {
-        mu_recorder_close(recorder, wall_ms);
+        mu_recorder_close_segment(recorder, wall_ms);
     }
     segment_open(recorder);
     if (recorder->is_open) {
@@ -271,7 +273,7 @@ mu_recorder_flush(struct mu_recorder *recorder, int64_t wall_ms)
 }
 
 void
-mu_recorder_close(struct mu_recorder *recorder, int64_t wall_ms)
+mu_recorder_close_segment(struct mu_recorder *recorder, int64_t wall_ms)
 {
     timestamp_advance(recorder, wall_ms);
     if (recorder->is_open) {

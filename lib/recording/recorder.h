@@ -44,7 +44,8 @@ struct mu_recorder {
     bool has_change;     /* Since that digest, more than time has passed. */
     size_t cost;         /* Of replaying the segment, in bytes of equivalent work. */
     size_t cost_max;
-    struct mu_status_context role;  /* The fields of mu_observation_of_role() as last recorded. */
+    struct mu_status_context
+        role; /* The fields of mu_observation_make_role_json() as last recorded. */
     struct mu_digest daemon_digest; /* As mu_observation_digest_daemon() last returned it. */
     uint64_t readings_version;
     json_t *observed; /* All fields as last recorded. */
@@ -54,19 +55,20 @@ void mu_recorder_init(struct mu_recorder *recorder);
 void mu_recorder_done(struct mu_recorder *recorder);
 
 /* Must follow every step of the core. Returns whether the step did more than pass time. */
-bool mu_recorder_step(struct mu_recorder *recorder, int64_t wall_ms);
+bool mu_recorder_record_core_step(struct mu_recorder *recorder, int64_t wall_ms);
 
 /* Returns the time to show in a status when the clock reads 'wall_ms'. After a burst of events,
  * the stamps are a few milliseconds ahead of the clock, and the status must not precede them. */
-int64_t mu_recorder_adjust_time(const struct mu_recorder *recorder, int64_t wall_ms);
+int64_t mu_recorder_get_status_time(const struct mu_recorder *recorder, int64_t wall_ms);
 
 /* Records what has changed in 'context', which a client might have been shown. */
-void mu_recorder_observe(struct mu_recorder *recorder, const struct mu_status_context *context);
+void mu_recorder_record_status(struct mu_recorder *recorder,
+                               const struct mu_status_context *context);
 
 /* Emits the pending entries, even if there are none. */
 void mu_recorder_flush(struct mu_recorder *recorder, int64_t wall_ms);
 
 /* Ends the segment with the digest of the state. */
-void mu_recorder_close(struct mu_recorder *recorder, int64_t wall_ms);
+void mu_recorder_close_segment(struct mu_recorder *recorder, int64_t wall_ms);
 
 #endif /* MU_RECORDING_RECORDER_H */

@@ -13,8 +13,8 @@ mask_config(struct mu_redaction *redaction, struct mu_body_config *body)
     struct mu_span xml = {0};
 
     /* A difference that does not fit is refused, and so is an empty configuration. */
-    if (mu_difference_read(&redaction->original->state, body, &redaction->scratch, &xml, NULL) <
-        0) {
+    if (mu_difference_reconstruct_config(&redaction->original->state, body, &redaction->scratch,
+                                         &xml, NULL) < 0) {
         xml = (struct mu_span){0};
     }
     body->is_difference = false;
@@ -159,10 +159,11 @@ has_diverged(const struct mu_state *a, const struct mu_state *b)
 }
 
 static int
-emit(struct mu_redaction *redaction, const struct mu_entry *entry, struct mu_errbuf *err)
+emit_masked_entry(struct mu_redaction *redaction, const struct mu_entry *entry,
+                  struct mu_errbuf *err)
 {
     mu_entry_write(&redaction->output, entry);
-    if (entry->type != MU_ENTRY_DIGEST && mu_player_apply(redaction->copy, entry, NULL) < 0) {
+    if (entry->type != MU_ENTRY_DIGEST && mu_player_apply_entry(redaction->copy, entry, NULL) < 0) {
         mu_errbuf_set(err, "the configuration is not valid without its secrets");
         return -EBADMSG;
     }
@@ -183,15 +184,15 @@ redact_entry(struct mu_redaction *redaction, const struct mu_entry *entry, struc
     } else if (entry->type == MU_ENTRY_DIGEST) {
         masked.digest = mu_state_digest(copy, &redaction->scratch);
     }
-    rc = mu_player_apply(redaction->original, entry, err);
+    rc = mu_player_apply_entry(redaction->original, entry, err);
     if (rc == 0 && entry->type != MU_ENTRY_CHECKPOINT) {
-        rc = emit(redaction, &masked, err);
+        rc = emit_masked_entry(redaction, &masked, err);
     }
     if (rc == 0 &&
         (entry->type == MU_ENTRY_CHECKPOINT || has_diverged(&redaction->original->state, copy))) {
         masked.type = MU_ENTRY_CHECKPOINT;
         masked.bytes = mu_redact_state(redaction);
-        rc = emit(redaction, &masked, err);
+        rc = emit_masked_entry(redaction, &masked, err);
     }
     return rc;
 }

@@ -6,7 +6,7 @@
 #include "wire/archive.h"
 
 static void
-ask_visit(struct mu_archive *archive, struct mu_api_frame *ask)
+request_visit(struct mu_archive *archive, struct mu_api_frame *ask)
 {
     mu_archive_bool(archive, &ask->is_gone);
     mu_archive_bool(archive, &ask->is_root);
@@ -23,7 +23,7 @@ mu_api_frame_encode(struct mu_arena *arena, const struct mu_api_frame *ask)
     struct mu_writer writer;
 
     mu_writer_init(&writer, arena);
-    ask_visit(&(struct mu_archive){.writer = &writer}, &copy);
+    request_visit(&(struct mu_archive){.writer = &writer}, &copy);
     return mu_writer_get(&writer);
 }
 
@@ -34,7 +34,7 @@ mu_api_frame_decode(struct mu_arena *arena, struct mu_span bytes, struct mu_api_
 
     *ret_ask = (struct mu_api_frame){0};
     mu_reader_init(&reader, bytes);
-    ask_visit(&(struct mu_archive){.reader = &reader, .arena = arena}, ret_ask);
+    request_visit(&(struct mu_archive){.reader = &reader, .arena = arena}, ret_ask);
     return mu_reader_is_done(&reader) && strlen(ret_ask->request) <= MU_ASK_REQUEST_SIZE_MAX;
 }
 

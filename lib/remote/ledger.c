@@ -2,7 +2,7 @@
 #include "remote/ledger.h"
 
 static struct mu_ledger_run *
-run_get(struct mu_ledger *ledger, uint64_t number)
+run_find_or_add(struct mu_ledger *ledger, uint64_t number)
 {
     struct mu_ledger_run *run;
 
@@ -34,7 +34,7 @@ is_run_finished(const struct mu_work *sync, uint64_t number)
 }
 
 static struct mu_ledger_actions
-sync_receive(struct mu_ledger *ledger, const struct mu_work *sync, struct mu_arena *scratch)
+run_list_reconcile(struct mu_ledger *ledger, const struct mu_work *sync, struct mu_arena *scratch)
 {
     struct mu_ledger_actions actions = {0};
 
@@ -52,7 +52,7 @@ sync_receive(struct mu_ledger *ledger, const struct mu_work *sync, struct mu_are
     }
     /* A former daemon might have started them. */
     for (uint32_t i = 0; i < sync->open_count; i++) {
-        (void)run_get(ledger, sync->open[i]);
+        (void)run_find_or_add(ledger, sync->open[i]);
     }
     return actions;
 }
@@ -64,20 +64,20 @@ mu_ledger_receive(struct mu_ledger *ledger, const struct mu_work *work, struct m
     struct mu_ledger_actions actions = {0};
 
     if (work->type == MU_WORK_SYNC) {
-        return sync_receive(ledger, work, scratch);
+        return run_list_reconcile(ledger, work, scratch);
     }
     if (work->type == MU_WORK_BEGIN) {
-        (void)run_get(ledger, number);
+        (void)run_find_or_add(ledger, number);
         *mu_vec_add(scratch, &actions.list) =
             (struct mu_ledger_action){.type = MU_LEDGER_BEGIN, .number = number};
     }
     if (work->type == MU_WORK_STOP || (work->type == MU_WORK_BEGIN && work->is_stopping)) {
-        (void)run_get(ledger, number);
+        (void)run_find_or_add(ledger, number);
         *mu_vec_add(scratch, &actions.list) =
             (struct mu_ledger_action){.type = MU_LEDGER_STOP, .number = number};
     }
     if (work->type == MU_WORK_TAKEN) {
-        run_remove(ledger, run_get(ledger, number));
+        run_remove(ledger, run_find_or_add(ledger, number));
         *mu_vec_add(scratch, &actions.list) =
             (struct mu_ledger_action){.type = MU_LEDGER_RELEASE, .number = number};
     }
@@ -85,14 +85,15 @@ mu_ledger_receive(struct mu_ledger *ledger, const struct mu_work *work, struct m
 }
 
 struct mu_work
-mu_ledger_end(struct mu_ledger *ledger, uint64_t number, const struct mu_job_result *result)
+mu_ledger_record_run_result(struct mu_ledger *ledger, uint64_t number,
+                            const struct mu_job_result *result)
 {
-    run_get(ledger, number)->has_ended = true;
+    run_find_or_add(ledger, number)->has_ended = true;
     return (struct mu_work){.type = MU_WORK_END, .number = number, .result = *result};
 }
 
 bool
-mu_ledger_is_busy(const struct mu_ledger *ledger)
+mu_ledger_has_active_runs(const struct mu_ledger *ledger)
 {
     for (size_t i = 0; i < ledger->runs.count; i++) {
         if (!ledger->runs.items[i].has_ended) {

@@ -38,10 +38,10 @@ struct mu_ledger_actions mu_ledger_receive(struct mu_ledger *ledger, const struc
                                            struct mu_arena *scratch);
 
 /* Takes the end of a run from the runner, and returns the message for the executor. */
-struct mu_work mu_ledger_end(struct mu_ledger *ledger, uint64_t number,
-                             const struct mu_job_result *result);
+struct mu_work mu_ledger_record_run_result(struct mu_ledger *ledger, uint64_t number,
+                                           const struct mu_job_result *result);
 
 /* Returns whether a run might be active. */
-bool mu_ledger_is_busy(const struct mu_ledger *ledger);
+bool mu_ledger_has_active_runs(const struct mu_ledger *ledger);
 
 #endif /* MU_REMOTE_LEDGER_H */

@@ -8,7 +8,7 @@
 static const int64_t DURATION_MS_MAX = (int64_t)1 << 48;
 
 static void
-require(struct mu_archive *archive, bool is_valid)
+decode_require(struct mu_archive *archive, bool is_valid)
 {
     if (archive->reader && !is_valid) {
         archive->reader->has_failed = true;
@@ -22,11 +22,11 @@ text_visit(struct mu_archive *archive, const char **text, size_t size_max)
         *text = "";
     }
     mu_archive_text(archive, text);
-    require(archive, strlen(*text) < size_max);
+    decode_require(archive, strlen(*text) < size_max);
 }
 
 static void
-optional_visit(struct mu_archive *archive, const char **text, size_t size_max)
+optional_text_visit(struct mu_archive *archive, const char **text, size_t size_max)
 {
     text_visit(archive, text, size_max);
     if (!**text) {
@@ -38,7 +38,7 @@ static void
 duration_visit(struct mu_archive *archive, int64_t *ms)
 {
     mu_archive_i64(archive, ms);
-    require(archive, *ms >= 0 && *ms <= DURATION_MS_MAX);
+    decode_require(archive, *ms >= 0 && *ms <= DURATION_MS_MAX);
 }
 
 static void
@@ -54,7 +54,7 @@ pairs_visit(struct mu_archive *archive, const struct mu_pair **pairs, uint32_t *
 }
 
 static void
-link_visit(struct mu_archive *archive, struct mu_link_number *link)
+link_id_visit(struct mu_archive *archive, struct mu_link_number *link)
 {
     mu_archive_u64(archive, &link->epoch);
     mu_archive_u64(archive, &link->op_id);
@@ -65,7 +65,7 @@ terms_visit(struct mu_archive *archive, struct mu_link_terms *terms)
 {
     duration_visit(archive, &terms->lease_ms);
     duration_visit(archive, &terms->watchdog_ms);
-    require(archive, (terms->lease_ms == 0) == (terms->watchdog_ms == 0));
+    decode_require(archive, (terms->lease_ms == 0) == (terms->watchdog_ms == 0));
 }
 
 static struct mu_span
@@ -80,7 +80,7 @@ remainder_read(struct mu_archive *archive)
 }
 
 static void
-take_visit(struct mu_archive *archive, struct mu_link_take *take)
+take_frame_visit(struct mu_archive *archive, struct mu_link_take *take)
 {
     mu_archive_u32(archive, &take->version_min);
     mu_archive_u32(archive, &take->version_max);
@@ -94,7 +94,7 @@ take_visit(struct mu_archive *archive, struct mu_link_take *take)
     text_visit(archive, &take->executor, MU_NAME_SIZE_MAX);
     text_visit(archive, &take->node, MU_NAME_SIZE_MAX);
     mu_archive_u32(archive, &take->node_id);
-    link_visit(archive, &take->link);
+    link_id_visit(archive, &take->link);
     if (archive->reader && take->version_max > MU_LINK_VERSION) {
         archive->reader->size = 0; /* What later versions have added. */
     }
@@ -107,16 +107,16 @@ welcome_visit(struct mu_archive *archive, struct mu_link_welcome *welcome)
     text_visit(archive, &welcome->release, 64);
     text_visit(archive, &welcome->boot_id, MU_NAME_SIZE_MAX);
     mu_archive_u64(archive, &welcome->incarnation);
-    link_visit(archive, &welcome->previous);
+    link_id_visit(archive, &welcome->previous);
     mu_archive_u64(archive, &welcome->sequence);
     mu_archive_u32(archive, &welcome->processors);
     terms_visit(archive, &welcome->terms);
-    require(archive,
-            welcome->incarnation != 0 && *welcome->boot_id && welcome->sequence < UINT64_MAX / 2);
+    decode_require(archive, welcome->incarnation != 0 && *welcome->boot_id &&
+                                welcome->sequence < UINT64_MAX / 2);
 }
 
 static void
-beat_visit(struct mu_archive *archive, struct mu_link_beat *beat)
+heartbeat_visit(struct mu_archive *archive, struct mu_link_beat *beat)
 {
     mu_archive_u64(archive, &beat->number);
     terms_visit(archive, &beat->terms);
@@ -144,7 +144,7 @@ flags_visit(struct mu_archive *archive, struct mu_exec_request *request)
 }
 
 static void
-run_visit(struct mu_archive *archive, struct mu_link_do *run)
+op_request_visit(struct mu_archive *archive, struct mu_link_do *run)
 {
     struct mu_exec_request *request = &run->request;
 
@@ -155,17 +155,18 @@ run_visit(struct mu_archive *archive, struct mu_link_do *run)
     text_visit(archive, &request->op.name, MU_OP_NAME_SIZE_MAX);
     duration_visit(archive, &request->op.interval_ms);
     request->agent_class = mu_archive_enum(archive, request->agent_class, MU_AGENT_OTHER + 1);
-    optional_visit(archive, &request->provider, MU_VALUE_SIZE_MAX);
+    optional_text_visit(archive, &request->provider, MU_VALUE_SIZE_MAX);
     text_visit(archive, &request->type, MU_VALUE_SIZE_MAX);
     duration_visit(archive, &request->timeout_ms);
     duration_visit(archive, &request->delay_ms);
     pairs_visit(archive, &request->params, &request->params_count);
     pairs_visit(archive, &request->meta, &request->meta_count);
     mu_archive_u32(archive, &run->planned_count);
-    require(archive, run->planned_count <= request->meta_count);
+    decode_require(archive, run->planned_count <= request->meta_count);
     flags_visit(archive, request);
-    optional_visit(archive, &request->replica_node, MU_NAME_SIZE_MAX);
-    require(archive, *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);
+    optional_text_visit(archive, &request->replica_node, MU_NAME_SIZE_MAX);
+    decode_require(archive,
+                   *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);
     if (archive->reader) {
         request->replica_key = remainder_read(archive);
     } else if (request->replica_key.size > 0) {
@@ -174,14 +175,14 @@ run_visit(struct mu_archive *archive, struct mu_link_do *run)
 }
 
 static void
-done_visit(struct mu_archive *archive, struct mu_link_done *done)
+op_result_visit(struct mu_archive *archive, struct mu_link_done *done)
 {
     struct mu_exec_result *result = &done->result;
 
     result->end = mu_archive_enum(archive, result->end, MU_OP_END_ERROR + 1);
     mu_archive_i32(archive, &result->rc);
     duration_visit(archive, &result->exec_ms);
-    optional_visit(archive, &result->exit_reason, MU_CHANGE_TEXT_SIZE_MAX);
+    optional_text_visit(archive, &result->exit_reason, MU_CHANGE_TEXT_SIZE_MAX);
     /* An agent that can reload every parameter has an empty list, which is not none. */
     for (int i = 0; i < 2; i++) {
         const char **list = i == 0 ? &result->restart_params : &result->private_params;
@@ -203,19 +204,19 @@ frame_visit(struct mu_archive *archive, struct mu_link_frame *frame)
     mu_archive_u64(archive, &frame->number);
     switch (frame->type) {
     case MU_LINK_TAKE:
-        take_visit(archive, &frame->take);
+        take_frame_visit(archive, &frame->take);
         break;
     case MU_LINK_WELCOME:
         welcome_visit(archive, &frame->welcome);
         break;
     case MU_LINK_BEAT:
-        beat_visit(archive, &frame->beat);
+        heartbeat_visit(archive, &frame->beat);
         break;
     case MU_LINK_DO:
-        run_visit(archive, &frame->run);
+        op_request_visit(archive, &frame->run);
         break;
     case MU_LINK_DONE:
-        done_visit(archive, &frame->done);
+        op_result_visit(archive, &frame->done);
         break;
     case MU_LINK_REFUSED:
     case MU_LINK_NEWS:
@@ -268,7 +269,7 @@ mu_link_frame_name(enum mu_link_frame_type type)
 }
 
 bool
-mu_link_is_absent(const struct mu_exec_result *probe)
+mu_link_probe_found_inactive(const struct mu_exec_result *probe)
 {
     return probe->end == MU_OP_END_EXITED &&
            (probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED);
@@ -300,7 +301,7 @@ mu_link_correct_stop_result(const struct mu_exec_result *stop)
 }
 
 int
-mu_link_compare(struct mu_link_number a, struct mu_link_number b)
+mu_link_compare_age(struct mu_link_number a, struct mu_link_number b)
 {
     if (a.epoch != b.epoch) {
         return a.epoch < b.epoch ? -1 : 1;

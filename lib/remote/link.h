@@ -154,7 +154,7 @@ mu_link_terms_equal(struct mu_link_terms a, struct mu_link_terms b)
 }
 
 /* Returns whether the probe before a stop has shown that the stop is not needed. */
-bool mu_link_is_absent(const struct mu_exec_result *probe);
+bool mu_link_probe_found_inactive(const struct mu_exec_result *probe);
 
 /* Returns whether a probe has found the resource running. */
 bool mu_link_is_running(const struct mu_exec_result *probe);
@@ -164,6 +164,6 @@ bool mu_link_is_running(const struct mu_exec_result *probe);
 struct mu_exec_result mu_link_correct_stop_result(const struct mu_exec_result *stop);
 
 /* Returns less than, equal to or more than 0 if 'a' is older, the same or newer. */
-int mu_link_compare(struct mu_link_number a, struct mu_link_number b);
+int mu_link_compare_age(struct mu_link_number a, struct mu_link_number b);
 
 #endif /* MU_REMOTE_LINK_H */

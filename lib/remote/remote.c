@@ -84,10 +84,10 @@ mu_remote_send(struct mu_remote *remote, const struct mu_link_frame *frame)
 }
 
 static void
-holder_drop(struct mu_remote *remote)
+executor_link_drop(struct mu_remote *remote)
 {
     remote->holder.id = 0;
-    mu_remote_operations_orphan(remote);
+    mu_remote_operations_on_link_lost(remote);
 }
 
 void
@@ -95,12 +95,12 @@ mu_remote_disconnect(struct mu_remote *remote)
 {
     if (remote->holder.id != 0) {
         mu_remote_add_effect(remote, MU_REMOTE_EFFECT_CLOSE)->link.id = remote->holder.id;
-        holder_drop(remote);
+        executor_link_drop(remote);
     }
 }
 
 static void
-boot(struct mu_remote *remote, const struct mu_remote_boot *event)
+boot_handle(struct mu_remote *remote, const struct mu_remote_boot *event)
 {
     mu_assert(event->incarnation != 0);
     remote->is_booted = true;
@@ -113,11 +113,11 @@ boot(struct mu_remote *remote, const struct mu_remote_boot *event)
     }
     remote->binding_path = mu_arena_strdup(&remote->own, event->binding_path);
     mu_remote_operations_boot(remote, event);
-    mu_remote_lease_boot(remote, event->memory);
+    mu_remote_lease_restore(remote, event->memory);
 }
 
 static struct mu_remote_caller *
-caller_find(struct mu_remote *remote, uint64_t id)
+pending_link_find(struct mu_remote *remote, uint64_t id)
 {
     for (size_t i = 0; i < MU_REMOTE_CALLERS_MAX; i++) {
         if (remote->callers[i].id == id) {
@@ -128,16 +128,16 @@ caller_find(struct mu_remote *remote, uint64_t id)
 }
 
 static void
-caller_close(struct mu_remote *remote, struct mu_remote_caller *caller)
+pending_link_close(struct mu_remote *remote, struct mu_remote_caller *caller)
 {
     mu_remote_add_effect(remote, MU_REMOTE_EFFECT_CLOSE)->link.id = caller->id;
     caller->id = 0;
 }
 
 static void
-caller_add(struct mu_remote *remote, const struct mu_remote_link *link)
+pending_link_add(struct mu_remote *remote, const struct mu_remote_link *link)
 {
-    struct mu_remote_caller *caller = caller_find(remote, 0);
+    struct mu_remote_caller *caller = pending_link_find(remote, 0);
 
     if (link->is_unbound && remote->holder.id == 0) {
         remote->cluster = NULL;
@@ -150,7 +150,7 @@ caller_add(struct mu_remote *remote, const struct mu_remote_link *link)
                 caller = &remote->callers[i];
             }
         }
-        caller_close(remote, caller);
+        pending_link_close(remote, caller);
     }
     caller->id = link->id;
     caller->deadline = mu_instant_after(remote->now, TAKE_MS);
@@ -159,7 +159,7 @@ caller_add(struct mu_remote *remote, const struct mu_remote_link *link)
 }
 
 static void
-caller_refuse(struct mu_remote *remote, struct mu_remote_caller *caller, const char *why)
+pending_link_refuse(struct mu_remote *remote, struct mu_remote_caller *caller, const char *why)
 {
     frame_send(remote, caller->id, &(struct mu_link_frame){.type = MU_LINK_REFUSED, .text = why});
     if (remote->refusal_logged.ms == 0 ||
@@ -168,12 +168,12 @@ caller_refuse(struct mu_remote *remote, struct mu_remote_caller *caller, const c
         mu_remote_trace(remote, MU_TRACE_WARNING, "refused a connection from %s: %s",
                         caller->address, why);
     }
-    caller_close(remote, caller);
+    pending_link_close(remote, caller);
 }
 
 /* Returns why 'take' is refused, or null. */
 static const char *
-take_validate(struct mu_remote *remote, const struct mu_link_take *take)
+takeover_validate(struct mu_remote *remote, const struct mu_link_take *take)
 {
     const struct mu_remote_holder *holder = &remote->holder;
     struct mu_arena *arena = &remote->scratch;
@@ -203,7 +203,7 @@ take_validate(struct mu_remote *remote, const struct mu_link_take *take)
                             "of node \"%s\"",
                             holder->node, take->node);
     }
-    if (is_held && mu_link_compare(take->link, holder->link) < 0) {
+    if (is_held && mu_link_compare_age(take->link, holder->link) < 0) {
         return mu_text_make(arena,
                             "cluster node \"%s\" has made a newer connection, which takes "
                             "precedence until it has been silent for %lld s",
@@ -213,8 +213,8 @@ take_validate(struct mu_remote *remote, const struct mu_link_take *take)
 }
 
 static void
-take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
-            const struct mu_link_take *take)
+takeover_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
+                const struct mu_link_take *take)
 {
     struct mu_remote_holder *holder = &remote->holder;
     uint32_t version = take->version_max < MU_LINK_VERSION ? take->version_max : MU_LINK_VERSION;
@@ -242,7 +242,7 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
     mu_remote_trace(remote, MU_TRACE_INFO, "connected as node \"%s\" to cluster node \"%s\" (%s)",
                     take->node, take->executor, caller->address);
     mu_remote_send(remote, &welcome);
-    mu_remote_lease_beat(remote);
+    mu_remote_lease_send_heartbeat(remote);
     if (remote->is_leaving) {
         mu_remote_send(remote, &(struct mu_link_frame){.type = MU_LINK_LEAVE});
     }
@@ -250,32 +250,33 @@ take_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
 }
 
 static void
-caller_receive(struct mu_remote *remote, struct mu_remote_caller *caller, struct mu_span bytes)
+pending_link_receive(struct mu_remote *remote, struct mu_remote_caller *caller,
+                     struct mu_span bytes)
 {
     struct mu_link_frame frame;
     const char *why = "the first frame is not a valid TAKE; check that the peer is musterd";
 
     if (mu_link_frame_decode(&remote->scratch, bytes, &frame) && frame.type == MU_LINK_TAKE) {
-        why = take_validate(remote, &frame.take);
+        why = takeover_validate(remote, &frame.take);
     }
     if (why) {
-        caller_refuse(remote, caller, why);
+        pending_link_refuse(remote, caller, why);
     } else {
-        take_accept(remote, caller, &frame.take);
+        takeover_accept(remote, caller, &frame.take);
     }
 }
 
 /* Returns false if an executor does not send such a frame. */
 static bool
-holder_dispatch(struct mu_remote *remote, struct mu_link_frame *frame)
+executor_frame_dispatch(struct mu_remote *remote, struct mu_link_frame *frame)
 {
     switch (frame->type) {
     case MU_LINK_BEAT:
         remote->holder.beats_count++;
-        mu_remote_lease_receive(remote, &frame->beat);
+        mu_remote_lease_on_heartbeat(remote, &frame->beat);
         return true;
     case MU_LINK_DO:
-        mu_remote_operations_do(remote, frame);
+        mu_remote_operations_execute(remote, frame);
         return true;
     case MU_LINK_KILL:
         mu_remote_operations_kill(remote, frame->number);
@@ -308,11 +309,11 @@ holder_dispatch(struct mu_remote *remote, struct mu_link_frame *frame)
 static void
 frame_receive(struct mu_remote *remote, const struct mu_remote_link *link)
 {
-    struct mu_remote_caller *caller = caller_find(remote, link->id);
+    struct mu_remote_caller *caller = pending_link_find(remote, link->id);
     struct mu_link_frame frame;
 
     if (caller) {
-        caller_receive(remote, caller, link->bytes);
+        pending_link_receive(remote, caller, link->bytes);
         return;
     }
     if (link->id != remote->holder.id) {
@@ -320,7 +321,7 @@ frame_receive(struct mu_remote *remote, const struct mu_remote_link *link)
     }
     remote->holder.last_received = remote->now;
     if (!mu_link_frame_decode(&remote->scratch, link->bytes, &frame) ||
-        !holder_dispatch(remote, &frame)) {
+        !executor_frame_dispatch(remote, &frame)) {
         mu_remote_trace(remote, MU_TRACE_ERROR,
                         "closing the connection: cluster node \"%s\" sent an invalid frame; check "
                         "that both run a supported version of Muster",
@@ -330,9 +331,9 @@ frame_receive(struct mu_remote *remote, const struct mu_remote_link *link)
 }
 
 static void
-link_closed(struct mu_remote *remote, const struct mu_remote_link *link)
+on_link_closed(struct mu_remote *remote, const struct mu_remote_link *link)
 {
-    struct mu_remote_caller *caller = caller_find(remote, link->id);
+    struct mu_remote_caller *caller = pending_link_find(remote, link->id);
 
     if (caller) {
         caller->id = 0;
@@ -340,12 +341,12 @@ link_closed(struct mu_remote *remote, const struct mu_remote_link *link)
         mu_remote_trace(remote, MU_TRACE_WARNING,
                         "lost the connection to cluster node \"%s\": %s; resources keep running",
                         remote->holder.executor, link->text ? link->text : "closed");
-        holder_drop(remote);
+        executor_link_drop(remote);
     }
 }
 
 static void
-leave_start(struct mu_remote *remote)
+shutdown_start(struct mu_remote *remote)
 {
     if (!remote->is_leaving) {
         remote->is_leaving = true;
@@ -355,7 +356,7 @@ leave_start(struct mu_remote *remote)
 }
 
 static struct mu_instant
-leave_deadline(const struct mu_remote *remote)
+shutdown_deadline(const struct mu_remote *remote)
 {
     const struct mu_remote_holder *holder = &remote->holder;
     struct mu_instant since = remote->leaving_since;
@@ -374,7 +375,7 @@ leave_deadline(const struct mu_remote *remote)
 }
 
 static void
-leave_finish(struct mu_remote *remote)
+shutdown_finish(struct mu_remote *remote)
 {
     bool is_clean = remote->holder.is_released || !remote->lease.memory.is_holding;
 
@@ -386,7 +387,7 @@ leave_finish(struct mu_remote *remote)
                                                : "no cluster node is connected");
     }
     mu_remote_disconnect(remote);
-    mu_remote_lease_leave(remote);
+    mu_remote_lease_on_exit(remote);
     mu_remote_add_effect(remote, MU_REMOTE_EFFECT_EXIT)->exit_code = is_clean ? 0 : 1;
     remote->has_ended = true;
 }
@@ -396,28 +397,28 @@ event_dispatch(struct mu_remote *remote, const struct mu_remote_event *event)
 {
     switch (event->type) {
     case MU_REMOTE_EVENT_BOOT:
-        boot(remote, &event->boot);
+        boot_handle(remote, &event->boot);
         break;
     case MU_REMOTE_EVENT_TIMER:
         break;
     case MU_REMOTE_EVENT_OPENED:
-        caller_add(remote, &event->link);
+        pending_link_add(remote, &event->link);
         break;
     case MU_REMOTE_EVENT_FRAME:
         frame_receive(remote, &event->link);
         break;
     case MU_REMOTE_EVENT_CLOSED:
-        link_closed(remote, &event->link);
+        on_link_closed(remote, &event->link);
         break;
     case MU_REMOTE_EVENT_OP_RESULT:
-        mu_remote_operations_result(remote, &event->op_result);
+        mu_remote_operations_on_result(remote, &event->op_result);
         break;
     case MU_REMOTE_EVENT_CHECK:
         mu_remote_send(
             remote, &(struct mu_link_frame){.type = MU_LINK_NEWS, .text = event->check_resource});
         break;
     case MU_REMOTE_EVENT_SHUTDOWN:
-        leave_start(remote);
+        shutdown_start(remote);
         break;
     case MU_REMOTE_EVENT_JOB:
     case MU_REMOTE_EVENT_ASK:
@@ -430,27 +431,27 @@ event_dispatch(struct mu_remote *remote, const struct mu_remote_event *event)
     case MU_REMOTE_EVENT_JOBS_BUSY:
         remote->lease.is_jobs_busy = event->is_jobs_busy;
         if (event->is_jobs_busy) {
-            mu_remote_lease_hold(remote);
+            mu_remote_lease_mark_busy(remote);
         }
         break;
     case MU_REMOTE_EVENT_TEST:
-        mu_remote_lease_test(remote);
+        mu_remote_lease_test_watchdog(remote);
         break;
     case MU_REMOTE_EVENT_WATCHDOG:
-        mu_remote_lease_watchdog(remote, &event->watchdog);
+        mu_remote_lease_on_watchdog_event(remote, &event->watchdog);
         break;
     }
 }
 
 static void
-consider(struct mu_remote *remote)
+timers_process(struct mu_remote *remote)
 {
     struct mu_remote_holder *holder = &remote->holder;
 
     for (size_t i = 0; i < MU_REMOTE_CALLERS_MAX; i++) {
         if (remote->callers[i].id != 0 &&
             mu_instant_is_due(remote->callers[i].deadline, remote->now)) {
-            caller_close(remote, &remote->callers[i]);
+            pending_link_close(remote, &remote->callers[i]);
         }
     }
     if (holder->id != 0 && remote->now.ms - holder->last_received.ms >= SILENCE_MS) {
@@ -459,18 +460,18 @@ consider(struct mu_remote *remote)
                         holder->executor, (long long)(SILENCE_MS / 1000));
         mu_remote_disconnect(remote);
     }
-    mu_remote_lease_consider(remote);
+    mu_remote_lease_update_watchdog(remote);
     if (holder->id != 0 && mu_instant_is_due(holder->beat_due, remote->now)) {
-        mu_remote_lease_beat(remote);
+        mu_remote_lease_send_heartbeat(remote);
     }
-    if (mu_instant_is_due(leave_deadline(remote), remote->now)) {
-        leave_finish(remote);
+    if (mu_instant_is_due(shutdown_deadline(remote), remote->now)) {
+        shutdown_finish(remote);
     }
 }
 
 void
-mu_remote_step(struct mu_remote *remote, const struct mu_remote_event *event,
-               struct mu_remote_effects *ret_effects)
+mu_remote_handle_event(struct mu_remote *remote, const struct mu_remote_event *event,
+                       struct mu_remote_effects *ret_effects)
 {
     mu_assert(event->now.ms >= remote->now.ms);
     mu_assert(remote->is_booted == (event->type != MU_REMOTE_EVENT_BOOT));
@@ -479,13 +480,13 @@ mu_remote_step(struct mu_remote *remote, const struct mu_remote_event *event,
     remote->now = event->now;
     mu_remote_operations_compact(remote);
     if (!remote->has_ended) {
-        mu_remote_lease_expire(remote);
+        mu_remote_lease_check_expiry(remote);
     }
     if (!remote->has_ended) {
         event_dispatch(remote, event);
     }
     if (!remote->has_ended) {
-        consider(remote);
+        timers_process(remote);
     }
     ret_effects->items = remote->effects.items;
     ret_effects->count = (uint32_t)remote->effects.count;
@@ -499,7 +500,7 @@ mu_remote_deadline(const struct mu_remote *remote)
     if (!remote->is_booted || remote->has_ended) {
         return MU_INSTANT_NEVER;
     }
-    deadline = mu_instant_min(leave_deadline(remote), mu_remote_lease_deadline(remote));
+    deadline = mu_instant_min(shutdown_deadline(remote), mu_remote_lease_deadline(remote));
     for (size_t i = 0; i < MU_REMOTE_CALLERS_MAX; i++) {
         if (remote->callers[i].id != 0) {
             deadline = mu_instant_min(deadline, remote->callers[i].deadline);

@@ -40,7 +40,8 @@ enum mu_remote_event_type {
     MU_REMOTE_EVENT_JOBS_BUSY, /* 'is_jobs_busy': runs of jobs count as work. */
     MU_REMOTE_EVENT_ASK,       /* 'call': send an ASK frame; dropped without an executor. */
     MU_REMOTE_EVENT_WATCHDOG,  /* 'watchdog': answers WATCHDOG_OPEN; a FEED or test has failed. */
-    MU_REMOTE_EVENT_TEST,      /* Let the watchdog fire, unless mu_remote_check_test() refuses. */
+    MU_REMOTE_EVENT_TEST, /* Let the watchdog fire, unless mu_remote_check_watchdog_test() refuses.
+                           */
 };
 
 struct mu_remote_boot {
@@ -146,15 +147,15 @@ struct mu_remote *mu_remote_new(void);
 /* Null is accepted. */
 void mu_remote_free(struct mu_remote *remote);
 
-void mu_remote_step(struct mu_remote *remote, const struct mu_remote_event *event,
-                    struct mu_remote_effects *ret_effects);
+void mu_remote_handle_event(struct mu_remote *remote, const struct mu_remote_event *event,
+                            struct mu_remote_effects *ret_effects);
 
 /* Returns when the next TIMER is due, or MU_INSTANT_NEVER. */
 struct mu_instant mu_remote_deadline(const struct mu_remote *remote);
 
 /* Returns why the watchdog cannot be tested now, or null. During a test the node accepts no link,
  * so that no work arrives. */
-const char *mu_remote_check_test(const struct mu_remote *remote);
+const char *mu_remote_check_watchdog_test(const struct mu_remote *remote);
 
 /* Returns whether an executor commands the node now. */
 bool mu_remote_is_connected(const struct mu_remote *remote);

@@ -33,7 +33,7 @@ state_save(struct mu_remote *remote)
 }
 
 static void
-reset(struct mu_remote *remote, const char *cause)
+reset_node(struct mu_remote *remote, const char *cause)
 {
     mu_remote_trace(remote, MU_TRACE_ERROR, "self-fencing: %s; resetting this node", cause);
     mu_remote_add_effect(remote, MU_REMOTE_EFFECT_RESET)->text = cause;
@@ -69,21 +69,21 @@ disarm(struct mu_remote *remote)
 }
 
 void
-mu_remote_lease_boot(struct mu_remote *remote, const struct mu_remote_memory *memory)
+mu_remote_lease_restore(struct mu_remote *remote, const struct mu_remote_memory *memory)
 {
     if (!memory || !memory->is_holding) {
         return;
     }
     remote->lease.memory = *memory;
     /* Opening the device feeds it, so an ended lease comes first. */
-    mu_remote_lease_expire(remote);
+    mu_remote_lease_check_expiry(remote);
     if (is_armed(remote) && !remote->has_ended) {
         watchdog_open(remote, memory->terms.watchdog_ms, true);
     }
 }
 
 void
-mu_remote_lease_beat(struct mu_remote *remote)
+mu_remote_lease_send_heartbeat(struct mu_remote *remote)
 {
     struct mu_remote_lease *lease = &remote->lease;
     const struct mu_link_beat beat = {
@@ -101,7 +101,7 @@ mu_remote_lease_beat(struct mu_remote *remote)
 }
 
 static void
-holding_set(struct mu_remote *remote, bool is_holding)
+has_work_set(struct mu_remote *remote, bool is_holding)
 {
     if (remote->lease.memory.is_holding != is_holding) {
         remote->lease.memory.is_holding = is_holding;
@@ -113,10 +113,10 @@ holding_set(struct mu_remote *remote, bool is_holding)
 }
 
 void
-mu_remote_lease_hold(struct mu_remote *remote)
+mu_remote_lease_mark_busy(struct mu_remote *remote)
 {
-    holding_set(remote, true);
-    mu_remote_lease_consider(remote);
+    has_work_set(remote, true);
+    mu_remote_lease_update_watchdog(remote);
 }
 
 static void
@@ -150,14 +150,14 @@ lease_extend(struct mu_remote *remote, const struct mu_link_beat *grant)
 }
 
 void
-mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat *beat)
+mu_remote_lease_on_heartbeat(struct mu_remote *remote, const struct mu_link_beat *beat)
 {
     struct mu_remote_lease *lease = &remote->lease;
 
     if (!beat->is_empty) {
-        mu_remote_lease_hold(remote);
+        mu_remote_lease_mark_busy(remote);
     } else if (!lease->is_jobs_busy && !mu_remote_operations_are_busy(remote)) {
-        holding_set(remote, false);
+        has_work_set(remote, false);
     }
     if (beat->number == 0 || beat->number > lease->beats_count ||
         lease->beats_count - beat->number >= MU_REMOTE_BEATS_MAX) {
@@ -175,7 +175,7 @@ mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat *bea
 
 /* Returns false if no earlier keepalive covers the node any more. */
 static bool
-feed_retry(struct mu_remote *remote, const char *fault)
+watchdog_feed_retry(struct mu_remote *remote, const char *fault)
 {
     struct mu_remote_lease *lease = &remote->lease;
 
@@ -188,7 +188,7 @@ feed_retry(struct mu_remote *remote, const char *fault)
 }
 
 const char *
-mu_remote_check_test(const struct mu_remote *remote)
+mu_remote_check_watchdog_test(const struct mu_remote *remote)
 {
     const struct mu_remote_lease *lease = &remote->lease;
 
@@ -202,9 +202,9 @@ mu_remote_check_test(const struct mu_remote *remote)
 }
 
 void
-mu_remote_lease_test(struct mu_remote *remote)
+mu_remote_lease_test_watchdog(struct mu_remote *remote)
 {
-    if (mu_remote_check_test(remote)) {
+    if (mu_remote_check_watchdog_test(remote)) {
         return;
     }
     mu_remote_trace(remote, MU_TRACE_WARNING, "testing the watchdog, which resets this node");
@@ -215,7 +215,7 @@ mu_remote_lease_test(struct mu_remote *remote)
 }
 
 static void
-report_save(struct mu_remote_lease *lease, const struct mu_link_watchdog *report)
+watchdog_report_save(struct mu_remote_lease *lease, const struct mu_link_watchdog *report)
 {
     lease->has_report = true;
     (void)mu_text_format(lease->name, sizeof(lease->name), "%s", report->name);
@@ -224,7 +224,7 @@ report_save(struct mu_remote_lease *lease, const struct mu_link_watchdog *report
 }
 
 void
-mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchdog *event)
+mu_remote_lease_on_watchdog_event(struct mu_remote *remote, const struct mu_remote_watchdog *event)
 {
     struct mu_remote_lease *lease = &remote->lease;
     const char *fault = event->fault;
@@ -233,7 +233,7 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
         return;
     }
     if (event->report) {
-        report_save(lease, event->report);
+        watchdog_report_save(lease, event->report);
     }
     lease->is_refused = event->is_refused;
     if (!fault && event->timeout_ms <= 0) {
@@ -253,7 +253,7 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
         return;
     }
     lease->fed = (struct mu_instant){0};
-    if (feed_retry(remote, fault)) {
+    if (watchdog_feed_retry(remote, fault)) {
         return;
     }
     if (strcmp(lease->fault, fault) != 0) {
@@ -266,12 +266,12 @@ mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchd
         disarm(remote);
     } else if (!lease->is_open && lease->memory.is_holding) {
         /* The former process has left the watchdog running, and nothing can feed it. */
-        reset(remote, "the watchdog has failed while the node runs resources");
+        reset_node(remote, "the watchdog has failed while the node runs resources");
     }
 }
 
 void
-mu_remote_lease_expire(struct mu_remote *remote)
+mu_remote_lease_check_expiry(struct mu_remote *remote)
 {
     const struct mu_remote_memory *memory = &remote->lease.memory;
 
@@ -279,7 +279,7 @@ mu_remote_lease_expire(struct mu_remote *remote)
         return;
     }
     if (memory->is_holding) {
-        reset(remote, "no cluster node with quorum has renewed the lease of this remote node");
+        reset_node(remote, "no cluster node with quorum has renewed the lease of this remote node");
         return;
     }
     /* The cluster might count the node as fenced now, so work that is delayed on the link must
@@ -289,7 +289,7 @@ mu_remote_lease_expire(struct mu_remote *remote)
 }
 
 void
-mu_remote_lease_consider(struct mu_remote *remote)
+mu_remote_lease_update_watchdog(struct mu_remote *remote)
 {
     struct mu_remote_lease *lease = &remote->lease;
     bool must_run = is_armed(remote) && lease->memory.is_holding;
@@ -318,7 +318,7 @@ mu_remote_lease_consider(struct mu_remote *remote)
 }
 
 void
-mu_remote_lease_leave(struct mu_remote *remote)
+mu_remote_lease_on_exit(struct mu_remote *remote)
 {
     if (!is_armed(remote) || !remote->lease.memory.is_holding) {
         disarm(remote);

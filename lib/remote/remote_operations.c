@@ -29,7 +29,7 @@ op_copy(struct mu_arena *arena, struct mu_op op)
 }
 
 static struct mu_link_frame
-frame_load(struct mu_remote *remote, struct mu_span bytes)
+stored_frame_decode(struct mu_remote *remote, struct mu_span bytes)
 {
     struct mu_link_frame frame;
     bool is_valid = mu_link_frame_decode(&remote->scratch, bytes, &frame);
@@ -101,7 +101,7 @@ record_of_run(const struct mu_remote *remote, const struct mu_remote_run *run)
 
 /* Returns whether 'resource' was on the list of unknown migrations. */
 static bool
-moved_remove(struct mu_remote *remote, const char *resource)
+unreported_migration_remove(struct mu_remote *remote, const char *resource)
 {
     struct mu_remote_operations *all = &remote->operations;
 
@@ -115,11 +115,11 @@ moved_remove(struct mu_remote *remote, const char *resource)
 }
 
 static void
-moved_add(struct mu_remote *remote, const char *resource)
+unreported_migration_add(struct mu_remote *remote, const char *resource)
 {
     struct mu_remote_operations *all = &remote->operations;
 
-    (void)moved_remove(remote, resource);
+    (void)unreported_migration_remove(remote, resource);
     *mu_vec_add(&all->arena, &all->moved) = mu_arena_strdup(&all->arena, resource);
 }
 
@@ -128,7 +128,7 @@ mu_remote_operations_boot(struct mu_remote *remote, const struct mu_remote_boot 
 {
     remote->operations.next_exec_id = ((boot->incarnation & 0xffffff) << 32) + 1;
     for (uint32_t i = 0; i < boot->moved_count; i++) {
-        moved_add(remote, boot->moved[i]);
+        unreported_migration_add(remote, boot->moved[i]);
     }
 }
 
@@ -140,7 +140,7 @@ run_kill(struct mu_remote *remote, struct mu_remote_run *run)
 }
 
 void
-mu_remote_operations_orphan(struct mu_remote *remote)
+mu_remote_operations_on_link_lost(struct mu_remote *remote)
 {
     for (size_t i = 0; i < remote->operations.runs.count; i++) {
         struct mu_remote_run *run = &remote->operations.runs.items[i];
@@ -151,7 +151,7 @@ mu_remote_operations_orphan(struct mu_remote *remote)
             run_kill(remote, run);
         }
         if (record && strcmp(record->op.name, "migrate_to") == 0) {
-            moved_add(remote, record->op.resource);
+            unreported_migration_add(remote, record->op.resource);
         }
         run->number = 0;
     }
@@ -179,13 +179,13 @@ run_start(struct mu_remote *remote, const struct mu_link_frame *order, bool is_p
 
 /* A repetition gets what only the plan knew of the first run. */
 static void
-repeat_start(struct mu_remote *remote, struct mu_link_frame *order,
-             const struct mu_remote_record *record)
+recurring_op_start(struct mu_remote *remote, struct mu_link_frame *order,
+                   const struct mu_remote_record *record)
 {
     struct mu_exec_request *request = &order->run.request;
 
     if (record) {
-        const struct mu_link_do first = frame_load(remote, record->order).run;
+        const struct mu_link_do first = stored_frame_decode(remote, record->order).run;
         struct mu_pair *meta = mu_arena_new(&remote->scratch, struct mu_pair,
                                             request->meta_count + first.planned_count + 1);
 
@@ -213,7 +213,7 @@ params_restore(struct mu_remote *remote, struct mu_exec_request *request)
         }
     }
     if (last) {
-        const struct mu_exec_request former = frame_load(remote, last->order).run.request;
+        const struct mu_exec_request former = stored_frame_decode(remote, last->order).run.request;
 
         request->params = former.params;
         request->params_count = former.params_count;
@@ -238,7 +238,8 @@ secret_find(struct mu_remote *remote, const char *resource, const struct mu_pair
         const struct mu_remote_record *record = &remote->operations.records.items[i];
 
         if (record->sequence > sequence && strcmp(record->op.resource, resource) == 0) {
-            const struct mu_exec_request former = frame_load(remote, record->order).run.request;
+            const struct mu_exec_request former =
+                stored_frame_decode(remote, record->order).run.request;
             const char *value = mu_pair_find(former.params, former.params_count, param->name);
 
             if (value && !is_masked(value)) {
@@ -268,8 +269,8 @@ secrets_restore(struct mu_remote *remote, struct mu_exec_request *request)
 static void
 result_send(struct mu_remote *remote, const struct mu_remote_record *record, uint64_t number)
 {
-    struct mu_link_frame done = frame_load(remote, record->result);
-    const struct mu_exec_request request = frame_load(remote, record->order).run.request;
+    struct mu_link_frame done = stored_frame_decode(remote, record->result);
+    const struct mu_exec_request request = stored_frame_decode(remote, record->order).run.request;
 
     done.number = number;
     done.done.params = request.params;
@@ -279,10 +280,10 @@ result_send(struct mu_remote *remote, const struct mu_remote_record *record, uin
 
 /* The executor has taken over an operation that another one has sent. */
 static void
-order_adopt(struct mu_remote *remote, const struct mu_remote_record *record, uint64_t number)
+known_op_reattach(struct mu_remote *remote, const struct mu_remote_record *record, uint64_t number)
 {
     if (strcmp(record->op.name, "migrate_to") == 0) {
-        (void)moved_remove(remote, record->op.resource);
+        (void)unreported_migration_remove(remote, record->op.resource);
     }
     if (record->result.size > 0) {
         result_send(remote, record, number);
@@ -296,7 +297,7 @@ order_adopt(struct mu_remote *remote, const struct mu_remote_record *record, uin
 }
 
 static void
-order_refuse(struct mu_remote *remote, uint64_t number)
+superseded_op_refuse(struct mu_remote *remote, uint64_t number)
 {
     mu_remote_send(remote, &(struct mu_link_frame){
                                .type = MU_LINK_DONE,
@@ -307,7 +308,7 @@ order_refuse(struct mu_remote *remote, uint64_t number)
 }
 
 void
-mu_remote_operations_do(struct mu_remote *remote, struct mu_link_frame *frame)
+mu_remote_operations_execute(struct mu_remote *remote, struct mu_link_frame *frame)
 {
     struct mu_remote_operations *all = &remote->operations;
     struct mu_link_do *run = &frame->run;
@@ -316,15 +317,15 @@ mu_remote_operations_do(struct mu_remote *remote, struct mu_link_frame *frame)
 
     secrets_restore(remote, &run->request);
     if (run->sequence == 0) {
-        repeat_start(remote, frame, record);
+        recurring_op_start(remote, frame, record);
         return;
     }
     if (record && record->sequence == run->sequence) {
-        order_adopt(remote, record, frame->number);
+        known_op_reattach(remote, record, frame->number);
         return;
     }
     if (run->sequence <= (record ? record->sequence : all->discarded)) {
-        order_refuse(remote, frame->number);
+        superseded_op_refuse(remote, frame->number);
         return;
     }
     if (run->is_removed) {
@@ -342,7 +343,7 @@ mu_remote_operations_do(struct mu_remote *remote, struct mu_link_frame *frame)
     all->sequence = run->sequence > all->sequence ? run->sequence : all->sequence;
     all->link = remote->holder.link;
     if (strcmp(record->op.name, "monitor") != 0 && strcmp(record->op.name, "stop") != 0) {
-        mu_remote_lease_hold(remote);
+        mu_remote_lease_mark_busy(remote);
     }
     run_start(remote, frame, run->probe_ms > 0);
 }
@@ -358,19 +359,19 @@ mu_remote_operations_kill(struct mu_remote *remote, uint64_t number)
 }
 
 static const char *
-text_bound(struct mu_remote *remote, const char *text, size_t size)
+text_truncate(struct mu_remote *remote, const char *text, size_t size)
 {
     return text && strlen(text) >= size ? mu_arena_strndup(&remote->scratch, text, size - 1) : text;
 }
 
 static struct mu_link_frame
-done_make(struct mu_remote *remote, const struct mu_exec_result *result, uint64_t number)
+result_frame_make(struct mu_remote *remote, const struct mu_exec_result *result, uint64_t number)
 {
     struct mu_link_frame done = {.type = MU_LINK_DONE, .number = number, .done.result = *result};
     struct mu_exec_result *bounded = &done.done.result;
 
     bounded->exec_ms = result->exec_ms > 0 ? result->exec_ms : 0;
-    bounded->exit_reason = text_bound(remote, result->exit_reason, MU_REASON_SIZE_MAX);
+    bounded->exit_reason = text_truncate(remote, result->exit_reason, MU_REASON_SIZE_MAX);
     /* Without a list, every change of a parameter restarts the resource. */
     if (result->restart_params && strlen(result->restart_params) >= MU_LINK_NAMES_SIZE_MAX) {
         bounded->restart_params = NULL;
@@ -385,10 +386,10 @@ static void
 record_finish(struct mu_remote *remote, struct mu_remote_record *record,
               const struct mu_remote_run *run, struct mu_link_frame *done)
 {
-    struct mu_link_frame order = frame_load(remote, record->order);
+    struct mu_link_frame order = stored_frame_decode(remote, record->order);
     struct mu_exec_result *result = &done->done.result;
 
-    if (run->is_probe_for_stop && mu_link_is_absent(result)) {
+    if (run->is_probe_for_stop && mu_link_probe_found_inactive(result)) {
         result->rc = MU_RC_OK;
         result->exit_reason = NULL;
     } else if (run->is_probe_for_stop && !run->is_killed) {
@@ -402,7 +403,7 @@ record_finish(struct mu_remote *remote, struct mu_remote_record *record,
     }
     if (record->op.interval_ms == 0 &&
         (order.run.is_removed || strcmp(record->op.name, "monitor") == 0)) {
-        done->done.has_moved = moved_remove(remote, record->op.resource);
+        done->done.has_moved = unreported_migration_remove(remote, record->op.resource);
     }
     record->result = frame_store(remote, done);
     if (run->number != 0) {
@@ -411,7 +412,7 @@ record_finish(struct mu_remote *remote, struct mu_remote_record *record,
 }
 
 void
-mu_remote_operations_result(struct mu_remote *remote, const struct mu_exec_result *result)
+mu_remote_operations_on_result(struct mu_remote *remote, const struct mu_exec_result *result)
 {
     struct mu_remote_operations *all = &remote->operations;
 
@@ -425,7 +426,7 @@ mu_remote_operations_result(struct mu_remote *remote, const struct mu_exec_resul
         }
         all->runs.items[i] = all->runs.items[--all->runs.count];
         record = record_of_run(remote, &run);
-        done = done_make(remote, result, run.number);
+        done = result_frame_make(remote, result, run.number);
         if (record) {
             record_finish(remote, record, &run, &done);
         } else if (run.number != 0) {

@@ -124,32 +124,33 @@ void mu_remote_disconnect(struct mu_remote *remote);
 /* remote_operations.c: runs each operation once, and keeps its result. */
 void mu_remote_operations_boot(struct mu_remote *remote, const struct mu_remote_boot *boot);
 /* The link is gone, and with it the numbers of the operations. */
-void mu_remote_operations_orphan(struct mu_remote *remote);
-void mu_remote_operations_do(struct mu_remote *remote, struct mu_link_frame *frame);
+void mu_remote_operations_on_link_lost(struct mu_remote *remote);
+void mu_remote_operations_execute(struct mu_remote *remote, struct mu_link_frame *frame);
 void mu_remote_operations_kill(struct mu_remote *remote, uint64_t number);
-void mu_remote_operations_result(struct mu_remote *remote, const struct mu_exec_result *result);
+void mu_remote_operations_on_result(struct mu_remote *remote, const struct mu_exec_result *result);
 /* Frees what was replaced. No effect may point to a record. */
 void mu_remote_operations_compact(struct mu_remote *remote);
 /* Returns whether an operation with a sequence is running. */
 bool mu_remote_operations_are_busy(const struct mu_remote *remote);
 
 /* remote_lease.c: resets the node if it holds work when its lease ends. */
-void mu_remote_lease_boot(struct mu_remote *remote, const struct mu_remote_memory *memory);
+void mu_remote_lease_restore(struct mu_remote *remote, const struct mu_remote_memory *memory);
 /* Returns the terms that the cluster may rely on. */
 struct mu_link_terms mu_remote_lease_get_terms(const struct mu_remote *remote);
 /* Sends a BEAT, from which a lease can run. */
-void mu_remote_lease_beat(struct mu_remote *remote);
-void mu_remote_lease_receive(struct mu_remote *remote, const struct mu_link_beat *beat);
+void mu_remote_lease_send_heartbeat(struct mu_remote *remote);
+void mu_remote_lease_on_heartbeat(struct mu_remote *remote, const struct mu_link_beat *beat);
 /* Work is about to start. */
-void mu_remote_lease_hold(struct mu_remote *remote);
-void mu_remote_lease_watchdog(struct mu_remote *remote, const struct mu_remote_watchdog *event);
-void mu_remote_lease_test(struct mu_remote *remote);
+void mu_remote_lease_mark_busy(struct mu_remote *remote);
+void mu_remote_lease_on_watchdog_event(struct mu_remote *remote,
+                                       const struct mu_remote_watchdog *event);
+void mu_remote_lease_test_watchdog(struct mu_remote *remote);
 /* Called before every event. */
-void mu_remote_lease_expire(struct mu_remote *remote);
+void mu_remote_lease_check_expiry(struct mu_remote *remote);
 /* Called after every event. */
-void mu_remote_lease_consider(struct mu_remote *remote);
+void mu_remote_lease_update_watchdog(struct mu_remote *remote);
 /* The daemon exits. */
-void mu_remote_lease_leave(struct mu_remote *remote);
+void mu_remote_lease_on_exit(struct mu_remote *remote);
 struct mu_instant mu_remote_lease_deadline(const struct mu_remote *remote);
 
 #endif /* MU_REMOTE_REMOTE_PRIVATE_H */

@@ -4,7 +4,7 @@
 #include "wire/archive.h"
 
 static void
-optional_visit(struct mu_archive *archive, const char **text)
+optional_text_visit(struct mu_archive *archive, const char **text)
 {
     mu_archive_text(archive, text);
     *text = *text && **text ? *text : NULL;
@@ -24,7 +24,7 @@ sync_visit(struct mu_archive *archive, struct mu_work *work)
 }
 
 static void
-measure_visit(struct mu_archive *archive, struct mu_work_measure *measure)
+load_targets_visit(struct mu_archive *archive, struct mu_work_measure *measure)
 {
     struct mu_load_target *rows;
 
@@ -39,9 +39,9 @@ measure_visit(struct mu_archive *archive, struct mu_work_measure *measure)
             rows[i] = measure->targets.items[i];
         }
         mu_archive_text(archive, &rows[i].id);
-        optional_visit(archive, &rows[i].unit);
-        optional_visit(archive, &rows[i].programs);
-        optional_visit(archive, &rows[i].argument);
+        optional_text_visit(archive, &rows[i].unit);
+        optional_text_visit(archive, &rows[i].programs);
+        optional_text_visit(archive, &rows[i].argument);
         mu_archive_bool(archive, &rows[i].is_processless);
     }
     measure->targets.items = rows;
@@ -64,7 +64,7 @@ query_visit(struct mu_archive *archive, struct mu_work_query *query)
         mu_archive_text(archive, &rows[i].id);
         rows[i].agent_class =
             (enum mu_agent_class)mu_archive_enum(archive, rows[i].agent_class, MU_AGENT_OTHER + 1);
-        optional_visit(archive, &rows[i].provider);
+        optional_text_visit(archive, &rows[i].provider);
         mu_archive_text(archive, &rows[i].type);
     }
     query->resources = rows;
@@ -97,7 +97,7 @@ work_visit(struct mu_archive *archive, struct mu_work *work)
         mu_job_result_visit(archive, &work->result);
         break;
     case MU_WORK_MEASURE:
-        measure_visit(archive, &work->measure);
+        load_targets_visit(archive, &work->measure);
         break;
     case MU_WORK_LOAD:
         mu_archive_span(archive, &work->bytes);

@@ -255,7 +255,7 @@ mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
         APPLY_BODY(jobs, mu_apply_jobs);
         break;
     case MU_MSG_LINKS:
-        APPLY_BODY(links, mu_apply_links);
+        APPLY_BODY(links, mu_apply_link_reports);
         break;
     case MU_MSG_HELLO:
     case MU_MSG_EXCLUDE:
@@ -291,7 +291,7 @@ static void
 links_end(struct mu_apply *apply, const struct mu_state_node *node)
 {
     if (mu_state_is_voter(node) && apply->state->remotes_count > 0) {
-        mu_apply_link_dismiss(
+        mu_apply_link_drop_all_of_member(
             apply, node,
             &(struct mu_link_loss){
                 .cause = MU_LINK_CAUSE_EXECUTOR,
@@ -360,7 +360,7 @@ mu_apply_node_lost(struct mu_apply *apply, struct mu_state_node *node)
             mu_apply_move_lost(state, &flight);
         }
         (void)mu_apply_moves_doubt(state, node, flight.op.resource);
-        row = mu_evidence_put(state, &key);
+        row = mu_evidence_put_history(state, &key);
         row->call_id = state->next_call_id++;
         row->rc = -1;
         row->expected_rc = flight.expected_rc;
@@ -379,7 +379,7 @@ mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node)
     uint32_t i = 0;
 
     links_end(apply, node);
-    mu_apply_remote_empty(apply, node);
+    mu_apply_remote_mark_guests_down(apply, node);
     mu_fence_end_unfencing(apply, node->id);
     /* Where nobody saw it go, its moves are still in flight. */
     for (uint32_t k = 0; k < state->pending_ops_count; k++) {

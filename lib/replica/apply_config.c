@@ -95,7 +95,7 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
     }
     if (r == 0 && mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
         (!mu_remotes_check_config(state, config, apply->scratch, err) ||
-         !mu_removed_check_config(state, config, err))) {
+         !mu_removed_check_size_limit(state, config, err))) {
         r = -EBADMSG;
     }
     if (r == 0 && draft) {
@@ -145,7 +145,7 @@ proposal_check(struct mu_apply *apply, struct mu_body_config *body, struct mu_do
                       revision, body->base_revision);
         return -ESTALE;
     }
-    r = mu_difference_read(state, body, apply->scratch, &body->xml, err);
+    r = mu_difference_reconstruct_config(state, body, apply->scratch, &body->xml, err);
     if (r == 0 && is_fencing_only && !mu_apply_is_fencing_change(state, body->xml)) {
         return mu_apply_may_change(state, "the configuration", err);
     }
@@ -230,7 +230,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     mu_apply_writers_propose(apply, body->source, doc);
     mu_doc_free(doc);
     if (body->kept_index != 0) {
-        mu_apply_remote_conflict(apply, kept, body->kept_index);
+        mu_apply_remote_mark_strays_unclean(apply, kept, body->kept_index);
     }
     state->is_config_waiting = false;
     mu_apply_ask_members(state, false);
@@ -430,7 +430,7 @@ proposal_commit(struct mu_apply *apply)
         mu_apply_jobs_commit(apply, &proposal);
         return;
     }
-    former = mu_removed_list(apply->scratch, state->config,
+    former = mu_removed_list_primitives(apply->scratch, state->config,
                              mu_state_level(state) >= MU_FEATURE_RULES_0_3);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
@@ -446,7 +446,7 @@ proposal_commit(struct mu_apply *apply)
     if (mu_apply_is_fencing_only(state)) {
         mu_fence_retry(state);
     }
-    mu_removed_record(state, &former);
+    mu_removed_record_primitives(state, &former);
     mu_state_forget_durations(state);
     mu_state_forget_locks(state);
     state->config_view_epoch = state->epoch;

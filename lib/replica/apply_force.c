@@ -36,7 +36,7 @@ mu_apply_is_fencing_only(const struct mu_state *state)
 }
 
 static bool
-is_device(const struct mu_doc_element *element)
+is_fence_device(const struct mu_doc_element *element)
 {
     const char *class_name = mu_doc_is(element, "primitive") ? mu_doc_get(element, "class") : NULL;
 
@@ -56,7 +56,8 @@ is_fencing_element(const struct mu_doc *doc, const struct mu_doc_element *elemen
     if (mu_doc_is(element, "rsc_location") && resource) {
         const struct mu_doc_element *resources = mu_doc_first_named(mu_doc_root(doc), "resources");
 
-        return resources && is_device(mu_doc_first_with(resources, "primitive", "id", resource));
+        return resources &&
+               is_fence_device(mu_doc_first_with(resources, "primitive", "id", resource));
     }
     if (name && mu_doc_is(mu_doc_parent(element), "cluster_property_set")) {
         for (size_t i = 0; i < sizeof(properties) / sizeof(properties[0]); i++) {
@@ -65,7 +66,7 @@ is_fencing_element(const struct mu_doc *doc, const struct mu_doc_element *elemen
             }
         }
     }
-    return is_device(element) || mu_doc_is(element, "fencing-topology") ||
+    return is_fence_device(element) || mu_doc_is(element, "fencing-topology") ||
            mu_doc_is(element, "fencing-level");
 }
 

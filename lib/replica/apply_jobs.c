@@ -40,14 +40,14 @@ batch_visit(struct mu_archive *archive, struct batch *batch)
 }
 
 static bool
-is_waiting(const struct mu_state *state, uint64_t incarnation, uint64_t request)
+is_request_queued(const struct mu_state *state, uint64_t incarnation, uint64_t request)
 {
     return MU_ANY(entry, state->job_entries, state->job_entries_count,
                   entry->incarnation == incarnation && entry->request == request);
 }
 
 static size_t
-waiting_size(const struct mu_state *state)
+queued_entries_size(const struct mu_state *state)
 {
     size_t size = 0;
 
@@ -86,7 +86,7 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
     if (r < 0) {
         return r;
     }
-    if (!state->config && !(is_barrier(entry) && mu_ticket_has_barrier(state))) {
+    if (!state->config && !(is_barrier(entry) && mu_ticket_supports_barrier(state))) {
         mu_errbuf_set(err, "the cluster has no configuration yet; create one "
                            "with \"muster configure\"");
         return -EPROTO;
@@ -98,7 +98,7 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
     }
     switch (entry->type) {
     case MU_JOB_ENTRY_SUBMIT:
-        return mu_job_check(&entry->job, err);
+        return mu_job_validate_submission(&entry->job, err);
     case MU_JOB_ENTRY_GRANT:
         return is_node_boot_current(state, entry) ? 0 : -EAGAIN;
     case MU_JOB_ENTRY_END:
@@ -144,7 +144,7 @@ has_options(const struct mu_body_jobs *body)
 /* The message was sent before a node of release 0.2 joined. That node cannot decode it, so
  * it must not change the state of any other. */
 static void
-level_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
+unsupported_options_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
     for (uint32_t i = 0; i < body->entries_count; i++) {
         if (body->entries[i].request != 0) {
@@ -168,7 +168,7 @@ is_of_old_job(const struct mu_state *state, const struct mu_job_entry *entry)
 
 /* The sender gives a time only for an end that has had to wait. */
 static int64_t
-end_time_ms(const struct mu_state *state, const struct mu_job_entry *entry)
+run_finish_time_ms(const struct mu_state *state, const struct mu_job_entry *entry)
 {
     const struct mu_job_run *run = mu_job_table_find_run(&state->jobs, entry->number);
 
@@ -181,7 +181,7 @@ end_time_ms(const struct mu_state *state, const struct mu_job_entry *entry)
 /* A member reports for itself, and for a remote node that has sent it the end of a run. Such an end
  * stays true if the node is lost or taken over meanwhile. */
 static uint32_t
-reporter_find(const struct mu_apply *apply, const struct mu_job_entry *entry)
+reporting_node_find(const struct mu_apply *apply, const struct mu_job_entry *entry)
 {
     const struct mu_job_run *run = mu_job_table_find_run(&apply->state->jobs, entry->number);
     const struct mu_state_node *node = run ? mu_state_find_node(apply->state, run->node_id) : NULL;
@@ -192,9 +192,9 @@ reporter_find(const struct mu_apply *apply, const struct mu_job_entry *entry)
 /* A member of release 0.3 that has joined since the message was sent cannot decode it, so it must
  * not change the state of any other. Such an entry is always sent alone. */
 static bool
-gated_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
+unsupported_procedure_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
-    if (body->entries_count == 0 || !mu_procedure_is_gated(body->entries) ||
+    if (body->entries_count == 0 || !mu_procedure_needs_feature_level(body->entries) ||
         mu_state_level(apply->state) >= MU_FEATURE_PROCEDURE) {
         return false;
     }
@@ -207,13 +207,13 @@ void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
     struct mu_state *state = apply->state;
-    size_t size_waiting = waiting_size(state);
+    size_t size_waiting = queued_entries_size(state);
 
-    if (gated_refuse(apply, body)) {
+    if (unsupported_procedure_refuse(apply, body)) {
         return;
     }
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3 && has_options(body)) {
-        level_refuse(apply, body);
+        unsupported_options_refuse(apply, body);
         return;
     }
     for (uint32_t i = 0; i < body->entries_count; i++) {
@@ -224,15 +224,15 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
         entry.incarnation = apply->sender_incarnation;
         entry.wall_ms = state->wall_ms;
         if (entry.type == MU_JOB_ENTRY_END) {
-            entry.node_id = reporter_find(apply, &entry);
+            entry.node_id = reporting_node_find(apply, &entry);
             entry.has_options = is_of_old_job(state, &entry);
-            entry.wall_ms = end_time_ms(state, &body->entries[i]);
+            entry.wall_ms = run_finish_time_ms(state, &body->entries[i]);
         }
         if (entry.request != 0 && mu_state_find_request(state, entry.incarnation, entry.request)) {
             mu_apply_answer(apply, entry.request, 0, "");
             continue;
         }
-        if (entry.request != 0 && is_waiting(state, entry.incarnation, entry.request)) {
+        if (entry.request != 0 && is_request_queued(state, entry.incarnation, entry.request)) {
             continue; /* Sent again after a view change. */
         }
         r = entry_check(apply, &entry, size_waiting, &err);
@@ -292,7 +292,7 @@ mu_apply_jobs_propose(struct mu_apply *apply)
 }
 
 static void
-proposed_drop(struct mu_state *state)
+proposed_entries_drop(struct mu_state *state)
 {
     state->job_entries_count -= state->job_entries_proposed;
     memmove(state->job_entries, state->job_entries + state->job_entries_proposed,
@@ -301,8 +301,8 @@ proposed_drop(struct mu_state *state)
 }
 
 static void
-entry_answer(struct mu_apply *apply, const struct mu_job_entry *entry,
-             const struct mu_job_answer *answer)
+entry_reply_to_client(struct mu_apply *apply, const struct mu_job_entry *entry,
+                      const struct mu_job_answer *answer)
 {
     struct mu_outcome *outcome;
 
@@ -324,7 +324,7 @@ entry_answer(struct mu_apply *apply, const struct mu_job_entry *entry,
 
 /* Releases the leaving nodes whose last run has finished. */
 static void
-leaving_release(struct mu_apply *apply)
+node_shutdowns_release(struct mu_apply *apply)
 {
     const struct mu_state *state = apply->state;
 
@@ -342,16 +342,17 @@ leaving_release(struct mu_apply *apply)
 /* Returns whether node 'index' has run its command, and has now failed or left standby before the
  * phase PROBING. While the command runs, its agents might be half-installed. */
 static bool
-misses_probes(const struct mu_update *old, const struct mu_jobs *jobs, uint32_t index)
+has_skipped_reprobe(const struct mu_update *old, const struct mu_jobs *jobs, uint32_t index)
 {
     const struct mu_update *update = &jobs->update;
     const struct mu_update_node *node = &update->nodes[index];
     const struct mu_update_node *before =
         old->id == update->id && index < old->nodes_count ? &old->nodes[index] : NULL;
 
-    return before && before->job != 0 && mu_update_is_in_progress(before) &&
+    return before && before->job != 0 && mu_update_is_node_in_progress(before) &&
            before->phase < MU_UPDATE_NODE_PROBING &&
-           ((node->is_failed && !before->is_failed) || !mu_update_is_drained(update, node->name)) &&
+           ((node->is_failed && !before->is_failed) ||
+            !mu_update_is_node_drained(update, node->name)) &&
            !MU_ANY(run, jobs->runs, jobs->runs_count, run->job == before->job);
 }
 
@@ -367,7 +368,7 @@ late_command_find_node(struct mu_state *state, const struct mu_job_entry *entry)
     if (!run) {
         return NULL;
     }
-    is_late = mu_update_is_command(update, run->job)
+    is_late = mu_update_is_command_job(update, run->job)
                   ? MU_ANY(node, update->nodes, update->nodes_count,
                            node->job == run->job && node->is_failed)
                   : mu_job_health_is_abandoned(&state->jobs, run);
@@ -379,7 +380,7 @@ late_command_find_node(struct mu_state *state, const struct mu_job_entry *entry)
 /* The command of an update can start a clustered service, as a package's script does. A node that
  * has rebooted is probed anyway. */
 static void
-update_reprobe(struct mu_apply *apply, const struct mu_update *old)
+updated_nodes_reprobe(struct mu_apply *apply, const struct mu_update *old)
 {
     const struct mu_update *update = &apply->state->jobs.update;
 
@@ -391,7 +392,7 @@ update_reprobe(struct mu_apply *apply, const struct mu_update *old)
                                 (node->must_reprobe || update->options.reboot.size == 0);
 
         if (machine && (is_probing || (machine->state == MU_NODE_STATE_ACTIVE &&
-                                       misses_probes(old, &apply->state->jobs, i) &&
+                                       has_skipped_reprobe(old, &apply->state->jobs, i) &&
                                        mu_state_level(apply->state) >= MU_FEATURE_PROCEDURE))) {
             mu_apply_node_refresh(apply, machine);
         }
@@ -401,7 +402,7 @@ update_reprobe(struct mu_apply *apply, const struct mu_update *old)
 /* Logs what has changed in the cluster update since 'serial'. The scheduler sees such a change in
  * the marks of the nodes. */
 static void
-update_announce(struct mu_apply *apply, uint64_t serial)
+update_changes_log(struct mu_apply *apply, uint64_t serial)
 {
     const struct mu_update *update = &apply->state->jobs.update;
     bool is_changed = update->state_serial > serial;
@@ -434,7 +435,7 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     struct mu_outcome *applied;
     const struct mu_update old_update = state->jobs.update;
 
-    proposed_drop(state);
+    proposed_entries_drop(state);
     state->jobs.decided++;
     state->config_view_epoch = state->epoch;
     if (!mu_body_decode(apply->scratch, proposal->job_batch, batch_visit, &batch)) {
@@ -449,15 +450,15 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
         if (unprobed && unprobed->state == MU_NODE_STATE_ACTIVE && answer.error == 0) {
             mu_apply_node_refresh(apply, unprobed);
         }
-        entry_answer(apply, entry, &answer);
-        mu_job_finishes_join(&finishes, answer.finished);
+        entry_reply_to_client(apply, entry, &answer);
+        mu_job_finishes_append_list(&finishes, answer.finished);
     }
     applied = mu_apply_add(apply, MU_OUTCOME_JOBS_APPLIED);
     applied->index = state->jobs.decided;
     applied->finished = finishes.first;
-    update_announce(apply, old_update.serial);
-    update_reprobe(apply, &old_update);
-    leaving_release(apply);
+    update_changes_log(apply, old_update.serial);
+    updated_nodes_reprobe(apply, &old_update);
+    node_shutdowns_release(apply);
     mu_apply_jobs_propose(apply);
 }
 
@@ -473,7 +474,7 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
     const struct mu_job_answer unstored = {.error = -ENOSPC, .text = proposal->refusal};
     struct batch batch = {0};
 
-    proposed_drop(apply->state);
+    proposed_entries_drop(apply->state);
 
     if (!mu_body_decode(apply->scratch, proposal->job_batch, batch_visit, &batch)) {
         return;
@@ -481,7 +482,7 @@ mu_apply_jobs_reject(struct mu_apply *apply, const struct mu_state_proposal *pro
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         const struct mu_job_entry *entry = &batch.body.entries[i];
 
-        entry_answer(apply, entry, is_barrier(entry) ? &unstored : &answer);
+        entry_reply_to_client(apply, entry, is_barrier(entry) ? &unstored : &answer);
     }
     mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_REQUEST, NULL, "jobs: %s", answer.text);
 }
@@ -503,11 +504,11 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_are
 
 /* A request that needs the feature becomes one about job 0, which is refused. */
 static void
-gated_downgrade(const struct mu_apply *apply, struct mu_job_entry *entry)
+procedure_entry_downgrade(const struct mu_apply *apply, struct mu_job_entry *entry)
 {
     struct mu_update update = {0};
 
-    if (!mu_procedure_is_gated(entry)) {
+    if (!mu_procedure_needs_feature_level(entry)) {
         return;
     }
     if (entry->action == MU_UPDATE_STEP &&
@@ -535,8 +536,8 @@ mu_apply_procedures_downgrade(struct mu_apply *apply)
         struct mu_job_entry entry = {0};
 
         if (mu_body_decode(apply->scratch, waiting->bytes, mu_job_entry_visit, &entry) &&
-            mu_procedure_is_gated(&entry)) {
-            gated_downgrade(apply, &entry);
+            mu_procedure_needs_feature_level(&entry)) {
+            procedure_entry_downgrade(apply, &entry);
             waiting->type = entry.type;
             waiting->bytes = mu_body_encode(state->arena, mu_job_entry_visit, &entry);
         }
@@ -544,7 +545,7 @@ mu_apply_procedures_downgrade(struct mu_apply *apply)
     if (state->proposal.is_present && state->proposal.is_jobs &&
         mu_body_decode(apply->scratch, state->proposal.job_batch, batch_visit, &batch)) {
         for (uint32_t i = 0; i < batch.body.entries_count; i++) {
-            gated_downgrade(apply, &batch.body.entries[i]);
+            procedure_entry_downgrade(apply, &batch.body.entries[i]);
         }
         state->proposal.job_batch = mu_body_encode(state->arena, batch_visit, &batch);
     }
@@ -557,7 +558,7 @@ span_copy(const struct mu_apply *apply, struct mu_span bytes)
 }
 
 static void
-pending_downgrade(struct mu_apply *apply)
+pending_entries_downgrade(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     struct batch batch = {0};
@@ -604,14 +605,14 @@ mu_apply_jobs_downgrade(struct mu_apply *apply)
                            : "its task indexes or dependencies; upgrade that node, and submit "
                              "the remaining tasks again");
     }
-    if (mu_update_is_open(&state->jobs.update)) {
+    if (mu_update_is_unfinished(&state->jobs.update)) {
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
                        "the cluster update is aborted: a node with Muster 0.2 has joined; upgrade "
                        "that node, and start the update again");
     }
     count += state->jobs.update.id != 0;
     state->jobs.update = (struct mu_update){0};
-    pending_downgrade(apply);
+    pending_entries_downgrade(apply);
     /* The disks learn of it with the next batch; until then a cold start would revive these jobs.
      * No member of release 0.2 has this state yet, and the entry itself changes nothing. */
     if (count > 0) {

@@ -39,7 +39,8 @@ is_guest(const struct mu_state_node *node)
 
 /* Records that the connection of 'node' was found stopped on a voter. */
 static void
-stopped_write(struct mu_state *state, uint32_t voter_id, const struct mu_state_node *node)
+connection_record_stopped(struct mu_state *state, uint32_t voter_id,
+                          const struct mu_state_node *node)
 {
     struct mu_state_history *row;
 
@@ -86,7 +87,7 @@ ops_cancel(struct mu_apply *apply, uint32_t voter_id, uint32_t remote_id)
 }
 
 static void
-link_end(struct mu_apply *apply, struct mu_state_node *node)
+link_mark_disconnected(struct mu_apply *apply, struct mu_state_node *node)
 {
     node->executor_id = 0;
     node->remote.failed_ms = apply->state->time_ms;
@@ -100,7 +101,7 @@ link_end(struct mu_apply *apply, struct mu_state_node *node)
 /* Without its source, the second half of a live migration is a start. The scheduler would
  * otherwise see no connection, and stop what runs on the node. */
 static void
-migration_convert(struct mu_state *state, const struct mu_state_node *node)
+migration_convert_to_start(struct mu_state *state, const struct mu_state_node *node)
 {
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         struct mu_pending_op *pending = &state->pending_ops[i];
@@ -114,7 +115,7 @@ migration_convert(struct mu_state *state, const struct mu_state_node *node)
 }
 
 static bool
-is_stopping(const struct mu_state *state, const struct mu_state_node *node)
+is_connection_stopping(const struct mu_state *state, const struct mu_state_node *node)
 {
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
         const struct mu_pending_op *pending = &state->pending_ops[i];
@@ -127,37 +128,37 @@ is_stopping(const struct mu_state *state, const struct mu_state_node *node)
 }
 
 void
-mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node)
+mu_apply_link_disconnect(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
 
     if (node->executor_id == 0) {
         return;
     }
-    if (is_stopping(state, node)) {
+    if (is_connection_stopping(state, node)) {
         mu_apply_remote_distrust_lease(apply, node);
     }
     ops_cancel(apply, node->executor_id, node->id);
-    migration_convert(state, node);
-    stopped_write(state, node->executor_id, node);
+    migration_convert_to_start(state, node);
+    connection_record_stopped(state, node->executor_id, node);
     /* The source of a live migration still has it on record. */
     for (uint32_t i = 0; i < state->members_count; i++) {
         const struct mu_state_history *row =
-            mu_evidence_find_last(state, state->members[i].node_id, node->name);
+            mu_evidence_find_last_op(state, state->members[i].node_id, node->name);
 
         if (row && mu_evidence_get_activity(state, row) == MU_HOLD_YES) {
-            stopped_write(state, row->node_id, node);
+            connection_record_stopped(state, row->node_id, node);
         }
     }
-    link_end(apply, node);
+    link_mark_disconnected(apply, node);
     mu_apply_touch(apply);
 }
 
 /* Decides what a node is whose link has just ended. */
 static void
-loss_settle(struct mu_apply *apply, struct mu_state_node *node, const char *why)
+node_state_set_after_loss(struct mu_apply *apply, struct mu_state_node *node, const char *why)
 {
-    if (mu_remotes_is_empty(apply->state, node)) {
+    if (mu_remotes_runs_nothing(apply->state, node)) {
         mu_apply_remote_down(apply, node, why);
     } else {
         mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE, why);
@@ -166,8 +167,8 @@ loss_settle(struct mu_apply *apply, struct mu_state_node *node, const char *why)
 
 /* Returns the pause before the link of 'node', which is ending, is made again. */
 static int64_t
-loss_pause_ms(const struct mu_state *state, const struct mu_state_node *node,
-              enum mu_link_cause cause)
+reconnect_delay_ms(const struct mu_state *state, const struct mu_state_node *node,
+                   enum mu_link_cause cause)
 {
     int64_t held_ms = state->time_ms - node->remote.failed_ms;
 
@@ -193,15 +194,15 @@ is_backing_off(const struct mu_state *state, const struct mu_state_node *node)
 }
 
 void
-mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
+mu_apply_link_loss(struct mu_apply *apply, struct mu_state_node *node,
                    const struct mu_link_loss *loss)
 {
     struct mu_state *state = apply->state;
     struct mu_state_remote *remote = &node->remote;
-    int64_t pause_ms = loss_pause_ms(state, node, loss->cause);
+    int64_t pause_ms = reconnect_delay_ms(state, node, loss->cause);
 
     remote->avoid_id = node->executor_id;
-    mu_apply_link_cut(apply, node);
+    mu_apply_link_disconnect(apply, node);
     remote->cause = loss->cause;
     remote->failure = mu_state_text(state, loss->reason);
     remote->silences = loss->cause == MU_LINK_CAUSE_SILENT;
@@ -211,20 +212,20 @@ mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
     if (node->is_unheard) {
         mu_apply_remote_distrust_lease(apply, node);
     }
-    loss_settle(apply, node,
-                mu_text_make(apply->scratch, "its connection was lost: %s", loss->reason));
+    node_state_set_after_loss(
+        apply, node, mu_text_make(apply->scratch, "its connection was lost: %s", loss->reason));
     remote->retry_ms = pause_ms > 0 ? state->time_ms + pause_ms : 0;
 }
 
 void
-mu_apply_link_dismiss(struct mu_apply *apply, const struct mu_state_node *voter,
-                      const struct mu_link_loss *loss)
+mu_apply_link_drop_all_of_member(struct mu_apply *apply, const struct mu_state_node *voter,
+                                 const struct mu_link_loss *loss)
 {
     struct mu_state *state = apply->state;
 
     for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
         if (state->nodes[i].executor_id == voter->id) {
-            mu_apply_link_lose(apply, &state->nodes[i], loss);
+            mu_apply_link_loss(apply, &state->nodes[i], loss);
         }
     }
     ops_cancel(apply, voter->id, 0);
@@ -267,7 +268,7 @@ node_give_up(struct mu_apply *apply, struct mu_state_node *node, const char *why
 }
 
 static bool
-is_awaited(const struct mu_state_node *node)
+is_connection_awaited(const struct mu_state_node *node)
 {
     return node->state == MU_NODE_STATE_UNKNOWN ||
            (node->state == MU_NODE_STATE_LOST_GRACE && !mu_state_is_left_alone(node));
@@ -303,15 +304,15 @@ are_attempts_exhausted(const struct mu_state *state, const struct mu_state_node 
         mu_remotes_may_be_cut_off(state)) {
         return false;
     }
-    return lost_ms >= mu_remotes_timeout_ms(state, node) &&
+    return lost_ms >= mu_remotes_monitor_timeout_ms(state, node) &&
            (remote->silences >= SILENCES_MAX ||
             (remote->attempts > 1 && lost_ms >= MU_STATE_GRACE_MS));
 }
 
 /* Ends an attempt without a link. 'cause' NONE proves nothing about the node. */
 static void
-attempt_end(struct mu_apply *apply, struct mu_state_node *node, const struct mu_pending_op *pending,
-            const struct mu_link_loss *loss)
+failed_attempt_handle(struct mu_apply *apply, struct mu_state_node *node,
+                      const struct mu_pending_op *pending, const struct mu_link_loss *loss)
 {
     struct mu_state *state = apply->state;
     struct mu_state_remote *remote = &node->remote;
@@ -322,7 +323,7 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node, const struct mu_
                    "node \"%s\" cannot connect to remote node \"%s\": %s",
                    mu_apply_node_name(apply, pending->node_id), node->name, loss->reason);
     remote->avoid_id = pending->node_id;
-    stopped_write(state, pending->node_id, node);
+    connection_record_stopped(state, pending->node_id, node);
     op_cancel(apply, pending);
     if (node->executor_id != 0) {
         migration_undo(state, node);
@@ -335,7 +336,7 @@ attempt_end(struct mu_apply *apply, struct mu_state_node *node, const struct mu_
     if (mu_remotes_was_down(node) && loss->cause != MU_LINK_CAUSE_NONE) {
         node_give_up(apply, node, "it is still unreachable");
     }
-    if (is_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE &&
+    if (is_connection_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE &&
         mu_remotes_has_sole_quorum(state)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
         if (are_attempts_exhausted(state, node)) {
@@ -369,7 +370,7 @@ admission_check(struct mu_apply *apply, struct mu_state_node *node, bool is_new_
 
 /* Returns whether the daemon has done nothing that the state lacks. */
 static bool
-is_continuation(const struct mu_state_node *node, const struct mu_body_link *up)
+is_node_history_current(const struct mu_state_node *node, const struct mu_body_link *up)
 {
     const struct mu_state_link *known = &node->remote.link;
 
@@ -381,8 +382,8 @@ is_continuation(const struct mu_state_node *node, const struct mu_body_link *up)
 
 /* Makes the record fit the daemon that has answered, and returns how. */
 static const char *
-record_adjust(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up,
-              bool is_new_boot)
+node_history_reconcile(struct mu_apply *apply, struct mu_state_node *node,
+                       const struct mu_body_link *up, bool is_new_boot)
 {
     struct mu_state *state = apply->state;
 
@@ -395,11 +396,11 @@ record_adjust(struct mu_apply *apply, struct mu_state_node *node, const struct m
     if (node->state == MU_NODE_STATE_DOWN) {
         return "it has connected";
     }
-    if (is_continuation(node, up)) {
+    if (is_node_history_current(node, up)) {
         mu_runner_resume(state, node);
         return "its connection is restored";
     }
-    mu_apply_link_cut(apply, node);
+    mu_apply_link_disconnect(apply, node);
     mu_apply_node_lost(apply, node);
     mu_apply_node_reset(apply, node);
     node->remote.is_unprobed = true;
@@ -407,7 +408,8 @@ record_adjust(struct mu_apply *apply, struct mu_state_node *node, const struct m
 }
 
 static void
-link_start(struct mu_apply *apply, struct mu_state_node *node, const struct mu_body_link *up)
+link_mark_connected(struct mu_apply *apply, struct mu_state_node *node,
+                    const struct mu_body_link *up)
 {
     struct mu_state *state = apply->state;
     struct mu_state_remote *remote = &node->remote;
@@ -433,12 +435,12 @@ link_start(struct mu_apply *apply, struct mu_state_node *node, const struct mu_b
         node->joined_view = state->view;
         remote->kept_serial = ++state->kept_serial;
     }
-    mu_apply_remote_arm(apply, node, up->watchdog_ms);
+    mu_apply_remote_watchdog_report(apply, node, up->watchdog_ms);
     change_report(apply, node->id);
 }
 
 void
-mu_apply_link_resume(struct mu_apply *apply)
+mu_apply_link_fencing_resumed(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
 
@@ -479,12 +481,12 @@ link_up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct m
     }
     if (pending->task == MU_TASK_START && node->executor_id != 0 &&
         node->executor_id != apply->sender_id) {
-        stopped_write(state, node->executor_id, node);
+        connection_record_stopped(state, node->executor_id, node);
     }
     why = admission_check(apply, node, is_new_boot);
     pending = mu_state_find_pending_op(state, up->link.op_id);
     if (why && pending) {
-        attempt_end(apply, node, pending, &(struct mu_link_loss){.reason = why});
+        failed_attempt_handle(apply, node, pending, &(struct mu_link_loss){.reason = why});
     }
     if (why || !pending) {
         return;
@@ -492,13 +494,13 @@ link_up_apply(struct mu_apply *apply, struct mu_state_node *node, const struct m
     if (node->executor_id == apply->sender_id) {
         node->executor_id = 0; /* Ending the former link would cancel this attempt. */
     }
-    why = record_adjust(apply, node, up, is_new_boot);
-    link_start(apply, node, up);
+    why = node_history_reconcile(apply, node, up, is_new_boot);
+    link_mark_connected(apply, node, up);
     if (node->state != MU_NODE_STATE_LEAVING || !mu_state_get_attribute(node, "shutdown")) {
         mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE, why);
     }
     if (was_paused) {
-        mu_apply_link_resume(apply);
+        mu_apply_link_fencing_resumed(apply);
     }
     if (node->remote.is_unprobed) {
         mu_apply_touch(apply);
@@ -519,10 +521,10 @@ entry_apply(struct mu_apply *apply, const struct mu_body_link *entry)
         return;
     }
     if (entry->news == MU_LINK_NEWS_DOWN) {
-        mu_apply_link_lose(apply, node,
+        mu_apply_link_loss(apply, node,
                            &(struct mu_link_loss){.cause = entry->cause, .reason = entry->reason});
     } else if (entry->news == MU_LINK_NEWS_ARMED) {
-        mu_apply_remote_arm(apply, node, entry->watchdog_ms);
+        mu_apply_remote_watchdog_report(apply, node, entry->watchdog_ms);
     } else if (node->state == MU_NODE_STATE_ACTIVE) {
         (void)mu_state_set_attribute(
             state, node, "shutdown",
@@ -532,7 +534,7 @@ entry_apply(struct mu_apply *apply, const struct mu_body_link *entry)
 }
 
 void
-mu_apply_links(struct mu_apply *apply, const struct mu_body_links *body)
+mu_apply_link_reports(struct mu_apply *apply, const struct mu_body_links *body)
 {
     struct mu_state *state = apply->state;
     struct mu_state_member *member = mu_state_get_member(state, apply->sender_id);
@@ -548,7 +550,7 @@ mu_apply_links(struct mu_apply *apply, const struct mu_body_links *body)
 }
 
 void
-mu_apply_link_release(struct mu_state *state, struct mu_pending_op *pending)
+mu_apply_link_init_pending_op(struct mu_state *state, struct mu_pending_op *pending)
 {
     struct mu_state_node *node = mu_state_get_node(state, pending->node_id);
 
@@ -565,14 +567,15 @@ mu_apply_link_release(struct mu_state *state, struct mu_pending_op *pending)
 
 /* The plan expects this, and goes on if the node is empty. */
 static void
-stop_apply(struct mu_apply *apply, struct mu_state_node *node)
+connection_stop_apply(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
     bool was_leaving = node->state == MU_NODE_STATE_LEAVING;
 
-    link_end(apply, node);
-    node->is_unheard = !mu_remotes_has_sole_quorum(state) && !mu_remotes_is_empty(state, node);
-    loss_settle(apply, node, was_leaving ? "it has shut down" : "its connection was stopped");
+    link_mark_disconnected(apply, node);
+    node->is_unheard = !mu_remotes_has_sole_quorum(state) && !mu_remotes_runs_nothing(state, node);
+    node_state_set_after_loss(apply, node,
+                              was_leaving ? "it has shut down" : "its connection was stopped");
     node->remote.has_shut_down = was_leaving && node->state == MU_NODE_STATE_DOWN &&
                                  mu_state_level(state) >= MU_FEATURE_REMOTE_SHUTDOWN;
     node->remote.retry_ms = was_leaving ? state->time_ms + 2 * RETRY_SOON_MS : 0;
@@ -602,14 +605,14 @@ mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending
         return false;
     }
     if (pending->task == MU_TASK_STOP && node->executor_id == pending->node_id) {
-        stop_apply(apply, node);
+        connection_stop_apply(apply, node);
     }
     if (pending->link_epoch == 0) {
         return false;
     }
     if (mu_remotes_has_link(node, (struct mu_state_link){pending->link_epoch, pending->op_id})) {
         if (!is_success) {
-            mu_apply_link_lose(apply, node, &loss);
+            mu_apply_link_loss(apply, node, &loss);
         } else if (!mu_remotes_find_config(apply->state, node) &&
                    mu_state_level(apply->state) >= MU_FEATURE_RECONNECT) {
             /* A removed connection has no history yet, so a plan on its way lacks the stop. */
@@ -623,12 +626,12 @@ mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending
         node->remote.failure = mu_state_text(apply->state, loss.reason);
         return false;
     }
-    attempt_end(apply, node, pending, &loss);
+    failed_attempt_handle(apply, node, pending, &loss);
     return true;
 }
 
 static void
-members_tick(struct mu_apply *apply, int64_t skipped_ms)
+member_timeouts_check(struct mu_apply *apply, int64_t skipped_ms)
 {
     struct mu_state *state = apply->state;
 
@@ -646,7 +649,7 @@ members_tick(struct mu_apply *apply, int64_t skipped_ms)
             has_links |= state->nodes[k].executor_id == voter->id;
         }
         if (has_links) {
-            mu_apply_link_dismiss(
+            mu_apply_link_drop_all_of_member(
                 apply, voter,
                 &(struct mu_link_loss){
                     .cause = MU_LINK_CAUSE_EXECUTOR,
@@ -657,7 +660,7 @@ members_tick(struct mu_apply *apply, int64_t skipped_ms)
 }
 
 static void
-attempts_tick(struct mu_apply *apply, int64_t skipped_ms)
+attempt_timeouts_check(struct mu_apply *apply, int64_t skipped_ms)
 {
     struct mu_state *state = apply->state;
 
@@ -672,8 +675,9 @@ attempts_tick(struct mu_apply *apply, int64_t skipped_ms)
         }
         pending->deadline_ms += skipped_ms;
         if (mu_runner_age_ms(state, pending) >= ATTEMPT_MS_MAX) {
-            attempt_end(apply, node, pending,
-                        &(struct mu_link_loss){.reason = "the member reported no result"});
+            failed_attempt_handle(
+                apply, node, pending,
+                &(struct mu_link_loss){.reason = "the member reported no result"});
         }
     }
 }
@@ -692,7 +696,7 @@ is_removed_guest(const struct mu_state *state, const struct mu_state_node *node)
 /* The plan connects a guest only after it has restarted the container, and that waits for an
  * operation in the guest, which needs the connection. */
 static bool
-is_deadlocked(const struct mu_state *state, const struct mu_state_node *node)
+is_guest_deadlocked(const struct mu_state *state, const struct mu_state_node *node)
 {
     const char *container = mu_remotes_find_container(state, node);
 
@@ -702,11 +706,12 @@ is_deadlocked(const struct mu_state *state, const struct mu_state_node *node)
 
 /* No plan starts the connection, for example because its container is to stop. */
 static bool
-is_abandoned(const struct mu_state *state, const struct mu_state_node *node)
+is_connection_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
     return state->time_ms - node->remote.failed_ms >= ABANDONED_MS && node->remote.retry_ms == 0 &&
            mu_safety_is_managed(state, node->name) && !is_removed_guest(state, node) &&
-           (!mu_runner_may_plan(state, node->name, MU_TASK_START) || is_deadlocked(state, node));
+           (!mu_runner_may_plan(state, node->name, MU_TASK_START) ||
+            is_guest_deadlocked(state, node));
 }
 
 /* Returns whether 'node' has become overdue in the last 'step_ms', and needs a new plan for
@@ -729,8 +734,8 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
     bool is_decisive = mu_remotes_has_sole_quorum(state);
     bool is_retry_due = false;
 
-    members_tick(apply, skipped_ms);
-    attempts_tick(apply, skipped_ms);
+    member_timeouts_check(apply, skipped_ms);
+    attempt_timeouts_check(apply, skipped_ms);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
@@ -741,13 +746,13 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
             node->grace_until_ms = 0;
             node->remote.failed_ms = state->time_ms;
             is_retry_due = true;
-        } else if (is_awaited(node)) {
+        } else if (is_connection_awaited(node)) {
             node->remote.failed_ms += is_decisive ? skipped_ms : elapsed_ms;
             if (mu_remotes_was_down(node) &&
                 !mu_runner_may_plan(state, node->name, MU_TASK_START)) {
                 mu_apply_remote_down(apply, node, "its connection is not started");
                 is_retry_due = true;
-            } else if (is_decisive && is_abandoned(state, node)) {
+            } else if (is_decisive && is_connection_abandoned(state, node)) {
                 node_give_up(apply, node, "no member can run its connection");
             } else if (is_decisive && has_become_overdue(state, node, elapsed_ms - skipped_ms)) {
                 is_retry_due = true;

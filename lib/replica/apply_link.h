@@ -23,10 +23,10 @@ struct mu_link_loss {
 
 /* Links (apply_link.c). */
 
-void mu_apply_links(struct mu_apply *apply, const struct mu_body_links *body);
+void mu_apply_link_reports(struct mu_apply *apply, const struct mu_body_links *body);
 
 /* Completes a pending operation that was just released. */
-void mu_apply_link_release(struct mu_state *state, struct mu_pending_op *pending);
+void mu_apply_link_init_pending_op(struct mu_state *state, struct mu_pending_op *pending);
 
 /* Takes the result of an operation of a connection, before it is recorded. Returns true if
  * that has ended the operation, and nothing is left to record. */
@@ -34,19 +34,19 @@ bool mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pe
                           const struct mu_op_result *result);
 
 /* Ends the link of the connected 'node'. */
-void mu_apply_link_lose(struct mu_apply *apply, struct mu_state_node *node,
+void mu_apply_link_loss(struct mu_apply *apply, struct mu_state_node *node,
                         const struct mu_link_loss *loss);
 
 /* As above, but leaves the state of the node to the caller, and accepts any remote node. */
-void mu_apply_link_cut(struct mu_apply *apply, struct mu_state_node *node);
+void mu_apply_link_disconnect(struct mu_apply *apply, struct mu_state_node *node);
 
 /* Ends the links and the attempts of a voter that can no longer be relied on. */
-void mu_apply_link_dismiss(struct mu_apply *apply, const struct mu_state_node *voter,
-                           const struct mu_link_loss *loss);
+void mu_apply_link_drop_all_of_member(struct mu_apply *apply, const struct mu_state_node *voter,
+                                      const struct mu_link_loss *loss);
 
 /* Fencing was paused. If that is over, the nodes that are still unreachable have not been tried
  * since: each must fail again before it is fenced. */
-void mu_apply_link_resume(struct mu_apply *apply);
+void mu_apply_link_fencing_resumed(struct mu_apply *apply);
 
 /* Cluster time has moved by 'elapsed_ms'. */
 void mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms);
@@ -59,39 +59,41 @@ void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *for
                             bool was_interrupted);
 
 /* Follows a view that was applied to a state of 'epoch_before'. */
-void mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view,
-                          uint64_t epoch_before, bool was_quorate);
+void mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *view,
+                                 uint64_t epoch_before, bool was_quorate);
 
 /* An executor might have instructed 'node', unknown to the state, not to reset itself: if it had a
  * reason to, the lease of the node is no proof any more. */
 void mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *node);
 
 /* A probe has found 'resource' stopped: if that is a container, its guest can be down. */
-void mu_apply_remote_probed(struct mu_apply *apply, const char *resource);
+void mu_apply_remote_replan_after_probe(struct mu_apply *apply, const char *resource);
 
 /* Follows a TICK that has moved cluster time by 'elapsed_ms'. */
 void mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick,
                           int64_t elapsed_ms);
 
 /* A plan was installed: a node for which it has no probe has a complete record. */
-void mu_apply_remote_plan(struct mu_apply *apply);
+void mu_apply_remote_on_new_plan(struct mu_apply *apply);
 
 /* Records that the remote 'node' runs nothing, without a new plan unless one is needed. */
 void mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const char *why);
 
 /* The history of 'node', which can be a voter, is about to be discarded because it runs
  * nothing: so do its guests. */
-void mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node);
+void mu_apply_remote_mark_guests_down(struct mu_apply *apply, struct mu_state_node *node);
 
 /* A stop of 'resource' has succeeded: if that is a container, its guest can be down. */
-void mu_apply_remote_stopped(struct mu_apply *apply, const char *resource);
+void mu_apply_remote_container_stopped(struct mu_apply *apply, const char *resource);
 
 /* Records the report of a connected node about its watchdog, and its terms. */
-void mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t watchdog_ms);
+void mu_apply_remote_watchdog_report(struct mu_apply *apply, struct mu_state_node *node,
+                                     int64_t watchdog_ms);
 
 /* A node has rejoined with the configuration 'xml', whose history forked after revision 'index'. A
  * remote node that this cluster has not known since becomes unclean: it might run any resource. */
-void mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t index);
+void mu_apply_remote_mark_strays_unclean(struct mu_apply *apply, struct mu_span xml,
+                                         uint64_t index);
 
 /* Returns the remote nodes that such a conflict leaves unfenced, for lack of proof or at a lower
  * feature level, separated by spaces. Null if there are none. */

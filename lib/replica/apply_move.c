@@ -71,10 +71,10 @@ is_removed(const struct mu_state *state, const char *resource)
 static const struct mu_state_history *
 record_find(const struct mu_state *state, uint32_t target_id, const char *resource)
 {
-    const struct mu_state_history *row = mu_evidence_find_last(state, target_id, resource);
+    const struct mu_state_history *row = mu_evidence_find_last_op(state, target_id, resource);
 
     for (uint32_t i = 0; !row && i < state->nodes_count; i++) {
-        row = mu_evidence_find_last(state, state->nodes[i].id, resource);
+        row = mu_evidence_find_last_op(state, state->nodes[i].id, resource);
     }
     return row;
 }

@@ -37,7 +37,7 @@ mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const c
 }
 
 static void
-guest_down(struct mu_apply *apply, struct mu_state_node *guest, const char *why)
+guest_mark_down(struct mu_apply *apply, struct mu_state_node *guest, const char *why)
 {
     mu_guest_record_fencing(apply, guest, why);
     mu_apply_remote_down(apply, guest, why);
@@ -47,7 +47,7 @@ guest_down(struct mu_apply *apply, struct mu_state_node *guest, const char *why)
 }
 
 void
-mu_apply_remote_stopped(struct mu_apply *apply, const char *resource)
+mu_apply_remote_container_stopped(struct mu_apply *apply, const char *resource)
 {
     struct mu_state *state = apply->state;
     uint32_t index = mu_state_find_primitive(state->config, resource);
@@ -59,11 +59,11 @@ mu_apply_remote_stopped(struct mu_apply *apply, const char *resource)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
         const char *container =
-            mu_guest_record_is_open(node) ? mu_remotes_find_container(state, node) : NULL;
+            mu_guest_record_is_unresolved(node) ? mu_remotes_find_container(state, node) : NULL;
 
         if (container && strcmp(container, resource) == 0 &&
             !mu_safety_may_run(state, container, node)) {
-            guest_down(apply, node, "its container has stopped");
+            guest_mark_down(apply, node, "its container has stopped");
         }
     }
 }
@@ -71,7 +71,7 @@ mu_apply_remote_stopped(struct mu_apply *apply, const char *resource)
 /* The plan would start the container next, and its guest would then stay unknown until it has
  * booted. The next plan shows whether probes are left. */
 void
-mu_apply_remote_probed(struct mu_apply *apply, const char *resource)
+mu_apply_remote_replan_after_probe(struct mu_apply *apply, const char *resource)
 {
     const struct mu_state *state = apply->state;
     uint32_t index = state->remotes_count > 0 ? mu_state_find_primitive(state->config, resource)
@@ -90,20 +90,20 @@ mu_apply_remote_probed(struct mu_apply *apply, const char *resource)
 
 /* The plan is dropped only at the end, because it has the probes of all containers. */
 static void
-guests_settle(struct mu_apply *apply)
+stopped_guests_mark_down(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     bool is_any = false;
 
     for (uint32_t i = 0; state->is_quorate && i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
-        const char *container = node->executor_id == 0 && mu_guest_record_is_open(node)
+        const char *container = node->executor_id == 0 && mu_guest_record_is_unresolved(node)
                                     ? mu_remotes_find_container(state, node)
                                     : NULL;
 
         if (container && !mu_runner_may_plan(state, container, MU_TASK_MONITOR) &&
             !mu_safety_may_run(state, container, node)) {
-            guest_down(apply, node, "its container does not run");
+            guest_mark_down(apply, node, "its container does not run");
             is_any = true;
         }
     }
@@ -113,7 +113,7 @@ guests_settle(struct mu_apply *apply)
 }
 
 void
-mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node)
+mu_apply_remote_mark_guests_down(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
     bool may_host =
@@ -122,19 +122,19 @@ mu_apply_remote_empty(struct mu_apply *apply, struct mu_state_node *node)
     for (uint32_t i = 0; may_host && state->remotes_count > 0 && i < state->nodes_count; i++) {
         struct mu_state_node *guest = &state->nodes[i];
         const char *container =
-            mu_guest_record_is_open(guest) ? mu_remotes_find_container(state, guest) : NULL;
+            mu_guest_record_is_unresolved(guest) ? mu_remotes_find_container(state, guest) : NULL;
         const struct mu_state_history *last =
-            container ? mu_evidence_find_last(state, node->id, container) : NULL;
+            container ? mu_evidence_find_last_op(state, node->id, container) : NULL;
 
         if (last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
             !mu_safety_may_run(state, container, node)) {
-            guest_down(apply, guest, "its host is down");
+            guest_mark_down(apply, guest, "its host is down");
         }
     }
     if (node->is_remote) {
         int64_t interval_ms = mu_remotes_reconnect_ms(state, node);
 
-        mu_apply_link_cut(apply, node);
+        mu_apply_link_disconnect(apply, node);
         if (node->state == MU_NODE_STATE_UNCLEAN) {
             node->remote.retry_ms =
                 state->time_ms + (interval_ms > 0 ? interval_ms : AFTER_FENCING_MS);
@@ -161,13 +161,15 @@ lease_wanted_ms(struct mu_apply *apply, const struct mu_state_node *node,
         return 0;
     }
     context.node = mu_state_node_status(state, node->id, apply->scratch);
-    return mu_lease_covers(apply->scratch, &context) ? MU_REMOTE_LEASE_MS_MIN + policy->outage_ms
-                                                     : 0;
+    return mu_lease_covers_node(apply->scratch, &context)
+               ? MU_REMOTE_LEASE_MS_MIN + policy->outage_ms
+               : 0;
 }
 
 /* A lease that was granted under other terms might still run, so the wait never shrinks. */
 static void
-terms_set(struct mu_apply *apply, struct mu_state_node *node, const struct mu_lease_policy *policy)
+lease_terms_set(struct mu_apply *apply, struct mu_state_node *node,
+                const struct mu_lease_policy *policy)
 {
     struct mu_state_remote *remote = &node->remote;
     int64_t lease_ms = lease_wanted_ms(apply, node, policy);
@@ -185,7 +187,7 @@ terms_set(struct mu_apply *apply, struct mu_state_node *node, const struct mu_le
 }
 
 static struct mu_lease_policy
-policy_read(const struct mu_apply *apply)
+lease_policy_read(const struct mu_apply *apply)
 {
     const struct mu_state *state = apply->state;
 
@@ -194,7 +196,7 @@ policy_read(const struct mu_apply *apply)
 }
 
 static void
-container_note(struct mu_state *state, struct mu_state_node *node)
+container_attribute_set(struct mu_state *state, struct mu_state_node *node)
 {
     const char *container = mu_remotes_find_container(state, node);
 
@@ -204,13 +206,14 @@ container_note(struct mu_state *state, struct mu_state_node *node)
 }
 
 void
-mu_apply_remote_arm(struct mu_apply *apply, struct mu_state_node *node, int64_t watchdog_ms)
+mu_apply_remote_watchdog_report(struct mu_apply *apply, struct mu_state_node *node,
+                                int64_t watchdog_ms)
 {
-    const struct mu_lease_policy policy = policy_read(apply);
+    const struct mu_lease_policy policy = lease_policy_read(apply);
 
     node->remote.watchdog_ms = watchdog_ms > 0 && watchdog_ms <= WATCHDOG_MS_MAX ? watchdog_ms : 0;
-    terms_set(apply, node, &policy);
-    container_note(apply->state, node);
+    lease_terms_set(apply, node, &policy);
+    container_attribute_set(apply->state, node);
 }
 
 void
@@ -221,7 +224,7 @@ mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *nod
     if (node->remote.lease_wait_ms == 0) {
         return;
     }
-    policy = policy_read(apply);
+    policy = lease_policy_read(apply);
     if (lease_wanted_ms(apply, node, &policy) == 0 ||
         mu_remotes_has_unmanaged(apply->state, node)) {
         node->remote.watchdog_ms = node->remote.lease_wait_ms = node->remote.lease_end_ms = 0;
@@ -232,7 +235,7 @@ mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *nod
 static void
 node_set_unknown(struct mu_state *state, struct mu_state_node *node)
 {
-    container_note(state, node);
+    container_attribute_set(state, node);
     node->state = MU_NODE_STATE_UNKNOWN;
     node->since_ms = state->wall_ms;
     node->was_fenced = node->remote.has_shut_down = false;
@@ -252,7 +255,7 @@ is_obsolete(const struct mu_state *state, const struct mu_state_node *node)
 }
 
 static void
-rows_remove(struct mu_apply *apply)
+obsolete_nodes_remove(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
 
@@ -289,13 +292,13 @@ is_disabled(const struct mu_state *state, const struct mu_config *config,
 }
 
 static void
-rows_sync(struct mu_apply *apply, enum suspects suspects)
+nodes_sync_with_config(struct mu_apply *apply, enum suspects suspects)
 {
     struct mu_state *state = apply->state;
     const struct mu_config *config = state->config;
     struct mu_lease_policy policy;
 
-    rows_remove(apply);
+    obsolete_nodes_remove(apply);
     for (uint32_t i = 0; config && i < config->nodes_count; i++) {
         const struct mu_config_node *entry = &config->nodes[i];
         struct mu_state_node *node;
@@ -318,10 +321,10 @@ rows_sync(struct mu_apply *apply, enum suspects suspects)
             }
         }
     }
-    policy = state->remotes_count > 0 ? policy_read(apply) : (struct mu_lease_policy){0};
+    policy = state->remotes_count > 0 ? lease_policy_read(apply) : (struct mu_lease_policy){0};
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         if (state->nodes[i].executor_id != 0) {
-            terms_set(apply, &state->nodes[i], &policy);
+            lease_terms_set(apply, &state->nodes[i], &policy);
         }
     }
 }
@@ -361,7 +364,7 @@ mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
     bool is_loaded = config->options.fencing_enabled && config->options.startup_fencing &&
                      has_new_service(config, former);
 
-    rows_sync(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
+    nodes_sync_with_config(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
     for (uint32_t i = 0; was_interrupted && i < state->nodes_count; i++) {
         if (state->nodes[i].executor_id == 0) {
             mu_apply_remote_distrust_lease(apply, &state->nodes[i]);
@@ -370,7 +373,7 @@ mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
 }
 
 static bool
-is_stray(const struct mu_state *state, const struct mu_config *config, const char *name)
+is_untracked_remote(const struct mu_state *state, const struct mu_config *config, const char *name)
 {
     const struct mu_config_node *entry = mu_config_find_node(config, name);
 
@@ -381,14 +384,14 @@ is_stray(const struct mu_state *state, const struct mu_config *config, const cha
 }
 
 static struct mu_removed
-strays_list(struct mu_arena *arena, const struct mu_state *state, struct mu_span xml)
+untracked_remotes_list(struct mu_arena *arena, const struct mu_state *state, struct mu_span xml)
 {
     const struct mu_config *config = state->config ? mu_earlier_parse(arena, xml) : NULL;
-    struct mu_removed all = mu_removed_list(arena, config, false);
+    struct mu_removed all = mu_removed_list_primitives(arena, config, false);
     struct mu_removed strays = {all.items, 0};
 
     for (uint32_t i = 0; i < all.count; i++) {
-        if (is_stray(state, config, all.items[i].resource) &&
+        if (is_untracked_remote(state, config, all.items[i].resource) &&
             state->nodes_count + strays.count < MU_NODES_COUNT_MAX) {
             strays.items[strays.count++] = all.items[i];
         }
@@ -400,7 +403,7 @@ const char *
 mu_apply_remote_find_unfenced(struct mu_arena *arena, const struct mu_state *state,
                               struct mu_span xml, uint64_t index)
 {
-    struct mu_removed strays = strays_list(arena, state, xml);
+    struct mu_removed strays = untracked_remotes_list(arena, state, xml);
     struct mu_text_buffer names;
 
     if (mu_removed_drop_known(state, &strays, index) &&
@@ -415,15 +418,15 @@ mu_apply_remote_find_unfenced(struct mu_arena *arena, const struct mu_state *sta
 }
 
 void
-mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t index)
+mu_apply_remote_mark_strays_unclean(struct mu_apply *apply, struct mu_span xml, uint64_t index)
 {
     struct mu_state *state = apply->state;
-    struct mu_removed strays = strays_list(apply->scratch, state, xml);
+    struct mu_removed strays = untracked_remotes_list(apply->scratch, state, xml);
 
     if (!mu_removed_drop_known(state, &strays, index)) {
         return; /* They might have been removed on purpose. The sender reports them. */
     }
-    mu_removed_adopt(state, &strays);
+    mu_removed_merge_list(state, &strays);
     for (uint32_t i = 0; i < strays.count; i++) {
         struct mu_state_node *node =
             mu_state_add_remote(state, strays.items[i].resource, MU_REMOTE_KIND_REMOTE);
@@ -438,7 +441,7 @@ mu_apply_remote_conflict(struct mu_apply *apply, struct mu_span xml, uint64_t in
 /* A node whose connection was removed before it was empty might still run anything. If the log of
  * revisions no longer records its kind, it needs the proof that a remote node needs. */
 static void
-removed_restore(struct mu_apply *apply)
+removed_nodes_restore(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     const struct mu_config *config = NULL;
@@ -474,7 +477,7 @@ removed_restore(struct mu_apply *apply)
 
 /* A joiner of release 0.2 has not received these. */
 static void
-level_settle(struct mu_state *state)
+feature_level_downgrade(struct mu_state *state)
 {
     state->kept_serial = 0;
     for (uint32_t i = 0; i < state->members_count; i++) {
@@ -488,8 +491,8 @@ level_settle(struct mu_state *state)
 }
 
 void
-mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, uint64_t epoch_before,
-                     bool was_quorate)
+mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *view,
+                            uint64_t epoch_before, bool was_quorate)
 {
     struct mu_state *state = apply->state;
     /* Others have had quorum without this state, and their own is gone. */
@@ -506,7 +509,7 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
 
         node->remote.has_shut_down &= mu_state_level(state) >= MU_FEATURE_REMOTE_SHUTDOWN;
         if (node->executor_id != 0 && (has_missed || view->was_away)) {
-            mu_apply_link_lose(apply, node,
+            mu_apply_link_loss(apply, node,
                                &(struct mu_link_loss){.cause = MU_LINK_CAUSE_EXECUTOR,
                                                       .reason = "the members were disconnected",
                                                       .is_unheard = true});
@@ -524,23 +527,23 @@ mu_apply_remote_view(struct mu_apply *apply, const struct mu_body_view *view, ui
         node->remote.lost_position = state->position;
         node->remote.lease_end_ms = 0;
     }
-    rows_sync(apply, view->is_cold ? SUSPECTS_ALL : SUSPECTS_NONE);
+    nodes_sync_with_config(apply, view->is_cold ? SUSPECTS_ALL : SUSPECTS_NONE);
     if (view->is_cold) {
-        removed_restore(apply);
+        removed_nodes_restore(apply);
     }
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
-        level_settle(state);
+        feature_level_downgrade(state);
     }
 }
 
 /* Cluster time is never faster than real time, but a TICK can be old when it is applied. So
  * the wait starts at a time that was read after the last possible grant. */
 static void
-lease_tick(const struct mu_state *state, struct mu_state_node *node, uint64_t position)
+lease_expiry_advance(const struct mu_state *state, struct mu_state_node *node, uint64_t position)
 {
     struct mu_state_remote *remote = &node->remote;
 
-    if (!mu_remotes_is_lease_open(node)) {
+    if (!mu_remotes_may_hold_lease(node)) {
         return;
     }
     if (!mu_remotes_has_sole_quorum(state)) {
@@ -559,11 +562,11 @@ mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick, in
         return;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        lease_tick(state, &state->nodes[i], tick->position);
+        lease_expiry_advance(state, &state->nodes[i], tick->position);
     }
-    guests_settle(apply);
+    stopped_guests_mark_down(apply);
     mu_apply_link_tick(apply, elapsed_ms);
-    rows_remove(apply);
+    obsolete_nodes_remove(apply);
 }
 
 /* A plan has no probes for a node that it fences. */
@@ -575,7 +578,7 @@ is_probe_or_fencing(const struct mu_state_action *action)
 }
 
 static void
-probes_settle(struct mu_apply *apply)
+probed_nodes_mark(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     bool *is_probed = mu_arena_new(apply->scratch, bool, state->nodes_count);
@@ -607,10 +610,10 @@ probes_settle(struct mu_apply *apply)
 }
 
 void
-mu_apply_remote_plan(struct mu_apply *apply)
+mu_apply_remote_on_new_plan(struct mu_apply *apply)
 {
     if (apply->state->remotes_count > 0) {
-        probes_settle(apply);
-        guests_settle(apply);
+        probed_nodes_mark(apply);
+        stopped_guests_mark_down(apply);
     }
 }

@@ -136,7 +136,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
     if (mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
         mu_safety_hold(state, node, resource) == MU_HOLD_YES) {
         return has_failed(state, node, resource) &&
-               mu_removed_retry(state, node->id, filter.resource);
+               mu_removed_retry_stop(state, node->id, filter.resource);
     }
     node->remote.is_unprobed |=
         node->is_remote && mu_safety_hold(state, node, resource) == MU_HOLD_YES;
@@ -224,7 +224,7 @@ counts_clear(struct mu_state *state, struct mu_state_node *node, const char *res
         struct mu_failcount_key key;
         char id[MU_NAME_SIZE_MAX];
 
-        if (mu_failcount_read(name, &key) && key.op &&
+        if (mu_failcount_parse_name(name, &key) && key.op &&
             mu_text_format(id, sizeof(id), "%.*s", (int)key.resource_length,
                            key.resource) &&
             is_covered(state->config, id, resource)) {
@@ -409,13 +409,13 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
                       body->name);
         return -EBADMSG;
     }
-    if (mu_drained_role_set(apply, body->name, body->has_value ? body->value : NULL)) {
+    if (mu_drained_role_set_mark(apply, body->name, body->has_value ? body->value : NULL)) {
         mu_apply_touch(apply);
         return 0;
     }
     node = mu_state_get_node(state, found->id);
     if (strcmp(body->name, "terminate") == 0 &&
-        mu_fence_request_take_attribute(state, node, body->has_value ? body->value : NULL)) {
+        mu_fence_request_set_terminate(state, node, body->has_value ? body->value : NULL)) {
         mu_apply_touch(apply);
         return mu_fence_request_apply(apply, node, "", err);
     }
@@ -581,7 +581,7 @@ fail_do(struct mu_apply *apply, const struct mu_body_request *body,
     const struct mu_state_node *found =
         mu_state_find_node_by_name(state, body->node);
     const struct mu_state_history *last =
-        found ? mu_evidence_find_last(state, found->id, body->resource) : NULL;
+        found ? mu_evidence_find_last_op(state, found->id, body->resource) : NULL;
     struct mu_state_history *row;
     struct mu_state_history key = {.slot = MU_SLOT_FAILURE,
                                    .op.resource = body->resource,

@@ -110,7 +110,7 @@ row_write(struct mu_apply *apply, struct mu_state_history entry, enum mu_slot sl
     struct mu_state_history *row;
 
     entry.slot = slot;
-    row = mu_evidence_put(state, &entry);
+    row = mu_evidence_put_history(state, &entry);
     row->agent_class = primitive == MU_CONFIG_NONE
                            ? MU_AGENT_OTHER
                            : state->config->resources[primitive].agent_class;
@@ -229,7 +229,7 @@ static bool
 is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(state, stop->node_id, stop->op.resource);
+        mu_evidence_find_last_op(state, stop->node_id, stop->op.resource);
     const struct mu_state_history *failure = mu_state_find_history(
         state, &(struct mu_state_history){.node_id = stop->node_id,
                                           .op.resource = stop->op.resource,
@@ -290,7 +290,7 @@ update_probe_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
         mu_state_level(apply->state) < MU_FEATURE_PROCEDURE ||
         !MU_ANY(run, jobs->runs, jobs->runs_count,
                 run->node_id == node->id && run->life == mu_job_hash_boot_id(node->boot_id) &&
-                    mu_update_is_command(&jobs->update, run->job))) {
+                    mu_update_is_command_job(&jobs->update, run->job))) {
         return body;
     }
     stopped = mu_arena_copy(apply->scratch, body, sizeof(*body));
@@ -304,7 +304,7 @@ static bool
 replaces_presumption(const struct mu_state *state, const struct mu_pending_op *flight)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(state, flight->node_id, flight->op.resource);
+        mu_evidence_find_last_op(state, flight->node_id, flight->op.resource);
 
     return last && flight->task == MU_TASK_MONITOR && mu_evidence_is_presumed(state, last);
 }
@@ -320,11 +320,11 @@ success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t
                                                      .call_id = apply->state->next_call_id - 1,
                                                      .newest_ms = exec_ms});
     }
-    mu_drained_role_note_success(apply, flight);
+    mu_drained_role_on_op_success(apply, flight);
     if (flight->task == MU_TASK_STOP) {
-        mu_apply_remote_stopped(apply, flight->op.resource);
+        mu_apply_remote_container_stopped(apply, flight->op.resource);
     } else if (flight->task == MU_TASK_MONITOR) {
-        mu_apply_remote_probed(apply, flight->op.resource);
+        mu_apply_remote_replan_after_probe(apply, flight->op.resource);
     }
 }
 
@@ -374,7 +374,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_apply_touch(apply);
     }
     if (flight.task == MU_TASK_STOP &&
-        mu_guest_record_has_failed(state, flight.node_id, flight.op.resource)) {
+        mu_guest_record_has_container_failed(state, flight.node_id, flight.op.resource)) {
         mu_apply_touch(apply);
     }
     if (mark.is_reload) {

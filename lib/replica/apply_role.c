@@ -29,7 +29,7 @@ sole_scored_node(const struct mu_state *state, const char *name)
 }
 
 static void
-score_hand_over(struct mu_apply *apply, const char *primitive, struct mu_state_node *to)
+promotion_score_hand_over(struct mu_apply *apply, const char *primitive, struct mu_state_node *to)
 {
     const char *name = mu_text_make(apply->scratch, "master-%s", primitive);
     const struct mu_state_node *from = sole_scored_node(apply->state, name);
@@ -67,7 +67,8 @@ mu_apply_roles_moved(struct mu_apply *apply)
         for (uint32_t k = 0; k < config->resources_count; k++) {
             if (config->resources[k].kind == MU_RESOURCE_PRIMITIVE &&
                 mu_apply_belongs_to(config, config->resources[k].id, one->resource)) {
-                score_hand_over(apply, config->resources[k].id, mu_state_get_node(state, node->id));
+                promotion_score_hand_over(apply, config->resources[k].id,
+                                          mu_state_get_node(state, node->id));
             }
         }
     }

@@ -323,12 +323,12 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         }
     }
     members_replace(apply, view, is_new_epoch);
-    mu_apply_remote_view(apply, view, epoch_before, was_quorate);
+    mu_apply_remote_on_new_view(apply, view, epoch_before, was_quorate);
     if (was_paused) {
-        mu_apply_link_resume(apply);
+        mu_apply_link_fencing_resumed(apply);
     }
     if (view->is_cold) {
-        mu_removed_expect(state);
+        mu_removed_presume_at_cold_start(state);
     }
     if (view->was_away) {
         others_doubt(state);

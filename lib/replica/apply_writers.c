@@ -27,7 +27,7 @@ change_record(struct mu_apply *apply, enum mu_change_source source, const struct
     struct mu_doc *new_doc = NULL;
 
     if (writers->is_tracked) {
-        mu_doc_cut(apply->scratch, &old_xml, &new_xml);
+        mu_doc_cut_to_difference(apply->scratch, &old_xml, &new_xml);
     }
     old_doc = doc_parse(old_xml);
     if (!doc || new_xml.data != state->proposal.xml.data) {
@@ -35,7 +35,7 @@ change_record(struct mu_apply *apply, enum mu_change_source source, const struct
     }
     before = mu_cib_entry_list(apply->scratch, old_doc);
     if (!writers->is_tracked) {
-        *writers = mu_writers_assume(before);
+        *writers = mu_writers_make_default(before);
     }
     state->proposal.author.writer =
         mu_writers_record(writers, before, mu_cib_entry_list(apply->scratch, doc), source);

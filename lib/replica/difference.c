@@ -30,8 +30,9 @@ mu_difference_encode(const struct mu_state *state, struct mu_span body, struct m
 }
 
 int
-mu_difference_read(const struct mu_state *state, const struct mu_body_config *body,
-                   struct mu_arena *scratch, struct mu_span *ret_xml, struct mu_errbuf *err)
+mu_difference_reconstruct_config(const struct mu_state *state, const struct mu_body_config *body,
+                                 struct mu_arena *scratch, struct mu_span *ret_xml,
+                                 struct mu_errbuf *err)
 {
     *ret_xml = body->xml;
     if (!body->is_difference) {

@@ -19,8 +19,9 @@ struct mu_span mu_difference_encode(const struct mu_state *state, struct mu_span
 
 /* Reconstructs the full configuration from 'body', on 'scratch'. Returns -EAGAIN with a message if
  * its base is not the current configuration; the sender must then retry. */
-MU_NODISCARD int mu_difference_read(const struct mu_state *state, const struct mu_body_config *body,
-                                    struct mu_arena *scratch, struct mu_span *ret_xml,
-                                    struct mu_errbuf *err);
+MU_NODISCARD int mu_difference_reconstruct_config(const struct mu_state *state,
+                                                  const struct mu_body_config *body,
+                                                  struct mu_arena *scratch, struct mu_span *ret_xml,
+                                                  struct mu_errbuf *err);
 
 #endif /* MU_REPLICA_DIFFERENCE_H */

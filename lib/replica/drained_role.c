@@ -34,7 +34,7 @@ mark_put(struct mu_state *state, const char *name, const char *value)
 }
 
 bool
-mu_drained_role_set(struct mu_apply *apply, const char *name, const char *home)
+mu_drained_role_set_mark(struct mu_apply *apply, const char *name, const char *home)
 {
     if (strncmp(name, MU_DRAIN_MARK, strlen(MU_DRAIN_MARK)) != 0 ||
         mu_state_level(apply->state) < MU_FEATURE_DRAINED_ROLE) {
@@ -77,11 +77,11 @@ instance_find(struct mu_apply *apply, const struct mu_pending_op *operation, str
 static bool
 is_updating(const struct mu_state *state)
 {
-    return mu_update_is_open(&state->jobs.update) && state->jobs.update.started_ms != 0;
+    return mu_update_is_unfinished(&state->jobs.update) && state->jobs.update.started_ms != 0;
 }
 
 void
-mu_drained_role_note_launch(struct mu_apply *apply, const struct mu_pending_op *operation)
+mu_drained_role_on_op_launch(struct mu_apply *apply, const struct mu_pending_op *operation)
 {
     struct mu_state *state = apply->state;
     struct instance one;
@@ -98,7 +98,7 @@ mu_drained_role_note_launch(struct mu_apply *apply, const struct mu_pending_op *
 }
 
 void
-mu_drained_role_note_success(struct mu_apply *apply, const struct mu_pending_op *operation)
+mu_drained_role_on_op_success(struct mu_apply *apply, const struct mu_pending_op *operation)
 {
     struct mu_state *state = apply->state;
     const enum mu_task task = operation->task;

@@ -11,10 +11,10 @@
 
 /* Handles a client's request for the attribute 'name'; a null 'home' deletes it everywhere.
  * Returns false, and changes nothing, if 'name' is an ordinary attribute. */
-bool mu_drained_role_set(struct mu_apply *apply, const char *name, const char *home);
+bool mu_drained_role_set_mark(struct mu_apply *apply, const char *name, const char *home);
 
 /* Call these when 'operation' is launched, and when it has succeeded. */
-void mu_drained_role_note_launch(struct mu_apply *apply, const struct mu_pending_op *operation);
-void mu_drained_role_note_success(struct mu_apply *apply, const struct mu_pending_op *operation);
+void mu_drained_role_on_op_launch(struct mu_apply *apply, const struct mu_pending_op *operation);
+void mu_drained_role_on_op_success(struct mu_apply *apply, const struct mu_pending_op *operation);
 
 #endif /* MU_REPLICA_DRAINED_ROLE_H */

@@ -17,7 +17,7 @@ is_op(const struct mu_state_history *row, const char *op_name)
 }
 
 bool
-mu_evidence_is_ignored(const struct mu_state *state, const struct mu_state_history *row)
+mu_evidence_is_failure_ignored(const struct mu_state *state, const struct mu_state_history *row)
 {
     struct mu_params_context context = {
         .config = state->config,
@@ -45,7 +45,7 @@ has_succeeded(const struct mu_state_history *row)
 /* An agent that is missing, or refuses its parameters, runs nothing. No plan stops it
  * there: a doubt would last for ever. */
 static bool
-has_found_nothing(const struct mu_state_history *probe)
+probe_found_inactive(const struct mu_state_history *probe)
 {
     return probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED ||
            probe->rc == MU_RC_INVALID_PARAM;
@@ -59,12 +59,13 @@ mu_evidence_get_activity(const struct mu_state *state, const struct mu_state_his
         return is_op(row, "monitor") ? MU_HOLD_UNKNOWN : MU_HOLD_YES;
     }
     if (is_op(row, "stop")) {
-        return has_succeeded(row) || (!row->was_promoted && mu_evidence_is_ignored(state, row))
+        return has_succeeded(row) ||
+                       (!row->was_promoted && mu_evidence_is_failure_ignored(state, row))
                    ? MU_HOLD_NO
                    : MU_HOLD_YES;
     }
     return row->status == MU_OP_STATUS_NOT_INSTALLED ||
-                   (is_op(row, "monitor") && has_found_nothing(row))
+                   (is_op(row, "monitor") && probe_found_inactive(row))
                ? MU_HOLD_NO
                : MU_HOLD_YES;
 }
@@ -172,7 +173,7 @@ mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state
 }
 
 const struct mu_state_history *
-mu_evidence_find_last(const struct mu_state *state, uint32_t node_id, const char *resource)
+mu_evidence_find_last_op(const struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_history key = {
         .node_id = node_id, .op.resource = resource, .slot = MU_SLOT_LAST};
@@ -190,7 +191,7 @@ is_promotable(const struct mu_state *state, const char *resource)
 }
 
 struct mu_state_history *
-mu_evidence_put(struct mu_state *state, const struct mu_state_history *key)
+mu_evidence_put_history(struct mu_state *state, const struct mu_state_history *key)
 {
     bool was_promoted = false;
     bool is_unproven = false;

@@ -31,7 +31,8 @@ bool mu_evidence_may_be_promoted(const struct mu_state *state, const struct mu_s
 bool mu_evidence_is_failure(const struct mu_state_history *row);
 
 /* Returns whether on-fail=ignore applies to a failure in a row of any slot. */
-bool mu_evidence_is_ignored(const struct mu_state *state, const struct mu_state_history *row);
+bool mu_evidence_is_failure_ignored(const struct mu_state *state,
+                                    const struct mu_state_history *row);
 
 /* Marks a row as a presumption that no agent has confirmed; returns whether it is one. */
 void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row);
@@ -45,13 +46,13 @@ bool mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state
 bool mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state_history *row);
 
 /* Returns the row of a resource on a node, or null. */
-const struct mu_state_history *mu_evidence_find_last(const struct mu_state *state, uint32_t node_id,
-                                                     const char *resource);
+const struct mu_state_history *mu_evidence_find_last_op(const struct mu_state *state,
+                                                        uint32_t node_id, const char *resource);
 
 /* As mu_state_put_history(), for a row of any slot: it keeps what was known of the role before, for
  * operations that do not report it. A stop without a result proves no more than the row before
  * it. */
-struct mu_state_history *mu_evidence_put(struct mu_state *state,
-                                         const struct mu_state_history *key);
+struct mu_state_history *mu_evidence_put_history(struct mu_state *state,
+                                                 const struct mu_state_history *key);
 
 #endif /* MU_REPLICA_EVIDENCE_H */

@@ -158,7 +158,7 @@ static bool
 node_has_device(const struct mu_state *state, uint32_t node_id,
                 const char *device)
 {
-    const struct mu_state_history *row = mu_evidence_find_last(state, node_id, device);
+    const struct mu_state_history *row = mu_evidence_find_last_op(state, node_id, device);
 
     return row && row->rc == 0 && strcmp(row->op.name, "stop") != 0;
 }
@@ -180,7 +180,7 @@ static bool
 is_sbd(const struct mu_state *state, const struct step *step)
 {
     return step->is_lease && step->device != MU_CONFIG_NONE &&
-           mu_lease_classify(state->config->resources[step->device].type) == MU_LEASE_AGENT_SBD;
+           mu_lease_classify_agent(state->config->resources[step->device].type) == MU_LEASE_AGENT_SBD;
 }
 
 /* An SBD device runs its agent on an executor that has a real sbd. */
@@ -337,7 +337,7 @@ level_add(const struct mu_state *state, const struct mu_config_level *level,
             const char *step_action = action;
             uint32_t device = mu_config_find_resource(config, level->devices[i]);
             bool is_lease = mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
-                            mu_lease_is_named(config, level->devices[i]);
+                            mu_lease_is_device_name(config, level->devices[i]);
 
             if (is_lease && (device == MU_CONFIG_NONE || !mu_lease_is_device(config, device))) {
                 device = lease_device;
@@ -571,7 +571,7 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
 
     /* A reboot that has begun is left to finish: its "on" could arrive after the "off". */
     if (fence->step == 0 && strcmp(fence->action, "reboot") == 0 &&
-        mu_fence_request_is_off(state, mu_state_find_node(state, fence->target_id))) {
+        mu_fence_request_wants_power_off(state, mu_state_find_node(state, fence->target_id))) {
         fence->action = "off";
     }
     fence->attempt++;
@@ -669,7 +669,7 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
     if (target && target->is_remote && strcmp(fence->action, "on") != 0) {
         target->remote.is_condemned =
             target->executor_id != 0 || mu_state_get_attribute(target, "terminate");
-        mu_apply_link_cut(apply, target);
+        mu_apply_link_disconnect(apply, target);
     }
     /* Whoever is about to be fenced takes no more part. */
     if (target && target->state != MU_NODE_STATE_UNCLEAN &&
@@ -781,7 +781,7 @@ fence_succeed(struct mu_apply *apply, struct mu_state_fence *fence, const char *
 {
     uint32_t target_id = fence->target_id;
     bool is_off_due =
-        mu_fence_request_is_off(apply->state, mu_state_find_node(apply->state, target_id)) &&
+        mu_fence_request_wants_power_off(apply->state, mu_state_find_node(apply->state, target_id)) &&
         (fence->is_by_lease || strcmp(fence->action, "reboot") == 0);
 
     fence_end(apply, fence, true, how);
@@ -824,7 +824,7 @@ attempt_fail(struct mu_apply *apply, struct mu_state_fence *fence, struct mu_fai
         return;
     }
     if (steps.items[fence->step].is_lease) {
-        mu_fence_lease_withdraw(state, fence);
+        mu_fence_lease_cancel_request(state, fence);
     }
     if (steps.items[fence->step].may_fail) {
         attempt_pass(apply, fence); /* It was off: that is what counts. */
@@ -893,7 +893,7 @@ mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body)
         if (role.is_sufficient) {
             lease_end(apply, fence, &role);
         } else {
-            mu_fence_lease_withdraw(apply->state, fence);
+            mu_fence_lease_cancel_request(apply->state, fence);
             attempt_pass(apply, fence);
         }
         end_date(apply, body);
@@ -902,7 +902,7 @@ mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body)
                      (struct mu_failure_reason){
                          .code = *reason ? MU_FAILURE_TEXT : MU_FAILURE_GUARD, .text = reason});
     } else {
-        mu_fence_lease_withdraw(apply->state, fence);
+        mu_fence_lease_cancel_request(apply->state, fence);
     }
 }
 
@@ -1158,7 +1158,7 @@ static bool
 was_running(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
             int64_t lost_ms)
 {
-    const struct mu_state_history *row = mu_evidence_find_last(state, node->id, resource);
+    const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
     const struct mu_pending_op *pending = NULL;
 
     while ((pending = mu_state_next_pending_op(state, node, pending))) {

@@ -40,7 +40,7 @@ mu_fence_lease_status(const struct mu_state_node *node)
 }
 
 static struct mu_lease_status
-status_of(const struct mu_state *state, uint32_t node_id)
+node_lease_status(const struct mu_state *state, uint32_t node_id)
 {
     static const struct mu_state_node no_node;
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
@@ -50,7 +50,7 @@ status_of(const struct mu_state *state, uint32_t node_id)
 
 /* A guard that is unarmed can still prove an expiry; one without a lease cannot. */
 static unsigned
-rank_of(enum mu_lease_state state)
+executor_rank(enum mu_lease_state state)
 {
     return state == MU_LEASE_ARMED || state == MU_LEASE_DEGRADED ? 0
            : state == MU_LEASE_LAPSED                            ? 2
@@ -75,7 +75,7 @@ mu_fence_lease_choose_executor(const struct mu_state *state, const struct mu_sta
                 continue;
             }
             context.node = mu_state_node_status(state, node->id, arena);
-            if (rank_of(mu_lease_read_status(context.node).state) == rank &&
+            if (executor_rank(mu_lease_read_status(context.node).state) == rank &&
                 (device == MU_CONFIG_NONE || !mu_device_is_banned(&context))) {
                 candidates[count++] = node->id;
             }
@@ -122,9 +122,9 @@ mu_fence_lease_expiry_ms(const struct mu_state *state, uint32_t target_id, struc
 {
     const struct mu_lease_policy policy =
         mu_lease_read_policy(arena, state->config, state->wall_ms);
-    int64_t reported_ms = status_of(state, target_id).wait_ms;
+    int64_t reported_ms = node_lease_status(state, target_id).wait_ms;
 
-    /* A voter waits for less than three times the outage; see mu_guard_wait_ms(). */
+    /* A voter waits for less than three times the outage; see mu_guard_fencing_wait_ms(). */
     return (reported_ms > 3 * policy.outage_ms ? reported_ms : 3 * policy.outage_ms) +
            (policy.least_ms < 0 ? 2 * reported_ms : policy.least_ms);
 }
@@ -133,7 +133,7 @@ bool
 mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
                              struct mu_failure_reason *ret_obstacle)
 {
-    const struct mu_lease_status status = status_of(state, target_id);
+    const struct mu_lease_status status = node_lease_status(state, target_id);
 
     if (status.state != MU_LEASE_UNARMED) {
         return false;
@@ -145,13 +145,13 @@ mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_id,
 bool
 mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id)
 {
-    enum mu_lease_state reported = status_of(state, target_id).state;
+    enum mu_lease_state reported = node_lease_status(state, target_id).state;
 
     return reported != MU_LEASE_UNKNOWN && reported != MU_LEASE_UNARMED;
 }
 
 static uint32_t
-attempt_of(const struct mu_state_fence *fence)
+lease_attempt_id(const struct mu_state_fence *fence)
 {
     return MU_FENCE_LEASE_ATTEMPT | fence->lease_attempt;
 }
@@ -182,12 +182,12 @@ mu_fence_lease_is_answer(const struct mu_state *state, const struct mu_state_fen
 {
     struct mu_fence_lease_role role;
 
-    return body->attempt == attempt_of(fence) && sender_id != 0 &&
+    return body->attempt == lease_attempt_id(fence) && sender_id != 0 &&
            executor_find(state, fence, arena, &role) == sender_id;
 }
 
 void
-mu_fence_lease_withdraw(const struct mu_state *state, struct mu_state_fence *fence)
+mu_fence_lease_cancel_request(const struct mu_state *state, struct mu_state_fence *fence)
 {
     fence->lease_attempt++;
     fence->lease_due_ms =
@@ -195,8 +195,8 @@ mu_fence_lease_withdraw(const struct mu_state *state, struct mu_state_fence *fen
 }
 
 uint32_t
-mu_fence_lease_list(const struct mu_state *state, uint32_t executor_id, struct mu_arena *arena,
-                    const struct mu_fence_lease **ret_requests)
+mu_fence_lease_list_requests(const struct mu_state *state, uint32_t executor_id,
+                             struct mu_arena *arena, const struct mu_fence_lease **ret_requests)
 {
     MU_VEC(struct mu_fence_lease) requests = {0};
 
@@ -210,7 +210,7 @@ mu_fence_lease_list(const struct mu_state *state, uint32_t executor_id, struct m
         *mu_vec_add(arena, &requests) = (struct mu_fence_lease){
             .id = (fence->op_id << ID_ATTEMPT_BITS) + fence->lease_attempt + 1,
             .op_id = fence->op_id,
-            .attempt = attempt_of(fence),
+            .attempt = lease_attempt_id(fence),
             .target_id = fence->target_id,
             .delay_ms = mu_fence_lease_delay_ms(state, fence, &role, arena),
             .is_off = strcmp(fence->action, "off") == 0};
@@ -233,7 +233,7 @@ mu_fence_lease_make_result(const struct mu_fence_lease *request, const char *fai
 }
 
 const struct mu_state_fence *
-mu_fence_lease_find_ended(const struct mu_state *state, uint32_t target_id)
+mu_fence_lease_find_completed(const struct mu_state *state, uint32_t target_id)
 {
     for (uint32_t i = state->fences_count; i-- > 0;) {
         const struct mu_state_fence *fence = &state->fences[i];

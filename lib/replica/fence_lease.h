@@ -30,8 +30,9 @@ struct mu_lease_status mu_fence_lease_status(const struct mu_state_node *node);
 
 /* Returns how many requests the guard of 'executor_id' is to work on now, on 'arena'; at most
  * MU_MEMBERS_COUNT_MAX. Any applied message can change them, a TICK too. */
-uint32_t mu_fence_lease_list(const struct mu_state *state, uint32_t executor_id,
-                             struct mu_arena *arena, const struct mu_fence_lease **ret_requests);
+uint32_t mu_fence_lease_list_requests(const struct mu_state *state, uint32_t executor_id,
+                                      struct mu_arena *arena,
+                                      const struct mu_fence_lease **ret_requests);
 
 /* Returns the RESULT that answers 'request': a proof if 'failure' is null, else a failure with
  * that reason, which is borrowed. A duplicate or late RESULT is ignored. The caller can add
@@ -40,7 +41,7 @@ struct mu_body_result mu_fence_lease_make_result(const struct mu_fence_lease *re
                                                  const char *failure);
 
 /* Returns the newest completed fencing of 'target_id' if its lease alone proved it, or null. */
-const struct mu_state_fence *mu_fence_lease_find_ended(const struct mu_state *state,
-                                                       uint32_t target_id);
+const struct mu_state_fence *mu_fence_lease_find_completed(const struct mu_state *state,
+                                                           uint32_t target_id);
 
 #endif /* MU_REPLICA_FENCE_LEASE_H */

@@ -56,6 +56,6 @@ bool mu_fence_lease_is_answer(const struct mu_state *state, const struct mu_stat
                               struct mu_arena *arena);
 
 /* Ends the standing request; the next one follows after a short pause. */
-void mu_fence_lease_withdraw(const struct mu_state *state, struct mu_state_fence *fence);
+void mu_fence_lease_cancel_request(const struct mu_state *state, struct mu_state_fence *fence);
 
 #endif /* MU_REPLICA_FENCE_PRIVATE_H */

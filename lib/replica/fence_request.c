@@ -47,7 +47,7 @@ fence_method_find(const struct mu_apply *apply, const struct mu_state_node *node
 }
 
 static bool
-is_off(const char *action)
+is_off_action(const char *action)
 {
     return mu_text_equal_or_null(action, "off");
 }
@@ -59,11 +59,11 @@ has_quorum(const struct mu_state *state)
 }
 
 bool
-mu_fence_request_is_off(const struct mu_state *state, const struct mu_state_node *node)
+mu_fence_request_wants_power_off(const struct mu_state *state, const struct mu_state_node *node)
 {
     return node && mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST &&
            mu_state_get_attribute(node, "terminate") &&
-           is_off(mu_state_get_attribute(node, MU_DEVICE_REQUESTED_ACTION));
+           is_off_action(mu_state_get_attribute(node, MU_DEVICE_REQUESTED_ACTION));
 }
 
 bool
@@ -72,7 +72,7 @@ mu_fence_request_is_off_pending(const struct mu_state *state, const struct mu_st
     const struct mu_state_fence *fence = node ? mu_state_find_fence(state, node->id) : NULL;
 
     return fence && mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST &&
-           (is_off(fence->action) || mu_fence_request_is_off(state, node));
+           (is_off_action(fence->action) || mu_fence_request_wants_power_off(state, node));
 }
 
 bool
@@ -81,7 +81,7 @@ mu_fence_request_outlasts_join(const struct mu_state *state, const struct mu_sta
 {
     const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
 
-    return fence && mu_fence_request_is_off(state, node) && !*fence->reason &&
+    return fence && mu_fence_request_wants_power_off(state, node) && !*fence->reason &&
            !mu_fence_is_cancellable(state, fence, arena);
 }
 
@@ -98,7 +98,7 @@ mu_fence_request_is_off_recent(const struct mu_state *state, const struct mu_sta
 
         if (fence->target_id == node->id && fence->ended_wall_ms != 0 &&
             strcmp(fence->action, "on") != 0) {
-            return is_off(fence->action) && !fence->is_by_lease &&
+            return is_off_action(fence->action) && !fence->is_by_lease &&
                    state->wall_ms - fence->ended_wall_ms < OFF_RECENT_MS;
         }
     }
@@ -106,15 +106,15 @@ mu_fence_request_is_off_recent(const struct mu_state *state, const struct mu_sta
 }
 
 static void
-request_record(struct mu_state *state, struct mu_state_node *node, const char *action)
+terminate_attributes_set(struct mu_state *state, struct mu_state_node *node, const char *action)
 {
     (void)mu_state_set_attribute(state, node, "terminate", "true");
     (void)mu_state_set_attribute(state, node, MU_DEVICE_REQUESTED_ACTION, *action ? action : NULL);
 }
 
 bool
-mu_fence_request_take_attribute(struct mu_state *state, struct mu_state_node *node,
-                                const char *value)
+mu_fence_request_set_terminate(struct mu_state *state, struct mu_state_node *node,
+                               const char *value)
 {
     if (mu_state_level(state) < MU_FEATURE_FENCE_REQUEST) {
         return false;
@@ -135,11 +135,11 @@ mu_fence_request_check(const struct mu_state *state, const struct mu_state_node 
     const char *container = mu_remotes_find_container(state, node);
     bool is_mixed = mu_state_level(state) < MU_FEATURE_FENCE_REQUEST;
 
-    if (*action && !is_off(action) && strcmp(action, "reboot") != 0) {
+    if (*action && !is_off_action(action) && strcmp(action, "reboot") != 0) {
         mu_errbuf_set(err, "invalid fencing action \"%.40s\": expected off or reboot", action);
         return -EBADMSG;
     }
-    if (container && is_off(action)) {
+    if (container && is_off_action(action)) {
         mu_errbuf_set(err,
                       "cannot power off node \"%s\": the cluster would start its resource \"%s\" "
                       "again; stop that resource or its bundle with \"muster resource stop\"",
@@ -153,7 +153,8 @@ mu_fence_request_check(const struct mu_state *state, const struct mu_state_node 
                       node->name);
         return -EPROTO;
     }
-    if (is_mixed && is_off(action) && !is_off(state->config->options.fencing_action)) {
+    if (is_mixed && is_off_action(action) &&
+        !is_off_action(state->config->options.fencing_action)) {
         mu_errbuf_set(err,
                       "cannot power off node \"%s\": a member runs a release before 0.4; upgrade "
                       "all members, or set the property fencing-action=off",
@@ -167,8 +168,8 @@ static void
 fencing_start(struct mu_apply *apply, uint32_t node_id, const char *action)
 {
     struct mu_pair cause = {MU_FENCE_CAUSE, "fencing was requested"};
-    const struct mu_state_action fencing = {.task = is_off(action) ? MU_TASK_FENCE_OFF
-                                                                   : MU_TASK_FENCE_REBOOT,
+    const struct mu_state_action fencing = {.task = is_off_action(action) ? MU_TASK_FENCE_OFF
+                                                                          : MU_TASK_FENCE_REBOOT,
                                             .meta = &cause,
                                             .meta_count = 1};
 
@@ -180,14 +181,14 @@ void
 mu_fence_request_power_off(struct mu_apply *apply, uint32_t node_id)
 {
     if (fence_method_find(apply, mu_state_find_node(apply->state, node_id)) == MEANS_DEVICE) {
-        request_record(apply->state, mu_state_get_node(apply->state, node_id), "off");
+        terminate_attributes_set(apply->state, mu_state_get_node(apply->state, node_id), "off");
         fencing_start(apply, node_id, "off");
     }
 }
 
 static const char *
-obstacle_find(const struct mu_state *state, const struct mu_state_node *node, const char *action,
-              enum means means)
+refusal_reason_find(const struct mu_state *state, const struct mu_state_node *node,
+                    const char *action, enum means means)
 {
     if (node->state == MU_NODE_STATE_DOWN && means != MEANS_DEVICE) {
         return "it is offline, so it cannot fence itself by watchdog or SBD disk; "
@@ -197,8 +198,9 @@ obstacle_find(const struct mu_state *state, const struct mu_state_node *node, co
         return "this partition has no quorum; try again when quorum is restored";
     }
     /* A member learns of the action, and a lost one has the property; see node/arming.c. */
-    if (is_off(action) && means == MEANS_WATCHDOG && !mu_state_find_member(state, node->id) &&
-        (node->is_remote || !is_off(state->config->options.fencing_action))) {
+    if (is_off_action(action) && means == MEANS_WATCHDOG &&
+        !mu_state_find_member(state, node->id) &&
+        (node->is_remote || !is_off_action(state->config->options.fencing_action))) {
         return "its watchdog cannot power it off; use \"muster node fence\" with \"--action "
                "reboot\", or add a fence device";
     }
@@ -207,7 +209,7 @@ obstacle_find(const struct mu_state *state, const struct mu_state_node *node, co
 
 /* The scheduler restarts the container, unless it is stopped already. */
 static void
-guest_request(struct mu_apply *apply, struct mu_state_node *guest, const char *container)
+guest_fencing_request(struct mu_apply *apply, struct mu_state_node *guest, const char *container)
 {
     (void)mu_state_set_attribute(apply->state, guest, "terminate", "true");
     if (guest->state == MU_NODE_STATE_DOWN && !mu_safety_may_run(apply->state, container, guest)) {
@@ -216,20 +218,20 @@ guest_request(struct mu_apply *apply, struct mu_state_node *guest, const char *c
 }
 
 static int
-machine_request(struct mu_apply *apply, struct mu_state_node *node, const char *action,
-                struct mu_errbuf *err)
+machine_fencing_request(struct mu_apply *apply, struct mu_state_node *node, const char *action,
+                        struct mu_errbuf *err)
 {
     struct mu_state *state = apply->state;
     struct mu_state_fence *pending = mu_state_find_fence(state, node->id);
     enum means means = fence_method_find(apply, node);
-    const char *obstacle = obstacle_find(state, node, action, means);
+    const char *obstacle = refusal_reason_find(state, node, action, means);
 
     if (obstacle) {
         mu_errbuf_set(err, "cannot fence node \"%s\": %s", node->name, obstacle);
         return -EPROTO;
     }
-    action = mu_fence_request_is_off(state, node) ? "off" : action;
-    request_record(state, node, action);
+    action = mu_fence_request_wants_power_off(state, node) ? "off" : action;
+    terminate_attributes_set(state, node, action);
     if (!pending && means != MEANS_NONE && has_quorum(state)) {
         fencing_start(apply, node->id, *action ? action : state->config->options.fencing_action);
     } else if (pending) {
@@ -254,8 +256,8 @@ mu_fence_request_apply(struct mu_apply *apply, struct mu_state_node *node, const
         return r;
     }
     if (container) {
-        guest_request(apply, node, container);
+        guest_fencing_request(apply, node, container);
         return 0;
     }
-    return machine_request(apply, node, action, err);
+    return machine_fencing_request(apply, node, action, err);
 }

@@ -23,7 +23,8 @@ MU_NODISCARD int mu_fence_request_apply(struct mu_apply *apply, struct mu_state_
                                         const char *action, struct mu_errbuf *err);
 
 /* Returns whether a request to power off 'node', which can be null, is pending. */
-bool mu_fence_request_is_off(const struct mu_state *state, const struct mu_state_node *node);
+bool mu_fence_request_wants_power_off(const struct mu_state *state,
+                                      const struct mu_state_node *node);
 
 /* Returns whether 'node' has a pending fencing that is to power it off, for whatever reason. */
 bool mu_fence_request_is_off_pending(const struct mu_state *state,
@@ -40,8 +41,8 @@ bool mu_fence_request_is_off_recent(const struct mu_state *state, const struct m
 /* Handles a client's change of the attribute "terminate", with which crmsh requests a fencing.
  * A null 'value' deletes it. Returns whether the change must be applied as a request to fence,
  * because the scheduler ignores the attribute of a node that has left. */
-bool mu_fence_request_take_attribute(struct mu_state *state, struct mu_state_node *node,
-                                     const char *value);
+bool mu_fence_request_set_terminate(struct mu_state *state, struct mu_state_node *node,
+                                    const char *value);
 
 /* Powers off a node that was just fenced in another way, if a device can do that. */
 void mu_fence_request_power_off(struct mu_apply *apply, uint32_t node_id);

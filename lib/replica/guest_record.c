@@ -10,7 +10,7 @@ enum { RC_ERROR = 1 }; /* OCF_ERR_GENERIC */
 static const char REQUEST[] = "terminate";
 
 bool
-mu_guest_record_is_open(const struct mu_state_node *guest)
+mu_guest_record_is_unresolved(const struct mu_state_node *guest)
 {
     return guest->state != MU_NODE_STATE_DOWN || mu_state_get_attribute(guest, REQUEST);
 }
@@ -25,7 +25,7 @@ mu_guest_record_find_unmanaged(const struct mu_state *state, const struct mu_sta
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *last =
-            mu_evidence_find_last(state, state->nodes[i].id, container);
+            mu_evidence_find_last_op(state, state->nodes[i].id, container);
 
         if (last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
             mu_safety_is_said_of(state, &state->nodes[i], "maintenance")) {
@@ -71,14 +71,15 @@ container_find(const struct mu_state *state, const char *resource)
 }
 
 bool
-mu_guest_record_has_failed(const struct mu_state *state, uint32_t node_id, const char *resource)
+mu_guest_record_has_container_failed(const struct mu_state *state, uint32_t node_id,
+                                     const char *resource)
 {
     const struct mu_state_history key = {
         .node_id = node_id, .op.resource = resource, .slot = MU_SLOT_FAILURE};
     const struct mu_state_history *failure =
         container_find(state, resource) ? mu_state_find_history(state, &key) : NULL;
     const struct mu_state_history *last =
-        failure ? mu_evidence_find_last(state, node_id, resource) : NULL;
+        failure ? mu_evidence_find_last_op(state, node_id, resource) : NULL;
 
     return last && failure->call_id > last->call_id;
 }
@@ -92,7 +93,7 @@ mu_guest_record_find_crash(const struct mu_state *state, uint32_t node_id, const
     const struct mu_state_history *monitor;
     const struct mu_state_node *replica;
 
-    if (!container || mu_guest_record_has_failed(state, node_id, resource)) {
+    if (!container || mu_guest_record_has_container_failed(state, node_id, resource)) {
         return false;
     }
     key.op = (struct mu_op){

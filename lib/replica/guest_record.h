@@ -11,7 +11,7 @@
 #include "replica/apply.h"
 
 /* Returns whether 'guest' is not down, or a request to fence it has not been answered. */
-bool mu_guest_record_is_open(const struct mu_state_node *guest);
+bool mu_guest_record_is_unresolved(const struct mu_state_node *guest);
 
 /* Returns the container of 'guest' if the cluster may not stop it, because it is unmanaged or its
  * host is in maintenance; else null. */
@@ -24,8 +24,8 @@ void mu_guest_record_fencing(struct mu_apply *apply, struct mu_state_node *guest
 
 /* Returns whether 'resource' is the container of a replica, and has failed on the node since its
  * last start. The plan that stops it might be older than that failure. */
-bool mu_guest_record_has_failed(const struct mu_state *state, uint32_t node_id,
-                                const char *resource);
+bool mu_guest_record_has_container_failed(const struct mu_state *state, uint32_t node_id,
+                                          const char *resource);
 
 /* Returns whether 'resource', which is about to be stopped on the node, is the container of a
  * replica that is unreachable, and has not failed itself. Then '*ret_failure' is a failure of its

@@ -54,7 +54,7 @@ mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_id, ui
 }
 
 bool
-mu_job_context_is_host(const struct mu_state *state, uint32_t node_id)
+mu_job_context_is_job_host(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
@@ -89,7 +89,7 @@ is_action_pending(const struct mu_state_action *action)
 }
 
 static void
-actions_chain(struct builder *builder)
+pending_actions_index(struct builder *builder)
 {
     const struct mu_state *state = builder->state;
 
@@ -121,7 +121,7 @@ is_stop_pending(const struct builder *builder, uint32_t node_id, const char *res
 }
 
 static const char *
-remote_obstacle(const struct builder *builder, const struct mu_state_node *node)
+remote_ineligible_reason(const struct builder *builder, const struct mu_state_node *node)
 {
     const struct mu_config_node *configured = mu_remotes_find_config(builder->state, node);
 
@@ -141,10 +141,10 @@ remote_obstacle(const struct builder *builder, const struct mu_state_node *node)
 
 /* Returns why no task can start on a node. */
 static const char *
-node_obstacle(const struct builder *builder, const struct mu_state_node *node)
+node_ineligible_reason(const struct builder *builder, const struct mu_state_node *node)
 {
     const struct mu_config *config = builder->state->config;
-    const char *obstacle = node->is_remote ? remote_obstacle(builder, node) : NULL;
+    const char *obstacle = node->is_remote ? remote_ineligible_reason(builder, node) : NULL;
 
     if (obstacle) {
         return obstacle;
@@ -161,7 +161,7 @@ node_obstacle(const struct builder *builder, const struct mu_state_node *node)
     if (node->state != MU_NODE_STATE_ACTIVE) {
         return mu_text_make(builder->arena, "node is %s", mu_state_node_word(node->state));
     }
-    if (mu_update_is_drained(&builder->state->jobs.update, node->name)) {
+    if (mu_update_is_node_drained(&builder->state->jobs.update, node->name)) {
         return "node is being updated";
     }
     if (mu_safety_is_said_of(builder->state, node, "standby")) {
@@ -309,7 +309,7 @@ service_utilization_subtract(const struct builder *builder,
 
 /* A resource, and the groups and clones that it belongs to, are active there. */
 static void
-service_name(const struct builder *builder, uint32_t primitive, struct names *names)
+active_resource_names_add(const struct builder *builder, uint32_t primitive, struct names *names)
 {
     const struct mu_config *config = builder->state->config;
 
@@ -320,8 +320,8 @@ service_name(const struct builder *builder, uint32_t primitive, struct names *na
 
 /* Services that run there, and those that the plan is about to start. */
 static void
-services_count(const struct builder *builder, const struct mu_state_node *node,
-               struct mu_job_node *to)
+node_services_account(const struct builder *builder, const struct mu_state_node *node,
+                      struct mu_job_node *to)
 {
     const struct mu_state *state = builder->state;
     struct names names = {0};
@@ -341,7 +341,7 @@ services_count(const struct builder *builder, const struct mu_state_node *node,
         }
         service_utilization_subtract(builder, &state->config->resources[primitive], to);
         if (!is_stop_pending(builder, node->id, row->op.resource)) {
-            service_name(builder, primitive, &names);
+            active_resource_names_add(builder, primitive, &names);
         }
     }
     to->resources = names.ids.items;
@@ -365,7 +365,7 @@ services_count(const struct builder *builder, const struct mu_state_node *node,
 
 /* The number behind 'word' in 'text', such as 4 in "at-once=4 per-node=1"; 0: none. */
 static uint32_t
-limit_read(const char *text, const char *word)
+queue_limit_read(const char *text, const char *word)
 {
     const char *found = strstr(text, word);
     uint32_t value = 0;
@@ -402,8 +402,8 @@ queues_make(const struct builder *builder, struct mu_job_context *context)
             value = mu_config_lookup(&config->properties, name, &builder->input, NULL);
             if (value && !is_known) {
                 *mu_vec_add(builder->arena, &queues) = (struct mu_job_queue){
-                    name + strlen(queue_prefix), limit_read(value, "at-once="),
-                    limit_read(value, "per-node=")};
+                    name + strlen(queue_prefix), queue_limit_read(value, "at-once="),
+                    queue_limit_read(value, "per-node=")};
             }
         }
     }
@@ -468,7 +468,7 @@ is_run_over(const struct mu_state *state, const struct mu_job_run *run)
     }
     if (node->is_remote && (mu_state_level(state) < MU_FEATURE_PROCEDURE ||
                             (node->was_fenced && node->remote.kind == MU_REMOTE_KIND_GUEST))) {
-        return node->was_fenced || !mu_update_is_command(update, run->job);
+        return node->was_fenced || !mu_update_is_command_job(update, run->job);
     }
     for (uint32_t i = 0; i < update->nodes_count; i++) {
         if (update->nodes[i].job == run->job) {
@@ -479,13 +479,13 @@ is_run_over(const struct mu_state *state, const struct mu_job_run *run)
 }
 
 uint32_t
-mu_job_context_review(const struct mu_state *state, struct mu_arena *arena,
-                      struct mu_job_entry *entries, uint32_t max)
+mu_job_context_find_stale_runs(const struct mu_state *state, struct mu_arena *arena,
+                               struct mu_job_entry *entries, uint32_t max)
 {
     struct builder builder = {.state = state, .arena = arena};
     uint32_t count = 0;
 
-    actions_chain(&builder);
+    pending_actions_index(&builder);
     for (uint32_t i = 0; i < state->jobs.runs_count && count < max; i++) {
         const struct mu_job_run *run = &state->jobs.runs[i];
         const struct mu_job *job = mu_job_table_find(&state->jobs, run->job);
@@ -544,7 +544,7 @@ mu_job_context_find_orphan(const struct mu_state *state, struct mu_job_entry *re
 }
 
 const char *
-mu_job_context_why_unstored(const struct mu_state *state, struct mu_arena *arena)
+mu_job_context_explain_read_only(const struct mu_state *state, struct mu_arena *arena)
 {
     if (!state->is_quorate) {
         return "the partition has no quorum";
@@ -568,9 +568,9 @@ mu_job_context_why_unstored(const struct mu_state *state, struct mu_arena *arena
 }
 
 static const char *
-cluster_obstacle(const struct builder *builder, const struct mu_config_options *options)
+cluster_blocked_reason(const struct builder *builder, const struct mu_config_options *options)
 {
-    const char *why = mu_job_context_why_unstored(builder->state, builder->arena);
+    const char *why = mu_job_context_explain_read_only(builder->state, builder->arena);
 
     if (!builder->state->config) {
         return "the cluster has no configuration yet";
@@ -599,7 +599,7 @@ needs_service_utilization(const struct mu_state *state)
 
 /* The loss of another task on its node would take an abandoned command out of the table too. */
 static void
-abandoned_await(const struct mu_state *state, struct mu_job_context *context)
+abandoned_command_nodes_block(const struct mu_state *state, struct mu_job_context *context)
 {
     for (uint32_t i = 0; i < state->jobs.runs_count; i++) {
         const struct mu_job_run *run = &state->jobs.runs[i];
@@ -631,7 +631,7 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
     context.memo = mu_arena_new(arena, struct mu_job_memo, 1);
     context.memo->arena = arena;
     context.nodes = mu_arena_new(arena, struct mu_job_node, state->nodes_count + 1);
-    actions_chain(&builder);
+    pending_actions_index(&builder);
     if (has_services) {
         builder.targets = mu_safety_list_targets(arena, state);
     }
@@ -639,7 +639,7 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
         const struct mu_state_node *node = &state->nodes[i];
         struct mu_job_node *to = &context.nodes[context.nodes_count];
 
-        if (!mu_job_context_is_host(state, node->id)) {
+        if (!mu_job_context_is_job_host(state, node->id)) {
             continue;
         }
         context.nodes_count++;
@@ -647,19 +647,19 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
         to->name = node->name;
         to->life = mu_job_hash_boot_id(node->boot_id);
         to->load = mu_loads_find_id(loads, node->id);
-        to->obstacle = node_obstacle(&builder, node);
+        to->obstacle = node_ineligible_reason(&builder, node);
         to->is_leaving = node->state == MU_NODE_STATE_LEAVING ||
                          (node->state == MU_NODE_STATE_ACTIVE &&
                           (mu_safety_is_said_of(state, node, "standby") ||
-                           mu_update_is_drained(&state->jobs.update, node->name)));
+                           mu_update_is_node_drained(&state->jobs.update, node->name)));
         capacities_make(&builder, node, to);
         if (has_services) {
-            services_count(&builder, node, to);
+            node_services_account(&builder, node, to);
         }
     }
-    abandoned_await(state, &context);
+    abandoned_command_nodes_block(state, &context);
     qsort(context.nodes, context.nodes_count, sizeof(*context.nodes), node_cmp);
     queues_make(&builder, &context);
-    context.obstacle = cluster_obstacle(&builder, &options);
+    context.obstacle = cluster_blocked_reason(&builder, &options);
     return context;
 }

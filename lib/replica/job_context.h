@@ -25,10 +25,10 @@ int32_t mu_job_context_memory_limit_mib(const struct mu_state *state, const stru
                                         struct mu_arena *scratch);
 
 /* Returns why the job table cannot change, with the remedy; null if it can. */
-const char *mu_job_context_why_unstored(const struct mu_state *state, struct mu_arena *arena);
+const char *mu_job_context_explain_read_only(const struct mu_state *state, struct mu_arena *arena);
 
 /* Returns whether a node runs jobs and is measured. A bundle's node is only part of its host. */
-bool mu_job_context_is_host(const struct mu_state *state, uint32_t node_id);
+bool mu_job_context_is_job_host(const struct mu_state *state, uint32_t node_id);
 
 /* Returns whether the node or the whole cluster is in maintenance. */
 bool mu_job_context_is_in_maintenance(const struct mu_state *state,
@@ -44,8 +44,8 @@ bool mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_i
 
 /* Writes at most 'max' entries, and no more than there are runs: LOST for the lives that are over,
  * and STOP for the runs whose resource has left their node or is about to. Returns how many. */
-uint32_t mu_job_context_review(const struct mu_state *state, struct mu_arena *arena,
-                               struct mu_job_entry *entries, uint32_t max);
+uint32_t mu_job_context_find_stale_runs(const struct mu_state *state, struct mu_arena *arena,
+                                        struct mu_job_entry *entries, uint32_t max);
 
 /* Returns whether the schedule is configured that submits jobs by this name: its own, or for
  * a clone RESOURCE@NODE. There must be a configuration. */

@@ -84,7 +84,7 @@ is_enabled(const struct review *review, const struct mu_schedule_health *health)
 }
 
 static int64_t
-grace_ms(const struct mu_job_series *series)
+overdue_grace_ms(const struct mu_job_series *series)
 {
     int64_t period_ms = series->newest_due_ms > 0 && series->next_due_ms > series->newest_due_ms
                             ? series->next_due_ms - series->newest_due_ms
@@ -97,7 +97,7 @@ grace_ms(const struct mu_job_series *series)
 }
 
 static bool
-has_passed(struct review *review, int64_t from_ms, int64_t span_ms)
+has_time_elapsed(struct review *review, int64_t from_ms, int64_t span_ms)
 {
     if (from_ms > INT64_MAX - span_ms) {
         return false;
@@ -115,17 +115,17 @@ find_overdue(struct review *review, const struct mu_job *job, struct mu_schedule
     const struct mu_job_series *series = health->series;
     int64_t start_ms = series->next_due_ms;
     /* With overlap=queue, nothing is submitted for a due time until the job has finished. */
-    bool is_missed = start_ms > 0 && has_passed(review, start_ms, grace_ms(series));
+    bool is_missed = start_ms > 0 && has_time_elapsed(review, start_ms, overdue_grace_ms(series));
 
     if (job) {
         /* A catch-up run is due when it is submitted, a delayed one when its delay ends. */
         start_ms = job->not_before_ms > job->submitted_ms ? job->not_before_ms : job->submitted_ms;
     }
-    if (job && job->next == 1 && has_passed(review, start_ms, grace_ms(series))) {
+    if (job && job->next == 1 && has_time_elapsed(review, start_ms, overdue_grace_ms(series))) {
         health->overdue = mu_text_make(review->arena, "job %" PRIu64 " has not started since %s",
                                        job->id, format_time(review, start_ms));
     } else if (job && (is_missed || series->newest_due_ms > start_ms) &&
-               has_passed(review, start_ms, OVERLAP_MS)) {
+               has_time_elapsed(review, start_ms, OVERLAP_MS)) {
         health->overdue = mu_text_make(
             review->arena, "job %" PRIu64 " from %s has not finished, and holds up later runs",
             job->id, format_time(review, start_ms));
@@ -233,7 +233,7 @@ find_failed_run(const struct mu_jobs *jobs, const struct mu_job *job)
         const struct mu_job_end *end = &jobs->ends[i - 1];
 
         if (end->job == job->id && end->is_final && end->how != MU_JOB_STOPPED &&
-            mu_job_end_status(end->how, end->rc) != 0) {
+            mu_job_run_exit_status(end->how, end->rc) != 0) {
             return end;
         }
     }
@@ -241,7 +241,7 @@ find_failed_run(const struct mu_jobs *jobs, const struct mu_job *job)
 }
 
 static void
-add_cause(struct mu_text_buffer *text, const struct mu_job_end *end, const char *node)
+append_failure_cause(struct mu_text_buffer *text, const struct mu_job_end *end, const char *node)
 {
     static const char *const causes[] = {
         [MU_JOB_EXITED] = "exited with status",    [MU_JOB_SIGNALLED] = "was killed by signal",
@@ -257,8 +257,8 @@ add_cause(struct mu_text_buffer *text, const struct mu_job_end *end, const char 
 }
 
 struct mu_job_failure
-mu_job_health_describe(const struct mu_state *state, const struct mu_job *job,
-                       struct mu_arena *arena)
+mu_job_health_describe_failure(const struct mu_state *state, const struct mu_job *job,
+                               struct mu_arena *arena)
 {
     const struct mu_job_end *end = find_failed_run(&state->jobs, job);
     const struct mu_state_node *node = end ? mu_state_find_node(state, end->node_id) : NULL;
@@ -274,7 +274,7 @@ mu_job_health_describe(const struct mu_state *state, const struct mu_job *job,
     if (failed == 0) {
         mu_text_buffer_add(&text, ": did not start before its deadline");
     } else if (end) {
-        add_cause(&text, end, node ? node->name : NULL);
+        append_failure_cause(&text, end, node ? node->name : NULL);
     }
     return (struct mu_job_failure){
         .text = mu_text_clean(arena, text.data, MU_TEXT_LINE),

@@ -48,8 +48,9 @@ struct mu_job_failure {
 };
 
 /* Describes a job for which mu_job_health_has_failed() holds, on 'arena'. */
-struct mu_job_failure mu_job_health_describe(const struct mu_state *state, const struct mu_job *job,
-                                             struct mu_arena *arena);
+struct mu_job_failure mu_job_health_describe_failure(const struct mu_state *state,
+                                                     const struct mu_job *job,
+                                                     struct mu_arena *arena);
 
 /* Returns whether 'run' is the cancelled command or reboot of any update, also of an earlier
  * one. */

@@ -42,7 +42,8 @@ parameter_get(const struct mu_config_resource *resource, const char *name)
 }
 
 static const char *
-argument_make(const struct mu_config_resource *resource, const char *value, struct mu_arena *arena)
+target_lookup_name_make(const struct mu_config_resource *resource, const char *value,
+                        struct mu_arena *arena)
 {
     size_t length = value ? strlen(value) : 0;
 
@@ -84,8 +85,8 @@ mu_load_target_make(const struct mu_config *config, const char *id, struct mu_ar
         for (size_t i = 0; i < sizeof(SERVICES) / sizeof(SERVICES[0]); i++) {
             if (mu_names_is_among(resource->type, SERVICES[i].types)) {
                 target.programs = SERVICES[i].programs;
-                target.argument =
-                    argument_make(resource, parameter_get(resource, SERVICES[i].parameter), arena);
+                target.argument = target_lookup_name_make(
+                    resource, parameter_get(resource, SERVICES[i].parameter), arena);
             }
         }
     } else if (mu_unit_name_make(resource->type, unit, sizeof(unit)) == 0) {

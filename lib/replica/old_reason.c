@@ -118,8 +118,8 @@ mu_old_reason_escape(struct mu_arena *arena, const char *text)
 }
 
 struct mu_failure_reason
-mu_old_reason_join(struct mu_arena *arena, struct mu_failure_reason failure,
-                   struct mu_failure_reason obstacle)
+mu_old_reason_join_obstacle(struct mu_arena *arena, struct mu_failure_reason failure,
+                            struct mu_failure_reason obstacle)
 {
     const char *first = mu_old_reason_format(arena, failure);
     const char *second = mu_old_reason_format(arena, obstacle);

@@ -19,9 +19,9 @@ struct mu_failure_reason mu_old_reason_parse(const char *sentence);
 const char *mu_old_reason_escape(struct mu_arena *arena, const char *text);
 
 /* Combines the failure of a fence device with the obstacle of the lease step. */
-struct mu_failure_reason mu_old_reason_join(struct mu_arena *arena,
-                                            struct mu_failure_reason failure,
-                                            struct mu_failure_reason obstacle);
+struct mu_failure_reason mu_old_reason_join_obstacle(struct mu_arena *arena,
+                                                     struct mu_failure_reason failure,
+                                                     struct mu_failure_reason obstacle);
 
 /* Returns the failed instance that the cause of a fencing names, or "". */
 const char *mu_old_reason_find_resource(struct mu_arena *arena, const char *cause);

@@ -23,7 +23,7 @@ static const char *const MESSAGES[MU_FAILURE_CODES_COUNT] = {
 };
 
 static const char *
-join(struct mu_arena *arena, const char *first, const char *separator, const char *second)
+join_nonempty(struct mu_arena *arena, const char *first, const char *separator, const char *second)
 {
     if (!second || !*second) {
         return first;
@@ -41,14 +41,14 @@ mu_reason_describe(struct mu_arena *arena, struct mu_failure_reason reason)
     } else if (reason.code == MU_FAILURE_TIMEOUT && reason.number > 0) {
         message = mu_text_make(arena, "%s after %lld ms", message, (long long)reason.number);
     }
-    return join(arena, message, ": ", reason.text);
+    return join_nonempty(arena, message, ": ", reason.text);
 }
 
 static void
 describe_fence(struct mu_arena *arena, struct mu_state_fence *fence)
 {
-    fence->reason = join(arena, mu_reason_describe(arena, fence->failure), "; and ",
-                         mu_reason_describe(arena, fence->obstacle));
+    fence->reason = join_nonempty(arena, mu_reason_describe(arena, fence->failure), "; and ",
+                                  mu_reason_describe(arena, fence->obstacle));
 }
 
 static struct mu_failure_reason
@@ -86,7 +86,7 @@ mu_reason_set_obstacle(struct mu_state *state, struct mu_state_fence *fence,
 {
     if (mu_state_level(state) < MU_FEATURE_REASON_CODES) {
         mu_reason_set_failure(state, fence,
-                              mu_old_reason_join(state->arena, fence->failure, obstacle));
+                              mu_old_reason_join_obstacle(state->arena, fence->failure, obstacle));
         return;
     }
     fence->obstacle = copy_reason(state, obstacle);

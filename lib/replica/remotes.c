@@ -128,7 +128,7 @@ mu_remotes_find_by_connection(const struct mu_state *state, const char *resource
 }
 
 bool
-mu_remotes_is_retried(const struct mu_state *state, const char *resource)
+mu_remotes_is_retrying_connection(const struct mu_state *state, const char *resource)
 {
     const struct mu_state_node *node = mu_remotes_find_by_connection(state, resource);
 
@@ -154,7 +154,7 @@ mu_remotes_is_connection(const struct mu_state *state, const struct mu_agent_spe
 /* A task runs only once its grant is in the job table, but a lost executor might have seen
  * that: then the node is unheard. */
 bool
-mu_remotes_is_empty(const struct mu_state *state, const struct mu_state_node *node)
+mu_remotes_runs_nothing(const struct mu_state *state, const struct mu_state_node *node)
 {
     return !node->is_unheard && !node->remote.is_unprobed && !mu_safety_has_runs(state, node->id) &&
            !mu_safety_holds_any(state, node);
@@ -197,7 +197,7 @@ mu_remotes_has_sole_quorum(const struct mu_state *state)
 }
 
 bool
-mu_remotes_is_lease_open(const struct mu_state_node *node)
+mu_remotes_may_hold_lease(const struct mu_state_node *node)
 {
     return node->remote.lease_wait_ms > 0 && node->remote.lease_end_ms == 0 &&
            node->executor_id == 0 && node->state != MU_NODE_STATE_DOWN;
@@ -236,7 +236,7 @@ op_timeout_ms(const struct mu_config_op *op)
 }
 
 int64_t
-mu_remotes_timeout_ms(const struct mu_state *state, const struct mu_state_node *node)
+mu_remotes_monitor_timeout_ms(const struct mu_state *state, const struct mu_state_node *node)
 {
     const struct mu_config_node *entry = mu_remotes_find_config(state, node);
     const struct mu_config_resource *connection;

@@ -65,7 +65,7 @@ const struct mu_state_node *mu_remotes_find_by_connection(const struct mu_state 
 /* Returns whether 'resource' is the connection of a remote node that has been given up for now.
  * Attempts to start it go on for ever, so they are not reported, and the cluster is idle beside
  * them. */
-bool mu_remotes_is_retried(const struct mu_state *state, const char *resource);
+bool mu_remotes_is_retrying_connection(const struct mu_state *state, const char *resource);
 
 /* Returns whether 'node' is connected by 'link'. */
 bool mu_remotes_has_link(const struct mu_state_node *node, struct mu_state_link link);
@@ -74,7 +74,7 @@ bool mu_remotes_has_link(const struct mu_state_node *node, struct mu_state_link 
 bool mu_remotes_is_connection(const struct mu_state *state, const struct mu_agent_spec *agent);
 
 /* Returns whether the remote 'node' is known to run no resource and no job. */
-bool mu_remotes_is_empty(const struct mu_state *state, const struct mu_state_node *node);
+bool mu_remotes_runs_nothing(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Returns whether the remote 'node' was down, but another partition might have used it since. One
  * attempt to connect decides: if that fails, the node is down again without fencing. */
@@ -87,14 +87,15 @@ bool mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_stat
 bool mu_remotes_has_sole_quorum(const struct mu_state *state);
 
 /* Returns whether 'node' was armed, has no link, and the end of its lease is not known yet. */
-bool mu_remotes_is_lease_open(const struct mu_state_node *node);
+bool mu_remotes_may_hold_lease(const struct mu_state_node *node);
 
 /* Returns the reconnect_interval of the connection of 'node', or 0. */
 int64_t mu_remotes_reconnect_ms(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Returns the timeout that a monitor of the connection of a remote node states itself, or 0. The
  * node is not given up sooner. */
-int64_t mu_remotes_timeout_ms(const struct mu_state *state, const struct mu_state_node *node);
+int64_t mu_remotes_monitor_timeout_ms(const struct mu_state *state,
+                                      const struct mu_state_node *node);
 
 /* Returns whether the remote nodes of 'config' can get rows; if not, 'err' says why. */
 bool mu_remotes_check_config(const struct mu_state *state, const struct mu_config *config,

@@ -25,7 +25,7 @@ enum { ROW_SIZE = 5 * sizeof(uint64_t) };
 enum { RESERVE_SIZE_MAX = 16 << 10 };
 
 struct mu_removed
-mu_removed_list(struct mu_arena *arena, const struct mu_config *config, bool has_implied)
+mu_removed_list_primitives(struct mu_arena *arena, const struct mu_config *config, bool has_implied)
 {
     struct mu_removed list = {NULL, 0};
 
@@ -54,7 +54,7 @@ mu_removed_list(struct mu_arena *arena, const struct mu_config *config, bool has
 /* The state of a node that has not been seen since the cold start is unknown: its daemon, like all
  * others, might only have restarted. */
 static bool
-may_run(const struct mu_state_node *node)
+node_may_run_resources(const struct mu_state_node *node)
 {
     if (node->state == MU_NODE_STATE_UNKNOWN) {
         return true;
@@ -63,7 +63,7 @@ may_run(const struct mu_state_node *node)
 }
 
 static struct mu_state_history
-key_of(const struct mu_state_removed *removed, const struct mu_state_node *node)
+history_key_make(const struct mu_state_removed *removed, const struct mu_state_node *node)
 {
     return (struct mu_state_history){.node_id = node->id,
                                      .op.resource = removed->resource,
@@ -74,8 +74,8 @@ key_of(const struct mu_state_removed *removed, const struct mu_state_node *node)
 /* A member's history is reliable. A partitioned node might have continued with its old
  * configuration. */
 static bool
-is_known(const struct mu_state *state, const struct mu_state_node *node,
-         const struct mu_state_history *row)
+is_history_reliable(const struct mu_state *state, const struct mu_state_node *node,
+                    const struct mu_state_history *row)
 {
     bool is_running = row && row->rc == 0 && strcmp(row->op.name, "stop") != 0;
 
@@ -89,8 +89,8 @@ was_in_force(const struct mu_revision *revision)
 }
 
 static const struct mu_config *
-config_find(struct mu_arena *arena, const struct mu_state *state, const char *resource,
-            size_t *budget)
+last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
+                          const char *resource, size_t *budget)
 {
     const struct mu_revisions *log = &state->revisions;
 
@@ -113,7 +113,7 @@ mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state, con
 {
     size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
 
-    return config_find(arena, state, resource, &budget);
+    return last_config_with_resource(arena, state, resource, &budget);
 }
 
 /* The last configuration that had a removed resource. It is read only on demand, and
@@ -128,7 +128,7 @@ struct origin {
 };
 
 static void
-origin_init(struct origin *origin, const struct mu_state *state)
+former_config_init(struct origin *origin, const struct mu_state *state)
 {
     *origin = (struct origin){.budget = MU_EARLIER_SIZE_MAX + state->config_xml.size};
     mu_arena_init(&origin->arena, SCRATCH_SIZE_MAX);
@@ -137,19 +137,21 @@ origin_init(struct origin *origin, const struct mu_state *state)
 /* Returns the index of 'resource' in origin->config, or MU_CONFIG_NONE when the log
  * does not reach back to it. */
 static uint32_t
-origin_find(struct origin *origin, const struct mu_state *state, const char *resource)
+former_config_find_resource(struct origin *origin, const struct mu_state *state,
+                            const char *resource)
 {
     if (mu_state_find_primitive(origin->config, resource) == MU_CONFIG_NONE) {
         mu_arena_reset(&origin->arena);
         origin->probes = NULL;
-        origin->config = config_find(&origin->arena, state, resource, &origin->budget);
+        origin->config =
+            last_config_with_resource(&origin->arena, state, resource, &origin->budget);
     }
     return mu_state_find_primitive(origin->config, resource);
 }
 
 /* Asks the scheduler what it would probe if all nodes had just joined. */
 static void
-origin_plan(struct origin *origin, const struct mu_state *state)
+former_config_plan_probes(struct origin *origin, const struct mu_state *state)
 {
     struct mu_state fresh = {.config = origin->config,
                              .nodes = mu_arena_copy(&origin->arena, state->nodes,
@@ -170,10 +172,10 @@ origin_plan(struct origin *origin, const struct mu_state *state)
 /* Returns whether the configuration forbade a probe of 'resource' on 'node'. Without any probes
  * only the record of an active member shows where it does not run. */
 static bool
-is_undiscovered(struct origin *origin, const struct mu_state *state,
-                const struct mu_state_node *node, const char *resource)
+is_discovery_disabled(struct origin *origin, const struct mu_state *state,
+                      const struct mu_state_node *node, const char *resource)
 {
-    uint32_t primitive = origin_find(origin, state, resource);
+    uint32_t primitive = former_config_find_resource(origin, state, resource);
 
     if (primitive != MU_CONFIG_NONE &&
         !mu_safety_may_probe(state, origin->config, primitive, node)) {
@@ -186,7 +188,7 @@ is_undiscovered(struct origin *origin, const struct mu_state *state,
         return node->state == MU_NODE_STATE_ACTIVE && !origin->is_cold;
     }
     if (!origin->probes) {
-        origin_plan(origin, state);
+        former_config_plan_probes(origin, state);
     }
     for (uint32_t i = 0; i < origin->probes->actions_count; i++) {
         const struct mu_action *action = &origin->probes->actions[i];
@@ -206,7 +208,7 @@ static void
 presume_active(struct origin *origin, struct mu_state *state, const struct mu_state_node *node,
                const struct mu_state_removed *removed, const struct mu_state_history *last)
 {
-    const struct mu_state_history key = key_of(removed, node);
+    const struct mu_state_history key = history_key_make(removed, node);
     bool is_held = last && mu_evidence_get_activity(state, last) == MU_HOLD_YES;
     bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
     struct mu_state_history *put;
@@ -214,7 +216,7 @@ presume_active(struct origin *origin, struct mu_state *state, const struct mu_st
     if (mu_state_level(state) >= MU_FEATURE_RULES_0_3 && !is_held &&
         (last && last->rc == MU_RC_NOT_INSTALLED
              ? strcmp(last->agent.type, removed->type) == 0
-             : is_undiscovered(origin, state, node, removed->resource))) {
+             : is_discovery_disabled(origin, state, node, removed->resource))) {
         return;
     }
     put = mu_state_put_history(state, &key);
@@ -242,7 +244,7 @@ mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *no
                                              .type = like->agent.type};
     struct origin origin;
 
-    origin_init(&origin, state);
+    former_config_init(&origin, state);
     presume_active(&origin, state, node, &removed, like->node_id == node->id ? like : NULL);
     mu_arena_done(&origin.arena);
 }
@@ -254,10 +256,10 @@ presume_active_where_unknown(struct origin *origin, struct mu_state *state,
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        struct mu_state_history row = key_of(removed, node);
+        struct mu_state_history row = history_key_make(removed, node);
         const struct mu_state_history *last = mu_state_find_history(state, &row);
 
-        if (may_run(node) && !is_known(state, node, last)) {
+        if (node_may_run_resources(node) && !is_history_reliable(state, node, last)) {
             presume_active(origin, state, node, removed, last);
         }
     }
@@ -281,7 +283,7 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
         return node && node->is_remote && node->state != MU_NODE_STATE_DOWN;
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        struct mu_state_history row = key_of(removed, &state->nodes[i]);
+        struct mu_state_history row = history_key_make(removed, &state->nodes[i]);
 
         if (state->nodes[i].state != MU_NODE_STATE_DOWN && mu_state_find_history(state, &row)) {
             return true;
@@ -333,7 +335,7 @@ is_stopping(const struct mu_state *state, const struct mu_state_history *row)
 
 /* A resource that is configured again is probed, which is better than a presumption. */
 static void
-presumptions_withdraw(struct mu_state *state)
+presumed_history_clear(struct mu_state *state)
 {
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
@@ -350,13 +352,13 @@ presumptions_withdraw(struct mu_state *state)
 }
 
 void
-mu_removed_record(struct mu_state *state, const struct mu_removed *former)
+mu_removed_record_primitives(struct mu_state *state, const struct mu_removed *former)
 {
     struct mu_removed list = {state->removed, 0};
     struct mu_removed gone = {former->items, 0};
     struct origin origin;
 
-    origin_init(&origin, state);
+    former_config_init(&origin, state);
     for (uint32_t i = 0; i < former->count; i++) {
         if (!is_configured(state, &former->items[i])) {
             presume_active_where_unknown(&origin, state, &former->items[i]);
@@ -364,7 +366,7 @@ mu_removed_record(struct mu_state *state, const struct mu_removed *former)
         }
     }
     mu_arena_done(&origin.arena);
-    presumptions_withdraw(state);
+    presumed_history_clear(state);
     if (gone.count + state->removed_count == 0) {
         return;
     }
@@ -395,7 +397,8 @@ is_mentioned(struct mu_arena *arena, const char *xml, const char *id)
 
 /* Returns false if 'xml' must be parsed, but is damaged or exceeds the budget. */
 static bool
-configured_drop(struct mu_arena *arena, struct mu_span xml, struct mu_removed *list, size_t *budget)
+configured_resources_drop(struct mu_arena *arena, struct mu_span xml, struct mu_removed *list,
+                          size_t *budget)
 {
     const char *text = mu_arena_strndup(arena, (const char *)xml.data, xml.size);
     const struct mu_config *config;
@@ -433,7 +436,7 @@ mu_removed_drop_known(const struct mu_state *state, struct mu_removed *foreign, 
         if (!mu_revision_has_content(state, revision) ||
             (i + 1 < log->count &&
              mu_delta_apply(arena, xml, revision->delta, MU_CONFIG_SIZE_MAX, &xml) < 0) ||
-            !configured_drop(arena, xml, foreign, &budget)) {
+            !configured_resources_drop(arena, xml, foreign, &budget)) {
             break;
         }
         is_covered = revision->index <= index;
@@ -444,7 +447,7 @@ mu_removed_drop_known(const struct mu_state *state, struct mu_removed *foreign, 
 }
 
 void
-mu_removed_adopt(struct mu_state *state, const struct mu_removed *foreign)
+mu_removed_merge_list(struct mu_state *state, const struct mu_removed *foreign)
 {
     struct mu_removed list = {NULL, state->removed_count};
 
@@ -480,7 +483,7 @@ unstopped_size(const struct mu_state *state)
 }
 
 size_t
-mu_removed_reserve(const struct mu_state *state)
+mu_removed_reserved_disk_size(const struct mu_state *state)
 {
     size_t size = state->remotes_count > 0 ? unstopped_size(state) : 0;
 
@@ -488,8 +491,8 @@ mu_removed_reserve(const struct mu_state *state)
 }
 
 bool
-mu_removed_check_config(const struct mu_state *state, const struct mu_config *config,
-                        struct mu_errbuf *err)
+mu_removed_check_size_limit(const struct mu_state *state, const struct mu_config *config,
+                            struct mu_errbuf *err)
 {
     uint32_t nodes = 0;
     size_t size = 0;
@@ -570,7 +573,7 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
             continue;
         }
         config = mu_earlier_read(scratch, state, newer - 1, &budget);
-        former = mu_removed_list(scratch, config, true);
+        former = mu_removed_list_primitives(scratch, config, true);
         sum.items =
             mu_arena_new(scratch, struct mu_state_removed, (size_t)list.count + former.count + 1);
         sum.count = list.count;
@@ -590,11 +593,11 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
 }
 
 void
-mu_removed_expect(struct mu_state *state)
+mu_removed_presume_at_cold_start(struct mu_state *state)
 {
     struct origin origin;
 
-    origin_init(&origin, state);
+    former_config_init(&origin, state);
     origin.is_cold = true;
     for (uint32_t i = 0; i < state->removed_count; i++) {
         if (!mu_removed_is_connection(state, &state->removed[i])) {
@@ -605,10 +608,10 @@ mu_removed_expect(struct mu_state *state)
 }
 
 bool
-mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource)
+mu_removed_retry_stop(struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_filter filter = {.node_id = node_id, .resource = resource};
-    const struct mu_state_history *found = mu_evidence_find_last(state, node_id, resource);
+    const struct mu_state_history *found = mu_evidence_find_last_op(state, node_id, resource);
     struct mu_state_history last;
     struct mu_state_history *row;
 

@@ -23,11 +23,11 @@ struct mu_removed {
 
 /* Copies the primitives of 'config' (null: none) to 'arena'. The implied ones, which release
  * 0.2 does not know, are copied only with 'has_implied'. */
-struct mu_removed mu_removed_list(struct mu_arena *arena, const struct mu_config *config,
-                                  bool has_implied);
+struct mu_removed mu_removed_list_primitives(struct mu_arena *arena, const struct mu_config *config,
+                                             bool has_implied);
 
 /* Records the primitives of 'former' that the configuration of 'state' no longer has. */
-void mu_removed_record(struct mu_state *state, const struct mu_removed *former);
+void mu_removed_record_primitives(struct mu_state *state, const struct mu_removed *former);
 
 /* 'foreign' are primitives of a history that forked after revision 'index'. Drops those that were
  * configured here then or later. Returns true if the log proves that the others were not. */
@@ -35,7 +35,7 @@ bool mu_removed_drop_known(const struct mu_state *state, struct mu_removed *fore
                            uint64_t index);
 
 /* Adds 'foreign' to the list of 'state'. */
-void mu_removed_adopt(struct mu_state *state, const struct mu_removed *foreign);
+void mu_removed_merge_list(struct mu_state *state, const struct mu_removed *foreign);
 
 /* A member's transient attribute: the result of mu_apply_remote_find_unfenced(). */
 #define MU_REMOVED_STRAYS_ATTRIBUTE "muster-unknown-remotes"
@@ -47,12 +47,12 @@ struct mu_removed mu_removed_list_unstopped(struct mu_arena *arena, const struct
 
 /* Returns how many bytes on disk the list of 'state' needs before anything else gets space: a
  * remote node that a cold start has lost is never fenced. */
-size_t mu_removed_reserve(const struct mu_state *state);
+size_t mu_removed_reserved_disk_size(const struct mu_state *state);
 
 /* Returns whether all that 'config' removes together with remote nodes that are not down fits into
  * that space; if not, sets 'err'. */
-bool mu_removed_check_config(const struct mu_state *state, const struct mu_config *config,
-                             struct mu_errbuf *err);
+bool mu_removed_check_size_limit(const struct mu_state *state, const struct mu_config *config,
+                                 struct mu_errbuf *err);
 
 /* At a cold start, completes the list in the stored 'state' from the revision log. */
 void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
@@ -61,7 +61,7 @@ void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 bool mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed);
 
 /* Call it with the first view: the listed resources are probed on all nodes. */
-void mu_removed_expect(struct mu_state *state);
+void mu_removed_presume_at_cold_start(struct mu_state *state);
 
 /* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
  * its last record there, or else on another node. */
@@ -74,6 +74,6 @@ const struct mu_config *mu_removed_read_config(struct mu_arena *arena, const str
 
 /* Clears the failures of a removed resource on a node. It would not be probed again, so it counts
  * as active and is stopped. Returns false if it has no history. */
-bool mu_removed_retry(struct mu_state *state, uint32_t node_id, const char *resource);
+bool mu_removed_retry_stop(struct mu_state *state, uint32_t node_id, const char *resource);
 
 #endif /* MU_REPLICA_REMOVED_H */

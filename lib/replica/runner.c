@@ -360,7 +360,7 @@ static void
 flight_keep_agent(const struct mu_state *state, struct mu_pending_op *flight)
 {
     const struct mu_state_history *last =
-        mu_evidence_find_last(state, flight->node_id, flight->op.resource);
+        mu_evidence_find_last_op(state, flight->node_id, flight->op.resource);
 
     if (last && *last->agent.type && mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
         (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE ||
@@ -404,8 +404,8 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     flight->released_wall_ms = state->wall_ms;
     flight->lock_ms = action->lock_ms;
     flight->action = index;
-    mu_apply_link_release(state, flight);
-    mu_drained_role_note_launch(apply, flight);
+    mu_apply_link_init_pending_op(state, flight);
+    mu_drained_role_on_op_launch(apply, flight);
     outcome = mu_apply_add(apply, MU_OUTCOME_LAUNCH);
     outcome->op_id = action->op_id;
     outcome->node_id = action->node_id;
@@ -418,12 +418,12 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
 {
     struct mu_state *state = apply->state;
     const struct mu_state_history *last =
-        mu_evidence_find_last(state, action->node_id, action->op.resource);
+        mu_evidence_find_last_op(state, action->node_id, action->op.resource);
 
     if (last && mu_evidence_is_failure(last) &&
         mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
         mu_state_find_primitive(state->config, action->op.resource) == MU_CONFIG_NONE) {
-        (void)mu_removed_retry(state, action->node_id, action->op.resource);
+        (void)mu_removed_retry_stop(state, action->node_id, action->op.resource);
         mu_apply_touch(apply);
         return;
     }
@@ -510,7 +510,7 @@ failcount_clear(struct mu_apply *apply, const struct mu_state_action *action)
         const char *name = node->attributes[i].name;
         struct mu_failcount_key key;
 
-        if (mu_failcount_read(name, &key) && mu_failcount_is_of(&key, &any)) {
+        if (mu_failcount_parse_name(name, &key) && mu_failcount_matches_op(&key, &any)) {
             (void)mu_state_set_attribute(state, node, name, NULL);
         } else {
             i++;
@@ -697,7 +697,7 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
                    "starting plan %llu with %u actions",
                    (unsigned long long)state->plan_number,
                    state->actions_count);
-    mu_apply_remote_plan(apply);
+    mu_apply_remote_on_new_plan(apply);
     mu_runner_advance(apply);
 }
 

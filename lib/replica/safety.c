@@ -53,7 +53,7 @@ is_arriving(const struct mu_state *state, const struct mu_state_node *node,
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *row =
-            mu_evidence_find_last(state, state->nodes[i].id, resource);
+            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
 
         if (row && strcmp(row->op.name, "migrate_to") == 0 &&
             strcmp(row->migrate_target, node->name) == 0 &&
@@ -68,7 +68,7 @@ static enum mu_hold
 hold_find(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
           bool may_arrive)
 {
-    const struct mu_state_history *row = mu_evidence_find_last(state, node->id, resource);
+    const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
     const struct mu_pending_op *flight = NULL;
 
     if (may_arrive && is_arriving(state, node, resource, row)) {
@@ -177,7 +177,7 @@ subject_make(const struct mu_state *state, const char *resource)
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *row =
-            mu_evidence_find_last(state, state->nodes[i].id, resource);
+            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
 
         if (row && strcmp(row->op.name, "migrate_to") == 0) {
             target_add(&subject, row->migrate_target);
@@ -1079,7 +1079,7 @@ bool
 mu_safety_has_runs(const struct mu_state *state, uint32_t node_id)
 {
     return MU_ANY(run, state->jobs.runs, state->jobs.runs_count,
-                  run->node_id == node_id && !mu_update_is_command(&state->jobs.update, run->job) &&
+                  run->node_id == node_id && !mu_update_is_command_job(&state->jobs.update, run->job) &&
                       !(mu_job_health_is_abandoned(&state->jobs, run) &&
                         mu_state_level(state) >= MU_FEATURE_PROCEDURE));
 }

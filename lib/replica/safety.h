@@ -73,7 +73,7 @@ bool mu_safety_is_left_alone(const struct mu_state *state,
                              const struct mu_state_node *node);
 
 /* Tells whether parts of jobs run on the node with 'node_id', or may. The command of a
- * cluster update does not count; see mu_update_is_command(). */
+ * cluster update does not count; see mu_update_is_command_job(). */
 bool mu_safety_has_runs(const struct mu_state *state, uint32_t node_id);
 
 /* Tells whether the attribute 'attribute' of 'node' is on, such as "standby". */

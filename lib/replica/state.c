@@ -149,14 +149,14 @@ mu_state_find_part(const struct mu_state *state, struct mu_arena *arena,
 {
     return state->config &&
            state->config_arena->used <= 2 * state->config_size + GROWTH_SIZE_MIN &&
-           mu_config_part_find(arena, state->config, state->config_xml, xml, ret_part);
+           mu_config_part_find_changed(arena, state->config, state->config_xml, xml, ret_part);
 }
 
 void
 mu_state_take_part(struct mu_state *state, struct mu_span xml, struct mu_digest digest,
                    const struct mu_config_part *part)
 {
-    mu_config_part_take(state->config_arena, state->config, part);
+    mu_config_part_apply(state->config_arena, state->config, part);
     text_set(state, xml, digest);
 }
 

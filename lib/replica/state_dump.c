@@ -160,7 +160,7 @@ mu_state_dump_begin_jobs(struct mu_state *state, const struct mu_loads *loads, i
         for (uint32_t i = 0; i < scene.nodes_count; i++) {
             scene.nodes[i].is_leaving = false; /* Runs have a while to end. */
         }
-        body.entries_count = mu_job_pick(&scene, scratch, PICKS_MAX, &body.entries);
+        body.entries_count = mu_job_pick_next_entries(&scene, scratch, PICKS_MAX, &body.entries);
         if (body.entries_count == 0) {
             return;
         }

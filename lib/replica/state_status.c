@@ -340,7 +340,7 @@ static void
 attributes_fill(const struct mu_state *state, const struct mu_state_node *from,
                 struct mu_arena *arena, struct mu_status_node *to)
 {
-    const char *mark = mu_update_find_mark(&state->jobs.update, from->name);
+    const char *mark = mu_update_get_node_mark(&state->jobs.update, from->name);
     struct mu_update_services returns;
     struct mu_pair *pairs;
 
@@ -349,7 +349,7 @@ attributes_fill(const struct mu_state *state, const struct mu_state_node *from,
         to->attributes_count = from->attributes_count;
         return;
     }
-    returns = mu_update_find_returns(&state->jobs.update, from->name);
+    returns = mu_update_find_failbacks(&state->jobs.update, from->name);
     to->attributes = pairs =
         mu_arena_new(arena, struct mu_pair, from->attributes_count + returns.list.count + 1);
     for (uint32_t i = 0; i < from->attributes_count; i++) {

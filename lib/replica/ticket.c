@@ -94,14 +94,14 @@ mu_ticket_expire(struct mu_apply *apply, int64_t wall_ms)
         }
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL, MU_TICKET_EXPIRED_FORMAT,
                        ticket->id);
-        mu_status_get_ticket(state->arena, &state->tickets, &state->tickets_count, ticket->id)
+        mu_status_ensure_ticket(state->arena, &state->tickets, &state->tickets_count, ticket->id)
             ->is_granted = false;
         mu_apply_touch(apply);
     }
 }
 
 bool
-mu_ticket_has_barrier(const struct mu_state *state)
+mu_ticket_supports_barrier(const struct mu_state *state)
 {
     return state->config || mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT;
 }
@@ -115,8 +115,8 @@ is_usable(const struct mu_status_ticket *ticket)
 /* Refuses a change that is known not to be storable, unless it takes the ticket away. 'former' can
  * be null. */
 static int
-change_check(const struct mu_state *state, const struct mu_status_ticket *former,
-             const struct mu_status_ticket *wanted, struct mu_errbuf *err)
+change_storable_check(const struct mu_state *state, const struct mu_status_ticket *former,
+                      const struct mu_status_ticket *wanted, struct mu_errbuf *err)
 {
     size_t size = mu_ticket_size(wanted);
     bool is_growing = !former || size > mu_ticket_size(former);
@@ -176,7 +176,7 @@ mu_ticket_get_record(const struct mu_status_ticket *ticket)
 /* By itself, a late grant looks like one of booth's manual mode. Even a positive term proves
  * nothing, because a ticket keeps its term when it is changed to that mode. */
 bool
-mu_ticket_is_late(struct mu_ticket_record former, struct mu_ticket_record next)
+mu_ticket_is_late_grant(struct mu_ticket_record former, struct mu_ticket_record next)
 {
     if (!next.is_granted || next.expiry_s > next.granted_s + 1) {
         return false;
@@ -213,19 +213,19 @@ mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body, stru
     }
     wanted = ticket ? *ticket : wanted;
     r = ticket_edit(apply, body, &wanted, err);
-    r = r < 0 ? r : change_check(state, ticket, &wanted, err);
+    r = r < 0 ? r : change_storable_check(state, ticket, &wanted, err);
     if (r < 0) {
         return r;
     }
     if (mu_state_level(state) >= MU_FEATURE_TICKET_COMMIT && ticket &&
-        mu_ticket_is_late(mu_ticket_get_record(ticket), mu_ticket_get_record(&wanted))) {
+        mu_ticket_is_late_grant(mu_ticket_get_record(ticket), mu_ticket_get_record(&wanted))) {
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL, MU_TICKET_EXPIRED_FORMAT,
                        wanted.id);
         wanted.is_granted = false;
         wanted.last_granted_s = ticket->last_granted_s;
     }
-    ticket = mu_status_get_ticket(state->arena, &state->tickets, &state->tickets_count,
-                                  mu_state_text(state, body->name));
+    ticket = mu_status_ensure_ticket(state->arena, &state->tickets, &state->tickets_count,
+                                     mu_state_text(state, body->name));
     wanted.id = ticket->id;
     *ticket = wanted;
     mu_ticket_expire(apply, state->wall_ms);

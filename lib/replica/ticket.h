@@ -26,7 +26,7 @@ struct mu_ticket_record {
 struct mu_ticket_record mu_ticket_get_record(const struct mu_status_ticket *ticket);
 
 /* Returns whether 'next', which follows 'former', grants a lease that has already ended. */
-bool mu_ticket_is_late(struct mu_ticket_record former, struct mu_ticket_record next);
+bool mu_ticket_is_late_grant(struct mu_ticket_record former, struct mu_ticket_record next);
 
 /* Changes a ticket. After an error the state is unchanged. */
 MU_NODISCARD int mu_ticket_apply(struct mu_apply *apply, const struct mu_body_request *body,
@@ -37,7 +37,7 @@ const char *mu_ticket_find_undo(const struct mu_state *state, const struct mu_bo
                                 struct mu_arena *arena);
 
 /* Returns whether the members accept a write barrier. Releases before 0.4 need a configuration. */
-bool mu_ticket_has_barrier(const struct mu_state *state);
+bool mu_ticket_supports_barrier(const struct mu_state *state);
 
 /* Returns whether 'ticket' is granted with a lease. */
 bool mu_ticket_has_lease(const struct mu_status_ticket *ticket);

@@ -461,7 +461,7 @@ timing_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     }
     params = mu_action_params(sched, action->resource, action->node,
                               out->op.name, out->op.interval_ms);
-    params = mu_bundle_params(sched, action->resource, params);
+    params = mu_bundle_params_with_host(sched, action->resource, params);
     out->timeout_ms = params->timeout_ms;
     out->extension_ms = params->extension_ms;
     out->start_delay_ms = params->has_origin ? 0 : params->start_delay_ms;

@@ -66,7 +66,7 @@ nowhere_set(struct mu_sched *sched, struct mu_sched_resource *resource,
          action = action->next) {
         if (action->verb == MU_VERB_STOP) {
             mu_action_require(action);
-            mu_explain_place(sched, action);
+            mu_explain_blame_placement(sched, action);
         } else if (action->verb == MU_VERB_START ||
                    action->verb == MU_VERB_CANCEL || /* The stop does that. */
                    (action->verb == MU_VERB_MONITOR &&

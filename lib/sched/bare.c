@@ -92,9 +92,9 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     mu_setup_run(sched);
     mu_remote_link(sched);
-    mu_bundle_link(sched);
+    mu_bundle_build_replicas(sched);
     mu_node_state_run(sched);
-    mu_failure_read(sched);
+    mu_failure_read_failcounts(sched);
     mu_history_run(sched);
     mu_flight_read(sched);
     mu_result_note_before(sched);
@@ -112,12 +112,12 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_bundle_reserve_nodes(sched);
     mu_deferred_stop_mark_displaced(sched);
     groups_colocate(sched);
-    mu_implied_run(sched);
-    mu_change_run(sched);
+    mu_implied_add_orderings(sched);
+    mu_change_check_all_resources(sched);
 
     mu_place_run(sched);
     actions_make(sched);
-    mu_remote_order_run(sched);
+    mu_remote_order_add_orderings(sched);
     mu_fence_run(sched);
     mu_flight_act(sched);
     mu_migrate_order(sched);

@@ -105,7 +105,7 @@ bundle_link(struct mu_sched *sched, struct mu_sched_resource *bundle)
  * might run there. Pacemaker has -INFINITY instead for what comes before the replica's
  * connection, if the node has a <node> element. */
 static void
-node_close(struct mu_sched *sched, const struct mu_sched_replica *replica)
+replica_node_exclude_others(struct mu_sched *sched, const struct mu_sched_replica *replica)
 {
     const struct mu_sched_node *node = &sched->nodes[replica->node];
 
@@ -124,7 +124,7 @@ node_close(struct mu_sched *sched, const struct mu_sched_replica *replica)
 }
 
 void
-mu_bundle_link(struct mu_sched *sched)
+mu_bundle_build_replicas(struct mu_sched *sched)
 {
     for (size_t i = 0; i < sched->top.count; i++) {
         if (sched->top.items[i]->kind == MU_RESOURCE_BUNDLE) {
@@ -133,7 +133,7 @@ mu_bundle_link(struct mu_sched *sched)
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (sched->nodes[i].replica) {
-            node_close(sched, sched->nodes[i].replica);
+            replica_node_exclude_others(sched, sched->nodes[i].replica);
         }
     }
 }
@@ -141,7 +141,7 @@ mu_bundle_link(struct mu_sched *sched)
 /* Pacemaker accepts two kinds of location constraint without effect. Imported clusters must not
  * change for them, so they only get a warning. */
 static void
-location_check(struct mu_sched *sched, const struct mu_location *location)
+ineffective_location_warn(struct mu_sched *sched, const struct mu_location *location)
 {
     const struct mu_sched_resource *resource = location->resource;
     bool is_promoted = location->role == MU_ROLE_PROMOTED;
@@ -172,7 +172,7 @@ void
 mu_bundle_reserve_nodes(struct mu_sched *sched)
 {
     for (size_t i = 0; i < sched->locations.count; i++) {
-        location_check(sched, sched->locations.items[i]);
+        ineffective_location_warn(sched, sched->locations.items[i]);
     }
     for (uint32_t node = 0; node < sched->nodes_count; node++) {
         const struct mu_sched_replica *replica = sched->nodes[node].replica;
@@ -239,7 +239,7 @@ mu_bundle_removal_cause(struct mu_sched *sched, const struct mu_sched_resource *
 }
 
 static uint32_t
-host_of(const struct mu_sched *sched, uint32_t node, bool is_current)
+guest_host_node(const struct mu_sched *sched, uint32_t node, bool is_current)
 {
     const struct mu_sched_resource *connection = sched->nodes[node].connection;
 
@@ -254,7 +254,7 @@ uint32_t
 mu_bundle_attribute_node(const struct mu_sched *sched, const struct mu_sched_resource *resource,
                          uint32_t node, bool is_current)
 {
-    return resource->traits->has_host_attributes ? host_of(sched, node, is_current) : node;
+    return resource->traits->has_host_attributes ? guest_host_node(sched, node, is_current) : node;
 }
 
 uint32_t
@@ -265,7 +265,7 @@ mu_bundle_colocated_node(const struct mu_sched *sched, const struct mu_sched_res
         return node;
     }
     return sched->nodes[node].replica && mu_state_is_contents(resource)
-               ? host_of(sched, node, false)
+               ? guest_host_node(sched, node, false)
                : mu_bundle_attribute_node(sched, resource, node, false);
 }
 
@@ -275,7 +275,7 @@ mu_bundle_host_name(const struct mu_sched *sched, const struct mu_sched_resource
     const struct mu_sched_resource *container;
     uint32_t host;
 
-    if (!mu_bundle_needs_host(resource)) {
+    if (!mu_bundle_needs_host_address(resource)) {
         return NULL;
     }
     container = resource->replica->container;
@@ -285,8 +285,8 @@ mu_bundle_host_name(const struct mu_sched *sched, const struct mu_sched_resource
 }
 
 const struct mu_params *
-mu_bundle_params(struct mu_sched *sched, const struct mu_sched_resource *resource,
-                 const struct mu_params *params)
+mu_bundle_params_with_host(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                           const struct mu_params *params)
 {
     const char *host = mu_bundle_host_name(sched, resource);
     struct mu_params *copy;

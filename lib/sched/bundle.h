@@ -18,7 +18,7 @@
 void mu_bundle_read_traits(struct mu_sched *sched, uint32_t index);
 
 /* Makes the replicas of all bundles from resources that exist. */
-void mu_bundle_link(struct mu_sched *sched);
+void mu_bundle_build_replicas(struct mu_sched *sched);
 
 /* Bans everything from the nodes of replicas that it is not part of, regardless of constraints.
  * Warns of location constraints that have no effect on a bundle. */
@@ -47,7 +47,7 @@ uint32_t mu_bundle_colocated_node(const struct mu_sched *sched,
 
 /* Returns the resource whose role counts for 'resource': for a container, what runs inside. */
 static inline const struct mu_sched_resource *
-mu_bundle_role_holder(const struct mu_sched_resource *resource)
+mu_bundle_role_resource(const struct mu_sched_resource *resource)
 {
     const struct mu_sched_replica *replica = resource->replica;
 
@@ -65,7 +65,7 @@ mu_bundle_is_connection(const struct mu_sched_resource *resource)
 /* Returns whether 'resource' is a connection that reaches its replica at the address of the
  * host. */
 static inline bool
-mu_bundle_needs_host(const struct mu_sched_resource *resource)
+mu_bundle_needs_host_address(const struct mu_sched_resource *resource)
 {
     return mu_bundle_is_connection(resource) && !resource->replica->address;
 }
@@ -76,8 +76,8 @@ const char *mu_bundle_host_name(const struct mu_sched *sched,
                                 const struct mu_sched_resource *resource);
 
 /* Returns 'params' of 'resource', with the name of that host as the address if there is one. */
-const struct mu_params *mu_bundle_params(struct mu_sched *sched,
-                                         const struct mu_sched_resource *resource,
-                                         const struct mu_params *params);
+const struct mu_params *mu_bundle_params_with_host(struct mu_sched *sched,
+                                                   const struct mu_sched_resource *resource,
+                                                   const struct mu_params *params);
 
 #endif /* MU_SCHED_BUNDLE_H */

@@ -28,8 +28,8 @@ connection_assign(struct mu_sched *sched, const struct mu_sched_replica *replica
                                });
     }
     (void)mu_place_assign(sched, replica->connection, MU_STATE_NONE, true);
-    if (mu_bundle_needs_host(replica->connection)) {
-        mu_change_check_placed(sched, replica->connection);
+    if (mu_bundle_needs_host_address(replica->connection)) {
+        mu_change_check_connection(sched, replica->connection);
     }
 }
 
@@ -58,7 +58,7 @@ instance_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
 
 /* All instances have their nodes: this chooses their roles. */
 static void
-contents_assign(struct mu_sched *sched, struct mu_sched_resource *bundle)
+inner_clone_assign(struct mu_sched *sched, struct mu_sched_resource *bundle)
 {
     struct mu_sched_resource *contents = bundle->contents;
 
@@ -96,7 +96,7 @@ mu_bundle_plan_assign(struct mu_sched *sched, struct mu_sched_resource *bundle)
         }
     }
     if (bundle->contents) {
-        contents_assign(sched, bundle);
+        inner_clone_assign(sched, bundle);
     }
     bundle->is_unassigned = false;
     bundle->is_assigning = false;

@@ -16,7 +16,7 @@
 #include "sched/recurring.h"
 
 static bool
-is_node_checked(const struct mu_sched_node *node)
+should_check_node(const struct mu_sched_node *node)
 {
     return node->is_in_maintenance || mu_node_state_is_available(node);
 }
@@ -39,7 +39,7 @@ cancel_schedule(const struct past *past, const char *why)
         return;
     }
     cancel = mu_recurring_cancel(past->sched, past->resource, key, past->node);
-    mu_explain_cause(past->sched, cancel, why);
+    mu_explain_set_cause(past->sched, cancel, why);
     mu_order_add(past->sched, &(struct mu_ordering){.first_resource = past->resource,
                                                     .first_key = mu_key(MU_VERB_STOP),
                                                     .then = cancel,
@@ -47,7 +47,7 @@ cancel_schedule(const struct past *past, const char *why)
 }
 
 static bool
-is_configured(const struct past *past)
+is_op_configured(const struct past *past)
 {
     const struct mu_config_resource *config =
         &past->sched->config->resources[past->resource->config];
@@ -58,8 +58,8 @@ is_configured(const struct past *past)
 }
 
 enum mu_change
-mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node,
-             const struct mu_status_op *op)
+mu_change_classify_params(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                          uint32_t node, const struct mu_status_op *op)
 {
     /* A removed resource has no parameters. */
     struct mu_params removed = {.interval_ms = op->key.interval_ms};
@@ -81,12 +81,13 @@ mu_change_of(struct mu_sched *sched, const struct mu_sched_resource *resource, u
                                             sched->nodes[node].status, name, op->key.interval_ms);
         }
     }
-    if (mu_bundle_needs_host(resource) && mu_params_compare(params, digest, op) != MU_PARAMS_SAME) {
+    if (mu_bundle_needs_host_address(resource) &&
+        mu_params_compare(params, digest, op) != MU_PARAMS_SAME) {
         /* Pacemaker records the digest with the name of the host. */
         if (resource->replica->container->is_unassigned) {
-            return MU_CHANGE_NONE; /* See mu_change_check_placed(). */
+            return MU_CHANGE_NONE; /* See mu_change_check_connection(). */
         }
-        params = mu_bundle_params(sched, resource, params);
+        params = mu_bundle_params_with_host(sched, resource, params);
         digest = NULL;
     }
     switch (mu_params_compare(params, digest, op)) {
@@ -116,13 +117,14 @@ reload_schedule(const struct past *past)
         return; /* If it starts again, it reads them then. */
     }
     if (resource->is_start_pending) {
-        mu_explain_changed(sched, mu_action_of(sched, resource, MU_VERB_STOP, past->node, true),
-                           past->node, past->op);
+        mu_explain_blame_param_change(sched,
+                                      mu_action_of(sched, resource, MU_VERB_STOP, past->node, true),
+                                      past->node, past->op);
         return;
     }
     resource->is_reload = true;
     reload = mu_action_of(sched, resource, MU_VERB_RELOAD, past->node, true);
-    mu_explain_changed(sched, reload, past->node, past->op);
+    mu_explain_blame_param_change(sched, reload, past->node, past->op);
     mu_order_before(sched, reload, resource, MU_VERB_STOP,
                     MU_ORDER_ORDERED | MU_ORDER_THEN_CANCELS_FIRST);
     mu_order_before(sched, reload, resource, MU_VERB_DEMOTE,
@@ -136,7 +138,7 @@ restart_force(const struct past *past)
     struct mu_sched_action *action =
         mu_action_of(past->sched, past->resource, MU_VERB_START, MU_STATE_NONE, true);
 
-    mu_explain_changed(past->sched, action, past->node, past->op);
+    mu_explain_blame_param_change(past->sched, action, past->node, past->op);
     mu_fence_unfence_again(past->sched, past->resource, past->node,
                            "the parameters of its fence device changed");
 }
@@ -150,7 +152,7 @@ recorded_op_differs(const struct past *past)
     enum mu_change change;
     uint64_t key;
 
-    if (op->key.interval_ms > 0 && !is_configured(past)) {
+    if (op->key.interval_ms > 0 && !is_op_configured(past)) {
         /* A failure entry would remain after a cancel, and be cancelled again. */
         if (!op->is_failure && past->sched->options->cancel_removed_actions) {
             cancel_schedule(past, "it was removed from the configuration");
@@ -160,7 +162,7 @@ recorded_op_differs(const struct past *past)
     if (op->is_failure) {
         return false;
     }
-    change = mu_change_of(past->sched, past->resource, past->node, op);
+    change = mu_change_classify_params(past->sched, past->resource, past->node, op);
     if (change == MU_CHANGE_NONE) {
         return false;
     }
@@ -170,7 +172,7 @@ recorded_op_differs(const struct past *past)
                 mu_action_get(past->sched, past->resource, key, past->node, false);
 
             monitor->flags |= MU_FLAG_RESCHEDULE;
-            mu_explain_changed(past->sched, monitor, past->node, op);
+            mu_explain_blame_param_change(past->sched, monitor, past->node, op);
         }
     } else if (op->digest_restart && change != MU_CHANGE_RESTART) {
         mu_fence_unfence_again(past->sched, past->resource, past->node,
@@ -183,7 +185,8 @@ recorded_op_differs(const struct past *past)
 }
 
 struct mu_sched_action *
-mu_change_clear_failcount(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+mu_change_schedule_failcount_clear(struct mu_sched *sched, struct mu_sched_resource *resource,
+                                   uint32_t node)
 {
     struct mu_sched_action *action =
         mu_action_get(sched, resource, mu_key(MU_VERB_CLEAR_FAILCOUNT), node, true);
@@ -214,20 +217,20 @@ recorded_op_check(const struct past *past)
     if (recorded_op_differs(past) &&
         mu_failure_count(sched, past->resource, past->node, true, NULL) != 0) {
         struct mu_sched_action *action =
-            mu_change_clear_failcount(past->sched, past->resource, past->node);
+            mu_change_schedule_failcount_clear(past->sched, past->resource, past->node);
 
-        if (op->key.interval_ms > 0 && !is_configured(past)) {
-            mu_explain_cause(sched, action, "the failed operation is no longer configured");
+        if (op->key.interval_ms > 0 && !is_op_configured(past)) {
+            mu_explain_set_cause(sched, action, "the failed operation is no longer configured");
         } else {
-            mu_explain_changed(sched, action, past->node, op);
+            mu_explain_blame_param_change(sched, action, past->node, op);
         }
     }
 }
 
 /* 'known': may be null. */
 static void
-record_check(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
-             const struct mu_status_resource *known)
+node_history_check(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
+                   const struct mu_status_resource *known)
 {
     int32_t start;
     int32_t stop;
@@ -256,13 +259,13 @@ resource_check(struct mu_sched *sched, struct mu_sched_resource *resource, uint3
     if (resource->config == MU_STATE_NONE || resource->is_removed) {
         return;
     }
-    if (mu_bundle_needs_host(resource) && resource->replica->container->is_unassigned) {
-        return; /* See mu_change_check_placed(). */
+    if (mu_bundle_needs_host_address(resource) && resource->replica->container->is_unassigned) {
+        return; /* See mu_change_check_connection(). */
     }
-    record_check(sched, resource, node, mu_history_find(status, name));
+    node_history_check(sched, resource, node, mu_history_find(status, name));
     if (strcmp(resource->id, name) != 0) {
         /* Histories of old number instances of all clones. */
-        record_check(sched, resource, node, mu_history_find(status, resource->id));
+        node_history_check(sched, resource, node, mu_history_find(status, resource->id));
     }
 }
 
@@ -276,8 +279,9 @@ agent_change_schedule(struct mu_sched *sched, const struct mu_old_agent *old)
     mu_fence_unfence_again(sched, resource, old->node, "its fence device was replaced");
     for (size_t i = 0; i < resource->running_on.count; i++) {
         if (resource->running_on.items[i] == old->node) {
-            mu_explain_cause(sched, mu_action_of(sched, resource, MU_VERB_STOP, old->node, true),
-                             "its agent was changed");
+            mu_explain_set_cause(sched,
+                                 mu_action_of(sched, resource, MU_VERB_STOP, old->node, true),
+                                 "its agent was changed");
             resource->is_start_pending = true;
         }
     }
@@ -285,17 +289,18 @@ agent_change_schedule(struct mu_sched *sched, const struct mu_old_agent *old)
 }
 
 static void
-failcount_clear(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+removed_resource_failcount_clear(struct mu_sched *sched, struct mu_sched_resource *resource,
+                                 uint32_t node)
 {
-    struct mu_sched_action *action = mu_change_clear_failcount(sched, resource, node);
+    struct mu_sched_action *action = mu_change_schedule_failcount_clear(sched, resource, node);
 
-    mu_explain_cause(sched, action, "it is no longer in the configuration");
+    mu_explain_set_cause(sched, action, "it is no longer in the configuration");
     mu_order_before(sched, action, resource, MU_VERB_STOP, MU_ORDER_ORDERED);
 }
 
 /* Deletes the histories of removed resources. */
 static void
-removed_check(struct mu_sched *sched, struct mu_sched_resource *resource)
+removed_history_delete(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
@@ -305,7 +310,7 @@ removed_check(struct mu_sched *sched, struct mu_sched_resource *resource)
             continue; /* The primitive of a removed replica has the name of the others. */
         }
         if (node->is_online && mu_failure_count(sched, resource, i, true, NULL) > 0) {
-            failcount_clear(sched, resource, i);
+            removed_resource_failcount_clear(sched, resource, i);
         }
         if ((node->is_in_maintenance || mu_node_state_is_available(node)) &&
             mu_history_find(node->status, resource->name)) {
@@ -315,31 +320,31 @@ removed_check(struct mu_sched *sched, struct mu_sched_resource *resource)
 }
 
 void
-mu_change_run(struct mu_sched *sched)
+mu_change_check_all_resources(struct mu_sched *sched)
 {
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
 
-        for (size_t j = 0; is_node_checked(node) && j < node->running.count; j++) {
+        for (size_t j = 0; should_check_node(node) && j < node->running.count; j++) {
             resource_check(sched, node->running.items[j], i);
         }
     }
     for (size_t i = 0; i < sched->old_agents.count; i++) {
         const struct mu_old_agent *old = &sched->old_agents.items[i];
 
-        if (is_node_checked(&sched->nodes[old->node])) {
+        if (should_check_node(&sched->nodes[old->node])) {
             agent_change_schedule(sched, old);
         }
     }
     for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
         if (sched->resources.items[i]->config == MU_STATE_NONE) {
-            removed_check(sched, sched->resources.items[i]);
+            removed_history_delete(sched, sched->resources.items[i]);
         }
     }
 }
 
 void
-mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connection)
+mu_change_check_connection(struct mu_sched *sched, struct mu_sched_resource *connection)
 {
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_status_resource *known;
@@ -347,7 +352,7 @@ mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connect
         if (!mu_state_has_node(connection->known, i) || !mu_state_is_well(&sched->nodes[i])) {
             continue;
         }
-        if (mu_state_runs_on(connection, i) && is_node_checked(&sched->nodes[i])) {
+        if (mu_state_runs_on(connection, i) && should_check_node(&sched->nodes[i])) {
             resource_check(sched, connection, i);
         }
         known = mu_history_find(sched->nodes[i].status, connection->name);
@@ -356,8 +361,9 @@ mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connect
 
             if (op->is_failure &&
                 (op->task == MU_OP_TASK_START || op->task == MU_OP_TASK_MONITOR) &&
-                mu_change_of(sched, connection, i, op) > MU_CHANGE_UNKNOWN) {
-                mu_explain_changed(sched, mu_change_clear_failcount(sched, connection, i), i, op);
+                mu_change_classify_params(sched, connection, i, op) > MU_CHANGE_UNKNOWN) {
+                mu_explain_blame_param_change(
+                    sched, mu_change_schedule_failcount_clear(sched, connection, i), i, op);
             }
         }
     }
@@ -366,7 +372,7 @@ mu_change_check_placed(struct mu_sched *sched, struct mu_sched_resource *connect
 /* Keeps the recorded one of two equal texts: the histories of all nodes share
  * it, so that the next one is compared at a glance. */
 static bool
-text_match(const char *recorded, const char **configured)
+text_equal_and_intern(const char *recorded, const char **configured)
 {
     if (recorded == *configured) {
         return true;
@@ -379,16 +385,17 @@ text_match(const char *recorded, const char **configured)
 }
 
 void
-mu_change_note_agent(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
-                     const struct mu_status_resource *known)
+mu_change_detect_new_agent(struct mu_sched *sched, struct mu_sched_resource *resource,
+                           uint32_t node, const struct mu_status_resource *known)
 {
     if (resource->is_removed && resource->config != MU_STATE_NONE) {
         /* For a surplus instance, any instance of its clone can delete the history. */
         resource = sched->by_config[resource->config];
     }
-    if (!resource->is_removed && (!text_match(known->class_name, &resource->class_name) ||
-                                  !text_match(known->provider, &resource->provider) ||
-                                  !text_match(known->type, &resource->type))) {
+    if (!resource->is_removed &&
+        (!text_equal_and_intern(known->class_name, &resource->class_name) ||
+         !text_equal_and_intern(known->provider, &resource->provider) ||
+         !text_equal_and_intern(known->type, &resource->type))) {
         *mu_vec_add(sched->arena, &sched->old_agents) =
             (struct mu_old_agent){.resource = resource, .node = node};
     }

@@ -81,7 +81,7 @@ banned_note(struct mu_sched *sched, const struct mu_sched_resource *clone,
             part->scores[i] != MU_SCORE_ABSENT &&
             part->scores[i] > -MU_SCORE_INFINITY) {
             banned.node = i;
-            mu_explain_note(sched, part, &banned);
+            mu_explain_add_reason(sched, part, &banned);
         }
     }
 }
@@ -99,7 +99,7 @@ unavailable_note(struct mu_sched *sched, struct mu_sched_resource *instance,
         return;
     }
     if (instance->is_removed) {
-        mu_explain_note(
+        mu_explain_add_reason(
             sched, instance,
             &(struct mu_plan_reason){.kind = MU_REASON_CLONE_MAX,
                                      .node = MU_PLAN_NONE,
@@ -118,7 +118,7 @@ unavailable_note(struct mu_sched *sched, struct mu_sched_resource *instance,
         }
     }
     if (scores) {
-        mu_explain_note(sched, instance,
+        mu_explain_add_reason(sched, instance,
                         &(struct mu_plan_reason){
                             .kind = MU_REASON_CLONE_NODE_MAX,
                             .scores = scores,
@@ -199,7 +199,7 @@ instance_assign_early(struct mu_sched *sched,
     int32_t **saved;
     uint32_t *counts;
     uint32_t chosen = MU_STATE_NONE;
-    size_t mark = mu_explain_mark(sched);
+    size_t mark = mu_explain_checkpoint(sched);
 
     if (instance->scores[current] < 0) {
         return false;
@@ -355,7 +355,7 @@ mu_clone_assign(struct mu_sched *sched, struct mu_sched_resource *clone,
     for (size_t i = 0; i < found.list.count; i++) {
         mu_colocate_add_dependent(sched, clone, found.list.items[i]);
     }
-    mu_outline_note_scores(sched, clone, MU_SCORE_CLONE);
+    mu_outline_record_scores(sched, clone, MU_SCORE_CLONE);
     mu_clone_assign_instances(sched, clone);
     if (clone->traits->is_promotable) {
         mu_promote_set_roles(sched, clone);

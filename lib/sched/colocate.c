@@ -353,7 +353,7 @@ mu_colocate_affects(const struct mu_sched_resource *dependent,
                     const struct mu_sched_resource *primary,
                     const struct mu_colocation *colocation, bool is_preview)
 {
-    const struct mu_sched_resource *holder = mu_bundle_role_holder(dependent);
+    const struct mu_sched_resource *holder = mu_bundle_role_resource(dependent);
     const struct mu_sched_resource *top = holder;
 
     while (top->parent) {
@@ -373,7 +373,7 @@ mu_colocate_affects(const struct mu_sched_resource *dependent,
     if ((colocation->dependent_role != MU_ROLE_UNKNOWN &&
          colocation->dependent_role != holder->next_role) ||
         (colocation->primary_role != MU_ROLE_UNKNOWN &&
-         colocation->primary_role != mu_bundle_role_holder(primary)->next_role)) {
+         colocation->primary_role != mu_bundle_role_resource(primary)->next_role)) {
         return MU_COLOCATE_NOTHING;
     }
     return MU_COLOCATE_LOCATION;
@@ -499,7 +499,7 @@ role_apply(struct mu_sched *sched, const struct mu_sched_resource *dependent,
             return -MU_SCORE_INFINITY;
         }
     } else if (colocation->primary_role == MU_ROLE_UNKNOWN ||
-               colocation->primary_role == mu_bundle_role_holder(primary)->next_role) {
+               colocation->primary_role == mu_bundle_role_resource(primary)->next_role) {
         return colocation->dependent_role == MU_ROLE_UNPROMOTED
                    ? -colocation->score
                    : colocation->score;

@@ -6,7 +6,7 @@
 #include "sched/inject_plan.h"
 
 static const char *
-disturbed_find(const struct mu_plan *plan)
+disrupted_resource_find(const struct mu_plan *plan)
 {
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
@@ -34,7 +34,7 @@ is_state_change(const struct mu_action *action)
 
 /* Marks the primitives for which 'plan' does something. */
 static void
-work_mark(const struct mu_plan *plan, bool *is_marked)
+affected_primitives_mark(const struct mu_plan *plan, bool *is_marked)
 {
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         if (is_state_change(&plan->actions[i]) && plan->actions[i].primitive != MU_PLAN_NONE) {
@@ -52,7 +52,7 @@ nonconverging_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         snapshot = mu_inject_plan(arena, snapshot, plan);
         plan = mu_bare_plan(arena, snapshot, 0, NULL);
         if (round >= ROUNDS_MAX - CIRCLE_ROUNDS) {
-            work_mark(plan, is_restless);
+            affected_primitives_mark(plan, is_restless);
         }
     }
 }
@@ -82,7 +82,7 @@ placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     rest->after = after;
     rest->after_count = 0;
     rest->instances = instances;
-    work_mark(plan, is_left);
+    affected_primitives_mark(plan, is_left);
     for (uint32_t i = 0; i < plan->after_count; i++) {
         if (plan->after[i].primitive == MU_PLAN_NONE || !is_left[plan->after[i].primitive]) {
             after[rest->after_count++] = plan->after[i];
@@ -109,7 +109,7 @@ const struct mu_plan *
 mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                  const struct mu_plan *plan)
 {
-    const char *disturbed = disturbed_find(plan);
+    const char *disturbed = disrupted_resource_find(plan);
     struct mu_plan *frozen;
     bool *is_restless;
 

@@ -66,7 +66,7 @@ is_activation(const struct mu_sched_action *action)
 
 /* It does not do its work now. */
 static bool
-is_missing(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+is_service_down(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     for (size_t i = 0; i < resource->running_on.count; i++) {
         if (mu_state_is_well(&sched->nodes[resource->running_on.items[i]])) {
@@ -78,12 +78,12 @@ is_missing(const struct mu_sched *sched, const struct mu_sched_resource *resourc
 
 /* Selects the start to wait for: a stopped resource before a moving one, then by priority. */
 static void
-start_add(const struct deferral *deferral, struct lookahead *lookahead,
-          struct mu_sched_action *start)
+awaited_start_select(const struct deferral *deferral, struct lookahead *lookahead,
+                     struct mu_sched_action *start)
 {
     const struct mu_sched_action *old = lookahead->start;
-    bool was_missing = old && is_missing(deferral->sched, old->resource);
-    bool is_now = start && is_missing(deferral->sched, start->resource);
+    bool was_missing = old && is_service_down(deferral->sched, old->resource);
+    bool is_now = start && is_service_down(deferral->sched, start->resource);
     int32_t old_urgency = old ? mu_promote_urgency(old->resource) : 0;
     int32_t urgency = start ? mu_promote_urgency(start->resource) : 0;
 
@@ -107,12 +107,12 @@ successors_scan(const struct deferral *deferral, const struct mu_sched_action *a
             continue;
         }
         if (is_activation(edge->then)) {
-            start_add(deferral, &lookahead, edge->then);
+            awaited_start_select(deferral, &lookahead, edge->then);
             continue;
         }
         next = &deferral->outlooks[edge->then->plan_id];
         lookahead.is_urgent |= next->is_urgent;
-        start_add(deferral, &lookahead, next->start);
+        awaited_start_select(deferral, &lookahead, next->start);
     }
     return lookahead;
 }
@@ -174,8 +174,8 @@ frees_node_for(const struct mu_sched_action *down, const struct mu_sched_action 
 }
 
 static struct mu_sched_action *
-planned_find(const struct mu_sched_resource *resource, enum mu_verb verb,
-             const struct mu_sched_action *down)
+later_action_find(const struct mu_sched_resource *resource, enum mu_verb verb,
+                  const struct mu_sched_action *down)
 {
     struct mu_sched_action *action = mu_action_find(resource, mu_key(verb), MU_STATE_NONE);
 
@@ -191,7 +191,7 @@ static struct mu_sched_action *
 promote_find(struct mu_sched_resource *resource, const struct mu_sched_action *down)
 {
     struct mu_sched_action *found = resource->kind == MU_RESOURCE_PRIMITIVE
-                                        ? planned_find(resource, MU_VERB_PROMOTE, down)
+                                        ? later_action_find(resource, MU_VERB_PROMOTE, down)
                                         : NULL;
 
     for (uint32_t i = 0; !found && i < resource->children_count; i++) {
@@ -202,12 +202,12 @@ promote_find(struct mu_sched_resource *resource, const struct mu_sched_action *d
 
 /* Finds the action that restores what 'down' takes from the resource. */
 static struct mu_sched_action *
-return_find(const struct mu_sched_action *down)
+reactivation_find(const struct mu_sched_action *down)
 {
     enum mu_verb verb = down->verb == MU_VERB_DEMOTE       ? MU_VERB_PROMOTE
                         : down->verb == MU_VERB_MIGRATE_TO ? MU_VERB_MIGRATE_FROM
                                                            : MU_VERB_START;
-    struct mu_sched_action *found = planned_find(down->resource, verb, down);
+    struct mu_sched_action *found = later_action_find(down->resource, verb, down);
 
     return !found && verb == MU_VERB_PROMOTE ? promote_find(mu_state_top(down->resource), down)
                                              : found;
@@ -237,7 +237,7 @@ is_promotion_banned(const struct mu_sched_resource *resource, uint32_t node)
 /* It may not stay: it goes when it can run elsewhere, and at once when it
  * cannot. */
 static bool
-must_leave(const struct mu_sched *sched, const struct mu_sched_action *down)
+must_leave_node(const struct mu_sched *sched, const struct mu_sched_action *down)
 {
     const struct mu_sched_node *node = &sched->nodes[down->node];
 
@@ -248,19 +248,19 @@ must_leave(const struct mu_sched *sched, const struct mu_sched_action *down)
 
 /* The start that 'down' can wait to be ready, or null: it does not wait. */
 static struct mu_sched_action *
-target_find(const struct deferral *deferral, const struct mu_sched_action *down,
-            const struct lookahead *lookahead)
+awaited_start_find(const struct deferral *deferral, const struct mu_sched_action *down,
+                   const struct lookahead *lookahead)
 {
     struct mu_sched_action *start = lookahead->start;
-    bool is_for_missing = start && is_missing(deferral->sched, start->resource);
+    bool is_for_missing = start && is_service_down(deferral->sched, start->resource);
     struct mu_sched_action *own;
 
     if (lookahead->is_urgent || must_stop_now(deferral->sched, down) ||
         (is_for_missing && frees_node_for(down, start))) {
         return NULL;
     }
-    own = return_find(down);
-    if (!own && must_leave(deferral->sched, down)) {
+    own = reactivation_find(down);
+    if (!own && must_leave_node(deferral->sched, down)) {
         return NULL;
     }
     if (!own && start && mu_state_clone_of(down->resource) &&
@@ -340,8 +340,8 @@ is_pre_notification(const struct mu_sched_action *action)
 }
 
 static void
-followers_add(struct deferral *deferral, const struct mu_sched_action *at,
-              const struct mu_sched_action *until)
+successors_enqueue(struct deferral *deferral, const struct mu_sched_action *at,
+                   const struct mu_sched_action *until)
 {
     for (const struct mu_edge *edge = at->after; edge; edge = edge->next_after) {
         if (is_edge_active(edge) && !(edge->flags & MU_ORDER_SPARING) &&
@@ -354,8 +354,8 @@ followers_add(struct deferral *deferral, const struct mu_sched_action *at,
 /* Orders 'down' after the predecessors of 'at'. A predecessor that follows 'down' is visited
  * instead. */
 static void
-waits_add(struct deferral *deferral, const struct mu_sched_action *at, struct mu_sched_action *down,
-          uint32_t followers)
+predecessor_orderings_add(struct deferral *deferral, const struct mu_sched_action *at,
+                          struct mu_sched_action *down, uint32_t followers)
 {
     for (const struct mu_edge *edge = at->before; edge; edge = edge->next_before) {
         struct mu_sched_action *first = edge->first;
@@ -375,42 +375,44 @@ waits_add(struct deferral *deferral, const struct mu_sched_action *at, struct mu
 
 /* Orders 'down' after the other predecessors of 'start' and of the actions between them. */
 static void
-down_order(struct deferral *deferral, struct mu_sched_action *down, struct mu_sched_action *start)
+stop_defer_until_startable(struct deferral *deferral, struct mu_sched_action *down,
+                           struct mu_sched_action *start)
 {
     uint32_t followers = ++deferral->sched->visit;
 
     down->visit = followers;
     deferral->work[deferral->work_count++] = down->plan_id;
     while (deferral->work_count > 0) {
-        followers_add(deferral, deferral->ordered[deferral->work[--deferral->work_count]], start);
+        successors_enqueue(deferral, deferral->ordered[deferral->work[--deferral->work_count]],
+                           start);
     }
     down->visit = ++deferral->sched->visit;
     start->visit = deferral->sched->visit;
     deferral->work[deferral->work_count++] = start->plan_id;
     while (deferral->work_count > 0) {
-        waits_add(deferral, deferral->ordered[deferral->work[--deferral->work_count]], down,
-                  followers);
+        predecessor_orderings_add(
+            deferral, deferral->ordered[deferral->work[--deferral->work_count]], down, followers);
     }
 }
 
 /* Decides whether 'action' waits, and notes what that means for those before
  * it: to be called from the last action to the first. */
 static void
-action_order(struct deferral *deferral, struct mu_sched_action *action)
+action_defer_if_possible(struct deferral *deferral, struct mu_sched_action *action)
 {
     struct lookahead *lookahead = &deferral->outlooks[action->plan_id];
     struct mu_sched_action *start = NULL;
 
     *lookahead = successors_scan(deferral, action);
     if (is_deactivation(action)) {
-        start = target_find(deferral, action, lookahead);
+        start = awaited_start_find(deferral, action, lookahead);
         lookahead->is_urgent |= !start;
         start = start && follows_leaving_dependency(deferral, action) ? NULL : start;
     } else if (is_pre_notification(action) && !lookahead->is_urgent) {
         start = lookahead->start;
     }
     if (start) {
-        down_order(deferral, action, start);
+        stop_defer_until_startable(deferral, action, start);
     }
     lookahead->is_urgent |= action->verb == MU_VERB_FENCE || action->verb == MU_VERB_SHUTDOWN;
 }
@@ -576,8 +578,8 @@ cycles_break(const struct deferral *deferral)
 }
 
 bool
-mu_deferred_stop_order(struct mu_sched *sched, struct mu_sched_action *const *ordered,
-                       uint32_t count)
+mu_deferred_stop_add_orderings(struct mu_sched *sched, struct mu_sched_action *const *ordered,
+                               uint32_t count)
 {
     struct deferral deferral = {.sched = sched, .ordered = ordered, .count = count};
     bool is_any = false;
@@ -591,7 +593,7 @@ mu_deferred_stop_order(struct mu_sched *sched, struct mu_sched_action *const *or
     deferral.outlooks = mu_arena_new(sched->arena, struct lookahead, (size_t)count + 1);
     deferral.work = mu_arena_new(sched->arena, uint32_t, (size_t)count + 1);
     for (uint32_t i = count; i > 0; i--) {
-        action_order(&deferral, ordered[i - 1]);
+        action_defer_if_possible(&deferral, ordered[i - 1]);
     }
     if (deferral.is_backward) {
         cycles_break(&deferral);

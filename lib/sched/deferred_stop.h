@@ -24,7 +24,7 @@ void mu_deferred_stop_mark_displaced(struct mu_sched *sched);
 /* Adds edges (MU_ORDER_SPARING) between the 'count' actions of the plan, which
  * are in an order that it allows; 'plan_id' is the place in it. Returns whether
  * there are any: another order is needed then. */
-bool mu_deferred_stop_order(struct mu_sched *sched, struct mu_sched_action *const *ordered,
-                            uint32_t count);
+bool mu_deferred_stop_add_orderings(struct mu_sched *sched, struct mu_sched_action *const *ordered,
+                                    uint32_t count);
 
 #endif /* MU_SCHED_DEFERRED_STOP_H */

@@ -13,8 +13,8 @@ is_explain_enabled(const struct mu_sched *sched)
 }
 
 void
-mu_explain_note(struct mu_sched *sched, struct mu_sched_resource *resource,
-                const struct mu_plan_reason *reason)
+mu_explain_add_reason(struct mu_sched *sched, struct mu_sched_resource *resource,
+                      const struct mu_plan_reason *reason)
 {
     struct mu_plan_reason *added;
     uint32_t number;
@@ -36,7 +36,7 @@ mu_explain_note(struct mu_sched *sched, struct mu_sched_resource *resource,
 }
 
 size_t
-mu_explain_mark(const struct mu_sched *sched)
+mu_explain_checkpoint(const struct mu_sched *sched)
 {
     return sched->reasons.count;
 }
@@ -66,7 +66,7 @@ mu_explain_discard_since(struct mu_sched *sched, const struct mu_sched_resource 
 }
 
 int32_t *
-mu_explain_before(struct mu_sched *sched, const int32_t *scores)
+mu_explain_save_scores(struct mu_sched *sched, const int32_t *scores)
 {
     return is_explain_enabled(sched)
                ? mu_arena_copy(sched->arena, scores, sched->nodes_count * sizeof(int32_t))
@@ -96,8 +96,9 @@ is_banned_everywhere(const struct mu_sched *sched, const int32_t *scores)
 }
 
 void
-mu_explain_change(struct mu_sched *sched, struct mu_sched_resource *resource, int32_t *before,
-                  const int32_t *scores, const struct mu_plan_reason *reason)
+mu_explain_record_score_change(struct mu_sched *sched, struct mu_sched_resource *resource,
+                               int32_t *before, const int32_t *scores,
+                               const struct mu_plan_reason *reason)
 {
     struct mu_plan_reason changed = *reason;
     bool has_changed = false;
@@ -113,7 +114,7 @@ mu_explain_change(struct mu_sched *sched, struct mu_sched_resource *resource, in
             changed.is_instead = true;
             changed.node = i;
             changed.score = score;
-            mu_explain_note(sched, resource, &changed);
+            mu_explain_add_reason(sched, resource, &changed);
             changed = *reason;
             before[i] = MU_SCORE_ABSENT;
             continue;
@@ -132,13 +133,13 @@ mu_explain_change(struct mu_sched *sched, struct mu_sched_resource *resource, in
         changed.scores = before;
     }
     if (has_changed) {
-        mu_explain_note(sched, resource, &changed);
+        mu_explain_add_reason(sched, resource, &changed);
     }
 }
 
 void
-mu_explain_choice(struct mu_sched *sched, struct mu_sched_resource *resource, enum mu_choice choice,
-                  uint32_t next)
+mu_explain_record_node_choice(struct mu_sched *sched, struct mu_sched_resource *resource,
+                              enum mu_choice choice, uint32_t next)
 {
     if (is_explain_enabled(sched)) {
         resource->choice = choice;
@@ -154,7 +155,7 @@ has_cause(const struct mu_sched_action *action)
 }
 
 void
-mu_explain_cause(struct mu_sched *sched, struct mu_sched_action *action, const char *text)
+mu_explain_set_cause(struct mu_sched *sched, struct mu_sched_action *action, const char *text)
 {
     if (is_explain_enabled(sched) && !has_cause(action) && text) {
         action->cause = text;
@@ -162,11 +163,11 @@ mu_explain_cause(struct mu_sched *sched, struct mu_sched_action *action, const c
 }
 
 void
-mu_explain_changed(struct mu_sched *sched, struct mu_sched_action *action, uint32_t node,
-                   const struct mu_status_op *op)
+mu_explain_blame_param_change(struct mu_sched *sched, struct mu_sched_action *action, uint32_t node,
+                              const struct mu_status_op *op)
 {
     if (action->resource->config == MU_STATE_NONE) {
-        mu_explain_cause(sched, action, "it is no longer in the configuration");
+        mu_explain_set_cause(sched, action, "it is no longer in the configuration");
     } else if (is_explain_enabled(sched) && !has_cause(action)) {
         action->cause = "its parameters were changed";
         *mu_vec_add(sched->arena, &sched->changed) = (struct mu_sched_changed){action, node, op};
@@ -174,7 +175,7 @@ mu_explain_changed(struct mu_sched *sched, struct mu_sched_action *action, uint3
 }
 
 void
-mu_explain_place(struct mu_sched *sched, struct mu_sched_action *action)
+mu_explain_blame_placement(struct mu_sched *sched, struct mu_sched_action *action)
 {
     if (is_explain_enabled(sched) && !has_cause(action)) {
         action->is_by_place = true;
@@ -186,7 +187,7 @@ enum { CHAIN_LENGTH_MAX = 64 };
 
 /* Bounded, and a longer chain is as good as a circle. */
 static bool
-leads_to(const struct mu_sched_action *from, const struct mu_sched_action *to)
+cause_chain_reaches(const struct mu_sched_action *from, const struct mu_sched_action *to)
 {
     for (unsigned i = 0; i < CHAIN_LENGTH_MAX; i++) {
         if (!from || from == to) {
@@ -198,10 +199,10 @@ leads_to(const struct mu_sched_action *from, const struct mu_sched_action *to)
 }
 
 void
-mu_explain_follow(struct mu_sched *sched, struct mu_sched_action *then,
-                  const struct mu_sched_action *first, const char *source, bool is_before)
+mu_explain_blame_ordering(struct mu_sched *sched, struct mu_sched_action *then,
+                          const struct mu_sched_action *first, const char *source, bool is_before)
 {
-    if (is_explain_enabled(sched) && !has_cause(then) && !leads_to(first, then)) {
+    if (is_explain_enabled(sched) && !has_cause(then) && !cause_chain_reaches(first, then)) {
         then->because = first;
         then->because_of = source;
         then->is_before = is_before;
@@ -209,8 +210,8 @@ mu_explain_follow(struct mu_sched *sched, struct mu_sched_action *then,
 }
 
 void
-mu_explain_block(struct mu_sched *sched, struct mu_sched_action *then,
-                 const struct mu_sched_action *first, const char *source, bool is_together)
+mu_explain_record_blocker(struct mu_sched *sched, struct mu_sched_action *then,
+                          const struct mu_sched_action *first, const char *source, bool is_together)
 {
     if (is_explain_enabled(sched) && !then->blocker && then != first) {
         then->blocker = first;
@@ -220,17 +221,17 @@ mu_explain_block(struct mu_sched *sched, struct mu_sched_action *then,
 }
 
 void
-mu_explain_unpaired(struct mu_sched *sched, struct mu_sched_resource *resource,
-                    const struct mu_sched_resource *first, const char *source)
+mu_explain_record_unpaired(struct mu_sched *sched, struct mu_sched_resource *resource,
+                           const struct mu_sched_resource *first, const char *source)
 {
     if (!is_explain_enabled(sched)) {
         return;
     }
-    mu_explain_note(sched, resource,
-                    &(struct mu_plan_reason){.kind = MU_REASON_UNPAIRED,
-                                             .node = MU_PLAN_NONE,
-                                             .source = source,
-                                             .other = first->index});
+    mu_explain_add_reason(sched, resource,
+                          &(struct mu_plan_reason){.kind = MU_REASON_UNPAIRED,
+                                                   .node = MU_PLAN_NONE,
+                                                   .source = source,
+                                                   .other = first->index});
 }
 
 void

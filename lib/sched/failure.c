@@ -55,7 +55,7 @@ entries_merge(struct mu_sched *sched, uint32_t node)
 }
 
 static void
-node_read(struct mu_sched *sched, uint32_t node)
+node_failcounts_read(struct mu_sched *sched, uint32_t node)
 {
     const struct mu_status_node *status = sched->nodes[node].status;
 
@@ -66,7 +66,7 @@ node_read(struct mu_sched *sched, uint32_t node)
         int32_t score;
         int64_t seconds;
 
-        if (!value || !mu_failcount_read(status->attributes[i].name, &key)) {
+        if (!value || !mu_failcount_parse_name(status->attributes[i].name, &key)) {
             continue;
         }
         entry = mu_vec_add(sched->arena, &sched->failcounts[node]);
@@ -86,12 +86,12 @@ node_read(struct mu_sched *sched, uint32_t node)
 }
 
 void
-mu_failure_read(struct mu_sched *sched)
+mu_failure_read_failcounts(struct mu_sched *sched)
 {
     sched->failcounts = mu_arena_alloc(sched->arena, (size_t)sched->nodes_count + 1,
                                        sizeof(*sched->failcounts), alignof(max_align_t));
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        node_read(sched, i);
+        node_failcounts_read(sched, i);
     }
     for (uint32_t i = 0; i < sched->config->resources_count; i++) {
         const struct mu_config_resource *config = &sched->config->resources[i];
@@ -110,7 +110,7 @@ mu_failure_read(struct mu_sched *sched)
 
 /* The first entry whose name does not come before 'name'. */
 static size_t
-entry_first(const struct mu_sched *sched, uint32_t node, const char *name)
+entry_lower_bound(const struct mu_sched *sched, uint32_t node, const char *name)
 {
     const struct mu_sched_failcount wanted = {.name = name, .name_length = strlen(name)};
 
@@ -119,7 +119,7 @@ entry_first(const struct mu_sched *sched, uint32_t node, const char *name)
 }
 
 static bool
-starts_with(const struct mu_sched_failcount *entry, const char *name)
+entry_name_has_prefix(const struct mu_sched_failcount *entry, const char *name)
 {
     size_t length = strlen(name);
 
@@ -173,7 +173,8 @@ has_failed_op(const struct mu_status_node *node, const char *name, const struct 
 
 /* A failure that is answered by on-fail=block does not go away by itself. */
 static bool
-is_blocking(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node)
+has_on_fail_block_failure(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                          uint32_t node)
 {
     const struct mu_config_resource *config;
 
@@ -200,11 +201,11 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uin
     int32_t count = 0;
     int64_t last_ms = 0;
 
-    for (size_t i = entry_first(sched, node, resource->name); i < sched->failcounts[node].count;
-         i++) {
+    for (size_t i = entry_lower_bound(sched, node, resource->name);
+         i < sched->failcounts[node].count; i++) {
         const struct mu_sched_failcount *entry = &sched->failcounts[node].items[i];
 
-        if (!starts_with(entry, resource->name)) {
+        if (!entry_name_has_prefix(entry, resource->name)) {
             break;
         }
         if (matches_resource(entry, resource)) {
@@ -215,7 +216,8 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uin
     if (ret_last_ms) {
         *ret_last_ms = last_ms;
     }
-    if (count > 0 && resource->failure_timeout_ms > 0 && is_blocking(sched, resource, node)) {
+    if (count > 0 && resource->failure_timeout_ms > 0 &&
+        has_on_fail_block_failure(sched, resource, node)) {
         resource->failure_timeout_ms = 0; /* The failure needs an administrator. */
     }
     if (is_effective && count > 0 && last_ms > 0 && resource->failure_timeout_ms > 0) {
@@ -244,7 +246,7 @@ mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource *res
     for (size_t i = 0; i < resource->launched.count; i++) {
         struct mu_sched_resource *inner = resource->launched.items[i];
 
-        if (!mu_remote_is_of_replica(sched, inner)) {
+        if (!mu_remote_is_replica_connection(sched, inner)) {
             count = mu_score_add(count, mu_failure_count(sched, inner, node, true, NULL));
         }
     }
@@ -303,22 +305,24 @@ on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource, u
 }
 
 enum mu_answer
-mu_failure_answer(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node,
-                  const struct mu_status_op *op)
+mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                           uint32_t node, const struct mu_status_op *op)
 {
     enum mu_on_fail on_fail = on_fail_find(sched, resource, node, op);
     bool is_default = on_fail == MU_ON_FAIL_DEFAULT || on_fail == MU_ON_FAIL_RESTART_CONTAINER;
 
     /* A live cluster determines by itself whether a node without a connection is lost. */
-    if (is_default && mu_remote_is_live(sched, resource) && op->task != MU_OP_TASK_START) {
+    if (is_default && mu_remote_has_reported_state(sched, resource) &&
+        op->task != MU_OP_TASK_START) {
         return MU_ANSWER_RESTART;
     }
     if (is_default && resource->container) {
         return MU_ANSWER_RESTART_CONTAINER;
     }
     /* A start or probe that fails has had no connection to lose. */
-    if (mu_remote_is_of_machine(resource) && !mu_remote_is_live(sched, resource) &&
-        (is_default || !resource->is_managed) && op->task != MU_OP_TASK_START &&
+    if (mu_remote_is_machine_connection(resource) &&
+        !mu_remote_has_reported_state(sched, resource) && (is_default || !resource->is_managed) &&
+        op->task != MU_OP_TASK_START &&
         (op->task != MU_OP_TASK_MONITOR || op->key.interval_ms > 0)) {
         return resource->is_managed ? MU_ANSWER_RESET_REMOTE : MU_ANSWER_STOP;
     }

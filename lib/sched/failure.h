@@ -24,7 +24,7 @@ enum mu_answer {
 };
 
 /* Reads the fail counts of all nodes. */
-void mu_failure_read(struct mu_sched *sched);
+void mu_failure_read_failcounts(struct mu_sched *sched);
 
 /* Returns how often 'resource' failed on 'node', as recorded, and when last in
  * '*ret_last_ms' (0: unknown). With 'is_effective' failures older than
@@ -37,7 +37,8 @@ bool mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource
                                 uint32_t node);
 
 /* Returns the answer to a failure of that operation. */
-enum mu_answer mu_failure_answer(struct mu_sched *sched, const struct mu_sched_resource *resource,
-                                 uint32_t node, const struct mu_status_op *op);
+enum mu_answer mu_failure_choose_recovery(struct mu_sched *sched,
+                                          const struct mu_sched_resource *resource, uint32_t node,
+                                          const struct mu_status_op *op);
 
 #endif /* MU_SCHED_FAILURE_H */

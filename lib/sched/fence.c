@@ -64,7 +64,7 @@ fence_get(struct mu_sched *sched, uint32_t node)
         flight_mark_fence(sched, found->fence);
     }
     if (sched->annotator && found->unclean_cause) {
-        mu_explain_cause(sched, found->fence,
+        mu_explain_set_cause(sched, found->fence,
                          found->unclean_cause);
     }
     return found->fence;
@@ -147,7 +147,7 @@ stops_imply(struct mu_sched *sched, struct mu_sched_resource *resource,
             continue;
         }
         action->flags |= MU_FLAG_PSEUDO | MU_FLAG_RUNNABLE;
-        mu_explain_follow(sched, action, fence, NULL, false);
+        mu_explain_blame_ordering(sched, action, fence, NULL, false);
         mu_notify_after_fencing(sched, action, fence);
         if (requires_fencing(resource, &sched->nodes[fence->node])) {
             /* In a bundle that could close a loop; the stop of its clone comes before anyway. */
@@ -194,7 +194,7 @@ may_be_on(const struct mu_sched *sched, struct mu_sched_resource *resource,
         resource->discovery ? (enum mu_discovery)resource->discovery[target->index]
                             : MU_DISCOVERY_ALWAYS;
 
-    if (mu_remote_is_live(sched, resource)) {
+    if (mu_remote_has_reported_state(sched, resource)) {
         return false;
     }
     if (!target->is_live) {
@@ -280,7 +280,7 @@ guest_fence(struct mu_sched *sched, struct mu_sched_node *guest)
                                fence->is_fence_off ? "off" : "reboot");
     mu_action_require(fence);
     if (!guest->unclean_cause) {
-        mu_explain_cause(sched, fence, "the resource that runs the node has failed or is lost");
+        mu_explain_set_cause(sched, fence, "the resource that runs the node has failed or is lost");
     }
     if (stop && mu_action_has(stop, MU_FLAG_PSEUDO) && stop->node != MU_STATE_NONE &&
         sched->nodes[stop->node].fence && is_host_known(sched, guest, stop->node)) {
@@ -317,7 +317,7 @@ shutdown_make(struct mu_sched *sched, uint32_t node)
     struct mu_sched_action *shutdown =
         mu_action_new(sched, NULL, mu_key(MU_VERB_SHUTDOWN), node);
 
-    mu_explain_cause(sched, shutdown, "the node requested a shutdown");
+    mu_explain_set_cause(sched, shutdown, "the node requested a shutdown");
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];
         const struct mu_sched_resource *resource = action->resource;
@@ -329,7 +329,7 @@ shutdown_make(struct mu_sched *sched, uint32_t node)
             continue;
         }
         mu_action_require(action);
-        mu_explain_follow(sched, action, shutdown, NULL, true);
+        mu_explain_blame_ordering(sched, action, shutdown, NULL, true);
         mu_order_add(
             sched, &(struct mu_ordering){.first = action,
                                          .then = shutdown,
@@ -477,7 +477,7 @@ unfence_require(struct mu_sched *sched, uint32_t node, const char *why)
 
     if (mu_action_has(unfence, MU_FLAG_OPTIONAL)) {
         mu_action_require(unfence);
-        mu_explain_cause(sched, unfence, why);
+        mu_explain_set_cause(sched, unfence, why);
     }
 }
 

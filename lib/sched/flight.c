@@ -212,7 +212,7 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
         action->expected_rc = MU_RC_NOT_RUNNING;
         mu_order_before(sched, action, clone ? clone : resource, MU_VERB_START, MU_ORDER_ORDERED);
     }
-    mu_explain_cause(sched, action, "the operation is already in progress");
+    mu_explain_set_cause(sched, action, "the operation is already in progress");
     if (is_conflicting(verb)) {
         conflicts_order(sched, action);
     }

@@ -174,7 +174,7 @@ migrate_stop_target(struct mu_sched *sched, struct mu_sched_resource *resource,
     uint32_t node = mu_state_find_node(sched, target);
 
     if (node != MU_STATE_NONE) {
-        mu_explain_cause(
+        mu_explain_set_cause(
             sched, mu_action_of(sched, resource, MU_VERB_STOP, node, true),
             "it was migrating to this node when its source node was lost");
     }
@@ -212,10 +212,10 @@ op_pending(struct mu_history *history)
 static struct mu_sched_action *
 failcount_clear(struct mu_history *history, const char *why)
 {
-    struct mu_sched_action *action = mu_change_clear_failcount(
+    struct mu_sched_action *action = mu_change_schedule_failcount_clear(
         history->sched, history->resource, history->node);
 
-    mu_explain_cause(history->sched, action, why);
+    mu_explain_set_cause(history->sched, action, why);
     if (history->resource->traits->reconnect_ms > 0 && history->sched->is_fencing_enabled &&
         history->resource->remote_node != MU_STATE_NONE) {
         mu_fence_before(history->sched, history->resource->remote_node, action);
@@ -234,7 +234,7 @@ parameters_changed(struct mu_history *history)
         task != MU_OP_TASK_PROMOTE && task != MU_OP_TASK_DEMOTE) {
         return false;
     }
-    return mu_change_of(history->sched, history->resource, history->node,
+    return mu_change_classify_params(history->sched, history->resource, history->node,
                         history->op) > MU_CHANGE_UNKNOWN;
 }
 
@@ -289,7 +289,7 @@ failure_is_expired(struct mu_history *history)
         failcount_clear(history, "its reconnect_interval has passed");
     }
     if (!is_expired && op->is_failure && parameters_changed(history)) {
-        mu_explain_changed(history->sched, failcount_clear(history, NULL),
+        mu_explain_blame_param_change(history->sched, failcount_clear(history, NULL),
                            history->node, op);
     }
     if (is_expired && op_is_probe(op) &&
@@ -739,7 +739,7 @@ migrate_read_to_done(struct mu_history *history)
         return;
     }
     if (is_online(&move, move.target) && is_unknown_on(&move, move.target) &&
-        !mu_remote_is_live(history->sched, resource)) {
+        !mu_remote_has_reported_state(history->sched, resource)) {
         return; /* A probe will tell. */
     }
     if (is_active_on_target) {
@@ -947,7 +947,7 @@ op_failed(struct mu_history *history)
     struct mu_sched_resource *banned =
         resource->is_unique ? resource : mu_state_top(resource);
     enum mu_answer answer =
-        mu_failure_answer(sched, resource, history->node, history->op);
+        mu_failure_choose_recovery(sched, resource, history->node, history->op);
 
     if (history->status == MU_OP_STATUS_NOT_INSTALLED) {
         if (answer == MU_ANSWER_IGNORE) {
@@ -1115,7 +1115,7 @@ answer_apply(struct mu_history *history, enum mu_answer answer)
         break;
     case MU_ANSWER_RESET_REMOTE:
         resource->is_failed = true;
-        mu_remote_reset(sched, resource);
+        mu_remote_schedule_fencing(sched, resource);
         if (resource->role > MU_ROLE_STOPPED) {
             (void)mu_action_of(sched, resource, MU_VERB_STOP, history->node, true);
         }
@@ -1248,7 +1248,7 @@ static bool
 is_cut_off(const struct mu_sched *sched, const struct mu_sched_resource *resource,
            const struct mu_sched_node *member)
 {
-    return mu_remote_is_live(sched, resource) && (!mu_state_is_well(member) || member->is_held);
+    return mu_remote_has_reported_state(sched, resource) && (!mu_state_is_well(member) || member->is_held);
 }
 
 static void
@@ -1283,7 +1283,7 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
         op_replay(&history);
     }
     recurring_note(&history);
-    mu_change_note_agent(sched, history.resource, node, known);
+    mu_change_detect_new_agent(sched, history.resource, node, known);
     state_apply(&history);
     target_role_apply(history.resource);
     if (saved_role > history.resource->role) {
@@ -1318,12 +1318,12 @@ nodes_replay(struct mu_sched *sched, uint32_t *order, bool is_last)
         if (node->is_remote) {
             /* A live cluster has the whole history of a connection read before its node. */
             bool is_due = is_last ? sched->is_fencing_enabled || node->is_live
-                                  : !node->is_live && mu_remote_is_ready(sched, node);
+                                  : !node->is_live && mu_remote_can_evaluate_node(sched, node);
 
             if (!is_due || !sched->has_remote) {
                 continue;
             }
-            mu_remote_evaluate(sched, node);
+            mu_remote_evaluate_node(sched, node);
         } else if (!node->is_online && !sched->is_fencing_enabled &&
                    !sched->options->shutdown_lock) {
             continue; /* Without fencing a node that is down runs nothing. */
@@ -1361,7 +1361,7 @@ mu_history_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         order[i] = (uint32_t)(keys[i] & 0xffffff);
     }
-    mu_remote_presume(sched);
+    mu_remote_presume_node_states(sched);
     while (nodes_replay(sched, order, false) && sched->has_remote) {
     }
     (void)nodes_replay(sched, order, true);
@@ -1369,5 +1369,5 @@ mu_history_run(struct mu_sched *sched)
     for (size_t i = 0; i < sched->resources.count; i++) {
         target_role_apply(sched->resources.items[i]);
     }
-    mu_remote_conclude(sched);
+    mu_remote_finalize_node_states(sched);
 }

@@ -145,7 +145,7 @@ static const struct rule {
 
 /* Adds the constraints that the rules define for 'who' (WHO_COUNT of them) when 'facts' hold. */
 static void
-rules_apply(struct mu_sched *sched, struct mu_sched_resource *const *who, uint32_t facts)
+ordering_rules_apply(struct mu_sched *sched, struct mu_sched_resource *const *who, uint32_t facts)
 {
     for (unsigned i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
         const struct rule *rule = &rules[i];
@@ -166,28 +166,28 @@ is_promotable(struct mu_sched_resource *resource)
 }
 
 static void
-primitive_order(struct mu_sched *sched, struct mu_sched_resource *resource)
+primitive_orderings_add(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     struct mu_sched_resource *who[WHO_COUNT] = {[WHOLE] = resource};
     bool has_roles = is_promotable(resource) || resource->role > MU_ROLE_UNPROMOTED;
 
     if (resource->is_managed) {
-        rules_apply(sched, who, PRIMITIVE | (has_roles ? PROMOTABLE : 0));
+        ordering_rules_apply(sched, who, PRIMITIVE | (has_roles ? PROMOTABLE : 0));
         mu_fence_unfence_order(sched, resource);
         mu_place_order(sched, resource);
-        mu_remote_place_constrain(sched, resource);
+        mu_remote_place_add_constraints(sched, resource);
     }
 }
 
 /* Groups hold primitives only. */
 static void
-group_order(struct mu_sched *sched, struct mu_sched_resource *group)
+group_orderings_add(struct mu_sched *sched, struct mu_sched_resource *group)
 {
     struct mu_sched_resource *who[WHO_COUNT] = {[WHOLE] = group};
     uint32_t all = MEMBER | (is_promotable(group) ? PROMOTABLE : 0) |
                    (group->traits->is_unchained ? LOOSE | REST : 0);
 
-    rules_apply(sched, who, GROUP);
+    ordering_rules_apply(sched, who, GROUP);
     for (uint32_t i = 0; i < group->children_count; i++) {
         struct mu_sched_resource *member = group->children[i];
         bool is_active = member->running_on.count > 0;
@@ -200,47 +200,47 @@ group_order(struct mu_sched *sched, struct mu_sched_resource *group)
             facts |= GAP;
         }
         who[PART] = member;
-        primitive_order(sched, member);
-        rules_apply(sched, who, facts);
+        primitive_orderings_add(sched, member);
+        ordering_rules_apply(sched, who, facts);
         who[LAST] = member;
         who[LAST_ACTIVE] = is_active ? member : who[LAST_ACTIVE];
     }
 }
 
 static void
-clone_order(struct mu_sched *sched, struct mu_sched_resource *clone)
+clone_orderings_add(struct mu_sched *sched, struct mu_sched_resource *clone)
 {
     bool is_ordered = clone->traits->is_ordered;
     struct mu_sched_resource *who[WHO_COUNT] = {[WHOLE] = clone};
 
-    rules_apply(sched, who, CLONE | (clone->traits->is_promotable ? PROMOTABLE : 0));
+    ordering_rules_apply(sched, who, CLONE | (clone->traits->is_promotable ? PROMOTABLE : 0));
     if (is_ordered) {
         mu_instance_sort_by_number(clone);
     }
     for (uint32_t i = 0; i < clone->children_count; i++) {
         who[PART] = clone->children[i];
         if (who[PART]->kind == MU_RESOURCE_GROUP) {
-            group_order(sched, who[PART]);
+            group_orderings_add(sched, who[PART]);
         } else {
-            primitive_order(sched, who[PART]);
+            primitive_orderings_add(sched, who[PART]);
         }
-        rules_apply(sched, who, INSTANCE | (is_ordered && i > 0 ? CHAINED : 0));
+        ordering_rules_apply(sched, who, INSTANCE | (is_ordered && i > 0 ? CHAINED : 0));
         who[LAST] = who[PART];
     }
     if (!clone->traits->is_promotable) {
         return;
     }
-    rules_apply(sched, who, ROLES);
+    ordering_rules_apply(sched, who, ROLES);
     for (uint32_t i = 0; i < clone->children_count; i++) {
         who[PART] = clone->children[i];
-        rules_apply(sched, who, ROLE | (is_ordered && i > 0 ? CHAINED : 0));
+        ordering_rules_apply(sched, who, ROLE | (is_ordered && i > 0 ? CHAINED : 0));
         who[LAST] = who[PART];
     }
 }
 
 /* Its addresses, connections and contents get their own orderings as top-level resources. */
 static void
-bundle_order(struct mu_sched *sched, struct mu_sched_resource *bundle)
+bundle_orderings_add(struct mu_sched *sched, struct mu_sched_resource *bundle)
 {
     struct mu_sched_resource *who[WHO_COUNT] = {[WHOLE] = bundle};
 
@@ -249,10 +249,10 @@ bundle_order(struct mu_sched *sched, struct mu_sched_resource *bundle)
 
         who[PART] = replica->container;
         who[LAST] = replica->address;
-        primitive_order(sched, replica->container);
-        rules_apply(sched, who, INSTANCE | ADDRESS);
+        primitive_orderings_add(sched, replica->container);
+        ordering_rules_apply(sched, who, INSTANCE | ADDRESS);
         who[PART] = replica->instance;
-        rules_apply(sched, who, INSIDE);
+        ordering_rules_apply(sched, who, INSIDE);
         if (replica->address) {
             mu_colocate_add(sched, &(struct mu_colocation){.id = bundle->id,
                                                            .dependent = replica->address,
@@ -263,29 +263,30 @@ bundle_order(struct mu_sched *sched, struct mu_sched_resource *bundle)
     }
     who[PART] = bundle->contents;
     if (bundle->contents) {
-        rules_apply(sched, who,
-                    CONTENTS | (bundle->contents->traits->is_promotable ? PROMOTABLE | ROLES : 0));
+        ordering_rules_apply(
+            sched, who,
+            CONTENTS | (bundle->contents->traits->is_promotable ? PROMOTABLE | ROLES : 0));
     }
 }
 
 void
-mu_implied_run(struct mu_sched *sched)
+mu_implied_add_orderings(struct mu_sched *sched)
 {
     for (size_t i = 0; i < sched->top.count; i++) {
         struct mu_sched_resource *resource = sched->top.items[i];
 
         switch (resource->kind) {
         case MU_RESOURCE_PRIMITIVE:
-            primitive_order(sched, resource);
+            primitive_orderings_add(sched, resource);
             break;
         case MU_RESOURCE_GROUP:
-            group_order(sched, resource);
+            group_orderings_add(sched, resource);
             break;
         case MU_RESOURCE_CLONE:
-            clone_order(sched, resource);
+            clone_orderings_add(sched, resource);
             break;
         case MU_RESOURCE_BUNDLE:
-            bundle_order(sched, resource);
+            bundle_orderings_add(sched, resource);
             break;
         }
     }

@@ -10,6 +10,6 @@
 #include "sched/state.h"
 
 /* Adds the implied orderings of all resources. */
-void mu_implied_run(struct mu_sched *sched);
+void mu_implied_add_orderings(struct mu_sched *sched);
 
 #endif /* MU_SCHED_IMPLIED_H */

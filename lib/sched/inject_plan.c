@@ -49,7 +49,7 @@ mu_inject_count_failure(struct mu_arena *arena, struct mu_status_node *node,
 
 /* Numbers that are given out follow all that were. */
 static void
-calls_count(struct simulation *simulation, const struct mu_status_resource *row)
+next_call_id_advance(struct simulation *simulation, const struct mu_status_resource *row)
 {
     for (uint32_t i = 0; i < row->ops_count; i++) {
         if (row->ops[i].call_id >= simulation->next_call_id) {
@@ -59,7 +59,7 @@ calls_count(struct simulation *simulation, const struct mu_status_resource *row)
 }
 
 static void
-rows_read(struct simulation *simulation)
+histories_copy_in(struct simulation *simulation)
 {
     const struct mu_status *old = simulation->snapshot->status;
     uint32_t configured = simulation->snapshot->config->nodes_count;
@@ -85,7 +85,7 @@ rows_read(struct simulation *simulation)
             const struct mu_status_resource *row = &node->resources[k];
 
             *mu_vec_add(simulation->arena, &simulation->nodes[i].items) = *row;
-            calls_count(simulation, row);
+            next_call_id_advance(simulation, row);
         }
     }
     simulation->status = status;
@@ -104,7 +104,7 @@ is_active(const struct mu_status_resource *row)
 /* Old histories number the instances of anonymous clones, in their own way:
  * what is active is meant, once there is any. */
 static struct mu_status_resource *
-row_find(const struct rows *rows, const struct mu_action *action)
+history_find(const struct rows *rows, const struct mu_action *action)
 {
     size_t length = strlen(action->op.resource);
     struct mu_status_resource *found = NULL;
@@ -133,10 +133,10 @@ row_find(const struct rows *rows, const struct mu_action *action)
 
 /* The history of the action's resource on its node; a new one is inserted in id order. */
 static struct mu_status_resource *
-row_get(struct simulation *simulation, const struct mu_action *action)
+history_find_or_add(struct simulation *simulation, const struct mu_action *action)
 {
     struct rows *rows = &simulation->nodes[action->node];
-    struct mu_status_resource *row = row_find(rows, action);
+    struct mu_status_resource *row = history_find(rows, action);
     size_t at = 0;
 
     if (row) {
@@ -154,8 +154,8 @@ row_get(struct simulation *simulation, const struct mu_action *action)
 
 /* A removed resource uses its recorded parameters. */
 static const char *
-digest_of(struct simulation *simulation, const struct mu_action *action, const char *name,
-          int64_t interval_ms)
+action_params_digest(struct simulation *simulation, const struct mu_action *action,
+                     const char *name, int64_t interval_ms)
 {
     return action->primitive == MU_PLAN_NONE
                ? NULL
@@ -165,13 +165,13 @@ digest_of(struct simulation *simulation, const struct mu_action *action, const c
 }
 
 static const char *
-meta_of(const struct mu_action *action, const char *name)
+action_meta_get(const struct mu_action *action, const char *name)
 {
     return mu_pair_find(action->meta, action->meta_count, name);
 }
 
 static void
-row_clear(struct mu_status_resource *row)
+history_clear(struct mu_status_resource *row)
 {
     row->ops_count = 0;
     row->shutdown_lock_ms = 0;
@@ -179,23 +179,23 @@ row_clear(struct mu_status_resource *row)
 
 /* After a reload, the start counts as having used the current parameters. */
 static void
-reloaded_note(struct simulation *simulation, struct mu_status_resource *row,
-              const struct mu_action *action)
+digests_update_after_reload(struct simulation *simulation, struct mu_status_resource *row,
+                            const struct mu_action *action)
 {
     struct mu_status_op *ops =
         mu_arena_copy(simulation->arena, row->ops, row->ops_count * sizeof(*ops));
 
     for (uint32_t i = 0; i < row->ops_count; i++) {
         if (ops[i].key.interval_ms == 0 && !ops[i].is_failure) {
-            ops[i].digest_all = digest_of(simulation, action, "start", 0);
+            ops[i].digest_all = action_params_digest(simulation, action, "start", 0);
         }
     }
     row->ops = ops;
 }
 
 static void
-failure_put(struct simulation *simulation, const struct mu_action *action,
-            const struct mu_status_op *op)
+failcount_increment(struct simulation *simulation, const struct mu_action *action,
+                    const struct mu_status_op *op)
 {
     const struct mu_failcount_failure failure = {.op = op->key,
                                                  .is_start_fatal = action->is_failure_fatal,
@@ -208,8 +208,8 @@ failure_put(struct simulation *simulation, const struct mu_action *action,
 /* Records the result 'rc' as the cluster would. A failure needs no separate entry, because the
  * newest one shows it. */
 static void
-result_put(struct simulation *simulation, struct mu_status_resource *row,
-           const struct mu_action *action, int32_t rc)
+op_result_record(struct simulation *simulation, struct mu_status_resource *row,
+                 const struct mu_action *action, int32_t rc)
 {
     const char *name = action->op.name;
     struct mu_status_op op = {
@@ -220,15 +220,15 @@ result_put(struct simulation *simulation, struct mu_status_resource *row,
         .status = MU_OP_STATUS_DONE,
         .last_change_ms = simulation->snapshot->now_ms,
         .last_run_ms = simulation->snapshot->now_ms,
-        .migrate_source = meta_of(action, "migrate_source"),
-        .migrate_target = meta_of(action, "migrate_target"),
+        .migrate_source = action_meta_get(action, "migrate_source"),
+        .migrate_target = action_meta_get(action, "migrate_target"),
         .on_node = simulation->status->nodes[action->node].name,
         .transition = -1,
     };
     const struct mu_status_mark mark = mu_status_mark(&op);
 
     if (mark.is_reload) {
-        reloaded_note(simulation, row, action);
+        digests_update_after_reload(simulation, row, action);
     }
     if (!mark.is_newest) {
         return;
@@ -240,10 +240,10 @@ result_put(struct simulation *simulation, struct mu_status_resource *row,
     row->provider = action->agent.provider;
     row->type = action->agent.type;
     op.call_id = simulation->next_call_id++;
-    op.digest_all = digest_of(simulation, action, name, action->op.interval_ms);
+    op.digest_all = action_params_digest(simulation, action, name, action->op.interval_ms);
     mu_status_put_op(simulation->arena, row, &op);
     if (mark.is_failure) {
-        failure_put(simulation, action, &op);
+        failcount_increment(simulation, action, &op);
     }
 }
 
@@ -258,7 +258,7 @@ history_prune(struct simulation *simulation, struct mu_status_resource *row,
                                                is_cancel ? action->op.interval_ms : 1};
 
     if (action->task == MU_TASK_DELETE) {
-        row_clear(row);
+        history_clear(row);
     } else if (is_cancel || action->task == MU_TASK_STOP || action->task == MU_TASK_MIGRATE_TO) {
         mu_status_remove_ops(simulation->arena, row, &recurring);
     }
@@ -268,14 +268,15 @@ history_prune(struct simulation *simulation, struct mu_status_resource *row,
 static void
 resource_action_apply(struct simulation *simulation, const struct mu_action *action, bool is_ok)
 {
-    struct mu_status_resource *row = row_get(simulation, action);
+    struct mu_status_resource *row = history_find_or_add(simulation, action);
 
     simulation->status->nodes[action->node].is_seen = true; /* Else its history would not count. */
     if (is_ok) {
         history_prune(simulation, row, action);
     }
     if (action->task != MU_TASK_CANCEL && action->task != MU_TASK_DELETE) {
-        result_put(simulation, row, action, is_ok ? action->expected_rc : MU_INJECT_RC_BROKEN);
+        op_result_record(simulation, row, action,
+                         is_ok ? action->expected_rc : MU_INJECT_RC_BROKEN);
     }
 }
 
@@ -302,11 +303,11 @@ failures_clear(struct simulation *simulation, const struct mu_action *action)
         const char *name = status->attributes[i - 1].name;
         struct mu_failcount_key key;
 
-        if (mu_failcount_read(name, &key) && mu_failcount_is_of(&key, &any)) {
+        if (mu_failcount_parse_name(name, &key) && mu_failcount_matches_op(&key, &any)) {
             mu_inject_set_attribute(simulation->arena, status, name, NULL);
         }
     }
-    mu_status_remove_ops(simulation->arena, row_get(simulation, action), &failures);
+    mu_status_remove_ops(simulation->arena, history_find_or_add(simulation, action), &failures);
 }
 
 /* Applies a status change that involves no agent. */
@@ -318,7 +319,7 @@ node_action_apply(struct simulation *simulation, const struct mu_action *action)
     } else if (action->task == MU_TASK_CLEAR_FAILCOUNT) {
         failures_clear(simulation, action);
     } else if (action->task == MU_TASK_DELETE || action->task == MU_TASK_LRM_DELETE) {
-        row_clear(row_get(simulation, action));
+        history_clear(history_find_or_add(simulation, action));
     }
 }
 
@@ -389,7 +390,7 @@ container_action_apply(struct simulation *simulation, const struct mu_action *ac
         return;
     }
     for (uint32_t i = 0; i < simulation->status->nodes_count; i++) {
-        const struct mu_status_resource *row = row_find(&simulation->nodes[i], action);
+        const struct mu_status_resource *row = history_find(&simulation->nodes[i], action);
 
         if (row && is_active(row)) {
             return;
@@ -431,7 +432,7 @@ action_apply(struct simulation *simulation, const struct mu_action *action)
 /* Operations that were pending before the plan, and were not repeated, succeed. Recurring
  * operations stay pending. */
 static void
-pending_end(struct simulation *simulation, struct mu_status_resource *row)
+pending_ops_complete(struct simulation *simulation, struct mu_status_resource *row)
 {
     struct mu_status_op *ops =
         mu_arena_copy(simulation->arena, row->ops, row->ops_count * sizeof(*ops));
@@ -457,7 +458,7 @@ pending_end(struct simulation *simulation, struct mu_status_resource *row)
 }
 
 static void
-rows_write(struct simulation *simulation)
+histories_store(struct simulation *simulation)
 {
     for (uint32_t i = 0; i < simulation->status->nodes_count; i++) {
         const struct rows *rows = &simulation->nodes[i];
@@ -468,7 +469,7 @@ rows_write(struct simulation *simulation)
         for (size_t k = 0; k < rows->items.count; k++) {
             struct mu_status_resource *row = &rows->items.items[k];
 
-            pending_end(simulation, row);
+            pending_ops_complete(simulation, row);
             if (row->ops_count > 0 || row->shutdown_lock_ms != 0) {
                 resources[count++] = *row;
             }
@@ -491,7 +492,7 @@ mu_inject_plan_with_failure(struct mu_arena *arena, const struct mu_snapshot *sn
     struct mu_snapshot *after = mu_arena_new(arena, struct mu_snapshot, 1);
     bool is_moving = true;
 
-    rows_read(&simulation);
+    histories_copy_in(&simulation);
     /* The plan has no cycle, so each pass does at least one action. */
     while (is_moving) {
         is_moving = false;
@@ -513,7 +514,7 @@ mu_inject_plan_with_failure(struct mu_arena *arena, const struct mu_snapshot *sn
         plan->actions[failed].kind == MU_ACTION_RESOURCE) {
         resource_action_apply(&simulation, &plan->actions[failed], false);
     }
-    rows_write(&simulation);
+    histories_store(&simulation);
     *after = *snapshot;
     after->status = simulation.status;
     return after;

@@ -386,7 +386,7 @@ replica_has_role(const struct mu_sched_resource *container, const struct mu_colo
 {
     return colocation->primary_role == MU_ROLE_UNKNOWN ||
            (colocation->primary_role == MU_ROLE_PROMOTED) ==
-               (mu_bundle_role_holder(container)->next_role == MU_ROLE_PROMOTED);
+               (mu_bundle_role_resource(container)->next_role == MU_ROLE_PROMOTED);
 }
 
 /* Only where the clone will have instances. */

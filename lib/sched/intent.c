@@ -24,7 +24,7 @@ mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive, uint
 }
 
 bool
-mu_intent_has_copies(const struct mu_config *config, uint32_t resource)
+mu_intent_is_multi_instance(const struct mu_config *config, uint32_t resource)
 {
     const struct mu_config_resource *top =
         &config->resources[mu_config_outermost(config, resource)];
@@ -57,7 +57,7 @@ placements_collect(const struct mu_override *override, const struct mu_snapshot 
         if (one->node == MU_PLAN_NONE || one->role <= MU_ROLE_STOPPED) {
             continue;
         }
-        host = mu_intent_host(snapshot, plan->before, plan->before_count, one);
+        host = mu_intent_find_host_node(snapshot, plan->before, plan->before_count, one);
         if (override->node &&
             mu_text_casecmp(snapshot->status->nodes[host].name, override->node) != 0) {
             places.is_elsewhere = true;
@@ -77,11 +77,11 @@ placements_collect(const struct mu_override *override, const struct mu_snapshot 
 
 /* Copies of a clone are on other nodes as well. */
 static bool
-may_be_everywhere(const struct mu_config *config, uint32_t resource)
+may_run_on_several_nodes(const struct mu_config *config, uint32_t resource)
 {
     return config->resources[resource].kind == MU_RESOURCE_CLONE ||
            (mu_config_bundle_of(config, resource) != MU_CONFIG_NONE &&
-            mu_intent_has_copies(config, resource));
+            mu_intent_is_multi_instance(config, resource));
 }
 
 bool
@@ -101,12 +101,12 @@ mu_intent_is_met(const struct mu_override *override, const struct mu_snapshot *s
         return !places.is_there && !places.is_elsewhere;
     }
     return places.is_there &&
-           (!places.is_elsewhere || may_be_everywhere(snapshot->config, override->resource));
+           (!places.is_elsewhere || may_run_on_several_nodes(snapshot->config, override->resource));
 }
 
 bool
-mu_intent_is_lasting(struct mu_arena *arena, const struct mu_override *override,
-                     const struct mu_snapshot *snapshot)
+mu_intent_is_move_stable(struct mu_arena *arena, const struct mu_override *override,
+                         const struct mu_snapshot *snapshot)
 {
     struct mu_config config = *snapshot->config;
     struct mu_snapshot without = *snapshot;

@@ -20,8 +20,8 @@ bool mu_intent_is_met(const struct mu_override *override, const struct mu_snapsh
 
 /* Returns whether a completed move is stable: without its constraint, its resource would have no
  * actions. */
-bool mu_intent_is_lasting(struct mu_arena *arena, const struct mu_override *override,
-                          const struct mu_snapshot *snapshot);
+bool mu_intent_is_move_stable(struct mu_arena *arena, const struct mu_override *override,
+                              const struct mu_snapshot *snapshot);
 
 /* Returns whether the primitive at index 'primitive' is the resource at index
  * 'resource' or in it. */
@@ -29,10 +29,11 @@ bool mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive,
 
 /* Returns the node of 'one', which is among the placements 'all'; for a part of a bundle, the node
  * of its container. */
-uint32_t mu_intent_host(const struct mu_snapshot *snapshot, const struct mu_plan_placement *all,
-                        uint32_t count, const struct mu_plan_placement *one);
+uint32_t mu_intent_find_host_node(const struct mu_snapshot *snapshot,
+                                  const struct mu_plan_placement *all, uint32_t count,
+                                  const struct mu_plan_placement *one);
 
 /* Returns whether 'resource' is, or is in, a clone or a bundle of several replicas. */
-bool mu_intent_has_copies(const struct mu_config *config, uint32_t resource);
+bool mu_intent_is_multi_instance(const struct mu_config *config, uint32_t resource);
 
 #endif /* MU_SCHED_INTENT_H */

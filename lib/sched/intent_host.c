@@ -5,8 +5,8 @@
 #include "sched/intent.h"
 
 uint32_t
-mu_intent_host(const struct mu_snapshot *snapshot, const struct mu_plan_placement *all,
-               uint32_t count, const struct mu_plan_placement *one)
+mu_intent_find_host_node(const struct mu_snapshot *snapshot, const struct mu_plan_placement *all,
+                         uint32_t count, const struct mu_plan_placement *one)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_config_node *node;

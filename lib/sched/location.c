@@ -397,7 +397,7 @@ static bool
 may_wait(struct mu_sched_resource *resource)
 {
     return resource->kind == MU_RESOURCE_PRIMITIVE &&
-           !resource->is_fence_device && !mu_remote_is_of_machine(resource) &&
+           !resource->is_fence_device && !mu_remote_is_machine_connection(resource) &&
            !mu_state_clone_of(resource) && !resource->bundle;
 }
 
@@ -410,7 +410,7 @@ end(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
         mu_action_new(sched, resource, mu_key(MU_VERB_LRM_DELETE), node);
 
     action->kind = MU_ACTION_NODE;
-    mu_explain_cause(sched, action, why);
+    mu_explain_set_cause(sched, action, why);
 }
 
 /* What runs on one node only, which is about to leave, is to wait for it. A
@@ -520,7 +520,7 @@ static void
 location_note(struct mu_sched *sched, struct mu_sched_resource *resource,
               const struct mu_location *location)
 {
-    mu_explain_note(sched, resource,
+    mu_explain_add_reason(sched, resource,
                     &(struct mu_plan_reason){.kind = location->kind,
                                              .is_promotion = location->role == MU_ROLE_PROMOTED,
                                              .scores = location->scores,
@@ -643,7 +643,7 @@ threshold_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
 static void
 discovery_apply(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
-    int32_t *bans = mu_explain_before(sched, resource->scores);
+    int32_t *bans = mu_explain_save_scores(sched, resource->scores);
 
     for (uint32_t i = 0; i < resource->children_count; i++) {
         discovery_apply(sched, resource->children[i]);
@@ -660,7 +660,7 @@ discovery_apply(struct mu_sched *sched, struct mu_sched_resource *resource)
             bans[node] = is_banned ? -MU_SCORE_INFINITY : MU_SCORE_ABSENT;
         }
     }
-    mu_explain_note(sched, resource,
+    mu_explain_add_reason(sched, resource,
                     &(struct mu_plan_reason){
                         .kind = MU_REASON_EXCLUSIVE, .node = MU_PLAN_NONE, .scores = bans});
 }
@@ -889,7 +889,7 @@ mu_location_require_ticket(struct mu_sched *sched,
         for (uint32_t node = 0; node < sched->nodes_count; node++) {
             scores[node] = -MU_SCORE_INFINITY;
         }
-        mu_explain_note(
+        mu_explain_add_reason(
             sched, clone,
             &(struct mu_plan_reason){.kind = MU_REASON_TICKET,
                                      .is_promotion = true,

@@ -20,7 +20,7 @@ mu_migrate_abort_dangling(struct mu_sched *sched,
         }
         stop = mu_action_of(sched, resource, MU_VERB_STOP, i, true);
         stop->flags |= MU_FLAG_DANGLING;
-        mu_explain_cause(sched, stop, "it has migrated to another node");
+        mu_explain_set_cause(sched, stop, "it has migrated to another node");
         if (sched->options->remove_after_stop) {
             mu_recurring_delete_history(sched, resource, i, true);
         }
@@ -56,7 +56,7 @@ mu_migrate_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     from->migrate_source = current;
     from->migrate_target = resource->assigned;
     if (is_going_on) {
-        mu_explain_cause(sched, from,
+        mu_explain_set_cause(sched, from,
                          "its live migration to this node is in "
                          "progress");
         /* What has arrived there by now is stopped only if it has to be started
@@ -76,8 +76,8 @@ mu_migrate_act(struct mu_sched *sched, struct mu_sched_resource *resource,
         to->flags |= MU_FLAG_MIGRATABLE;
         to->migrate_source = current;
         to->migrate_target = resource->assigned;
-        mu_explain_place(sched, to);
-        mu_explain_follow(sched, from, to, NULL, false);
+        mu_explain_blame_placement(sched, to);
+        mu_explain_blame_ordering(sched, from, to, NULL, false);
         mu_order_ends(sched, mu_order_end(resource, MU_VERB_MONITOR),
                       mu_order_end(resource, MU_VERB_MIGRATE_TO),
                       MU_ORDER_ORDERED);

@@ -801,7 +801,7 @@ notify(const struct mu_news *news, struct mu_sched_resource *resource,
         action->priority = MU_SCORE_INFINITY;
     }
     news_tell(news, action, data->verb, is_post);
-    mu_explain_follow(sched, action,
+    mu_explain_blame_ordering(sched, action,
                       mu_action_find(mu_state_top(resource), mu_key(data->verb),
                                      MU_STATE_NONE),
                       NULL, !is_post);
@@ -944,7 +944,7 @@ earlier_take(struct mu_sched *sched, struct hearing *hearing)
     action->in_flight = notice->op_id;
     action->flags |= MU_FLAG_CAN_FAIL;
     action->priority = notice->is_post ? MU_SCORE_INFINITY : 0;
-    mu_explain_cause(sched, action,
+    mu_explain_set_cause(sched, action,
                      notice->op_id ? "the operation is already in progress"
                                    : "a notification of a completed action is "
                                      "outstanding");

@@ -34,7 +34,7 @@ is_unrunnable(const struct mu_sched_action *action)
 }
 
 static bool
-is_redefined(const struct mu_sched *sched, const struct mu_sched_action *action)
+has_definition_changed(const struct mu_sched *sched, const struct mu_sched_action *action)
 {
     for (size_t i = 0; i < sched->changed.count; i++) {
         const struct mu_sched_action *changed = sched->changed.items[i].action;
@@ -50,8 +50,8 @@ is_redefined(const struct mu_sched *sched, const struct mu_sched_action *action)
 /* Returns whether 'other' is an action of another resource, and notes it if so.
  */
 static bool
-other_note(const struct mu_sched_action *action, const struct mu_sched_action *other,
-           struct mu_plan_change *change)
+causing_resource_record(const struct mu_sched_action *action, const struct mu_sched_action *other,
+                        struct mu_plan_change *change)
 {
     if (!other || !other->resource || other->resource == action->resource) {
         return false;
@@ -62,8 +62,8 @@ other_note(const struct mu_sched_action *action, const struct mu_sched_action *o
 }
 
 static enum mu_outline_cause
-cause_of(const struct mu_sched *sched, const struct mu_sched_action *action,
-         struct mu_plan_change *change)
+change_cause_find(const struct mu_sched *sched, const struct mu_sched_action *action,
+                  struct mu_plan_change *change)
 {
     if (!action) {
         return MU_CAUSE_NONE;
@@ -76,13 +76,13 @@ cause_of(const struct mu_sched *sched, const struct mu_sched_action *action,
     if (action->verb == MU_VERB_STOP && action->resource->assigned == MU_STATE_NONE) {
         return MU_CAUSE_NO_NODE;
     }
-    if (is_redefined(sched, action)) {
+    if (has_definition_changed(sched, action)) {
         return MU_CAUSE_DEFINITION;
     }
-    if (other_note(action, action->because, change)) {
+    if (causing_resource_record(action, action->because, change)) {
         return MU_CAUSE_REQUIRED;
     }
-    if (is_unrunnable(action) && other_note(action, action->blocker, change)) {
+    if (is_unrunnable(action) && causing_resource_record(action, action->blocker, change)) {
         return action->is_blocked_together ? MU_CAUSE_COLOCATION : MU_CAUSE_UNRUNNABLE;
     }
     return MU_CAUSE_NONE;
@@ -103,7 +103,7 @@ change_add(struct outline *outline, const struct subject *subject, enum mu_outli
                                       .from = subject->current,
                                       .to = subject->next,
                                       .is_blocked = is_unrunnable(action)};
-    change->cause = cause_of(outline->sched, action, change);
+    change->cause = change_cause_find(outline->sched, action, change);
     return change;
 }
 
@@ -119,7 +119,7 @@ stop_add(struct outline *outline, const struct subject *subject, uint32_t node)
     change->from = node;
     change->to = MU_PLAN_NONE;
     if (change->cause == MU_CAUSE_NONE) {
-        change->cause = cause_of(outline->sched, subject->start, change);
+        change->cause = change_cause_find(outline->sched, subject->start, change);
     }
 }
 
@@ -131,7 +131,7 @@ is_moving(const struct subject *subject)
 }
 
 static void
-same_role_add(struct outline *outline, const struct subject *subject)
+same_role_change_add(struct outline *outline, const struct subject *subject)
 {
     const struct mu_sched_resource *resource = subject->resource;
     const struct mu_sched_action *arrival =
@@ -158,7 +158,7 @@ same_role_add(struct outline *outline, const struct subject *subject)
 }
 
 static void
-new_role_add(struct outline *outline, const struct subject *subject)
+role_change_add(struct outline *outline, const struct subject *subject)
 {
     const struct mu_sched_resource *resource = subject->resource;
 
@@ -186,7 +186,7 @@ new_role_add(struct outline *outline, const struct subject *subject)
 }
 
 static void
-primitive_add(struct outline *outline, const struct mu_sched_resource *resource)
+primitive_changes_add(struct outline *outline, const struct mu_sched_resource *resource)
 {
     uint32_t next = resource->assigned;
     struct subject subject = {
@@ -203,15 +203,15 @@ primitive_add(struct outline *outline, const struct mu_sched_resource *resource)
     }
     subject.stop = mu_action_find(resource, mu_key(MU_VERB_STOP), subject.current);
     if (resource->role != resource->next_role) {
-        new_role_add(outline, &subject);
+        role_change_add(outline, &subject);
     } else if (next != MU_STATE_NONE) {
-        same_role_add(outline, &subject);
+        same_role_change_add(outline, &subject);
     }
 }
 
 /* Numbers the actions at one place of 'newest', the newest first. */
 static void
-actions_list(struct outline *outline, size_t place)
+actions_number(struct outline *outline, size_t place)
 {
     for (const struct mu_sched_action *action = outline->newest[place]; action;
          action = outline->older[action->plan_id]) {
@@ -224,25 +224,25 @@ actions_list(struct outline *outline, size_t place)
 /* The actions of a group come before those of its members, those of a clone
  * after those of its instances. */
 static void
-resource_add(struct outline *outline, const struct mu_sched_resource *resource)
+resource_changes_add(struct outline *outline, const struct mu_sched_resource *resource)
 {
     bool is_clone = mu_state_is_clone(resource);
 
     for (uint32_t i = 0; is_clone && i < resource->children_count; i++) {
-        resource_add(outline, resource->children[i]);
+        resource_changes_add(outline, resource->children[i]);
     }
-    actions_list(outline, resource->index);
+    actions_number(outline, resource->index);
     for (uint32_t i = 0; !is_clone && i < resource->children_count; i++) {
-        resource_add(outline, resource->children[i]);
+        resource_changes_add(outline, resource->children[i]);
     }
     if (resource->kind == MU_RESOURCE_PRIMITIVE) {
-        primitive_add(outline, resource);
+        primitive_changes_add(outline, resource);
     }
 }
 
 void
-mu_outline_note_scores(struct mu_sched *sched, const struct mu_sched_resource *resource,
-                       enum mu_score_kind kind)
+mu_outline_record_scores(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                         enum mu_score_kind kind)
 {
     if (!(sched->flags & MU_SCHED_OUTLINE) || resource->is_removed) {
         return;
@@ -254,14 +254,14 @@ mu_outline_note_scores(struct mu_sched *sched, const struct mu_sched_resource *r
         }
     }
     for (uint32_t i = 0; i < resource->children_count; i++) {
-        mu_outline_note_scores(sched, resource->children[i], kind);
+        mu_outline_record_scores(sched, resource->children[i], kind);
     }
 }
 
 /* NOLINTEND(misc-no-recursion) */
 
 void
-mu_outline_note_assigned(struct mu_sched *sched, const struct mu_sched_resource *resource)
+mu_outline_record_assignment(struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     if ((sched->flags & MU_SCHED_OUTLINE) && resource->assigned != MU_STATE_NONE) {
         *mu_vec_add(sched->arena, &sched->scores) =
@@ -273,7 +273,7 @@ mu_outline_note_assigned(struct mu_sched *sched, const struct mu_sched_resource 
 }
 
 void
-mu_outline_make(struct mu_sched *sched, struct mu_action *actions, struct mu_plan *plan)
+mu_outline_list_changes(struct mu_sched *sched, struct mu_action *actions, struct mu_plan *plan)
 {
     size_t last = sched->resources.count;
     struct outline outline = {
@@ -293,9 +293,9 @@ mu_outline_make(struct mu_sched *sched, struct mu_action *actions, struct mu_pla
         }
     }
     for (size_t i = 0; i < sched->top.count; i++) {
-        resource_add(&outline, sched->top.items[i]);
+        resource_changes_add(&outline, sched->top.items[i]);
     }
-    actions_list(&outline, last);
+    actions_number(&outline, last);
     plan->changes = outline.changes.items;
     plan->changes_count = (uint32_t)outline.changes.count;
 }

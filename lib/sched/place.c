@@ -116,7 +116,7 @@ dependent_bind(struct mu_sched *sched, struct mu_sched_resource *resource,
                               sched->nodes_count * sizeof(*saved));
     }
     (void)mu_place_assign(sched, primary, MU_STATE_NONE, stops_if_nowhere);
-    before = mu_explain_before(sched, resource->scores);
+    before = mu_explain_save_scores(sched, resource->scores);
     was_unassigned = resource->is_unassigned;
     mu_colocate_apply(sched, resource, primary, colocation);
     if (saved && !mu_colocate_has_node(sched, resource->scores)) {
@@ -126,9 +126,9 @@ dependent_bind(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (was_unassigned && !resource->is_unassigned) {
         reason.node = MU_STATE_NONE; /* There is none of it to pair with. */
         reason.score = -MU_SCORE_INFINITY;
-        mu_explain_note(sched, resource, &reason);
+        mu_explain_add_reason(sched, resource, &reason);
     } else {
-        mu_explain_change(sched, resource, before, resource->scores, &reason);
+        mu_explain_record_score_change(sched, resource, before, resource->scores, &reason);
     }
 }
 
@@ -412,7 +412,7 @@ choice_note(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     if (best == current && !resource->is_unique) {
         /* Which instance is where makes no difference: there is no next. */
-        mu_explain_choice(sched, resource, MU_CHOICE_STAYS, MU_STATE_NONE);
+        mu_explain_record_node_choice(sched, resource, MU_CHOICE_STAYS, MU_STATE_NONE);
         return;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
@@ -444,7 +444,7 @@ choice_note(struct mu_sched *sched, struct mu_sched_resource *resource,
                                          sched->nodes[next].assigned_count) {
         choice = MU_CHOICE_FEWER;
     }
-    mu_explain_choice(sched, resource, choice, next);
+    mu_explain_record_node_choice(sched, resource, choice, next);
 }
 
 static void
@@ -469,7 +469,7 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
     }
     if (best == MU_STATE_NONE) {
-        mu_explain_choice(sched, resource, MU_CHOICE_NOWHERE, MU_STATE_NONE);
+        mu_explain_record_node_choice(sched, resource, MU_CHOICE_NOWHERE, MU_STATE_NONE);
         (void)mu_assign_node(sched, resource, MU_STATE_NONE, false,
                              stops_if_nowhere);
         return;
@@ -533,33 +533,33 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         resource->next_role = resource->role;
     }
     if (resource->remote_node != MU_STATE_NONE) {
-        mu_remote_place_narrow(sched, resource);
+        mu_remote_place_narrow_hosts(sched, resource);
     }
     scores_note(sched, resource);
     if (sched->is_fencing_enabled && !sched->has_fence_device &&
-        !(mu_remote_is_live(sched, resource) && !resource->container)) {
+        !(mu_remote_has_reported_state(sched, resource) && !resource->container)) {
         resource->is_managed = false; /* Nothing is safe to start. */
     }
     if (!resource->is_managed) {
         resource->next_role = resource->role;
-        mu_explain_choice(sched, resource, MU_CHOICE_KEPT, MU_STATE_NONE);
+        mu_explain_record_node_choice(sched, resource, MU_CHOICE_KEPT, MU_STATE_NONE);
         (void)mu_assign_node(sched, resource,
                              mu_state_current_node(sched, resource), true,
                              stops_if_nowhere);
-    } else if (mu_remote_place_rescue(sched, resource)) {
-        mu_explain_choice(sched, resource, MU_CHOICE_NONE, MU_STATE_NONE);
+    } else if (mu_remote_place_force_assign(sched, resource)) {
+        mu_explain_record_node_choice(sched, resource, MU_CHOICE_NONE, MU_STATE_NONE);
     } else if (sched->options->stop_all_resources) {
-        mu_explain_choice(sched, resource, MU_CHOICE_STOP_ALL, MU_STATE_NONE);
+        mu_explain_record_node_choice(sched, resource, MU_CHOICE_STOP_ALL, MU_STATE_NONE);
         (void)mu_assign_node(sched, resource, MU_STATE_NONE, true,
                              stops_if_nowhere);
     } else if (resource->is_unassigned) {
-        mu_remote_place_open(sched, resource, true);
+        mu_remote_place_allow_awaited(sched, resource, true);
         best_assign(sched, resource, preferred, stops_if_nowhere);
-        mu_remote_place_open(sched, resource, false);
+        mu_remote_place_allow_awaited(sched, resource, false);
     }
-    mu_outline_note_assigned(sched, resource);
+    mu_outline_record_assignment(sched, resource);
     if (resource->remote_node != MU_STATE_NONE) {
-        mu_remote_place_note(sched, resource);
+        mu_remote_place_update_node(sched, resource);
     }
     resource->is_assigning = false;
     return resource->assigned;
@@ -585,7 +585,7 @@ group_assign(struct mu_sched *sched, struct mu_sched_resource *group,
     group->is_assigning = true;
     group->role = group->children[0]->role;
     group->has_loose = false;
-    mu_outline_note_scores(sched, group, MU_SCORE_GROUP);
+    mu_outline_record_scores(sched, group, MU_SCORE_GROUP);
     for (uint32_t i = 0; i < group->children_count; i++) {
         uint32_t node = mu_place_assign(sched, group->children[i], preferred,
                                         stops_if_nowhere);
@@ -631,7 +631,7 @@ mu_place_run(struct mu_sched *sched)
     }
     if (sched->has_remote) {
         struct mu_sched_resource **connections;
-        uint32_t count = mu_remote_place_list(sched, &connections);
+        uint32_t count = mu_remote_place_list_connections(sched, &connections);
 
         for (uint32_t i = 0; i < count; i++) {
             (void)mu_place_assign(sched, connections[i], connections[i]->migrate_target, true);

@@ -54,7 +54,7 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
         resource->discovery ? (enum mu_discovery)resource->discovery[node]
                             : MU_DISCOVERY_ALWAYS;
 
-    if ((resource->container && !resource->is_connection) || mu_remote_is_live(sched, resource)) {
+    if ((resource->container && !resource->is_connection) || mu_remote_has_reported_state(sched, resource)) {
         return false;
     }
     if (resource->is_removed || mu_state_has_node(resource->known, node) ||
@@ -66,7 +66,7 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
         return false;
     }
     return discovery != MU_DISCOVERY_NEVER &&
-           (!sched->nodes[node].is_remote || mu_remote_order_probe(sched, resource, node));
+           (!sched->nodes[node].is_remote || mu_remote_order_should_probe(sched, resource, node));
 }
 
 static bool
@@ -89,7 +89,7 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
             resource->role == MU_ROLE_PROMOTED ? MU_RC_PROMOTED : MU_RC_OK;
     }
     if (sched->annotator) {
-        mu_explain_cause(sched, probe, "its state on this node is unknown");
+        mu_explain_set_cause(sched, probe, "its state on this node is unknown");
     }
     if (!mu_action_has(probe, MU_FLAG_RUNNABLE) &&
         starting->running_on.count == 0) {
@@ -188,14 +188,14 @@ mu_probe_run(struct mu_sched *sched)
 
     /* A live cluster knows where its connections are. */
     for (size_t i = 0; i < sched->top.count; i++) {
-        if (!mu_remote_is_live(sched, sched->top.items[i])) {
+        if (!mu_remote_has_reported_state(sched, sched->top.items[i])) {
             *mu_vec_add(sched->arena, &probed) = sched->top.items[i];
         }
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
-        if (!node->is_online && mu_remote_order_is_failed(sched, node)) {
+        if (!node->is_online && mu_remote_order_is_unrecoverable(sched, node)) {
             mu_node_state_set_unreachable(sched, i);
         }
         if (!node->is_online || node->is_unclean || !node->discovers || node->is_held ||

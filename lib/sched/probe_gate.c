@@ -127,7 +127,7 @@ gates_make(struct gating *gating)
 
 /* What a probe waits for, directly or not, must not wait for a probe. */
 static void
-before_mark(struct gating *gating)
+probe_predecessors_mark(struct gating *gating)
 {
     const struct mu_plan *plan = gating->plan;
     uint32_t *work = mu_arena_new(gating->arena, uint32_t, plan->actions_count + 1);
@@ -159,7 +159,7 @@ full_name(const char *resource, const char *instance)
 
 /* A failure, or a node that must be emptied: that is not a matter of taste. */
 static bool
-is_forced(const struct gating *gating, const struct mu_action *action)
+is_action_unavoidable(const struct gating *gating, const struct mu_action *action)
 {
     const struct mu_plan *plan = gating->plan;
     const struct mu_plan_node *node = &plan->nodes_before[action->node];
@@ -193,7 +193,7 @@ has_restart(const struct gating *gating, const struct mu_action *action)
 }
 
 static uint32_t
-gate_get(struct gating *gating, uint32_t tie)
+gate_action_ensure(struct gating *gating, uint32_t tie)
 {
     uint32_t all = gating->snapshot->config->resources_count;
     MU_VEC(uint32_t) after = {0};
@@ -223,13 +223,14 @@ gate_get(struct gating *gating, uint32_t tie)
 }
 
 static void
-action_order(struct gating *gating, uint32_t index)
+action_order_after_gate(struct gating *gating, uint32_t index)
 {
     struct mu_action *action = &gating->actions[index];
     uint32_t *after = mu_arena_new(gating->arena, uint32_t, action->after_count + 1);
-    bool waits_for_all = !is_forced(gating, action) && has_restart(gating, action);
-    uint32_t gate = gate_get(gating, waits_for_all ? gating->snapshot->config->resources_count
-                                                   : component_find(gating, action->primitive));
+    bool waits_for_all = !is_action_unavoidable(gating, action) && has_restart(gating, action);
+    uint32_t gate =
+        gate_action_ensure(gating, waits_for_all ? gating->snapshot->config->resources_count
+                                                 : component_find(gating, action->primitive));
 
     for (uint32_t i = 0; i < action->after_count; i++) {
         after[i] = action->after[i];
@@ -249,8 +250,8 @@ action_order(struct gating *gating, uint32_t index)
 }
 
 const struct mu_plan *
-mu_probe_gate_order(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    const struct mu_plan *plan)
+mu_probe_gate_defer_actions(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                            const struct mu_plan *plan)
 {
     struct gating gating = {.arena = arena, .snapshot = snapshot, .plan = plan};
     struct mu_plan *gated;
@@ -265,10 +266,10 @@ mu_probe_gate_order(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     components_make(&gating);
     gates_make(&gating);
-    before_mark(&gating);
+    probe_predecessors_mark(&gating);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         if (is_disruptive(snapshot->config, &plan->actions[i]) && !gating.is_before[i]) {
-            action_order(&gating, i);
+            action_order_after_gate(&gating, i);
         }
     }
     gated = mu_arena_new(arena, struct mu_plan, 1);

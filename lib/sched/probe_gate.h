@@ -17,8 +17,8 @@
 
 /* Returns 'plan' with the additional edges, on 'arena'; 'plan' itself when
  * there is nothing to add. The result has no cycle that 'plan' had not. */
-const struct mu_plan *mu_probe_gate_order(struct mu_arena *arena,
-                                          const struct mu_snapshot *snapshot,
-                                          const struct mu_plan *plan);
+const struct mu_plan *mu_probe_gate_defer_actions(struct mu_arena *arena,
+                                                  const struct mu_snapshot *snapshot,
+                                                  const struct mu_plan *plan);
 
 #endif /* MU_SCHED_PROBE_GATE_H */

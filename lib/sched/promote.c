@@ -154,7 +154,7 @@ mu_promote_add_scores(struct mu_sched *sched, struct mu_sched_resource *clone)
             }
         }
         if (has_notes) {
-            mu_explain_note(sched, instance,
+            mu_explain_add_reason(sched, instance,
                             &(struct mu_plan_reason){
                                 .kind = MU_REASON_PROMOTION,
                                 .scores = notes,
@@ -183,7 +183,7 @@ promotion_note(struct mu_sched *sched, struct mu_sched_resource *instance,
     reason.is_promotion = true;
     reason.node = mu_instance_node_of(instance);
     reason.score = score;
-    mu_explain_note(sched, instance, &reason);
+    mu_explain_add_reason(sched, instance, &reason);
 }
 
 /* Why the role is settled before any score counts. */
@@ -273,7 +273,7 @@ colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool
         if (was_placed && mu_instance_node_of(instance) == MU_STATE_NONE) {
             reason.node = MU_STATE_NONE;
             reason.score = -MU_SCORE_INFINITY;
-            mu_explain_note(sched, instance, &reason);
+            mu_explain_add_reason(sched, instance, &reason);
         }
     }
 }
@@ -355,7 +355,7 @@ base_note(const struct casting *casting)
     for (uint32_t i = 0; before && i < sched->nodes_count; i++) {
         before[i] = clone->scores[i] == MU_SCORE_ABSENT ? MU_SCORE_ABSENT : 0;
     }
-    mu_explain_change(sched, clone, before, clone->scores,
+    mu_explain_record_score_change(sched, clone, before, clone->scores,
                       &(struct mu_plan_reason){.kind = MU_REASON_CLONE,
                                                .is_promotion = true,
                                                .other = clone->index});
@@ -389,7 +389,7 @@ wish_merge(const struct casting *casting,
 {
     struct mu_sched *sched = casting->sched;
     bool is_dependent = other == colocation->dependent;
-    int32_t *before = mu_explain_before(sched, casting->scores);
+    int32_t *before = mu_explain_save_scores(sched, casting->scores);
     struct mu_colocate_merge merge = {
         .target = casting->clone,
         .scores = casting->scores,
@@ -400,7 +400,7 @@ wish_merge(const struct casting *casting,
     };
 
     mu_colocate_merge(sched, other, &merge);
-    mu_explain_change(
+    mu_explain_record_score_change(
         sched, casting->clone, before, casting->scores,
         &(struct mu_plan_reason){.kind = MU_REASON_DEPENDENT,
                                  .is_promotion = true,

@@ -124,7 +124,7 @@ action_block(struct mu_sched *sched, struct mu_sched_resource *resource,
     MU_ACTION_FOREACH (action, resource, mu_key(verb), MU_STATE_NONE) {
         if (mu_action_has(action, MU_FLAG_RUNNABLE)) {
             mu_action_clear(action, MU_FLAG_RUNNABLE);
-            mu_explain_block(sched, action, blocker, colocation->id, true);
+            mu_explain_record_blocker(sched, action, blocker, colocation->id, true);
             colocate_block_dependents(sched, action);
             propagate_from(sched, action);
         }
@@ -527,7 +527,7 @@ static struct mu_sched_action *
 paired_find(const struct mu_sched_resource *instance, enum mu_verb verb, uint32_t node,
             bool is_inside)
 {
-    const struct mu_sched_resource *actor = is_inside ? mu_bundle_role_holder(instance) : instance;
+    const struct mu_sched_resource *actor = is_inside ? mu_bundle_role_resource(instance) : instance;
 
     return mu_action_find(actor, mu_key(verb), actor == instance ? node : MU_STATE_NONE);
 }
@@ -554,7 +554,7 @@ pull_interleaved(struct mu_sched *sched, const struct mu_pull *pull)
                 (pull->type &
                  (MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_FIRST_IMPLIES_THEN)) &&
                 mu_assign_node(sched, instance, MU_STATE_NONE, true, true)) {
-                mu_explain_unpaired(sched, instance, pull->first->resource,
+                mu_explain_record_unpaired(sched, instance, pull->first->resource,
                                     pull->source);
                 changed |= CHANGED_THEN;
             }
@@ -620,7 +620,7 @@ one_way_pull(struct mu_sched *sched, const struct mu_pull *pull)
         }
     }
     mu_action_clear(then, MU_FLAG_OPTIONAL | MU_FLAG_RUNNABLE);
-    mu_explain_block(sched, then, pull->first, pull->source, false);
+    mu_explain_record_blocker(sched, then, pull->first, pull->source, false);
 }
 
 /* What 'then' being required, or impossible, means for 'first'. */
@@ -636,7 +636,7 @@ first_pull(struct mu_sched *sched, const struct mu_pull *pull)
             !(pull->flags & MU_FLAG_OPTIONAL) &&
             mu_action_has(first, MU_FLAG_OPTIONAL)) {
             mu_action_require(first);
-            mu_explain_follow(sched, first, then, pull->source, true);
+            mu_explain_blame_ordering(sched, first, then, pull->source, true);
         }
         if ((pull->flags & MU_FLAG_MIGRATABLE) &&
             !mu_action_has(then, MU_FLAG_MIGRATABLE)) {
@@ -648,7 +648,7 @@ first_pull(struct mu_sched *sched, const struct mu_pull *pull)
         (pull->filter & MU_FLAG_OPTIONAL) &&
         !mu_action_has(then, MU_FLAG_OPTIONAL)) {
         mu_action_require(first);
-        mu_explain_follow(sched, first, then, pull->source, true);
+        mu_explain_blame_ordering(sched, first, then, pull->source, true);
         if (mu_action_has(first, MU_FLAG_MIGRATABLE) &&
             !mu_action_has(then, MU_FLAG_MIGRATABLE)) {
             mu_action_clear(first, MU_FLAG_MIGRATABLE);
@@ -685,7 +685,7 @@ restart_pull(struct mu_sched *sched, const struct mu_pull *pull)
         !mu_action_has(then, MU_FLAG_OPTIONAL)) {
         if (mu_action_has(first, MU_FLAG_OPTIONAL)) {
             mu_action_require(first);
-            mu_explain_follow(sched, first, then, pull->source, true);
+            mu_explain_blame_ordering(sched, first, then, pull->source, true);
         }
     }
     if (!mu_action_has(then, MU_FLAG_MIGRATABLE)) {
@@ -704,7 +704,7 @@ restart_block(struct mu_sched *sched, const struct mu_pull *pull)
         !mu_action_has(first, MU_FLAG_OPTIONAL) &&
         !mu_action_has(first, MU_FLAG_RUNNABLE)) {
         mu_action_clear(then, MU_FLAG_RUNNABLE);
-        mu_explain_block(sched, then, first, pull->source, false);
+        mu_explain_record_blocker(sched, then, first, pull->source, false);
     }
 }
 
@@ -727,14 +727,14 @@ pull_apply(struct mu_sched *sched, const struct mu_pull *pull)
         !(pull->flags & MU_FLAG_OPTIONAL) &&
         !mu_action_has(first, MU_FLAG_MIGRATABLE)) {
         mu_action_require(then);
-        mu_explain_follow(sched, then, first, pull->source, false);
+        mu_explain_blame_ordering(sched, then, first, pull->source, false);
     }
     if ((pull->type & MU_ORDER_UNRUNNABLE_BLOCKS) &&
         (pull->filter & MU_FLAG_RUNNABLE) &&
         mu_action_has(then, MU_FLAG_RUNNABLE) &&
         !(pull->flags & MU_FLAG_RUNNABLE)) {
         mu_action_clear(then, MU_FLAG_RUNNABLE | MU_FLAG_MIGRATABLE);
-        mu_explain_block(sched, then, first, pull->source, false);
+        mu_explain_record_blocker(sched, then, first, pull->source, false);
     }
     if (pull->type & MU_ORDER_RESTART) {
         if (!sched->is_blocking_only) {
@@ -1204,7 +1204,7 @@ promotes_block(struct mu_sched *sched, struct mu_sched_resource *resource,
          promote; promote = mu_action_find_next(promote)) {
         if (is_done(promote) && !promote->in_flight) {
             mu_action_clear(promote, MU_FLAG_RUNNABLE);
-            mu_explain_block(sched, promote, blocker, NULL, false);
+            mu_explain_record_blocker(sched, promote, blocker, NULL, false);
             colocate_block_dependents(sched, promote);
             propagate_from(sched, promote);
         }

@@ -131,7 +131,7 @@ inactive_on(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     action = mu_action_get(sched, resource, monitor->key, node, !is_set_up);
     action->expected_rc = MU_RC_NOT_RUNNING;
-    mu_explain_cause(sched, action, "it must remain stopped on this node");
+    mu_explain_set_cause(sched, action, "it must remain stopped on this node");
     if (resource->is_managed) {
         struct mu_sched_action *probe =
             mu_action_find(resource, mu_key(MU_VERB_MONITOR), node);
@@ -161,7 +161,7 @@ inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
         struct mu_sched_action *cancel = mu_recurring_cancel(
             sched, resource, monitor->key, resource->assigned);
 
-        mu_explain_cause(sched, cancel,
+        mu_explain_set_cause(sched, cancel,
                          "the monitor is for the Stopped role, and the "
                          "resource will run on this node");
         if (resource->next_role == MU_ROLE_STARTED ||
@@ -207,7 +207,7 @@ wrong_role_act(struct mu_sched *sched, struct mu_sched_resource *resource,
             after = MU_VERB_STOP;
         }
     }
-    mu_explain_cause(sched, cancel,
+    mu_explain_set_cause(sched, cancel,
                      "the monitor is for a role that the resource is leaving");
     if (after != MU_VERB_NONE) {
         mu_order_before(sched, cancel, resource, after, MU_ORDER_UNRUNNABLE_BLOCKS);
@@ -257,7 +257,7 @@ active_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (resource->next_role == MU_ROLE_PROMOTED) {
         action->expected_rc = MU_RC_PROMOTED;
     }
-    mu_explain_cause(sched, action, "a recurring monitor is configured");
+    mu_explain_set_cause(sched, action, "a recurring monitor is configured");
     if (resource->is_managed) {
         active_order(sched, resource, action);
     }
@@ -325,7 +325,7 @@ mu_recurring_delete_history(struct mu_sched *sched,
     }
     action = mu_action_get(sched, resource, mu_key(MU_VERB_DELETE), node,
                            is_required);
-    mu_explain_cause(sched, action,
+    mu_explain_set_cause(sched, action,
                      "its operation history is no longer needed");
     mu_order_ends(sched, mu_order_end(resource, MU_VERB_STOP),
                   mu_order_end(resource, MU_VERB_DELETE), flags);

@@ -90,7 +90,7 @@ former_container_link(struct mu_sched *sched, struct mu_sched_resource *resource
 }
 
 bool
-mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node *node)
+mu_remote_can_evaluate_node(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
     const struct mu_sched_resource *connection = node->connection;
 
@@ -141,7 +141,7 @@ derived_state_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
 }
 
 static void
-node_hold(struct mu_sched_node *node)
+node_mark_held(struct mu_sched_node *node)
 {
     node->is_online = true;
     node->is_held = true;
@@ -185,7 +185,7 @@ reported_state_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
     } else if (state == MU_REMOTE_STATE_ONLINE) {
         node->is_online = true;
     } else {
-        node_hold(node);
+        node_mark_held(node);
     }
     if (!container && mu_node_state_is_to_end(sched, node->index)) {
         node->is_held = false;
@@ -212,7 +212,7 @@ online_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
 }
 
 void
-mu_remote_presume(struct mu_sched *sched)
+mu_remote_presume_node_states(struct mu_sched *sched)
 {
     for (uint32_t i = 0; sched->has_remote && i < sched->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
@@ -226,7 +226,7 @@ mu_remote_presume(struct mu_sched *sched)
 
 /* A removed connection that is lost has no history. */
 static void
-orphan_link(struct mu_sched *sched, const struct mu_sched_node *node)
+orphan_connection_link(struct mu_sched *sched, const struct mu_sched_node *node)
 {
     const struct mu_status_resource known = {
         .id = node->name, .class_name = "ocf", .provider = "pacemaker", .type = "remote"};
@@ -237,11 +237,11 @@ orphan_link(struct mu_sched *sched, const struct mu_sched_node *node)
 }
 
 void
-mu_remote_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
+mu_remote_evaluate_node(struct mu_sched *sched, struct mu_sched_node *node)
 {
     bool is_leaving;
 
-    orphan_link(sched, node);
+    orphan_connection_link(sched, node);
     is_leaving = node->is_shutting_down;
     if (node->connection && !node->is_live) {
         former_container_link(sched, node->connection);
@@ -259,7 +259,7 @@ mu_remote_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
 }
 
 void
-mu_remote_reset(struct mu_sched *sched, struct mu_sched_resource *connection)
+mu_remote_schedule_fencing(struct mu_sched *sched, struct mu_sched_resource *connection)
 {
     if (sched->is_fencing_enabled && !sched->nodes[connection->remote_node].status->is_fenced) {
         mu_node_state_set_unreachable(sched, connection->remote_node);
@@ -290,7 +290,7 @@ former_guest_evaluate(struct mu_sched *sched, const struct mu_sched_resource *co
 /* The lease of a node ends without a connection, and what runs there goes unwatched: so it is
  * restored even while nothing is managed. */
 static void
-live_conclude(struct mu_sched_node *node)
+live_connection_finalize(struct mu_sched_node *node)
 {
     struct mu_sched_resource *connection = node->connection;
 
@@ -303,7 +303,7 @@ live_conclude(struct mu_sched_node *node)
 }
 
 static void
-node_conclude(struct mu_sched *sched, struct mu_sched_node *node)
+node_state_finalize(struct mu_sched *sched, struct mu_sched_node *node)
 {
     struct mu_sched_resource *connection = node->connection;
 
@@ -316,7 +316,7 @@ node_conclude(struct mu_sched *sched, struct mu_sched_node *node)
         online_evaluate(sched, node);
     }
     if (connection && node->is_live) {
-        live_conclude(node);
+        live_connection_finalize(node);
     }
     node->was_online = node->is_online;
     node->was_unclean = node->is_unclean;
@@ -355,7 +355,7 @@ stale_attributes_clear(struct mu_sched *sched)
 /* Returns where 'container' is to be stopped for a failure inside it, or NONE. Without a history
  * it is presumed to be where the failure was. */
 static uint32_t
-restart_host(const struct mu_sched *sched, const struct mu_sched_resource *container)
+container_stop_node(const struct mu_sched *sched, const struct mu_sched_resource *container)
 {
     if (container->running_on.count > 0) {
         return mu_state_current_node(sched, container);
@@ -364,8 +364,9 @@ restart_host(const struct mu_sched *sched, const struct mu_sched_resource *conta
         const struct mu_sched_resource *inner = container->launched.items[i];
         uint32_t host = mu_state_current_node(sched, inner);
 
-        if (inner->is_failed && !mu_remote_is_live(sched, inner) && host != MU_STATE_NONE &&
-            !sched->nodes[host].is_remote && !mu_state_has_node(container->known, host)) {
+        if (inner->is_failed && !mu_remote_has_reported_state(sched, inner) &&
+            host != MU_STATE_NONE && !sched->nodes[host].is_remote &&
+            !mu_state_has_node(container->known, host)) {
             return host;
         }
     }
@@ -373,7 +374,7 @@ restart_host(const struct mu_sched *sched, const struct mu_sched_resource *conta
 }
 
 void
-mu_remote_conclude(struct mu_sched *sched)
+mu_remote_finalize_node_states(struct mu_sched *sched)
 {
     for (size_t i = 0; sched->has_removed && i < sched->resources.count; i++) {
         struct mu_sched_resource *resource = sched->resources.items[i];
@@ -387,16 +388,17 @@ mu_remote_conclude(struct mu_sched *sched)
     stale_attributes_clear(sched);
     for (size_t i = 0; i < sched->resources.count; i++) {
         struct mu_sched_resource *container = sched->resources.items[i];
-        uint32_t host = container->must_restart ? restart_host(sched, container) : MU_STATE_NONE;
+        uint32_t host =
+            container->must_restart ? container_stop_node(sched, container) : MU_STATE_NONE;
 
         if (host != MU_STATE_NONE) {
-            mu_explain_cause(sched, mu_action_of(sched, container, MU_VERB_STOP, host, true),
-                             container->is_failed ? NULL : "a resource in it has failed");
+            mu_explain_set_cause(sched, mu_action_of(sched, container, MU_VERB_STOP, host, true),
+                                 container->is_failed ? NULL : "a resource in it has failed");
         }
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (sched->nodes[i].is_remote) {
-            node_conclude(sched, &sched->nodes[i]);
+            node_state_finalize(sched, &sched->nodes[i]);
         }
     }
 }

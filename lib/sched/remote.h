@@ -20,38 +20,39 @@ void mu_remote_link_removed(struct mu_sched *sched, struct mu_sched_resource *re
                             const struct mu_status_resource *known);
 
 /* Returns whether enough is known of its connection to evaluate 'node'. */
-bool mu_remote_is_ready(const struct mu_sched *sched, const struct mu_sched_node *node);
+bool mu_remote_can_evaluate_node(const struct mu_sched *sched, const struct mu_sched_node *node);
 
 /* Takes the nodes of a live cluster as they are stated until they are evaluated, because the
  * history of another node can name one as the target of a live migration. */
-void mu_remote_presume(struct mu_sched *sched);
+void mu_remote_presume_node_states(struct mu_sched *sched);
 
 /* Sets the flags of 'node', before its history is read. */
-void mu_remote_evaluate(struct mu_sched *sched, struct mu_sched_node *node);
+void mu_remote_evaluate_node(struct mu_sched *sched, struct mu_sched_node *node);
 
 /* Draws the conclusions from all histories. */
-void mu_remote_conclude(struct mu_sched *sched);
+void mu_remote_finalize_node_states(struct mu_sched *sched);
 
 /* Answers a failure of 'connection' by fencing its node. */
-void mu_remote_reset(struct mu_sched *sched, struct mu_sched_resource *connection);
+void mu_remote_schedule_fencing(struct mu_sched *sched, struct mu_sched_resource *connection);
 
 /* Returns whether 'resource' is the connection to a node whose state the cluster states. */
 static inline bool
-mu_remote_is_live(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+mu_remote_has_reported_state(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     return resource->remote_node != MU_STATE_NONE && sched->nodes[resource->remote_node].is_live;
 }
 
 /* Returns whether 'resource' is the connection to a machine of its own. */
 static inline bool
-mu_remote_is_of_machine(const struct mu_sched_resource *resource)
+mu_remote_is_machine_connection(const struct mu_sched_resource *resource)
 {
     return resource->remote_node != MU_STATE_NONE && !resource->container;
 }
 
 /* Returns whether 'resource' is the connection to a replica of a bundle. */
 static inline bool
-mu_remote_is_of_replica(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+mu_remote_is_replica_connection(const struct mu_sched *sched,
+                                const struct mu_sched_resource *resource)
 {
     const struct mu_config_node *config =
         resource->remote_node == MU_STATE_NONE ? NULL : sched->nodes[resource->remote_node].config;

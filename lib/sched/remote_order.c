@@ -45,21 +45,21 @@ reachability_of(const struct mu_sched *sched, const struct mu_sched_node *node)
 }
 
 bool
-mu_remote_order_is_failed(const struct mu_sched *sched, const struct mu_sched_node *node)
+mu_remote_order_is_unrecoverable(const struct mu_sched *sched, const struct mu_sched_node *node)
 {
     return node->connection && !node->is_guest && reachability_of(sched, node) == REACH_FAILED;
 }
 
 static void
-after_start(struct mu_sched *sched, struct mu_sched_resource *resource,
-            struct mu_sched_action *action, uint32_t flags)
+order_after_start(struct mu_sched *sched, struct mu_sched_resource *resource,
+                  struct mu_sched_action *action, uint32_t flags)
 {
     mu_order_after(sched, action, resource, MU_VERB_START, MU_ORDER_UNRUNNABLE_BLOCKS | flags);
 }
 
 /* Both halves of a live migration need the connection that a stop would use. */
 static enum mu_verb
-verb_of(const struct mu_sched_action *action)
+effective_verb(const struct mu_sched_action *action)
 {
     return action->verb == MU_VERB_MIGRATE_TO || action->verb == MU_VERB_MIGRATE_FROM
                ? MU_VERB_STOP
@@ -68,13 +68,13 @@ verb_of(const struct mu_sched_action *action)
 
 /* Pacemaker's monitors end with the connection; those of a live cluster go on. */
 static uint32_t
-recurring_flags(const struct mu_sched_node *node)
+recurring_order_flags(const struct mu_sched_node *node)
 {
     return node->is_live ? 0 : MU_ORDER_FIRST_IMPLIES_THEN;
 }
 
 static void
-machine_stop_order(struct mu_sched *sched, struct mu_sched_action *action, enum reach reach)
+remote_node_stop_order(struct mu_sched *sched, struct mu_sched_action *action, enum reach reach)
 {
     struct mu_sched_resource *connection = sched->nodes[action->node].connection;
 
@@ -83,17 +83,17 @@ machine_stop_order(struct mu_sched *sched, struct mu_sched_action *action, enum 
     } else if (reach == REACH_ALIVE || connection->next_role == MU_ROLE_STOPPED) {
         mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_THEN_IMPLIES_FIRST);
     } else {
-        after_start(sched, connection, action, 0);
+        order_after_start(sched, connection, action, 0);
     }
 }
 
 static void
-machine_order(struct mu_sched *sched, struct mu_sched_action *action)
+remote_node_action_order(struct mu_sched *sched, struct mu_sched_action *action)
 {
     const struct mu_sched_node *node = &sched->nodes[action->node];
     struct mu_sched_resource *connection = node->connection;
     enum reach reach = reachability_of(sched, node);
-    enum mu_verb verb = verb_of(action);
+    enum mu_verb verb = effective_verb(action);
 
     if (node->is_live && !mu_state_is_well(node)) {
         return; /* Its fencing does not depend on its connection. */
@@ -102,23 +102,23 @@ machine_order(struct mu_sched *sched, struct mu_sched_action *action)
         return; /* There may be very many probes, and they outlast a move of the connection. */
     }
     if (verb == MU_VERB_START || verb == MU_VERB_PROMOTE) {
-        after_start(sched, connection, action,
-                    reach == REACH_FAILED ? MU_ORDER_FIRST_IMPLIES_THEN : 0);
+        order_after_start(sched, connection, action,
+                          reach == REACH_FAILED ? MU_ORDER_FIRST_IMPLIES_THEN : 0);
     } else if (verb == MU_VERB_STOP) {
-        machine_stop_order(sched, action, reach);
+        remote_node_stop_order(sched, action, reach);
     } else if (verb == MU_VERB_DEMOTE) {
         if (reach == REACH_RESTING || reach == REACH_UNKNOWN) {
-            after_start(sched, connection, action, 0);
+            order_after_start(sched, connection, action, 0);
         }
     } else if (mu_key_interval_ms(action->key) > 0) {
-        after_start(sched, connection, action, recurring_flags(node));
+        order_after_start(sched, connection, action, recurring_order_flags(node));
     } else if (reach == REACH_STOPPED && connection->running_on.count > 0) {
         mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_UNRUNNABLE_BLOCKS);
     } else {
         if (verb == MU_VERB_MONITOR && reach == REACH_FAILED) {
             mu_node_state_set_unreachable(sched, action->node);
         }
-        after_start(sched, connection, action, 0);
+        order_after_start(sched, connection, action, 0);
     }
 }
 
@@ -130,16 +130,16 @@ is_live_and_up(const struct mu_sched_node *guest)
 }
 
 static void
-guest_order(struct mu_sched *sched, struct mu_sched_action *action)
+guest_action_order(struct mu_sched *sched, struct mu_sched_action *action)
 {
     const struct mu_sched_node *node = &sched->nodes[action->node];
     struct mu_sched_resource *connection = node->connection;
     struct mu_sched_resource *container = connection->container;
-    enum mu_verb verb = verb_of(action);
+    enum mu_verb verb = effective_verb(action);
 
     if (verb == MU_VERB_START || verb == MU_VERB_PROMOTE) {
-        after_start(sched, container, action, MU_ORDER_FIRST_IMPLIES_THEN);
-        after_start(sched, connection, action, 0);
+        order_after_start(sched, container, action, MU_ORDER_FIRST_IMPLIES_THEN);
+        order_after_start(sched, connection, action, 0);
     } else if (verb == MU_VERB_STOP || verb == MU_VERB_DEMOTE) {
         if (!container->is_failed) { /* Else the stop of the container implies it. */
             mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
@@ -151,9 +151,9 @@ guest_order(struct mu_sched *sched, struct mu_sched_action *action)
     } else if (action->key == mu_key(MU_VERB_MONITOR) && is_live_and_up(node)) {
         mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
     } else if (mu_key_interval_ms(action->key) == 0) {
-        after_start(sched, connection, action, 0);
+        order_after_start(sched, connection, action, 0);
     } else if (verb == MU_VERB_MONITOR) {
-        after_start(sched, connection, action, recurring_flags(node));
+        order_after_start(sched, connection, action, recurring_order_flags(node));
     }
 }
 
@@ -208,7 +208,7 @@ reconnect_unblock(const struct mu_sched *sched, struct mu_ordering *ordering)
 }
 
 void
-mu_remote_order_run(struct mu_sched *sched)
+mu_remote_order_add_orderings(struct mu_sched *sched)
 {
     for (size_t i = 0; sched->has_remote && i < sched->orderings.count; i++) {
         reconnect_unblock(sched, &sched->orderings.items[i]);
@@ -231,16 +231,16 @@ mu_remote_order_run(struct mu_sched *sched)
             stops_defer(sched, action);
         }
         if (sched->nodes[action->node].is_guest) {
-            guest_order(sched, action);
+            guest_action_order(sched, action);
         } else {
-            machine_order(sched, action);
+            remote_node_action_order(sched, action);
         }
     }
 }
 
 /* Which actions the container will have is not known yet. */
 static bool
-will_stop(const struct mu_sched_node *guest)
+guest_will_stop(const struct mu_sched_node *guest)
 {
     const struct mu_sched_resource *container = guest->connection->container;
 
@@ -259,11 +259,12 @@ mu_remote_order_may_migrate(const struct mu_sched *sched, uint32_t source, uint3
     if (from->is_live && from->needs_reset) {
         return false;
     }
-    return !to->is_live || !to->is_guest || (is_live_and_up(to) && !will_stop(to));
+    return !to->is_live || !to->is_guest || (is_live_and_up(to) && !guest_will_stop(to));
 }
 
 bool
-mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+mu_remote_order_should_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
+                             uint32_t node)
 {
     const struct mu_sched_node *remote = &sched->nodes[node];
     struct mu_order_end start = mu_order_end(mu_state_top(resource), MU_VERB_START);
@@ -293,7 +294,7 @@ mu_remote_order_probe(struct mu_sched *sched, struct mu_sched_resource *resource
         }
         return false;
     }
-    if (will_stop(remote)) {
+    if (guest_will_stop(remote)) {
         mu_order_ends(sched, mu_order_end(container, MU_VERB_STOP), start, MU_ORDER_ORDERED);
         return false;
     }

@@ -13,48 +13,49 @@
 enum { REPLICA_CONNECTION_SCORE = 10000 };
 
 static void
-members_only(struct mu_sched *sched, struct mu_sched_resource *resource)
+restrict_to_cluster_nodes(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (sched->nodes[i].connection && resource->scores[i] != MU_SCORE_ABSENT) {
             mu_score_set(sched, resource, i, -MU_SCORE_INFINITY, MU_SCORE_TOLD);
         }
     }
-    mu_explain_note(
+    mu_explain_add_reason(
         sched, resource,
         &(struct mu_plan_reason){.kind = MU_REASON_MEMBERS_ONLY, .scores = sched->remote_bans});
 }
 
 static void
-node_only(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+restrict_to_node(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
-    int32_t *before = mu_explain_before(sched, resource->scores);
+    int32_t *before = mu_explain_save_scores(sched, resource->scores);
 
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (i != node && resource->scores[i] != MU_SCORE_ABSENT) {
             mu_score_set(sched, resource, i, -MU_SCORE_INFINITY, MU_SCORE_TOLD);
         }
     }
-    mu_explain_change(sched, resource, before, resource->scores,
-                      &(struct mu_plan_reason){.kind = MU_REASON_CONTAINER, .other_node = node});
+    mu_explain_record_score_change(
+        sched, resource, before, resource->scores,
+        &(struct mu_plan_reason){.kind = MU_REASON_CONTAINER, .other_node = node});
 }
 
 static void
-container_follow(struct mu_sched *sched, struct mu_sched_resource *resource)
+container_constraints_add(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     struct mu_sched_resource *container = resource->container;
-    bool is_of_replica = mu_remote_is_of_replica(sched, resource);
+    bool is_of_replica = mu_remote_is_replica_connection(sched, resource);
     uint32_t node = container->is_connection ? container->remote_node : container->guest_node;
 
     if (resource->is_connection) {
         if (!is_of_replica) {
-            members_only(sched, container);
+            restrict_to_cluster_nodes(sched, container);
         }
         /* A container whose history was cleaned up may turn out to be running. */
         mu_order_ends(sched, mu_order_end(container, MU_VERB_MONITOR),
                       mu_order_end(resource, MU_VERB_STOP), MU_ORDER_ORDERED);
     } else if (node != MU_STATE_NONE) {
-        node_only(sched, resource, node);
+        restrict_to_node(sched, resource, node);
         return;
     }
     mu_order_ends(sched, mu_order_end(container, MU_VERB_START),
@@ -73,7 +74,7 @@ container_follow(struct mu_sched *sched, struct mu_sched_resource *resource)
 }
 
 void
-mu_remote_place_constrain(struct mu_sched *sched, struct mu_sched_resource *resource)
+mu_remote_place_add_constraints(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     if (sched->has_remote && !sched->remote_bans && sched->annotator) {
         sched->remote_bans = mu_explain_new_scores(sched);
@@ -84,16 +85,16 @@ mu_remote_place_constrain(struct mu_sched *sched, struct mu_sched_resource *reso
         }
     }
     if (resource->container) {
-        container_follow(sched, resource);
+        container_constraints_add(sched, resource);
     }
     if (sched->has_remote && (resource->is_connection || resource->is_fence_device)) {
-        members_only(sched, resource);
+        restrict_to_cluster_nodes(sched, resource);
     }
 }
 
 /* A member keeps its connections unless it has a quarter more than its share. */
 static uint32_t
-share_of(const struct mu_sched *sched)
+connections_per_member_max(const struct mu_sched *sched)
 {
     uint32_t members = 0;
     uint32_t connections = 0;
@@ -111,7 +112,7 @@ share_of(const struct mu_sched *sched)
 
 /* Returns the member that has 'connection' or is about to get it, or NONE. */
 static uint32_t
-host_of(const struct mu_sched *sched, const struct mu_sched_resource *connection)
+connection_host(const struct mu_sched *sched, const struct mu_sched_resource *connection)
 {
     return connection->migrate_target != MU_STATE_NONE ? connection->migrate_target
                                                        : mu_state_current_node(sched, connection);
@@ -119,11 +120,13 @@ host_of(const struct mu_sched *sched, const struct mu_sched_resource *connection
 
 /* Returns whether 'connection' is to stay where it is if nothing else favors another member. */
 static bool
-is_settled(const struct mu_sched *sched, const struct mu_sched_resource *connection, uint32_t *room)
+should_connection_stay(const struct mu_sched *sched, const struct mu_sched_resource *connection,
+                       uint32_t *room)
 {
-    uint32_t host = host_of(sched, connection);
+    uint32_t host = connection_host(sched, connection);
 
-    if (host == MU_STATE_NONE || connection->container || !mu_remote_is_live(sched, connection)) {
+    if (host == MU_STATE_NONE || connection->container ||
+        !mu_remote_has_reported_state(sched, connection)) {
         return false;
     }
     if (room[host] > 0) {
@@ -135,12 +138,13 @@ is_settled(const struct mu_sched *sched, const struct mu_sched_resource *connect
 }
 
 uint32_t
-mu_remote_place_list(struct mu_sched *sched, struct mu_sched_resource ***ret_connections)
+mu_remote_place_list_connections(struct mu_sched *sched,
+                                 struct mu_sched_resource ***ret_connections)
 {
     struct mu_sched_resource **list =
         mu_arena_new(sched->arena, struct mu_sched_resource *, sched->top.count + 1);
     uint32_t *room = mu_arena_new(sched->arena, uint32_t, sched->nodes_count + 1);
-    uint32_t share = share_of(sched);
+    uint32_t share = connections_per_member_max(sched);
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
@@ -150,7 +154,8 @@ mu_remote_place_list(struct mu_sched *sched, struct mu_sched_resource ***ret_con
     for (size_t i = 0; i < sched->top.count; i++) {
         struct mu_sched_resource *resource = sched->top.items[i];
 
-        resource->is_settled = resource->is_connection && is_settled(sched, resource, room);
+        resource->is_settled =
+            resource->is_connection && should_connection_stay(sched, resource, room);
         if (resource->is_settled) {
             list[count++] = resource;
         }
@@ -177,13 +182,13 @@ has_other_node(const struct mu_sched *sched, const int32_t *scores, uint32_t nod
 }
 
 void
-mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connection)
+mu_remote_place_narrow_hosts(struct mu_sched *sched, struct mu_sched_resource *connection)
 {
     const struct mu_status_node *status = sched->nodes[connection->remote_node].status;
-    uint32_t host = host_of(sched, connection);
+    uint32_t host = connection_host(sched, connection);
     uint32_t avoided = mu_state_find_node(sched, status->avoid);
 
-    if (!mu_remote_is_live(sched, connection)) {
+    if (!mu_remote_has_reported_state(sched, connection)) {
         return;
     }
     /* The restart of a guest's container ends the delay. */
@@ -205,14 +210,15 @@ mu_remote_place_narrow(struct mu_sched *sched, struct mu_sched_resource *connect
 }
 
 static bool
-is_stranded(const struct mu_sched *sched, const struct mu_sched_resource *connection)
+is_connection_stranded(const struct mu_sched *sched, const struct mu_sched_resource *connection)
 {
     const struct mu_sched_node *node = &sched->nodes[connection->remote_node];
 
     if (node->status->remote_state != MU_REMOTE_STATE_HELD || !node->is_held ||
         node->status->expected == MU_EXPECTED_DOWN || !connection->is_managed ||
         (connection->is_removed && !node->status->is_orphaned) || connection->is_blocked ||
-        (host_of(sched, connection) == MU_STATE_NONE && node->status->is_reconnect_delayed) ||
+        (connection_host(sched, connection) == MU_STATE_NONE &&
+         node->status->is_reconnect_delayed) ||
         (connection->container && connection->container->running_on.count != 1)) {
         return false;
     }
@@ -239,16 +245,17 @@ fallback_node_rank(const struct mu_sched *sched, const struct mu_sched_resource 
     return USABLE + (mu_text_equal_or_null(avoid, node->name) ? 0 : UNTRIED) +
            (node->is_in_maintenance ? MAINTAINED : 0) +
            (connection->scores[member] >= 0 ? ALLOWED : 0) + (is_host ? HOST : 0) +
-           (host_of(sched, connection) == member ? STARTING : 0);
+           (connection_host(sched, connection) == member ? STARTING : 0);
 }
 
 bool
-mu_remote_place_rescue(struct mu_sched *sched, struct mu_sched_resource *connection)
+mu_remote_place_force_assign(struct mu_sched *sched, struct mu_sched_resource *connection)
 {
     uint32_t best = MU_STATE_NONE;
     int best_rank = 0;
 
-    if (!mu_remote_is_live(sched, connection) || !is_stranded(sched, connection)) {
+    if (!mu_remote_has_reported_state(sched, connection) ||
+        !is_connection_stranded(sched, connection)) {
         return false;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
@@ -270,8 +277,8 @@ mu_remote_place_rescue(struct mu_sched *sched, struct mu_sched_resource *connect
 
 /* A node is not awaited if its connection might wait for anything in turn. */
 static bool
-is_awaited(const struct mu_sched *sched, const struct mu_sched_resource *connection,
-           const bool *is_ordered)
+is_node_awaited(const struct mu_sched *sched, const struct mu_sched_resource *connection,
+                const bool *is_ordered)
 {
     const struct mu_status_node *status = sched->nodes[connection->remote_node].status;
 
@@ -297,18 +304,19 @@ mu_remote_place_finish(struct mu_sched *sched)
     for (size_t i = 0; i < sched->top.count; i++) {
         const struct mu_sched_resource *resource = sched->top.items[i];
 
-        if (!mu_remote_is_live(sched, resource) || resource->assigned == MU_STATE_NONE) {
+        if (!mu_remote_has_reported_state(sched, resource) || resource->assigned == MU_STATE_NONE) {
             continue;
         }
         sched->nodes[resource->assigned].assigned_count--;
-        if (is_awaited(sched, resource, is_ordered)) {
+        if (is_node_awaited(sched, resource, is_ordered)) {
             *mu_vec_add(sched->arena, &sched->awaited) = resource->remote_node;
         }
     }
 }
 
 void
-mu_remote_place_open(struct mu_sched *sched, const struct mu_sched_resource *resource, bool is_open)
+mu_remote_place_allow_awaited(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                              bool is_open)
 {
     const struct mu_sched_resource *top = resource->parent ? resource->parent : resource;
 
@@ -322,7 +330,7 @@ mu_remote_place_open(struct mu_sched *sched, const struct mu_sched_resource *res
 }
 
 void
-mu_remote_place_note(struct mu_sched *sched, const struct mu_sched_resource *connection)
+mu_remote_place_update_node(struct mu_sched *sched, const struct mu_sched_resource *connection)
 {
     struct mu_sched_node *node = &sched->nodes[connection->remote_node];
 

@@ -781,7 +781,7 @@ mu_result_make(struct mu_sched *sched)
     ordered = mu_arena_new(sched->arena, struct mu_sched_action *,
                            (size_t)picked.count + 1);
     sort(sched, &picked, ordered);
-    if (mu_deferred_stop_order(sched, ordered, picked.count)) {
+    if (mu_deferred_stop_add_orderings(sched, ordered, picked.count)) {
         picked = (struct mu_loop_rest){0};
         pick(sched, &picked);
         sort(sched, &picked, ordered);
@@ -800,7 +800,7 @@ mu_result_make(struct mu_sched *sched)
     plan->lacks_fence_device =
         sched->is_fencing_enabled && !sched->has_fence_device;
     if (sched->flags & MU_SCHED_OUTLINE) {
-        mu_outline_make(sched, actions, plan);
+        mu_outline_list_changes(sched, actions, plan);
     }
     if (sched->annotator) {
         sched->annotator->actions(sched, ordered, actions, plan);

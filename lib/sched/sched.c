@@ -22,8 +22,9 @@ mu_sched_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigne
         plan = mu_converge_plan(arena, snapshot, plan);
     }
     plan = mu_switchover_plan(arena, snapshot, flags, annotator, plan);
-    plan = mu_probe_gate_order(arena, snapshot, plan);
-    return flags & MU_SCHED_AHEAD ? plan : mu_start_delay_apply(arena, snapshot, plan);
+    plan = mu_probe_gate_defer_actions(arena, snapshot, plan);
+    return flags & MU_SCHED_AHEAD ? plan
+                                  : mu_start_delay_drop_early_monitors(arena, snapshot, plan);
 }
 
 const struct mu_plan *

@@ -56,7 +56,7 @@ mu_score_give(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     reason.node = node;
     reason.score = score;
-    mu_explain_note(sched, resource, &reason);
+    mu_explain_add_reason(sched, resource, &reason);
     score_add(sched, resource, node, score);
 }
 
@@ -79,7 +79,7 @@ mu_score_ban(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     reason.node = MU_STATE_NONE;
     reason.score = -MU_SCORE_INFINITY;
-    mu_explain_note(sched, resource, &reason);
+    mu_explain_add_reason(sched, resource, &reason);
     scores_ban(sched, resource);
 }
 
@@ -88,8 +88,8 @@ mu_score_replace(struct mu_sched *sched, struct mu_sched_resource *resource,
                  const int32_t *scores, const struct mu_plan_reason *why)
 {
     if (why->kind != MU_REASON_NONE) {
-        mu_explain_change(sched, resource,
-                          mu_explain_before(sched, resource->scores), scores,
+        mu_explain_record_score_change(sched, resource,
+                          mu_explain_save_scores(sched, resource->scores), scores,
                           why);
     }
     memcpy(resource->scores, scores, sched->nodes_count * sizeof(*scores));

@@ -58,7 +58,7 @@ mu_score_set(struct mu_sched *sched, struct mu_sched_resource *resource,
 
         reason.node = node;
         reason.score = score;
-        mu_explain_note(sched, resource, &reason);
+        mu_explain_add_reason(sched, resource, &reason);
     }
 }
 

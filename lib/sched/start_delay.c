@@ -5,7 +5,7 @@
 
 /* Returns whether the plan does something to the resource of 'action' first. */
 static bool
-is_unsettled(const struct mu_plan *plan, const struct mu_action *action)
+has_preceding_action(const struct mu_plan *plan, const struct mu_action *action)
 {
     for (uint32_t i = 0; i < action->after_count; i++) {
         const struct mu_action *before = &plan->actions[action->after[i]];
@@ -38,7 +38,7 @@ last_operation_ms(const struct mu_status_resource *resource)
 /* Returns when the resource of 'action' was started, promoted or found on its
  * node, or 0. */
 static int64_t
-settled_ms(const struct mu_snapshot *snapshot, const struct mu_action *action)
+resource_active_since_ms(const struct mu_snapshot *snapshot, const struct mu_action *action)
 {
     const struct mu_status_node *node = &snapshot->status->nodes[action->node];
 
@@ -53,27 +53,28 @@ settled_ms(const struct mu_snapshot *snapshot, const struct mu_action *action)
 /* Returns when 'action' may run: 0: at once; INT64_MAX: a time after what the
  * plan does first, and after that a plan is made anyway. */
 static int64_t
-due_ms(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
-       const struct mu_action *action)
+monitor_due_ms(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+               const struct mu_action *action)
 {
     if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_MONITOR ||
         action->op.interval_ms == 0 || action->start_delay_ms == 0 || action->in_flight != 0) {
         return 0;
     }
-    return is_unsettled(plan, action) ? INT64_MAX
-                                      : settled_ms(snapshot, action) + action->start_delay_ms;
+    return has_preceding_action(plan, action)
+               ? INT64_MAX
+               : resource_active_since_ms(snapshot, action) + action->start_delay_ms;
 }
 
 const struct mu_plan *
-mu_start_delay_apply(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                     const struct mu_plan *plan)
+mu_start_delay_drop_early_monitors(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                   const struct mu_plan *plan)
 {
     const char **delayed = NULL;
     int64_t next_ms = plan->next_change_ms;
     struct mu_plan *shorter;
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        int64_t at_ms = due_ms(snapshot, plan, &plan->actions[i]);
+        int64_t at_ms = monitor_due_ms(snapshot, plan, &plan->actions[i]);
 
         if (at_ms <= snapshot->now_ms) {
             continue;

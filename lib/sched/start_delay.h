@@ -11,8 +11,8 @@
 
 /* Returns 'plan' without the monitors whose time has not come, on 'arena';
  * 'plan' itself when there are none. */
-const struct mu_plan *mu_start_delay_apply(struct mu_arena *arena,
-                                           const struct mu_snapshot *snapshot,
-                                           const struct mu_plan *plan);
+const struct mu_plan *mu_start_delay_drop_early_monitors(struct mu_arena *arena,
+                                                         const struct mu_snapshot *snapshot,
+                                                         const struct mu_plan *plan);
 
 #endif /* MU_SCHED_START_DELAY_H */

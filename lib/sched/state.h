@@ -479,7 +479,7 @@ struct mu_sched_node {
     bool is_remote; /* A remote, guest or bundle node. The next ones are for those: */
     bool is_guest;    /* Its connection has a container. */
     bool is_live;     /* The status has its 'remote_state'. */
-    bool is_judged;   /* See mu_remote_evaluate(). */
+    bool is_judged;   /* See mu_remote_evaluate_node(). */
     bool needs_reset; /* It is to be fenced, or its container to be stopped. */
     bool was_online;  /* Before the connections were placed, as the next two. */
     bool was_unclean;

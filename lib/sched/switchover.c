@@ -20,22 +20,23 @@ struct switchover {
 };
 
 static bool
-has_mark(const struct mu_snapshot *snapshot, const char *name)
+any_node_has_attribute(const struct mu_snapshot *snapshot, const char *name)
 {
     return MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
                   mu_pair_find(node->attributes, node->attributes_count, name));
 }
 
 static bool
-is_required(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t primitive)
+needs_stop_before_promote(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                          uint32_t primitive)
 {
     const struct mu_params_context context = {
         .config = snapshot->config, .resource = primitive, .now_ms = snapshot->now_ms};
     const char *mark =
         mu_text_make(arena, MU_DRAIN_MARK "%s", snapshot->config->resources[primitive].id);
 
-    return mu_drain_mark_needs_stop(&context,
-                                    has_mark(snapshot, MU_UPDATE_MARK) || has_mark(snapshot, mark));
+    return mu_drain_mark_needs_stop(&context, any_node_has_attribute(snapshot, MU_UPDATE_MARK) ||
+                                                  any_node_has_attribute(snapshot, mark));
 }
 
 /* A 'node' of MU_PLAN_NONE matches any node. */
@@ -78,7 +79,7 @@ was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     return (last && (last->task == MU_OP_TASK_DEMOTE ||
                      (last->task == MU_OP_TASK_STOP && last->rc != MU_RC_OK))) ||
-           has_mark(snapshot, mu_drain_mark_name_demoted(arena, id, node->name));
+           any_node_has_attribute(snapshot, mu_drain_mark_name_demoted(arena, id, node->name));
 }
 
 /* Returns whether the instance at 'place' has at least 'role' before the plan. */
@@ -102,7 +103,8 @@ primaries_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
         if (place->primitive == primitive && place->node != MU_PLAN_NONE &&
             place->role == MU_ROLE_PROMOTED) {
-            marks[mu_intent_host(snapshot, plan->before, plan->before_count, place)] = true;
+            marks[mu_intent_find_host_node(snapshot, plan->before, plan->before_count, place)] =
+                true;
         }
     }
     return marks;
@@ -144,7 +146,8 @@ switchover_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         } else if (is_replica && !is_cold && !has_role(plan, place, MU_ROLE_STARTED)) {
             found.has_stopped = true;
         } else {
-            found.may_run[mu_intent_host(snapshot, plan->after, plan->after_count, place)] = true;
+            found.may_run[mu_intent_find_host_node(snapshot, plan->after, plan->after_count,
+                                                   place)] = true;
         }
     }
     if (found.is_blocked) {
@@ -201,7 +204,8 @@ mu_switchover_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot, u
         struct switchover found;
 
         if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_PROMOTE ||
-            action->primitive == MU_PLAN_NONE || !is_required(arena, snapshot, action->primitive)) {
+            action->primitive == MU_PLAN_NONE ||
+            !needs_stop_before_promote(arena, snapshot, action->primitive)) {
             continue;
         }
         found = switchover_find(arena, snapshot, plan, action);

@@ -132,7 +132,7 @@ stop_follow(struct mu_sched *sched, const struct mu_sched_resource *resource,
         resource, mu_key(MU_VERB_STOP), mu_state_current_node(sched, resource));
 
     if (stop && !mu_action_has(stop, MU_FLAG_OPTIONAL)) {
-        mu_explain_follow(sched, start, stop, NULL, false);
+        mu_explain_blame_ordering(sched, start, stop, NULL, false);
     }
 }
 
@@ -159,10 +159,10 @@ start_on(struct mu_sched *sched, struct mu_sched_resource *resource,
         resource->is_managed) {
         mu_action_require(start);
         if (resource->running_on.count == 0) {
-            mu_explain_place(sched, start);
+            mu_explain_blame_placement(sched, start);
         } else {
             stop_follow(sched, resource, start);
-            mu_explain_place(sched, start);
+            mu_explain_blame_placement(sched, start);
         }
     }
     if (is_expected(resource, node)) {
@@ -243,7 +243,7 @@ restart_follow(struct mu_sched *sched, const struct mu_sched_resource *resource,
         mu_action_find(resource, mu_key(MU_VERB_START), resource->assigned);
 
     if (start && !mu_action_has(start, MU_FLAG_OPTIONAL)) {
-        mu_explain_follow(sched, stop, start, NULL, true);
+        mu_explain_blame_ordering(sched, stop, start, NULL, true);
     }
 }
 
@@ -256,7 +256,7 @@ demotes_follow(struct mu_sched *sched, const struct mu_sched_resource *resource,
         mu_action_find(resource, mu_key(MU_VERB_DEMOTE), stop->node);
 
     if (demote) {
-        mu_explain_follow(sched, demote, stop, NULL, true);
+        mu_explain_blame_ordering(sched, demote, stop, NULL, true);
     }
 }
 
@@ -280,9 +280,9 @@ stop_all(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
         stop = mu_action_of(sched, resource, MU_VERB_STOP, node, is_required);
         if (!mu_action_has(stop, MU_FLAG_OPTIONAL)) {
-            mu_explain_cause(sched, stop, stop_cause(sched, resource, node));
+            mu_explain_set_cause(sched, stop, stop_cause(sched, resource, node));
             if (resource->assigned != node && !sched->nodes[node].is_unclean) {
-                mu_explain_place(sched, stop);
+                mu_explain_blame_placement(sched, stop);
             }
             restart_follow(sched, resource, stop);
             demotes_follow(sched, resource, stop);
@@ -308,13 +308,13 @@ promote_on(struct mu_sched *sched, struct mu_sched_resource *resource,
         for (promote = mu_action_find(resource, mu_key(MU_VERB_PROMOTE), node);
              promote; promote = mu_action_find_next(promote)) {
             promote->flags &= ~(uint32_t)MU_FLAG_RUNNABLE;
-            mu_explain_block(sched, promote, start, NULL, false);
+            mu_explain_record_blocker(sched, promote, start, NULL, false);
         }
         return;
     }
     promote = mu_action_of(sched, resource, MU_VERB_PROMOTE, node, is_required);
     if (is_required) {
-        mu_explain_place(sched, promote);
+        mu_explain_blame_placement(sched, promote);
     }
     if (is_expected(resource, node)) {
         promote->flags |= MU_FLAG_PSEUDO;
@@ -334,10 +334,10 @@ demote_all(struct mu_sched *sched, struct mu_sched_resource *resource,
 
             if (!mu_action_has(demote, MU_FLAG_OPTIONAL) &&
                 resource->is_demote_on_fail) {
-                mu_explain_cause(sched, demote, failure_text(sched, resource));
+                mu_explain_set_cause(sched, demote, failure_text(sched, resource));
             } else if (is_required &&
                        resource->next_role == MU_ROLE_UNPROMOTED) {
-                mu_explain_place(sched, demote);
+                mu_explain_blame_placement(sched, demote);
             }
         }
     }
@@ -472,7 +472,7 @@ primitive_act(struct mu_sched *sched, struct mu_sched_resource *resource)
             mu_action_of(sched, resource, MU_VERB_START, move.current, false);
 
         start->flags |= MU_FLAG_ALWAYS;
-        mu_explain_cause(sched, start, "the result of its start is unknown");
+        mu_explain_set_cause(sched, start, "the result of its start is unknown");
     }
     if (resource->is_stop_pending && move.current != MU_STATE_NONE) {
         /* Where it stays after all it has to be started again. */

@@ -24,7 +24,8 @@ struct effects {
 };
 
 static bool
-is_edited(const struct effects *effects, const struct mu_doc_element *element, bool is_masked)
+is_changed_by_filter(const struct effects *effects, const struct mu_doc_element *element,
+                     bool is_masked)
 {
     const char *reason = mu_doc_get(element, "exit-reason");
 
@@ -41,34 +42,36 @@ is_edited(const struct effects *effects, const struct mu_doc_element *element, b
 }
 
 static unsigned
-subtree_classify(const struct effects *effects, const struct mu_doc_element *top)
+subtree_filter_effect(const struct effects *effects, const struct mu_doc_element *top)
 {
     unsigned effect = top ? 0 : EFFECT_KEEPS;
 
     for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
-        enum mu_acl_access access = mu_acl_get(effects->view->acl, one, NULL);
+        enum mu_acl_access access = mu_acl_get_access(effects->view->acl, one, NULL);
 
         if (access == MU_ACL_HIDDEN) {
             effect |= EFFECT_REMOVES;
         } else {
-            effect |= is_edited(effects, one, access == MU_ACL_READ) ? EFFECT_EDITS : EFFECT_KEEPS;
+            effect |= is_changed_by_filter(effects, one, access == MU_ACL_READ) ? EFFECT_EDITS
+                                                                                : EFFECT_KEEPS;
         }
     }
     return effect;
 }
 
 static void
-intact_collect(struct effects *effects, const struct mu_doc_element *configuration)
+unfiltered_resources_collect(struct effects *effects, const struct mu_doc_element *configuration)
 {
     const struct mu_doc_element *resources = mu_doc_first_named(configuration, "resources");
 
-    if (!resources || subtree_classify(effects, mu_doc_first_named(configuration, "op_defaults")) !=
-                          EFFECT_KEEPS) {
+    if (!resources ||
+        subtree_filter_effect(effects, mu_doc_first_named(configuration, "op_defaults")) !=
+            EFFECT_KEEPS) {
         return;
     }
     for (const struct mu_doc_element *top = mu_doc_first(resources); top; top = mu_doc_next(top)) {
         const struct mu_doc_element *one =
-            subtree_classify(effects, top) == EFFECT_KEEPS ? top : NULL;
+            subtree_filter_effect(effects, top) == EFFECT_KEEPS ? top : NULL;
 
         for (; one; one = mu_doc_walk(one, top)) {
             if (mu_doc_is(one, "primitive") && mu_doc_get(one, "id")) {
@@ -79,14 +82,14 @@ intact_collect(struct effects *effects, const struct mu_doc_element *configurati
 }
 
 static void
-effects_collect(struct effects *effects)
+filter_effects_collect(struct effects *effects)
 {
     const struct mu_doc_element *root = mu_doc_root(effects->view->cib);
     const struct mu_doc_element *status = mu_doc_first_named(root, "status");
 
     mu_index_init(&effects->intact, effects->arena);
     mu_index_init(&effects->ids, effects->arena);
-    intact_collect(effects, mu_doc_first(root));
+    unfiltered_resources_collect(effects, mu_doc_first(root));
     for (const struct mu_doc_element *one = status; one; one = mu_doc_walk(one, status)) {
         const char *id = mu_doc_is(one, "lrm_resource") ? mu_doc_get(one, "id") : NULL;
         uint32_t at;
@@ -99,13 +102,13 @@ effects_collect(struct effects *effects)
         }
         at = mu_index_find(&effects->ids, id);
         if (at < effects->list.count) {
-            effects->list.items[at] |= subtree_classify(effects, one);
+            effects->list.items[at] |= subtree_filter_effect(effects, one);
         }
     }
 }
 
 static unsigned
-effect_find(const struct effects *effects, const char *history)
+filter_effect_find(const struct effects *effects, const char *history)
 {
     const char *id = history + strlen(HISTORY);
     uint32_t at =
@@ -116,7 +119,7 @@ effect_find(const struct effects *effects, const char *history)
 
 /* Returns the end of 'text' if it has no status. A comment in the configuration can imitate one. */
 static const char *
-status_find(struct mu_span text)
+status_section_find(struct mu_span text)
 {
     static const char last[] = "\n  </status>\n</cib>\n";
     const char *end = (const char *)text.data + text.size;
@@ -136,20 +139,20 @@ mu_acl_history_fold(struct mu_arena *arena, const struct mu_acl_view *view, stru
     struct effects effects = {.arena = arena, .view = view};
     struct mu_acl_history history = {.folded = cib};
     const char *copied = (const char *)cib.data;
-    const char *at = status_find(cib);
+    const char *at = status_section_find(cib);
     struct mu_span *run = NULL;
     struct mu_text_buffer text;
     struct mu_index named;
 
     if (!*at || view->is_reader ||
-        !mu_acl_list_named(arena, view->cib, &view->user, MU_ACL_STATUS_TYPES, &named)) {
+        !mu_acl_list_selected_ids(arena, view->cib, &view->user, MU_ACL_STATUS_TYPES, &named)) {
         return history;
     }
-    effects_collect(&effects);
+    filter_effects_collect(&effects);
     mu_text_buffer_init(&text, arena);
     for (const char *end; (at = strstr(at, HISTORY)); at = end) {
         const char *tag_end = strchr(at, '>');
-        unsigned effect = tag_end[-1] == '/' ? EFFECT_EDITS : effect_find(&effects, at);
+        unsigned effect = tag_end[-1] == '/' ? EFFECT_EDITS : filter_effect_find(&effects, at);
 
         end = effect == EFFECT_EDITS ? tag_end : strstr(at, END) + strlen(END);
         mu_text_buffer_append(&text, copied, (size_t)(at - copied));
@@ -182,7 +185,7 @@ mu_acl_history_unfold(struct mu_arena *arena, const struct mu_acl_history *histo
                       struct mu_span filtered)
 {
     const char *copied = (const char *)filtered.data;
-    const char *at = status_find(filtered);
+    const char *at = status_section_find(filtered);
     size_t size = filtered.size;
     size_t next = 0;
     unsigned char *whole;

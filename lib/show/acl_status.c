@@ -54,7 +54,7 @@ history_add_unique(struct abridger *abridger, const struct mu_status_resource *h
 }
 
 static void
-node_abridge(struct abridger *abridger, struct mu_status_node *node)
+node_histories_deduplicate(struct abridger *abridger, struct mu_status_node *node)
 {
     MU_VEC(struct mu_status_resource) histories = {0};
 
@@ -81,15 +81,15 @@ status_copy(struct mu_arena *arena, const struct mu_status *status)
 }
 
 const struct mu_status *
-mu_acl_status_abridge(struct mu_arena *arena, const struct mu_status *status,
-                      const struct mu_doc *cib, const struct mu_acl_user *user,
-                      const char *resource)
+mu_acl_status_deduplicate(struct mu_arena *arena, const struct mu_status *status,
+                          const struct mu_doc *cib, const struct mu_acl_user *user,
+                          const char *resource)
 {
     struct abridger abridger = {.arena = arena, .resource = resource};
     struct mu_status *result = status_copy(arena, status);
     struct mu_index named;
 
-    if (!mu_acl_list_named(arena, cib, user, MU_ACL_STATUS_TYPES, &named)) {
+    if (!mu_acl_list_selected_ids(arena, cib, user, MU_ACL_STATUS_TYPES, &named)) {
         return status;
     }
     mu_index_init(&abridger.ids, arena);
@@ -98,14 +98,14 @@ mu_acl_status_abridge(struct mu_arena *arena, const struct mu_status *status,
 
         if (node->is_seen && mu_index_find(&named, node->id) == MU_INDEX_NONE &&
             mu_index_find(&named, node->name) == MU_INDEX_NONE) {
-            node_abridge(&abridger, node);
+            node_histories_deduplicate(&abridger, node);
         }
     }
     return result;
 }
 
 const struct mu_status *
-mu_acl_status_strip(struct mu_arena *arena, const struct mu_status *status)
+mu_acl_status_strip_histories(struct mu_arena *arena, const struct mu_status *status)
 {
     struct mu_status *result = status_copy(arena, status);
 
@@ -116,7 +116,7 @@ mu_acl_status_strip(struct mu_arena *arena, const struct mu_status *status)
 }
 
 static void
-text_set(struct mu_doc_element *element, const char *name, const char *value)
+attribute_set_nonempty(struct mu_doc_element *element, const char *name, const char *value)
 {
     if (value && *value) {
         mu_doc_set(element, name, value);
@@ -129,22 +129,22 @@ history_add(struct mu_doc_element *parent, const struct mu_status_resource *hist
 {
     struct mu_doc_element *resource = mu_doc_add(parent, "lrm_resource");
 
-    text_set(resource, "id", history->id);
-    text_set(resource, "class", history->class_name);
-    text_set(resource, "provider", history->provider);
-    text_set(resource, "type", history->type);
-    text_set(resource, "container", history->container);
+    attribute_set_nonempty(resource, "id", history->id);
+    attribute_set_nonempty(resource, "class", history->class_name);
+    attribute_set_nonempty(resource, "provider", history->provider);
+    attribute_set_nonempty(resource, "type", history->type);
+    attribute_set_nonempty(resource, "container", history->container);
     for (uint32_t i = history->ops_count; i > 0; i--) {
         const struct mu_status_op *op = &history->ops[i - 1];
         struct mu_doc_element *element = mu_doc_add(resource, "lrm_rsc_op");
 
-        text_set(element, "id", op->id);
-        text_set(element, "operation", op->key.name);
-        text_set(element, "exit-reason", op->exit_reason);
-        text_set(element, "op-force-restart", op->restart_params);
-        text_set(element, "op-secure-params", op->private_params);
-        text_set(element, "migrate_source", op->migrate_source);
-        text_set(element, "migrate_target", op->migrate_target);
+        attribute_set_nonempty(element, "id", op->id);
+        attribute_set_nonempty(element, "operation", op->key.name);
+        attribute_set_nonempty(element, "exit-reason", op->exit_reason);
+        attribute_set_nonempty(element, "op-force-restart", op->restart_params);
+        attribute_set_nonempty(element, "op-secure-params", op->private_params);
+        attribute_set_nonempty(element, "migrate_source", op->migrate_source);
+        attribute_set_nonempty(element, "migrate_target", op->migrate_target);
     }
 }
 
@@ -160,7 +160,7 @@ mu_acl_status_add_histories(struct mu_doc_element *element, const struct mu_stat
             struct mu_doc_element *lrm = mu_doc_add(state, "lrm");
             struct mu_doc_element *histories = mu_doc_add(lrm, "lrm_resources");
 
-            text_set(lrm, "id", node->id);
+            attribute_set_nonempty(lrm, "id", node->id);
             for (uint32_t k = 0; k < node->resources_count; k++) {
                 history_add(histories, &node->resources[k]);
             }

@@ -19,13 +19,15 @@
 /* Returns 'status' without the histories that add nothing for 'user' under the ACLs of 'cib'.
  * All histories of 'resource', which may be null, are kept. Returns 'status' itself if a rule might
  * need all of it. */
-const struct mu_status *mu_acl_status_abridge(struct mu_arena *arena,
-                                              const struct mu_status *status,
-                                              const struct mu_doc *cib,
-                                              const struct mu_acl_user *user, const char *resource);
+const struct mu_status *mu_acl_status_deduplicate(struct mu_arena *arena,
+                                                  const struct mu_status *status,
+                                                  const struct mu_doc *cib,
+                                                  const struct mu_acl_user *user,
+                                                  const char *resource);
 
 /* Returns 'status' without any history. */
-const struct mu_status *mu_acl_status_strip(struct mu_arena *arena, const struct mu_status *status);
+const struct mu_status *mu_acl_status_strip_histories(struct mu_arena *arena,
+                                                      const struct mu_status *status);
 
 /* Adds the histories of the abridged 'status' to 'element', which was written without them. They
  * get only their ids and the text that the filter might edit. */

@@ -22,7 +22,7 @@ mu_acl_view_init(struct mu_acl_view *view)
 }
 
 static void
-view_drop(struct mu_acl_view *view)
+view_clear(struct mu_acl_view *view)
 {
     mu_doc_free(view->cib);
     view->cib = NULL;
@@ -34,7 +34,7 @@ view_drop(struct mu_acl_view *view)
 void
 mu_acl_view_done(struct mu_acl_view *view)
 {
-    view_drop(view);
+    view_clear(view);
     mu_arena_done(&view->arena);
 }
 
@@ -65,7 +65,7 @@ is_needed_status(const struct mu_acl_view *view, const struct mu_doc_element *el
 /* Collects the hidden names, except those shared with a visible object, which are collected
  * first. */
 static void
-names_collect(struct mu_acl_view *view)
+hidden_names_collect(struct mu_acl_view *view)
 {
     const struct mu_doc_element *root = mu_doc_root(view->cib);
 
@@ -75,7 +75,7 @@ names_collect(struct mu_acl_view *view)
     mu_index_init(&view->hidden, &view->arena);
     mu_index_init(&view->attributes, &view->arena);
     for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
-        if (mu_acl_get(view->acl, one, NULL) != MU_ACL_HIDDEN) {
+        if (mu_acl_get_access(view->acl, one, NULL) != MU_ACL_HIDDEN) {
             view->is_all_hidden = false;
             name_add(view, mu_doc_get(one, "id"), false);
             name_add(view, mu_doc_get(one, "uname"), false);
@@ -84,7 +84,7 @@ names_collect(struct mu_acl_view *view)
     for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
         const char *name = mu_doc_get(one, "name");
 
-        if (mu_acl_get(view->acl, one, NULL) == MU_ACL_HIDDEN) {
+        if (mu_acl_get_access(view->acl, one, NULL) == MU_ACL_HIDDEN) {
             view->is_status_hidden |= is_needed_status(view, one);
             name_add(view, mu_doc_get(one, "id"), true);
             name_add(view, mu_doc_get(one, "uname"), true);
@@ -98,7 +98,7 @@ names_collect(struct mu_acl_view *view)
 /* Whether 'pair' is a hidden parameter of a resource that has a visible name: exit
  * reasons and explanations of that resource can quote its value. */
 static bool
-is_quotable(const struct mu_acl_view *view, const struct mu_doc_element *pair)
+may_leak_in_messages(const struct mu_acl_view *view, const struct mu_doc_element *pair)
 {
     const struct mu_doc_element *set = mu_doc_parent(pair);
     const char *value = mu_doc_get(pair, "value");
@@ -106,7 +106,7 @@ is_quotable(const struct mu_acl_view *view, const struct mu_doc_element *pair)
 
     if (!value || !mu_doc_is(set, "instance_attributes") ||
         !mu_doc_is(mu_doc_parent(set), "primitive") ||
-        mu_acl_get(view->acl, pair, NULL) != MU_ACL_HIDDEN) {
+        mu_acl_get_access(view->acl, pair, NULL) != MU_ACL_HIDDEN) {
         return false;
     }
     id = mu_doc_get(mu_doc_parent(set), "id");
@@ -122,14 +122,14 @@ secrets_collect(struct mu_acl_view *view)
     view->is_writer = true;
     memset(&view->secrets, 0, sizeof(view->secrets));
     for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
-        if (mu_acl_get(view->acl, one, NULL) == MU_ACL_WRITE) {
+        if (mu_acl_get_access(view->acl, one, NULL) == MU_ACL_WRITE) {
             continue;
         }
         view->is_writer = false;
         for (unsigned i = 0; i < mu_doc_attributes_count(one); i++) {
             (void)mu_secret_mask_attribute(&view->arena, one, i, &view->secrets);
         }
-        if (is_quotable(view, one)) {
+        if (may_leak_in_messages(view, one)) {
             mu_secret_values_add(&view->arena, &view->secrets, mu_doc_get(one, "value"));
         }
     }
@@ -161,7 +161,7 @@ collect_literals(struct mu_acl_view *view)
     }
     for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
         enum mu_acl_access access =
-            is_agent_input(one) ? MU_ACL_HIDDEN : mu_acl_get(view->acl, one, NULL);
+            is_agent_input(one) ? MU_ACL_HIDDEN : mu_acl_get_access(view->acl, one, NULL);
 
         for (unsigned i = 0; access != MU_ACL_HIDDEN && i < mu_doc_attributes_count(one); i++) {
             const char *value = access == MU_ACL_WRITE
@@ -207,16 +207,18 @@ status_add(struct mu_acl_view *view, const char *resource)
     struct mu_span xml;
     struct mu_doc *doc;
 
-    if (view->is_frugal && mu_acl_weigh(arena, view->cib, &view->user) > FRUGAL_WEIGHT_MAX) {
+    if (view->is_frugal &&
+        mu_acl_estimate_cost(arena, view->cib, &view->user) > FRUGAL_WEIGHT_MAX) {
         return false;
     }
     whole = mu_state_make_status(view->state, arena);
-    status = mu_acl_status_abridge(arena, whole, view->cib, &view->user, resource);
+    status = mu_acl_status_deduplicate(arena, whole, view->cib, &view->user, resource);
     if (view->is_frugal && ops_count(status) > FRUGAL_OPS_MAX) {
         return false;
     }
     mu_text_buffer_init(&text, arena);
-    mu_cib_status_write(status == whole ? status : mu_acl_status_strip(arena, status), 0, &text);
+    mu_cib_status_write(status == whole ? status : mu_acl_status_strip_histories(arena, status), 0,
+                        &text);
     xml = (struct mu_span){(const unsigned char *)text.data, text.length};
     if ((view->is_frugal && xml.size > FRUGAL_STATUS_SIZE_MAX) ||
         mu_doc_parse(xml, &doc, NULL) < 0) {
@@ -228,7 +230,7 @@ status_add(struct mu_acl_view *view, const char *resource)
         mu_acl_status_add_histories(element, status);
     }
     mu_doc_free(doc);
-    return !view->is_frugal || mu_doc_pattern_supports(view->cib);
+    return !view->is_frugal || mu_doc_pattern_supports_doc(view->cib);
 }
 
 /* The CIB as the state has it, without the status. */
@@ -246,7 +248,7 @@ cib_make(const struct mu_state *state, int64_t wall_ms, struct mu_arena *arena)
 
 /* Evaluates the ACLs for 'view->cib', which has no status yet. */
 static void
-view_fill(struct mu_acl_view *view, const char *resource)
+view_evaluate_acls(struct mu_acl_view *view, const char *resource)
 {
     view->is_made = view->cib && (view->is_reader || status_add(view, resource));
     if (!view->is_made) {
@@ -258,25 +260,25 @@ view_fill(struct mu_acl_view *view, const char *resource)
         return;
     }
     view->acl =
-        mu_acl_make(&view->arena, view->is_reader ? NULL : view->cib, view->cib, &view->user);
+        mu_acl_evaluate(&view->arena, view->is_reader ? NULL : view->cib, view->cib, &view->user);
     view->is_open = mu_acl_can_read_all(view->acl);
-    names_collect(view);
+    hidden_names_collect(view);
     secrets_collect(view);
     collect_literals(view);
 }
 
 void
-mu_acl_view_include(struct mu_acl_view *view, const char *resource)
+mu_acl_view_add_resource_history(struct mu_acl_view *view, const char *resource)
 {
     if (view->cib && !view->is_reader) {
         mu_doc_remove(mu_doc_edit(view->cib, mu_doc_first_named(mu_doc_root(view->cib), "status")));
-        view_fill(view, resource);
+        view_evaluate_acls(view, resource);
         view->is_made = false; /* A cached view would grow with every call. */
     }
 }
 
 static uint64_t
-position_get(const struct mu_state *state, bool is_reader)
+state_version_get(const struct mu_state *state, bool is_reader)
 {
     return is_reader ? state->config_index : state->position;
 }
@@ -286,7 +288,7 @@ mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_state *st
                        const struct mu_acl_user *user, bool is_reader)
 {
     return view->is_made && view->is_reader == is_reader && view->state == state &&
-           view->position == position_get(state, is_reader) &&
+           view->position == state_version_get(state, is_reader) &&
            strcmp(view->user.name, user->name) == 0 && strcmp(view->user.groups, user->groups) == 0;
 }
 
@@ -297,9 +299,9 @@ mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
     if (mu_acl_view_is_current(view, state, user, is_reader)) {
         return view->is_asked ? view : NULL;
     }
-    view_drop(view);
+    view_clear(view);
     view->state = state;
-    view->position = position_get(state, is_reader);
+    view->position = state_version_get(state, is_reader);
     view->is_reader = is_reader;
     view->user = (struct mu_acl_user){mu_arena_strdup(&view->arena, user->name),
                                       mu_arena_strdup(&view->arena, user->groups)};
@@ -309,6 +311,6 @@ mu_acl_view_make(struct mu_acl_view *view, const struct mu_state *state,
         view->is_made = true;
         return NULL;
     }
-    view_fill(view, NULL);
+    view_evaluate_acls(view, NULL);
     return view;
 }

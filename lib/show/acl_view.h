@@ -61,7 +61,7 @@ bool mu_acl_view_is_current(const struct mu_acl_view *view, const struct mu_stat
                             const struct mu_acl_user *user, bool is_reader);
 
 /* Adds the history of 'resource' on every node to 'view->cib'. */
-void mu_acl_view_include(struct mu_acl_view *view, const char *resource);
+void mu_acl_view_add_resource_history(struct mu_acl_view *view, const char *resource);
 
 /* Returns whether the user may read all of a response or an event. */
 bool mu_acl_view_is_all_visible(const struct mu_acl_view *view, const char *text, size_t size);
@@ -71,7 +71,7 @@ bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
 
 /* Returns the text of a visible event as mu_acl_view_filter() leaves it, a new reference. 'view' is
  * null for a client without restrictions. */
-json_t *mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event);
+json_t *mu_acl_view_redact_event_text(const struct mu_acl_view *view, const json_t *event);
 
 /* Returns the readable part of a response or an event, on the heap, or null if there is none. */
 char *mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size, bool is_event);
@@ -84,7 +84,8 @@ struct mu_span mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena 
 /* Restores the values that are MU_NAMES_HIDDEN in the configuration of 'request', which comes from
  * a restricted user or from a report. Returns -EINVAL with a message if 'state' has no such
  * value. */
-MU_NODISCARD int mu_acl_view_restore(const struct mu_state *state, struct mu_request *request,
-                                     struct mu_arena *scratch, struct mu_errbuf *err);
+MU_NODISCARD int mu_acl_view_restore_hidden(const struct mu_state *state,
+                                            struct mu_request *request, struct mu_arena *scratch,
+                                            struct mu_errbuf *err);
 
 #endif /* MU_SHOW_ACL_VIEW_H */

@@ -22,7 +22,7 @@ enum { WORD_SIZE_MAX = 256 };
 
 /* Returns the length of the prefix of a node attribute that is named after a resource. */
 static size_t
-prefix_length(const char *text, size_t length)
+attribute_prefix_length(const char *text, size_t length)
 {
     static const char *const prefixes[] = {
         "fail-count-",        "last-failure-",       "master-",
@@ -68,7 +68,7 @@ is_hidden_name(const struct mu_acl_view *view, const char *text, size_t length)
 static bool
 is_hidden_attribute(const struct mu_acl_view *view, const char *name, size_t length)
 {
-    size_t prefix = prefix_length(name, length);
+    size_t prefix = attribute_prefix_length(name, length);
     const char *end = memchr(name + prefix, '#', length - prefix);
 
     return prefix > 0 &&
@@ -133,14 +133,14 @@ find_origin(const struct mu_acl_view *view, const json_t *object, const char *ke
     }
     owner = json_object_get(object, "parts") ? mu_field_text(object, "user") : NULL;
     /* Events and problems quote only the name of a job, never its output. */
-    if ((owner && !mu_acl_is_exempt(owner)) || mu_field_is(object, "kind", "job") ||
-        mu_field_is(object, "code", "job")) {
+    if ((owner && !mu_acl_is_exempt(owner)) || mu_field_text_equals(object, "kind", "job") ||
+        mu_field_text_equals(object, "code", "job")) {
         return ORIGIN_RESTRICTED;
     }
     if (strcmp(key, "message") == 0 || strcmp(key, "program") == 0 ||
-        mu_field_is(object, "kind", MU_NOTES_KIND_CONFIGURATION)) {
+        mu_field_text_equals(object, "kind", MU_NOTES_KIND_CONFIGURATION)) {
         /* Another author might know the secret, and have written it. */
-        return mu_field_is(object, "by", view->user.name) &&
+        return mu_field_text_equals(object, "by", view->user.name) &&
                        mu_acl_restricts_user(view->state->config, view->user.name)
                    ? ORIGIN_RESTRICTED
                    : ORIGIN_PRIVILEGED;
@@ -151,7 +151,7 @@ find_origin(const struct mu_acl_view *view, const json_t *object, const char *ke
 /* The text under 'key' (null: in a list) with three dots for each hidden name, and
  * without secrets. */
 static json_t *
-text_clean(const struct mu_acl_view *view, const char *key, const char *text, enum origin origin)
+text_redact(const struct mu_acl_view *view, const char *key, const char *text, enum origin origin)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyz"
                                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:";
@@ -226,7 +226,7 @@ mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item)
 
 /* Exit reasons and attributes can quote a parameter; attributes can be named after a resource. */
 static void
-status_clean(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena *arena)
+status_redact(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena *arena)
 {
     struct mu_doc_element *status =
         mu_doc_edit(doc, mu_doc_first_named(mu_doc_root(doc), "status"));
@@ -237,7 +237,7 @@ status_clean(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_arena
         const char *value = name ? mu_doc_get(one, "value") : NULL;
         const char *reason = mu_doc_get(one, "exit-reason");
         json_t *clean =
-            reason && *reason ? text_clean(view, "exit-reason", reason, ORIGIN_PRIVILEGED) : NULL;
+            reason && *reason ? text_redact(view, "exit-reason", reason, ORIGIN_PRIVILEGED) : NULL;
 
         next = mu_doc_walk(one, status);
         if (clean) {
@@ -268,13 +268,13 @@ xml_filter(const struct mu_acl_view *view, struct mu_arena *arena, struct mu_spa
         return (struct mu_span){(const unsigned char *)"", 0};
     }
     /* A revision has another root, and is for those who may see all. */
-    seen = mu_acl_filter(
-        mu_acl_make(arena,
-                    view->is_reader || !mu_doc_is(mu_doc_root(doc), "cib") ? NULL : view->cib, doc,
-                    &view->user),
+    seen = mu_acl_filter_cib(
+        mu_acl_evaluate(arena,
+                        view->is_reader || !mu_doc_is(mu_doc_root(doc), "cib") ? NULL : view->cib,
+                        doc, &view->user),
         arena);
     mu_acl_partial_adapt_history(arena, doc, seen);
-    status_clean(view, seen, arena);
+    status_redact(view, seen, arena);
     mu_text_buffer_init(&text, arena);
     mu_doc_write_pretty(mu_doc_root(seen), 0, &text);
     mu_doc_free(seen);
@@ -284,7 +284,7 @@ xml_filter(const struct mu_acl_view *view, struct mu_arena *arena, struct mu_spa
 
 /* A whole CIB in an answer. */
 static json_t *
-xml_clean(struct mu_acl_view *view, const json_t *xml)
+cib_xml_redact(struct mu_acl_view *view, const json_t *xml)
 {
     struct mu_span span = {(const unsigned char *)json_string_value(xml), json_string_length(xml)};
     struct mu_arena arena;
@@ -305,7 +305,7 @@ typedef MU_VEC(struct part) part_vec;
 
 /* Node attributes are keyed by their names. */
 static void
-attributes_clean(const struct mu_acl_view *view, json_t *attributes)
+attributes_redact(const struct mu_acl_view *view, json_t *attributes)
 {
     const char *key;
     json_t *value;
@@ -325,7 +325,7 @@ attributes_clean(const struct mu_acl_view *view, json_t *attributes)
 /* The message of a revision is usually its command line, which can hold anything of the
  * configuration. It is for its author and for users who may see everything. */
 static void
-message_clean(const struct mu_acl_view *view, json_t *object)
+revision_message_redact(const struct mu_acl_view *view, json_t *object)
 {
     const char *by = json_string_value(json_object_get(object, "by"));
     const char *kind = json_string_value(json_object_get(object, "kind"));
@@ -343,7 +343,7 @@ message_clean(const struct mu_acl_view *view, json_t *object)
 }
 
 json_t *
-mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event)
+mu_acl_view_redact_event_text(const struct mu_acl_view *view, const json_t *event)
 {
     json_t *text = json_object_get(event, "text");
     json_t *copy;
@@ -353,10 +353,10 @@ mu_acl_view_read_event(const struct mu_acl_view *view, const json_t *event)
     }
     copy = json_pack("{s:O?, s:O}", "kind", json_object_get(event, "kind"), "text", text);
     if (copy && !view->is_open) {
-        message_clean(view, copy);
+        revision_message_redact(view, copy);
     }
-    text = copy ? text_clean(view, "text", mu_field_text(copy, "text"),
-                             find_origin(view, event, "text", ORIGIN_MIXED))
+    text = copy ? text_redact(view, "text", mu_field_text(copy, "text"),
+                              find_origin(view, event, "text", ORIGIN_MIXED))
                 : NULL;
     json_decref(copy);
     return text;
@@ -384,7 +384,7 @@ hidden_nodes_mark(const struct mu_acl_view *view, json_t *object)
 }
 
 static void
-object_clean(struct mu_acl_view *view, struct part outer, struct mu_arena *arena, part_vec *left)
+object_redact(struct mu_acl_view *view, struct part outer, struct mu_arena *arena, part_vec *left)
 {
     json_t *object = outer.json;
     const char *key;
@@ -392,7 +392,7 @@ object_clean(struct mu_acl_view *view, struct part outer, struct mu_arena *arena
     void *next;
 
     if (!view->is_open) {
-        message_clean(view, object);
+        revision_message_redact(view, object);
         hidden_nodes_mark(view, object);
         if (json_is_string(json_object_get(object, "xml"))) {
             (void)json_object_set_new(object, "partial", json_true());
@@ -403,16 +403,17 @@ object_clean(struct mu_acl_view *view, struct part outer, struct mu_arena *arena
     json_object_foreach_safe(object, next, key, value)
     {
         if (holds_attributes(key)) {
-            attributes_clean(view, value);
+            attributes_redact(view, value);
         }
         if (is_hidden_name(view, key, strlen(key))) {
             (void)json_object_del(object, key);
         } else if (json_is_string(value)) {
             (void)json_object_set_new(
                 object, key,
-                strcmp(key, "xml") == 0 ? xml_clean(view, value)
-                                        : text_clean(view, key, json_string_value(value),
-                                                     find_origin(view, object, key, outer.origin)));
+                strcmp(key, "xml") == 0
+                    ? cib_xml_redact(view, value)
+                    : text_redact(view, key, json_string_value(value),
+                                  find_origin(view, object, key, outer.origin)));
         } else if (json_is_object(value) || json_is_array(value)) {
             *mu_vec_add(arena, left) =
                 (struct part){value, find_origin(view, object, key, outer.origin)};
@@ -421,8 +422,8 @@ object_clean(struct mu_acl_view *view, struct part outer, struct mu_arena *arena
 }
 
 static void
-array_clean(const struct mu_acl_view *view, struct part outer, struct mu_arena *arena,
-            part_vec *left)
+array_redact(const struct mu_acl_view *view, struct part outer, struct mu_arena *arena,
+             part_vec *left)
 {
     json_t *array = outer.json;
 
@@ -432,8 +433,8 @@ array_clean(const struct mu_acl_view *view, struct part outer, struct mu_arena *
         if (refers_to_hidden(view, part)) {
             (void)json_array_remove(array, i - 1);
         } else if (json_is_string(part)) {
-            (void)json_array_set_new(array, i - 1,
-                                     text_clean(view, NULL, json_string_value(part), outer.origin));
+            (void)json_array_set_new(
+                array, i - 1, text_redact(view, NULL, json_string_value(part), outer.origin));
         } else if (json_is_object(part) || json_is_array(part)) {
             *mu_vec_add(arena, left) = (struct part){part, outer.origin};
         }
@@ -441,7 +442,7 @@ array_clean(const struct mu_acl_view *view, struct part outer, struct mu_arena *
 }
 
 static void
-tree_clean(struct mu_acl_view *view, struct part top, struct mu_arena *arena)
+json_tree_redact(struct mu_acl_view *view, struct part top, struct mu_arena *arena)
 {
     part_vec left = {0};
 
@@ -450,9 +451,9 @@ tree_clean(struct mu_acl_view *view, struct part top, struct mu_arena *arena)
         const struct part one = left.items[--left.count];
 
         if (json_is_array(one.json)) {
-            array_clean(view, one, arena, &left);
+            array_redact(view, one, arena, &left);
         } else {
-            object_clean(view, one, arena, &left);
+            object_redact(view, one, arena, &left);
         }
     }
 }
@@ -467,7 +468,7 @@ mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena, struct 
         return xml;
     }
     (void)json_object_set_new(rest, "xml", json_string("")); /* For the flags that describe it. */
-    tree_clean(view, (struct part){rest, ORIGIN_MIXED}, arena);
+    json_tree_redact(view, (struct part){rest, ORIGIN_MIXED}, arena);
     (void)json_object_del(rest, "xml");
     history = mu_acl_history_fold(arena, view, xml);
     xml = xml_filter(view, arena, history.folded);
@@ -487,8 +488,8 @@ mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size, bool
         /* An error quotes the request, and no agent. */
         const bool is_error = !is_event && json_object_get(answer, "error");
 
-        tree_clean(view, (struct part){answer, is_error ? ORIGIN_RESTRICTED : ORIGIN_MIXED},
-                   &arena);
+        json_tree_redact(view, (struct part){answer, is_error ? ORIGIN_RESTRICTED : ORIGIN_MIXED},
+                         &arena);
         clean = json_dumps(answer, JSON_COMPACT);
     }
     mu_arena_done(&arena);

@@ -28,8 +28,8 @@ original_find(const struct mu_doc *current, const struct mu_doc_element *element
 
 /* Returns the value of 'original' that 'masked' stands for, or null. */
 static const char *
-value_find(const struct mu_doc_element *original, const char *name, const char *masked,
-           struct mu_arena *scratch)
+unmasked_value_find(const struct mu_doc_element *original, const char *name, const char *masked,
+                    struct mu_arena *scratch)
 {
     for (unsigned i = 0; original && i < mu_doc_attributes_count(original); i++) {
         if (strcmp(mu_doc_attribute_name(original, i), name) == 0 &&
@@ -55,7 +55,7 @@ values_restore(const struct mu_doc *current, struct mu_doc_element *element,
         if (!strstr(value, MU_NAMES_HIDDEN)) {
             continue;
         }
-        value = value_find(original_find(current, element), name, value, scratch);
+        value = unmasked_value_find(original_find(current, element), name, value, scratch);
         if (value) {
             mu_doc_set(element, name, value);
         } else if (strcmp(name, "description") != 0) {
@@ -71,8 +71,8 @@ values_restore(const struct mu_doc *current, struct mu_doc_element *element,
 }
 
 int
-mu_acl_view_restore(const struct mu_state *state, struct mu_request *request,
-                    struct mu_arena *scratch, struct mu_errbuf *err)
+mu_acl_view_restore_hidden(const struct mu_state *state, struct mu_request *request,
+                           struct mu_arena *scratch, struct mu_errbuf *err)
 {
     static const char hidden[] = MU_NAMES_HIDDEN;
     struct mu_doc *current = NULL;

@@ -10,7 +10,7 @@
 #include "whatif/balance_needs.h"
 
 static struct mu_balance_end
-end_read(const json_t *json, struct mu_arena *arena)
+move_endpoint_read(const json_t *json, struct mu_arena *arena)
 {
     return (struct mu_balance_end){mu_arena_strdup(arena, mu_field_text_or(json, "node", "")),
                                    (int16_t)mu_field_number(json, "percent"),
@@ -34,18 +34,18 @@ mu_show_balance_read_change(const json_t *json, struct mu_arena *arena)
         move.members[move.members_count++] = mu_arena_strdup(arena, id ? id : "");
     }
     move.resource = move.members[0];
-    move.metric =
-        strcmp(mu_field_text_or(json, "metric", ""), mu_balance_need_name(MU_BALANCE_CPU)) == 0
-            ? MU_BALANCE_CPU
-            : MU_BALANCE_MEMORY;
-    move.from = end_read(json_object_get(json, "from"), arena);
-    move.to = end_read(json_object_get(json, "to"), arena);
+    move.metric = strcmp(mu_field_text_or(json, "metric", ""),
+                         mu_balance_utilization_name(MU_BALANCE_CPU)) == 0
+                      ? MU_BALANCE_CPU
+                      : MU_BALANCE_MEMORY;
+    move.from = move_endpoint_read(json_object_get(json, "from"), arena);
+    move.to = move_endpoint_read(json_object_get(json, "to"), arena);
     move.is_live = json_is_true(json_object_get(json, "live"));
     return (struct mu_balance_change){MU_BALANCE_MOVE, move};
 }
 
 struct mu_balance_history
-mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
+mu_show_balance_read_history(const json_t *revisions, struct mu_arena *arena)
 {
     struct mu_balance_history history = {0};
     const json_t *one;
@@ -65,7 +65,7 @@ mu_show_balance_history(const json_t *revisions, struct mu_arena *arena)
             revision.wall_ms = 0;
         }
         if (writer != MU_WRITER_AGENT) {
-            mu_balance_record_add(arena, &history, &revision);
+            mu_balance_record_add_revision(arena, &history, &revision);
         }
     }
     return history;
@@ -96,20 +96,20 @@ mu_show_balance_gain(const struct mu_balance_move *move, struct mu_arena *arena)
 }
 
 json_t *
-mu_show_balance_figure(int32_t figure)
+mu_show_balance_metric_json(int32_t figure)
 {
     return figure < 0 ? json_null() : json_integer(figure);
 }
 
 static json_t *
-end_build(const struct mu_balance_end *end)
+move_endpoint_to_json(const struct mu_balance_end *end)
 {
     return json_pack("{s:s, s:i, s:i}", "node", end->node, "percent", end->before,
                      "expected_percent", end->after);
 }
 
 json_t *
-mu_show_balance_change(const struct mu_balance_change *change)
+mu_show_balance_change_json(const struct mu_balance_change *change)
 {
     const struct mu_balance_move *move = &change->move;
     json_t *members;
@@ -122,16 +122,17 @@ mu_show_balance_change(const struct mu_balance_change *change)
         (void)json_array_append_new(members, json_string(move->members[i]));
     }
     return json_pack("{s:s, s:o, s:o, s:o, s:s, s:b, s:i}", "resource", move->resource, "resources",
-                     members, "from", end_build(&move->from), "to", end_build(&move->to), "metric",
-                     mu_balance_need_name(move->metric), "live", move->is_live, "gain",
+                     members, "from", move_endpoint_to_json(&move->from), "to",
+                     move_endpoint_to_json(&move->to), "metric",
+                     mu_balance_utilization_name(move->metric), "live", move->is_live, "gain",
                      mu_balance_gain(move));
 }
 
 static json_t *
-move_build(const struct mu_balance *balance, const struct mu_balance_move *move,
-           struct mu_arena *arena)
+move_to_json(const struct mu_balance *balance, const struct mu_balance_move *move,
+             struct mu_arena *arena)
 {
-    json_t *json = mu_show_balance_change(&(struct mu_balance_change){MU_BALANCE_MOVE, *move});
+    json_t *json = mu_show_balance_change_json(&(struct mu_balance_change){MU_BALANCE_MOVE, *move});
 
     (void)json_object_set_new(json, "reason",
                               json_string(mu_show_balance_reason(balance, move, arena)));
@@ -139,7 +140,7 @@ move_build(const struct mu_balance *balance, const struct mu_balance_move *move,
 }
 
 static json_t *
-obstacle_build(const struct mu_diagnostic *obstacle)
+obstacle_to_json(const struct mu_diagnostic *obstacle)
 {
     return json_pack("{s:s, s:s?, s:s?, s:s, s:s?}", "condition",
                      mu_diagnostic_code_name(obstacle->code), "node", obstacle->node, "resource",
@@ -148,12 +149,13 @@ obstacle_build(const struct mu_diagnostic *obstacle)
 }
 
 static json_t *
-node_build(const struct mu_balance_node *node)
+node_to_json(const struct mu_balance_node *node)
 {
     return json_pack("{s:s, s:b, s:o, s:o, s:I}", "name", node->name, "online", node->is_online,
-                     "cpu_percent", mu_show_balance_figure(node->percent[MU_BALANCE_CPU]),
-                     "memory_percent", mu_show_balance_figure(node->percent[MU_BALANCE_MEMORY]),
-                     "overloaded_ms", (json_int_t)node->overloaded_ms);
+                     "cpu_percent", mu_show_balance_metric_json(node->percent[MU_BALANCE_CPU]),
+                     "memory_percent",
+                     mu_show_balance_metric_json(node->percent[MU_BALANCE_MEMORY]), "overloaded_ms",
+                     (json_int_t)node->overloaded_ms);
 }
 
 json_t *
@@ -166,18 +168,18 @@ mu_show_balance(const struct mu_balance *balance, const struct mu_diagnostic *de
 
     for (uint32_t i = 0; i < balance->nodes_count; i++) {
         if (!balance->nodes[i].is_bundle) {
-            (void)json_array_append_new(nodes, node_build(&balance->nodes[i]));
+            (void)json_array_append_new(nodes, node_to_json(&balance->nodes[i]));
         }
     }
     for (uint32_t i = 0; i < balance->moves_count; i++) {
-        (void)json_array_append_new(moves, move_build(balance, &balance->moves[i], arena));
+        (void)json_array_append_new(moves, move_to_json(balance, &balance->moves[i], arena));
     }
     for (uint32_t i = 0; i < balance->obstacles_count; i++) {
-        (void)json_array_append_new(obstacles, obstacle_build(&balance->obstacles[i]));
+        (void)json_array_append_new(obstacles, obstacle_to_json(&balance->obstacles[i]));
     }
     return json_pack("{s:s, s:i, s:I, s:o, s:o, s:o, s:o?}", "mode",
                      mu_balance_mode_name(balance->policy.mode), "threshold",
                      balance->policy.threshold, "hold_ms", (json_int_t)balance->policy.hold_ms,
                      "nodes", nodes, "moves", moves, "obstacles", obstacles, "auto_delay",
-                     delay ? obstacle_build(delay) : NULL);
+                     delay ? obstacle_to_json(delay) : NULL);
 }

@@ -12,7 +12,7 @@ static const int64_t steps_ms[MU_COUNTS_STEPS_COUNT] = {
 };
 
 static struct mu_counts_row *
-row_get(struct mu_counts *counts, const char *kind, const char *task, bool is_good)
+counter_row_ensure(struct mu_counts *counts, const char *kind, const char *task, bool is_good)
 {
     const char *result = is_good ? "ok" : "failed";
     struct mu_counts_row *row;
@@ -35,7 +35,7 @@ row_get(struct mu_counts *counts, const char *kind, const char *task, bool is_go
 }
 
 static void
-add(struct mu_counts_row *row, int64_t ms)
+histogram_add_duration(struct mu_counts_row *row, int64_t ms)
 {
     if (!row || ms < 0) {
         return;
@@ -48,7 +48,7 @@ add(struct mu_counts_row *row, int64_t ms)
 }
 
 void
-mu_counts_add_notes(struct mu_counts *counts, const json_t *notes)
+mu_counts_add_events(struct mu_counts *counts, const json_t *notes)
 {
     const json_t *note;
     size_t i;
@@ -60,8 +60,9 @@ mu_counts_add_notes(struct mu_counts *counts, const json_t *notes)
         const char *task = mu_field_text(operation, "task");
 
         if (kind && task) {
-            add(row_get(counts, strcmp(kind, "fencing") == 0 ? kind : "operation", task,
-                        mu_field_is_true(operation, "ok")),
+            histogram_add_duration(
+                counter_row_ensure(counts, strcmp(kind, "fencing") == 0 ? kind : "operation", task,
+                                   mu_field_is_true(operation, "ok")),
                 mu_field_number(operation, "ms"));
         }
     }
@@ -78,7 +79,8 @@ mu_counts_add_failovers(struct mu_counts *counts, const json_t *failovers)
         const json_t *settled = json_object_get(one, "settled_after_ms");
 
         if (json_is_integer(settled)) {
-            add(row_get(counts, "failover", "", true), json_integer_value(settled));
+            histogram_add_duration(counter_row_ensure(counts, "failover", "", true),
+                                   json_integer_value(settled));
         }
     }
 }
@@ -99,11 +101,11 @@ mu_counts_add_jobs(struct mu_counts *counts, const struct mu_job_finish *first)
 void
 mu_counts_add_plan(struct mu_counts *counts, int64_t ms)
 {
-    add(row_get(counts, "plan", "", true), ms);
+    histogram_add_duration(counter_row_ensure(counts, "plan", "", true), ms);
 }
 
 json_t *
-mu_counts_build(const struct mu_counts *counts)
+mu_counts_to_json(const struct mu_counts *counts)
 {
     json_t *limits = json_array();
     json_t *rows = json_array();

@@ -37,7 +37,7 @@ struct mu_counts {
 };
 
 /* Counts the operations and fencings among new notes of the history. */
-void mu_counts_add_notes(struct mu_counts *counts, const json_t *notes);
+void mu_counts_add_events(struct mu_counts *counts, const json_t *notes);
 
 /* Counts failovers that have ended. */
 void mu_counts_add_failovers(struct mu_counts *counts, const json_t *failovers);
@@ -49,6 +49,6 @@ void mu_counts_add_jobs(struct mu_counts *counts, const struct mu_job_finish *fi
 void mu_counts_add_plan(struct mu_counts *counts, int64_t ms);
 
 /* Builds the answer: {"steps_ms": [...], "rows": [...], "jobs": {...}}; a new reference. */
-json_t *mu_counts_build(const struct mu_counts *counts);
+json_t *mu_counts_to_json(const struct mu_counts *counts);
 
 #endif /* MU_SHOW_COUNTS_H */

@@ -6,26 +6,26 @@
 const char *const mu_diagnostic_risks[] = {"high", "medium", "low"};
 
 static json_t *
-position_build(unsigned number)
+position_to_json(unsigned number)
 {
     return number > 0 ? json_integer(number) : json_null();
 }
 
 static json_t *
-input_build(const struct mu_diagnostic *one)
+input_error_to_json(const struct mu_diagnostic *one)
 {
     static const char *const severities[] = {"error", "warning", "info"};
 
     return json_pack("{s:s, s:s, s:o, s:o, s:o, s:s?, s:s?, s:s?, s:s*, s:s*}", "severity",
                      severities[one->severity], "text", one->message, "line",
-                     position_build(one->line), "column", position_build(one->column), "width",
-                     position_build(one->width), "object", one->object, "name", one->field,
+                     position_to_json(one->line), "column", position_to_json(one->column), "width",
+                     position_to_json(one->width), "object", one->object, "name", one->field,
                      "suggestion", one->remedies.suggestion, "operation", one->operation, "value",
                      one->value);
 }
 
 static json_t *
-problem_build(const struct mu_diagnostic *one)
+problem_to_json(const struct mu_diagnostic *one)
 {
     static const char *const severities[] = {"error", "warning", "notice"};
     char since[MU_TIME_SIZE];
@@ -39,7 +39,7 @@ problem_build(const struct mu_diagnostic *one)
 }
 
 static json_t *
-finding_build(const struct mu_diagnostic *one)
+finding_to_json(const struct mu_diagnostic *one)
 {
     json_t *nodes = json_array();
 
@@ -53,24 +53,24 @@ finding_build(const struct mu_diagnostic *one)
 }
 
 json_t *
-mu_diagnostic_build(const struct mu_diagnostic *one, enum mu_diagnostic_layout layout)
+mu_diagnostic_to_json(const struct mu_diagnostic *one, enum mu_diagnostic_layout layout)
 {
-    json_t *object = layout == MU_DIAGNOSTIC_INPUT     ? input_build(one)
-                     : layout == MU_DIAGNOSTIC_PROBLEM ? problem_build(one)
-                                                       : finding_build(one);
+    json_t *object = layout == MU_DIAGNOSTIC_INPUT     ? input_error_to_json(one)
+                     : layout == MU_DIAGNOSTIC_PROBLEM ? problem_to_json(one)
+                                                       : finding_to_json(one);
 
     (void)json_object_set_new(object, "code", json_pack("s?", mu_diagnostic_code_name(one->code)));
     return object;
 }
 
 json_t *
-mu_diagnostic_build_all(const struct mu_diagnostic *items, size_t count,
-                        enum mu_diagnostic_layout layout)
+mu_diagnostic_list_to_json(const struct mu_diagnostic *items, size_t count,
+                           enum mu_diagnostic_layout layout)
 {
     json_t *array = json_array();
 
     for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(array, mu_diagnostic_build(&items[i], layout));
+        (void)json_array_append_new(array, mu_diagnostic_to_json(&items[i], layout));
     }
     return array;
 }

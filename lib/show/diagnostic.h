@@ -21,8 +21,8 @@ enum mu_diagnostic_layout {
 extern const char *const mu_diagnostic_risks[];
 
 /* These return a new object and a new array. */
-json_t *mu_diagnostic_build(const struct mu_diagnostic *one, enum mu_diagnostic_layout layout);
-json_t *mu_diagnostic_build_all(const struct mu_diagnostic *items, size_t count,
-                                enum mu_diagnostic_layout layout);
+json_t *mu_diagnostic_to_json(const struct mu_diagnostic *one, enum mu_diagnostic_layout layout);
+json_t *mu_diagnostic_list_to_json(const struct mu_diagnostic *items, size_t count,
+                                   enum mu_diagnostic_layout layout);
 
 #endif /* MU_SHOW_DIAGNOSTIC_H */

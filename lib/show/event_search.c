@@ -65,8 +65,8 @@ kinds_check(const char *list, struct mu_errbuf *err)
 }
 
 int
-mu_event_search_read(const json_t *request, struct mu_event_search *ret_search,
-                     struct mu_errbuf *err)
+mu_event_search_parse_request(const json_t *request, struct mu_event_search *ret_search,
+                              struct mu_errbuf *err)
 {
     const json_t *limit = json_object_get(request, "limit");
     const json_t *before = json_object_get(request, "before");
@@ -136,9 +136,9 @@ lower_copy(char *to, size_t size, const char *from)
 }
 
 static bool
-has_terms(const json_t *event, const char *terms, const struct mu_acl_view *view)
+contains_search_terms(const json_t *event, const char *terms, const struct mu_acl_view *view)
 {
-    json_t *readable = mu_acl_view_read_event(view, event);
+    json_t *readable = mu_acl_view_redact_event_text(view, event);
     char line[MU_NOTES_LINE_SIZE];
     char wanted[TEXT_LENGTH_MAX + 1];
 
@@ -172,7 +172,8 @@ is_match(const struct mu_event_search *search, const json_t *event, const struct
            is_listed(search->resources, mu_field_text(event, "resource")) &&
            (!search->chain ||
             mu_text_equal_or_null(search->chain, mu_field_text(event, "chain"))) &&
-           is_in_period(search, event) && (!search->text || has_terms(event, search->text, view));
+           is_in_period(search, event) &&
+           (!search->text || contains_search_terms(event, search->text, view));
 }
 
 json_t *

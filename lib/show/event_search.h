@@ -25,8 +25,9 @@ struct mu_event_search {
 };
 
 /* Reads a request whose field types are valid. Returns 0, or -EINVAL with a message. */
-MU_NODISCARD int mu_event_search_read(const json_t *request, struct mu_event_search *ret_search,
-                                      struct mu_errbuf *err);
+MU_NODISCARD int mu_event_search_parse_request(const json_t *request,
+                                               struct mu_event_search *ret_search,
+                                               struct mu_errbuf *err);
 
 /* Searches the array 'events', which is in order of their numbers. 'view' is null for a client
  * without restrictions. Returns a new object with the fields notes, next and oldest, which must

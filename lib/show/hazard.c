@@ -90,7 +90,7 @@ unfenceable_reason(const struct mu_state *state, const struct mu_state_node *nod
 
 /* The same by the results of the last fence check. */
 static const char *
-fencing_fault(const json_t *results, const char *name, struct mu_arena *arena)
+fence_check_failure(const json_t *results, const char *name, struct mu_arena *arena)
 {
     const char *fault = NULL;
     const json_t *node;
@@ -127,8 +127,8 @@ needs_fence_check(const struct mu_state_node *node)
 }
 
 static struct mu_audit_fault
-fault_of(const struct mu_status_context *context, const struct mu_state_node *node,
-         struct mu_arena *arena)
+node_faults_collect(const struct mu_status_context *context, const struct mu_state_node *node,
+                    struct mu_arena *arena)
 {
     const struct mu_config *config = context->state->config;
     struct mu_audit_fault fault = {.node = node->name};
@@ -140,7 +140,7 @@ fault_of(const struct mu_status_context *context, const struct mu_state_node *no
     if (config && config->options.fencing_enabled) {
         fault.fencing = unfenceable_reason(context->state, node, arena);
         if (!fault.fencing) {
-            fault.fencing = fencing_fault(context->readings.fencing, node->name, arena);
+            fault.fencing = fence_check_failure(context->readings.fencing, node->name, arena);
         }
     }
     return fault;
@@ -209,7 +209,7 @@ votes_read(const json_t *json, struct mu_arena *arena)
 
 /* Returns the members that the quorum device does not vote for, or null. */
 static const char *
-unvoted_names(const struct mu_votes *votes, struct mu_arena *arena)
+nodes_without_qdevice_vote(const struct mu_votes *votes, struct mu_arena *arena)
 {
     struct mu_text_buffer names;
 
@@ -226,7 +226,7 @@ unvoted_names(const struct mu_votes *votes, struct mu_arena *arena)
 /* ---- Interface ----------------------------------------------------------- */
 
 bool
-mu_hazard_is_in_ring(const struct mu_status_context *context, uint32_t node_id)
+mu_hazard_is_node_in_ring(const struct mu_status_context *context, uint32_t node_id)
 {
     const json_t *rows = json_object_get(context->readings.votes, "nodes");
 
@@ -251,7 +251,7 @@ mu_hazard_make_leases(const struct mu_status_context *context, struct mu_arena *
     /* A running cluster is never assumed to be armed, even before its votes are known. */
     votes = votes_read(context->readings.votes, arena);
     return mu_leases_make(arena, context->snapshot,
-                          votes ? votes : mu_votes_assume(arena, context->snapshot->status));
+                          votes ? votes : mu_votes_make_default(arena, context->snapshot->status));
 }
 
 /* How a member can be fenced. */
@@ -262,8 +262,8 @@ struct fencing {
 };
 
 static struct fencing
-fencing_of(const struct mu_leases *leases, const struct mu_state_node *node, const char *devices,
-           struct mu_arena *arena)
+node_fenceability_assess(const struct mu_leases *leases, const struct mu_state_node *node,
+                         const char *devices, struct mu_arena *arena)
 {
     if (!mu_state_is_voter(node)) {
         leases = NULL;
@@ -282,11 +282,12 @@ fencing_of(const struct mu_leases *leases, const struct mu_state_node *node, con
 }
 
 static void
-node_add(const struct mu_status_context *context, const struct mu_leases *leases,
-         const struct mu_state_node *node, struct mu_arena *arena, struct mu_diagnostics *list)
+node_hazards_add(const struct mu_status_context *context, const struct mu_leases *leases,
+                 const struct mu_state_node *node, struct mu_arena *arena,
+                 struct mu_diagnostics *list)
 {
-    const struct mu_audit_fault fault = fault_of(context, node, arena);
-    const struct fencing fencing = fencing_of(leases, node, fault.fencing, arena);
+    const struct mu_audit_fault fault = node_faults_collect(context, node, arena);
+    const struct fencing fencing = node_fenceability_assess(leases, node, fault.fencing, arena);
     /* Devices start with the cluster; a lack of any has its own problem. */
     bool are_devices_due = context->is_idle && context->is_quorate && context->plan &&
                            !context->plan->lacks_fence_device;
@@ -342,8 +343,8 @@ node_add(const struct mu_status_context *context, const struct mu_leases *leases
 
 /* Adds one hazard for the failures of a node in drills, or one for its warnings. */
 static void
-drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_arena *arena,
-          struct mu_diagnostics *list)
+drill_hazard_add(const json_t *findings, const char *node, bool is_failed, struct mu_arena *arena,
+                 struct mu_diagnostics *list)
 {
     enum { NAMES_MAX = 4 };
     struct mu_text_buffer names;
@@ -353,8 +354,9 @@ drill_add(const json_t *findings, const char *node, bool is_failed, struct mu_ar
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *one = json_array_get(findings, i);
 
-        if (mu_field_is(one, "node", node) &&
-            mu_field_is(one, "result", is_failed ? "failed" : "warning") && ++count <= NAMES_MAX) {
+        if (mu_field_text_equals(one, "node", node) &&
+            mu_field_text_equals(one, "result", is_failed ? "failed" : "warning") &&
+            ++count <= NAMES_MAX) {
             mu_text_buffer_add(&names, "%s%s (%s)", count > 1 ? ", " : "",
                                text_get(one, "resource", arena), text_get(one, "text", arena));
         }
@@ -379,10 +381,10 @@ struct mu_diagnostics
 mu_hazard_list(const struct mu_status_context *context, struct mu_arena *arena)
 {
     const struct mu_votes *votes = votes_read(context->readings.votes, arena);
-    const char *unvoted = votes ? unvoted_names(votes, arena) : NULL;
+    const char *unvoted = votes ? nodes_without_qdevice_vote(votes, arena) : NULL;
     const struct mu_leases *leases = mu_hazard_make_leases(context, arena);
     const struct mu_leases_absences missing =
-        leases ? mu_leases_list_absences(leases, arena) : (struct mu_leases_absences){0};
+        leases ? mu_leases_list_missing_grants(leases, arena) : (struct mu_leases_absences){0};
     struct mu_diagnostics list = {.arena = arena};
 
     if (unvoted) {
@@ -411,15 +413,15 @@ mu_hazard_list(const struct mu_status_context *context, struct mu_arena *arena)
     for (uint32_t i = 0; context->state && i < context->state->nodes_count; i++) {
         const json_t *findings = json_object_get(context->readings.drill, "findings");
 
-        node_add(context, leases, &context->state->nodes[i], arena, &list);
-        drill_add(findings, context->state->nodes[i].name, true, arena, &list);
-        drill_add(findings, context->state->nodes[i].name, false, arena, &list);
+        node_hazards_add(context, leases, &context->state->nodes[i], arena, &list);
+        drill_hazard_add(findings, context->state->nodes[i].name, true, arena, &list);
+        drill_hazard_add(findings, context->state->nodes[i].name, false, arena, &list);
     }
     return list;
 }
 
 json_t *
-mu_hazard_build(const struct mu_status_context *context, struct mu_arena *arena)
+mu_hazard_build_audit_facts(const struct mu_status_context *context, struct mu_arena *arena)
 {
     const struct mu_votes *votes = votes_read(context->readings.votes, arena);
     const struct mu_leases *leases = mu_hazard_make_leases(context, arena);
@@ -429,17 +431,19 @@ mu_hazard_build(const struct mu_status_context *context, struct mu_arena *arena)
 
     if (votes && votes->device.algorithm != MU_VOTES_NO_DEVICE) {
         device = json_deep_copy(json_object_get(context->readings.votes, "device"));
-        (void)json_object_set_new(device, "voting", json_boolean(!unvoted_names(votes, arena)));
+        (void)json_object_set_new(device, "voting",
+                                  json_boolean(!nodes_without_qdevice_vote(votes, arena)));
     }
     for (uint32_t i = 0; context->state && i < context->state->nodes_count; i++) {
-        struct mu_audit_fault fault = fault_of(context, &context->state->nodes[i], arena);
+        struct mu_audit_fault fault =
+            node_faults_collect(context, &context->state->nodes[i], arena);
         struct fencing fencing =
-            fencing_of(leases, &context->state->nodes[i], fault.fencing, arena);
+            node_fenceability_assess(leases, &context->state->nodes[i], fault.fencing, arena);
         const json_t *check = json_array_get(context->readings.fencing, i);
 
-        is_checked &=
-            !needs_fence_check(&context->state->nodes[i]) ||
-            (mu_field_is(check, "node", fault.node) && mu_field_is_true(check, "can_be_fenced"));
+        is_checked &= !needs_fence_check(&context->state->nodes[i]) ||
+                      (mu_field_text_equals(check, "node", fault.node) &&
+                       mu_field_is_true(check, "can_be_fenced"));
         if (fencing.fault || fencing.device || fault.disk) {
             (void)json_array_append_new(
                 faults,
@@ -456,7 +460,7 @@ mu_hazard_build(const struct mu_status_context *context, struct mu_arena *arena)
 }
 
 struct mu_audit_facts
-mu_hazard_read(const json_t *object, struct mu_arena *arena)
+mu_hazard_read_audit_facts(const json_t *object, struct mu_arena *arena)
 {
     const json_t *rows = json_object_get(object, "faults");
     struct mu_audit_fault *faults =
@@ -471,7 +475,7 @@ mu_hazard_read(const json_t *object, struct mu_arena *arena)
                                               text_get(row, "node", arena),
                                               json_is_true(json_object_get(row, "fatal"))};
 
-        if (one.resource && one.node && mu_field_is(row, "result", "failed")) {
+        if (one.resource && one.node && mu_field_text_equals(row, "result", "failed")) {
             *mu_vec_add(arena, &obstacles) = one;
         }
     }

@@ -22,12 +22,13 @@ struct mu_diagnostics mu_hazard_list(const struct mu_status_context *context,
 
 /* Returns a new object with the fields "votes", "quorum_device", "faults", "fencing_checked" and,
  * after a drill, "drill". It needs no plan. */
-json_t *mu_hazard_build(const struct mu_status_context *context, struct mu_arena *arena);
+json_t *mu_hazard_build_audit_facts(const struct mu_status_context *context,
+                                    struct mu_arena *arena);
 
 /* Reads an object with these fields onto 'arena'; any of them may be absent. */
-struct mu_audit_facts mu_hazard_read(const json_t *object, struct mu_arena *arena);
+struct mu_audit_facts mu_hazard_read_audit_facts(const json_t *object, struct mu_arena *arena);
 
 /* Returns whether Corosync is known to list the node as a member. */
-bool mu_hazard_is_in_ring(const struct mu_status_context *context, uint32_t node_id);
+bool mu_hazard_is_node_in_ring(const struct mu_status_context *context, uint32_t node_id);
 
 #endif /* MU_SHOW_HAZARD_H */

@@ -64,8 +64,8 @@ is_bundle_down(const struct mu_status_context *context, struct mu_history_index 
 }
 
 json_t *
-mu_health_list_down(const struct mu_status_context *context, const struct mu_tree *tree,
-                    struct mu_arena *arena)
+mu_health_list_down_resources(const struct mu_status_context *context, const struct mu_tree *tree,
+                              struct mu_arena *arena)
 {
     struct mu_history_index histories = {.state = context->state, .arena = arena};
     json_t *down = json_array();

@@ -11,7 +11,7 @@
 #include "show/tree.h"
 
 /* Returns the ids of these primitives as a new array. */
-json_t *mu_health_list_down(const struct mu_status_context *context, const struct mu_tree *tree,
-                            struct mu_arena *arena);
+json_t *mu_health_list_down_resources(const struct mu_status_context *context,
+                                      const struct mu_tree *tree, struct mu_arena *arena);
 
 #endif /* MU_SHOW_HEALTH_H */

@@ -14,14 +14,14 @@ struct report {
 };
 
 static void
-add(struct report *report, const struct mu_diagnostic *problem)
+add_problem(struct report *report, const struct mu_diagnostic *problem)
 {
     *mu_vec_add(report->arena, &report->problems) = *problem;
 }
 
 /* Lost jobs, which only a user may start again. */
 static void
-add_jobs(struct report *report)
+add_lost_job_problems(struct report *report)
 {
     const struct mu_jobs *jobs = &report->context->state->jobs;
 
@@ -31,7 +31,8 @@ add_jobs(struct report *report)
         if (job->counts.lost == 0 || !mu_job_health_is_recent(job, report->context->wall_ms)) {
             continue;
         }
-        add(report,
+        add_problem(
+            report,
             &(struct mu_diagnostic){
                 .severity = MU_SEVERITY_NOTICE,
                 .object = "jobs",
@@ -53,13 +54,14 @@ add_jobs(struct report *report)
 }
 
 static void
-add_schedule(struct report *report, const struct mu_schedule_health *one)
+add_schedule_problems(struct report *report, const struct mu_schedule_health *one)
 {
     const struct mu_job_series *series = one->series;
     struct mu_arena *arena = report->arena;
 
     if (one->overdue) {
-        add(report,
+        add_problem(
+            report,
             &(struct mu_diagnostic){
                 .severity = MU_SEVERITY_WARNING,
                 .object = one->resource,
@@ -74,7 +76,8 @@ add_schedule(struct report *report, const struct mu_schedule_health *one)
     }
     if (one->is_enabled && (series->last_outcome == MU_JOB_OUTCOME_FAILED ||
                             series->last_outcome == MU_JOB_OUTCOME_LOST)) {
-        add(report,
+        add_problem(
+            report,
             &(struct mu_diagnostic){
                 .severity = MU_SEVERITY_NOTICE,
                 .object = one->resource,
@@ -91,13 +94,13 @@ add_schedule(struct report *report, const struct mu_schedule_health *one)
 }
 
 static void
-add_schedules(struct report *report)
+add_all_schedule_problems(struct report *report)
 {
     struct mu_schedule_healths schedules = mu_job_health_list_schedules(
         report->context->state, report->context->wall_ms, report->arena);
 
     for (uint32_t i = 0; i < schedules.count; i++) {
-        add_schedule(report, &schedules.items[i]);
+        add_schedule_problems(report, &schedules.items[i]);
     }
 }
 
@@ -106,7 +109,7 @@ mu_job_problems_list(const struct mu_status_context *context, struct mu_arena *a
 {
     struct report report = {.context = context, .arena = arena, .problems.arena = arena};
 
-    add_jobs(&report);
-    add_schedules(&report);
+    add_lost_job_problems(&report);
+    add_all_schedule_problems(&report);
     return report.problems;
 }

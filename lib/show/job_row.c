@@ -12,16 +12,16 @@
 enum { RANGES_COUNT_MAX = 1000 };
 
 json_t *
-mu_show_job_text(const char *text, struct mu_arena *scratch)
+mu_show_job_sanitize_text(const char *text, struct mu_arena *scratch)
 {
     return text[0] ? json_string(mu_text_clean(scratch, text, MU_TEXT_LINE)) : json_null();
 }
 
 static json_t *
-parts_json(const struct mu_job *job)
+task_counts_json(const struct mu_job *job)
 {
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "all", (json_int_t)job->parts,
-                     "waiting", (json_int_t)mu_job_waiting(job), "running",
+                     "waiting", (json_int_t)mu_job_count_waiting_tasks(job), "running",
                      (json_int_t)job->running, "ok", (json_int_t)job->counts.ok, "failed",
                      (json_int_t)job->counts.failed, "lost", (json_int_t)job->counts.lost,
                      "cancelled", (json_int_t)job->counts.cancelled);
@@ -34,21 +34,21 @@ summary_json(const struct mu_job *job, struct mu_arena *scratch)
     json_t *row = json_object();
 
     mu_field_set(row, "id", json_integer((json_int_t)job->id));
-    mu_field_set(row, "name", mu_show_job_text(job->name, scratch));
-    mu_field_set(row, "user", mu_show_job_text(job->user, scratch));
+    mu_field_set(row, "name", mu_show_job_sanitize_text(job->name, scratch));
+    mu_field_set(row, "user", mu_show_job_sanitize_text(job->user, scratch));
     mu_field_set(row, "state", json_string(job->ended_ms ? "ended" : state));
     mu_field_set(row, "outcome", json_pack("s?", mu_job_outcome_name(mu_job_outcome(job))));
     mu_field_set(row, "held", json_boolean(job->is_held));
     mu_field_set(row, "reason", json_null());
-    mu_field_set(row, "queue", mu_show_job_text(job->queue, scratch));
+    mu_field_set(row, "queue", mu_show_job_sanitize_text(job->queue, scratch));
     mu_field_set(row, "priority", json_integer(job->priority));
-    mu_field_set(row, "schedule", mu_show_job_text(job->series, scratch));
+    mu_field_set(row, "schedule", mu_show_job_sanitize_text(job->series, scratch));
     mu_field_set(row, "submitted", mu_show_time(job->submitted_ms));
     mu_field_set(row, "ended", mu_show_time(job->ended_ms));
-    mu_field_set(row, "parts", parts_json(job));
+    mu_field_set(row, "parts", task_counts_json(job));
     mu_field_set(row, "runs", json_array());
-    mu_field_set(row, "node", mu_show_job_text(job->node, scratch));
-    mu_field_set(row, "resource", mu_show_job_text(job->resource, scratch));
+    mu_field_set(row, "node", mu_show_job_sanitize_text(job->node, scratch));
+    mu_field_set(row, "resource", mu_show_job_sanitize_text(job->resource, scratch));
     mu_field_set(row, "once", json_boolean(job->is_once));
     if (job->unmet != 0 && job->ended_ms != 0) {
         mu_field_set(row, "unmet", json_integer((json_int_t)job->unmet));
@@ -60,7 +60,7 @@ summary_json(const struct mu_job *job, struct mu_arena *scratch)
 }
 
 static void
-spec_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
+spec_fields_add(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
 {
     json_t *words = json_array();
     json_t *names = json_array();
@@ -72,10 +72,11 @@ spec_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
                 words, json_string(mu_show_clean(mu_arena_strdup(scratch, spec.words[i]))));
         }
         for (uint32_t i = 0; i < spec.environment_count; i++) {
-            (void)json_array_append_new(names, mu_show_job_text(spec.environment[i].name, scratch));
+            (void)json_array_append_new(
+                names, mu_show_job_sanitize_text(spec.environment[i].name, scratch));
         }
-        mu_field_set(row, "folder", mu_show_job_text(spec.folder, scratch));
-        mu_field_set(row, "output", mu_show_job_text(spec.output, scratch));
+        mu_field_set(row, "folder", mu_show_job_sanitize_text(spec.folder, scratch));
+        mu_field_set(row, "output", mu_show_job_sanitize_text(spec.output, scratch));
         mu_field_set(row, "output_pattern", json_boolean(spec.is_output_pattern));
         mu_field_set(row, "script_size", json_integer((json_int_t)strlen(spec.script)));
     }
@@ -84,7 +85,7 @@ spec_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
 }
 
 static void
-after_put(json_t *row, const struct mu_job *job)
+dependency_fields_add(json_t *row, const struct mu_job *job)
 {
     static const char *const keys[] = {[MU_JOB_AFTER_SUCCESS] = "after",
                                        [MU_JOB_AFTER_FAILURE] = "after_failure",
@@ -101,7 +102,7 @@ after_put(json_t *row, const struct mu_job *job)
 
 /* The table keeps ranges apart that differ in their number of tries. */
 static void
-unsuccessful_put(json_t *row, const struct mu_job *job)
+failed_task_ranges_add(json_t *row, const struct mu_job *job)
 {
     const struct mu_job_ranges *failed = &job->failed;
     json_t *ranges = json_array();
@@ -123,7 +124,7 @@ unsuccessful_put(json_t *row, const struct mu_job *job)
 }
 
 static void
-details_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
+detail_fields_add(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
 {
     json_t *needs = json_object();
 
@@ -131,9 +132,9 @@ details_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
         mu_field_set(needs, mu_text_clean(scratch, job->needs[i].name, MU_TEXT_LINE),
                      json_integer(job->needs[i].amount));
     }
-    spec_put(row, job, scratch);
+    spec_fields_add(row, job, scratch);
     mu_field_set(row, "needs", needs);
-    after_put(row, job);
+    dependency_fields_add(row, job);
     mu_field_set(row, "first_index", json_integer(mu_job_task_index(job, 1)));
     mu_field_set(row, "index_step", json_integer(job->index_step > 0 ? job->index_step : 1));
     mu_field_set(row, "at_once", json_integer(job->at_once));
@@ -144,7 +145,7 @@ details_put(json_t *row, const struct mu_job *job, struct mu_arena *scratch)
     mu_field_set(row, "begin_by", mu_show_time(job->begin_by_ms));
     mu_field_set(row, "due", mu_show_time(job->due_ms));
     mu_field_set(row, "manual", json_boolean(job->is_manual));
-    unsuccessful_put(row, job);
+    failed_task_ranges_add(row, job);
 }
 
 json_t *
@@ -153,14 +154,14 @@ mu_show_job_row(const struct mu_job *job, bool has_details, struct mu_arena *scr
     json_t *row = summary_json(job, scratch);
 
     if (has_details) {
-        details_put(row, job, scratch);
+        detail_fields_add(row, job, scratch);
     }
     return row;
 }
 
 /* Takes the reference. */
 static const char *
-dump(json_t *json, struct mu_arena *arena)
+json_to_string(json_t *json, struct mu_arena *arena)
 {
     char *text = json_dumps(json, JSON_COMPACT);
     const char *copy = mu_arena_strdup(arena, text ? text : "");
@@ -171,19 +172,20 @@ dump(json_t *json, struct mu_arena *arena)
 }
 
 void
-mu_show_job_store(struct mu_job_results *results, const struct mu_job *job, struct mu_arena *arena)
+mu_show_job_store_row(struct mu_job_results *results, const struct mu_job *job,
+                      struct mu_arena *arena)
 {
     json_t *details = json_object();
 
-    details_put(details, job, arena);
+    detail_fields_add(details, job, arena);
     results->ended_ms = job->ended_ms;
     results->is_ok = mu_job_outcome(job) == MU_JOB_OUTCOME_OK;
-    results->summary = dump(summary_json(job, arena), arena);
-    results->details = dump(details, arena);
+    results->summary = json_to_string(summary_json(job, arena), arena);
+    results->details = json_to_string(details, arena);
 }
 
 json_t *
-mu_show_job_load(const struct mu_job_results *results)
+mu_show_job_load_row(const struct mu_job_results *results)
 {
     json_t *row = results && results->ended_ms != 0
                       ? json_loadb(results->summary, strlen(results->summary), 0, NULL)
@@ -212,20 +214,20 @@ mu_show_job_redact(json_t *row)
 }
 
 json_t *
-mu_show_job_end(const struct mu_state *state, const struct mu_job_end *end,
-                struct mu_arena *scratch)
+mu_show_job_finished_run(const struct mu_state *state, const struct mu_job_end *end,
+                         struct mu_arena *scratch)
 {
     static const char *const hows[] = {
         [MU_JOB_EXITED] = "exited",   [MU_JOB_SIGNALLED] = "signalled", [MU_JOB_LATE] = "late",
         [MU_JOB_REFUSED] = "refused", [MU_JOB_STOPPED] = "stopped",     [MU_JOB_LOST] = "lost"};
 
-    return json_pack("{s:I, s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}", "part",
-                     (json_int_t)end->part, "run", (json_int_t)end->number, "node",
-                     mu_show_node(state, end->node_id), "how", hows[end->how], "code", (int)end->rc,
-                     "text",
-                     mu_show_job_text(mu_old_reason_reword_opening(scratch, end->text), scratch),
-                     "tries", (json_int_t)end->tries, "final", end->is_final, "since",
-                     mu_show_time(end->granted_ms), "ended", mu_show_time(end->ended_ms));
+    return json_pack(
+        "{s:I, s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}", "part", (json_int_t)end->part, "run",
+        (json_int_t)end->number, "node", mu_show_node(state, end->node_id), "how", hows[end->how],
+        "code", (int)end->rc, "text",
+        mu_show_job_sanitize_text(mu_old_reason_reword_opening(scratch, end->text), scratch),
+        "tries", (json_int_t)end->tries, "final", end->is_final, "since",
+        mu_show_time(end->granted_ms), "ended", mu_show_time(end->ended_ms));
 }
 
 /* A node that was away can hold a failure of a task that has succeeded since. */
@@ -245,7 +247,7 @@ might_be_unsuccessful(const json_t *row, uint32_t index)
 }
 
 const struct mu_job_end *
-mu_show_job_failure(const json_t *row, const struct mu_job_results *results)
+mu_show_job_find_first_failure(const json_t *row, const struct mu_job_results *results)
 {
     const struct mu_job_end *first = NULL;
 

@@ -5,7 +5,7 @@
 #include "show/show.h"
 
 json_t *
-mu_job_status_count(const struct mu_status_context *context)
+mu_job_status_count_tasks(const struct mu_status_context *context)
 {
     const struct mu_jobs *jobs = context->state ? &context->state->jobs : NULL;
     json_int_t running = 0;
@@ -18,7 +18,7 @@ mu_job_status_count(const struct mu_status_context *context)
         bool is_recent = mu_job_health_is_recent(job, context->wall_ms);
 
         running += job->running;
-        waiting += job->ended_ms == 0 ? mu_job_waiting(job) : 0;
+        waiting += job->ended_ms == 0 ? mu_job_count_waiting_tasks(job) : 0;
         failed += is_recent && job->counts.failed > 0;
         lost += is_recent && job->counts.lost > 0;
     }

@@ -7,7 +7,7 @@
 #include "show/status_context.h"
 
 /* Returns the numbers of tasks and of recent failures; JSON's null if all are zero. */
-json_t *mu_job_status_count(const struct mu_status_context *context);
+json_t *mu_job_status_count_tasks(const struct mu_status_context *context);
 
 /* Returns an array with the next run, the last result and the lateness of each schedule. */
 json_t *mu_job_status_list_schedules(const struct mu_status_context *context,

@@ -34,11 +34,11 @@ number_json(int64_t number, bool is_known)
 static bool
 is_owned_by_caller(const struct mu_show_jobs_call *call, const struct mu_job_results *results)
 {
-    return !call->user || results->owner == mu_job_results_owner(call->user);
+    return !call->user || results->owner == mu_job_results_hash_owner(call->user);
 }
 
 static bool
-ranges_have(const struct mu_job_ranges *ranges, uint32_t part)
+ranges_contain_task(const struct mu_job_ranges *ranges, uint32_t part)
 {
     for (uint32_t i = 0; i < ranges->count && ranges->items[i].first <= part; i++) {
         if (part - ranges->items[i].first < ranges->items[i].count) {
@@ -50,8 +50,8 @@ ranges_have(const struct mu_job_ranges *ranges, uint32_t part)
 
 /* Adds the running tasks with indexes from 'first' to 'last'. */
 static void
-runs_add(const struct view *view, const struct mu_job *job, json_t *row, uint32_t first,
-         uint32_t last)
+running_tasks_add(const struct view *view, const struct mu_job *job, json_t *row, uint32_t first,
+                  uint32_t last)
 {
     const struct mu_jobs *jobs = &view->state->jobs;
 
@@ -73,15 +73,16 @@ runs_add(const struct view *view, const struct mu_job *job, json_t *row, uint32_
 }
 
 static void
-reason_put(const struct view *view, const struct mu_job *job, json_t *row)
+wait_reason_add(const struct view *view, const struct mu_job *job, json_t *row)
 {
-    const char *why = job->ended_ms ? NULL : mu_job_why(&view->context, job, view->scratch);
+    const char *why =
+        job->ended_ms ? NULL : mu_job_explain_wait(&view->context, job, view->scratch);
 
     if (job->running > 0 && view->why_unstored) {
         why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
     }
     if (why) {
-        mu_field_set(row, "reason", mu_show_job_text(why, view->scratch));
+        mu_field_set(row, "reason", mu_show_job_sanitize_text(why, view->scratch));
     }
 }
 
@@ -101,7 +102,7 @@ failures_find(const struct view *view)
             mu_job_end_is_failure(end) ? mu_job_table_find(jobs, end->job) : NULL;
 
         if (job && mu_job_outcome(job) == MU_JOB_OUTCOME_FAILED && !failures[job - jobs->jobs] &&
-            ranges_have(&job->failed, end->part)) {
+            ranges_contain_task(&job->failed, end->part)) {
             failures[job - jobs->jobs] = end;
         }
     }
@@ -110,7 +111,7 @@ failures_find(const struct view *view)
 
 /* Returns the 'above' of the next page, or 0. */
 static uint64_t
-table_list(const struct view *view, json_t *rows)
+current_jobs_list(const struct view *view, json_t *rows)
 {
     const struct mu_show_jobs_call *call = view->call;
     const struct mu_job_end **failures = failures_find(view);
@@ -128,13 +129,14 @@ table_list(const struct view *view, json_t *rows)
             return job->id - 1;
         }
         row = mu_show_job_row(job, false, view->scratch);
-        reason_put(view, job, row);
-        runs_add(view, job, row, 0, UINT32_MAX);
+        wait_reason_add(view, job, row);
+        running_tasks_add(view, job, row, 0, UINT32_MAX);
         if (failures[i]) {
             struct mu_job_end end = *failures[i];
 
             end.part = mu_job_task_index(job, end.part);
-            mu_field_set(row, "failure", mu_show_job_end(view->state, &end, view->scratch));
+            mu_field_set(row, "failure",
+                         mu_show_job_finished_run(view->state, &end, view->scratch));
         }
         (void)json_array_append_new(rows, row);
     }
@@ -143,7 +145,7 @@ table_list(const struct view *view, json_t *rows)
 
 /* The jobs that the table has dropped, and those whose failure it might have dropped. */
 static void
-archive_list(const struct view *view, json_t *rows)
+archived_jobs_list(const struct view *view, json_t *rows)
 {
     const struct mu_show_jobs_call *call = view->call;
 
@@ -159,15 +161,16 @@ archive_list(const struct view *view, json_t *rows)
             (call->is_own_only && !is_owned_by_caller(call, results))) {
             continue;
         }
-        row = job ? mu_show_job_row(job, false, view->scratch) : mu_show_job_load(results);
+        row = job ? mu_show_job_row(job, false, view->scratch) : mu_show_job_load_row(results);
         schedule = mu_field_text(row, "schedule");
         if (!row || (call->schedule && !mu_text_equal_or_null(call->schedule, schedule))) {
             json_decref(row);
             continue;
         }
-        failure = mu_show_job_failure(row, results);
+        failure = mu_show_job_find_first_failure(row, results);
         if (failure) {
-            mu_field_set(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
+            mu_field_set(row, "failure",
+                         mu_show_job_finished_run(view->state, failure, view->scratch));
         }
         (void)json_array_append_new(rows, row);
     }
@@ -188,7 +191,8 @@ finished_runs_put(const struct view *view, const struct mu_job_results *results,
     }
     qsort((void *)by_age, count, sizeof(const struct mu_job_end *), mu_job_results_compare_age);
     for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(ends, mu_show_job_end(view->state, by_age[i], view->scratch));
+        (void)json_array_append_new(
+            ends, mu_show_job_finished_run(view->state, by_age[i], view->scratch));
     }
     mu_field_set(row, "ends", ends);
     mu_field_set(row, "ends_omitted", json_integer((json_int_t)(results->ends_total - count)));
@@ -196,22 +200,22 @@ finished_runs_put(const struct view *view, const struct mu_job_results *results,
 
 /* The exit status is null while the job has not finished, and if the run that failed is unknown. */
 static void
-status_put(const struct view *view, const struct mu_job_results *results, json_t *row)
+exit_status_add(const struct view *view, const struct mu_job_results *results, json_t *row)
 {
     const char *outcome = mu_field_text(row, "outcome");
-    const struct mu_job_end *failure = mu_show_job_failure(row, results);
+    const struct mu_job_end *failure = mu_show_job_find_first_failure(row, results);
     json_t *status = json_null();
 
     if (mu_text_equal_or_null(outcome, mu_job_outcome_name(MU_JOB_OUTCOME_OK))) {
         status = json_integer(0);
     } else if (mu_text_equal_or_null(outcome, mu_job_outcome_name(MU_JOB_OUTCOME_FAILED))) {
-        status = failure ? json_integer(mu_job_end_status(failure->how, failure->rc)) : status;
+        status = failure ? json_integer(mu_job_run_exit_status(failure->how, failure->rc)) : status;
     } else if (outcome) {
         status = json_integer(MU_JOB_STATUS_NO_OUTCOME);
     }
     mu_field_set(row, "exit_status", status);
     if (failure) {
-        mu_field_set(row, "failure", mu_show_job_end(view->state, failure, view->scratch));
+        mu_field_set(row, "failure", mu_show_job_finished_run(view->state, failure, view->scratch));
     }
 }
 
@@ -248,26 +252,26 @@ usage_json(const struct view *view, const struct mu_job *job)
 static json_t *
 task_json(const struct mu_job *job, const json_t *row, uint32_t index)
 {
-    uint32_t part = job ? mu_job_task_part(job, index) : 0;
+    uint32_t part = job ? mu_job_task_part_from_index(job, index) : 0;
     const char *state = "ended";
 
     if (json_array_size(json_object_get(row, "runs")) > 0) {
         state = "running";
-    } else if (part > 0 && (part >= job->next || ranges_have(&job->again, part))) {
+    } else if (part > 0 && (part >= job->next || ranges_contain_task(&job->again, part))) {
         state = "waiting";
     }
     return json_pack("{s:I, s:s}", "index", (json_int_t)index, "state", state);
 }
 
 static void
-job_add(const struct view *view, json_t *rows)
+queried_job_row_add(const struct view *view, json_t *rows)
 {
     const struct mu_show_jobs_call *call = view->call;
     const struct mu_job_results_query *query = call->query;
     const struct mu_job *job = mu_job_table_find(&view->state->jobs, query->id);
     const struct mu_job_results *results =
         mu_job_results_find(call->found, query->id, job ? job->submitted_ms : 0);
-    json_t *row = job ? mu_show_job_row(job, true, view->scratch) : mu_show_job_load(results);
+    json_t *row = job ? mu_show_job_row(job, true, view->scratch) : mu_show_job_load_row(results);
     uint32_t last;
 
     if (!row || !results) {
@@ -276,12 +280,12 @@ job_add(const struct view *view, json_t *rows)
     }
     last = query->last > results->first_index ? query->last : results->first_index;
     if (job) {
-        runs_add(view, job, row, query->first, last);
+        running_tasks_add(view, job, row, query->first, last);
     }
     /* A reason costs a trial placement, and "job output --follow" polls its running task. */
     if (job && (query->first != query->last || view->why_unstored ||
                 !json_array_size(json_object_get(row, "runs")))) {
-        reason_put(view, job, row);
+        wait_reason_add(view, job, row);
     }
     if (!is_owned_by_caller(call, results)) {
         mu_show_job_redact(row);
@@ -290,7 +294,7 @@ job_add(const struct view *view, json_t *rows)
     if (query->first == query->last) {
         mu_field_set(row, "task", task_json(job, row, last));
     } else if (query->first == 0 && query->last == UINT32_MAX) {
-        status_put(view, results, row);
+        exit_status_add(view, results, row);
     }
     finished_runs_put(view, results, row);
     (void)json_array_append_new(rows, row);
@@ -311,15 +315,15 @@ queues_json(const struct view *view)
 
         for (uint32_t j = 0; j < jobs->jobs_count; j++) {
             if (strcmp(jobs->jobs[j].queue, queue->name) == 0) {
-                waiting += mu_job_waiting(&jobs->jobs[j]);
+                waiting += mu_job_count_waiting_tasks(&jobs->jobs[j]);
                 running += jobs->jobs[j].running;
             }
         }
-        (void)json_array_append_new(queues, json_pack("{s:o, s:I, s:I, s:I, s:I}", "name",
-                                                      mu_show_job_text(queue->name, view->scratch),
-                                                      "at_once", (json_int_t)queue->at_once,
-                                                      "per_node", (json_int_t)queue->per_node,
-                                                      "waiting", waiting, "running", running));
+        (void)json_array_append_new(
+            queues, json_pack("{s:o, s:I, s:I, s:I, s:I}", "name",
+                              mu_show_job_sanitize_text(queue->name, view->scratch), "at_once",
+                              (json_int_t)queue->at_once, "per_node", (json_int_t)queue->per_node,
+                              "waiting", waiting, "running", running));
     }
     return queues;
 }
@@ -329,12 +333,13 @@ series_json(const struct view *view, const struct mu_job_series *series)
 {
     json_t *one = json_object();
 
-    mu_field_set(one, "name", mu_show_job_text(series->name, view->scratch));
+    mu_field_set(one, "name", mu_show_job_sanitize_text(series->name, view->scratch));
     mu_field_set(one, "newest_due_ms",
                  number_json(series->newest_due_ms, series->newest_due_ms != INT64_MIN));
     mu_field_set(one, "next_due_ms", number_json(series->next_due_ms, series->next_due_ms != 0));
-    mu_field_set(one, "calendar",
-                 mu_show_job_text(series->calendar ? series->calendar : "", view->scratch));
+    mu_field_set(
+        one, "calendar",
+        mu_show_job_sanitize_text(series->calendar ? series->calendar : "", view->scratch));
     mu_field_set(one, "last_job", number_json((int64_t)series->last_job, series->last_job != 0));
     mu_field_set(one, "last_outcome", json_pack("s?", mu_job_outcome_name(series->last_outcome)));
     mu_field_set(one, "last_status", number_json(series->last_status, series->last_job != 0));
@@ -346,7 +351,7 @@ series_json(const struct view *view, const struct mu_job_series *series)
 }
 
 static void
-series_put(const struct view *view, json_t *answer)
+schedules_add(const struct view *view, json_t *answer)
 {
     const struct mu_jobs *jobs = &view->state->jobs;
     const char *name = view->call->schedule;
@@ -376,20 +381,20 @@ mu_show_jobs(const struct mu_state *state, const struct mu_show_jobs_call *call,
     const struct view view = {.state = state,
                               .call = call,
                               .scratch = scratch,
-                              .why_unstored = mu_job_context_why_unstored(state, scratch),
+                              .why_unstored = mu_job_context_explain_read_only(state, scratch),
                               .context = mu_job_context_make(state, call->loads, wall_ms, scratch)};
     json_t *rows = json_array();
     json_t *answer = json_pack("{s:O, s:o}", "jobs", rows, "queues", queues_json(&view));
 
     if (!call->query) {
-        mu_field_set(answer, "above", json_integer((json_int_t)table_list(&view, rows)));
+        mu_field_set(answer, "above", json_integer((json_int_t)current_jobs_list(&view, rows)));
     } else if (call->query->is_page) {
-        archive_list(&view, rows);
+        archived_jobs_list(&view, rows);
     } else {
-        job_add(&view, rows);
+        queried_job_row_add(&view, rows);
     }
     if (!call->query || call->schedule) {
-        series_put(&view, answer);
+        schedules_add(&view, answer);
     }
     json_decref(rows);
     return answer;

@@ -127,7 +127,7 @@ mu_load_series_add(struct mu_load_series *series, const struct mu_loads *loads,
 
 /* The last point contains the current minute, and can be shorter than the others. */
 static struct axis
-axis_make(const struct mu_load_series *series, int64_t minute, int64_t minutes)
+time_axis_make(const struct mu_load_series *series, int64_t minute, int64_t minutes)
 {
     const int64_t recorded = series->rows_count > 0 ? minute - series->first_minute + 1 : 0;
     const int64_t length = minutes < recorded ? minutes : recorded;
@@ -148,8 +148,8 @@ tally_add(struct tally *tally, struct tally other)
 
 /* Adds the samples of a row to 'points', and returns their total. */
 static struct tally
-row_tally(const struct mu_load_series_row *row, enum metric metric, const struct axis *axis,
-          struct tally *points)
+row_samples_aggregate(const struct mu_load_series_row *row, enum metric metric,
+                      const struct axis *axis, struct tally *points)
 {
     struct tally total = {0};
     int64_t minute = axis->first_minute;
@@ -169,14 +169,14 @@ row_tally(const struct mu_load_series_row *row, enum metric metric, const struct
 }
 
 static json_t *
-mean_of(struct tally tally)
+tally_mean_json(struct tally tally)
 {
     return tally.count > 0 ? json_integer((tally.sum + tally.count / 2) / tally.count)
                            : json_null();
 }
 
 static json_t *
-max_of(struct tally tally)
+tally_max_json(struct tally tally)
 {
     return tally.count > 0 ? json_integer(tally.max) : json_null();
 }
@@ -198,8 +198,8 @@ curve_build(const struct mu_load_series_row *row, enum metric metric, const stru
 {
     struct tally *points = mu_arena_new(scratch, struct tally, axis->count + 1);
 
-    (void)row_tally(row, metric, axis, points);
-    return points_build(points, axis, mean_of);
+    (void)row_samples_aggregate(row, metric, axis, points);
+    return points_build(points, axis, tally_mean_json);
 }
 
 /* No role defines any more who could see a node that was removed. */
@@ -219,8 +219,8 @@ is_visible(const struct mu_acl_view *view, const char *node)
 }
 
 static json_t *
-figures_build(const struct mu_load_series *series, const struct mu_load_series_query *query,
-              const struct axis *axis, const char *chosen)
+load_statistics_json(const struct mu_load_series *series, const struct mu_load_series_query *query,
+                     const struct axis *axis, const char *chosen)
 {
     struct tally *cpu = mu_arena_new(query->scratch, struct tally, axis->count + 1);
     struct tally *memory = mu_arena_new(query->scratch, struct tally, axis->count + 1);
@@ -234,12 +234,13 @@ figures_build(const struct mu_load_series *series, const struct mu_load_series_q
         if (row->newest_minute < axis->first_minute || !is_visible(query->view, row->node)) {
             continue;
         }
-        cpu_total = row_tally(row, CPU, axis, cpu);
-        memory_total = row_tally(row, MEMORY, axis, memory);
-        (void)json_array_append_new(
-            nodes, json_pack("{s:s, s:o, s:o, s:o, s:o}", "node", row->node, "cpu_mean",
-                             mean_of(cpu_total), "cpu_max", max_of(cpu_total), "memory_mean",
-                             mean_of(memory_total), "memory_max", max_of(memory_total)));
+        cpu_total = row_samples_aggregate(row, CPU, axis, cpu);
+        memory_total = row_samples_aggregate(row, MEMORY, axis, memory);
+        (void)json_array_append_new(nodes, json_pack("{s:s, s:o, s:o, s:o, s:o}", "node", row->node,
+                                                     "cpu_mean", tally_mean_json(cpu_total),
+                                                     "cpu_max", tally_max_json(cpu_total),
+                                                     "memory_mean", tally_mean_json(memory_total),
+                                                     "memory_max", tally_max_json(memory_total)));
         if (json_array_size(curves) < CHOSEN_COUNT_MAX &&
             (!chosen || mu_name_list_has(chosen, row->node, strlen(row->node)))) {
             (void)json_array_append_new(
@@ -252,14 +253,15 @@ figures_build(const struct mu_load_series *series, const struct mu_load_series_q
         json_decref(curves);
         curves = json_array();
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "cpu_mean", points_build(cpu, axis, mean_of),
-                     "cpu_max", points_build(cpu, axis, max_of), "memory_mean",
-                     points_build(memory, axis, mean_of), "memory_max",
-                     points_build(memory, axis, max_of), "nodes", nodes, "series", curves);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "cpu_mean",
+                     points_build(cpu, axis, tally_mean_json), "cpu_max",
+                     points_build(cpu, axis, tally_max_json), "memory_mean",
+                     points_build(memory, axis, tally_mean_json), "memory_max",
+                     points_build(memory, axis, tally_max_json), "nodes", nodes, "series", curves);
 }
 
 static int
-chosen_check(const char *chosen, struct mu_errbuf *err)
+node_selection_check(const char *chosen, struct mu_errbuf *err)
 {
     size_t count = 1;
 
@@ -275,8 +277,9 @@ chosen_check(const char *chosen, struct mu_errbuf *err)
 }
 
 int
-mu_load_series_build(const struct mu_load_series *series, const struct mu_load_series_query *query,
-                     json_t **ret_result, struct mu_errbuf *err)
+mu_load_series_build_json(const struct mu_load_series *series,
+                          const struct mu_load_series_query *query, json_t **ret_result,
+                          struct mu_errbuf *err)
 {
     const json_t *field = json_object_get(query->request, "minutes");
     const char *chosen = mu_field_text(query->request, "node");
@@ -288,11 +291,11 @@ mu_load_series_build(const struct mu_load_series *series, const struct mu_load_s
         mu_errbuf_set(err, "invalid value for \"minutes\": expected 1 to %d", MINUTES_COUNT);
         return -EINVAL;
     }
-    if (chosen_check(chosen, err) < 0) {
+    if (node_selection_check(chosen, err) < 0) {
         return -EINVAL;
     }
-    axis = axis_make(series, query->now.ms / MINUTE_MS, minutes);
-    *ret_result = figures_build(series, query, &axis, chosen);
+    axis = time_axis_make(series, query->now.ms / MINUTE_MS, minutes);
+    *ret_result = load_statistics_json(series, query, &axis, chosen);
     (void)json_object_set_new(*ret_result, "step_ms", json_integer(axis.step * MINUTE_MS));
     (void)json_object_set_new(
         *ret_result, "start",

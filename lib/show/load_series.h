@@ -45,8 +45,8 @@ void mu_load_series_add(struct mu_load_series *series, const struct mu_loads *lo
                         struct mu_instant now);
 
 /* Returns 0 and a new object, or -EINVAL with a message. */
-MU_NODISCARD int mu_load_series_build(const struct mu_load_series *series,
-                                      const struct mu_load_series_query *query, json_t **ret_result,
-                                      struct mu_errbuf *err);
+MU_NODISCARD int mu_load_series_build_json(const struct mu_load_series *series,
+                                           const struct mu_load_series_query *query,
+                                           json_t **ret_result, struct mu_errbuf *err);
 
 #endif /* MU_SHOW_LOAD_SERIES_H */

@@ -70,7 +70,7 @@ fields_read(const json_t *object, void *record, const struct field *fields)
 }
 
 static json_t *
-load_write(const struct mu_load *load)
+load_to_json(const struct mu_load *load)
 {
     json_t *object = fields_write(
         json_pack("{s:s?,s:I}", "node", load->node, "node_id", (json_int_t)load->node_id), load,
@@ -103,7 +103,7 @@ mu_show_loads(const struct mu_loads *loads)
     json_t *array = json_array();
 
     for (uint32_t i = 0; i < loads->count; i++) {
-        (void)json_array_append_new(array, load_write(&loads->items[i]));
+        (void)json_array_append_new(array, load_to_json(&loads->items[i]));
     }
     return array;
 }

@@ -561,7 +561,7 @@ note_fences(struct pass *pass)
 static void
 compare_pause(struct pass *pass)
 {
-    const char *pause = mu_show_remote_check_pause(pass->state, pass->arena).message;
+    const char *pause = mu_show_remote_diagnose_fence_pause(pass->state, pass->arena).message;
     const struct link link =
         link_make(NULL, "fp%" PRIu64 ".%" PRIu64, pass->state->view, pass->state->version);
 
@@ -805,7 +805,7 @@ note_job(struct pass *pass, const struct mu_job *job)
         return;
     }
     mu_arena_init(&arena, 1 << 20);
-    failure = mu_job_health_describe(pass->state, job, &arena);
+    failure = mu_job_health_describe_failure(pass->state, job, &arena);
     note(pass, &(struct about){.kind = "job", .node = failure.node, .resource = failure.resource},
          &link, failure.text);
     mu_arena_done(&arena);
@@ -899,7 +899,7 @@ static void
 compare_procedure(struct pass *pass)
 {
     struct mu_notes *history = pass->history;
-    const struct mu_procedure now = mu_procedure_find(&pass->state->jobs, pass->state->wall_ms);
+    const struct mu_procedure now = mu_procedure_find_active(&pass->state->jobs, pass->state->wall_ms);
 
     if (now.kind != history->procedure.kind || now.started_ms != history->procedure.started_ms) {
         note_procedure(pass, &history->procedure, true);
@@ -944,7 +944,7 @@ note_plan(struct pass *pass)
     }
     for (uint32_t i = 0; i < pass->state->actions_count; i++) {
         if (pass->state->actions[i].task <= MU_TASK_PSEUDO &&
-            !mu_remotes_is_retried(pass->state, pass->state->actions[i].op.resource)) {
+            !mu_remotes_is_retrying_connection(pass->state, pass->state->actions[i].op.resource)) {
             counts[pass->state->actions[i].task]++;
         }
     }
@@ -976,7 +976,7 @@ static bool
 is_silent(const struct mu_state *state, const struct mu_pending_op *op)
 {
     return op->task == MU_TASK_MONITOR || op->task == MU_TASK_CANCEL ||
-           op->task == MU_TASK_DELETE || mu_remotes_is_retried(state, op->op.resource);
+           op->task == MU_TASK_DELETE || mu_remotes_is_retrying_connection(state, op->op.resource);
 }
 
 /* Returns null if memory is exhausted. */
@@ -1288,7 +1288,7 @@ is_reworded(const json_t *one, const json_t *other)
     int64_t other_ms;
 
     return has_same(one, other, "kind") && has_same(one, other, "node") &&
-           has_same(one, other, "resource") && !mu_field_is(one, "kind", "view") &&
+           has_same(one, other, "resource") && !mu_field_text_equals(one, "kind", "view") &&
            mu_time_parse(at_of(one), &one_ms) == 0 && mu_time_parse(at_of(other), &other_ms) == 0 &&
            llabs(one_ms - other_ms) <= SAME_TIME_MS;
 }

@@ -87,7 +87,7 @@ daemonless_names(const struct report *report)
     for (uint32_t i = 0; sight->state && i < sight->state->nodes_count; i++) {
         const struct mu_state_node *node = &sight->state->nodes[i];
 
-        if (mu_hazard_is_in_ring(sight, node->id) &&
+        if (mu_hazard_is_node_in_ring(sight, node->id) &&
             strstr(awaited, mu_text_make(report->arena, ", %s,", node->name))) {
             mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", node->name);
         }
@@ -222,7 +222,7 @@ add_pause(struct report *report)
 {
     if (report->sight->state && report->sight->is_quorate) {
         const struct mu_diagnostic problem =
-            mu_show_remote_check_pause(report->sight->state, report->arena);
+            mu_show_remote_diagnose_fence_pause(report->sight->state, report->arena);
 
         report->is_paused = problem.message != NULL;
         if (problem.message) {
@@ -341,7 +341,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                           ? fencing_progress(report, node)
                           : "its resources are recovered when it is fenced or "
                             "confirmed off",
-            .remedies.command = mu_show_remote_confirmation(report->sight, node->id, report->arena),
+            .remedies.command = mu_show_remote_confirm_command(report->sight, node->id, report->arena),
             .remedies.action = takeover || mu_state_find_member(state, node->id) ? NULL : "clearstate",
             .since_ms = node->since_ms});
 }
@@ -478,7 +478,7 @@ add_nodes(struct report *report)
             add_unclean(report, node);
             continue;
         case MU_NODE_STATE_UNKNOWN:
-            problem.message = mu_hazard_is_in_ring(report->sight, node->id)
+            problem.message = mu_hazard_is_node_in_ring(report->sight, node->id)
                                   ? "Corosync is running, but musterd has not "
                                     "joined since the cluster started"
                                   : "has not joined since the cluster started";
@@ -533,7 +533,7 @@ add_remote_nodes(struct report *report)
         if (!node) {
             continue;
         }
-        problem = mu_show_remote_check(report->sight, node, report->is_paused,
+        problem = mu_show_remote_diagnose_node(report->sight, node, report->is_paused,
                                        fencing[node - state->nodes], report->arena);
         if (problem.message) {
             add(report, &problem);
@@ -611,7 +611,7 @@ add_fencing(struct report *report)
                 /* The problem of an unclean node has this command already. */
                 .remedies.command = is_entry || node->state == MU_NODE_STATE_UNCLEAN
                                         ? NULL
-                                        : mu_show_remote_confirmation(report->sight, one->target_id,
+                                        : mu_show_remote_confirm_command(report->sight, one->target_id,
                                                                       report->arena),
                 .since_ms = one->asked_wall_ms});
     }
@@ -1216,14 +1216,14 @@ add_update(struct report *report)
 {
     const struct mu_update *update = &report->sight->state->jobs.update;
     const struct mu_procedure other =
-        mu_procedure_find(&report->sight->state->jobs, report->sight->state->wall_ms);
+        mu_procedure_find_active(&report->sight->state->jobs, report->sight->state->wall_ms);
 
     if (other.kind > MU_PROCEDURE_UPDATE) {
         const struct mu_diagnostic problem = mu_show_procedure_problem(&other, report->arena);
 
         add(report, &problem);
     }
-    if (mu_update_is_open(update)) {
+    if (mu_update_is_unfinished(update)) {
         const struct mu_diagnostic problem = mu_show_update_problem(update, report->arena);
 
         add(report, &problem);
@@ -1237,7 +1237,7 @@ problems_collect(struct report *report)
 
     add_pause(report);
     add_cluster(report);
-    mu_diagnostic_classify(&report->problems, MU_CODE_DAEMON);
+    mu_diagnostic_set_default_code(&report->problems, MU_CODE_DAEMON);
     if (sight->state) {
         add_splits(report);
         add_changes(report);
@@ -1245,12 +1245,12 @@ problems_collect(struct report *report)
         if (sight->snapshot) {
             add_remote_nodes(report);
         }
-        mu_diagnostic_classify(&report->problems, MU_CODE_NODE);
+        mu_diagnostic_set_default_code(&report->problems, MU_CODE_NODE);
         add_fencing(report);
         add_all(report, mu_hazard_list(sight, report->arena));
         add_update(report);
         add_all(report, mu_job_problems_list(sight, report->arena));
-        mu_diagnostic_classify(&report->problems, MU_CODE_JOB);
+        mu_diagnostic_set_default_code(&report->problems, MU_CODE_JOB);
     }
     if (sight->snapshot) {
         add_failures(report);
@@ -1258,11 +1258,11 @@ problems_collect(struct report *report)
         add_vacant(report);
         add_lost_tickets(report);
         add_held(report);
-        mu_diagnostic_classify(&report->problems, MU_CODE_RESOURCE);
+        mu_diagnostic_set_default_code(&report->problems, MU_CODE_RESOURCE);
         add_warnings(report);
         add_outlook(report);
         add_notice(report, "load", sight->readings.balance);
-        mu_diagnostic_classify(&report->problems, MU_CODE_NODE);
+        mu_diagnostic_set_default_code(&report->problems, MU_CODE_NODE);
     }
     add_notice(report, "recorder", sight->readings.recorder);
 }
@@ -1288,9 +1288,9 @@ mu_show_problems(const struct mu_status_context *sight,
     } else {
         problems_collect(&report);
     }
-    mu_diagnostic_classify(&report.problems, MU_CODE_DAEMON);
+    mu_diagnostic_set_default_code(&report.problems, MU_CODE_DAEMON);
     *ret_is_degraded = report.is_degraded;
-    return mu_diagnostic_build_all(report.problems.items, report.problems.count,
+    return mu_diagnostic_list_to_json(report.problems.items, report.problems.count,
                                    MU_DIAGNOSTIC_PROBLEM);
 }
 
@@ -1457,7 +1457,7 @@ mu_show_stand(const struct mu_status_context *sight, struct mu_arena *arena)
     if (!sight->plan) {
         return stand;
     }
-    stand.pause = mu_show_remote_check_pause(sight->state, arena).message;
+    stand.pause = mu_show_remote_diagnose_fence_pause(sight->state, arena).message;
     mu_tree_make(&tree, arena, sight->snapshot, sight->plan);
     for (uint32_t i = 0; i < tree.instances_count; i++) {
         const struct mu_tree_item *one = tree.instances[i];

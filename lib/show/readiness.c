@@ -62,14 +62,14 @@ is_positive(const json_t *object, const char *name)
 
 /* Problems of resources are left to the verdict. */
 static void
-problem_count(const json_t *problem, struct result *results, struct mu_arena *arena)
+problem_escalate_area(const json_t *problem, struct result *results, struct mu_arena *arena)
 {
     const char *severity = mu_field_text(problem, "severity");
     const char *node = mu_field_text(problem, "node");
 
     for (enum mu_code code = MU_CODE_NONE; code < MU_CODES_COUNT; code++) {
         if (code_areas[code] != CONFIGURATION &&
-            mu_field_is(problem, "code", mu_diagnostic_code_name(code)) &&
+            mu_field_text_equals(problem, "code", mu_diagnostic_code_name(code)) &&
             !mu_text_equal_or_null(severity, "notice")) {
             bool has_failed =
                 mu_text_equal_or_null(severity, "error") || code == MU_CODE_SPLIT_BRAIN;
@@ -142,13 +142,13 @@ has_arbiter(const json_t *summary, bool is_certain)
 
 /* Muster does not know where a node stands, so a lack is no fault by itself. */
 static struct result
-rooms_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
+site_loss_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
 {
     const json_t *summary =
         json_object_get(json_object_get(input->status, "cluster"), "self_fencing");
     const int64_t armed = mu_field_number(summary, "armed");
 
-    if (!mu_rooms_is_even(input->voters_count)) {
+    if (!mu_rooms_can_split_evenly(input->voters_count)) {
         return (struct result){STATE_OFF, "applies to an even number of four or more nodes"};
     }
     if (input->rooms_missing) {
@@ -197,7 +197,7 @@ cluster_assess(const struct mu_readiness_input *input, struct result *results,
 
     results[PROCEDURE] = procedure ? (struct result){STATE_WARNING, procedure}
                                    : (struct result){STATE_OK, "no planned work is in progress"};
-    results[ROOMS] = rooms_assess(input, arena);
+    results[ROOMS] = site_loss_assess(input, arena);
     results[QUORUM] = (struct result){STATE_OK, "no findings"};
     results[NODES] = (struct result){STATE_OK, "no findings"};
     results[FENCING] = (struct result){STATE_OK, "every online node passed the last fence check"};
@@ -217,7 +217,7 @@ cluster_assess(const struct mu_readiness_input *input, struct result *results,
                        "not every node has reported its lease");
     }
     for (size_t i = 0; i < json_array_size(problems); i++) {
-        problem_count(json_array_get(problems, i), results, arena);
+        problem_escalate_area(json_array_get(problems, i), results, arena);
     }
 }
 

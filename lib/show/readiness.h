@@ -22,7 +22,7 @@ struct mu_readiness_input {
     bool has_self_fencing;
     uint32_t voters_count;
     uint32_t device_votes_count; /* The voters that have answered with the quorum device's vote. */
-    const char *rooms_missing;   /* As mu_rooms_list_missing(). */
+    const char *rooms_missing;   /* As mu_rooms_list_missing_requirements(). */
     bool needs_drill;            /* A drill would test at least one resource. */
 };
 

@@ -25,13 +25,13 @@ mu_show_remote_kind(const struct mu_state_node *node)
 }
 
 static const char *
-failure_of(const struct mu_state_node *node)
+connection_failure_text(const struct mu_state_node *node)
 {
     return node->remote.failure && *node->remote.failure ? node->remote.failure : NULL;
 }
 
 static const char *
-container_of(const struct mu_state *state, const struct mu_state_node *node)
+guest_container_id(const struct mu_state *state, const struct mu_state_node *node)
 {
     const struct mu_config_node *entry = mu_remotes_find_config(state, node);
 
@@ -66,16 +66,16 @@ mu_show_remote_reason(const struct mu_status_context *context, const struct mu_s
     case MU_NODE_STATE_DOWN:
         break;
     }
-    return !entry                        ? "it has no connection resource"
-           : is_disabled(context, entry) ? "its connection is disabled"
-           : node->was_fenced            ? "fenced or confirmed off"
-           : node->remote.has_shut_down  ? "shut down cleanly"
-           : failure_of(node)            ? "cannot connect"
-                                         : "not connected";
+    return !entry                          ? "it has no connection resource"
+           : is_disabled(context, entry)   ? "its connection is disabled"
+           : node->was_fenced              ? "fenced or confirmed off"
+           : node->remote.has_shut_down    ? "shut down cleanly"
+           : connection_failure_text(node) ? "cannot connect"
+                                           : "not connected";
 }
 
 static json_t *
-text_build(const char *text, struct mu_arena *arena)
+sanitized_text_json(const char *text, struct mu_arena *arena)
 {
     return text && *text ? json_string(mu_show_clean(mu_arena_strdup(arena, text))) : json_null();
 }
@@ -87,22 +87,24 @@ mu_show_remote_add_fields(const struct mu_status_context *context, const struct 
     const struct mu_state *state = context->state;
 
     (void)json_object_set_new(entry, "connection_host",
-                              text_build(mu_show_node(state, node->executor_id), arena));
-    (void)json_object_set_new(entry, "connection_failure", text_build(failure_of(node), arena));
-    (void)json_object_set_new(entry, "container", text_build(container_of(state, node), arena));
-    (void)json_object_set_new(entry, "version", text_build(node->remote.version, arena));
+                              sanitized_text_json(mu_show_node(state, node->executor_id), arena));
+    (void)json_object_set_new(entry, "connection_failure",
+                              sanitized_text_json(connection_failure_text(node), arena));
+    (void)json_object_set_new(entry, "container",
+                              sanitized_text_json(guest_container_id(state, node), arena));
+    (void)json_object_set_new(entry, "version", sanitized_text_json(node->remote.version, arena));
     (void)json_object_set_new(entry, "fencing_paused",
                               json_boolean(is_paused && mu_remotes_is_unreachable(node)));
     (void)json_object_set_new(entry, "armed",
                               json_boolean(node->executor_id != 0 && node->remote.watchdog_ms > 0));
     (void)json_object_set_new(entry, "last_test",
-                              text_build(mu_fence_lease_status(node).last_test, arena));
+                              sanitized_text_json(mu_fence_lease_status(node).last_test, arena));
 }
 
 static const char *
 add_remedy(const struct mu_state_node *node, const char *next, struct mu_arena *arena)
 {
-    if (!failure_of(node)) {
+    if (!connection_failure_text(node)) {
         return next;
     }
     switch (node->remote.cause) {
@@ -119,11 +121,11 @@ add_remedy(const struct mu_state_node *node, const char *next, struct mu_arena *
 }
 
 static const char *
-describe_unclean_next(const struct mu_status_context *context, const struct mu_state_node *node,
-                      bool is_paused, const char *fencing, struct mu_arena *arena)
+describe_unclean_recovery(const struct mu_status_context *context, const struct mu_state_node *node,
+                          bool is_paused, const char *fencing, struct mu_arena *arena)
 {
     const struct mu_config *config = context->state->config;
-    const char *container = container_of(context->state, node);
+    const char *container = guest_container_id(context->state, node);
 
     if (container) {
         return mu_text_make(arena, "its resources are recovered when resource %s has been stopped",
@@ -194,8 +196,8 @@ mu_show_remote_describe_takeover(const struct mu_status_context *context, uint32
 }
 
 const char *
-mu_show_remote_confirmation(const struct mu_status_context *context, uint32_t node_id,
-                            struct mu_arena *arena)
+mu_show_remote_confirm_command(const struct mu_status_context *context, uint32_t node_id,
+                               struct mu_arena *arena)
 {
     bool is_running = mu_state_find_member(context->state, node_id) ||
                       mu_show_remote_describe_takeover(context, node_id, arena);
@@ -240,7 +242,7 @@ add_next_step(const struct mu_status_context *context, const struct mu_state_nod
                       : "its resources are not recovered until you confirm that %s is off, or "
                         "that member rejoins, because it might still be connected to the node",
             rival->name);
-        problem->remedies.command = mu_show_remote_confirmation(context, rival->id, arena);
+        problem->remedies.command = mu_show_remote_confirm_command(context, rival->id, arena);
         /* After one failed attempt, the daemon might only be restarting. */
         problem->severity = node->remote.attempts > 1 ? MU_SEVERITY_ERROR : MU_SEVERITY_WARNING;
     } else if (!is_fenced) {
@@ -250,8 +252,9 @@ add_next_step(const struct mu_status_context *context, const struct mu_state_nod
 }
 
 struct mu_diagnostic
-mu_show_remote_check(const struct mu_status_context *context, const struct mu_state_node *node,
-                     bool is_paused, const char *fencing, struct mu_arena *arena)
+mu_show_remote_diagnose_node(const struct mu_status_context *context,
+                             const struct mu_state_node *node, bool is_paused, const char *fencing,
+                             struct mu_arena *arena)
 {
     struct mu_diagnostic problem = {
         .severity = MU_SEVERITY_WARNING, .object = node->name, .since_ms = node->since_ms};
@@ -269,8 +272,8 @@ mu_show_remote_check(const struct mu_status_context *context, const struct mu_st
                   "running resources"
                 : "unclean: the node is unreachable, and its resources might still be "
                   "running";
-        problem.detail = describe_unclean_next(context, node, is_paused, fencing, arena);
-        problem.remedies.command = mu_show_remote_confirmation(context, node->id, arena);
+        problem.detail = describe_unclean_recovery(context, node, is_paused, fencing, arena);
+        problem.remedies.command = mu_show_remote_confirm_command(context, node->id, arena);
         break;
     case MU_NODE_STATE_LOST_GRACE:
         problem.message = "the connection was lost, and the node's resources are left in place";
@@ -296,20 +299,21 @@ mu_show_remote_check(const struct mu_status_context *context, const struct mu_st
                           : node->remote.has_shut_down ? "offline: shut down cleanly"
                                                        : "offline";
         problem.detail =
-            failure_of(node) || node->was_fenced
+            connection_failure_text(node) || node->was_fenced
                 ? "the cluster keeps trying to connect"
                 : mu_text_make(arena, "if this persists, run: muster why %s", node->name);
         break;
     }
-    if (failure_of(node)) {
-        problem.message = mu_text_make(arena, "%s; %s", problem.message, failure_of(node));
+    if (connection_failure_text(node)) {
+        problem.message =
+            mu_text_make(arena, "%s; %s", problem.message, connection_failure_text(node));
     }
     problem.detail = add_remedy(node, problem.detail, arena);
     return problem;
 }
 
 struct mu_diagnostic
-mu_show_remote_check_pause(const struct mu_state *state, struct mu_arena *arena)
+mu_show_remote_diagnose_fence_pause(const struct mu_state *state, struct mu_arena *arena)
 {
     const struct mu_remotes_census census = mu_remotes_count_unreachable(state);
 

@@ -28,9 +28,9 @@ const char **mu_show_remote_list_fencing(const struct mu_state *state, struct mu
 /* Returns what is wrong with a remote node that is not connected. 'text' is null if that is
  * intended, or follows from a problem of its container. 'fencing' describes a pending fencing of
  * the node; or is null. */
-struct mu_diagnostic mu_show_remote_check(const struct mu_status_context *context,
-                                          const struct mu_state_node *node, bool is_paused,
-                                          const char *fencing, struct mu_arena *arena);
+struct mu_diagnostic mu_show_remote_diagnose_node(const struct mu_status_context *context,
+                                                  const struct mu_state_node *node, bool is_paused,
+                                                  const char *fencing, struct mu_arena *arena);
 
 /* If the lost member 'node_id' has shown that it is running by taking a connection from this node,
  * returns when and which; else null. */
@@ -38,11 +38,11 @@ const char *mu_show_remote_describe_takeover(const struct mu_status_context *con
                                              uint32_t node_id, struct mu_arena *arena);
 
 /* Returns the command that confirms that a node is off, with its precondition. */
-const char *mu_show_remote_confirmation(const struct mu_status_context *context, uint32_t node_id,
-                                        struct mu_arena *arena);
+const char *mu_show_remote_confirm_command(const struct mu_status_context *context,
+                                           uint32_t node_id, struct mu_arena *arena);
 
 /* Returns the problem of the fencing pause; 'text' is null if there is none. */
-struct mu_diagnostic mu_show_remote_check_pause(const struct mu_state *state,
-                                                struct mu_arena *arena);
+struct mu_diagnostic mu_show_remote_diagnose_fence_pause(const struct mu_state *state,
+                                                         struct mu_arena *arena);
 
 #endif /* MU_SHOW_REMOTE_H */

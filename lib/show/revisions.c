@@ -25,7 +25,7 @@ static json_t *
 revision_build(const struct mu_state *state, const struct mu_revision *revision)
 {
     const struct mu_revision_author *author = &revision->author;
-    const struct mu_procedure_change *change = mu_procedure_find_change(state, revision);
+    const struct mu_procedure_change *change = mu_procedure_find_balance_change(state, revision);
     struct mu_arena arena;
     char text[64];
     json_t *json;
@@ -41,7 +41,7 @@ revision_build(const struct mu_state *state, const struct mu_revision *revision)
                      mu_writers_name(mu_revision_writer(author)));
     mu_arena_done(&arena);
     if (change) {
-        (void)json_object_set_new(json, "balance", mu_show_balance_change(&change->balance));
+        (void)json_object_set_new(json, "balance", mu_show_balance_change_json(&change->balance));
     }
     return json;
 }
@@ -110,7 +110,7 @@ mu_show_changes_count(const struct mu_state *state, struct mu_span xml,
     struct mu_doc *after = NULL;
     uint32_t count = 0;
 
-    mu_doc_cut(scratch, &current, &xml);
+    mu_doc_cut_to_difference(scratch, &current, &xml);
     /* What cannot be read is refused later, with a reason. */
     if (mu_doc_parse(xml, &after, NULL) == 0) {
         if (current.size > 0 && mu_doc_parse(current, &before, NULL) < 0) {

@@ -18,14 +18,14 @@ text_sanitize(const char *text, struct mu_arena *arena)
 }
 
 static json_t *
-ms_build(int64_t ms)
+duration_to_json(int64_t ms)
 {
     return ms > 0 ? json_integer(ms) : json_null();
 }
 
 static json_t *
-arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences missing,
-              struct mu_arena *arena)
+arbiter_to_json(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences missing,
+                struct mu_arena *arena)
 {
     const char *cause = NULL;
 
@@ -42,7 +42,7 @@ arbiter_build(const struct mu_leases_arbiter *arbiter, struct mu_leases_absences
 
 /* Guests are left out, because they are fenced by the stop of their container. */
 static json_t *
-remotes_add(const struct mu_state *state, json_t *summary)
+remote_summary_add(const struct mu_state *state, json_t *summary)
 {
     int64_t wait_ms = 0;
     int online = 0;
@@ -63,14 +63,14 @@ remotes_add(const struct mu_state *state, json_t *summary)
     if (online > 0) {
         (void)json_object_set_new(summary, "remote_online", json_integer(online));
         (void)json_object_set_new(summary, "remote_armed", json_integer(armed));
-        (void)json_object_set_new(summary, "remote_failover_ms", ms_build(wait_ms));
+        (void)json_object_set_new(summary, "remote_failover_ms", duration_to_json(wait_ms));
     }
     return summary;
 }
 
 json_t *
-mu_self_fencing_build(const struct mu_leases *leases, const struct mu_state *state,
-                      struct mu_arena *arena)
+mu_self_fencing_cluster_json(const struct mu_leases *leases, const struct mu_state *state,
+                             struct mu_arena *arena)
 {
     struct mu_leases_absences missing;
     struct mu_leases_times times;
@@ -93,17 +93,17 @@ mu_self_fencing_build(const struct mu_leases *leases, const struct mu_state *sta
             !leases->snapshot->status->nodes[i].is_remote) {
             online++;
             armed += node->is_bound;
-            fenceable += !mu_leases_explain(leases, i, arena);
+            fenceable += !mu_leases_explain_unfenceable(leases, i, arena);
             unknown += node->status.state == MU_LEASE_UNKNOWN;
         }
     }
     if (has_sbd && online == 0) {
         return json_null();
     }
-    missing = mu_leases_list_absences(leases, arena);
+    missing = mu_leases_list_missing_grants(leases, arena);
     disks = json_array();
     for (uint32_t i = 0; i < leases->arbiters_count; i++) {
-        json_t *one = arbiter_build(&leases->arbiters[i], missing, arena);
+        json_t *one = arbiter_to_json(&leases->arbiters[i], missing, arena);
 
         if (leases->arbiters[i].is_witness) {
             witness = one;
@@ -113,17 +113,17 @@ mu_self_fencing_build(const struct mu_leases *leases, const struct mu_state *sta
     }
     times = mu_leases_get_times(leases, MU_CONFIG_NONE);
     /* clang-format off */
-    return remotes_add(state,
+    return remote_summary_add(state,
                        json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:o?, s:o}", "online", online,
                                  "armed", armed, "unknown", unknown, "fenceable", fenceable,
-                                 "failover_ms", ms_build(fenceable > 0 ? times.failover_ms : 0),
-                                 "outage_ms", ms_build(times.outage_ms), "witness", witness,
+                                 "failover_ms", duration_to_json(fenceable > 0 ? times.failover_ms : 0),
+                                 "outage_ms", duration_to_json(times.outage_ms), "witness", witness,
                                  "disks", disks));
     /* clang-format on */
 }
 
 json_t *
-mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+mu_self_fencing_node_json(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
 {
     const struct mu_lease_status *status;
     json_t *missing;
@@ -141,17 +141,18 @@ mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node, struct
             missing, json_string(text_sanitize(leases->nodes[node].missing.items[i].line, arena)));
     }
     return json_pack("{s:s, s:o, s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:s?}", "state",
-                     mu_lease_state_name(status->state), "outage_ms", ms_build(status->outage_ms),
-                     "wait_ms", ms_build(status->wait_ms), "problem",
+                     mu_lease_state_name(status->state), "outage_ms",
+                     duration_to_json(status->outage_ms), "wait_ms",
+                     duration_to_json(status->wait_ms), "problem",
                      text_sanitize(status->problem, arena), "missing", missing, "watchdog",
                      text_sanitize(status->watchdog, arena), "last_reset",
                      text_sanitize(status->last_reset, arena), "last_test",
                      text_sanitize(status->last_test, arena), "timing",
-                     text_sanitize(mu_guard_timing_name(status->timing), arena));
+                     text_sanitize(mu_guard_watchdog_timing_name(status->timing), arena));
 }
 
 static const char *
-consequence_of(const struct mu_leases *leases, uint32_t node, bool is_fenceable)
+lease_problem_advice(const struct mu_leases *leases, uint32_t node, bool is_fenceable)
 {
     if (leases->nodes[node].is_bound) {
         return is_fenceable ? "restore the missing voters or disks; until then, only a fence "
@@ -182,12 +183,12 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
     }
     status = &leases->nodes[node].status;
     hazard.node = leases->snapshot->status->nodes[node].name;
-    fault = mu_leases_explain(leases, node, arena);
+    fault = mu_leases_explain_unfenceable(leases, node, arena);
     if (status->state == MU_LEASE_LAPSED) {
         hazard.message = mu_text_make(arena, "the node has no lease and cannot start resources%s%s",
                                       *status->problem ? ": " : "", status->problem);
         hazard.remedies.advice =
-            mu_leases_is_granted(leases, node)
+            mu_leases_would_be_granted(leases, node)
                 ? "the node can start resources again as soon as it has a lease"
                 : "bring the voters back; if the missing nodes are powered off and stay off, run: "
                   "muster cluster force-start";
@@ -197,7 +198,7 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
         hazard.remedies.advice = "the node is armed when enough nodes have joined";
     } else if (fault) {
         hazard.message = mu_text_make(arena, "the node cannot be fenced by lease: %s", fault);
-        hazard.remedies.advice = consequence_of(leases, node, is_fenceable);
+        hazard.remedies.advice = lease_problem_advice(leases, node, is_fenceable);
     } else {
         const struct mu_leases_advice advice = mu_leases_advise_on_watchdog(
             status->timing, mu_leases_get_times(leases, node).failover_ms, arena);

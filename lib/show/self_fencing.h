@@ -11,12 +11,12 @@
 #include "whatif/leases.h"
 
 /* Returns the field "self_fencing" of the cluster; a new reference. */
-json_t *mu_self_fencing_build(const struct mu_leases *leases, const struct mu_state *state,
-                              struct mu_arena *arena);
+json_t *mu_self_fencing_cluster_json(const struct mu_leases *leases, const struct mu_state *state,
+                                     struct mu_arena *arena);
 
 /* Returns the field "lease" of 'node', an index into status->nodes; a new reference. */
-json_t *mu_self_fencing_build_node(const struct mu_leases *leases, uint32_t node,
-                                   struct mu_arena *arena);
+json_t *mu_self_fencing_node_json(const struct mu_leases *leases, uint32_t node,
+                                  struct mu_arena *arena);
 
 /* Returns the hazard of member 'node', whose text is null if there is none. 'is_fenceable'
  * tells whether anything, a fence device included, can fence the node now. */

@@ -36,7 +36,7 @@ struct mu_job_results_query;
 
 /* A query about jobs. */
 struct mu_show_jobs_call {
-    /* One job or a page of the archive, and what mu_job_results_select() has left of their
+    /* One job or a page of the archive, and what mu_job_results_filter_runs() has left of their
      * results. Null: list the job table. */
     const struct mu_job_results_query *query;
     const struct mu_job_results_list *found;

@@ -50,7 +50,7 @@ since_of(const struct build *build, const struct mu_tree_item *item)
     if (!place) {
         return mu_history_index_find(build->histories, item->resource).changed_ms;
     }
-    last = mu_evidence_find_last(state, place->id, item->resource);
+    last = mu_evidence_find_last_op(state, place->id, item->resource);
     return last ? last->changed_ms : 0;
 }
 
@@ -83,7 +83,7 @@ verdict_build(const struct mu_status_context *sight, struct mu_arena *arena)
     bool is_live = sight->snapshot && sight->phase == MU_CORE_ACTIVE &&
                    !sight->trouble && !sight->is_lease_expired;
     const char *fault =
-        is_live ? mu_verdict_present_fault(arena, sight->snapshot, sight->plan) : NULL;
+        is_live ? mu_verdict_find_current_fault(arena, sight->snapshot, sight->plan) : NULL;
 
     if (is_live && outlook && outlook->is_current) {
         return json_pack("{s:I, s:s, s:s}", "tolerates", (json_int_t)outlook->tolerates,
@@ -93,7 +93,7 @@ verdict_build(const struct mu_status_context *sight, struct mu_arena *arena)
     }
     if (fault) {
         return json_pack("{s:i, s:s, s:s}", "tolerates", 0, "verdict",
-                         mu_verdict_text_none(arena, fault), "survives",
+                         mu_verdict_format_no_tolerance(arena, fault), "survives",
                          /* Frozen: programs compare this value; 'verdict' is displayed. */
                          "survives the loss of no node");
     }
@@ -131,14 +131,14 @@ cluster_build(const struct mu_status_context *sight, const struct mu_leases *lea
         newest ? or_null(newest->author.user) : NULL, "message",
         newest ? or_null(mu_revision_message(arena, &newest->author)) : NULL);
     fields_add(cluster, verdict_build(sight, arena));
-    fields_add(cluster, mu_hazard_build(sight, arena));
+    fields_add(cluster, mu_hazard_build_audit_facts(sight, arena));
     if (state && state->is_forced && state->members_count < mu_state_count_voters(state)) {
         (void)json_object_set_new(cluster, "forced", json_true());
     }
     (void)json_object_set_new(cluster, "self_fencing",
-                              mu_self_fencing_build(leases, state, arena));
+                              mu_self_fencing_cluster_json(leases, state, arena));
     (void)json_object_set_new(cluster, "remote_fencing_paused",
-                              json_boolean(state && mu_show_remote_check_pause(state, arena).message));
+                              json_boolean(state && mu_show_remote_diagnose_fence_pause(state, arena).message));
     return cluster;
 }
 
@@ -312,7 +312,7 @@ node_build(const struct build *build, const struct mu_state_node *node, uint32_t
         is_starting ? "waiting for the other nodes"
         : is_remote && !node ? "it has no connection resource, or a member is too old"
                              : node_reason(sight, node, planned),
-        "lease", mu_self_fencing_build_node(is_remote ? NULL : build->leases, at, build->arena));
+        "lease", mu_self_fencing_node_json(is_remote ? NULL : build->leases, at, build->arena));
     (void)json_object_set_new(
         entry, "kind",
         json_string(node ? mu_show_remote_kind(node) : is_remote ? "remote" : "member"));
@@ -338,7 +338,7 @@ nodes_build(const struct build *build)
             if (json_is_true(json_object_get(entry, "online"))) {
                 (void)json_object_set_new(entry, "tasks", json_integer(build->work[i].tasks_count));
                 (void)json_object_set_new(entry, "empty",
-                                          json_boolean(mu_procedure_is_empty(&build->work[i])));
+                                          json_boolean(mu_procedure_is_node_empty(&build->work[i])));
             }
             (void)json_array_append_new(nodes, entry);
         }
@@ -635,7 +635,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
 
     if (sight->snapshot) {
         mu_tree_make(&build.tree, scratch, sight->snapshot, sight->plan);
-        build.work = mu_procedure_list_work(scratch, sight->state, sight->snapshot, sight->plan);
+        build.work = mu_procedure_list_node_workloads(scratch, sight->state, sight->snapshot, sight->plan);
         build.listed_for =
             mu_arena_new(scratch, uint32_t, (size_t)sight->snapshot->status->nodes_count + 1);
         /* What is active more than once is listed in the order of the nodes. */
@@ -643,7 +643,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
             struct mu_tree_item *one = build.tree.instances[i];
 
             qsort(one->nodes, one->nodes_count, sizeof(one->nodes[0]), place_cmp);
-            if (one->is_connection && mu_remotes_is_retried(sight->state, one->id)) {
+            if (one->is_connection && mu_remotes_is_retrying_connection(sight->state, one->id)) {
                 one->nodes_count = 0;
                 one->role = MU_ROLE_STOPPED;
                 one->next = NULL;
@@ -655,10 +655,10 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
             }
         }
     }
-    build.is_paused = sight->state && mu_show_remote_check_pause(sight->state, scratch).message;
+    build.is_paused = sight->state && mu_show_remote_diagnose_fence_pause(sight->state, scratch).message;
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
-    build.down = mu_health_list_down(sight, &build.tree, scratch);
+    build.down = mu_health_list_down_resources(sight, &build.tree, scratch);
     held_mark_unknown(&build.tree);
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "now",
                      mu_show_time(sight->wall_ms), "health",
@@ -666,7 +666,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
                      cluster_build(sight, build.leases, scratch), "nodes",
                      nodes_build(&build), "resources", resources_build(&build), "problems",
                      problems, "fencing", mu_show_fencing(sight, scratch), "overrides",
-                     mu_show_overrides(sight, scratch), "jobs", mu_job_status_count(sight),
+                     mu_show_overrides(sight, scratch), "jobs", mu_job_status_count_tasks(sight),
                      "schedules", mu_job_status_list_schedules(sight, scratch), "procedure",
                      sight->state ? mu_show_procedure(sight->state, scratch) : NULL);
 }

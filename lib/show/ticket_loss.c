@@ -5,27 +5,27 @@
 #include "sched/intent.h"
 
 static bool
-is_named(const struct mu_config *config, const struct mu_tree_item *instance, uint32_t resource,
-         enum mu_role role)
+matches_resource_and_role(const struct mu_config *config, const struct mu_tree_item *instance,
+                          uint32_t resource, enum mu_role role)
 {
     return mu_intent_is_descendant(config, instance->index, resource) &&
            (role != MU_ROLE_PROMOTED || instance->role == MU_ROLE_PROMOTED);
 }
 
 static bool
-depends_on(const struct mu_config *config, const struct mu_tree_item *instance,
-           const struct mu_config_ticket *constraint)
+depends_on_ticket(const struct mu_config *config, const struct mu_tree_item *instance,
+                  const struct mu_config_ticket *constraint)
 {
     for (uint32_t i = 0; i < constraint->sets_count; i++) {
         const struct mu_config_set *set = &constraint->sets[i];
 
         for (uint32_t k = 0; k < set->resources_count; k++) {
-            if (is_named(config, instance, set->resources[k], set->role)) {
+            if (matches_resource_and_role(config, instance, set->resources[k], set->role)) {
                 return true;
             }
         }
     }
-    return is_named(config, instance, constraint->resource, constraint->role);
+    return matches_resource_and_role(config, instance, constraint->resource, constraint->role);
 }
 
 const char *
@@ -40,7 +40,7 @@ mu_show_find_lost_ticket(const struct mu_snapshot *snapshot, const struct mu_tre
             mu_ticket_find(snapshot->status, constraint->ticket);
 
         if ((!ticket || !ticket->is_granted) &&
-            depends_on(snapshot->config, instance, constraint)) {
+            depends_on_ticket(snapshot->config, instance, constraint)) {
             return constraint->ticket;
         }
     }

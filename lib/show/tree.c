@@ -35,7 +35,7 @@ is_placement_action(const struct mu_action *action)
 }
 
 static uint32_t *
-steps_of(const struct build *build, const struct steps *steps, uint32_t primitive)
+primitive_action_chain(const struct build *build, const struct steps *steps, uint32_t primitive)
 {
     uint32_t count = build->config->resources_count;
 
@@ -46,7 +46,7 @@ steps_of(const struct build *build, const struct steps *steps, uint32_t primitiv
  * fencing may wait long, which is no passing state: then there are none. The
  * fencing of a remote node holds up only what was on that node. */
 static struct steps
-steps_make(const struct build *build)
+action_chains_make(const struct build *build)
 {
     const struct mu_plan *plan = build->plan;
     uint32_t primitives_count = build->config->resources_count;
@@ -63,7 +63,7 @@ steps_make(const struct build *build)
             return (struct steps){NULL, NULL};
         }
         if (is_placement_action(one)) {
-            uint32_t *first = steps_of(build, &steps, one->primitive);
+            uint32_t *first = primitive_action_chain(build, &steps, one->primitive);
 
             steps.next[i - 1] = *first;
             *first = i - 1;
@@ -77,7 +77,7 @@ static const char *
 next_task(const struct build *build, const struct steps *steps, const struct mu_tree_item *item)
 {
     const struct mu_action *actions = build->plan->actions;
-    uint32_t i = steps->first ? *steps_of(build, steps, item->index) : MU_PLAN_NONE;
+    uint32_t i = steps->first ? *primitive_action_chain(build, steps, item->index) : MU_PLAN_NONE;
 
     while (i != MU_PLAN_NONE &&
            strcmp(actions[i].instance ? actions[i].instance : actions[i].op.resource, item->name) !=
@@ -103,7 +103,7 @@ is_active_twice(const struct build *build, const struct mu_tree_item *item)
 
 /* Why an instance is not as the plan leaves it, or null. */
 static const char *
-reason_of(const struct build *build, const struct mu_tree_item *item)
+instance_state_reason(const struct build *build, const struct mu_tree_item *item)
 {
     const struct mu_plan_placement *after = item->after;
     bool is_there = MU_ANY(other, item->nodes, item->nodes_count, *other == after->node);
@@ -142,7 +142,7 @@ agent_text(const struct build *build, const char *class_name, const char *provid
 
 /* For a removed resource, the agent comes from the history. */
 static const char *
-agent_of(const struct build *build, const struct mu_plan_placement *place)
+instance_agent_name(const struct build *build, const struct mu_plan_placement *place)
 {
     const struct mu_status *status = build->snapshot->status;
 
@@ -177,7 +177,7 @@ instance_make(const struct build *build, const struct mu_plan_placement *places,
         .id = places->resource,
         .name = places->instance ? places->instance : places->resource,
         .resource = places->resource,
-        .agent = agent_of(build, places),
+        .agent = instance_agent_name(build, places),
         .index = places->primitive,
         .number = MU_CONFIG_NONE,
         .role = places->role == MU_ROLE_UNKNOWN ? MU_ROLE_STOPPED : places->role,
@@ -239,7 +239,7 @@ instances_make(struct build *build)
     uint32_t end = before_count > 0 ? plan->before[before_count - 1].index + 1 : 0;
     struct mu_tree_item **known =
         mu_arena_new(build->arena, struct mu_tree_item *, (size_t)end + 1);
-    const struct steps steps = steps_make(build);
+    const struct steps steps = action_chains_make(build);
     bool has_unseen = mu_why_has_unseen_remote(build->snapshot->status);
 
     tree->instances = mu_arena_new(build->arena, struct mu_tree_item *, (size_t)before_count + 1);
@@ -265,7 +265,7 @@ instances_make(struct build *build)
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         struct mu_tree_item *item = tree->instances[i];
 
-        item->reason = item->after ? reason_of(build, item) : NULL;
+        item->reason = item->after ? instance_state_reason(build, item) : NULL;
         item->next = item->pending                       ? item->pending
                      : item->reason && !item->is_unknown ? next_task(build, &steps, item)
                                                          : NULL;
@@ -273,7 +273,7 @@ instances_make(struct build *build)
 }
 
 static bool
-meta_is(const struct mu_params_context *context, const char *name, bool otherwise)
+meta_get_bool(const struct mu_params_context *context, const char *name, bool otherwise)
 {
     return mu_value_bool(mu_params_meta(context, name, NULL), otherwise);
 }
@@ -290,8 +290,8 @@ meta_read(const struct build *build, struct mu_tree_item *item)
     if (!item->wanted || !mu_names_parse_role(item->wanted, &item->target)) {
         item->target = MU_ROLE_UNKNOWN;
     }
-    item->is_in_maintenance = meta_is(&context, "maintenance", false);
-    item->is_promotable = meta_is(&context, "promotable", false) ||
+    item->is_in_maintenance = meta_get_bool(&context, "maintenance", false);
+    item->is_promotable = meta_get_bool(&context, "promotable", false) ||
                           build->config->resources[item->index].is_legacy_master;
     item->is_unique = mu_params_is_unique(&context);
     if (!copies || mu_text_parse_int64(copies, &item->copies_max)) {
@@ -304,7 +304,7 @@ meta_read(const struct build *build, struct mu_tree_item *item)
         (item->is_unknown && !item->is_managed &&
          build->snapshot->status->is_remote_fencing_paused)) {
         item->is_managed =
-            meta_is(&context, "is-managed", true) && !build->config->options.maintenance_mode;
+            meta_get_bool(&context, "is-managed", true) && !build->config->options.maintenance_mode;
     }
 }
 
@@ -312,7 +312,7 @@ meta_read(const struct build *build, struct mu_tree_item *item)
 
 /* Puts an item where it belongs. */
 static void
-item_put(const struct build *build, struct mu_tree_item *item, struct mu_tree_item *parent)
+item_attach(const struct build *build, struct mu_tree_item *item, struct mu_tree_item *parent)
 {
     item->parent = parent;
     if (parent) {
@@ -356,7 +356,7 @@ primitive_add(const struct build *build, uint32_t index, struct mu_tree_item *pa
         if (parent && !parent->is_unique && colon) {
             item->id = mu_arena_strndup(build->arena, item->id, (size_t)(colon - item->id));
         }
-        item_put(build, item, parent);
+        item_attach(build, item, parent);
     }
 }
 
@@ -371,7 +371,7 @@ first_instance(const struct mu_tree *tree, uint32_t index)
 
 /* Returns the replica of 'bundle' on whose node 'item' is active, or MU_CONFIG_NONE. */
 static uint32_t
-replica_of(const struct build *build, uint32_t bundle, const struct mu_tree_item *item)
+replica_number_find(const struct build *build, uint32_t bundle, const struct mu_tree_item *item)
 {
     uint32_t node = item->nodes_count > 0
                         ? build->snapshot->status->nodes[item->nodes[0]].config_node
@@ -385,7 +385,7 @@ replica_of(const struct build *build, uint32_t bundle, const struct mu_tree_item
 
 /* Returns 'count' if there is none. */
 static uint32_t
-first_free(struct mu_tree_item *const *contents, uint32_t count)
+first_free_slot(struct mu_tree_item *const *contents, uint32_t count)
 {
     uint32_t at = 0;
 
@@ -398,7 +398,7 @@ first_free(struct mu_tree_item *const *contents, uint32_t count)
 /* Returns, by replica, the instance of the bundle's primitive: the one that is active there, else
  * the one of its number. Instances that fit no replica follow, up to a null. */
 static struct mu_tree_item **
-contents_of(const struct build *build, uint32_t bundle, uint32_t replicas)
+bundle_instances_by_replica(const struct build *build, uint32_t bundle, uint32_t replicas)
 {
     const struct mu_tree *tree = build->tree;
     uint32_t index = mu_config_bundle_primitive(build->config, bundle);
@@ -416,13 +416,13 @@ contents_of(const struct build *build, uint32_t bundle, uint32_t replicas)
     for (int pass = 0; pass < 2; pass++) {
         for (uint32_t i = begin; i < end; i++) {
             struct mu_tree_item *item = tree->instances[i];
-            uint32_t at = pass == 0 ? replica_of(build, bundle, item) : item->number;
+            uint32_t at = pass == 0 ? replica_number_find(build, bundle, item) : item->number;
 
             if ((item->nodes_count > 0) != (pass == 0)) {
                 continue;
             }
             if (pass == 1 && at < replicas && contents[at]) {
-                at = first_free(contents, replicas);
+                at = first_free_slot(contents, replicas);
             }
             contents[at < replicas && !contents[at] ? at : extra++] = item;
         }
@@ -431,8 +431,8 @@ contents_of(const struct build *build, uint32_t bundle, uint32_t replicas)
 }
 
 static void
-part_put(const struct build *build, struct mu_tree_item *item, struct mu_tree_item *bundle,
-         enum mu_tree_part part, uint32_t replica)
+replica_part_attach(const struct build *build, struct mu_tree_item *item,
+                    struct mu_tree_item *bundle, enum mu_tree_part part, uint32_t replica)
 {
     if (!item) {
         return;
@@ -442,7 +442,7 @@ part_put(const struct build *build, struct mu_tree_item *item, struct mu_tree_it
     }
     item->part = part;
     item->replica = replica;
-    item_put(build, item, bundle);
+    item_attach(build, item, bundle);
 }
 
 /* The implied clone is left out. */
@@ -451,7 +451,7 @@ replicas_add(const struct build *build, struct mu_tree_item *bundle)
 {
     const struct mu_config_bundle *settings = build->config->resources[bundle->index].bundle;
     uint32_t count = (uint32_t)settings->replicas;
-    struct mu_tree_item **contents = contents_of(build, bundle->index, count);
+    struct mu_tree_item **contents = bundle_instances_by_replica(build, bundle->index, count);
     enum mu_role best[MU_TREE_PART_CONNECTION + 1] = {MU_ROLE_UNKNOWN};
 
     bundle->is_promotable = settings->promoted_max > 0;
@@ -466,7 +466,7 @@ replicas_add(const struct build *build, struct mu_tree_item *bundle)
             [MU_TREE_PART_CONNECTION] = first_instance(build->tree, replica.connection)};
 
         for (unsigned k = MU_TREE_PART_ADDRESS; k <= MU_TREE_PART_CONNECTION; k++) {
-            part_put(build, parts[k], bundle, (enum mu_tree_part)k, i);
+            replica_part_attach(build, parts[k], bundle, (enum mu_tree_part)k, i);
             best[k] = parts[k] && parts[k]->role > best[k] ? parts[k]->role : best[k];
         }
     }
@@ -474,7 +474,7 @@ replicas_add(const struct build *build, struct mu_tree_item *bundle)
         bundle->children.items[i]->best_role = best[bundle->children.items[i]->part];
     }
     for (uint32_t i = count; contents[i]; i++) {
-        item_put(build, contents[i], bundle);
+        item_attach(build, contents[i], bundle);
     }
 }
 
@@ -519,7 +519,7 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
         item->id = mu_text_make(build->arena, "%s:%u", resource->id, (unsigned)number);
     }
     item->name = item->id;
-    item_put(build, item, parent);
+    item_attach(build, item, parent);
     if (resource->bundle) {
         replicas_add(build, item);
     }
@@ -542,7 +542,7 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
 }
 
 static void
-best_roles_set(const struct mu_tree *tree)
+highest_roles_set(const struct mu_tree *tree)
 {
     for (uint32_t i = 0, end; i < tree->instances_count; i = end) {
         enum mu_role best = MU_ROLE_UNKNOWN;
@@ -578,7 +578,7 @@ mu_tree_make(struct mu_tree *tree, struct mu_arena *arena, const struct mu_snaps
         }
     }
     MU_SORT(tree->instances, tree->instances_count, instance_cmp);
-    best_roles_set(tree);
+    highest_roles_set(tree);
     tree->first = mu_arena_new(arena, uint32_t, (size_t)config->resources_count + 1);
     for (uint32_t i = tree->instances_count; i > removed_count; i--) {
         tree->first[tree->instances[i - 1 - removed_count]->index] = i - 1 - removed_count;
@@ -589,7 +589,7 @@ mu_tree_make(struct mu_tree *tree, struct mu_arena *arena, const struct mu_snaps
         }
     }
     for (uint32_t i = 0; i < removed_count; i++) {
-        item_put(&build, removed[i], NULL);
+        item_attach(&build, removed[i], NULL);
     }
 }
 

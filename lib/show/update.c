@@ -22,7 +22,7 @@ remedy_find(const struct mu_update *update)
 }
 
 static const char *
-line_make(struct mu_arena *arena, const char *text)
+line_sanitize(struct mu_arena *arena, const char *text)
 {
     return text && *text ? mu_text_clean(arena, text, MU_TEXT_LINE) : NULL;
 }
@@ -44,9 +44,9 @@ mu_show_update(const struct mu_update *update, struct mu_arena *scratch)
         (void)json_array_append_new(
             nodes, json_pack("{s:s, s:s, s:b, s:b, s:s?, s:s, s:o, s:o, s:o}", "name", node->name,
                              "phase", mu_update_phase_name(node->phase), "failed", node->is_failed,
-                             "standby", mu_update_is_drained(update, node->name), "reason",
-                             line_make(scratch, node->reason), "text",
-                             line_make(scratch, mu_update_describe_node(update, node, scratch)),
+                             "standby", mu_update_is_node_drained(update, node->name), "reason",
+                             line_sanitize(scratch, node->reason), "text",
+                             line_sanitize(scratch, mu_update_describe_node(update, node, scratch)),
                              "job", number_or_null(node->job), "batch", number_or_null(node->batch),
                              "since", mu_show_time(node->since_ms)));
     }
@@ -54,31 +54,31 @@ mu_show_update(const struct mu_update *update, struct mu_arena *scratch)
         "{s:o, s:s, s:s, s:s?, s:s?, s:s?, s:b, s:o, s:o, s:o, s:o}", "id",
         number_or_null(update->id), "state", mu_update_state_name(update), "text",
         mu_update_describe(update, scratch), "waiting",
-        line_make(scratch, update->state == MU_UPDATE_DONE ? "" : update->waiting), "next",
-        remedy_find(update), "message", line_make(scratch, update->options.message), "reboot",
+        line_sanitize(scratch, update->state == MU_UPDATE_DONE ? "" : update->waiting), "next",
+        remedy_find(update), "message", line_sanitize(scratch, update->options.message), "reboot",
         update->options.reboot.size > 0, "scheduled", mu_show_time(update->options.start_ms),
         "started", mu_show_time(update->started_ms), "ended",
-        mu_show_time(mu_update_is_open(update) ? 0 : update->changed_ms), "nodes", nodes);
+        mu_show_time(mu_update_is_unfinished(update) ? 0 : update->changed_ms), "nodes", nodes);
 }
 
 json_t *
 mu_show_procedure(const struct mu_state *state, struct mu_arena *scratch)
 {
-    const struct mu_procedure procedure = mu_procedure_find(&state->jobs, state->wall_ms);
+    const struct mu_procedure procedure = mu_procedure_find_active(&state->jobs, state->wall_ms);
 
     return procedure.kind == MU_PROCEDURE_NONE
                ? NULL
                : json_pack("{s:s, s:s?, s:s?, s:s, s:o, s:o}", "kind",
                            mu_procedure_kind_name(procedure.kind), "node",
-                           line_make(scratch, procedure.node), "user",
-                           line_make(scratch, procedure.user), "text",
-                           line_make(scratch, mu_procedure_describe(&procedure, scratch)), "since",
-                           mu_show_time(procedure.started_ms), "until",
+                           line_sanitize(scratch, procedure.node), "user",
+                           line_sanitize(scratch, procedure.user), "text",
+                           line_sanitize(scratch, mu_procedure_describe(&procedure, scratch)),
+                           "since", mu_show_time(procedure.started_ms), "until",
                            mu_show_time(procedure.until_ms));
 }
 
 static json_t *
-command_make(struct mu_span bytes, struct mu_arena *scratch)
+command_to_json(struct mu_span bytes, struct mu_arena *scratch)
 {
     struct mu_text_buffer text;
     struct mu_job_spec spec;
@@ -91,16 +91,16 @@ command_make(struct mu_span bytes, struct mu_arena *scratch)
         mu_text_buffer_add(&text, "%s%s", i ? " " : "",
                            mu_shell_words_quote(scratch, spec.words[i]));
     }
-    return json_string(line_make(scratch, text.data));
+    return json_string(line_sanitize(scratch, text.data));
 }
 
 void
 mu_show_update_add_commands(json_t *answer, const struct mu_update *update,
                             struct mu_arena *scratch)
 {
-    (void)json_object_set_new(answer, "command", command_make(update->options.command, scratch));
+    (void)json_object_set_new(answer, "command", command_to_json(update->options.command, scratch));
     (void)json_object_set_new(answer, "reboot_command",
-                              command_make(update->options.reboot, scratch));
+                              command_to_json(update->options.reboot, scratch));
 }
 
 struct mu_diagnostic
@@ -120,7 +120,7 @@ mu_show_update_problem(const struct mu_update *update, struct mu_arena *arena)
     for (uint32_t i = 0; i < update->nodes_count; i++) {
         const struct mu_update_node *node = &update->nodes[i];
 
-        if (mu_update_is_drained(update, node->name) && !node->is_failed) {
+        if (mu_update_is_node_drained(update, node->name) && !node->is_failed) {
             const char *cancel =
                 node->phase == MU_UPDATE_NODE_UPDATING
                     ? mu_text_make(arena, "\"muster job cancel %" PRIu64 "\" and ", node->job)

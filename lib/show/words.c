@@ -24,7 +24,7 @@ mu_show_is_by_lease(const struct mu_state *state, const struct mu_state_fence *f
 {
     return fence->state == MU_FENCE_DONE
                ? fence->is_by_lease
-               : state->config && mu_lease_is_named(state->config, fence->device);
+               : state->config && mu_lease_is_device_name(state->config, fence->device);
 }
 
 const char *

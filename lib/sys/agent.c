@@ -10,7 +10,7 @@
 #include "sys/agent_secret.h"
 
 struct mu_digest
-mu_agent_read_stamp(const char *path)
+mu_agent_file_fingerprint(const char *path)
 {
     struct stat file;
 
@@ -77,7 +77,8 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
 }
 
 int
-mu_agent_program(const struct mu_agent_context *context, char **ret_path, struct mu_errbuf *err)
+mu_agent_locate_for_op(const struct mu_agent_context *context, char **ret_path,
+                       struct mu_errbuf *err)
 {
     const struct mu_agent_name name = {context->request->agent_class, context->request->provider,
                                        context->request->type};
@@ -148,7 +149,7 @@ command_make(const struct mu_agent_context *context, const char *action, bool is
     struct mu_agent_env env;
     char *path;
     char **argv;
-    int rc = mu_agent_program(context, &path, err);
+    int rc = mu_agent_locate_for_op(context, &path, err);
 
     if (rc < 0) {
         return rc;

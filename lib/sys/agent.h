@@ -38,12 +38,12 @@ MU_NODISCARD int mu_agent_locate(struct mu_arena *arena, const struct mu_agent_h
 MU_NODISCARD int mu_agent_check_path(const char *path, struct mu_errbuf *err);
 
 /* The same for the operation in 'context'. */
-MU_NODISCARD int mu_agent_program(const struct mu_agent_context *context, char **ret_path,
-                                  struct mu_errbuf *err);
+MU_NODISCARD int mu_agent_locate_for_op(const struct mu_agent_context *context, char **ret_path,
+                                        struct mu_errbuf *err);
 
 /* Returns a value that changes whenever the program at 'path' is written or replaced, even by
  * one with the same modification time; zeros if there is none. Compare it only on this machine. */
-struct mu_digest mu_agent_read_stamp(const char *path);
+struct mu_digest mu_agent_file_fingerprint(const char *path);
 
 /* Builds the command of an OCF agent on the context's arena. Returns 0, or a negative
  * errno with a message if the agent cannot be run: -ENOENT, -EACCES, -EINVAL. */

@@ -13,7 +13,7 @@
 
 /* A process of another user does not count: any user can choose its name. */
 static bool
-starts_with(DIR *proc, const char *pid, const char *file, const char *prefix)
+proc_file_starts_with(DIR *proc, const char *pid, const char *file, const char *prefix)
 {
     size_t length = strlen(prefix);
     struct stat status;
@@ -39,15 +39,15 @@ mu_agent_lease_find_sbd(const char *proc)
     /* The name comes first, because reading the command line of a hung process can block. */
     while (!is_running && (entry = readdir(dir))) {
         is_running = entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
-                     starts_with(dir, entry->d_name, "comm", "sbd\n") &&
-                     starts_with(dir, entry->d_name, "cmdline", "sbd: inquisitor");
+                     proc_file_starts_with(dir, entry->d_name, "comm", "sbd\n") &&
+                     proc_file_starts_with(dir, entry->d_name, "cmdline", "sbd: inquisitor");
     }
     (void)closedir(dir);
     return is_running;
 }
 
 bool
-mu_agent_lease_has_sbd(void)
+mu_agent_lease_is_sbd_running(void)
 {
     return mu_agent_lease_find_sbd("/proc");
 }
@@ -55,8 +55,8 @@ mu_agent_lease_has_sbd(void)
 bool
 mu_agent_lease_is_builtin(const char *type)
 {
-    enum mu_lease_agent agent = mu_lease_classify(type);
+    enum mu_lease_agent agent = mu_lease_classify_agent(type);
 
     return agent == MU_LEASE_AGENT_WATCHDOG ||
-           (agent == MU_LEASE_AGENT_SBD && !mu_agent_lease_has_sbd());
+           (agent == MU_LEASE_AGENT_SBD && !mu_agent_lease_is_sbd_running());
 }

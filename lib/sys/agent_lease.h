@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 /* Returns whether the sbd daemon runs here. A command such as "sbd list" does not count. */
-bool mu_agent_lease_has_sbd(void);
+bool mu_agent_lease_is_sbd_running(void);
 
 /* The same with the processes in the directory 'proc'. */
 bool mu_agent_lease_find_sbd(const char *proc);

@@ -65,8 +65,8 @@ temporary_fill(const struct mu_atomic_file *file, int fd, struct mu_span content
 
 /* Takes 'fd', the result of creating the temporary file. */
 static int
-replace_with(const struct mu_atomic_file *file, const char *temporary_name, int fd,
-             struct mu_span content)
+replace_with_temporary(const struct mu_atomic_file *file, const char *temporary_name, int fd,
+                       struct mu_span content)
 {
     int directory_fd = file->directory_fd;
     int error;
@@ -95,14 +95,15 @@ mu_atomic_file_replace(const struct mu_atomic_file *file, struct mu_span content
     int error;
 
     if (file->temporary_name) {
-        return replace_with(file, file->temporary_name,
-                            temporary_create(file->directory_fd, file->temporary_name), content);
+        return replace_with_temporary(file, file->temporary_name,
+                                      temporary_create(file->directory_fd, file->temporary_name),
+                                      content);
     }
     mu_assert(file->directory_fd == AT_FDCWD);
     if (asprintf(&unique, "%s.XXXXXX", file->name) < 0) {
         return -ENOMEM;
     }
-    error = replace_with(file, unique, mkostemp(unique, O_CLOEXEC), content);
+    error = replace_with_temporary(file, unique, mkostemp(unique, O_CLOEXEC), content);
     free(unique);
     return error;
 }

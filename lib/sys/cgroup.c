@@ -89,7 +89,7 @@ mu_cgroup_write(const char *directory, const char *file, const char *format, ...
 }
 
 int
-mu_cgroup_parse(const char *text, const char *key, int64_t *ret_value)
+mu_cgroup_parse_value(const char *text, const char *key, int64_t *ret_value)
 {
     size_t length = key ? strlen(key) : 0;
     char *end;
@@ -116,12 +116,12 @@ mu_cgroup_parse(const char *text, const char *key, int64_t *ret_value)
 }
 
 int
-mu_cgroup_counter(const char *directory, const char *file, const char *key, int64_t *ret_value)
+mu_cgroup_read_counter(const char *directory, const char *file, const char *key, int64_t *ret_value)
 {
     char text[STAT_SIZE];
     ssize_t length = mu_cgroup_read(directory, file, text, sizeof(text));
 
-    return length < 0 ? (int)length : mu_cgroup_parse(text, key, ret_value);
+    return length < 0 ? (int)length : mu_cgroup_parse_value(text, key, ret_value);
 }
 
 int
@@ -131,9 +131,9 @@ mu_cgroup_cpu_us(int version, const char *directory, int64_t *ret_us)
     int rc;
 
     if (version == 2) {
-        return mu_cgroup_counter(directory, "cpu.stat", "usage_usec", ret_us);
+        return mu_cgroup_read_counter(directory, "cpu.stat", "usage_usec", ret_us);
     }
-    rc = mu_cgroup_counter(directory, "cpuacct.usage", NULL, &ns);
+    rc = mu_cgroup_read_counter(directory, "cpuacct.usage", NULL, &ns);
     if (rc == 0) {
         *ret_us = ns / 1000;
     }
@@ -152,11 +152,11 @@ mu_cgroup_memory_bytes(int version, const char *directory, int64_t *ret_bytes)
     if (length < 0) {
         return (int)length;
     }
-    rc = mu_cgroup_parse(text, version == 2 ? "anon" : "total_rss", &anonymous);
+    rc = mu_cgroup_parse_value(text, version == 2 ? "anon" : "total_rss", &anonymous);
     if (rc < 0) {
         return rc;
     }
-    if (mu_cgroup_parse(text, version == 2 ? "shmem" : "total_shmem", &shared) < 0) {
+    if (mu_cgroup_parse_value(text, version == 2 ? "shmem" : "total_shmem", &shared) < 0) {
         shared = 0;
     }
     *ret_bytes = anonymous + shared;
@@ -185,7 +185,8 @@ list_contains(const char *list, const char *name)
 
 /* Reads the line "ID:CONTROLLERS:PATH" of a hierarchy. That of v2 names no controller. */
 static int
-path_read(const char *proc, const struct mu_cgroup_hierarchy *hierarchy, char path[PATH_SIZE])
+process_cgroup_path_read(const char *proc, const struct mu_cgroup_hierarchy *hierarchy,
+                         char path[PATH_SIZE])
 {
     const char *name = hierarchy->version == 2 ? "" : controller_names[hierarchy->controller];
     FILE *stream = stream_open(proc, "cgroup");
@@ -257,8 +258,8 @@ namespace_root_search(char directory[PATH_SIZE], size_t depth, const char *own_p
 /* Completes 'hierarchy' for a mount of 'root' at 'point'. False if the mount is of no use:
  * it is covered by another one, or does not contain the caller. */
 static bool
-mount_use(const char *proc, const char *root, const char *point,
-          struct mu_cgroup_hierarchy *hierarchy)
+hierarchy_init_from_mount(const char *proc, const char *root, const char *point,
+                          struct mu_cgroup_hierarchy *hierarchy)
 {
     char own[PATH_SIZE];
     char directory[PATH_SIZE];
@@ -267,7 +268,7 @@ mount_use(const char *proc, const char *root, const char *point,
     for (; strncmp(root, "/..", 3) == 0 && (root[3] == '/' || root[3] == '\0'); root += 3) {
         depth++;
     }
-    if (path_read(proc, hierarchy, own) < 0 ||
+    if (process_cgroup_path_read(proc, hierarchy, own) < 0 ||
         !mu_text_format(hierarchy->directory, PATH_SIZE, "%s", point) ||
         !mu_text_format(hierarchy->root, PATH_SIZE, "%s", strcmp(root, "/") == 0 ? "" : root) ||
         mu_cgroup_read(point, "cgroup.procs", directory, 1) < 0) {
@@ -305,7 +306,7 @@ mount_parse(const char *proc, char *line, struct mu_cgroup_hierarchy *hierarchy)
     }
     return (hierarchy->version == 2 ||
             list_contains(tail, controller_names[hierarchy->controller])) &&
-           mount_use(proc, root, point, hierarchy);
+           hierarchy_init_from_mount(proc, root, point, hierarchy);
 }
 
 static bool
@@ -325,8 +326,8 @@ mount_find(const char *proc, struct mu_cgroup_hierarchy *hierarchy)
 }
 
 int
-mu_cgroup_find_in(const char *proc, enum mu_cgroup_controller controller,
-                  struct mu_cgroup_hierarchy *ret_hierarchy)
+mu_cgroup_find_hierarchy_in(const char *proc, enum mu_cgroup_controller controller,
+                            struct mu_cgroup_hierarchy *ret_hierarchy)
 {
     *ret_hierarchy = (struct mu_cgroup_hierarchy){.controller = controller, .version = 1};
     if (controller != MU_CGROUP_UNIFIED && mount_find(proc, ret_hierarchy)) {
@@ -341,21 +342,22 @@ mu_cgroup_find_in(const char *proc, enum mu_cgroup_controller controller,
 }
 
 int
-mu_cgroup_find(enum mu_cgroup_controller controller, struct mu_cgroup_hierarchy *ret_hierarchy)
+mu_cgroup_find_hierarchy(enum mu_cgroup_controller controller,
+                         struct mu_cgroup_hierarchy *ret_hierarchy)
 {
-    return mu_cgroup_find_in("/proc/self", controller, ret_hierarchy);
+    return mu_cgroup_find_hierarchy_in("/proc/self", controller, ret_hierarchy);
 }
 
 int
-mu_cgroup_path_of(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
-                  char ret_path[static MU_CGROUP_PATH_SIZE])
+mu_cgroup_path_of_pid(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
+                      char ret_path[static MU_CGROUP_PATH_SIZE])
 {
     char proc[32] = "/proc/self";
 
     if (pid != 0) {
         (void)mu_text_format(proc, sizeof(proc), "/proc/%d", (int)pid);
     }
-    return path_read(proc, hierarchy, ret_path);
+    return process_cgroup_path_read(proc, hierarchy, ret_path);
 }
 
 int
@@ -376,11 +378,11 @@ mu_cgroup_directory(const struct mu_cgroup_hierarchy *hierarchy, const char *pat
 }
 
 int
-mu_cgroup_directory_of(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
-                       char ret_directory[static MU_CGROUP_PATH_SIZE])
+mu_cgroup_directory_of_pid(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
+                           char ret_directory[static MU_CGROUP_PATH_SIZE])
 {
     char path[PATH_SIZE];
-    int rc = mu_cgroup_path_of(hierarchy, pid, path);
+    int rc = mu_cgroup_path_of_pid(hierarchy, pid, path);
 
     return rc < 0 ? rc : mu_cgroup_directory(hierarchy, path, ret_directory);
 }

@@ -40,16 +40,16 @@ struct mu_cgroup_hierarchy {
 
 /* Finds the hierarchy of 'controller'; v1 if it is mounted as such, otherwise v2. Parses the
  * mount table, so keep the result. Returns 0, or -ENOENT if it is not mounted. */
-MU_NODISCARD int mu_cgroup_find(enum mu_cgroup_controller controller,
-                                struct mu_cgroup_hierarchy *ret_hierarchy);
+MU_NODISCARD int mu_cgroup_find_hierarchy(enum mu_cgroup_controller controller,
+                                          struct mu_cgroup_hierarchy *ret_hierarchy);
 
-/* Like mu_cgroup_find(), with 'proc' in place of /proc/self; for tests. */
-MU_NODISCARD int mu_cgroup_find_in(const char *proc, enum mu_cgroup_controller controller,
-                                   struct mu_cgroup_hierarchy *ret_hierarchy);
+/* Like mu_cgroup_find_hierarchy(), with 'proc' in place of /proc/self; for tests. */
+MU_NODISCARD int mu_cgroup_find_hierarchy_in(const char *proc, enum mu_cgroup_controller controller,
+                                             struct mu_cgroup_hierarchy *ret_hierarchy);
 
 /* Writes the path of the cgroup of process 'pid'; 0 is the caller. 0 or negative errno. */
-MU_NODISCARD int mu_cgroup_path_of(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
-                                   char ret_path[static MU_CGROUP_PATH_SIZE]);
+MU_NODISCARD int mu_cgroup_path_of_pid(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
+                                       char ret_path[static MU_CGROUP_PATH_SIZE]);
 
 /* Writes the directory of the cgroup 'path', without a trailing slash. Returns 0, -ENOENT if
  * the cgroup is outside of the visible hierarchy, or -ENAMETOOLONG. */
@@ -57,19 +57,19 @@ MU_NODISCARD int mu_cgroup_directory(const struct mu_cgroup_hierarchy *hierarchy
                                      char ret_directory[static MU_CGROUP_PATH_SIZE]);
 
 /* Combines the two functions above. */
-MU_NODISCARD int mu_cgroup_directory_of(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
-                                        char ret_directory[static MU_CGROUP_PATH_SIZE]);
+MU_NODISCARD int mu_cgroup_directory_of_pid(const struct mu_cgroup_hierarchy *hierarchy, pid_t pid,
+                                            char ret_directory[static MU_CGROUP_PATH_SIZE]);
 
 /* Reads the start of a file into 'text', NUL-terminated. The length, or negative errno. */
 ssize_t mu_cgroup_read(const char *directory, const char *file, char *text, size_t size);
 
 /* Parses the first number of 'text' if 'key' is null, and otherwise the number in the line
  * "KEY NUMBER". "max" is MU_CGROUP_UNLIMITED. Returns 0, or -ENODATA if there is none. */
-MU_NODISCARD int mu_cgroup_parse(const char *text, const char *key, int64_t *ret_value);
+MU_NODISCARD int mu_cgroup_parse_value(const char *text, const char *key, int64_t *ret_value);
 
 /* Combines the two functions above, for example for "cpu.stat" and "usage_usec". */
-MU_NODISCARD int mu_cgroup_counter(const char *directory, const char *file, const char *key,
-                                   int64_t *ret_value);
+MU_NODISCARD int mu_cgroup_read_counter(const char *directory, const char *file, const char *key,
+                                        int64_t *ret_value);
 
 /* Reads the CPU time that a cgroup and its descendants have used. 'version' is that of
  * MU_CGROUP_CPUACCT, or 2 in MU_CGROUP_UNIFIED. 0 or negative errno. */

@@ -16,7 +16,7 @@ static const ino_t INITIAL_PID_NAMESPACE = 0xeffffffc;
 static const ino_t INITIAL_USER_NAMESPACE = 0xeffffffd;
 
 static bool
-is_nested(const char *namespace_path, ino_t initial)
+is_nested_namespace(const char *namespace_path, ino_t initial)
 {
     struct stat status;
 
@@ -28,8 +28,8 @@ mu_machine_is_container(void)
 {
     return getenv("MUSTER_LAB") || getenv("container") || access("/.dockerenv", F_OK) == 0 ||
            access("/run/.containerenv", F_OK) == 0 || access("/run/systemd/container", F_OK) == 0 ||
-           is_nested("/proc/self/ns/pid", INITIAL_PID_NAMESPACE) ||
-           is_nested("/proc/self/ns/user", INITIAL_USER_NAMESPACE);
+           is_nested_namespace("/proc/self/ns/pid", INITIAL_PID_NAMESPACE) ||
+           is_nested_namespace("/proc/self/ns/user", INITIAL_USER_NAMESPACE);
 }
 
 bool

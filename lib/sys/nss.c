@@ -20,7 +20,7 @@ struct members {
 };
 
 static bool
-user_take(const struct passwd *entry, struct mu_nss_user *ret_user)
+user_from_passwd(const struct passwd *entry, struct mu_nss_user *ret_user)
 {
     if (entry) {
         *ret_user = (struct mu_nss_user){.name = entry->pw_name,
@@ -35,13 +35,13 @@ user_take(const struct passwd *entry, struct mu_nss_user *ret_user)
 bool
 mu_nss_find_user(const char *name, struct mu_nss_user *ret_user)
 {
-    return user_take(getpwnam(name), ret_user);
+    return user_from_passwd(getpwnam(name), ret_user);
 }
 
 bool
 mu_nss_find_uid(uid_t uid, struct mu_nss_user *ret_user)
 {
-    return user_take(getpwuid(uid), ret_user);
+    return user_from_passwd(getpwuid(uid), ret_user);
 }
 
 bool
@@ -67,7 +67,7 @@ mu_nss_find_gid(gid_t gid, const char **ret_name)
 }
 
 static bool
-is_listed(const struct group *group, const char *name)
+is_group_member(const struct group *group, const char *name)
 {
     for (char *const *member = group->gr_mem; *member; member++) {
         if (strcmp(*member, name) == 0) {
@@ -92,7 +92,7 @@ mu_nss_list_groups(struct mu_arena *arena, const char *name, enum mu_nss_groups 
     for (int i = 0; i < count; i++) {
         const struct group *group = getgrgid(gids[i]);
 
-        if (group && (which == MU_NSS_ALL_GROUPS || is_listed(group, name))) {
+        if (group && (which == MU_NSS_ALL_GROUPS || is_group_member(group, name))) {
             mu_text_buffer_add(&names, "%s\n", group->gr_name);
         }
     }
@@ -128,7 +128,7 @@ mu_nss_list_members(struct mu_arena *arena, const char *group)
 }
 
 int
-mu_nss_become(const struct mu_nss_user *user)
+mu_nss_switch_user(const struct mu_nss_user *user)
 {
     if (initgroups(user->name, user->gid) < 0 || setresgid(user->gid, user->gid, user->gid) < 0 ||
         setresuid(user->uid, user->uid, user->uid) < 0) {

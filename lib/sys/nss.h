@@ -43,6 +43,6 @@ const char *const *mu_nss_list_members(struct mu_arena *arena, const char *group
 
 /* Switches this process to 'user' and its groups, irrevocably. Returns 0 or a negative
  * errno; -EPERM unless the caller is root. */
-MU_NODISCARD int mu_nss_become(const struct mu_nss_user *user);
+MU_NODISCARD int mu_nss_switch_user(const struct mu_nss_user *user);
 
 #endif /* MU_SYS_NSS_H */

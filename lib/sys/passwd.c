@@ -35,7 +35,7 @@ mu_passwd_scan(bool (*visit)(void *context, const char *name, const struct mu_pa
 }
 
 static bool
-search_visit(void *context, const char *name, const struct mu_passwd *user)
+user_name_match(void *context, const char *name, const struct mu_passwd *user)
 {
     const struct search *search = context;
     bool is_found = strcmp(name, search->name) == 0;
@@ -49,5 +49,5 @@ search_visit(void *context, const char *name, const struct mu_passwd *user)
 bool
 mu_passwd_find(const char *name, struct mu_passwd *ret_user)
 {
-    return mu_passwd_scan(search_visit, &(struct search){name, ret_user});
+    return mu_passwd_scan(user_name_match, &(struct search){name, ret_user});
 }

@@ -113,7 +113,7 @@ helper_spawn(struct entry *entry, int output_fd)
 {
     char **argv = mu_arena_new(&entry->arena, char *, entry->ids.gids_count + 3);
     const struct mu_spawn spawn = {.path = MU_PASSWD_PROGRAM,
-                                   .argv = mu_spawn_argv(argv),
+                                   .argv = mu_spawn_const_argv(argv),
                                    .options = {.stdout_fd = output_fd, .closes_fds = true}};
     pid_t pid;
 
@@ -131,7 +131,7 @@ helper_spawn(struct entry *entry, int output_fd)
 }
 
 static int
-entry_start(struct entry *entry, const struct mu_passwd_ids *ids)
+lookup_start(struct entry *entry, const struct mu_passwd_ids *ids)
 {
     int ends[2];
     int error;
@@ -209,7 +209,7 @@ mu_passwd_lookup(struct mu_passwd_cache *cache, const struct mu_passwd_ids *ids,
             return entry->state != STATE_RUNNING;
         }
     }
-    error = unused ? entry_start(unused, ids) : -EAGAIN;
+    error = unused ? lookup_start(unused, ids) : -EAGAIN;
     if (error) {
         (void)mu_text_format(cache->error, sizeof(cache->error), "cannot run %s: %s",
                              MU_PASSWD_PROGRAM,

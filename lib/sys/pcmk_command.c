@@ -37,7 +37,7 @@ mu_pcmk_command_is_ours(const char *name)
 }
 
 static const char *
-line_search(struct mu_arena *arena, const char *line)
+line_find_foreign_command(struct mu_arena *arena, const char *line)
 {
     while ((line = strstr(line, MU_HOOK_DIRECTORY))) {
         const char *name;
@@ -63,7 +63,7 @@ mu_pcmk_command_find_foreign(struct mu_arena *arena, const char *path)
         return NULL;
     }
     for (unsigned i = 0; !name && i < LINES_COUNT_MAX && fgets(line, sizeof(line), file); i++) {
-        name = line[strspn(line, " \t")] == '#' ? NULL : line_search(arena, line);
+        name = line[strspn(line, " \t")] == '#' ? NULL : line_find_foreign_command(arena, line);
     }
     (void)fclose(file);
     return name;

@@ -31,13 +31,13 @@ struct name {
 };
 
 static struct mu_span
-span_of(const char *text)
+span_from_string(const char *text)
 {
     return (struct mu_span){(const unsigned char *)text, strlen(text)};
 }
 
 static struct name
-name_with(const char *name, const char *suffix)
+name_with_suffix(const char *name, const char *suffix)
 {
     struct name result;
 
@@ -56,7 +56,7 @@ checkpoint_name(unsigned long number)
 
 /* Without the user hacluster, root keeps the file. */
 static void
-owner_set(int fd)
+chown_to_hacluster(int fd)
 {
     struct mu_passwd user;
 
@@ -82,7 +82,7 @@ directory_open(const char *top, const char *name)
     (void)mkdir(path, 0750);
     fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     if (fd >= 0 && fstat(fd, &status) == 0 && status.st_uid == 0) {
-        owner_set(fd);
+        chown_to_hacluster(fd);
     } else if (fd < 0) {
         /* The target of a link is used, but never given away. */
         fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -115,7 +115,7 @@ compressed_write(int fd, struct mu_span content)
 static int
 file_replace(struct mu_atomic_file file, struct mu_span content)
 {
-    struct name temporary = name_with(".", file.name);
+    struct name temporary = name_with_suffix(".", file.name);
     struct mu_atomic_file_owner owner = {.is_optional = true};
     struct mu_passwd user;
 
@@ -153,7 +153,7 @@ file_equals(int directory, const char *name, struct mu_span content)
 static bool
 has_our_signature(int directory, const char *name)
 {
-    return file_equals(directory, name_with(name, ".sig").text, span_of(signature));
+    return file_equals(directory, name_with_suffix(name, ".sig").text, span_from_string(signature));
 }
 
 static void
@@ -161,13 +161,13 @@ signed_file_remove(int directory, const char *name)
 {
     if (has_our_signature(directory, name) &&
         (unlinkat(directory, name, 0) == 0 || errno == ENOENT)) {
-        (void)unlinkat(directory, name_with(name, ".sig").text, 0);
+        (void)unlinkat(directory, name_with_suffix(name, ".sig").text, 0);
     }
 }
 
 /* Returns the number after that of the newest checkpoint. */
 static unsigned long
-checkpoint_next(int directory)
+checkpoint_next_number(int directory)
 {
     struct dirent **entries = NULL;
     int count = scandirat(directory, ".", &entries, NULL, NULL);
@@ -191,14 +191,14 @@ checkpoint_next(int directory)
 static int
 cib_back_up(int directory)
 {
-    unsigned long number = checkpoint_next(directory);
+    unsigned long number = checkpoint_next_number(directory);
     struct name checkpoint = checkpoint_name(number);
 
     if (faccessat(directory, cib_name, F_OK, 0) < 0) {
         return 0;
     }
-    if (linkat(directory, name_with(cib_name, ".sig").text, directory,
-               name_with(checkpoint.text, ".sig").text, 0) < 0) {
+    if (linkat(directory, name_with_suffix(cib_name, ".sig").text, directory,
+               name_with_suffix(checkpoint.text, ".sig").text, 0) < 0) {
         if (errno != ENOENT) {
             return -errno;
         }
@@ -225,12 +225,12 @@ cib_replace(int directory, struct mu_span xml)
     kept = cib_back_up(directory);
     error = kept < 0 ? kept : 0;
     if (!error && !is_signed) {
-        const struct name name = name_with(cib_name, ".sig");
+        const struct name name = name_with_suffix(cib_name, ".sig");
 
         error = file_replace((struct mu_atomic_file){.directory_fd = directory,
                                                      .name = name.text,
                                                      .sync = MU_ATOMIC_FILE_SYNC_CONTENT},
-                             span_of(signature));
+                             span_from_string(signature));
     }
     if (!error) {
         error = file_replace((struct mu_atomic_file){.directory_fd = directory,
@@ -260,7 +260,7 @@ mu_pcmk_disk_write_cib(const char *top, struct mu_span xml)
 }
 
 int
-mu_pcmk_disk_write_input(const char *top, uint32_t number, struct mu_span xml)
+mu_pcmk_disk_write_pe_input(const char *top, uint32_t number, struct mu_span xml)
 {
     int directory = directory_open(top, "pengine");
     char text[NAME_SIZE];
@@ -278,14 +278,14 @@ mu_pcmk_disk_write_input(const char *top, uint32_t number, struct mu_span xml)
         mu_text_format(text, sizeof(text), "%u", number + 1);
         (void)file_replace(
             (struct mu_atomic_file){.directory_fd = directory, .name = sequence_name},
-            span_of(text));
+            span_from_string(text));
     }
     (void)close(directory);
     return error;
 }
 
 uint32_t
-mu_pcmk_disk_next_input(const char *top)
+mu_pcmk_disk_next_input_number(const char *top)
 {
     char text[NAME_SIZE] = "";
     char *path = NULL;
@@ -301,7 +301,7 @@ void
 mu_pcmk_disk_remove_cibs(const char *top)
 {
     int directory = access(top, F_OK) < 0 ? -1 : directory_open(top, "cib");
-    unsigned long number = directory < 0 ? 0 : checkpoint_next(directory);
+    unsigned long number = directory < 0 ? 0 : checkpoint_next_number(directory);
 
     if (directory < 0) {
         return;

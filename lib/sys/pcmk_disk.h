@@ -29,10 +29,10 @@ MU_NODISCARD int mu_pcmk_disk_write_cib(const char *top, struct mu_span xml);
 
 /* Writes pengine/pe-input-NUMBER.bz2, with the program bzip2. Returns 0 or a
  * negative errno; -ENOEXEC if bzip2 fails. */
-MU_NODISCARD int mu_pcmk_disk_write_input(const char *top, uint32_t number, struct mu_span xml);
+MU_NODISCARD int mu_pcmk_disk_write_pe_input(const char *top, uint32_t number, struct mu_span xml);
 
 /* Returns the number for the next scheduler input. */
-uint32_t mu_pcmk_disk_next_input(const char *top);
+uint32_t mu_pcmk_disk_next_input_number(const char *top);
 
 /* Deletes the copies of the CIB that were written here, and no others. */
 void mu_pcmk_disk_remove_cibs(const char *top);

@@ -19,7 +19,7 @@
 enum { STAMP_SIZE = 32, NAME_SIZE = 48, SAME_SECOND_MAX = 1000 };
 
 static int
-is_state(const struct dirent *entry)
+is_state_file(const struct dirent *entry)
 {
     const char *name = entry->d_name;
 
@@ -94,8 +94,8 @@ rename_with_timestamp(int retired, char ret_name[static NAME_SIZE])
 }
 
 static int
-entries_retire(const char *directory, struct dirent **entries, int count,
-               char ret_name[static NAME_SIZE])
+entries_archive(const char *directory, struct dirent **entries, int count,
+                char ret_name[static NAME_SIZE])
 {
     int state = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int retired;
@@ -131,16 +131,17 @@ mu_retire_is_interrupted(const char *directory)
 }
 
 int
-mu_retire_state(const char *directory, char ret_path[static PATH_MAX], struct mu_errbuf *err)
+mu_retire_archive_state_dir(const char *directory, char ret_path[static PATH_MAX],
+                            struct mu_errbuf *err)
 {
     struct dirent **entries = NULL;
     char name[NAME_SIZE];
-    int count = scandir(directory, &entries, is_state, alphasort);
+    int count = scandir(directory, &entries, is_state_file, alphasort);
     int rc = count < 0 && errno != ENOENT ? -errno : 0;
 
     ret_path[0] = '\0';
     if (count > 0 || (count == 0 && mu_retire_is_interrupted(directory))) {
-        rc = entries_retire(directory, entries, count, name);
+        rc = entries_archive(directory, entries, count, name);
         if (rc == 0 &&
             snprintf(ret_path, PATH_MAX, "%s/" RETIRED "/%s", directory, name) >= PATH_MAX) {
             rc = -ENAMETOOLONG;

@@ -24,11 +24,11 @@
  * 0700) and returns that path; it is empty when there was nothing to move.
  * Completes an interrupted call. The caller holds the directory's flock() and
  * reopens whatever it had open in there. 0 or negative errno. */
-MU_NODISCARD int mu_retire_state(const char *directory, char ret_path[static PATH_MAX],
-                                 struct mu_errbuf *err);
+MU_NODISCARD int mu_retire_archive_state_dir(const char *directory, char ret_path[static PATH_MAX],
+                                             struct mu_errbuf *err);
 
 /* Returns whether an earlier call did not finish. What is left in 'directory' is
- * then a fragment: call mu_retire_state() before reading any of it. */
+ * then a fragment: call mu_retire_archive_state_dir() before reading any of it. */
 bool mu_retire_is_interrupted(const char *directory);
 
 #endif /* MU_SYS_RETIRE_H */

@@ -61,7 +61,7 @@ mu_sbd_disk_free(struct mu_sbd_disk *disk)
 }
 
 static int
-open_fail(int error, struct mu_errbuf *err)
+open_error_explain(int error, struct mu_errbuf *err)
 {
     if (error == ENOENT) {
         mu_errbuf_set(err, "it does not exist; check the path and the connection to the storage");
@@ -78,7 +78,7 @@ open_fail(int error, struct mu_errbuf *err)
 }
 
 static int
-direct_set(const struct mu_sbd_disk *disk, bool is_file, struct mu_errbuf *err)
+direct_io_enable(const struct mu_sbd_disk *disk, bool is_file, struct mu_errbuf *err)
 {
     struct statfs about;
 
@@ -113,11 +113,11 @@ geometry_read(struct mu_sbd_disk *disk, struct mu_errbuf *err)
     int r;
 
     if (fstat(disk->fd, &about) < 0) {
-        return open_fail(errno, err);
+        return open_error_explain(errno, err);
     }
     disk->device = about.st_dev;
     disk->inode = about.st_ino;
-    r = direct_set(disk, S_ISREG(about.st_mode), err);
+    r = direct_io_enable(disk, S_ISREG(about.st_mode), err);
     if (r < 0) {
         return r;
     }
@@ -126,7 +126,7 @@ geometry_read(struct mu_sbd_disk *disk, struct mu_errbuf *err)
         disk->sector_size = file_sector_size(disk);
     } else if (ioctl(disk->fd, BLKSSZGET, &disk->sector_size) < 0 ||
                ioctl(disk->fd, BLKGETSIZE64, &disk->size) < 0) {
-        return open_fail(errno, err);
+        return open_error_explain(errno, err);
     }
     if (disk->sector_size < MU_SBD_RECORD_SIZE || disk->sector_size > SECTOR_SIZE_MAX) {
         mu_errbuf_set(err, "sectors of %u bytes are not supported; use a disk with 512 to 4096",
@@ -154,7 +154,7 @@ mu_sbd_disk_open(struct mu_sbd_disk *disk, const char *path, enum mu_sbd_disk_ac
 
     mu_sbd_disk_close(disk);
     if (stat(path, &about) < 0) {
-        return open_fail(errno, err);
+        return open_error_explain(errno, err);
     }
     /* Merely opening another kind of device can have effects: it starts a watchdog. */
     if (!S_ISBLK(about.st_mode) && !S_ISREG(about.st_mode)) {
@@ -165,7 +165,7 @@ mu_sbd_disk_open(struct mu_sbd_disk *disk, const char *path, enum mu_sbd_disk_ac
         flags |= O_EXCL;
     }
     disk->fd = open(path, flags);
-    r = disk->fd < 0 ? open_fail(errno, err) : geometry_read(disk, err);
+    r = disk->fd < 0 ? open_error_explain(errno, err) : geometry_read(disk, err);
     if (r < 0) {
         mu_sbd_disk_close(disk);
     }
@@ -173,7 +173,7 @@ mu_sbd_disk_open(struct mu_sbd_disk *disk, const char *path, enum mu_sbd_disk_ac
 }
 
 bool
-mu_sbd_disk_is_at(const struct mu_sbd_disk *disk, const char *path)
+mu_sbd_disk_matches_path(const struct mu_sbd_disk *disk, const char *path)
 {
     struct stat about;
 
@@ -182,8 +182,8 @@ mu_sbd_disk_is_at(const struct mu_sbd_disk *disk, const char *path)
 }
 
 static int
-transfer(const struct mu_sbd_disk *disk, bool is_write, uint32_t first, uint32_t count,
-         struct mu_errbuf *err)
+sectors_transfer(const struct mu_sbd_disk *disk, bool is_write, uint32_t first, uint32_t count,
+                 struct mu_errbuf *err)
 {
     size_t size = (size_t)count * disk->sector_size;
     off_t offset = (off_t)first * disk->sector_size;
@@ -208,7 +208,7 @@ sector_get(const struct mu_sbd_disk *disk, struct window *window, uint32_t secto
 
         window->first = sector;
         window->count = window->end - sector < count_max ? window->end - sector : count_max;
-        if (transfer(disk, false, sector, window->count, err) < 0) {
+        if (sectors_transfer(disk, false, sector, window->count, err) < 0) {
             return NULL;
         }
     }
@@ -216,7 +216,7 @@ sector_get(const struct mu_sbd_disk *disk, struct window *window, uint32_t secto
 }
 
 static int
-header_take(struct mu_sbd_disk *disk, const unsigned char *sector, struct mu_errbuf *err)
+header_parse(struct mu_sbd_disk *disk, const unsigned char *sector, struct mu_errbuf *err)
 {
     int r = mu_sbd_decode_header(sector, &disk->header);
 
@@ -240,17 +240,17 @@ header_take(struct mu_sbd_disk *disk, const unsigned char *sector, struct mu_err
 static int
 slots_read(struct mu_sbd_disk *disk, uint32_t count, struct mu_errbuf *err)
 {
-    struct window window = {.end = mu_sbd_locate(count, MU_SBD_NAME)};
+    struct window window = {.end = mu_sbd_slot_sector(count, MU_SBD_NAME)};
     const unsigned char *sector = sector_get(disk, &window, 0, err);
-    int r = sector ? header_take(disk, sector, err) : -EIO;
+    int r = sector ? header_parse(disk, sector, err) : -EIO;
 
     disk->slots_count = 0;
     for (uint32_t i = 0; r == 0 && i < count && i < disk->header.slots_count; i++) {
         struct mu_sbd_slot slot = {.index = i};
 
-        sector = sector_get(disk, &window, mu_sbd_locate(i, MU_SBD_NAME), err);
+        sector = sector_get(disk, &window, mu_sbd_slot_sector(i, MU_SBD_NAME), err);
         if (sector && mu_sbd_decode_slot(&disk->header, sector, MU_SBD_NAME, &slot)) {
-            sector = sector_get(disk, &window, mu_sbd_locate(i, MU_SBD_MAILBOX), err);
+            sector = sector_get(disk, &window, mu_sbd_slot_sector(i, MU_SBD_MAILBOX), err);
             if (sector) {
                 (void)mu_sbd_decode_slot(&disk->header, sector, MU_SBD_MAILBOX, &slot);
                 disk->slots[disk->slots_count++] = slot;
@@ -263,7 +263,7 @@ slots_read(struct mu_sbd_disk *disk, uint32_t count, struct mu_errbuf *err)
 
 /* Returns the index behind the last slot that is in use. */
 static uint32_t
-slots_end(const struct mu_sbd_disk *disk)
+used_slots_end(const struct mu_sbd_disk *disk)
 {
     return disk->slots_count == 0 ? 0 : disk->slots[disk->slots_count - 1].index + 1;
 }
@@ -271,12 +271,12 @@ slots_end(const struct mu_sbd_disk *disk)
 static int
 heartbeats_read(struct mu_sbd_disk *disk, struct mu_errbuf *err)
 {
-    struct window window = {.end = mu_sbd_locate(slots_end(disk), MU_SBD_HEARTBEAT)};
+    struct window window = {.end = mu_sbd_slot_sector(used_slots_end(disk), MU_SBD_HEARTBEAT)};
 
     for (uint32_t i = 0; i < disk->slots_count; i++) {
         struct mu_sbd_slot *slot = &disk->slots[i];
         const unsigned char *sector =
-            sector_get(disk, &window, mu_sbd_locate(slot->index, MU_SBD_HEARTBEAT), err);
+            sector_get(disk, &window, mu_sbd_slot_sector(slot->index, MU_SBD_HEARTBEAT), err);
 
         if (!sector) {
             return -EIO;
@@ -294,11 +294,11 @@ mu_sbd_disk_read(struct mu_sbd_disk *disk, struct mu_errbuf *err)
     bool is_partial = disk->scanned_count != 0 && disk->scanned_count < MU_SBD_SLOTS_MAX;
     int r = slots_read(disk, is_partial ? disk->scanned_count : MU_SBD_SLOTS_MAX, err);
 
-    if (r == 0 && is_partial && slots_end(disk) == disk->scanned_count) {
+    if (r == 0 && is_partial && used_slots_end(disk) == disk->scanned_count) {
         r = slots_read(disk, MU_SBD_SLOTS_MAX, err);
     }
     if (r == 0) {
-        disk->scanned_count = slots_end(disk) + 1;
+        disk->scanned_count = used_slots_end(disk) + 1;
         r = heartbeats_read(disk, err);
     }
     if (r < 0) {
@@ -308,19 +308,19 @@ mu_sbd_disk_read(struct mu_sbd_disk *disk, struct mu_errbuf *err)
 }
 
 const struct mu_sbd_slot *
-mu_sbd_disk_find(const struct mu_sbd_disk *disk, const char *name)
+mu_sbd_disk_find_slot(const struct mu_sbd_disk *disk, const char *name)
 {
     return MU_FIND(slot, disk->slots, disk->slots_count, mu_text_casecmp(slot->name, name) == 0);
 }
 
 int
-mu_sbd_disk_write(struct mu_sbd_disk *disk, const struct mu_sbd_slot *slot, enum mu_sbd_part part,
-                  struct mu_errbuf *err)
+mu_sbd_disk_write_slot(struct mu_sbd_disk *disk, const struct mu_sbd_slot *slot,
+                       enum mu_sbd_part part, struct mu_errbuf *err)
 {
     mu_assert(slot->index < disk->header.slots_count);
     memset(disk->buffer, 0, disk->sector_size);
     mu_sbd_encode_slot(&disk->header, slot, part, disk->buffer);
-    return transfer(disk, true, mu_sbd_locate(slot->index, part), 1, err);
+    return sectors_transfer(disk, true, mu_sbd_slot_sector(slot->index, part), 1, err);
 }
 
 int
@@ -354,11 +354,11 @@ mu_sbd_disk_format(struct mu_sbd_disk *disk, struct mu_sbd_header header, struct
     for (uint32_t at = 0; r == 0 && at < MU_SBD_SECTORS_COUNT; at += step) {
         uint32_t left = MU_SBD_SECTORS_COUNT - at;
 
-        r = transfer(disk, true, at, left < step ? left : step, err);
+        r = sectors_transfer(disk, true, at, left < step ? left : step, err);
     }
     /* The header comes last, so that an interrupted run leaves no usable disk. */
     mu_sbd_encode_header(&header, disk->buffer);
-    r = r < 0 ? r : transfer(disk, true, 0, 1, err);
+    r = r < 0 ? r : sectors_transfer(disk, true, 0, 1, err);
     disk->scanned_count = 0;
     return r < 0 ? r : mu_sbd_disk_read(disk, err);
 }

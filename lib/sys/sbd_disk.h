@@ -51,17 +51,17 @@ MU_NODISCARD int mu_sbd_disk_open(struct mu_sbd_disk *disk, const char *path,
 void mu_sbd_disk_close(struct mu_sbd_disk *disk);
 
 /* Returns whether the disk is open and 'path' still leads to it. */
-bool mu_sbd_disk_is_at(const struct mu_sbd_disk *disk, const char *path);
+bool mu_sbd_disk_matches_path(const struct mu_sbd_disk *disk, const char *path);
 
 /* Reads the header and the slots. -ENODATA without a header, -EPROTO with an unusable one. */
 MU_NODISCARD int mu_sbd_disk_read(struct mu_sbd_disk *disk, struct mu_errbuf *err);
 
 /* Returns the slot that sbd would take for 'name', as of the newest read; or null. */
-const struct mu_sbd_slot *mu_sbd_disk_find(const struct mu_sbd_disk *disk, const char *name);
+const struct mu_sbd_slot *mu_sbd_disk_find_slot(const struct mu_sbd_disk *disk, const char *name);
 
 /* Writes one sector of 'slot'. The disk must have been read. */
-MU_NODISCARD int mu_sbd_disk_write(struct mu_sbd_disk *disk, const struct mu_sbd_slot *slot,
-                                   enum mu_sbd_part part, struct mu_errbuf *err);
+MU_NODISCARD int mu_sbd_disk_write_slot(struct mu_sbd_disk *disk, const struct mu_sbd_slot *slot,
+                                        enum mu_sbd_part part, struct mu_errbuf *err);
 
 /* Returns 1 if all the sectors that a format would erase are zero, else 0. */
 MU_NODISCARD int mu_sbd_disk_is_blank(struct mu_sbd_disk *disk, struct mu_errbuf *err);

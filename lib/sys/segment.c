@@ -81,7 +81,7 @@ write_checksum(struct mu_writer *writer, size_t from)
 
 /* The last bytes are the checksum of the others. */
 static bool
-is_intact(const unsigned char *data, size_t size)
+has_valid_checksum(const unsigned char *data, size_t size)
 {
     struct mu_reader reader;
 
@@ -90,8 +90,8 @@ is_intact(const unsigned char *data, size_t size)
 }
 
 struct mu_span
-mu_segment_encode(struct mu_segment_encoder *encoder, const struct mu_segment_block *block,
-                  struct mu_arena *arena)
+mu_segment_encode_block(struct mu_segment_encoder *encoder, const struct mu_segment_block *block,
+                        struct mu_arena *arena)
 {
     struct mu_writer compressed;
     struct mu_writer writer;
@@ -118,7 +118,7 @@ mu_segment_encode(struct mu_segment_encoder *encoder, const struct mu_segment_bl
 }
 
 static int
-refuse_header(struct mu_errbuf *err)
+report_damaged_header(struct mu_errbuf *err)
 {
     mu_errbuf_set(err, "the header is damaged; use the recording of another node");
     return -ENODATA;
@@ -131,7 +131,7 @@ decode_header(struct mu_span bytes, struct mu_segment_header *header, struct mu_
     uint32_t format;
 
     if (bytes.size > 0 && bytes.data[0] == 0) { /* As a power loss can leave a new file. */
-        return refuse_header(err);
+        return report_damaged_header(err);
     }
     if (memcmp(bytes.data, MAGIC, bytes.size < MAGIC_SIZE ? bytes.size : MAGIC_SIZE) != 0) {
         mu_errbuf_set(err, "the file is not a recording; if it is the archive of a report, extract "
@@ -151,8 +151,8 @@ decode_header(struct mu_span bytes, struct mu_segment_header *header, struct mu_
     }
     *header = (struct mu_segment_header){.start_ms = mu_reader_i64(&reader)};
     header->is_redacted = mu_reader_bool(&reader);
-    if (reader.has_failed || header->start_ms < 0 || !is_intact(bytes.data, HEADER_SIZE)) {
-        return refuse_header(err);
+    if (reader.has_failed || header->start_ms < 0 || !has_valid_checksum(bytes.data, HEADER_SIZE)) {
+        return report_damaged_header(err);
     }
     memcpy(header->version, reader.data, MU_SEGMENT_VERSION_SIZE - 1);
     return 0;
@@ -175,7 +175,7 @@ decode_blocks(struct mu_span rest, z_stream *stream, struct mu_writer *entries,
         if (size > rest.size) {
             return MU_SEGMENT_TRUNCATED;
         }
-        if (!is_intact(rest.data, size) ||
+        if (!has_valid_checksum(rest.data, size) ||
             !zlib_run(stream, inflate, (struct mu_span){reader.data, head & ~LAST_BLOCK},
                       entries)) {
             return MU_SEGMENT_DAMAGED;

@@ -51,8 +51,9 @@ struct mu_segment_encoder *mu_segment_encoder_new(const struct mu_segment_header
 void mu_segment_encoder_free(struct mu_segment_encoder *encoder);
 
 /* Returns the next bytes of the file, on 'arena'. The first include the header. */
-struct mu_span mu_segment_encode(struct mu_segment_encoder *encoder,
-                                 const struct mu_segment_block *block, struct mu_arena *arena);
+struct mu_span mu_segment_encode_block(struct mu_segment_encoder *encoder,
+                                       const struct mu_segment_block *block,
+                                       struct mu_arena *arena);
 
 /* Both return 0 or a negative errno with a message. -ENODATA: the header is cut or damaged. */
 MU_NODISCARD int mu_segment_read_header(const char *path, struct mu_segment_header *ret_header,

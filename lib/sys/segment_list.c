@@ -16,7 +16,7 @@
 enum { NUMBER_LENGTH = 10, WRITER_LAG_MS = 5000, POLL_MS = 100, TRIES_MAX = 8 };
 
 const char *
-mu_segment_list_name(struct mu_arena *arena, uint64_t number)
+mu_segment_list_file_name(struct mu_arena *arena, uint64_t number)
 {
     return mu_text_make(arena, "%0*llu" SUFFIX, NUMBER_LENGTH, (unsigned long long)number);
 }
@@ -154,8 +154,8 @@ explain_gap(const struct neighbors *found, const struct mu_segment *segment, str
 
 /* Prefers the newest file. After the clock was set back, an older one can cover the time too. */
 static bool
-read_covering(const mu_segment_files *files, int64_t wall_ms, unsigned tries,
-              struct mu_arena *arena, struct mu_segment *segment)
+read_segment_covering_time(const mu_segment_files *files, int64_t wall_ms, unsigned tries,
+                           struct mu_arena *arena, struct mu_segment *segment)
 {
     for (size_t i = files->count; i > 0 && tries > 0; i--) {
         const char *path = files->items[i - 1].path;
@@ -177,8 +177,8 @@ read_covering(const mu_segment_files *files, int64_t wall_ms, unsigned tries,
 }
 
 int
-mu_segment_list_find(const char *path, int64_t wall_ms, struct mu_arena *arena,
-                     struct mu_segment *ret_segment, struct mu_errbuf *err)
+mu_segment_list_read_at_time(const char *path, int64_t wall_ms, struct mu_arena *arena,
+                             struct mu_segment *ret_segment, struct mu_errbuf *err)
 {
     struct neighbors found;
     mu_segment_files files;
@@ -190,8 +190,8 @@ mu_segment_list_find(const char *path, int64_t wall_ms, struct mu_arena *arena,
 
         is_recent = age_ms >= -POLL_MS && age_ms <= WRITER_LAG_MS;
         rc = mu_segment_list_open(path, arena, &files, err);
-        if (rc < 0 ||
-            read_covering(&files, wall_ms, is_recent ? 1 : TRIES_MAX, arena, ret_segment)) {
+        if (rc < 0 || read_segment_covering_time(&files, wall_ms, is_recent ? 1 : TRIES_MAX, arena,
+                                                 ret_segment)) {
             return rc;
         }
         (void)poll(NULL, 0, is_recent ? POLL_MS : 0);

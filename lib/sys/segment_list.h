@@ -20,7 +20,7 @@ struct mu_segment_file {
 
 typedef MU_VEC(struct mu_segment_file) mu_segment_files;
 
-const char *mu_segment_list_name(struct mu_arena *arena, uint64_t number);
+const char *mu_segment_list_file_name(struct mu_arena *arena, uint64_t number);
 
 /* Lists the files in 'directory', oldest first. Returns 0 or a negative errno. */
 MU_NODISCARD int mu_segment_list_scan(const char *directory, struct mu_arena *arena,
@@ -33,7 +33,9 @@ MU_NODISCARD int mu_segment_list_open(const char *path, struct mu_arena *arena,
 
 /* Reads the segment that covers 'wall_ms'. For the last few seconds, it waits for the writer.
  * Returns 0 or a negative errno with a message; -ERANGE: the time is not recorded. */
-MU_NODISCARD int mu_segment_list_find(const char *path, int64_t wall_ms, struct mu_arena *arena,
-                                      struct mu_segment *ret_segment, struct mu_errbuf *err);
+MU_NODISCARD int mu_segment_list_read_at_time(const char *path, int64_t wall_ms,
+                                              struct mu_arena *arena,
+                                              struct mu_segment *ret_segment,
+                                              struct mu_errbuf *err);
 
 #endif /* MU_SYS_SEGMENT_LIST_H */

@@ -182,8 +182,9 @@ strings_count(const char *const *strings)
 char **
 mu_spawn_environment(struct mu_arena *arena, char *const *variables)
 {
-    size_t count = strings_count(mu_spawn_argv(environ));
-    char **envp = mu_arena_new(arena, char *, count + strings_count(mu_spawn_argv(variables)) + 1);
+    size_t count = strings_count(mu_spawn_const_argv(environ));
+    char **envp =
+        mu_arena_new(arena, char *, count + strings_count(mu_spawn_const_argv(variables)) + 1);
 
     for (size_t i = 0; i < count; i++) {
         envp[i] = environ[i];

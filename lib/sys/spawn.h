@@ -63,7 +63,7 @@ struct mu_spawn_options {
 /* A program to launch. Everything is borrowed for the call. */
 struct mu_spawn {
     const char *path;        /* Default: argv[0]. Without a slash, PATH is searched. */
-    const char *const *argv; /* Null-terminated; see mu_spawn_argv(). */
+    const char *const *argv; /* Null-terminated; see mu_spawn_const_argv(). */
     char *const *envp;       /* Null-terminated; default: the caller's environment. */
     struct mu_spawn_options options;
 };
@@ -77,7 +77,7 @@ struct mu_spawn_worker {
 
 /* Adds the qualifier that C does not add implicitly. */
 static inline const char *const *
-mu_spawn_argv(char *const *argv)
+mu_spawn_const_argv(char *const *argv)
 {
     return (const char *const *)argv;
 }

@@ -104,7 +104,7 @@ mu_tls_connect(const char *address, uint16_t port, int64_t timeout_ms)
 }
 
 static int
-on_key_wanted(gnutls_session_t session, const char *identity, gnutls_datum_t *ret_key)
+on_psk_lookup(gnutls_session_t session, const char *identity, gnutls_datum_t *ret_key)
 {
     struct mu_tls *tls = gnutls_session_get_ptr(session);
     struct mu_tls_key key;
@@ -130,7 +130,7 @@ credentials_set(struct mu_tls *tls, const struct mu_tls_config *config)
         if (!server_credentials && gnutls_psk_allocate_server_credentials(&server_credentials)) {
             return false;
         }
-        gnutls_psk_set_server_credentials_function(server_credentials, on_key_wanted);
+        gnutls_psk_set_server_credentials_function(server_credentials, on_psk_lookup);
         return gnutls_credentials_set(tls->session, GNUTLS_CRD_PSK, server_credentials) == 0;
     }
     key = *config->key;

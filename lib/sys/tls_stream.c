@@ -86,7 +86,7 @@ buffer_drop(struct buffer *buffer, size_t size)
 
 /* The handler learns of it from the timer. */
 static void
-fail(struct mu_tls_stream *stream, enum mu_tls_fault fault, int error)
+stream_mark_failed(struct mu_tls_stream *stream, enum mu_tls_fault fault, int error)
 {
     if (stream->phase < FAILING) {
         stream->phase = FAILING;
@@ -105,7 +105,7 @@ poll_events_update(struct mu_tls_stream *stream, int events)
 
         stream->events = events;
         if (error) {
-            fail(stream, MU_TLS_FAULT_CLOSED, -error);
+            stream_mark_failed(stream, MU_TLS_FAULT_CLOSED, -error);
         }
     }
 }
@@ -131,7 +131,7 @@ output_flush(struct mu_tls_stream *stream)
             break;
         }
         if (count <= 0) {
-            fail(stream, MU_TLS_FAULT_CLOSED, (int)-count);
+            stream_mark_failed(stream, MU_TLS_FAULT_CLOSED, (int)-count);
             return;
         }
         buffer_drop(output, (size_t)count);
@@ -156,7 +156,7 @@ messages_deliver(struct mu_tls_stream *stream)
         size_t size = (size_t)at[0] << 24 | (size_t)at[1] << 16 | (size_t)at[2] << 8 | at[3];
 
         if (size > stream->handler->message_size_max) {
-            fail(stream, MU_TLS_FAULT_OVERSIZED, 0);
+            stream_mark_failed(stream, MU_TLS_FAULT_OVERSIZED, 0);
             return;
         }
         if (buffer_size(input) - HEADER_SIZE < size) {
@@ -179,7 +179,7 @@ input_read(struct mu_tls_stream *stream)
             buffer_add(&stream->input, record, (size_t)count);
             messages_deliver(stream);
         } else if (count != -EAGAIN) {
-            fail(stream, MU_TLS_FAULT_CLOSED, (int)-count);
+            stream_mark_failed(stream, MU_TLS_FAULT_CLOSED, (int)-count);
         } else {
             return;
         }
@@ -195,7 +195,7 @@ handshake_continue(struct mu_tls_stream *stream)
     if (event) {
         poll_events_update(stream, event);
     } else if (fault) {
-        fail(stream, fault, 0);
+        stream_mark_failed(stream, fault, 0);
     } else {
         stream->phase = OPEN;
         mu_loop_timer_disarm(&stream->timer);
@@ -214,7 +214,7 @@ connect_finish(struct mu_tls_stream *stream)
         error = errno;
     }
     if (error) {
-        fail(stream, MU_TLS_FAULT_CONNECT, error);
+        stream_mark_failed(stream, MU_TLS_FAULT_CONNECT, error);
         return;
     }
     stream->phase = HANDSHAKING;
@@ -261,9 +261,10 @@ on_timer(void *user)
     struct mu_tls_stream *stream = user;
 
     if (stream->phase == CONNECTING) {
-        fail(stream, MU_TLS_FAULT_CONNECT, ETIMEDOUT);
+        stream_mark_failed(stream, MU_TLS_FAULT_CONNECT, ETIMEDOUT);
     } else if (stream->phase != FAILING) {
-        fail(stream, stream->phase == OPEN ? MU_TLS_FAULT_STALLED : MU_TLS_FAULT_TIMEOUT, 0);
+        stream_mark_failed(stream,
+                           stream->phase == OPEN ? MU_TLS_FAULT_STALLED : MU_TLS_FAULT_TIMEOUT, 0);
     } else {
         stream->phase = FAILED;
         stream->handler->failed(stream->user, stream->fault, stream->error);
@@ -312,7 +313,7 @@ mu_tls_stream_send(struct mu_tls_stream *stream, struct mu_span message)
         return;
     }
     if (buffer_size(&stream->output) + message.size > stream->handler->queue_size_max) {
-        fail(stream, MU_TLS_FAULT_STALLED, 0);
+        stream_mark_failed(stream, MU_TLS_FAULT_STALLED, 0);
         return;
     }
     buffer_add(&stream->output, header, sizeof(header));
@@ -323,7 +324,7 @@ mu_tls_stream_send(struct mu_tls_stream *stream, struct mu_span message)
 }
 
 bool
-mu_tls_stream_is_busy(const struct mu_tls_stream *stream)
+mu_tls_stream_has_unsent_data(const struct mu_tls_stream *stream)
 {
     return stream->is_resuming || stream->phase != OPEN;
 }

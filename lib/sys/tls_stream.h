@@ -52,7 +52,7 @@ struct mu_tls_stream *mu_tls_stream_new(const struct mu_tls_stream_config *confi
 void mu_tls_stream_send(struct mu_tls_stream *stream, struct mu_span message);
 
 /* Returns whether bytes wait to be sent; 'drained' or 'failed' follows then. */
-bool mu_tls_stream_is_busy(const struct mu_tls_stream *stream);
+bool mu_tls_stream_has_unsent_data(const struct mu_tls_stream *stream);
 
 /* Returns whether the peer has yet to accept the TCP connection. */
 bool mu_tls_stream_is_connecting(const struct mu_tls_stream *stream);

@@ -37,7 +37,7 @@ queue_add(struct queue *queue, struct mu_worker_item *work)
 }
 
 void
-mu_worker_post(struct mu_worker *worker, struct mu_worker_item *result)
+mu_worker_post_result(struct mu_worker *worker, struct mu_worker_item *result)
 {
     (void)pthread_mutex_lock(&worker->mutex);
     queue_add(&worker->done, result);
@@ -63,7 +63,7 @@ thread_run(void *user)
         (void)pthread_mutex_unlock(&worker->mutex);
         work->run(work);
         if (has_finish) {
-            mu_worker_post(worker, work);
+            mu_worker_post_result(worker, work);
         }
         (void)pthread_mutex_lock(&worker->mutex);
         worker->pending_count--;
@@ -139,7 +139,7 @@ mu_worker_new(const struct mu_worker_config *config)
 }
 
 bool
-mu_worker_add(struct mu_worker *worker, struct mu_worker_item *work)
+mu_worker_submit(struct mu_worker *worker, struct mu_worker_item *work)
 {
     bool is_added;
 

@@ -35,10 +35,10 @@ struct mu_worker;
 struct mu_worker *mu_worker_new(const struct mu_worker_config *config);
 
 /* Returns false only if an on-demand worker cannot start its thread. */
-bool mu_worker_add(struct mu_worker *worker, struct mu_worker_item *work);
+bool mu_worker_submit(struct mu_worker *worker, struct mu_worker_item *work);
 
 /* From the thread: lets the loop finish 'result', while the current work continues. */
-void mu_worker_post(struct mu_worker *worker, struct mu_worker_item *result);
+void mu_worker_post_result(struct mu_worker *worker, struct mu_worker_item *result);
 
 /* Returns whether all work has run within 'timeout_ms', which can be 0. */
 bool mu_worker_wait(struct mu_worker *worker, int64_t timeout_ms);

@@ -30,7 +30,7 @@ offset_at(int64_t at_s)
 /* Returns the first second after 'before_s', and not after 'after_s', whose
  * offset is that of 'after_s'. */
 static int64_t
-change_find(int64_t before_s, int64_t after_s)
+offset_change_find(int64_t before_s, int64_t after_s)
 {
     int32_t offset_s = offset_at(after_s);
 
@@ -64,7 +64,7 @@ mu_zone_read_local(int64_t wall_ms, struct mu_zone *zone)
 
         if (offset_s != offset_at(at_s)) {
             zone->changes[zone->changes_count++] = (struct mu_zone_change){
-                .at_s = change_find(at_s, at_s + WEEK_S), .offset_s = offset_s};
+                .at_s = offset_change_find(at_s, at_s + WEEK_S), .offset_s = offset_s};
         }
         at_s += WEEK_S;
     }

@@ -165,7 +165,7 @@ events_make(struct mu_arena *arena, struct mu_audit *audit)
     for (uint32_t i = 0; audit->leases && i < audit->leases->arbiters_count; i++) {
         *mu_vec_add(arena, &events) = (struct mu_audit_event){MU_AUDIT_ARBITER, i, MU_PLAN_NONE};
     }
-    if (audit->leases && mu_resets_isolate(arena, audit->leases, audit->plan).count > 0) {
+    if (audit->leases && mu_resets_predict_if_isolated(arena, audit->leases, audit->plan).count > 0) {
         *mu_vec_add(arena, &events) = (struct mu_audit_event){MU_AUDIT_NETWORK, 0, MU_PLAN_NONE};
     }
     audit->events = events.items;
@@ -183,7 +183,7 @@ mu_audit_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 static const struct mu_votes *
 votes_assume(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
-    struct mu_votes *votes = mu_votes_assume(arena, snapshot->status);
+    struct mu_votes *votes = mu_votes_make_default(arena, snapshot->status);
 
     if (snapshot->is_quorate && !mu_votes_keep_quorum(votes, NULL)) {
         votes->expected = mu_votes_total(votes, NULL);
@@ -200,12 +200,12 @@ mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     audit->snapshot = snapshot;
     audit->facts = *facts;
     at_rest(arena, audit);
-    audit->snapshot = mu_audit_remote_state(arena, audit->snapshot, audit->plan);
+    audit->snapshot = mu_audit_remote_fill_node_states(arena, audit->snapshot, audit->plan);
     if (!facts->votes) {
         audit->facts.votes = votes_assume(arena, audit->snapshot);
     }
     audit->leases = mu_leases_make(arena, audit->snapshot, facts->votes);
-    audit->remotes = mu_audit_remote_choose(arena, audit->snapshot, audit->leases);
+    audit->remotes = mu_audit_remote_choose_sample(arena, audit->snapshot, audit->leases);
     votes_count(audit);
     tally_init(arena, snapshot->config, &audit->tally);
     for (uint32_t i = 0; i < audit->plan->after_count; i++) {
@@ -276,8 +276,8 @@ fencing_compare(struct trial *trial, const struct mu_fenceable *after, const cha
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const char *name = snapshot->status->nodes[i].name;
 
-        if (!may_depend_on(trial, i) || mu_fenceable_test(after, i, trial->arena) ||
-            !mu_fenceable_test(&before, i, trial->arena)) {
+        if (!may_depend_on(trial, i) || mu_fenceable_can_fence_node(after, i, trial->arena) ||
+            !mu_fenceable_can_fence_node(&before, i, trial->arena)) {
             continue;
         }
         *mu_vec_add(trial->arena, &trial->losses) = (struct mu_audit_loss){
@@ -311,7 +311,7 @@ nodes_lose(struct trial *trial)
 
     for (uint32_t i = 0; i < trial->lost_count; i++) {
         uint32_t node = trial->lost[i];
-        uint32_t voter = mu_votes_find(votes, before->status->nodes[node].name);
+        uint32_t voter = mu_votes_find_node(votes, before->status->nodes[node].name);
 
         if (voter != MU_CONFIG_NONE) {
             lost[voter] = true;
@@ -335,7 +335,7 @@ nodes_crash(struct trial *trial)
     if (!trial->leases) {
         return next;
     }
-    *resets = mu_resets_follow(trial->arena, trial->leases, next, trial->audit->plan,
+    *resets = mu_resets_predict_after_loss(trial->arena, trial->leases, next, trial->audit->plan,
                                MU_CONFIG_NONE);
     trial->leases = resets->leases;
     lost = mu_arena_new(trial->arena, uint32_t, trial->lost_count + resets->count);
@@ -692,7 +692,7 @@ trial_settle(struct trial *trial)
         trial->plan = mu_annotate_plan(trial->arena, trial->snapshot, round_flags(is_new));
         if (round == 1 && trial->outcome->event.kind == MU_AUDIT_NODE) {
             trial->outcome->shifts =
-                mu_rebalance_list(trial->arena, trial->snapshot, trial->plan);
+                mu_rebalance_list_moves(trial->arena, trial->snapshot, trial->plan);
         }
         blocked_find(trial);
         trial_tally(trial);
@@ -793,7 +793,7 @@ static bool
 is_named(const struct mu_why *why, uint32_t instance, uint32_t node)
 {
     return why->plan->nodes_after[node].is_online && !mu_why_node(why, node) &&
-           !mu_why_bundle_obstacle(why, instance, node) && mu_why_not(why, instance, node);
+           !mu_why_bundle_explain_exclusion(why, instance, node) && mu_why_not(why, instance, node);
 }
 
 /* Says why 'primitive' does not run after the plan of 'trial'. */
@@ -933,7 +933,7 @@ arbiter_fail(struct trial *trial, uint32_t arbiter)
 {
     struct mu_resets *resets = &trial->outcome->resets;
 
-    *resets = mu_resets_follow(trial->arena, trial->leases, trial->snapshot, trial->audit->plan,
+    *resets = mu_resets_predict_after_loss(trial->arena, trial->leases, trial->snapshot, trial->audit->plan,
                                arbiter);
     if (resets->count > 0) {
         resets_compare(trial);
@@ -1005,7 +1005,7 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
     } else if (event.kind == MU_AUDIT_ARBITER) {
         arbiter_fail(&trial, event.first);
     } else if (event.kind == MU_AUDIT_NETWORK) {
-        outcome->resets = mu_resets_isolate(arena, audit->leases, audit->plan);
+        outcome->resets = mu_resets_predict_if_isolated(arena, audit->leases, audit->plan);
         outcome->has_quorum = false;
         resets_compare(&trial);
     } else {
@@ -1094,7 +1094,7 @@ mu_audit_advice(struct mu_arena *arena, const struct mu_audit_outcome *outcome)
                               "%s: would be moved only to rebalance the "
                               "cluster; set resource-stickiness=%d to keep %s "
                               "in place",
-                              mu_rebalance_names(arena, shifts),
+                              mu_rebalance_format_names(arena, shifts),
                               shifts->stickiness,
                               shifts->services_count == 1 ? "it" : "them");
 }

@@ -38,7 +38,7 @@ struct mu_audit_obstacle {
 
 /* What the snapshot does not contain. */
 struct mu_audit_facts {
-    const struct mu_votes *votes; /* Null: see mu_votes_assume(). */
+    const struct mu_votes *votes; /* Null: see mu_votes_make_default(). */
     const struct mu_audit_fault *faults;
     uint32_t faults_count;
     uint32_t links_count; /* Corosync's; 0: unknown. */

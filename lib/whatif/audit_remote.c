@@ -24,8 +24,8 @@ struct candidate {
 };
 
 const struct mu_snapshot *
-mu_audit_remote_state(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                      const struct mu_plan *plan)
+mu_audit_remote_fill_node_states(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                 const struct mu_plan *plan)
 {
     struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
     struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
@@ -73,7 +73,7 @@ candidate_cmp(const void *a, const void *b)
 
 /* Returns, by node, how much depends on it. */
 static uint64_t *
-weights_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+node_weights_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_plan *plan = mu_annotate_plan(arena, snapshot, MU_SCHED_AHEAD);
@@ -97,13 +97,13 @@ weights_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 }
 
 static void
-sample_take(struct mu_arena *arena, const struct mu_fenceable *means, struct candidate *candidates,
-            struct mu_audit_remotes *remotes)
+node_sample_select(struct mu_arena *arena, const struct mu_fenceable *means,
+                   struct candidate *candidates, struct mu_audit_remotes *remotes)
 {
     const struct mu_snapshot *snapshot = means->snapshot;
     uint64_t size = (uint64_t)snapshot->status->nodes_count * snapshot->config->resources_count;
     uint64_t most = EFFORT_MAX / size > TRIED_MIN ? EFFORT_MAX / size : TRIED_MIN;
-    const uint64_t *weights = weights_make(arena, snapshot);
+    const uint64_t *weights = node_weights_make(arena, snapshot);
     uint32_t busy = 0;
 
     for (uint32_t i = 0; i < remotes->online; i++) {
@@ -111,7 +111,7 @@ sample_take(struct mu_arena *arena, const struct mu_fenceable *means, struct can
 
         one->weight = weights[one->node];
         if (one->weight > 0 && snapshot->config->options.fencing_enabled &&
-            !mu_fenceable_test(means, one->node, arena)) {
+            !mu_fenceable_can_fence_node(means, one->node, arena)) {
             one->weight += weight_unfenceable;
         }
         busy += one->weight > 0 ? 1 : 0;
@@ -122,8 +122,8 @@ sample_take(struct mu_arena *arena, const struct mu_fenceable *means, struct can
 }
 
 struct mu_audit_remotes
-mu_audit_remote_choose(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                       const struct mu_leases *leases)
+mu_audit_remote_choose_sample(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                              const struct mu_leases *leases)
 {
     const struct mu_status *status = snapshot->status;
     struct candidate *candidates = mu_arena_new(arena, struct candidate, status->nodes_count + 1);
@@ -141,8 +141,8 @@ mu_audit_remote_choose(struct mu_arena *arena, const struct mu_snapshot *snapsho
     remotes.tried = remotes.online;
     remotes.has_pairs = remotes.online == 0 || members + remotes.online <= PAIRED_NODES_MAX;
     if (!remotes.has_pairs) {
-        sample_take(arena, &(struct mu_fenceable){.snapshot = snapshot, .leases = leases},
-                    candidates, &remotes);
+        node_sample_select(arena, &(struct mu_fenceable){.snapshot = snapshot, .leases = leases},
+                           candidates, &remotes);
     }
     for (uint32_t i = 0; i < remotes.tried; i++) {
         is_tried[candidates[i].node] = true;

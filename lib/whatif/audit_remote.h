@@ -24,14 +24,14 @@ struct mu_audit_remotes {
 
 /* Returns 'snapshot' with the state of every remote node stated as in a live cluster, as 'plan',
  * which changes nothing, has found it. */
-const struct mu_snapshot *mu_audit_remote_state(struct mu_arena *arena,
-                                                const struct mu_snapshot *snapshot,
-                                                const struct mu_plan *plan);
+const struct mu_snapshot *mu_audit_remote_fill_node_states(struct mu_arena *arena,
+                                                           const struct mu_snapshot *snapshot,
+                                                           const struct mu_plan *plan);
 
 /* Chooses among the remote nodes of such a snapshot. 'leases' may be null. */
-struct mu_audit_remotes mu_audit_remote_choose(struct mu_arena *arena,
-                                               const struct mu_snapshot *snapshot,
-                                               const struct mu_leases *leases);
+struct mu_audit_remotes mu_audit_remote_choose_sample(struct mu_arena *arena,
+                                                      const struct mu_snapshot *snapshot,
+                                                      const struct mu_leases *leases);
 
 /* Returns whether 'node' is a member or a remote node with a machine of its own. */
 bool mu_audit_remote_is_machine(const struct mu_snapshot *snapshot, uint32_t node);

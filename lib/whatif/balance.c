@@ -101,7 +101,7 @@ mu_balance_mode_name(enum mu_balance_mode mode)
 /* ---- Nodes ------------------------------------------------------------------------------ */
 
 int32_t
-mu_balance_percent(const struct mu_load *load, enum mu_balance_metric metric)
+mu_balance_node_load_percent(const struct mu_load *load, enum mu_balance_metric metric)
 {
     if (!load) {
         return MU_LOAD_UNKNOWN;
@@ -113,7 +113,7 @@ mu_balance_percent(const struct mu_load *load, enum mu_balance_metric metric)
 
 /* Returns the load of 'host' with 'more' on it, in per cent, which can exceed 100. */
 static int32_t
-percent_with(const struct host *host, enum mu_balance_metric metric, int64_t more)
+projected_load_percent(const struct host *host, enum mu_balance_metric metric, int64_t more)
 {
     const int64_t used = host->used[metric] + more > 0 ? host->used[metric] + more : 0;
     const int64_t percent = (used * 100 + host->capacity[metric] / 2) / host->capacity[metric];
@@ -122,14 +122,14 @@ percent_with(const struct host *host, enum mu_balance_metric metric, int64_t mor
 }
 
 static int32_t
-limit_of(const struct search *search, enum mu_balance_metric metric)
+load_limit_percent(const struct search *search, enum mu_balance_metric metric)
 {
     return metric == MU_BALANCE_CPU ? search->cluster.policy.threshold
                                     : 100 - MU_LOAD_MEMORY_RESERVE;
 }
 
 static int64_t
-short_ms_of(const struct mu_load *load, enum mu_balance_metric metric)
+shortage_duration_ms(const struct mu_load *load, enum mu_balance_metric metric)
 {
     return !load ? 0 : metric == MU_BALANCE_CPU ? load->cpu_short_ms : load->memory_short_ms;
 }
@@ -145,7 +145,7 @@ is_settling(const struct mu_balance_context *cluster, const char *node)
 
         if (one->wall_ms + MU_BALANCE_MOVE_LIMIT_MS > since_ms &&
             (strcmp(one->move.from.node, node) == 0 || strcmp(one->move.to.node, node) == 0) &&
-            mu_balance_arrived_ms(cluster->snapshot, one) > since_ms) {
+            mu_balance_move_finished_ms(cluster->snapshot, one) > since_ms) {
             return true;
         }
     }
@@ -163,7 +163,7 @@ mu_balance_is_bundle_node(const struct mu_snapshot *snapshot, uint32_t index)
 
 /* Finds what keeps a node from being a target until a user acts. */
 static void
-state_find(struct search *search, uint32_t index)
+target_state_check(struct search *search, uint32_t index)
 {
     const struct mu_plan_node *state = &search->cluster.plan->nodes_before[index];
     struct mu_arena *arena = search->cluster.arena;
@@ -202,7 +202,7 @@ state_find(struct search *search, uint32_t index)
 }
 
 static const char *
-unfit_find(const struct search *search, uint32_t index)
+target_unfit_reason(const struct search *search, uint32_t index)
 {
     const struct mu_balance_node *node = &search->nodes[index];
     const struct host *host = &search->hosts[index];
@@ -235,7 +235,7 @@ node_read(struct search *search, uint32_t index)
         .is_bundle = mu_balance_is_bundle_node(search->cluster.snapshot, index)};
     *host = (struct host){.load = load, .capacity = {1, 1}};
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
-        node->percent[metric] = mu_balance_percent(load, metric);
+        node->percent[metric] = mu_balance_node_load_percent(load, metric);
         if (node->percent[metric] < 0) {
             continue;
         }
@@ -243,21 +243,21 @@ node_read(struct search *search, uint32_t index)
                                                       : mu_load_other_memory_mib(load);
         host->capacity[metric] =
             metric == MU_BALANCE_CPU ? load->cpu_capacity_milli : load->memory_total_mib;
-        if (short_ms_of(load, metric) > node->overloaded_ms) {
-            node->overloaded_ms = short_ms_of(load, metric);
+        if (shortage_duration_ms(load, metric) > node->overloaded_ms) {
+            node->overloaded_ms = shortage_duration_ms(load, metric);
             node->metric = metric;
         }
     }
     host->is_settling = is_settling(&search->cluster, name);
-    state_find(search, index);
-    host->unfit = host->unfit ? host->unfit : unfit_find(search, index);
+    target_state_check(search, index);
+    host->unfit = host->unfit ? host->unfit : target_unfit_reason(search, index);
     host->is_done = node->overloaded_ms == 0;
 }
 
 /* ---- Estimates -------------------------------------------------------------------------- */
 
 static void
-member_add(const struct search *search, struct unit *unit, uint32_t top)
+unit_member_add(const struct search *search, struct unit *unit, uint32_t top)
 {
     const struct mu_balance_context *cluster = &search->cluster;
 
@@ -268,7 +268,7 @@ member_add(const struct search *search, struct unit *unit, uint32_t top)
     if (top != unit->lead) {
         *mu_vec_add(cluster->arena, &unit->members) = cluster->snapshot->config->resources[top].id;
     }
-    unit->is_live = unit->is_live && mu_balance_is_live(cluster, top);
+    unit->is_live = unit->is_live && mu_balance_can_live_migrate(cluster, top);
     for (uint32_t i = 0; i < cluster->plan->before_count; i++) {
         const struct mu_plan_placement *one = &cluster->plan->before[i];
         const struct mu_load_resource *usage;
@@ -288,8 +288,8 @@ member_add(const struct search *search, struct unit *unit, uint32_t top)
 
 /* Without 'is_member', the members are those that must run with 'lead'. */
 static struct unit
-unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric metric,
-          const bool *is_member)
+move_unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric metric,
+               const bool *is_member)
 {
     const struct mu_config *config = search->cluster.snapshot->config;
     struct unit unit = {
@@ -297,7 +297,7 @@ unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric met
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (is_member ? is_member[i] : search->cluster.lead[i] == lead) {
-            member_add(search, &unit, i);
+            unit_member_add(search, &unit, i);
         }
     }
     return unit;
@@ -305,7 +305,8 @@ unit_make(const struct search *search, uint32_t lead, enum mu_balance_metric met
 
 /* What a resource gets on a saturated node is less than what it asks for. */
 static int64_t
-demand_of(const struct search *search, const struct unit *unit, enum mu_balance_metric metric)
+unit_demand_estimate(const struct search *search, const struct unit *unit,
+                     enum mu_balance_metric metric)
 {
     const bool is_hidden = metric == MU_BALANCE_CPU &&
                            search->nodes[unit->from].percent[metric] >= MU_BALANCE_SATURATED;
@@ -326,25 +327,26 @@ move_estimate(const struct search *search, const struct unit *unit, uint32_t to)
         .members_count = (uint32_t)unit->members.count,
         .metric = metric,
         .from = {.node = search->nodes[unit->from].name,
-                 .before = percent_with(source, metric, 0),
-                 .after = percent_with(source, metric, -unit->use[metric])},
+                 .before = projected_load_percent(source, metric, 0),
+                 .after = projected_load_percent(source, metric, -unit->use[metric])},
         .to = {.node = search->nodes[to].name,
-               .before = percent_with(target, metric, 0),
-               .after = percent_with(target, metric, demand_of(search, unit, metric))},
+               .before = projected_load_percent(target, metric, 0),
+               .after = projected_load_percent(target, metric,
+                                               unit_demand_estimate(search, unit, metric))},
         .is_live = unit->is_live};
 }
 
 static struct mu_diagnostic *
 unmeasured_refuse(const struct search *search, const struct unit *unit)
 {
-    return mu_balance_obstacle(search->cluster.arena, MU_CODE_UNKNOWN_LOAD,
-                               "wait a minute; see MEASUREMENT in muster-balance(8)",
-                               "the usage of %s is unknown", unit->unmeasured);
+    return mu_balance_make_obstacle(search->cluster.arena, MU_CODE_UNKNOWN_LOAD,
+                                    "wait a minute; see MEASUREMENT in muster-balance(8)",
+                                    "the usage of %s is unknown", unit->unmeasured);
 }
 
 /* The margins keep the target clear of becoming the next source. */
 static struct mu_diagnostic *
-estimate_check(const struct search *search, const struct unit *unit, uint32_t to)
+move_estimate_check(const struct search *search, const struct unit *unit, uint32_t to)
 {
     const struct mu_balance_move move = move_estimate(search, unit, to);
     const int32_t gain_min = unit->is_live ? GAIN_LIVE_MIN : GAIN_STOP_MIN;
@@ -353,22 +355,22 @@ estimate_check(const struct search *search, const struct unit *unit, uint32_t to
         return unmeasured_refuse(search, unit);
     }
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
-        const int32_t after =
-            percent_with(&search->hosts[to], metric, demand_of(search, unit, metric));
-        int32_t allowed = limit_of(search, metric) * LIMIT_SHARE / 100;
+        const int32_t after = projected_load_percent(&search->hosts[to], metric,
+                                                     unit_demand_estimate(search, unit, metric));
+        int32_t allowed = load_limit_percent(search, metric) * LIMIT_SHARE / 100;
 
         if (metric == unit->metric && move.from.before * TARGET_SHARE / 100 < allowed) {
             allowed = move.from.before * TARGET_SHARE / 100;
         }
         if (after > allowed) {
-            return mu_balance_obstacle(
+            return mu_balance_make_obstacle(
                 search->cluster.arena, MU_CODE_CAPACITY, "add capacity, or reduce the load",
                 "the best target, %s, would reach %d%% of its %s; at most %d%% is allowed",
                 move.to.node, after, mu_balance_metric_name(metric), allowed);
         }
     }
     if (mu_balance_gain(&move) < gain_min) {
-        return mu_balance_obstacle(
+        return mu_balance_make_obstacle(
             search->cluster.arena, MU_CODE_GAIN,
             mu_text_make(search->cluster.arena,
                          "to move it anyway, run: muster resource move %s %s", move.resource,
@@ -390,7 +392,7 @@ obstacle_add(struct search *search, const char *node, struct mu_diagnostic *obst
 
 /* Lists the targets for 'unit'. Returns false if it is too small to be worth a mention. */
 static bool
-options_add(struct search *search, const struct unit *unit)
+candidate_moves_add(struct search *search, const struct unit *unit)
 {
     const struct mu_balance_context *cluster = &search->cluster;
     const struct host *source = &search->hosts[unit->from];
@@ -404,7 +406,7 @@ options_add(struct search *search, const struct unit *unit)
         return false;
     }
     for (uint32_t i = 0; i < cluster->snapshot->config->resources_count && !*refusal; i++) {
-        *refusal = cluster->lead[i] == unit->lead ? mu_balance_check_resource(cluster, i) : NULL;
+        *refusal = cluster->lead[i] == unit->lead ? mu_balance_check_movable(cluster, i) : NULL;
     }
     for (uint32_t to = 0; to < cluster->plan->nodes_count && !*refusal; to++) {
         if (!search->hosts[to].unfit) {
@@ -419,7 +421,7 @@ options_add(struct search *search, const struct unit *unit)
 }
 
 static int
-option_cmp(const void *a, const void *b)
+candidate_move_cmp(const void *a, const void *b)
 {
     const struct option *left = a;
     const struct option *right = b;
@@ -441,38 +443,38 @@ move_accept(struct search *search, const struct unit *unit, uint32_t to)
 
     *mu_vec_add(cluster->arena, &search->moves) = move_estimate(search, unit, to);
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
-        search->hosts[to].used[metric] += demand_of(search, unit, metric);
+        search->hosts[to].used[metric] += unit_demand_estimate(search, unit, metric);
         search->hosts[unit->from].used[metric] -= unit->use[metric];
     }
     /* Once more, because the result must outlive the scratch arena. */
-    (void)mu_balance_check_plan(cluster, cluster->arena, &trial);
+    (void)mu_balance_simulate_move(cluster, cluster->arena, &trial);
     mu_balance_context_set(cluster, trial.after);
 }
 
 /* Accepts the option, or returns why not. The cheap checks come first. */
 static struct mu_diagnostic *
-option_try(struct search *search, const struct option *option)
+candidate_move_try(struct search *search, const struct option *option)
 {
     struct mu_balance_trial trial = {.lead = option->unit.lead, .to = option->to};
-    struct mu_diagnostic *obstacle = estimate_check(search, &option->unit, option->to);
+    struct mu_diagnostic *obstacle = move_estimate_check(search, &option->unit, option->to);
     struct unit unit;
 
     if (obstacle) {
         return obstacle;
     }
     if (search->effort++ >= TRIALS_MAX) {
-        return mu_balance_obstacle(search->cluster.arena, MU_CODE_EFFORT,
-                                   "remove the other obstacles first",
-                                   "not examined, because too many moves were tried before");
+        return mu_balance_make_obstacle(search->cluster.arena, MU_CODE_EFFORT,
+                                        "remove the other obstacles first",
+                                        "not examined, because too many moves were tried before");
     }
     mu_arena_reset(&search->scratch);
-    obstacle = mu_balance_check_plan(&search->cluster, &search->scratch, &trial);
+    obstacle = mu_balance_simulate_move(&search->cluster, &search->scratch, &trial);
     if (obstacle) {
         return obstacle;
     }
-    unit = unit_make(search, trial.lead, option->unit.metric, trial.is_member);
+    unit = move_unit_make(search, trial.lead, option->unit.metric, trial.is_member);
     unit.is_live = trial.is_live;
-    obstacle = estimate_check(search, &unit, option->to);
+    obstacle = move_estimate_check(search, &unit, option->to);
     if (obstacle) {
         return obstacle;
     }
@@ -486,7 +488,7 @@ option_try(struct search *search, const struct option *option)
 
 /* Finds one move away from 'from', or adds the obstacles. */
 static bool
-source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metric)
+move_find_for_metric(struct search *search, uint32_t from, enum mu_balance_metric metric)
 {
     const struct mu_balance_context *cluster = &search->cluster;
     const struct mu_config *config = cluster->snapshot->config;
@@ -498,17 +500,18 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
         mu_arena_new(cluster->arena, struct mu_diagnostic *, config->resources_count + 1);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (cluster->node[i] == from && cluster->lead[i] == i) {
-            const struct unit unit = unit_make(search, i, metric, NULL);
+            const struct unit unit = move_unit_make(search, i, metric, NULL);
 
-            has_candidate = options_add(search, &unit) || has_candidate;
+            has_candidate = candidate_moves_add(search, &unit) || has_candidate;
         }
     }
     if (search->options.count > 1) {
-        qsort(search->options.items, search->options.count, sizeof(struct option), option_cmp);
+        qsort(search->options.items, search->options.count, sizeof(struct option),
+              candidate_move_cmp);
     }
     for (size_t i = 0; i < search->options.count; i++) {
         const struct option *option = &search->options.items[i];
-        struct mu_diagnostic *obstacle = option_try(search, option);
+        struct mu_diagnostic *obstacle = candidate_move_try(search, option);
 
         if (!obstacle) {
             return true;
@@ -524,18 +527,19 @@ source_relieve(struct search *search, uint32_t from, enum mu_balance_metric metr
         }
     }
     if (!has_candidate) {
-        obstacle_add(search, name,
-                     mu_balance_obstacle(cluster->arena, MU_CODE_NO_RESOURCE,
-                                         "look for the cause with top(1) on the node",
-                                         "no resource that could move uses %d%% or more of the "
-                                         "node's %s; clone instances do not move",
-                                         GAIN_LIVE_MIN, mu_balance_metric_name(metric)));
+        obstacle_add(
+            search, name,
+            mu_balance_make_obstacle(cluster->arena, MU_CODE_NO_RESOURCE,
+                                     "look for the cause with top(1) on the node",
+                                     "no resource that could move uses %d%% or more of the "
+                                     "node's %s; clone instances do not move",
+                                     GAIN_LIVE_MIN, mu_balance_metric_name(metric)));
     }
     return false;
 }
 
 static struct mu_diagnostic *
-targets_check(const struct search *search, uint32_t from)
+any_target_check(const struct search *search, uint32_t from)
 {
     const char *remedy = NULL;
     struct mu_text_buffer text;
@@ -561,41 +565,43 @@ targets_check(const struct search *search, uint32_t from)
     if (!remedy) {
         remedy = text.length ? "wait, or add a node" : "add a node";
     }
-    return mu_balance_obstacle(search->cluster.arena, MU_CODE_NO_TARGET, remedy,
-                               "no node can take work: %s",
-                               text.length ? text.data : "the cluster has only one node");
+    return mu_balance_make_obstacle(search->cluster.arena, MU_CODE_NO_TARGET, remedy,
+                                    "no node can take work: %s",
+                                    text.length ? text.data : "the cluster has only one node");
 }
 
 static struct mu_diagnostic *
-source_check(const struct search *search, uint32_t from)
+source_node_obstacle_find(const struct search *search, uint32_t from)
 {
     struct mu_arena *arena = search->cluster.arena;
     const struct mu_balance_policy *policy = &search->cluster.policy;
     const int64_t left_ms = policy->hold_ms - search->nodes[from].overloaded_ms;
 
     if (search->hosts[from].is_settling) {
-        return mu_balance_obstacle(
+        return mu_balance_make_obstacle(
             arena, MU_CODE_SETTLING,
-            mu_text_make(arena, "wait up to %s", mu_balance_span(arena, policy->settle_ms)),
+            mu_text_make(arena, "wait up to %s",
+                         mu_balance_format_duration(arena, policy->settle_ms)),
             "the node took part in a move recently, and its load is not settled yet");
     }
     if (left_ms > 0) {
-        return mu_balance_obstacle(
-            arena, MU_CODE_HOLD,
-            mu_text_make(arena, "wait %s, or lower the property balance-hold",
-                         mu_balance_span(arena, left_ms)),
-            "the overload has not lasted for %s yet", mu_balance_span(arena, policy->hold_ms));
+        return mu_balance_make_obstacle(arena, MU_CODE_HOLD,
+                                        mu_text_make(arena,
+                                                     "wait %s, or lower the property balance-hold",
+                                                     mu_balance_format_duration(arena, left_ms)),
+                                        "the overload has not lasted for %s yet",
+                                        mu_balance_format_duration(arena, policy->hold_ms));
     }
-    return targets_check(search, from);
+    return any_target_check(search, from);
 }
 
 /* Memory comes first: a shortage of it kills processes. Returns whether a move was found. */
 static bool
-source_examine(struct search *search, uint32_t from)
+move_find_for_node(struct search *search, uint32_t from)
 {
     static const enum mu_balance_metric order[] = {MU_BALANCE_MEMORY, MU_BALANCE_CPU};
     const struct host *host = &search->hosts[from];
-    struct mu_diagnostic *obstacle = source_check(search, from);
+    struct mu_diagnostic *obstacle = source_node_obstacle_find(search, from);
     const size_t known = search->obstacles.count;
 
     if (obstacle) {
@@ -603,11 +609,11 @@ source_examine(struct search *search, uint32_t from)
         return false;
     }
     for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
-        const int64_t short_ms = short_ms_of(host->load, order[i]);
+        const int64_t short_ms = shortage_duration_ms(host->load, order[i]);
 
         if (short_ms > 0 && short_ms >= search->cluster.policy.hold_ms &&
-            percent_with(host, order[i], 0) >= limit_of(search, order[i]) &&
-            source_relieve(search, from, order[i])) {
+            projected_load_percent(host, order[i], 0) >= load_limit_percent(search, order[i]) &&
+            move_find_for_metric(search, from, order[i])) {
             search->obstacles.count = known;
             return true;
         }
@@ -617,14 +623,15 @@ source_examine(struct search *search, uint32_t from)
 
 /* Returns the node that is furthest above a limit and not done with, or MU_PLAN_NONE. */
 static uint32_t
-worst_find(const struct search *search)
+most_overloaded_node_find(const struct search *search)
 {
     uint32_t worst = MU_PLAN_NONE;
     int32_t worst_excess = INT32_MIN;
 
     for (uint32_t i = 0; i < search->cluster.plan->nodes_count; i++) {
         for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
-            int32_t excess = percent_with(&search->hosts[i], metric, 0) - limit_of(search, metric);
+            int32_t excess = projected_load_percent(&search->hosts[i], metric, 0) -
+                             load_limit_percent(search, metric);
 
             if (!search->hosts[i].is_done && excess > worst_excess) {
                 worst = i;
@@ -648,7 +655,7 @@ search_init(struct search *search, struct mu_arena *arena, const struct mu_balan
 }
 
 const struct mu_balance *
-mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
+mu_balance_choose_moves(struct mu_arena *arena, const struct mu_balance_input *input)
 {
     const uint32_t count = input->snapshot->status->nodes_count;
     struct mu_balance *balance = mu_arena_new(arena, struct mu_balance, 1);
@@ -667,12 +674,12 @@ mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
     }
     mu_arena_init(&search.scratch, scratch_size_max);
     while (!obstacle && (input->moves_max == 0 || search.moves.count < input->moves_max)) {
-        const uint32_t from = worst_find(&search);
+        const uint32_t from = most_overloaded_node_find(&search);
 
         if (from == MU_PLAN_NONE) {
             break;
         }
-        search.hosts[from].is_done = !source_examine(&search, from);
+        search.hosts[from].is_done = !move_find_for_node(&search, from);
     }
     mu_arena_done(&search.scratch);
     *balance = (struct mu_balance){.policy = search.cluster.policy,
@@ -686,8 +693,8 @@ mu_balance_decide(struct mu_arena *arena, const struct mu_balance_input *input)
 }
 
 const struct mu_diagnostic *
-mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
-                   const struct mu_balance_move *move)
+mu_balance_recheck_move(struct mu_arena *arena, const struct mu_balance_input *input,
+                        const struct mu_balance_move *move)
 {
     const struct mu_config *config = input->snapshot->config;
     const struct mu_status *status = input->snapshot->status;
@@ -705,7 +712,7 @@ mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
     is_same = trial.lead != MU_CONFIG_NONE && trial.to != MU_PLAN_NONE &&
               search.cluster.node[trial.lead] != MU_PLAN_NONE &&
               search.cluster.node[trial.lead] == mu_status_find_node(status, move->from.node);
-    obstacle = is_same ? mu_balance_check_plan(&search.cluster, arena, &trial) : NULL;
+    obstacle = is_same ? mu_balance_simulate_move(&search.cluster, arena, &trial) : NULL;
     if (obstacle) {
         return obstacle;
     }
@@ -713,8 +720,8 @@ mu_balance_recheck(struct mu_arena *arena, const struct mu_balance_input *input,
         is_same = trial.is_member[i] == mu_balance_has_member(move, config->resources[i].id);
     }
     if (!is_same || trial.is_live != move->is_live) {
-        return mu_balance_obstacle(arena, MU_CODE_BUSY, "muster balance",
-                                   "the cluster has changed since the move was chosen");
+        return mu_balance_make_obstacle(arena, MU_CODE_BUSY, "muster balance",
+                                        "the cluster has changed since the move was chosen");
     }
     return mu_balance_check_tolerance(&search.cluster, arena, &trial);
 }

@@ -81,19 +81,19 @@ const char *mu_balance_mode_name(enum mu_balance_mode mode);
 
 /* Returns the per cent of a node that work other than jobs uses, or MU_LOAD_UNKNOWN. 'load'
  * may be null. */
-int32_t mu_balance_percent(const struct mu_load *load, enum mu_balance_metric metric);
+int32_t mu_balance_node_load_percent(const struct mu_load *load, enum mu_balance_metric metric);
 
 /* Returns whether the node 'index' of the status is that of a bundle's replica. */
 bool mu_balance_is_bundle_node(const struct mu_snapshot *snapshot, uint32_t index);
 
 /* Decides, on 'arena'. The result borrows from 'input'. */
-const struct mu_balance *mu_balance_decide(struct mu_arena *arena,
-                                           const struct mu_balance_input *input);
+const struct mu_balance *mu_balance_choose_moves(struct mu_arena *arena,
+                                                 const struct mu_balance_input *input);
 
 /* Checks all conditions of 'move' again that do not depend on load, for a cluster that
  * might have changed since the decision. Returns the first that is not met, or null. */
-const struct mu_diagnostic *mu_balance_recheck(struct mu_arena *arena,
-                                               const struct mu_balance_input *input,
-                                               const struct mu_balance_move *move);
+const struct mu_diagnostic *mu_balance_recheck_move(struct mu_arena *arena,
+                                                    const struct mu_balance_input *input,
+                                                    const struct mu_balance_move *move);
 
 #endif /* MU_WHATIF_BALANCE_H */

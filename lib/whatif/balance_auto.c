@@ -20,7 +20,7 @@ mu_balance_time_text(struct mu_arena *arena, int64_t wall_ms)
 }
 
 static bool
-awaits_review(const struct mu_balance_history *history, int64_t reviewed_ms)
+last_move_awaits_review(const struct mu_balance_history *history, int64_t reviewed_ms)
 {
     return history->count > 0 && history->items[0].is_automatic &&
            history->items[0].wall_ms > reviewed_ms &&
@@ -43,7 +43,7 @@ mu_balance_is_due(const struct mu_balance_policy *policy, const struct mu_loads 
         }
     }
     return policy->mode == MU_BALANCE_AUTO &&
-           (policy->paused_until_ms != 0 || awaits_review(history, reviewed_ms));
+           (policy->paused_until_ms != 0 || last_move_awaits_review(history, reviewed_ms));
 }
 
 /* Returns when the spacing and the rate limit permit the next automatic move. */
@@ -52,7 +52,7 @@ next_move_ms(const struct mu_balance_input *input, const struct mu_balance_polic
 {
     const struct mu_balance_history *history = &input->history;
     int64_t next_ms =
-        (history->count > 0 ? mu_balance_arrived_ms(input->snapshot, &history->items[0])
+        (history->count > 0 ? mu_balance_move_finished_ms(input->snapshot, &history->items[0])
                             : history->known_since_ms) +
         policy->settle_ms;
     uint32_t count = 0;
@@ -69,7 +69,7 @@ next_move_ms(const struct mu_balance_input *input, const struct mu_balance_polic
 }
 
 const struct mu_diagnostic *
-mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *input)
+mu_balance_find_auto_obstacle(struct mu_arena *arena, const struct mu_balance_input *input)
 {
     const struct mu_snapshot *snapshot = input->snapshot;
     const struct mu_balance_policy policy = mu_balance_policy(snapshot->config, snapshot->now_ms);
@@ -79,7 +79,7 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
                                   : snapshot->status->nodes[snapshot->coordinator].name;
 
     if (policy.paused_until_ms != 0) {
-        return mu_balance_obstacle(
+        return mu_balance_make_obstacle(
             arena, MU_CODE_PAUSED,
             "for the cause, run: muster revisions; to end the pause, run: muster balance resume",
             "automatic load balancing is paused until %s",
@@ -88,15 +88,16 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
                 : mu_config_option(snapshot->config, MU_BALANCE_PAUSE_PROPERTY));
     }
     if (coordinator && !mu_loads_find(&input->loads, coordinator)) {
-        return mu_balance_obstacle(
+        return mu_balance_make_obstacle(
             arena, MU_CODE_UNKNOWN_LOAD, "muster balance --apply",
             "automatic moves need the coordinator, %s, which reports no load", coordinator);
     }
     if (left_ms > 0) {
-        return mu_balance_obstacle(arena, MU_CODE_RATE,
-                                   mu_text_make(arena, "wait %s, or run: muster balance --apply",
-                                                mu_balance_span(arena, left_ms)),
-                                   "the rate limit delays the next automatic move");
+        return mu_balance_make_obstacle(arena, MU_CODE_RATE,
+                                        mu_text_make(arena,
+                                                     "wait %s, or run: muster balance --apply",
+                                                     mu_balance_format_duration(arena, left_ms)),
+                                        "the rate limit delays the next automatic move");
     }
     return NULL;
 }
@@ -105,11 +106,11 @@ mu_balance_check_auto(struct mu_arena *arena, const struct mu_balance_input *inp
  * waiting for a saturated node now use more than expected. That is work done, not a
  * disappointment, so it is left out; growth of other work is not. */
 static int32_t
-end_measure(const struct mu_loads *loads, const struct mu_balance_move *move,
-            const struct mu_balance_end *end)
+endpoint_load_measure(const struct mu_loads *loads, const struct mu_balance_move *move,
+                      const struct mu_balance_end *end)
 {
     const struct mu_load *load = mu_loads_find(loads, end->node);
-    const int32_t percent = mu_balance_percent(load, move->metric);
+    const int32_t percent = mu_balance_node_load_percent(load, move->metric);
     int64_t resources_milli = 0;
     int64_t excess;
 
@@ -127,20 +128,20 @@ end_measure(const struct mu_loads *loads, const struct mu_balance_move *move,
 static int32_t
 gain_measure(const struct mu_loads *loads, const struct mu_balance_move *move)
 {
-    const int32_t from = end_measure(loads, move, &move->from);
-    const int32_t to = end_measure(loads, move, &move->to);
+    const int32_t from = endpoint_load_measure(loads, move, &move->from);
+    const int32_t to = endpoint_load_measure(loads, move, &move->to);
 
     return from < 0 || to < 0 ? INT32_MAX : move->from.before - (from > to ? from : to);
 }
 
 static void
-move_review(struct mu_arena *arena, const struct mu_balance_input *input,
-            const struct mu_balance_policy *policy, struct mu_balance_step *step)
+move_gain_verify(struct mu_arena *arena, const struct mu_balance_input *input,
+                 const struct mu_balance_policy *policy, struct mu_balance_step *step)
 {
     const struct mu_balance_record *record = &input->history.items[0];
     const struct mu_balance_move *move = &record->move;
     const int64_t now_ms = input->snapshot->now_ms;
-    const int64_t age_ms = now_ms - mu_balance_arrived_ms(input->snapshot, record);
+    const int64_t age_ms = now_ms - mu_balance_move_finished_ms(input->snapshot, record);
     const int32_t gain = gain_measure(&input->loads, move);
 
     if (age_ms < policy->settle_ms) {
@@ -152,7 +153,7 @@ move_review(struct mu_arena *arena, const struct mu_balance_input *input,
     }
     step->action = MU_BALANCE_PAUSE;
     step->until_ms = now_ms + policy->settle_ms * MU_BALANCE_DAY_HOLDS;
-    step->message = mu_balance_record_pause(
+    step->message = mu_balance_format_pause_message(
         arena, mu_text_make(arena,
                             "the move of %s to %s in revision %s gained %d percentage points of "
                             "%s, less than half of the expected %d",
@@ -195,12 +196,12 @@ mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input, in
     const struct mu_balance *balance;
 
     first.moves_max = 1;
-    balance = mu_balance_decide(arena, &first);
+    balance = mu_balance_choose_moves(arena, &first);
     notice_overload(arena, balance, &step);
     if (balance->policy.mode != MU_BALANCE_AUTO) {
         return step;
     }
-    delay = mu_balance_check_auto(arena, input);
+    delay = mu_balance_find_auto_obstacle(arena, input);
     if (delay && delay->code != MU_CODE_RATE &&
         (delay->code == MU_CODE_PAUSED || balance->moves_count > 0)) {
         step.node = NULL;
@@ -211,14 +212,14 @@ mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input, in
     if (balance->obstacles_count > 0 && !balance->obstacles[0].node) {
         return step; /* The cluster permits no change now. */
     }
-    if (awaits_review(&input->history, reviewed_ms)) {
-        move_review(arena, input, &balance->policy, &step);
+    if (last_move_awaits_review(&input->history, reviewed_ms)) {
+        move_gain_verify(arena, input, &balance->policy, &step);
     }
     if (step.action == MU_BALANCE_WAIT && !delay && balance->moves_count > 0) {
         step.action = MU_BALANCE_MOVE;
         step.move = &balance->moves[0];
         step.until_ms = input->snapshot->now_ms + MU_BALANCE_MOVE_LIMIT_MS;
-        step.message = mu_balance_record_move(arena, step.move);
+        step.message = mu_balance_format_move_message(arena, step.move);
         step.node = step.text = step.next = NULL;
     }
     return step;

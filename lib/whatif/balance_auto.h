@@ -29,8 +29,8 @@ bool mu_balance_is_due(const struct mu_balance_policy *policy, const struct mu_l
                        const struct mu_balance_history *history, int64_t reviewed_ms);
 
 /* Returns why balance=auto makes no move now even if one would help, or null. */
-const struct mu_diagnostic *mu_balance_check_auto(struct mu_arena *arena,
-                                                  const struct mu_balance_input *input);
+const struct mu_diagnostic *mu_balance_find_auto_obstacle(struct mu_arena *arena,
+                                                          const struct mu_balance_input *input);
 
 /* Returns the next step, on 'arena'. 'reviewed_ms' is that of the previous step, or 0. */
 struct mu_balance_step mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input,

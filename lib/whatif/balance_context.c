@@ -12,8 +12,8 @@
 #include "whatif/balance_trial.h"
 
 struct mu_diagnostic *
-mu_balance_obstacle(struct mu_arena *arena, enum mu_code condition, const char *remedy,
-                    const char *format, ...)
+mu_balance_make_obstacle(struct mu_arena *arena, enum mu_code condition, const char *remedy,
+                         const char *format, ...)
 {
     struct mu_diagnostic *obstacle = mu_arena_new(arena, struct mu_diagnostic, 1);
     va_list args;
@@ -28,7 +28,7 @@ mu_balance_obstacle(struct mu_arena *arena, enum mu_code condition, const char *
 }
 
 const char *
-mu_balance_span(struct mu_arena *arena, int64_t span_ms)
+mu_balance_format_duration(struct mu_arena *arena, int64_t span_ms)
 {
     char text[MU_TIME_SIZE];
 
@@ -39,7 +39,7 @@ mu_balance_span(struct mu_arena *arena, int64_t span_ms)
 /* ---- What runs together ----------------------------------------------------------------- */
 
 static uint32_t
-root_of(const uint32_t *parents, uint32_t index)
+union_find_root(const uint32_t *parents, uint32_t index)
 {
     while (parents[index] != index) {
         index = parents[index];
@@ -49,7 +49,8 @@ root_of(const uint32_t *parents, uint32_t index)
 
 /* Only resources on one node are joined: a colocation can also be by a node attribute. */
 static void
-join(struct mu_balance_context *cluster, uint32_t dependent, uint32_t primary, int32_t score)
+colocated_resources_join(struct mu_balance_context *cluster, uint32_t dependent, uint32_t primary,
+                         int32_t score)
 {
     dependent = mu_config_outermost(cluster->snapshot->config, dependent);
     primary = mu_config_outermost(cluster->snapshot->config, primary);
@@ -57,15 +58,17 @@ join(struct mu_balance_context *cluster, uint32_t dependent, uint32_t primary, i
         cluster->node[dependent] != cluster->node[primary]) {
         return;
     }
-    cluster->kin[root_of(cluster->kin, dependent)] = root_of(cluster->kin, primary);
+    cluster->kin[union_find_root(cluster->kin, dependent)] = union_find_root(cluster->kin, primary);
     if (score >= MU_SCORE_INFINITY) {
-        cluster->lead[root_of(cluster->lead, dependent)] = root_of(cluster->lead, primary);
+        cluster->lead[union_find_root(cluster->lead, dependent)] =
+            union_find_root(cluster->lead, primary);
     }
 }
 
 /* In a sequential set each resource depends on the one before; a set depends on the next. */
 static void
-sets_join(struct mu_balance_context *cluster, const struct mu_config_colocation *colocation)
+colocation_sets_join(struct mu_balance_context *cluster,
+                     const struct mu_config_colocation *colocation)
 {
     for (uint32_t i = 0; i < colocation->sets_count; i++) {
         const struct mu_config_set *set = &colocation->sets[i];
@@ -73,11 +76,12 @@ sets_join(struct mu_balance_context *cluster, const struct mu_config_colocation 
 
         for (uint32_t k = 0; k < set->resources_count; k++) {
             if (k > 0 && set->is_sequential) {
-                join(cluster, set->resources[k], set->resources[k - 1],
-                     set->has_score ? set->score : colocation->score);
+                colocated_resources_join(cluster, set->resources[k], set->resources[k - 1],
+                                         set->has_score ? set->score : colocation->score);
             }
             for (uint32_t n = 0; n < next_count; n++) {
-                join(cluster, set->resources[k], set[1].resources[n], colocation->score);
+                colocated_resources_join(cluster, set->resources[k], set[1].resources[n],
+                                         colocation->score);
             }
         }
     }
@@ -126,40 +130,41 @@ mu_balance_context_set(struct mu_balance_context *cluster, const struct mu_snaps
         const struct mu_config_colocation *one = &config->colocations[i];
 
         if (one->dependent != MU_CONFIG_NONE) {
-            join(cluster, one->dependent, one->primary, one->score);
+            colocated_resources_join(cluster, one->dependent, one->primary, one->score);
         }
-        sets_join(cluster, one);
+        colocation_sets_join(cluster, one);
     }
     for (uint32_t i = 0; i < count; i++) {
-        cluster->lead[i] = root_of(cluster->lead, i);
-        cluster->kin[i] = root_of(cluster->kin, i);
+        cluster->lead[i] = union_find_root(cluster->lead, i);
+        cluster->kin[i] = union_find_root(cluster->kin, i);
     }
 }
 
 /* ---- The cluster ------------------------------------------------------------------------ */
 
 static struct mu_diagnostic *
-failure_check(const struct mu_balance_context *cluster, const struct mu_status_node *node)
+recent_failure_check(const struct mu_balance_context *cluster, const struct mu_status_node *node)
 {
     for (uint32_t i = 0; i < node->attributes_count; i++) {
         struct mu_failcount_key key;
         int64_t seconds;
         int64_t age_ms;
 
-        if (!mu_failcount_read(node->attributes[i].name, &key) || !key.is_time ||
+        if (!mu_failcount_parse_name(node->attributes[i].name, &key) || !key.is_time ||
             mu_text_parse_int64(node->attributes[i].value, &seconds) < 0 || seconds < 0 ||
             seconds > INT64_MAX / 1000) {
             continue;
         }
         age_ms = cluster->snapshot->now_ms - seconds * 1000;
         if (age_ms < cluster->policy.hold_ms) {
-            return mu_balance_obstacle(
+            return mu_balance_make_obstacle(
                 cluster->arena, MU_CODE_FAILURE,
-                mu_text_make(cluster->arena, "wait %s, or run \"muster resource cleanup %.*s\"",
-                             mu_balance_span(cluster->arena, cluster->policy.hold_ms - age_ms),
-                             (int)key.resource_length, key.resource),
+                mu_text_make(
+                    cluster->arena, "wait %s, or run \"muster resource cleanup %.*s\"",
+                    mu_balance_format_duration(cluster->arena, cluster->policy.hold_ms - age_ms),
+                    (int)key.resource_length, key.resource),
                 "resource \"%.*s\" failed on %s %s ago", (int)key.resource_length, key.resource,
-                node->name, mu_balance_span(cluster->arena, age_ms));
+                node->name, mu_balance_format_duration(cluster->arena, age_ms));
         }
     }
     return NULL;
@@ -187,31 +192,32 @@ mu_balance_check_cluster(const struct mu_balance_context *cluster)
     const struct mu_snapshot *snapshot = cluster->snapshot;
     struct mu_arena *arena = cluster->arena;
     struct mu_diagnostic *obstacle = NULL;
-    const char *fault = mu_verdict_present_fault(arena, snapshot, cluster->plan);
+    const char *fault = mu_verdict_find_current_fault(arena, snapshot, cluster->plan);
 
     if (cluster->policy.mode == MU_BALANCE_OFF) {
-        return mu_balance_obstacle(arena, MU_CODE_DISABLED,
-                                   "muster configure property balance=suggest",
-                                   "load balancing is off");
+        return mu_balance_make_obstacle(arena, MU_CODE_DISABLED,
+                                        "muster configure property balance=suggest",
+                                        "load balancing is off");
     }
     if (fault) {
-        return mu_balance_obstacle(arena, snapshot->is_quorate ? MU_CODE_FAILURE : MU_CODE_QUORUM,
-                                   "muster status", "%s", fault);
+        return mu_balance_make_obstacle(arena,
+                                        snapshot->is_quorate ? MU_CODE_FAILURE : MU_CODE_QUORUM,
+                                        "muster status", "%s", fault);
     }
     if (cluster->policy.is_in_maintenance) {
-        return mu_balance_obstacle(arena, MU_CODE_MAINTENANCE, "muster maintenance stop",
-                                   "the cluster is in maintenance mode");
+        return mu_balance_make_obstacle(arena, MU_CODE_MAINTENANCE, "muster maintenance stop",
+                                        "the cluster is in maintenance mode");
     }
     if (cluster->input->procedure) {
-        return mu_balance_obstacle(arena, MU_CODE_BUSY, "muster status", "%s",
-                                   cluster->input->procedure);
+        return mu_balance_make_obstacle(arena, MU_CODE_BUSY, "muster status", "%s",
+                                        cluster->input->procedure);
     }
     if (is_busy(cluster)) {
-        return mu_balance_obstacle(arena, MU_CODE_BUSY, "muster wait",
-                                   "the cluster is busy with other actions");
+        return mu_balance_make_obstacle(arena, MU_CODE_BUSY, "muster wait",
+                                        "the cluster is busy with other actions");
     }
     for (uint32_t i = 0; i < snapshot->status->nodes_count && !obstacle; i++) {
-        obstacle = failure_check(cluster, &snapshot->status->nodes[i]);
+        obstacle = recent_failure_check(cluster, &snapshot->status->nodes[i]);
     }
     return obstacle;
 }
@@ -220,7 +226,7 @@ mu_balance_check_cluster(const struct mu_balance_context *cluster)
 
 /* Returns 1 or 0, or -1 if the meta attribute is not set. */
 static int
-flag_of(const struct mu_snapshot *snapshot, uint32_t resource, const char *name)
+meta_get_tristate(const struct mu_snapshot *snapshot, uint32_t resource, const char *name)
 {
     const struct mu_params_context context = {
         .config = snapshot->config, .resource = resource, .now_ms = snapshot->now_ms};
@@ -233,7 +239,7 @@ flag_of(const struct mu_snapshot *snapshot, uint32_t resource, const char *name)
 bool
 mu_balance_may_stop(const struct mu_snapshot *snapshot, uint32_t primitive)
 {
-    return flag_of(snapshot, primitive, "balance") == 1;
+    return meta_get_tristate(snapshot, primitive, "balance") == 1;
 }
 
 const char *
@@ -254,13 +260,13 @@ mu_balance_is_active_in(const struct mu_balance_context *cluster,
 }
 
 bool
-mu_balance_is_live(const struct mu_balance_context *cluster, uint32_t top)
+mu_balance_can_live_migrate(const struct mu_balance_context *cluster, uint32_t top)
 {
     for (uint32_t i = 0; i < cluster->plan->before_count; i++) {
         const struct mu_plan_placement *one = &cluster->plan->before[i];
 
         if (mu_balance_is_active_in(cluster, one, top) &&
-            flag_of(cluster->snapshot, one->primitive, "allow-migrate") != 1) {
+            meta_get_tristate(cluster->snapshot, one->primitive, "allow-migrate") != 1) {
             return false;
         }
     }
@@ -302,7 +308,8 @@ start_time(const struct mu_snapshot *snapshot, uint32_t top)
 }
 
 int64_t
-mu_balance_arrived_ms(const struct mu_snapshot *snapshot, const struct mu_balance_record *record)
+mu_balance_move_finished_ms(const struct mu_snapshot *snapshot,
+                            const struct mu_balance_record *record)
 {
     const uint32_t top = mu_config_find_resource(snapshot->config, record->move.resource);
     const int64_t started_ms = top == MU_CONFIG_NONE ? 0 : start_time(snapshot, top);
@@ -313,27 +320,29 @@ mu_balance_arrived_ms(const struct mu_snapshot *snapshot, const struct mu_balanc
 }
 
 static struct mu_diagnostic *
-primitive_check(const struct mu_balance_context *cluster, const struct mu_plan_placement *one)
+primitive_movable_check(const struct mu_balance_context *cluster,
+                        const struct mu_plan_placement *one)
 {
     const struct mu_snapshot *snapshot = cluster->snapshot;
     const char *remedy = mu_balance_stop_remedy(cluster->arena, snapshot->config, one->primitive);
-    const int flag = flag_of(snapshot, one->primitive, "balance");
+    const int flag = meta_get_tristate(snapshot, one->primitive, "balance");
 
     if (!one->is_managed || one->is_failed || one->is_blocked) {
-        return mu_balance_obstacle(cluster->arena, MU_CODE_NOT_MOVABLE,
-                                   mu_text_make(cluster->arena, "muster why %s", one->resource),
-                                   "%s %s", one->resource,
-                                   one->is_failed ? "has failed" : "is not managed");
+        return mu_balance_make_obstacle(
+            cluster->arena, MU_CODE_NOT_MOVABLE,
+            mu_text_make(cluster->arena, "muster why %s", one->resource), "%s %s", one->resource,
+            one->is_failed ? "has failed" : "is not managed");
     }
     if (flag == 0) {
-        return mu_balance_obstacle(cluster->arena, MU_CODE_NOT_ALLOWED,
-                                   "to allow moves, delete that meta attribute or set it to true",
-                                   "%s has the meta attribute balance=false", one->resource);
+        return mu_balance_make_obstacle(
+            cluster->arena, MU_CODE_NOT_ALLOWED,
+            "to allow moves, delete that meta attribute or set it to true",
+            "%s has the meta attribute balance=false", one->resource);
     }
-    if (flag != 1 && flag_of(snapshot, one->primitive, "allow-migrate") != 1) {
-        return mu_balance_obstacle(cluster->arena, MU_CODE_NOT_ALLOWED, remedy,
-                                   "%s cannot migrate live, and balancing may not stop it",
-                                   one->resource);
+    if (flag != 1 && meta_get_tristate(snapshot, one->primitive, "allow-migrate") != 1) {
+        return mu_balance_make_obstacle(cluster->arena, MU_CODE_NOT_ALLOWED, remedy,
+                                        "%s cannot migrate live, and balancing may not stop it",
+                                        one->resource);
     }
     return NULL;
 }
@@ -351,9 +360,10 @@ override_check(const struct mu_balance_context *cluster, uint32_t top)
         if (one->kind == MU_OVERRIDE_MOVE && mu_config_outermost(config, one->resource) == top) {
             const char *id = config->resources[one->resource].id;
 
-            return mu_balance_obstacle(cluster->arena, MU_CODE_NOT_MOVABLE,
-                                       mu_text_make(cluster->arena, "muster resource clear %s", id),
-                                       "%s was placed with \"muster resource move\"", id);
+            return mu_balance_make_obstacle(
+                cluster->arena, MU_CODE_NOT_MOVABLE,
+                mu_text_make(cluster->arena, "muster resource clear %s", id),
+                "%s was placed with \"muster resource move\"", id);
         }
     }
     return NULL;
@@ -380,20 +390,21 @@ cooldown_check(const struct mu_balance_context *cluster, uint32_t top)
     if (until_ms <= now_ms) {
         return NULL;
     }
-    return mu_balance_obstacle(
+    return mu_balance_make_obstacle(
         cluster->arena, MU_CODE_RESTING,
-        mu_text_make(cluster->arena, "wait %s", mu_balance_span(cluster->arena, until_ms - now_ms)),
+        mu_text_make(cluster->arena, "wait %s",
+                     mu_balance_format_duration(cluster->arena, until_ms - now_ms)),
         "%s was started or moved recently", id);
 }
 
 struct mu_diagnostic *
-mu_balance_check_resource(const struct mu_balance_context *cluster, uint32_t top)
+mu_balance_check_movable(const struct mu_balance_context *cluster, uint32_t top)
 {
     struct mu_diagnostic *obstacle = NULL;
 
     for (uint32_t i = 0; i < cluster->plan->before_count && !obstacle; i++) {
         if (mu_balance_is_active_in(cluster, &cluster->plan->before[i], top)) {
-            obstacle = primitive_check(cluster, &cluster->plan->before[i]);
+            obstacle = primitive_movable_check(cluster, &cluster->plan->before[i]);
         }
     }
     obstacle = obstacle ? obstacle : override_check(cluster, top);
@@ -401,7 +412,7 @@ mu_balance_check_resource(const struct mu_balance_context *cluster, uint32_t top
 }
 
 struct mu_diagnostic *
-mu_balance_check_return(const struct mu_balance_context *cluster, uint32_t top, uint32_t to)
+mu_balance_check_reversal(const struct mu_balance_context *cluster, uint32_t top, uint32_t to)
 {
     const struct mu_balance_history *history = &cluster->input->history;
     const char *id = cluster->snapshot->config->resources[top].id;
@@ -414,10 +425,10 @@ mu_balance_check_return(const struct mu_balance_context *cluster, uint32_t top, 
 
         if (left_ms > 0 && strcmp(one->move.from.node, node) == 0 &&
             mu_balance_has_member(&one->move, id)) {
-            return mu_balance_obstacle(
+            return mu_balance_make_obstacle(
                 cluster->arena, MU_CODE_RESTING,
                 mu_text_make(cluster->arena, "wait %s, or run: muster resource move %s %s",
-                             mu_balance_span(cluster->arena, left_ms), id, node),
+                             mu_balance_format_duration(cluster->arena, left_ms), id, node),
                 "a move to %s would reverse the move of %s in revision %s", node, id,
                 one->revision);
         }

@@ -8,14 +8,14 @@
 enum { MILLI = 1000 };
 
 const char *
-mu_balance_need_name(enum mu_balance_metric metric)
+mu_balance_utilization_name(enum mu_balance_metric metric)
 {
     return metric == MU_BALANCE_CPU ? "cpu" : "memory";
 }
 
 /* A fraction of a CPU counts as one, or the node could run nothing that needs any. */
 static struct mu_balance_need
-node_need(const char *name, const struct mu_load *load)
+node_capacity_suggest(const char *name, const struct mu_load *load)
 {
     const int32_t cpu = load ? load->cpu_capacity_milli : MU_LOAD_UNKNOWN;
     const int32_t memory = load ? load->memory_total_mib : MU_LOAD_UNKNOWN;
@@ -46,7 +46,7 @@ usage_add(struct mu_balance_need *need, const struct mu_load_resource *usage)
 
 /* CPUs are rounded to the nearest: rounded up, every small service would claim a whole one. */
 static struct mu_balance_need
-resource_need(const char *id, const struct mu_loads *loads)
+resource_utilization_suggest(const char *id, const struct mu_loads *loads)
 {
     struct mu_balance_need need = {.name = id, .measured = {MU_LOAD_UNKNOWN, MU_LOAD_UNKNOWN}};
     int32_t cpu;
@@ -79,7 +79,7 @@ mu_balance_needs(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         const char *name = status->nodes[i].name;
 
         if (!mu_balance_is_bundle_node(snapshot, i)) {
-            items[count++] = node_need(name, mu_loads_find(loads, name));
+            items[count++] = node_capacity_suggest(name, mu_loads_find(loads, name));
         }
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
@@ -88,15 +88,15 @@ mu_balance_needs(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         if (one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE &&
             one->remote_node == MU_CONFIG_NONE &&
             mu_config_bundle_of(config, i) == MU_CONFIG_NONE) {
-            items[count++] = resource_need(one->id, loads);
+            items[count++] = resource_utilization_suggest(one->id, loads);
         }
     }
     return (struct mu_balance_needs){.items = items, .count = count};
 }
 
 bool
-mu_balance_needs_exclude(const struct mu_balance_needs *needs, const struct mu_balance_need *node,
-                         enum mu_balance_metric metric)
+mu_balance_needs_lack_capacity(const struct mu_balance_needs *needs,
+                               const struct mu_balance_need *node, enum mu_balance_metric metric)
 {
     for (uint32_t i = 0; node->is_node && node->proposed[metric] < 0 && i < needs->count; i++) {
         if (!needs->items[i].is_node && needs->items[i].proposed[metric] > 0) {

@@ -27,14 +27,15 @@ struct mu_balance_needs {
 };
 
 /* Returns the name of the utilization attribute. */
-const char *mu_balance_need_name(enum mu_balance_metric metric);
+const char *mu_balance_utilization_name(enum mu_balance_metric metric);
 
 struct mu_balance_needs mu_balance_needs(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                          const struct mu_loads *loads);
 
 /* Returns whether 'node', an item of 'needs', has no measured capacity of 'metric' while a
  * resource is to need some. Unless the node declares a capacity, it cannot run that resource. */
-bool mu_balance_needs_exclude(const struct mu_balance_needs *needs,
-                              const struct mu_balance_need *node, enum mu_balance_metric metric);
+bool mu_balance_needs_lack_capacity(const struct mu_balance_needs *needs,
+                                    const struct mu_balance_need *node,
+                                    enum mu_balance_metric metric);
 
 #endif /* MU_WHATIF_BALANCE_NEEDS_H */

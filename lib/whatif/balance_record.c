@@ -50,7 +50,7 @@ mu_balance_format_members(struct mu_arena *arena, const struct mu_balance_move *
 }
 
 const char *
-mu_balance_record_move(struct mu_arena *arena, const struct mu_balance_move *move)
+mu_balance_format_move_message(struct mu_arena *arena, const struct mu_balance_move *move)
 {
     const char *metric = mu_balance_metric_name(move->metric);
     const char *members = mu_balance_format_members(arena, move);
@@ -65,7 +65,7 @@ mu_balance_record_move(struct mu_arena *arena, const struct mu_balance_move *mov
 }
 
 const char *
-mu_balance_record_pause(struct mu_arena *arena, const char *reason)
+mu_balance_format_pause_message(struct mu_arena *arena, const char *reason)
 {
     return mu_text_make(arena, PAUSE_PREFIX "%s", reason);
 }
@@ -77,7 +77,7 @@ struct reader {
 
 /* Returns the text up to 'end', and skips both. */
 static const char *
-text_read(struct reader *reader, const char *end)
+text_read_until(struct reader *reader, const char *end)
 {
     const char *start = reader->at;
     const char *found = start ? strstr(start, end) : NULL;
@@ -91,7 +91,8 @@ percent_read(struct reader *reader, const char *end)
 {
     int64_t value = 0;
 
-    if (mu_text_parse_int64(text_read(reader, end), &value) < 0 || value < 0 || value > 1000) {
+    if (mu_text_parse_int64(text_read_until(reader, end), &value) < 0 || value < 0 ||
+        value > 1000) {
         reader->at = NULL;
         return 0;
     }
@@ -99,10 +100,11 @@ percent_read(struct reader *reader, const char *end)
 }
 
 static void
-end_read(struct reader *reader, struct mu_balance_end *end, enum mu_balance_metric *ret_metric)
+move_endpoint_parse(struct reader *reader, struct mu_balance_end *end,
+                    enum mu_balance_metric *ret_metric)
 {
-    end->node = text_read(reader, " (");
-    *ret_metric = strcmp(text_read(reader, " "), mu_balance_metric_name(MU_BALANCE_CPU)) == 0
+    end->node = text_read_until(reader, " (");
+    *ret_metric = strcmp(text_read_until(reader, " "), mu_balance_metric_name(MU_BALANCE_CPU)) == 0
                       ? MU_BALANCE_CPU
                       : MU_BALANCE_MEMORY;
     end->before = percent_read(reader, "%, expected ");
@@ -125,21 +127,21 @@ move_read(struct mu_arena *arena, const char *message, struct mu_balance_move *m
         return false;
     }
     reader.at = message + strlen(MOVE_PREFIX);
-    members.at = mu_text_make(arena, "%s,", text_read(&reader, " from "));
+    members.at = mu_text_make(arena, "%s,", text_read_until(&reader, " from "));
     move->members = mu_arena_new(arena, const char *, strlen(members.at));
     while (members.at && *members.at) {
-        move->members[move->members_count++] = text_read(&members, ",");
+        move->members[move->members_count++] = text_read_until(&members, ",");
     }
     move->resource = move->members[0];
-    end_read(&reader, &move->from, &move->metric);
-    (void)text_read(&reader, "to ");
-    end_read(&reader, &move->to, &move->metric);
+    move_endpoint_parse(&reader, &move->from, &move->metric);
+    (void)text_read_until(&reader, "to ");
+    move_endpoint_parse(&reader, &move->to, &move->metric);
     move->is_live = reader.at && has_prefix(reader.at, "by live");
     return reader.at != NULL;
 }
 
 static struct mu_balance_change
-legacy_read(struct mu_arena *arena, const char *message)
+legacy_message_parse(struct mu_arena *arena, const char *message)
 {
     struct mu_balance_change change = {0};
 
@@ -152,11 +154,12 @@ legacy_read(struct mu_arena *arena, const char *message)
 }
 
 void
-mu_balance_record_add(struct mu_arena *arena, struct mu_balance_history *history,
-                      const struct mu_balance_revision *revision)
+mu_balance_record_add_revision(struct mu_arena *arena, struct mu_balance_history *history,
+                               const struct mu_balance_revision *revision)
 {
     const struct mu_balance_change change =
-        revision->legacy_message ? legacy_read(arena, revision->legacy_message) : revision->change;
+        revision->legacy_message ? legacy_message_parse(arena, revision->legacy_message)
+                                 : revision->change;
     struct mu_balance_record record = {.move = change.move,
                                        .wall_ms = revision->wall_ms,
                                        .is_automatic = strcmp(revision->user, "musterd") == 0};

@@ -51,12 +51,13 @@ bool mu_balance_has_member(const struct mu_balance_move *move, const char *id);
 const char *mu_balance_format_members(struct mu_arena *arena, const struct mu_balance_move *move);
 
 /* Return the message for the revision that makes 'move', and for the one that pauses. */
-const char *mu_balance_record_move(struct mu_arena *arena, const struct mu_balance_move *move);
-const char *mu_balance_record_pause(struct mu_arena *arena, const char *reason);
+const char *mu_balance_format_move_message(struct mu_arena *arena,
+                                           const struct mu_balance_move *move);
+const char *mu_balance_format_pause_message(struct mu_arena *arena, const char *reason);
 
 /* Adds a revision to 'history', which starts zeroed. Pass every revision of the log, the
  * newest first. */
-void mu_balance_record_add(struct mu_arena *arena, struct mu_balance_history *history,
-                           const struct mu_balance_revision *revision);
+void mu_balance_record_add_revision(struct mu_arena *arena, struct mu_balance_history *history,
+                                    const struct mu_balance_revision *revision);
 
 #endif /* MU_WHATIF_BALANCE_RECORD_H */

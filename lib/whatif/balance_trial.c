@@ -22,7 +22,7 @@ struct run {
 
 /* Returns the snapshot with the constraint that "muster resource move" adds. */
 static const struct mu_snapshot *
-intention_add(const struct run *run)
+move_constraint_add(const struct run *run)
 {
     struct mu_arena *arena = run->why.arena;
     const struct mu_snapshot *before = run->cluster->snapshot;
@@ -47,7 +47,7 @@ intention_add(const struct run *run)
 
 /* Fence devices and connections are no services: they move without any downtime. */
 static bool
-is_disturbance(const struct mu_config *config, const struct mu_action *action)
+is_disruptive_action(const struct mu_config *config, const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE && action->primitive != MU_PLAN_NONE &&
            config->resources[action->primitive].agent_class != MU_AGENT_FENCE &&
@@ -93,7 +93,7 @@ arrival_check(const struct run *run, uint32_t top)
         }
         instance = mu_why_find(run->why.plan, one->resource);
         cause = instance == MU_PLAN_NONE ? NULL : mu_why_not(&run->why, instance, run->trial->to);
-        return mu_balance_obstacle(
+        return mu_balance_make_obstacle(
             cluster->arena, MU_CODE_CONSTRAINT,
             mu_text_make(run->why.arena, "muster why %s %s", one->resource, run->target),
             "%s would not move to %s: %s", one->resource, run->target,
@@ -129,18 +129,18 @@ disturbance_explain(const struct run *run, const char *when, const struct mu_act
 {
     struct mu_arena *scratch = run->why.arena;
     const struct mu_rebalances rebalances =
-        mu_rebalance_list(scratch, run->why.snapshot, run->why.plan);
+        mu_rebalance_list_moves(scratch, run->why.snapshot, run->why.plan);
 
     if (rebalances.count > 0) {
-        return mu_balance_obstacle(run->cluster->arena, MU_CODE_STICKINESS,
-                                   stickiness_remedy(run, &rebalances),
-                                   "%s, the scheduler would move %s from %s to %s, because "
-                                   "resource-stickiness is too low",
-                                   when, rebalances.items[0].service,
-                                   run->why.snapshot->status->nodes[rebalances.items[0].from].name,
-                                   run->why.snapshot->status->nodes[rebalances.items[0].to].name);
+        return mu_balance_make_obstacle(
+            run->cluster->arena, MU_CODE_STICKINESS, stickiness_remedy(run, &rebalances),
+            "%s, the scheduler would move %s from %s to %s, because "
+            "resource-stickiness is too low",
+            when, rebalances.items[0].service,
+            run->why.snapshot->status->nodes[rebalances.items[0].from].name,
+            run->why.snapshot->status->nodes[rebalances.items[0].to].name);
     }
-    return mu_balance_obstacle(
+    return mu_balance_make_obstacle(
         run->cluster->arena, MU_CODE_SIDE_EFFECT,
         mu_text_make(scratch, "muster configure show related:%s",
                      run->why.snapshot->config->resources[action->primitive].id),
@@ -170,11 +170,11 @@ action_check(const struct run *run, const struct mu_action *action)
     if (mu_balance_may_stop(cluster->snapshot, action->primitive)) {
         return NULL;
     }
-    return mu_balance_obstacle(cluster->arena, MU_CODE_NOT_ALLOWED,
-                               mu_balance_stop_remedy(run->why.arena, config, action->primitive),
-                               "moving %s would stop %s, which balancing may not stop",
-                               config->resources[run->trial->lead].id,
-                               config->resources[action->primitive].id);
+    return mu_balance_make_obstacle(
+        cluster->arena, MU_CODE_NOT_ALLOWED,
+        mu_balance_stop_remedy(run->why.arena, config, action->primitive),
+        "moving %s would stop %s, which balancing may not stop",
+        config->resources[run->trial->lead].id, config->resources[action->primitive].id);
 }
 
 /* Checks the plan that carries out the move. */
@@ -191,14 +191,14 @@ move_check(const struct run *run)
         }
     }
     for (uint32_t i = 0; i < run->why.plan->actions_count && !obstacle; i++) {
-        if (is_disturbance(config, &run->why.plan->actions[i])) {
+        if (is_disruptive_action(config, &run->why.plan->actions[i])) {
             obstacle = action_check(run, &run->why.plan->actions[i]);
         }
     }
     for (uint32_t i = 0; i < config->resources_count && !obstacle; i++) {
         if (run->trial->is_member[i]) {
-            obstacle = mu_balance_check_resource(cluster, i);
-            obstacle = obstacle ? obstacle : mu_balance_check_return(cluster, i, run->trial->to);
+            obstacle = mu_balance_check_movable(cluster, i);
+            obstacle = obstacle ? obstacle : mu_balance_check_reversal(cluster, i, run->trial->to);
         }
     }
     return obstacle;
@@ -219,7 +219,7 @@ run_until_idle(struct run *run, const struct mu_config *config)
         run->why.snapshot = next;
         run->why.plan = mu_annotate_plan(scratch, next, MU_SCHED_AHEAD);
         for (uint32_t i = 0; i < run->why.plan->actions_count; i++) {
-            if (is_disturbance(config, &run->why.plan->actions[i])) {
+            if (is_disruptive_action(config, &run->why.plan->actions[i])) {
                 return disturbance_explain(run, when, &run->why.plan->actions[i]);
             }
         }
@@ -227,13 +227,13 @@ run_until_idle(struct run *run, const struct mu_config *config)
             return NULL;
         }
     }
-    return mu_balance_obstacle(run->cluster->arena, MU_CODE_SIDE_EFFECT, "muster verify",
-                               "%s, the cluster would not become idle", when);
+    return mu_balance_make_obstacle(run->cluster->arena, MU_CODE_SIDE_EFFECT, "muster verify",
+                                    "%s, the cluster would not become idle", when);
 }
 
 struct mu_diagnostic *
-mu_balance_check_plan(const struct mu_balance_context *cluster, struct mu_arena *scratch,
-                      struct mu_balance_trial *trial)
+mu_balance_simulate_move(const struct mu_balance_context *cluster, struct mu_arena *scratch,
+                         struct mu_balance_trial *trial)
 {
     const struct mu_config *config = cluster->snapshot->config;
     struct run run = {.cluster = cluster,
@@ -244,7 +244,7 @@ mu_balance_check_plan(const struct mu_balance_context *cluster, struct mu_arena 
 
     trial->is_member = mu_arena_new(scratch, bool, config->resources_count + 1);
     trial->is_live = true;
-    run.why.snapshot = intention_add(&run);
+    run.why.snapshot = move_constraint_add(&run);
     run.why.plan = mu_annotate_plan(scratch, run.why.snapshot, MU_SCHED_AHEAD);
     obstacle = move_check(&run);
     /* The cluster can plan again before it has removed the constraint. */
@@ -272,9 +272,9 @@ mu_balance_check_tolerance(struct mu_balance_context *cluster, struct mu_arena *
         after.lost_nodes <= before->lost_nodes && after.lost_pairs <= before->lost_pairs) {
         return NULL;
     }
-    return mu_balance_obstacle(cluster->arena, MU_CODE_TOLERANCE, "muster audit",
-                               "a move to %s would lower the failure tolerance from \"%s\" to "
-                               "\"%s\"",
-                               cluster->snapshot->status->nodes[trial->to].name, before->figure,
-                               after.figure);
+    return mu_balance_make_obstacle(cluster->arena, MU_CODE_TOLERANCE, "muster audit",
+                                    "a move to %s would lower the failure tolerance from \"%s\" to "
+                                    "\"%s\"",
+                                    cluster->snapshot->status->nodes[trial->to].name,
+                                    before->figure, after.figure);
 }

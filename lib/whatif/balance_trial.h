@@ -34,21 +34,21 @@ struct mu_balance_trial {
 
 /* Returns an obstacle on 'arena'. */
 MU_PRINTF(4, 5)
-struct mu_diagnostic *mu_balance_obstacle(struct mu_arena *arena, enum mu_code condition,
-                                          const char *remedy, const char *format, ...);
+struct mu_diagnostic *mu_balance_make_obstacle(struct mu_arena *arena, enum mu_code condition,
+                                               const char *remedy, const char *format, ...);
 
 /* Returns a duration for messages. */
-const char *mu_balance_span(struct mu_arena *arena, int64_t span_ms);
+const char *mu_balance_format_duration(struct mu_arena *arena, int64_t span_ms);
 
 /* Makes 'snapshot' the cluster of 'cluster', whose arena, input and policy are set. */
 void mu_balance_context_set(struct mu_balance_context *cluster, const struct mu_snapshot *snapshot);
 
 /* Returns when a recorded move was complete, which can be long after its revision. */
-int64_t mu_balance_arrived_ms(const struct mu_snapshot *snapshot,
-                              const struct mu_balance_record *record);
+int64_t mu_balance_move_finished_ms(const struct mu_snapshot *snapshot,
+                                    const struct mu_balance_record *record);
 
 /* Returns whether all of the outermost resource 'top' is configured for live migration. */
-bool mu_balance_is_live(const struct mu_balance_context *cluster, uint32_t top);
+bool mu_balance_can_live_migrate(const struct mu_balance_context *cluster, uint32_t top);
 
 /* Returns whether 'one' is a running primitive of the outermost resource 'top'. */
 bool mu_balance_is_active_in(const struct mu_balance_context *cluster,
@@ -65,17 +65,17 @@ const char *mu_balance_stop_remedy(struct mu_arena *arena, const struct mu_confi
 struct mu_diagnostic *mu_balance_check_cluster(const struct mu_balance_context *cluster);
 
 /* May the outermost resource 'top' leave its node? It costs no plan. */
-struct mu_diagnostic *mu_balance_check_resource(const struct mu_balance_context *cluster,
-                                                uint32_t top);
+struct mu_diagnostic *mu_balance_check_movable(const struct mu_balance_context *cluster,
+                                               uint32_t top);
 
 /* Would the move of 'top' to 'to' reverse an earlier one? */
-struct mu_diagnostic *mu_balance_check_return(const struct mu_balance_context *cluster,
-                                              uint32_t top, uint32_t to);
+struct mu_diagnostic *mu_balance_check_reversal(const struct mu_balance_context *cluster,
+                                                uint32_t top, uint32_t to);
 
 /* Tries the move on the scheduler, and fills in 'trial' on 'scratch'. */
-struct mu_diagnostic *mu_balance_check_plan(const struct mu_balance_context *cluster,
-                                            struct mu_arena *scratch,
-                                            struct mu_balance_trial *trial);
+struct mu_diagnostic *mu_balance_simulate_move(const struct mu_balance_context *cluster,
+                                               struct mu_arena *scratch,
+                                               struct mu_balance_trial *trial);
 
 /* Audits the cluster after a trial that has passed. This is the expensive check. */
 struct mu_diagnostic *mu_balance_check_tolerance(struct mu_balance_context *cluster,

@@ -55,7 +55,7 @@ struct estimate {
 };
 
 static enum mu_task
-task_of(const char *name)
+task_from_name(const char *name)
 {
     for (unsigned i = 0; name && i < MU_TASK_PSEUDO; i++) {
         if (strcmp(mu_plan_task_name((enum mu_task)i), name) == 0) {
@@ -66,7 +66,7 @@ task_of(const char *name)
 }
 
 static struct measured *
-measured_get(struct estimate *estimate, const char *name)
+resource_durations_ensure(struct estimate *estimate, const char *name)
 {
     uint32_t id = mu_index_find(&estimate->known, name);
     struct measured *measured;
@@ -83,16 +83,16 @@ measured_get(struct estimate *estimate, const char *name)
 }
 
 static void
-measure_op(struct estimate *estimate, const char *resource, const struct mu_status_op *op)
+op_duration_record(struct estimate *estimate, const char *resource, const struct mu_status_op *op)
 {
-    enum mu_task task = task_of(op->key.name);
+    enum mu_task task = task_from_name(op->key.name);
     struct measured *measured;
 
     if (op->key.interval_ms != 0 || op->status != MU_OP_STATUS_DONE || op->is_failure ||
         op->exec_ms <= 0 || task == MU_TASK_PSEUDO || (op->rc != 0 && op->rc != op->expected_rc)) {
         return;
     }
-    measured = measured_get(estimate, resource);
+    measured = resource_durations_ensure(estimate, resource);
     if (measured->ms[task] < 0 || op->call_id > measured->call_ids[task] ||
         (op->call_id == measured->call_ids[task] && op->exec_ms > measured->ms[task])) {
         measured->ms[task] = op->exec_ms;
@@ -109,10 +109,10 @@ durations_collect(struct estimate *estimate)
 
     for (uint32_t i = 0; i < status->durations_count; i++) {
         const struct mu_status_duration *one = &status->durations[i];
-        enum mu_task task = task_of(one->task);
+        enum mu_task task = task_from_name(one->task);
 
         if (task != MU_TASK_PSEUDO && one->ms >= 0) {
-            struct measured *measured = measured_get(estimate, one->name);
+            struct measured *measured = resource_durations_ensure(estimate, one->name);
 
             measured->ms[task] = one->ms;
             measured->call_ids[task] = INT32_MAX;
@@ -124,7 +124,7 @@ durations_collect(struct estimate *estimate)
             const struct mu_status_resource *one = &status->nodes[i].resources[k];
 
             for (uint32_t m = 0; m < one->ops_count; m++) {
-                measure_op(estimate, one->id, &one->ops[m]);
+                op_duration_record(estimate, one->id, &one->ops[m]);
             }
         }
     }
@@ -133,24 +133,25 @@ durations_collect(struct estimate *estimate)
 /* Returns the wait for the lease of 'node', or 0. It is counted in full, although the detection
  * of a loss overlaps it. A fence device that is known to be faster ends it earlier. */
 static int64_t
-lease_wait_of(const struct estimate *estimate, uint32_t node, int64_t measured_ms)
+lease_wait_ms(const struct estimate *estimate, uint32_t node, int64_t measured_ms)
 {
     const struct mu_leases *leases = mu_leases_make(estimate->arena, estimate->snapshot, NULL);
     const struct mu_fenceable devices = {.snapshot = estimate->snapshot};
     int64_t wait_ms;
 
-    if (!leases || mu_leases_explain(leases, node, estimate->arena)) {
+    if (!leases || mu_leases_explain_unfenceable(leases, node, estimate->arena)) {
         return 0;
     }
     wait_ms = mu_leases_get_times(leases, node).failover_ms;
     return measured_ms >= 0 && measured_ms < wait_ms &&
-                   mu_fenceable_test(&devices, node, estimate->arena)
+                   mu_fenceable_can_fence_node(&devices, node, estimate->arena)
                ? 0
                : wait_ms;
 }
 
 static int64_t
-duration_of(const struct estimate *estimate, const struct mu_action *action, bool *ret_measured)
+action_duration_ms(const struct estimate *estimate, const struct mu_action *action,
+                   bool *ret_measured)
 {
     const struct mu_status *status = estimate->snapshot->status;
     const char *name = action->op.resource;
@@ -170,7 +171,7 @@ duration_of(const struct estimate *estimate, const struct mu_action *action, boo
     ms = id == MU_INDEX_NONE ? -1 : estimate->measured.items[id].ms[action->task];
     if (action->kind == MU_ACTION_FENCE && action->task != MU_TASK_FENCE_ON &&
         action->node < status->nodes_count) {
-        int64_t wait_ms = lease_wait_of(estimate, action->node, ms);
+        int64_t wait_ms = lease_wait_ms(estimate, action->node, ms);
 
         ms = wait_ms > 0 ? wait_ms : ms;
     }
@@ -201,7 +202,7 @@ action_time_compute(struct estimate *estimate, uint32_t at, const bool *is_done)
         }
     }
     timing->end_ms = timing->begin_ms + action->fence_delay_ms +
-                     duration_of(estimate, action, &timing->is_measured);
+                     action_duration_ms(estimate, action, &timing->is_measured);
     return true;
 }
 
@@ -254,8 +255,8 @@ service_get(struct estimate *estimate, bool is_promotion, const char *name, uint
 /* The promoted role is one service across all instances: it is down between its loss on one node
  * and the promotion on another. */
 static const char *
-name_of(const struct estimate *estimate, bool is_promotion, const char *resource,
-        const char *instance)
+service_name(const struct estimate *estimate, bool is_promotion, const char *resource,
+             const char *instance)
 {
     const char *name = instance ? instance : resource;
     const char *colon = strrchr(name, ':');
@@ -281,8 +282,9 @@ collect_placements(struct estimate *estimate)
             if (one->role < least || one->node == MU_PLAN_NONE) {
                 continue;
             }
-            service = service_get(estimate, k, name_of(estimate, k, one->resource, one->instance),
-                                  one->primitive);
+            service =
+                service_get(estimate, k, service_name(estimate, k, one->resource, one->instance),
+                            one->primitive);
             service->was_failed = (!service->was_up || service->was_failed) &&
                                   (one->is_failed || plan->nodes_before[one->node].is_unclean ||
                                    !plan->nodes_before[one->node].is_online);
@@ -300,8 +302,9 @@ collect_placements(struct estimate *estimate)
             if (one->role < least || one->node == MU_PLAN_NONE || one->is_failed) {
                 continue;
             }
-            service = service_get(estimate, k, name_of(estimate, k, one->resource, one->instance),
-                                  one->primitive);
+            service =
+                service_get(estimate, k, service_name(estimate, k, one->resource, one->instance),
+                            one->primitive);
             service->is_up = true;
             service->to = one->node;
         }
@@ -339,7 +342,7 @@ collect_actions(struct estimate *estimate)
                 continue;
             }
             service = service_get(estimate, k,
-                                  name_of(estimate, k, action->op.resource, action->instance),
+                                  service_name(estimate, k, action->op.resource, action->instance),
                                   action->primitive);
             if (is_down && service->down == MU_PLAN_NONE) {
                 service->down = i;
@@ -355,7 +358,7 @@ collect_actions(struct estimate *estimate)
 /* The action on the critical path to 'action', from 'begin_ms' on, that was
  * never measured and may take longest; MU_PLAN_NONE when there is none. */
 static uint32_t
-unmeasured_between(const struct estimate *estimate, uint32_t action, int64_t begin_ms)
+longest_unmeasured_action(const struct estimate *estimate, uint32_t action, int64_t begin_ms)
 {
     const struct mu_action *actions = estimate->plan->actions;
     uint32_t found = MU_PLAN_NONE;
@@ -395,7 +398,8 @@ downtime_compute(const struct estimate *estimate, const struct service *service,
     if (!service->is_up) {
         ret->kind = MU_DOWNTIME_ENDS;
         if (service->down != MU_PLAN_NONE && ret->begin_ms > 0) {
-            ret->unmeasured = unmeasured_between(estimate, timings[service->down].previous, 0);
+            ret->unmeasured =
+                longest_unmeasured_action(estimate, timings[service->down].previous, 0);
         }
         return service->was_up;
     }
@@ -406,7 +410,7 @@ downtime_compute(const struct estimate *estimate, const struct service *service,
         ret->begin_ms = 0;
     }
     ret->end_ms = timings[service->up].end_ms;
-    ret->unmeasured = unmeasured_between(estimate, service->up, ret->begin_ms);
+    ret->unmeasured = longest_unmeasured_action(estimate, service->up, ret->begin_ms);
     /* A promotion elsewhere may come before the old one is given up. */
     return ret->end_ms >= ret->begin_ms;
 }
@@ -422,8 +426,8 @@ downtime_cmp(const void *a, const void *b)
 }
 
 const struct mu_downtimes *
-mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                 const struct mu_plan *plan)
+mu_downtime_estimate(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                     const struct mu_plan *plan)
 {
     struct estimate estimate = {.arena = arena, .snapshot = snapshot, .plan = plan};
     struct mu_downtimes *downtimes = mu_arena_new(arena, struct mu_downtimes, 1);
@@ -454,13 +458,13 @@ mu_downtime_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     downtimes->items = items.items;
     downtimes->count = (uint32_t)items.count;
-    downtimes->unmeasured = unmeasured_between(&estimate, last, 0);
+    downtimes->unmeasured = longest_unmeasured_action(&estimate, last, 0);
     return downtimes;
 }
 
 /* Returns a human-readable duration: "85 ms", "2.3 s", "4 min 10 s". */
 static const char *
-downtime_span(struct mu_arena *arena, int64_t span_ms)
+duration_format(struct mu_arena *arena, int64_t span_ms)
 {
     long long ms = span_ms < 0 ? 0 : (long long)span_ms;
 
@@ -496,17 +500,17 @@ mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         mu_text_buffer_add(&text, "%s %s, and %s", one->is_promotion ? "demoted" : "down",
                            one->begin_ms == 0 ? "immediately"
                                               : mu_text_make(arena, "after %s%s", bound,
-                                                             downtime_span(arena, one->begin_ms)),
+                                                             duration_format(arena, one->begin_ms)),
                            one->is_promotion ? "no instance is promoted" : "stays down");
     } else if (one->kind == MU_DOWNTIME_MIGRATES) {
         mu_text_buffer_add(&text, "live migration takes %s%s", bound,
-                           downtime_span(arena, one->end_ms));
+                           duration_format(arena, one->end_ms));
     } else {
         mu_text_buffer_add(&text, "%s %s%s",
                            one->kind == MU_DOWNTIME_BEGINS
                                ? (one->is_promotion ? "promoted after" : "up after")
                                : (one->is_promotion ? "no promoted instance for" : "down for"),
-                           bound, downtime_span(arena, one->end_ms - one->begin_ms));
+                           bound, duration_format(arena, one->end_ms - one->begin_ms));
     }
     if (*from && *to && strcmp(from, to) != 0) {
         mu_text_buffer_add(&text, " (%s to %s)", from, to);
@@ -522,7 +526,7 @@ mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                            mu_plan_word(action->task, action->op.name),
                            action->op.resource ? " of " : "",
                            action->op.resource ? action->op.resource : "",
-                           downtime_span(arena, action->timeout_ms));
+                           duration_format(arena, action->timeout_ms));
     }
     return text.data;
 }

@@ -49,9 +49,9 @@ struct mu_downtimes {
 
 /* Estimates what 'plan', made for 'snapshot', does to services. The result is
  * on 'arena' and borrows names from the plan. */
-const struct mu_downtimes *mu_downtime_make(struct mu_arena *arena,
-                                            const struct mu_snapshot *snapshot,
-                                            const struct mu_plan *plan);
+const struct mu_downtimes *mu_downtime_estimate(struct mu_arena *arena,
+                                                const struct mu_snapshot *snapshot,
+                                                const struct mu_plan *plan);
 
 /* Returns a sentence on 'arena': "web: down for 2.3 s (node1 to node2)". */
 const char *mu_downtime_text(struct mu_arena *arena, const struct mu_snapshot *snapshot,

@@ -6,7 +6,7 @@
 #include "model/device.h"
 
 static bool
-is_broken(const struct mu_fenceable *means, uint32_t device)
+is_device_broken(const struct mu_fenceable *means, uint32_t device)
 {
     return device != MU_CONFIG_NONE && means->broken && means->broken[device];
 }
@@ -18,14 +18,14 @@ is_level_usable(const struct mu_fenceable *means, const struct mu_config_level *
     const struct mu_config *config = means->snapshot->config;
 
     return !MU_ANY(device, level->devices, level->devices_count,
-                   mu_lease_is_named(config, *device)
+                   mu_lease_is_device_name(config, *device)
                        ? !has_lease
                        : means->is_every_device_broken ||
-                             is_broken(means, mu_config_find_resource(config, *device)));
+                             is_device_broken(means, mu_config_find_resource(config, *device)));
 }
 
 bool
-mu_fenceable_test(const struct mu_fenceable *means, uint32_t node, struct mu_arena *arena)
+mu_fenceable_can_fence_node(const struct mu_fenceable *means, uint32_t node, struct mu_arena *arena)
 {
     const struct mu_snapshot *snapshot = means->snapshot;
     const struct mu_config *config = snapshot->config;
@@ -33,7 +33,7 @@ mu_fenceable_test(const struct mu_fenceable *means, uint32_t node, struct mu_are
         .config = config, .node = &snapshot->status->nodes[node], .now_ms = snapshot->now_ms};
     const char *name = context.node->name;
     const struct mu_config_level *topology = mu_device_topology_find(&context);
-    bool has_lease = means->leases && !mu_leases_explain(means->leases, node, arena);
+    bool has_lease = means->leases && !mu_leases_explain_unfenceable(means->leases, node, arena);
 
     for (uint32_t i = 0; topology && i < config->levels_count; i++) {
         const struct mu_config_level *level = &config->levels[i];
@@ -48,7 +48,7 @@ mu_fenceable_test(const struct mu_fenceable *means, uint32_t node, struct mu_are
         const struct mu_params_context device = {
             .config = config, .resource = i, .now_ms = snapshot->now_ms};
 
-        if (!is_broken(means, i) && mu_device_is_enabled(config, i) &&
+        if (!is_device_broken(means, i) && mu_device_is_enabled(config, i) &&
             !mu_lease_is_device(config, i) && mu_device_knows(arena, &device, name, NULL)) {
             return true;
         }
@@ -63,18 +63,19 @@ mu_fenceable_explain(const struct mu_fenceable *means, uint32_t node, const char
     const struct mu_fenceable devices = {.snapshot = means->snapshot};
     bool is_covered = means->leases && (means->leases->nodes[node].is_covered ||
                                         means->snapshot->status->nodes[node].is_remote);
-    const char *lease_fault = is_covered ? mu_leases_explain(means->leases, node, arena) : NULL;
+    const char *lease_fault =
+        is_covered ? mu_leases_explain_unfenceable(means->leases, node, arena) : NULL;
     struct mu_fenceable known = *means;
     const char *cause;
 
     known.is_every_device_broken = device_fault != NULL;
-    if (mu_fenceable_test(&known, node, arena)) {
+    if (mu_fenceable_can_fence_node(&known, node, arena)) {
         return NULL;
     }
-    if (!mu_fenceable_test(&devices, node, arena) && (lease_fault || !is_covered)) {
+    if (!mu_fenceable_can_fence_node(&devices, node, arena) && (lease_fault || !is_covered)) {
         return lease_fault ? lease_fault : "no fence device is configured for the node";
     }
     known.is_every_device_broken = false;
-    cause = mu_fenceable_test(&known, node, arena) ? device_fault : broken_text;
+    cause = mu_fenceable_can_fence_node(&known, node, arena) ? device_fault : broken_text;
     return lease_fault ? mu_text_make(arena, "%s, and %s", cause, lease_fault) : cause;
 }

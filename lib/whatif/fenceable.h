@@ -16,7 +16,8 @@ struct mu_fenceable {
 };
 
 /* Returns whether a device, the lease, or a level of the topology can fence 'node'. */
-bool mu_fenceable_test(const struct mu_fenceable *means, uint32_t node, struct mu_arena *arena);
+bool mu_fenceable_can_fence_node(const struct mu_fenceable *means, uint32_t node,
+                                 struct mu_arena *arena);
 
 /* Returns why 'node' cannot be fenced, or null if it can. 'device_fault' is null, or why its
  * devices are known not to work; 'broken_text' is the cause if means->broken decides. */

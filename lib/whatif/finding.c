@@ -91,7 +91,7 @@ judge_remote_fencing(const struct mu_finding_view *view, uint32_t index,
 
     if (view->leases && entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
         node->remote_state == MU_REMOTE_STATE_ONLINE &&
-        !mu_fenceable_test(&means, index, findings->arena)) {
+        !mu_fenceable_can_fence_node(&means, index, findings->arena)) {
         mu_finding_add(findings, MU_SEVERITY_ERROR, node->name,
                        "give the node a watchdog or a fence device; for the cause, run: muster "
                        "fence check",
@@ -127,7 +127,7 @@ judge_fencing(const struct mu_finding_view *view, struct mu_diagnostics *finding
         }
         /* See finding_lease.c for the nodes that self-fencing covers. */
         if ((view->leases && view->leases->nodes[n].is_covered) ||
-            mu_fenceable_test(&means, n, findings->arena)) {
+            mu_fenceable_can_fence_node(&means, n, findings->arena)) {
             continue;
         }
         cover = mu_device_cover(findings->arena, &context, node);
@@ -261,7 +261,7 @@ judge_shifts(const struct mu_finding_view *view, struct mu_diagnostics *findings
         "a failure of node %s would also move %s, which run%s on healthy "
         "nodes: no stickiness keeps %s in place",
         view->snapshot->status->nodes[worst->event.first].name,
-        mu_rebalance_names(findings->arena, shifts),
+        mu_rebalance_format_names(findings->arena, shifts),
         shifts->services_count == 1 ? "s" : "",
         shifts->services_count == 1 ? "it" : "them");
 }
@@ -440,18 +440,18 @@ mu_finding_judge_config(const struct mu_finding_view *view,
                        "this partition has no quorum: no-quorum-policy decides "
                        "whether resources and fence devices run");
     }
-    mu_diagnostic_classify(findings, MU_CODE_QUORUM);
+    mu_diagnostic_set_default_code(findings, MU_CODE_QUORUM);
     judge_fencing(view, findings);
-    mu_diagnostic_classify(findings, MU_CODE_FENCING);
+    mu_diagnostic_set_default_code(findings, MU_CODE_FENCING);
     if (view->leases) {
         mu_finding_lease_check_reports(view->leases, findings);
     }
     if (view->leases && view->quorum) {
         mu_finding_lease_check_rooms(view->leases, view->quorum->device != NULL, findings);
     }
-    mu_diagnostic_classify(findings, MU_CODE_SELF_FENCING);
+    mu_diagnostic_set_default_code(findings, MU_CODE_SELF_FENCING);
     judge_race(view, findings);
-    mu_diagnostic_classify(findings, MU_CODE_FENCING);
+    mu_diagnostic_set_default_code(findings, MU_CODE_FENCING);
     judge_shifts(view, findings);
     judge_moves(view, findings);
     for (uint32_t i = 0; i < config->resources_count; i++) {
@@ -459,9 +459,9 @@ mu_finding_judge_config(const struct mu_finding_view *view,
             continue;
         }
         if (config->resources[i].agent_class == MU_AGENT_FENCE) {
-            mu_diagnostic_classify(findings, MU_CODE_CONFIGURATION);
+            mu_diagnostic_set_default_code(findings, MU_CODE_CONFIGURATION);
             judge_device(view, i, findings);
-            mu_diagnostic_classify(findings, MU_CODE_FENCING);
+            mu_diagnostic_set_default_code(findings, MU_CODE_FENCING);
         } else {
             judge_primitive(view, i, findings);
         }
@@ -471,7 +471,7 @@ mu_finding_judge_config(const struct mu_finding_view *view,
         mu_finding_add(findings, MU_SEVERITY_WARNING, "configuration", NULL, "%s", view->plan->warnings[i])
             ->remedies.command = "muster configure edit";
     }
-    mu_diagnostic_classify(findings, MU_CODE_CONFIGURATION);
+    mu_diagnostic_set_default_code(findings, MU_CODE_CONFIGURATION);
 }
 
 static bool
@@ -692,7 +692,7 @@ judge_hooks(const struct mu_snapshot *snapshot, const struct mu_machine *machine
 
         if (hook && may_run_on(snapshot, index, node_find(snapshot, machine))) {
             mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node, MU_HOOK_REMEDY,
-                           "resource \"%s\": %s", id, mu_hook_describe(findings->arena, hook));
+                           "resource \"%s\": %s", id, mu_hook_describe_problem(findings->arena, hook));
         }
     }
 }
@@ -1041,9 +1041,9 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
     judge_pace(machines, members, findings);
     judge_links(view->leases, machines, members, findings);
     judge_addresses(view, machines, count, findings);
-    mu_diagnostic_classify(findings, MU_CODE_NODE);
+    mu_diagnostic_set_default_code(findings, MU_CODE_NODE);
     if (view->leases) {
         mu_finding_lease_check_machines(view->leases, machines, members, findings);
-        mu_diagnostic_classify(findings, MU_CODE_SELF_FENCING);
+        mu_diagnostic_set_default_code(findings, MU_CODE_SELF_FENCING);
     }
 }

@@ -14,8 +14,8 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_diagnostics 
     const struct mu_fenceable means = {.snapshot = leases->snapshot, .leases = leases};
     const struct mu_lease_status *status = &leases->nodes[node].status;
     const char *name = leases->snapshot->status->nodes[node].name;
-    const char *fault = mu_leases_explain(leases, node, findings->arena);
-    bool is_fenceable = mu_fenceable_test(&means, node, findings->arena);
+    const char *fault = mu_leases_explain_unfenceable(leases, node, findings->arena);
+    bool is_fenceable = mu_fenceable_can_fence_node(&means, node, findings->arena);
 
     if (status->state == MU_LEASE_LAPSED) {
         mu_finding_add(findings, MU_SEVERITY_ERROR, name,
@@ -34,7 +34,8 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_diagnostics 
 void
 mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_diagnostics *findings)
 {
-    const struct mu_leases_absences missing = mu_leases_list_absences(leases, findings->arena);
+    const struct mu_leases_absences missing =
+        mu_leases_list_missing_grants(leases, findings->arena);
 
     for (uint32_t i = 0; i < missing.count; i++) {
         const struct mu_leases_absence *one = &missing.items[i];
@@ -45,7 +46,7 @@ mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_diagnost
 }
 
 void
-mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_diagnostics *findings)
+mu_finding_lease_check_watchdogs(const struct mu_leases *leases, struct mu_diagnostics *findings)
 {
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_status_node *node = &leases->snapshot->status->nodes[i];
@@ -85,9 +86,10 @@ mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quorum_dev
 {
     const struct mu_lease_policy *policy = &leases->policy;
     uint32_t count = leases->terms->voters_count - (policy->witness != NULL);
-    const char *missing = mu_rooms_list_missing(findings->arena, policy, has_quorum_device);
+    const char *missing =
+        mu_rooms_list_missing_requirements(findings->arena, policy, has_quorum_device);
 
-    if (missing && mu_rooms_is_even(count) && (has_quorum_device || policy->witness)) {
+    if (missing && mu_rooms_can_split_evenly(count) && (has_quorum_device || policy->witness)) {
         mu_finding_add(
             findings, MU_SEVERITY_WARNING, "self-fencing",
             mu_text_make(findings->arena, "add %s; see TWO ROOMS in muster-setup(7)", missing),
@@ -217,7 +219,7 @@ sbd_check(const struct mu_machine *machine, const struct mu_machine *first,
 
 /* Returns whether the node's own guard is to be armed. */
 static bool
-is_guarded(const struct mu_leases *leases, const char *name)
+should_node_be_armed(const struct mu_leases *leases, const char *name)
 {
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         if (mu_text_equal_or_null(leases->snapshot->status->nodes[i].name, name)) {
@@ -236,7 +238,7 @@ mu_finding_lease_check_machines(const struct mu_leases *leases, const struct mu_
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_machine *machine = &machines[i];
 
-        if (!machine->guard || !is_guarded(leases, machine->node)) {
+        if (!machine->guard || !should_node_be_armed(leases, machine->node)) {
             continue;
         }
         first = first ? first : machine;
@@ -252,5 +254,6 @@ mu_finding_lease_check_machines(const struct mu_leases *leases, const struct mu_
 bool
 mu_finding_lease_reports_link(const struct mu_leases *leases, const struct mu_machine *machine)
 {
-    return leases && machine->guard && is_guarded(leases, machine->node) && needs_network(leases);
+    return leases && machine->guard && should_node_be_armed(leases, machine->node) &&
+           needs_network(leases);
 }

@@ -14,7 +14,8 @@ void mu_finding_lease_check_reports(const struct mu_leases *leases,
 void mu_finding_lease_check_guards(const struct mu_leases *leases, struct mu_diagnostics *findings);
 
 /* Adds the watchdogs that make a failover slower. They are no fault: the wait allows for them. */
-void mu_finding_lease_note_timing(const struct mu_leases *leases, struct mu_diagnostics *findings);
+void mu_finding_lease_check_watchdogs(const struct mu_leases *leases,
+                                      struct mu_diagnostics *findings);
 
 /* Adds what the machines that have answered show. */
 void mu_finding_lease_check_machines(const struct mu_leases *leases,

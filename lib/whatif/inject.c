@@ -16,7 +16,7 @@
 #include "sched/intent.h"
 
 static struct mu_snapshot *
-nodes_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+snapshot_copy_nodes(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
     struct mu_snapshot *next = mu_arena_copy(arena, snapshot, sizeof(*next));
     struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
@@ -31,7 +31,7 @@ static struct mu_snapshot *
 snapshot_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
               struct mu_status_node **ret_node)
 {
-    struct mu_snapshot *next = nodes_copy(arena, snapshot);
+    struct mu_snapshot *next = snapshot_copy_nodes(arena, snapshot);
 
     mu_assert(node < next->status->nodes_count);
     *ret_node = &next->status->nodes[node];
@@ -39,7 +39,7 @@ snapshot_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32
 }
 
 static bool
-is_idle(const struct mu_status_node *node)
+has_no_active_resources(const struct mu_status_node *node)
 {
     for (uint32_t i = 0; i < node->resources_count; i++) {
         int32_t start;
@@ -89,7 +89,8 @@ mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot, 
                         next->config->nodes[lost->config_node].container != MU_CONFIG_NONE;
 
         lost->remote_state = MU_REMOTE_STATE_UNCLEAN;
-        if (!is_guest && (!next->config->options.fencing_enabled || is_idle(lost))) {
+        if (!is_guest &&
+            (!next->config->options.fencing_enabled || has_no_active_resources(lost))) {
             lost->remote_state = MU_REMOTE_STATE_DOWN;
             lost->resources_count = 0;
         }
@@ -211,7 +212,7 @@ const struct mu_snapshot *
 mu_inject_node_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     const char *const *nodes, uint32_t count, const char *mark)
 {
-    const struct mu_snapshot *next = nodes_copy(arena, snapshot);
+    const struct mu_snapshot *next = snapshot_copy_nodes(arena, snapshot);
     const struct mu_status *status = next->status;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -273,7 +274,7 @@ failcounts_clear(struct mu_arena *arena, struct mu_status_node *node, const stru
         const char *name = node->attributes[i - 1].name;
         struct mu_failcount_key key;
 
-        if (mu_failcount_read(name, &key) && key.op &&
+        if (mu_failcount_parse_name(name, &key) && key.op &&
             matches_resource(cleanup, key.resource, key.resource_length)) {
             mu_inject_set_attribute(arena, node, name, NULL);
         }
@@ -321,7 +322,7 @@ mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot, con
 
     next->status = status;
     return mu_status_change_ticket(
-               mu_status_get_ticket(arena, &status->tickets, &status->tickets_count, id), verb,
+               mu_status_ensure_ticket(arena, &status->tickets, &status->tickets_count, id), verb,
                snapshot->now_ms)
                ? next
                : NULL;
@@ -329,9 +330,9 @@ mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot, con
 
 /* The newest operation of the resource, and it failed. */
 static void
-op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-          struct mu_status_resource *resource, const struct mu_inject_failure *failure,
-          const char *digest)
+failed_op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                 struct mu_status_resource *resource, const struct mu_inject_failure *failure,
+                 const char *digest)
 {
     const char *op = failure->op;
     uint32_t count = resource->ops_count;
@@ -381,9 +382,10 @@ mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot, 
         resources[at] = where->resources[at];
         rest++;
     }
-    op_append(arena, snapshot, &resources[at], failure,
-              mu_params_cache_digest(mu_params_cache_new(arena, snapshot), failure->primitive,
-                                     &snapshot->status->nodes[node], failure->op, 0));
+    failed_op_append(arena, snapshot, &resources[at], failure,
+                     mu_params_cache_digest(mu_params_cache_new(arena, snapshot),
+                                            failure->primitive, &snapshot->status->nodes[node],
+                                            failure->op, 0));
     for (uint32_t i = rest; i < where->resources_count; i++) {
         resources[at + 1 + i - rest] = where->resources[i];
     }

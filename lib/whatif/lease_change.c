@@ -23,7 +23,7 @@ static const char *
 reset_risk_describe(const struct mu_leases *leases, struct mu_arena *arena)
 {
     int64_t outage_ms = leases->policy.outage_ms;
-    int64_t wait_ms = mu_guard_wait_ms(outage_ms);
+    int64_t wait_ms = mu_guard_fencing_wait_ms(outage_ms);
     const char *outage = leases->terms->disks_count > 0 ? "an outage of the network and the disks"
                                                         : "a network outage";
 
@@ -70,7 +70,7 @@ const char *
 mu_lease_change_describe_stop(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
 {
     const struct mu_snapshot *stopped = mu_inject_node_down(arena, leases->snapshot, node);
-    const struct mu_leases *off = mu_leases_follow(arena, leases, stopped);
+    const struct mu_leases *off = mu_leases_copy_for_snapshot(arena, leases, stopped);
     const struct mu_status *status = stopped->status;
     struct mu_text_buffer names;
 
@@ -85,7 +85,8 @@ mu_lease_change_describe_stop(const struct mu_leases *leases, uint32_t node, str
                                 "without a lease",
                                 status->nodes[i].name, status->nodes[node].name);
         }
-        if (!mu_leases_explain(leases, i, arena) && mu_leases_explain(off, i, arena)) {
+        if (!mu_leases_explain_unfenceable(leases, i, arena) &&
+            mu_leases_explain_unfenceable(off, i, arena)) {
             mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "", status->nodes[i].name);
         }
     }

@@ -10,7 +10,7 @@ static const char witness_key[] = "witness";
 
 /* Corosync reports no votes for an absent node, so those nodes share what is still expected. */
 static struct mu_votes
-votes_complete(struct mu_arena *arena, const struct mu_votes *known)
+absent_votes_fill(struct mu_arena *arena, const struct mu_votes *known)
 {
     struct mu_votes votes = *known;
     struct mu_votes_node *nodes = mu_arena_new(arena, struct mu_votes_node, votes.nodes_count + 1);
@@ -132,7 +132,7 @@ node_read(struct mu_arena *arena, const struct mu_snapshot *snapshot, const stru
     const struct mu_params_context context = {
         .config = snapshot->config, .node = node, .now_ms = snapshot->now_ms};
     struct mu_leases_node result = {.status = mu_lease_read_status(node),
-                                    .voter = mu_votes_find(votes, node->name),
+                                    .voter = mu_votes_find_node(votes, node->name),
                                     .is_member = node->is_member && node->join == MU_JOIN_MEMBER};
 
     if (node->is_remote) {
@@ -143,7 +143,7 @@ node_read(struct mu_arena *arena, const struct mu_snapshot *snapshot, const stru
     result.missing = mu_lease_decode_list(arena, result.status.missing);
     result.silent_links = mu_lease_decode_list(arena, result.status.silent_links);
     result.voter = result.voter < MU_MEMBERS_COUNT_MAX ? result.voter : MU_CONFIG_NONE;
-    result.is_covered = result.voter != MU_CONFIG_NONE && mu_lease_covers(arena, &context);
+    result.is_covered = result.voter != MU_CONFIG_NONE && mu_lease_covers_node(arena, &context);
     result.is_voting = node->is_member || node->expected == MU_EXPECTED_DOWN;
     /* A node whose guard does not answer has no lease, and no times. */
     result.is_bound = result.status.state > MU_LEASE_UNARMED && result.status.wait_ms > 0;
@@ -165,7 +165,7 @@ mu_leases_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     if (!policy.is_on) {
         return NULL;
     }
-    all = votes_complete(arena, votes ? votes : mu_votes_assume(arena, snapshot->status));
+    all = absent_votes_fill(arena, votes ? votes : mu_votes_make_default(arena, snapshot->status));
     nodes = mu_arena_new(arena, struct mu_leases_node, (size_t)count + 1);
     terms = terms_make(arena, &all, policy.witness != NULL);
     leases = mu_arena_new(arena, struct mu_leases, 1);
@@ -191,8 +191,8 @@ mu_leases_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 struct mu_leases *
-mu_leases_follow(struct mu_arena *arena, const struct mu_leases *before,
-                 const struct mu_snapshot *after)
+mu_leases_copy_for_snapshot(struct mu_arena *arena, const struct mu_leases *before,
+                            const struct mu_snapshot *after)
 {
     struct mu_leases *leases = mu_arena_copy(arena, before, sizeof(*before));
 
@@ -252,7 +252,7 @@ can_grant_lease(const struct mu_guard_terms *terms, const struct reach *reach)
 }
 
 bool
-mu_leases_is_granted(const struct mu_leases *leases, uint32_t node)
+mu_leases_would_be_granted(const struct mu_leases *leases, uint32_t node)
 {
     const struct reach reach = reachable_voters(leases, node, node);
 
@@ -261,7 +261,7 @@ mu_leases_is_granted(const struct mu_leases *leases, uint32_t node)
 
 /* The conditions are those of guard/revoker.c. */
 static const char *
-prover_explain(const struct mu_leases *leases, uint32_t prover, uint32_t target)
+unprovable_expiry_explain(const struct mu_leases *leases, uint32_t prover, uint32_t target)
 {
     struct reach shared = reachable_voters(leases, prover, target);
     struct reach own = reachable_voters(leases, prover, prover);
@@ -269,7 +269,7 @@ prover_explain(const struct mu_leases *leases, uint32_t prover, uint32_t target)
     shared.voters[leases->nodes[target].voter] = false;
     own.voters[leases->nodes[target].voter] = false;
     if (!shared.voters[leases->nodes[prover].voter] ||
-        !mu_guard_is_blocking(leases->terms, shared.voters)) {
+        !mu_guard_blocks_majority(leases->terms, shared.voters)) {
         return "too few voters are left to confirm that its lease has expired";
     }
     if (shared.disks_count < mu_guard_disks_to_prove(leases->terms)) {
@@ -283,7 +283,7 @@ prover_explain(const struct mu_leases *leases, uint32_t prover, uint32_t target)
 }
 
 static const char *
-arming_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+unarmed_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
 {
     const struct mu_lease_status *status = &leases->nodes[node].status;
 
@@ -301,27 +301,27 @@ arming_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *a
 }
 
 static const char *
-remote_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+remote_unfenceable_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
 {
     const struct mu_snapshot *snapshot = leases->snapshot;
     const struct mu_params_context context = {.config = snapshot->config,
                                               .node = &snapshot->status->nodes[node],
                                               .now_ms = snapshot->now_ms};
 
-    if (!mu_lease_covers(arena, &context)) {
+    if (!mu_lease_covers_node(arena, &context)) {
         return "self-fencing does not apply to it";
     }
     return context.node->is_armed || leases->is_assumed ? NULL : "it is not armed";
 }
 
 const char *
-mu_leases_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
+mu_leases_explain_unfenceable(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
 {
-    const char *fault = leases->nodes[node].is_covered ? arming_explain(leases, node, arena)
+    const char *fault = leases->nodes[node].is_covered ? unarmed_explain(leases, node, arena)
                                                        : "self-fencing does not apply to it";
 
     if (leases->snapshot->status->nodes[node].is_remote) {
-        return remote_explain(leases, node, arena);
+        return remote_unfenceable_explain(leases, node, arena);
     }
     if (leases->nodes[node].is_covered && leases->nodes[node].is_left_to_sbd) {
         return NULL;
@@ -332,7 +332,7 @@ mu_leases_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena
     fault = "no other node is online";
     for (uint32_t i = 0; fault && i < leases->snapshot->status->nodes_count; i++) {
         if (i != node && leases->nodes[i].is_member && leases->nodes[i].voter != MU_CONFIG_NONE) {
-            fault = prover_explain(leases, i, node);
+            fault = unprovable_expiry_explain(leases, i, node);
         }
     }
     return fault;
@@ -354,8 +354,8 @@ mu_leases_is_last_voter(const struct mu_leases *leases, uint32_t node)
 
 /* Fills in the cause and the text; returns false if no member misses 'key'. */
 static bool
-absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *arena,
-             struct mu_leases_absence *absence)
+missing_grant_find(const struct mu_leases *leases, const char *key, struct mu_arena *arena,
+                   struct mu_leases_absence *absence)
 {
     const struct mu_status *status = leases->snapshot->status;
     struct mu_text_buffer names;
@@ -383,7 +383,7 @@ absence_find(const struct mu_leases *leases, const char *key, struct mu_arena *a
 }
 
 struct mu_leases_absences
-mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
+mu_leases_list_missing_grants(const struct mu_leases *leases, struct mu_arena *arena)
 {
     MU_VEC(struct mu_leases_absence) list = {0};
 
@@ -396,7 +396,7 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
                           : "check the storage paths of these nodes; to read the disk, run: muster "
                             "fence disk list"};
 
-        if (absence_find(leases, leases->arbiters[i].key, arena, &one)) {
+        if (missing_grant_find(leases, leases->arbiters[i].key, arena, &one)) {
             *mu_vec_add(arena, &list) = one;
         }
     }
@@ -413,9 +413,10 @@ mu_leases_list_absences(const struct mu_leases *leases, struct mu_arena *arena)
                       "-s); until then, a failure of the other links can reset the nodes",
             .is_of_link = true};
 
-        if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &one)) {
+        if (leases->nodes[i].is_member && missing_grant_find(leases, one.node, arena, &one)) {
             *mu_vec_add(arena, &list) = one;
-        } else if (leases->nodes[i].is_member && absence_find(leases, one.node, arena, &link)) {
+        } else if (leases->nodes[i].is_member &&
+                   missing_grant_find(leases, one.node, arena, &link)) {
             *mu_vec_add(arena, &list) = link;
         }
     }
@@ -438,7 +439,8 @@ mu_leases_get_times(const struct mu_leases *leases, uint32_t node)
     for (uint32_t i = 0; i < leases->snapshot->status->nodes_count; i++) {
         const struct mu_leases_node *one = &leases->nodes[i];
         int64_t outage_ms = leases->is_assumed ? leases->policy.outage_ms : one->status.outage_ms;
-        int64_t wait_ms = leases->is_assumed ? mu_guard_wait_ms(outage_ms) : one->status.wait_ms;
+        int64_t wait_ms =
+            leases->is_assumed ? mu_guard_fencing_wait_ms(outage_ms) : one->status.wait_ms;
 
         if (!one->is_bound || outage_ms == 0 ||
             (node == MU_CONFIG_NONE ? !one->is_member : node != i)) {

@@ -60,15 +60,16 @@ struct mu_leases *mu_leases_make(struct mu_arena *arena, const struct mu_snapsho
 
 /* Returns a copy on 'arena' for 'after', a later snapshot in which the reports are not updated.
  * A node that is no longer a member there has stopped voting. */
-struct mu_leases *mu_leases_follow(struct mu_arena *arena, const struct mu_leases *before,
-                                   const struct mu_snapshot *after);
+struct mu_leases *mu_leases_copy_for_snapshot(struct mu_arena *arena,
+                                              const struct mu_leases *before,
+                                              const struct mu_snapshot *after);
 
 /* Returns whether the voters and disks that are left would grant the lease of 'node'. */
-bool mu_leases_is_granted(const struct mu_leases *leases, uint32_t node);
+bool mu_leases_would_be_granted(const struct mu_leases *leases, uint32_t node);
 
 /* Returns why the other members could not fence 'node' by its lease, or null if they could. */
-const char *mu_leases_explain(const struct mu_leases *leases, uint32_t node,
-                              struct mu_arena *arena);
+const char *mu_leases_explain_unfenceable(const struct mu_leases *leases, uint32_t node,
+                                          struct mu_arena *arena);
 
 /* Returns whether all other voting nodes are known to be down. Nothing can fence such a node, so
  * it is disarmed on purpose. */
@@ -91,8 +92,8 @@ struct mu_leases_absences {
 };
 
 /* Returns them on 'arena', except for the guards of nodes that are not members. */
-struct mu_leases_absences mu_leases_list_absences(const struct mu_leases *leases,
-                                                  struct mu_arena *arena);
+struct mu_leases_absences mu_leases_list_missing_grants(const struct mu_leases *leases,
+                                                        struct mu_arena *arena);
 
 struct mu_leases_times {
     int64_t outage_ms;   /* The shortest network outage that resets an armed member. */

@@ -20,7 +20,7 @@ is_node_available(const struct mu_plan *plan, uint32_t node)
 
 /* Returns the instance's target node, or NONE. */
 static uint32_t
-next_of(const struct mu_plan *plan, const struct mu_plan_placement *place)
+instance_target_node(const struct mu_plan *plan, const struct mu_plan_placement *place)
 {
     uint32_t next = MU_PLAN_NONE;
 
@@ -38,7 +38,7 @@ next_of(const struct mu_plan *plan, const struct mu_plan_placement *place)
 
 /* Returns the stickiness that would keep it on 'from', or 0 if the move is mandatory. */
 static int32_t
-stickiness_of(const struct mu_why *why, uint32_t instance, uint32_t from, uint32_t to)
+stickiness_needed_to_stay(const struct mu_why *why, uint32_t instance, uint32_t from, uint32_t to)
 {
     const int32_t *scores = why->plan->instances[instance].scores;
     struct mu_why_reasons reasons;
@@ -64,7 +64,7 @@ stickiness_of(const struct mu_why *why, uint32_t instance, uint32_t from, uint32
 }
 
 static const char *
-service_of(const struct mu_plan *plan, uint32_t instance)
+top_level_resource_id(const struct mu_plan *plan, uint32_t instance)
 {
     while (plan->instances[instance].parent != MU_PLAN_NONE) {
         instance = plan->instances[instance].parent;
@@ -73,7 +73,8 @@ service_of(const struct mu_plan *plan, uint32_t instance)
 }
 
 static const char *
-cost_of(const struct mu_why *why, const struct mu_downtimes *downtimes, const char *instance)
+move_downtime_text(const struct mu_why *why, const struct mu_downtimes *downtimes,
+                   const char *instance)
 {
     for (uint32_t i = 0; i < downtimes->count; i++) {
         if (!downtimes->items[i].is_promotion &&
@@ -85,8 +86,8 @@ cost_of(const struct mu_why *why, const struct mu_downtimes *downtimes, const ch
 }
 
 struct mu_rebalances
-mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                  const struct mu_plan *plan)
+mu_rebalance_list_moves(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                        const struct mu_plan *plan)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_why why = {arena, snapshot, plan};
@@ -105,20 +106,21 @@ mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             config->resources[place->primitive].remote_node != MU_CONFIG_NONE) {
             continue;
         }
-        rebalance.to = next_of(plan, place);
+        rebalance.to = instance_target_node(plan, place);
         if (rebalance.to == MU_PLAN_NONE) {
             continue;
         }
-        rebalance.stickiness = stickiness_of(&why, place->index, rebalance.from, rebalance.to);
+        rebalance.stickiness =
+            stickiness_needed_to_stay(&why, place->index, rebalance.from, rebalance.to);
         if (rebalance.stickiness == 0) {
             continue;
         }
         if (!downtimes) {
-            downtimes = mu_downtime_make(arena, snapshot, plan);
+            downtimes = mu_downtime_estimate(arena, snapshot, plan);
         }
         rebalance.instance = plan->instances[place->index].id;
-        rebalance.service = service_of(plan, place->index);
-        rebalance.cost = cost_of(&why, downtimes, rebalance.instance);
+        rebalance.service = top_level_resource_id(plan, place->index);
+        rebalance.cost = move_downtime_text(&why, downtimes, rebalance.instance);
         if (rebalance.stickiness > rebalances.stickiness) {
             rebalances.stickiness = rebalance.stickiness;
         }
@@ -134,7 +136,7 @@ mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 enum { NAMES_MAX = 4 };
 
 const char *
-mu_rebalance_names(struct mu_arena *arena, const struct mu_rebalances *rebalances)
+mu_rebalance_format_names(struct mu_arena *arena, const struct mu_rebalances *rebalances)
 {
     struct mu_text_buffer text;
     const char *last = "";

@@ -30,11 +30,13 @@ struct mu_rebalances {
 };
 
 /* Lists the shifts of 'plan', made by mu_annotate_plan() for 'snapshot'. */
-struct mu_rebalances mu_rebalance_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                                       const struct mu_plan *plan);
+struct mu_rebalances mu_rebalance_list_moves(struct mu_arena *arena,
+                                             const struct mu_snapshot *snapshot,
+                                             const struct mu_plan *plan);
 
 /* Returns a human-readable list of the services: "db, web and 3 more". */
-const char *mu_rebalance_names(struct mu_arena *arena, const struct mu_rebalances *rebalances);
+const char *mu_rebalance_format_names(struct mu_arena *arena,
+                                      const struct mu_rebalances *rebalances);
 
 /* Returns what keeps them: a command. */
 const char *mu_rebalance_remedy(struct mu_arena *arena, int32_t stickiness);

@@ -43,11 +43,12 @@ resets_make(struct mu_arena *arena, const struct mu_leases *leases, const uint32
 }
 
 struct mu_resets
-mu_resets_follow(struct mu_arena *arena, const struct mu_leases *before,
-                 const struct mu_snapshot *after, const struct mu_plan *plan, uint32_t failed)
+mu_resets_predict_after_loss(struct mu_arena *arena, const struct mu_leases *before,
+                             const struct mu_snapshot *after, const struct mu_plan *plan,
+                             uint32_t failed)
 {
     uint32_t nodes_count = after->status->nodes_count;
-    struct mu_leases *leases = mu_leases_follow(arena, before, after);
+    struct mu_leases *leases = mu_leases_copy_for_snapshot(arena, before, after);
     struct mu_leases_node *nodes = leases->nodes;
     uint32_t *reset = mu_arena_new(arena, uint32_t, nodes_count + 1);
     uint32_t count = 0;
@@ -56,7 +57,7 @@ mu_resets_follow(struct mu_arena *arena, const struct mu_leases *before,
     for (uint32_t known = UINT32_MAX; known != count;) {
         known = count;
         for (uint32_t i = 0; i < nodes_count; i++) {
-            if (nodes[i].is_member && !mu_leases_is_granted(leases, i) &&
+            if (nodes[i].is_member && !mu_leases_would_be_granted(leases, i) &&
                 can_reset(leases, plan, i)) {
                 nodes[i].is_member = nodes[i].is_voting = false;
                 reset[count++] = i;
@@ -67,8 +68,8 @@ mu_resets_follow(struct mu_arena *arena, const struct mu_leases *before,
 }
 
 struct mu_resets
-mu_resets_isolate(struct mu_arena *arena, const struct mu_leases *leases,
-                  const struct mu_plan *plan)
+mu_resets_predict_if_isolated(struct mu_arena *arena, const struct mu_leases *leases,
+                              const struct mu_plan *plan)
 {
     uint32_t nodes_count = leases->snapshot->status->nodes_count;
     uint32_t *reset = mu_arena_new(arena, uint32_t, nodes_count + 1);
@@ -86,7 +87,7 @@ static bool
 lacks_lease(const struct mu_leases *leases, uint32_t node)
 {
     return leases->nodes[node].is_member && leases->nodes[node].is_bound &&
-           !mu_leases_is_granted(leases, node);
+           !mu_leases_would_be_granted(leases, node);
 }
 
 const char *

@@ -19,13 +19,15 @@ struct mu_resets {
 
 /* Returns the resets that follow once the members of 'after' are all that is left, and arbiter
  * 'failed' (or MU_CONFIG_NONE) has failed. 'plan' shows what ran before. On 'arena'. */
-struct mu_resets mu_resets_follow(struct mu_arena *arena, const struct mu_leases *before,
-                                  const struct mu_snapshot *after, const struct mu_plan *plan,
-                                  uint32_t failed);
+struct mu_resets mu_resets_predict_after_loss(struct mu_arena *arena,
+                                              const struct mu_leases *before,
+                                              const struct mu_snapshot *after,
+                                              const struct mu_plan *plan, uint32_t failed);
 
 /* Returns the resets if no node reaches any voter or disk. */
-struct mu_resets mu_resets_isolate(struct mu_arena *arena, const struct mu_leases *leases,
-                                   const struct mu_plan *plan);
+struct mu_resets mu_resets_predict_if_isolated(struct mu_arena *arena,
+                                               const struct mu_leases *leases,
+                                               const struct mu_plan *plan);
 
 /* Names the nodes that reset, or else an empty node that loses the lease that it had 'before'.
  * Returns null if there is neither. */

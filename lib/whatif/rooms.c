@@ -4,14 +4,14 @@
 #include "base/text.h"
 
 bool
-mu_rooms_is_even(uint32_t nodes_count)
+mu_rooms_can_split_evenly(uint32_t nodes_count)
 {
     return nodes_count > 2 && nodes_count % 2 == 0;
 }
 
 const char *
-mu_rooms_list_missing(struct mu_arena *arena, const struct mu_lease_policy *policy,
-                      bool has_quorum_device)
+mu_rooms_list_missing_requirements(struct mu_arena *arena, const struct mu_lease_policy *policy,
+                                   bool has_quorum_device)
 {
     const char *const parts[] = {
         has_quorum_device ? NULL : "a quorum device at a third site",

@@ -12,10 +12,11 @@
 #include "model/lease.h"
 
 /* Returns whether the nodes can form two equal halves. Two nodes have rules of their own. */
-bool mu_rooms_is_even(uint32_t nodes_count);
+bool mu_rooms_can_split_evenly(uint32_t nodes_count);
 
 /* Returns what is missing, as a list of noun phrases on 'arena'; or null. */
-const char *mu_rooms_list_missing(struct mu_arena *arena, const struct mu_lease_policy *policy,
-                                  bool has_quorum_device);
+const char *mu_rooms_list_missing_requirements(struct mu_arena *arena,
+                                               const struct mu_lease_policy *policy,
+                                               bool has_quorum_device);
 
 #endif /* MU_WHATIF_ROOMS_H */

@@ -23,7 +23,7 @@ mu_update_failback_is_movable(const struct mu_config *config, uint32_t primitive
 }
 
 struct mu_update_services
-mu_update_failback_list(const struct mu_update_replicas *now, uint32_t node)
+mu_update_failback_list_services(const struct mu_update_replicas *now, uint32_t node)
 {
     const struct mu_config *config = now->snapshot->config;
     struct mu_update_services returns = {0};
@@ -52,8 +52,8 @@ is_listed(const struct mu_update_services *returns, const char *id)
 }
 
 const struct mu_snapshot *
-mu_update_failback_inject(struct mu_arena *arena, const struct mu_update_plan_input *input,
-                          const struct mu_update_services *returns, bool is_set)
+mu_update_failback_inject_marks(struct mu_arena *arena, const struct mu_update_plan_input *input,
+                                const struct mu_update_services *returns, bool is_set)
 {
     const struct mu_snapshot *snapshot = input->snapshot;
 
@@ -106,7 +106,7 @@ const char *
 mu_update_failback_find_obstacle(struct mu_arena *arena, const struct mu_update_plan_input *input,
                                  const struct mu_update_services *returns)
 {
-    const struct mu_snapshot *marked = mu_update_failback_inject(arena, input, returns, true);
+    const struct mu_snapshot *marked = mu_update_failback_inject_marks(arena, input, returns, true);
     const uint32_t demotions = marked == input->snapshot ? 0 : demotions_predict(arena, marked);
 
     for (uint32_t i = 0; i < input->nodes_count; i++) {

@@ -15,15 +15,15 @@
 bool mu_update_failback_is_movable(const struct mu_config *config, uint32_t primitive);
 
 /* Returns those of the services on 'node' that would return to it. */
-struct mu_update_services mu_update_failback_list(const struct mu_update_replicas *now,
-                                                  uint32_t node);
+struct mu_update_services mu_update_failback_list_services(const struct mu_update_replicas *now,
+                                                           uint32_t node);
 
 /* Returns input->snapshot with the marks of 'returns', one list for each of input->nodes; or
  * without them, unless 'is_set'. */
-const struct mu_snapshot *mu_update_failback_inject(struct mu_arena *arena,
-                                                    const struct mu_update_plan_input *input,
-                                                    const struct mu_update_services *returns,
-                                                    bool is_set);
+const struct mu_snapshot *mu_update_failback_inject_marks(struct mu_arena *arena,
+                                                          const struct mu_update_plan_input *input,
+                                                          const struct mu_update_services *returns,
+                                                          bool is_set);
 
 /* Returns why the resources of 'returns' must not return to input->nodes now, or null. */
 const char *mu_update_failback_find_obstacle(struct mu_arena *arena,

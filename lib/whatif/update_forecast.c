@@ -27,7 +27,7 @@ struct simulation {
 
 /* Of two durations for one operation, downtime.h uses the later. */
 static void
-durations_assume(struct simulation *simulation)
+missing_durations_assume(struct simulation *simulation)
 {
     const struct mu_status *status = simulation->snapshot->status;
 
@@ -128,8 +128,8 @@ is_uninterrupted(const struct simulation *simulation,
 
 /* 'one' is timed with the assumed durations, and 'limits' without them. */
 static struct mu_update_forecast_downtime
-downtime_of(const struct simulation *simulation, const struct mu_downtime *one,
-            const struct mu_downtimes *limits)
+move_downtime_estimate(const struct simulation *simulation, const struct mu_downtime *one,
+                       const struct mu_downtimes *limits)
 {
     struct mu_update_forecast_downtime downtime = {0};
     uint32_t unmeasured = one->unmeasured;
@@ -163,14 +163,14 @@ downtime_of(const struct simulation *simulation, const struct mu_downtime *one,
 }
 
 static int64_t
-time_add(int64_t a, int64_t b)
+known_durations_sum(int64_t a, int64_t b)
 {
     return a == UNKNOWN || b == UNKNOWN ? UNKNOWN : a + b;
 }
 
 static void
-service_charge(struct mu_update_forecast_service *service,
-               const struct mu_update_forecast_move *move)
+service_downtime_add(struct mu_update_forecast_service *service,
+                     const struct mu_update_forecast_move *move)
 {
     struct mu_update_forecast_downtime *sum = &service->downtime;
 
@@ -178,8 +178,8 @@ service_charge(struct mu_update_forecast_service *service,
     if (!sum->doubt || (move->downtime.expected_ms == UNKNOWN && sum->limit_ms != UNKNOWN)) {
         sum->doubt = move->downtime.doubt;
     }
-    sum->expected_ms = time_add(sum->expected_ms, move->downtime.expected_ms);
-    sum->limit_ms = time_add(sum->limit_ms, move->downtime.limit_ms);
+    sum->expected_ms = known_durations_sum(sum->expected_ms, move->downtime.expected_ms);
+    sum->limit_ms = known_durations_sum(sum->limit_ms, move->downtime.limit_ms);
 }
 
 static void
@@ -188,14 +188,14 @@ moves_record(struct simulation *simulation, struct mu_update_forecast_step *step
     struct mu_snapshot assumed = *simulation->snapshot;
     struct mu_status status = *assumed.status;
     const struct mu_downtimes *limits =
-        mu_downtime_make(&simulation->scratch, simulation->snapshot, simulation->plan);
+        mu_downtime_estimate(&simulation->scratch, simulation->snapshot, simulation->plan);
     const struct mu_update_forecast_service *previous = NULL;
     const struct mu_downtimes *expected;
 
     status.durations = simulation->durations.items;
     status.durations_count = (uint32_t)simulation->durations.count;
     assumed.status = &status;
-    expected = mu_downtime_make(&simulation->scratch, &assumed, simulation->plan);
+    expected = mu_downtime_estimate(&simulation->scratch, &assumed, simulation->plan);
     for (uint32_t i = 0; i < expected->count; i++) {
         const struct mu_downtime *one = &expected->items[i];
         struct mu_update_forecast_service *service = service_find(
@@ -218,8 +218,8 @@ moves_record(struct simulation *simulation, struct mu_update_forecast_step *step
             .kind = one->kind,
             .from = one->from == MU_PLAN_NONE ? NULL : status.nodes[one->from].name,
             .to = one->to == MU_PLAN_NONE ? NULL : status.nodes[one->to].name,
-            .downtime = downtime_of(simulation, one, limits)};
-        service_charge(service, move);
+            .downtime = move_downtime_estimate(simulation, one, limits)};
+        service_downtime_add(service, move);
     }
 }
 
@@ -295,8 +295,8 @@ scratch_compact(struct simulation *simulation)
 
 /* 'batch' has the nodes of 'step', which have caught up. */
 static void
-failback_run(struct simulation *simulation, struct mu_update_forecast_step *step,
-             struct mu_update_plan_input batch)
+failback_simulate(struct simulation *simulation, struct mu_update_forecast_step *step,
+                  struct mu_update_plan_input batch)
 {
     struct mu_arena *scratch = &simulation->scratch;
     const struct mu_update_services *returns = step->plan.returns;
@@ -304,16 +304,16 @@ failback_run(struct simulation *simulation, struct mu_update_forecast_step *step
     step->plan.returns = NULL; /* They are on the scratch arena. */
     batch.snapshot = simulation->snapshot;
     if (batch.has_failback && !mu_update_failback_find_obstacle(scratch, &batch, returns)) {
-        simulation->snapshot = mu_update_failback_inject(scratch, &batch, returns, true);
+        simulation->snapshot = mu_update_failback_inject_marks(scratch, &batch, returns, true);
         run_until_idle(simulation, step, true);
         batch.snapshot = simulation->snapshot;
-        simulation->snapshot = mu_update_failback_inject(scratch, &batch, returns, false);
+        simulation->snapshot = mu_update_failback_inject_marks(scratch, &batch, returns, false);
     }
 }
 
 static void
-step_run(struct simulation *simulation, struct mu_update_forecast_step *step,
-         struct mu_update_plan_input batch)
+step_simulate(struct simulation *simulation, struct mu_update_forecast_step *step,
+              struct mu_update_plan_input batch)
 {
     struct mu_arena *scratch = &simulation->scratch;
     const struct mu_update_replicas now = {
@@ -335,12 +335,12 @@ step_run(struct simulation *simulation, struct mu_update_forecast_step *step,
     simulation->snapshot = mu_inject_node_mark(scratch, simulation->snapshot, batch.nodes,
                                                batch.nodes_count, MU_UPDATE_MARK_DONE);
     run_until_idle(simulation, step, true);
-    failback_run(simulation, step, batch);
+    failback_simulate(simulation, step, batch);
     scratch_compact(simulation);
 }
 
 static void
-steps_run(struct simulation *simulation, struct mu_update_plan_input rest)
+all_steps_simulate(struct simulation *simulation, struct mu_update_plan_input rest)
 {
     struct mu_arena *arena = simulation->arena;
     const char **names = mu_arena_copy(arena, rest.nodes, rest.nodes_count * sizeof(*names));
@@ -350,7 +350,7 @@ steps_run(struct simulation *simulation, struct mu_update_plan_input rest)
         struct mu_update_forecast_step *step = mu_vec_add(arena, &simulation->forecast->steps);
         struct mu_update_plan_step *plan = &step->plan;
 
-        *plan = mu_update_plan_next(&simulation->scratch, &rest);
+        *plan = mu_update_plan_next_batch(&simulation->scratch, &rest);
         plan->nodes = mu_arena_copy(arena, plan->nodes, plan->nodes_count * sizeof(*names));
         plan->services.list.items =
             mu_arena_copy(arena, plan->services.list.items,
@@ -360,7 +360,7 @@ steps_run(struct simulation *simulation, struct mu_update_plan_input rest)
             simulation->forecast->obstacle = plan->obstacle;
             return;
         }
-        step_run(simulation, step, rest);
+        step_simulate(simulation, step, rest);
         rest.snapshot = simulation->snapshot;
         for (uint32_t i = 0; i < plan->nodes_count; i++) {
             uint32_t at = 0;
@@ -397,13 +397,13 @@ mu_update_forecast_make(struct mu_arena *arena, const struct mu_update_plan_inpu
         .arena = arena, .snapshot = input->snapshot, .forecast = forecast};
 
     mu_arena_init(&simulation.scratch, arena->size_max);
-    durations_assume(&simulation);
+    missing_durations_assume(&simulation);
     run_until_idle(&simulation, NULL, false);
     services_list(&simulation);
     simulation.snapshot =
         mu_inject_node_mark(&simulation.scratch, simulation.snapshot, input->nodes,
                             input->nodes_count, MU_UPDATE_MARK_WAITING);
-    steps_run(&simulation, *input);
+    all_steps_simulate(&simulation, *input);
     if (!forecast->obstacle) {
         simulation.snapshot = mu_inject_node_mark(&simulation.scratch, simulation.snapshot,
                                                   input->nodes, input->nodes_count, NULL);

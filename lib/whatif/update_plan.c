@@ -42,7 +42,8 @@ struct planning {
 
 /* Returns the one of the first 'count' candidates that runs 'place' or hosts its guest, or null. */
 static struct candidate *
-candidate_of(const struct planning *planning, uint32_t count, const struct mu_plan_placement *place)
+hosting_candidate_find(const struct planning *planning, uint32_t count,
+                       const struct mu_plan_placement *place)
 {
     uint32_t host;
 
@@ -61,7 +62,7 @@ candidate_of(const struct planning *planning, uint32_t count, const struct mu_pl
 
 /* An unpromoted instance of a clone stops with its node in any order. */
 static int64_t
-weight_of(const struct mu_config *config, const struct mu_plan_placement *place)
+placement_move_weight(const struct mu_config *config, const struct mu_plan_placement *place)
 {
     return place->role == MU_ROLE_PROMOTED
                ? PRIMARY_WEIGHT
@@ -93,7 +94,7 @@ static void
 candidate_weigh(const struct planning *planning, struct candidate *candidate,
                 const struct mu_plan_placement *place)
 {
-    candidate->weight += weight_of(planning->now.snapshot->config, place);
+    candidate->weight += placement_move_weight(planning->now.snapshot->config, place);
     if (mu_update_replica_is_replica(&planning->now, place)) {
         int32_t score = mu_update_replica_score(&planning->now, place);
 
@@ -113,7 +114,7 @@ candidates_sort(const struct planning *planning)
         const struct mu_plan_placement *place = &plan->before[i];
         uint32_t host;
 
-        if (!candidate_of(planning, planning->count, place)) {
+        if (!hosting_candidate_find(planning, planning->count, place)) {
             continue;
         }
         host = mu_update_replica_host(&planning->now, place->node);
@@ -129,7 +130,7 @@ candidates_sort(const struct planning *planning)
 }
 
 static const char **
-names_of(struct mu_arena *arena, const struct candidate *candidates, uint32_t count)
+candidate_names(struct mu_arena *arena, const struct candidate *candidates, uint32_t count)
 {
     const char **names = mu_arena_new(arena, const char *, count);
 
@@ -144,21 +145,21 @@ drain_inject(const struct planning *planning, const struct candidate *candidates
 {
     return mu_update_replica_inject_drain(
         &planning->now, mu_inject_node_mark(planning->arena, planning->now.snapshot,
-                                            names_of(planning->arena, candidates, count), count,
-                                            MU_UPDATE_MARK_DRAINED));
+                                            candidate_names(planning->arena, candidates, count),
+                                            count, MU_UPDATE_MARK_DRAINED));
 }
 
 /* Returns the weight of what would move from 'candidate' to a node that it must leave again. */
 static int64_t
-detours_weigh(const struct planning *planning, const struct candidate *candidate)
+repeated_moves_cost(const struct planning *planning, const struct candidate *candidate)
 {
     const struct mu_snapshot *drained = drain_inject(planning, candidate, 1);
     const struct mu_plan *plan = mu_sched_plan(planning->arena, drained, MU_SCHED_AHEAD);
     int64_t weight = candidate->weight;
 
     for (uint32_t i = 0; i < plan->after_count; i++) {
-        if (candidate_of(planning, planning->count, &plan->after[i])) {
-            weight += weight_of(drained->config, &plan->after[i]);
+        if (hosting_candidate_find(planning, planning->count, &plan->after[i])) {
+            weight += placement_move_weight(drained->config, &plan->after[i]);
         }
     }
     for (uint32_t i = 0; i < planning->count; i++) {
@@ -188,14 +189,14 @@ candidates_swap(struct candidate *left, struct candidate *right)
 
 /* Puts the member first whose drain causes the fewest detours. */
 static void
-member_choose(const struct planning *planning)
+next_member_choose(const struct planning *planning)
 {
     struct candidate *all = planning->candidates;
     int64_t least =
-        all[0].weight > 0 && has_same_rank(planning, 1) ? detours_weigh(planning, all) : 0;
+        all[0].weight > 0 && has_same_rank(planning, 1) ? repeated_moves_cost(planning, all) : 0;
 
     for (uint32_t i = 1; least > 0 && i < TRIALS_MAX && has_same_rank(planning, i); i++) {
-        int64_t weight = detours_weigh(planning, &all[i]);
+        int64_t weight = repeated_moves_cost(planning, &all[i]);
 
         if (weight < least) {
             least = weight;
@@ -206,7 +207,8 @@ member_choose(const struct planning *planning)
 
 /* Adds the resources of which 'candidate' has replicas to 'is_taken', unless one is taken. */
 static bool
-replicas_take(const struct planning *planning, const struct candidate *candidate, bool *is_taken)
+replicas_claim_for_batch(const struct planning *planning, const struct candidate *candidate,
+                         bool *is_taken)
 {
     const struct mu_plan *plan = planning->now.plan;
 
@@ -240,7 +242,7 @@ batch_choose(const struct planning *planning)
 
     for (uint32_t i = 0;
          has_same_rank(planning, i) && (i == 0 || count < planning->input->batch_size); i++) {
-        if (replicas_take(planning, &planning->candidates[i], is_taken)) {
+        if (replicas_claim_for_batch(planning, &planning->candidates[i], is_taken)) {
             candidates_swap(&planning->candidates[count++], &planning->candidates[i]);
         }
     }
@@ -248,7 +250,7 @@ batch_choose(const struct planning *planning)
 }
 
 static const char *
-state_obstacle(const struct planning *planning, uint32_t count)
+node_state_obstacle_find(const struct planning *planning, uint32_t count)
 {
     const struct mu_plan *plan = planning->audit->first_plan;
 
@@ -264,7 +266,7 @@ state_obstacle(const struct planning *planning, uint32_t count)
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *place = &plan->before[i];
-        const struct candidate *one = candidate_of(planning, count, place);
+        const struct candidate *one = hosting_candidate_find(planning, count, place);
 
         if (one && (!place->is_managed || place->is_blocked)) {
             return mu_text_make(planning->arena,
@@ -278,14 +280,14 @@ state_obstacle(const struct planning *planning, uint32_t count)
 
 /* Even without a reboot, the command might restart Corosync or the guard. */
 static const char *
-vote_obstacle(const struct planning *planning, const struct mu_snapshot *drained,
-              const struct mu_plan *plan)
+quorum_obstacle_find(const struct planning *planning, const struct mu_snapshot *drained,
+                     const struct mu_plan *plan)
 {
     struct mu_arena *arena = planning->arena;
     const struct candidate *member = planning->candidates;
     const struct mu_votes *votes = planning->audit->facts.votes;
     bool *lost = mu_arena_new(arena, bool, votes->nodes_count + 1);
-    uint32_t voter = mu_votes_find(votes, member->name);
+    uint32_t voter = mu_votes_find_node(votes, member->name);
     const char *harm = NULL;
 
     if (voter == MU_CONFIG_NONE || votes->nodes_count == 1) {
@@ -299,7 +301,7 @@ vote_obstacle(const struct planning *planning, const struct mu_snapshot *drained
                             member->name, mu_votes_total(votes, lost), votes->expected);
     }
     if (planning->audit->leases) {
-        const struct mu_resets resets = mu_resets_follow(
+        const struct mu_resets resets = mu_resets_predict_after_loss(
             arena, planning->audit->leases, mu_inject_node_lost(arena, drained, member->node), plan,
             MU_CONFIG_NONE);
 
@@ -329,12 +331,12 @@ loses_primary(const struct mu_plan *plan, uint32_t primitive)
 }
 
 static const char *
-primary_obstacle(const struct planning *planning, uint32_t count, const struct mu_plan *plan)
+promotion_obstacle_find(const struct planning *planning, uint32_t count, const struct mu_plan *plan)
 {
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *place = &plan->before[i];
         const struct candidate *one =
-            place->role == MU_ROLE_PROMOTED ? candidate_of(planning, count, place) : NULL;
+            place->role == MU_ROLE_PROMOTED ? hosting_candidate_find(planning, count, place) : NULL;
 
         if (one && loses_primary(plan, place->primitive)) {
             return mu_text_make(planning->arena,
@@ -350,13 +352,13 @@ primary_obstacle(const struct planning *planning, uint32_t count, const struct m
 /* A current replica stays while another one is behind, because it might be the last. Without a
  * primary, it is not known which replicas are current. */
 static const char *
-lag_obstacle(const struct planning *planning, uint32_t count)
+replica_lag_obstacle_find(const struct planning *planning, uint32_t count)
 {
     const struct mu_update_replicas *now = &planning->now;
     const struct mu_plan_placement *places = now->plan->before;
 
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
-        const struct candidate *one = candidate_of(planning, count, &places[i]);
+        const struct candidate *one = hosting_candidate_find(planning, count, &places[i]);
 
         if (!one || !mu_update_replica_is_replica(now, &places[i])) {
             continue;
@@ -367,7 +369,7 @@ lag_obstacle(const struct planning *planning, uint32_t count)
                                 "have its newest data; recover or stop the resource",
                                 places[i].resource, one->name);
         }
-        if (mu_update_replica_lag(now, &places[i])) {
+        if (mu_update_replica_lag_evidence(now, &places[i])) {
             continue;
         }
         for (uint32_t k = 0; k < now->plan->before_count; k++) {
@@ -385,20 +387,20 @@ lag_obstacle(const struct planning *planning, uint32_t count)
 
 /* Returns why the first 'count' candidates must not leave together, or null. */
 static const char *
-obstacle_find(const struct planning *planning, uint32_t count)
+drain_obstacle_find(const struct planning *planning, uint32_t count)
 {
     const struct candidate *first = planning->candidates;
-    const char *text = state_obstacle(planning, count);
+    const char *text = node_state_obstacle_find(planning, count);
     struct mu_audit audit = *planning->audit;
     const struct mu_audit_outcome *outcome;
 
-    text = text ? text : lag_obstacle(planning, count);
+    text = text ? text : replica_lag_obstacle_find(planning, count);
     audit.snapshot = drain_inject(planning, first, count);
     if (!text && (!first->is_remote || first->has_primary)) {
         const struct mu_plan *plan = mu_sched_plan(planning->arena, audit.snapshot, MU_SCHED_AHEAD);
 
-        text = vote_obstacle(planning, audit.snapshot, plan);
-        text = text ? text : primary_obstacle(planning, count, plan);
+        text = quorum_obstacle_find(planning, audit.snapshot, plan);
+        text = text ? text : promotion_obstacle_find(planning, count, plan);
     }
     if (text || planning->input->may_stop) {
         return text;
@@ -458,7 +460,8 @@ planning_start(struct planning *planning, const struct mu_snapshot *snapshot)
 }
 
 static bool
-is_up(const struct mu_plan_placement *places, uint32_t count, uint32_t primitive, bool is_promoted)
+is_service_up(const struct mu_plan_placement *places, uint32_t count, uint32_t primitive,
+              bool is_promoted)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (places[i].primitive == primitive && places[i].node != MU_PLAN_NONE &&
@@ -472,7 +475,7 @@ is_up(const struct mu_plan_placement *places, uint32_t count, uint32_t primitive
 
 /* Lists the services that move away from the first 'count' candidates. */
 static struct mu_update_services
-services_list(const struct planning *planning, uint32_t count)
+displaced_services_list(const struct planning *planning, uint32_t count)
 {
     const struct mu_config *config = planning->now.snapshot->config;
     const struct mu_plan *plan = planning->now.plan;
@@ -486,9 +489,9 @@ services_list(const struct planning *planning, uint32_t count)
         const struct mu_plan_placement *place = &plan->before[i];
         bool is_promoted = place->role == MU_ROLE_PROMOTED;
 
-        if (candidate_of(planning, count, place) &&
+        if (hosting_candidate_find(planning, count, place) &&
             mu_audit_bundle_is_service(config, place->primitive) &&
-            is_up(plan->after, plan->after_count, place->primitive, is_promoted)) {
+            is_service_up(plan->after, plan->after_count, place->primitive, is_promoted)) {
             *mu_vec_add(planning->arena, &services.list) =
                 (struct mu_update_service){config->resources[place->primitive].id, is_promoted};
         }
@@ -497,19 +500,19 @@ services_list(const struct planning *planning, uint32_t count)
 }
 
 static struct mu_update_services *
-returns_list(const struct planning *planning, uint32_t count)
+failbacks_list(const struct planning *planning, uint32_t count)
 {
     struct mu_update_services *returns =
         mu_arena_new(planning->arena, struct mu_update_services, count);
 
     for (uint32_t i = 0; planning->input->has_failback && i < count; i++) {
-        returns[i] = mu_update_failback_list(&planning->now, planning->candidates[i].node);
+        returns[i] = mu_update_failback_list_services(&planning->now, planning->candidates[i].node);
     }
     return returns;
 }
 
 struct mu_update_plan_step
-mu_update_plan_next(struct mu_arena *arena, const struct mu_update_plan_input *input)
+mu_update_plan_next_batch(struct mu_arena *arena, const struct mu_update_plan_input *input)
 {
     struct planning planning = {.arena = arena, .input = input};
     struct mu_update_plan_step step;
@@ -530,19 +533,19 @@ mu_update_plan_next(struct mu_arena *arena, const struct mu_update_plan_input *i
     if (planning.candidates[0].is_remote) {
         count = batch_choose(&planning);
     } else {
-        member_choose(&planning);
+        next_member_choose(&planning);
     }
-    obstacle = obstacle_find(&planning, count);
+    obstacle = drain_obstacle_find(&planning, count);
     while (obstacle && count > 1) {
         count = (count + 1) / 2;
-        obstacle = obstacle_find(&planning, count);
+        obstacle = drain_obstacle_find(&planning, count);
     }
-    step = (struct mu_update_plan_step){.nodes = names_of(arena, planning.candidates, count),
+    step = (struct mu_update_plan_step){.nodes = candidate_names(arena, planning.candidates, count),
                                         .nodes_count = count,
                                         .obstacle = obstacle};
     if (!obstacle) {
-        step.services = services_list(&planning, count);
-        step.returns = returns_list(&planning, count);
+        step.services = displaced_services_list(&planning, count);
+        step.returns = failbacks_list(&planning, count);
     }
     return step;
 }
@@ -567,7 +570,7 @@ service_check(const struct planning *planning, const struct mu_update_service *s
     bool is_promoted = service->is_promoted;
     const char *id = service->id;
     uint32_t primitive = mu_config_find_resource(planning->now.snapshot->config, id);
-    bool is_done = is_up(plan->before, plan->before_count, primitive, is_promoted);
+    bool is_done = is_service_up(plan->before, plan->before_count, primitive, is_promoted);
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         is_done &= plan->actions[i].primitive != primitive ||
@@ -608,7 +611,7 @@ services_check(const struct planning *planning, const struct mu_update_services 
 
 /* Until a drained synchronous standby has a successor, the database cannot fail over. */
 static const char *
-sync_obstacle(const struct mu_update_replicas *now)
+sync_standby_obstacle_find(const struct mu_update_replicas *now)
 {
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
         const struct mu_plan_placement *place = &now->plan->before[i];
@@ -635,10 +638,11 @@ outage_check(const struct planning *planning, const char *obstacle)
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *place = &plan->before[i];
 
-        if (place->primitive != MU_CONFIG_NONE && is_up(place, 1, place->primitive, false) &&
+        if (place->primitive != MU_CONFIG_NONE &&
+            is_service_up(place, 1, place->primitive, false) &&
             mu_audit_bundle_is_service(released->config, place->primitive) &&
-            !is_up(drained->before, drained->before_count, place->primitive,
-                   place->role == MU_ROLE_PROMOTED)) {
+            !is_service_up(drained->before, drained->before_count, place->primitive,
+                           place->role == MU_ROLE_PROMOTED)) {
             return (struct mu_update_plan_check){
                 MU_UPDATE_PLAN_FAILED,
                 mu_text_make(planning->arena, "resource \"%s\" needs this node, and %s",
@@ -663,9 +667,9 @@ mu_update_plan_check_drain(struct mu_arena *arena, const struct mu_update_plan_i
     plan = planning.audit->first_plan;
     planning.now = (struct mu_update_replicas){arena, input->snapshot, plan};
     check = services_check(&planning, services);
-    text = sync_obstacle(&planning.now);
+    text = sync_standby_obstacle_find(&planning.now);
     if (!text && planning.count > 0) {
-        text = vote_obstacle(&planning, planning.audit->snapshot, planning.audit->plan);
+        text = quorum_obstacle_find(&planning, planning.audit->snapshot, planning.audit->plan);
         check =
             text && check.state != MU_UPDATE_PLAN_FAILED ? outage_check(&planning, text) : check;
     }

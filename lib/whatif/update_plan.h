@@ -17,7 +17,7 @@
 
 struct mu_update_plan_input {
     const struct mu_snapshot *snapshot; /* With or without the marks of model/update_mark.h. */
-    const struct mu_votes *votes;       /* Null: see mu_votes_assume(). */
+    const struct mu_votes *votes;       /* Null: see mu_votes_make_default(). */
     const char *const *nodes;           /* Names of the nodes that are still to be updated. */
     uint32_t nodes_count;
     uint32_t batch_size; /* Remote nodes in one step, at most; 0 counts as 1. */
@@ -36,8 +36,8 @@ struct mu_update_plan_step {
 };
 
 /* Chooses the next step. An obstacle can pass, for example when a replica catches up. */
-struct mu_update_plan_step mu_update_plan_next(struct mu_arena *arena,
-                                               const struct mu_update_plan_input *input);
+struct mu_update_plan_step mu_update_plan_next_batch(struct mu_arena *arena,
+                                                     const struct mu_update_plan_input *input);
 
 enum mu_update_plan_state {
     MU_UPDATE_PLAN_READY,

@@ -43,21 +43,22 @@ mu_update_replica_host(const struct mu_update_replicas *replicas, uint32_t node)
 }
 
 static bool
-is_agent(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place,
-         const char *type)
+has_agent_type(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place,
+               const char *type)
 {
     return strcmp(replicas->snapshot->config->resources[place->primitive].type, type) == 0;
 }
 
 static const char *
-id_of(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
+primitive_id(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
 {
     return replicas->snapshot->config->resources[place->primitive].id;
 }
 
 /* The node of the context is the one that has the replica's attributes. */
 static struct mu_params_context
-context_of(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
+params_context_make(const struct mu_update_replicas *replicas,
+                    const struct mu_plan_placement *place)
 {
     const struct mu_snapshot *snapshot = replicas->snapshot;
     struct mu_params_context context = {.config = snapshot->config,
@@ -73,22 +74,24 @@ context_of(const struct mu_update_replicas *replicas, const struct mu_plan_place
 }
 
 static const char *
-score_name(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
+score_attribute_name(const struct mu_update_replicas *replicas,
+                     const struct mu_plan_placement *place)
 {
     return mu_text_make(replicas->arena, "master-%s", place->resource);
 }
 
 static const char *
-status_name(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
+status_attribute_name(const struct mu_update_replicas *replicas,
+                      const struct mu_plan_placement *place)
 {
-    return mu_text_make(replicas->arena, "%s-status", id_of(replicas, place));
+    return mu_text_make(replicas->arena, "%s-status", primitive_id(replicas, place));
 }
 
 static const char *
-attribute_of(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place,
-             const char *name)
+node_attribute_get(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place,
+                   const char *name)
 {
-    const struct mu_params_context context = context_of(replicas, place);
+    const struct mu_params_context context = params_context_make(replicas, place);
 
     return mu_params_node_attribute(&context, name, NULL);
 }
@@ -97,14 +100,14 @@ int32_t
 mu_update_replica_score(const struct mu_update_replicas *replicas,
                         const struct mu_plan_placement *place)
 {
-    const char *text = attribute_of(replicas, place, score_name(replicas, place));
+    const char *text = node_attribute_get(replicas, place, score_attribute_name(replicas, place));
     int32_t score;
 
     return text && mu_text_parse_score(text, &score) == 0 ? score : -MU_SCORE_INFINITY;
 }
 
 static const struct mu_plan_placement *
-primary_of(const struct mu_plan *plan, const struct mu_plan_placement *place)
+promoted_instance_find(const struct mu_plan *plan, const struct mu_plan_placement *place)
 {
     for (uint32_t i = 0; i < plan->before_count; i++) {
         if (plan->before[i].primitive == place->primitive &&
@@ -119,8 +122,9 @@ const char *
 mu_update_replica_describe_lag(const struct mu_update_replicas *now,
                                const struct mu_plan_placement *place)
 {
-    const char *lag =
-        mu_update_replica_is_replica(now, place) ? mu_update_replica_lag(now, place) : NULL;
+    const char *lag = mu_update_replica_is_replica(now, place)
+                          ? mu_update_replica_lag_evidence(now, place)
+                          : NULL;
 
     return lag ? mu_text_make(now->arena, "resource \"%s\" on node \"%s\" has not caught up: %s",
                               place->resource, now->snapshot->status->nodes[place->node].name, lag)
@@ -132,21 +136,21 @@ bool
 mu_update_replica_lacks_primary(const struct mu_update_replicas *replicas,
                                 const struct mu_plan_placement *place)
 {
-    const struct mu_params_context context = context_of(replicas, place);
+    const struct mu_params_context context = params_context_make(replicas, place);
     const char *text = mu_params_meta(&context, "target-role", NULL);
     enum mu_role role;
 
-    return !primary_of(replicas->plan, place) && context.config->tickets_count == 0 &&
+    return !promoted_instance_find(replicas->plan, place) && context.config->tickets_count == 0 &&
            !(text && mu_names_parse_role(text, &role) && role == MU_ROLE_UNPROMOTED);
 }
 
 /* Only the synchronous standby gets a score, but the primary reports on every standby. These
  * three values stand for the state "streaming" of pg_stat_replication, which follows "catchup". */
 static const char *
-pgsql_lag(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
+pgsql_lag_evidence(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
 {
-    const char *name = status_name(replicas, place);
-    const char *value = attribute_of(replicas, place, name);
+    const char *name = status_attribute_name(replicas, place);
+    const char *value = node_attribute_get(replicas, place, name);
 
     if (value && (strcmp(value, "HS:sync") == 0 || strcmp(value, "HS:async") == 0 ||
                   strcmp(value, "HS:potential") == 0)) {
@@ -160,11 +164,11 @@ bool
 mu_update_replica_awaits_sync(const struct mu_update_replicas *replicas,
                               const struct mu_plan_placement *place)
 {
-    const struct mu_params_context context = context_of(replicas, place);
+    const struct mu_params_context context = params_context_make(replicas, place);
     const char *mode = mu_params_lookup_param(&context, "rep_mode");
 
-    if (!is_agent(replicas, place, "pgsql") || !mode || strcmp(mode, "sync") != 0 ||
-        pgsql_lag(replicas, place)) {
+    if (!has_agent_type(replicas, place, "pgsql") || !mode || strcmp(mode, "sync") != 0 ||
+        pgsql_lag_evidence(replicas, place)) {
         return false;
     }
     for (uint32_t i = 0; i < replicas->plan->before_count; i++) {
@@ -184,7 +188,7 @@ mu_update_replica_awaits_sync(const struct mu_update_replicas *replicas,
 static int64_t
 drbd_score_min(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
 {
-    const struct mu_params_context context = context_of(replicas, place);
+    const struct mu_params_context context = params_context_make(replicas, place);
     const char *text = mu_params_lookup_param(&context, "adjust_master_score");
     size_t length = 0;
     int32_t score;
@@ -202,32 +206,32 @@ drbd_score_min(const struct mu_update_replicas *replicas, const struct mu_plan_p
 }
 
 const char *
-mu_update_replica_lag(const struct mu_update_replicas *replicas,
-                      const struct mu_plan_placement *place)
+mu_update_replica_lag_evidence(const struct mu_update_replicas *replicas,
+                               const struct mu_plan_placement *place)
 {
-    const struct mu_plan_placement *primary = primary_of(replicas->plan, place);
-    const char *score = attribute_of(replicas, place, score_name(replicas, place));
+    const struct mu_plan_placement *primary = promoted_instance_find(replicas->plan, place);
+    const char *score = node_attribute_get(replicas, place, score_attribute_name(replicas, place));
     int64_t needed = 1;
 
     if (mu_update_replica_lacks_primary(replicas, place)) {
         return "no instance is promoted";
     }
-    if (!primary || is_agent(replicas, place, "mariadb")) {
+    if (!primary || has_agent_type(replicas, place, "mariadb")) {
         return NULL;
     }
-    if (is_agent(replicas, place, "drbd")) {
+    if (has_agent_type(replicas, place, "drbd")) {
         needed = drbd_score_min(replicas, place);
     } else if (place->role == MU_ROLE_PROMOTED) {
         return NULL;
-    } else if (is_agent(replicas, place, "pgsql")) {
-        return pgsql_lag(replicas, place);
-    } else if (is_agent(replicas, place, "galera")) {
+    } else if (has_agent_type(replicas, place, "pgsql")) {
+        return pgsql_lag_evidence(replicas, place);
+    } else if (has_agent_type(replicas, place, "galera")) {
         return "it has not been promoted, so it has not joined the Galera cluster";
-    } else if (is_agent(replicas, place, "pgsqlms")) {
+    } else if (has_agent_type(replicas, place, "pgsqlms")) {
         needed = PAF_CONNECTED_MIN;
     }
     if (mu_update_replica_score(replicas, place) >= needed ||
-        !attribute_of(replicas, primary, score_name(replicas, primary))) {
+        !node_attribute_get(replicas, primary, score_attribute_name(replicas, primary))) {
         return NULL;
     }
     return mu_text_make(replicas->arena, "its promotion score is %s (expected at least %lld)",
@@ -240,21 +244,23 @@ mu_update_replica_warning(const struct mu_update_replicas *replicas,
 {
     const char *text = NULL;
 
-    if (place != primary_of(replicas->plan, place)) {
+    if (place != promoted_instance_find(replicas->plan, place)) {
         return NULL;
     }
-    if (is_agent(replicas, place, "pgsql")) {
+    if (has_agent_type(replicas, place, "pgsql")) {
         text = "the pgsql agent does not start a former primary while its PGSQL.lock exists; let "
                "the update's command remove the file as the PostgreSQL recipe shows";
-    } else if (is_agent(replicas, place, "mariadb")) {
+    } else if (has_agent_type(replicas, place, "mariadb")) {
         text = "the mariadb agent does not report replication lag, so the update waits only until "
                "a replica has started; the election of a new primary adds to the downtime";
-    } else if (is_agent(replicas, place, "mysql") || is_agent(replicas, place, "redis") ||
-               !attribute_of(replicas, place, score_name(replicas, place))) {
+    } else if (has_agent_type(replicas, place, "mysql") ||
+               has_agent_type(replicas, place, "redis") ||
+               !node_attribute_get(replicas, place, score_attribute_name(replicas, place))) {
         text = "the agent does not report whether a replica has caught up, so the update might "
                "continue while a replica is behind";
     }
-    return text ? mu_text_make(replicas->arena, "resource \"%s\": %s", id_of(replicas, place), text)
+    return text ? mu_text_make(replicas->arena, "resource \"%s\": %s",
+                               primitive_id(replicas, place), text)
                 : NULL;
 }
 
@@ -264,7 +270,7 @@ attribute_inject(const struct mu_update_replicas *replicas, const struct mu_snap
                  const struct mu_plan_placement *place, struct mu_pair attribute)
 {
     uint32_t node =
-        (uint32_t)(context_of(replicas, place).node - replicas->snapshot->status->nodes);
+        (uint32_t)(params_context_make(replicas, place).node - replicas->snapshot->status->nodes);
 
     return mu_inject_attribute(replicas->arena, snapshot, node, attribute.name, attribute.value);
 }
@@ -276,15 +282,17 @@ attributes_swap(const struct mu_update_replicas *replicas, const struct mu_snaps
 {
     for (unsigned i = 0; i < 2; i++) {
         const struct mu_plan_placement *other = pair[1 - i];
-        const char *status = status_name(replicas, other);
-        const char *score = attribute_of(replicas, other, score_name(replicas, other));
+        const char *status = status_attribute_name(replicas, other);
+        const char *score =
+            node_attribute_get(replicas, other, score_attribute_name(replicas, other));
 
-        snapshot = attribute_inject(replicas, snapshot, pair[i],
-                                    (struct mu_pair){score_name(replicas, pair[i]), score});
-        if (is_agent(replicas, other, "pgsql")) {
-            snapshot =
-                attribute_inject(replicas, snapshot, pair[i],
-                                 (struct mu_pair){status, attribute_of(replicas, other, status)});
+        snapshot =
+            attribute_inject(replicas, snapshot, pair[i],
+                             (struct mu_pair){score_attribute_name(replicas, pair[i]), score});
+        if (has_agent_type(replicas, other, "pgsql")) {
+            snapshot = attribute_inject(
+                replicas, snapshot, pair[i],
+                (struct mu_pair){status, node_attribute_get(replicas, other, status)});
         }
     }
     return snapshot;
@@ -311,9 +319,10 @@ is_drained(const struct mu_update_replicas *replicas, const struct mu_snapshot *
 /* pgsql makes another standby synchronous. mariadb gives a score only to the primary, and elects
  * the next one after the demotion. */
 static bool
-passes_score_on(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
+agent_transfers_score(const struct mu_update_replicas *replicas,
+                      const struct mu_plan_placement *place)
 {
-    return is_agent(replicas, place, place->role == MU_ROLE_PROMOTED ? "mariadb" : "pgsql") &&
+    return has_agent_type(replicas, place, place->role == MU_ROLE_PROMOTED ? "mariadb" : "pgsql") &&
            mu_update_replica_score(replicas, place) > 0;
 }
 
@@ -327,7 +336,7 @@ mu_update_replica_inject_drain(const struct mu_update_replicas *replicas,
         const struct mu_plan_placement *pair[2] = {&plan->before[i]};
 
         if (!mu_update_replica_is_replica(replicas, pair[0]) ||
-            !is_drained(replicas, drained, pair[0]) || !passes_score_on(replicas, pair[0])) {
+            !is_drained(replicas, drained, pair[0]) || !agent_transfers_score(replicas, pair[0])) {
             continue;
         }
         for (uint32_t k = 0; k < plan->before_count; k++) {
@@ -335,7 +344,7 @@ mu_update_replica_inject_drain(const struct mu_update_replicas *replicas,
             if (pair[1]->primitive == pair[0]->primitive && pair[1]->role != MU_ROLE_PROMOTED &&
                 mu_update_replica_is_replica(replicas, pair[1]) &&
                 !is_drained(replicas, drained, pair[1]) &&
-                !mu_update_replica_lag(replicas, pair[1])) {
+                !mu_update_replica_lag_evidence(replicas, pair[1])) {
                 drained = attributes_swap(replicas, drained, pair);
                 break;
             }

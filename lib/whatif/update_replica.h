@@ -29,8 +29,8 @@ int32_t mu_update_replica_score(const struct mu_update_replicas *replicas,
                                 const struct mu_plan_placement *place);
 
 /* Returns what shows that a replica has not caught up, or null. */
-const char *mu_update_replica_lag(const struct mu_update_replicas *replicas,
-                                  const struct mu_plan_placement *place);
+const char *mu_update_replica_lag_evidence(const struct mu_update_replicas *replicas,
+                                           const struct mu_plan_placement *place);
 
 /* Returns that as a message; null too if 'place' is not a replica. */
 const char *mu_update_replica_describe_lag(const struct mu_update_replicas *now,

@@ -21,7 +21,7 @@ failed_op_find(struct mu_arena *arena, const struct mu_status_node *node, const 
         struct mu_failcount_key key;
         int64_t seconds;
 
-        if (mu_failcount_read(node->attributes[i].name, &key) && key.op &&
+        if (mu_failcount_parse_name(node->attributes[i].name, &key) && key.op &&
             key.is_time == (since_ms != 0) &&
             (!key.is_time || (mu_text_parse_int64(node->attributes[i].value, &seconds) == 0 &&
                               seconds > since_ms / 1000)) &&
@@ -81,8 +81,8 @@ failure_describe(const struct mu_update_replicas *now, uint32_t index,
 
 /* The update has cleared the fail counts, so each is newer than the command. */
 static const char *
-operation_failure(const struct mu_update_replicas *now, uint32_t index,
-                  const struct mu_status_resource *row)
+operation_failure_describe(const struct mu_update_replicas *now, uint32_t index,
+                           const struct mu_status_resource *row)
 {
     return failure_describe(now, index, row, 0);
 }
@@ -128,8 +128,8 @@ was_found_active(const struct mu_status_resource *row)
 
 /* A further instance of a clone is harmless, unless it might have been promoted. */
 static const char *
-probe_failure(const struct mu_update_replicas *now, uint32_t index,
-              const struct mu_status_resource *row)
+unexpected_active_describe(const struct mu_update_replicas *now, uint32_t index,
+                           const struct mu_status_resource *row)
 {
     const struct mu_config *config = now->snapshot->config;
     const uint32_t primitive =
@@ -184,7 +184,7 @@ failure_find(const struct mu_update_replicas *now, const bool *is_checked,
 }
 
 static const char *
-action_find(const struct mu_update_replicas *now, const bool *is_checked)
+unfinished_action_find(const struct mu_update_replicas *now, const bool *is_checked)
 {
     for (uint32_t i = 0; i < now->plan->actions_count; i++) {
         const struct mu_action *action = &now->plan->actions[i];
@@ -199,7 +199,7 @@ action_find(const struct mu_update_replicas *now, const bool *is_checked)
 }
 
 static const char *
-lag_find(const struct mu_update_replicas *now, const bool *is_checked)
+lagging_replica_find(const struct mu_update_replicas *now, const bool *is_checked)
 {
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
         const struct mu_plan_placement *place = &now->plan->before[i];
@@ -215,7 +215,7 @@ lag_find(const struct mu_update_replicas *now, const bool *is_checked)
 }
 
 static const char *
-blocked_find(const struct mu_update_replicas *now, const bool *is_checked)
+blocked_resource_find(const struct mu_update_replicas *now, const bool *is_checked)
 {
     for (uint32_t i = 0; i < now->plan->before_count; i++) {
         const struct mu_plan_placement *place = &now->plan->before[i];
@@ -266,13 +266,14 @@ nodes_check(struct mu_arena *arena, const struct mu_snapshot *snapshot, const ch
         return (struct mu_update_plan_check){MU_UPDATE_PLAN_WAITING, text};
     }
     /* The recovery from a failure can go on forever, so it is not awaited. */
-    text = failure_find(&now, is_checked, is_drained ? probe_failure : operation_failure);
-    text = text ? text : blocked_find(&now, is_checked);
+    text = failure_find(&now, is_checked,
+                        is_drained ? unexpected_active_describe : operation_failure_describe);
+    text = text ? text : blocked_resource_find(&now, is_checked);
     if (text) {
         return (struct mu_update_plan_check){MU_UPDATE_PLAN_FAILED, text};
     }
-    text = action_find(&now, is_checked);
-    text = text || is_drained ? text : lag_find(&now, is_checked);
+    text = unfinished_action_find(&now, is_checked);
+    text = text || is_drained ? text : lagging_replica_find(&now, is_checked);
     return (struct mu_update_plan_check){text ? MU_UPDATE_PLAN_WAITING : MU_UPDATE_PLAN_READY,
                                          text};
 }

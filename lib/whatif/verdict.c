@@ -9,8 +9,8 @@ enum { SETS_MAX = 130 }; /* Of one size above 2: enough for 9 nodes. */
 static const size_t scratch_size_max = (size_t)1 << 32;
 
 const char *
-mu_verdict_present_fault(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                         const struct mu_plan *plan)
+mu_verdict_find_current_fault(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                              const struct mu_plan *plan)
 {
     if (!snapshot->is_quorate) {
         return "the cluster has no quorum";
@@ -41,7 +41,7 @@ mu_verdict_present_fault(struct mu_arena *arena, const struct mu_snapshot *snaps
 }
 
 static const char *
-service_fault(struct mu_arena *arena, const struct mu_audit *audit)
+down_service_describe(struct mu_arena *arena, const struct mu_audit *audit)
 {
     const struct mu_config *config = audit->snapshot->config;
     const enum mu_role *roles = mu_wanted_roles(arena, audit->snapshot, audit->plan);
@@ -75,7 +75,7 @@ struct search {
 
 /* The result is valid until the next call. */
 static const char *
-event_cause(struct search *search, uint32_t event)
+event_outage_reason(struct search *search, uint32_t event)
 {
     if (search->known && search->known[event]) {
         return NULL;
@@ -85,13 +85,13 @@ event_cause(struct search *search, uint32_t event)
 }
 
 static bool
-tolerates_pairs(struct search *search)
+tolerates_two_node_losses(struct search *search)
 {
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < search->audit->events_count; i++) {
         if (search->audit->events[i].kind == MU_AUDIT_PAIR) {
-            if (event_cause(search, i)) {
+            if (event_outage_reason(search, i)) {
                 return false;
             }
             count++;
@@ -102,7 +102,7 @@ tolerates_pairs(struct search *search)
 
 /* Advances 'picks', ascending numbers below 'end', to the next set. */
 static bool
-set_advance(uint32_t *picks, uint32_t size, uint32_t end)
+combination_next(uint32_t *picks, uint32_t size, uint32_t end)
 {
     for (uint32_t i = size; i-- > 0;) {
         if (picks[i] + size - i < end) {
@@ -117,7 +117,7 @@ set_advance(uint32_t *picks, uint32_t size, uint32_t end)
 }
 
 static bool
-tolerates_sets(struct mu_arena *arena, struct search *search, uint32_t size)
+tolerates_n_node_losses(struct mu_arena *arena, struct search *search, uint32_t size)
 {
     uint32_t *picks = mu_arena_new(arena, uint32_t, size);
     uint32_t *nodes = mu_arena_new(arena, uint32_t, size);
@@ -141,19 +141,19 @@ tolerates_sets(struct mu_arena *arena, struct search *search, uint32_t size)
         if (mu_audit_lose(&search->scratch, search->audit, nodes, size)->cause) {
             return false;
         }
-    } while (set_advance(picks, size, search->online_count));
+    } while (combination_next(picks, size, search->online_count));
     return true;
 }
 
 /* Fills 'causes', and returns the first one. */
 static const char *
-nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
+single_node_losses_simulate(struct mu_arena *arena, struct search *search, const char **causes)
 {
     const struct mu_audit *audit = search->audit;
-    const char *fault = mu_verdict_present_fault(arena, audit->snapshot, audit->first_plan);
+    const char *fault = mu_verdict_find_current_fault(arena, audit->snapshot, audit->first_plan);
     const char *first;
 
-    fault = fault ? fault : service_fault(arena, audit);
+    fault = fault ? fault : down_service_describe(arena, audit);
     search->has_fault = fault != NULL;
     first = fault;
     for (uint32_t i = 0; i < audit->events_count; i++) {
@@ -164,7 +164,7 @@ nodes_try(struct mu_arena *arena, struct search *search, const char **causes)
             continue;
         }
         search->online[search->online_count++] = node;
-        cause = fault ? fault : event_cause(search, i);
+        cause = fault ? fault : event_outage_reason(search, i);
         causes[node] = cause ? mu_arena_strdup(arena, cause) : NULL;
         first = first ? first : causes[node];
     }
@@ -182,7 +182,7 @@ caveat_text(const struct mu_audit *audit)
 }
 
 const char *
-mu_verdict_text_none(struct mu_arena *arena, const char *cause)
+mu_verdict_format_no_tolerance(struct mu_arena *arena, const char *cause)
 {
     return mu_text_make(arena, "cannot tolerate a node failure: %s", cause);
 }
@@ -198,15 +198,16 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
     const char *cause;
 
     mu_arena_init(&search.scratch, scratch_size_max);
-    cause = nodes_try(arena, &search, causes);
+    cause = single_node_losses_simulate(arena, &search, causes);
     verdict->causes = causes;
     verdict->has_fault = search.has_fault;
-    verdict->tolerates = cause ? 0 : tolerates_pairs(&search) ? 2 : 1;
-    while (verdict->tolerates >= 2 && tolerates_sets(arena, &search, verdict->tolerates + 1)) {
+    verdict->tolerates = cause ? 0 : tolerates_two_node_losses(&search) ? 2 : 1;
+    while (verdict->tolerates >= 2 &&
+           tolerates_n_node_losses(arena, &search, verdict->tolerates + 1)) {
         verdict->tolerates++;
     }
     mu_arena_done(&search.scratch);
-    verdict->text = cause ? mu_verdict_text_none(arena, cause)
+    verdict->text = cause ? mu_verdict_format_no_tolerance(arena, cause)
                           : mu_text_make(arena, "tolerates %u node failure%s%s", verdict->tolerates,
                                          verdict->tolerates == 1 ? "" : "s", caveat_text(audit));
     if (!cause && audit->remotes.skipped > 0) {

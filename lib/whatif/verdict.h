@@ -48,10 +48,11 @@ struct mu_verdict_summary mu_verdict_assess(struct mu_arena *arena, const struct
 
 /* Returns why no failure is tolerated, if that is evident without an audit;
  * else null. */
-const char *mu_verdict_present_fault(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                                     const struct mu_plan *plan);
+const char *mu_verdict_find_current_fault(struct mu_arena *arena,
+                                          const struct mu_snapshot *snapshot,
+                                          const struct mu_plan *plan);
 
 /* Returns the text of a verdict that tolerates no failure. */
-const char *mu_verdict_text_none(struct mu_arena *arena, const char *cause);
+const char *mu_verdict_format_no_tolerance(struct mu_arena *arena, const char *cause);
 
 #endif /* MU_WHATIF_VERDICT_H */

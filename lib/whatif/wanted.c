@@ -26,7 +26,7 @@ struct side {
 /* Keeps a resource, and all in it, out of the role. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion): a clone of a group is the deepest. */
-withdraw(struct wanted *wanted, struct side side)
+role_exclude(struct wanted *wanted, struct side side)
 {
     const struct mu_config_resource *one = &wanted->config->resources[side.resource];
     enum mu_role most = side.is_promoted ? MU_ROLE_STARTED : MU_ROLE_STOPPED;
@@ -36,13 +36,13 @@ withdraw(struct wanted *wanted, struct side side)
         wanted->has_changed = true;
     }
     for (uint32_t i = 0; i < one->children_count; i++) {
-        withdraw(wanted, (struct side){one->first_child + i, side.is_promoted});
+        role_exclude(wanted, (struct side){one->first_child + i, side.is_promoted});
     }
 }
 
 static bool
 /* NOLINTNEXTLINE(misc-no-recursion): as above. */
-is_withdrawn(const struct wanted *wanted, struct side side)
+is_role_excluded(const struct wanted *wanted, struct side side)
 {
     const struct mu_config_resource *one = &wanted->config->resources[side.resource];
     uint32_t clone = one->bundle && side.is_promoted
@@ -50,10 +50,10 @@ is_withdrawn(const struct wanted *wanted, struct side side)
                          : MU_CONFIG_NONE;
 
     if (clone != MU_CONFIG_NONE) { /* The other parts are never promoted. */
-        return is_withdrawn(wanted, (struct side){clone, true});
+        return is_role_excluded(wanted, (struct side){clone, true});
     }
     for (uint32_t i = 0; i < one->children_count; i++) {
-        if (is_withdrawn(wanted, (struct side){one->first_child + i, side.is_promoted})) {
+        if (is_role_excluded(wanted, (struct side){one->first_child + i, side.is_promoted})) {
             return true;
         }
     }
@@ -65,8 +65,8 @@ static void
 dependency_propagate(struct wanted *wanted, struct side dependent, struct side primary)
 {
     if (dependent.resource != MU_CONFIG_NONE && primary.resource != MU_CONFIG_NONE &&
-        is_withdrawn(wanted, primary)) {
-        withdraw(wanted, dependent);
+        is_role_excluded(wanted, primary)) {
+        role_exclude(wanted, dependent);
     }
 }
 
@@ -83,46 +83,49 @@ is_start_or_promote(const char *action)
 }
 
 static struct side
-set_side(const struct mu_config_set *set, uint32_t member)
+set_member_with_role(const struct mu_config_set *set, uint32_t member)
 {
     return (struct side){set->resources[member],
                          set->role == MU_ROLE_PROMOTED || is_promote(set->action)};
 }
 
 static void
-set_depend(struct wanted *wanted, const struct mu_config_set *dependent,
-           const struct mu_config_set *primary)
+set_dependency_propagate(struct wanted *wanted, const struct mu_config_set *dependent,
+                         const struct mu_config_set *primary)
 {
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < primary->resources_count; i++) {
-        count += is_withdrawn(wanted, set_side(primary, i));
+        count += is_role_excluded(wanted, set_member_with_role(primary, i));
     }
     if (count == 0 || (!primary->requires_all && count < primary->resources_count)) {
         return;
     }
     for (uint32_t i = 0; i < dependent->resources_count; i++) {
-        withdraw(wanted, set_side(dependent, i));
+        role_exclude(wanted, set_member_with_role(dependent, i));
     }
 }
 
 /* In an ordering a set depends on the one before it, in a colocation on the one
  * after it. */
 static void
-sets_follow(struct wanted *wanted, const struct mu_config_set *sets, uint32_t count, bool is_order)
+resource_sets_propagate(struct wanted *wanted, const struct mu_config_set *sets, uint32_t count,
+                        bool is_order)
 {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t k = 1; sets[i].is_sequential && k < sets[i].resources_count; k++) {
-            dependency_propagate(wanted, set_side(&sets[i], k), set_side(&sets[i], k - 1));
+            dependency_propagate(wanted, set_member_with_role(&sets[i], k),
+                                 set_member_with_role(&sets[i], k - 1));
         }
         if (i > 0) {
-            set_depend(wanted, &sets[is_order ? i : i - 1], &sets[is_order ? i - 1 : i]);
+            set_dependency_propagate(wanted, &sets[is_order ? i : i - 1],
+                                     &sets[is_order ? i - 1 : i]);
         }
     }
 }
 
 static void
-dependencies_follow(struct wanted *wanted)
+all_dependencies_propagate(struct wanted *wanted)
 {
     const struct mu_config *config = wanted->config;
 
@@ -141,7 +144,7 @@ dependencies_follow(struct wanted *wanted)
             dependency_propagate(
                 wanted, (struct side){one->dependent, one->dependent_role == MU_ROLE_PROMOTED},
                 (struct side){one->primary, one->primary_role == MU_ROLE_PROMOTED});
-            sets_follow(wanted, one->sets, one->sets_count, false);
+            resource_sets_propagate(wanted, one->sets, one->sets_count, false);
         }
     }
     for (uint32_t i = 0; i < config->orders_count; i++) {
@@ -152,13 +155,13 @@ dependencies_follow(struct wanted *wanted)
             is_start_or_promote(then)) {
             dependency_propagate(wanted, (struct side){one->then, is_promote(then)},
                                  (struct side){one->first, is_promote(one->first_action)});
-            sets_follow(wanted, one->sets, one->sets_count, true);
+            resource_sets_propagate(wanted, one->sets, one->sets_count, true);
         }
     }
 }
 
 static bool
-has_ticket(const struct mu_status *status, const char *id)
+is_ticket_usable(const struct mu_status *status, const char *id)
 {
     const struct mu_status_ticket *ticket = mu_ticket_find(status, id);
 
@@ -166,20 +169,20 @@ has_ticket(const struct mu_status *status, const char *id)
 }
 
 static void
-tickets_follow(struct wanted *wanted)
+missing_tickets_apply(struct wanted *wanted)
 {
     for (uint32_t i = 0; i < wanted->config->tickets_count; i++) {
         const struct mu_config_ticket *one = &wanted->config->tickets[i];
 
-        if (has_ticket(wanted->snapshot->status, one->ticket)) {
+        if (is_ticket_usable(wanted->snapshot->status, one->ticket)) {
             continue;
         }
         if (one->resource != MU_CONFIG_NONE) {
-            withdraw(wanted, (struct side){one->resource, one->role == MU_ROLE_PROMOTED});
+            role_exclude(wanted, (struct side){one->resource, one->role == MU_ROLE_PROMOTED});
         }
         for (uint32_t j = 0; j < one->sets_count; j++) {
             for (uint32_t k = 0; k < one->sets[j].resources_count; k++) {
-                withdraw(wanted, set_side(&one->sets[j], k));
+                role_exclude(wanted, set_member_with_role(&one->sets[j], k));
             }
         }
     }
@@ -240,10 +243,10 @@ mu_wanted_roles(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             wanted.roles[one->primitive] = configured_role(&wanted, one->primitive);
         }
     }
-    tickets_follow(&wanted);
+    missing_tickets_apply(&wanted);
     do {
         wanted.has_changed = false;
-        dependencies_follow(&wanted);
+        all_dependencies_propagate(&wanted);
     } while (wanted.has_changed);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (config->resources[i].agent_class == MU_AGENT_FENCE) {

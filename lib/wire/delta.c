@@ -42,7 +42,7 @@ struct making {
 static size_t
 common_start(struct mu_span a, struct mu_span b)
 {
-    size_t at = mu_overlap_start(a, b);
+    size_t at = mu_overlap_common_prefix_size(a, b);
 
     /* Whole lines: what begins in the middle of one is found nowhere else. */
     while (at > 0 && a.data[at - 1] != '\n') {
@@ -194,7 +194,7 @@ mu_delta_make(struct mu_arena *arena, struct mu_span base,
     size_t start = common_start(base, target);
     struct mu_span base_rest = {base.data + start, base.size - start};
     struct mu_span target_rest = {target.data + start, target.size - start};
-    size_t end = mu_overlap_end(base_rest, target_rest, SIZE_MAX);
+    size_t end = mu_overlap_common_suffix_size(base_rest, target_rest, SIZE_MAX);
     struct lines lines =
         lines_sort(arena, base, start, base.size - end);
 

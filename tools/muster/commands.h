@@ -26,7 +26,7 @@ mu_tool_function mu_muster_configure_run;
 mu_tool_function mu_muster_simulate_run;
 
 /* "fence check --watchdog" for the one node in 'argv'. */
-mu_tool_function mu_muster_fence_watchdog;
+mu_tool_function mu_muster_fence_watchdog_test;
 
 /* A file to load; the fields are the arguments of mu_muster_configure_put(). */
 struct mu_muster_input {
@@ -103,7 +103,7 @@ MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
 
 /* Runs a command that acts on this machine and only prints messages, and
  * implements --format json and --message for it. Returns its exit code. */
-int mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc,
+int mu_muster_setup_run_and_log(struct mu_tool *tool, mu_tool_function *run, int argc,
                          char **argv);
 
 /* Tells whether the program runs as "crm"; see muster-pacemaker(7). */

@@ -71,7 +71,7 @@ static bool
 is_format(const char *format)
 {
     for (size_t i = 0; i < mu_command_table_count; i++) {
-        if (mu_arguments_has_format(&mu_command_table_items[i], format)) {
+        if (mu_arguments_supports_format(&mu_command_table_items[i], format)) {
             return true;
         }
     }
@@ -89,11 +89,11 @@ finish_options(struct mu_tool *tool)
     } else if (strcmp(display, "color-always") == 0) {
         tool->is_color = true;
     } else if (*display && strcmp(display, "color") != 0) {
-        return mu_error_invalid(tool, display, "--display",
+        return mu_error_invalid_value(tool, display, "--display",
                                 "plain, color or color-always");
     }
     if (tool->output && !is_format(tool->output)) {
-        return mu_error_invalid(tool, tool->output, "--format", "text or json");
+        return mu_error_invalid_value(tool, tool->output, "--format", "text or json");
     }
     return choose_file(tool);
 }
@@ -109,7 +109,7 @@ unknown(struct mu_tool *tool, const char *level, const char *word)
 
     tool->command = level;
     if (mu_arguments_is_option(word)) {
-        return mu_arguments_refuse(tool, NULL, word);
+        return mu_arguments_refuse_unknown(tool, NULL, word);
     }
     if (!mu_command_find(&tool->arena, level, word, &find) && find.names) {
         return mu_tool_usage(tool, "ambiguous command \"%s\": it could mean %s",
@@ -190,8 +190,8 @@ static bool
 is_stream(const struct mu_tool *tool, const struct mu_tool_command *command)
 {
     return command->is_stream ||
-           (tool->is_following && mu_arguments_find(command->options, "--follow")) ||
-           (tool->is_watching && mu_arguments_find(command->options, "--watch"));
+           (tool->is_following && mu_arguments_find_declaration(command->options, "--follow")) ||
+           (tool->is_watching && mu_arguments_find_declaration(command->options, "--watch"));
 }
 
 /* Returns the commands that declare the option 'name', as a list for a message. */
@@ -201,7 +201,7 @@ list_commands_with(struct mu_tool *tool, const char *name)
     const char *list = "";
 
     for (size_t i = 0; i < mu_command_table_count; i++) {
-        if (mu_arguments_find(mu_command_table_items[i].options, name)) {
+        if (mu_arguments_find_declaration(mu_command_table_items[i].options, name)) {
             list = mu_text_make(&tool->arena, "%s%s\"%s\"", list, *list ? " or " : "",
                                 mu_command_table_items[i].name);
         }
@@ -231,7 +231,7 @@ warn_of_ignored_options(struct mu_tool *tool, const struct mu_tool_command *comm
             is_given |=
                 tool->given.items[i].option == one && !is_crmsh_global(&tool->given.items[i]);
         }
-        if (!is_given || mu_arguments_find(command->options, one->name)) {
+        if (!is_given || mu_arguments_find_declaration(command->options, one->name)) {
             continue;
         }
         if (!one->help) { /* It works only where a row declares it. */
@@ -280,8 +280,8 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
 
     tool->command = command->name;
     tool->datum = command->datum;
-    if (tool->output && !mu_arguments_has_format(command, tool->output)) {
-        return mu_error_invalid(tool, tool->output, "--format", "text or json");
+    if (tool->output && !mu_arguments_supports_format(command, tool->output)) {
+        return mu_error_invalid_value(tool, tool->output, "--format", "text or json");
     }
     code = mu_arguments_parse(tool, command, &count, words);
     if (code) {
@@ -292,14 +292,14 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
                                    "changes local files and has no preview");
     }
     if (count > command->words_max) {
-        return mu_error_unexpected(tool, words[command->words_max]);
+        return mu_error_unexpected_argument(tool, words[command->words_max]);
     }
     if (count < command->words_min) {
         return command->needs ? mu_tool_usage(tool, "%s", command->needs)
-                              : mu_error_missing(tool, command->synopsis);
+                              : mu_error_missing_argument(tool, command->synopsis);
     }
     code = check_revision(tool, command);
-    code = code ? code : mu_at_open(tool, command);
+    code = code ? code : mu_at_open_past_state(tool, command);
     if (code) {
         return code;
     }
@@ -314,8 +314,8 @@ run_command(struct mu_tool *tool, const struct mu_tool_command *command,
         return command->run(tool, count, words);
     }
     return tool->is_dry_run && !tool->file && can_change_cluster(command)
-               ? mu_json_result_preview(tool, command->run, count, words)
-               : mu_json_result_ensure(tool, command->run, count, words);
+               ? mu_json_result_run_with_revision(tool, command->run, count, words)
+               : mu_json_result_run_json_command(tool, command->run, count, words);
 }
 
 static int
@@ -381,7 +381,7 @@ run_line(const struct mu_tool *start, int argc, char **argv)
         tool.line =
             mu_record_line(&tool.arena, tool.program, argc - 1, argv + 1);
         code = dispatch(&tool, count, words);
-        mu_at_close(&tool);
+        mu_at_close_past_state(&tool);
     }
     if (fflush(stdout) && !code) {
         code = MU_TOOL_FAILED;

@@ -36,12 +36,13 @@ pending_print(const struct mu_pcmk_context *ctx)
             continue;
         }
         if (!is_busy) {
-            mu_pcmk_context_info(ctx, "Pending actions:");
+            mu_pcmk_context_print_info(ctx, "Pending actions:");
         }
         is_busy = true;
-        mu_pcmk_context_info(ctx, "\tAction %" PRIu32 ": %s_%s_%" PRId64 "\ton %s", i,
-                             action->op.resource, mu_plan_task_name(action->task),
-                             action->op.interval_ms, snapshot->status->nodes[action->node].name);
+        mu_pcmk_context_print_info(ctx, "\tAction %" PRIu32 ": %s_%s_%" PRId64 "\ton %s", i,
+                                   action->op.resource, mu_plan_task_name(action->task),
+                                   action->op.interval_ms,
+                                   snapshot->status->nodes[action->node].name);
     }
     return is_busy ? MU_PCMK_TIMEOUT : code;
 }
@@ -66,7 +67,7 @@ idle_await(const struct mu_pcmk_context *ctx, int64_t end_ms)
 
 /* Nothing carries out the actions of a file, so its answer is known at once. */
 int
-mu_pcmk_act_wait(struct mu_pcmk_context *ctx)
+mu_pcmk_act_wait_idle(struct mu_pcmk_context *ctx)
 {
     return ctx->tool->file ? pending_print(ctx)
                            : idle_await(ctx, mu_tool_now_ms() + wait_limit_ms(ctx));
@@ -85,7 +86,7 @@ running_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
     }
     now.status = now.classic.snapshot->status;
     now.node = mu_pcmk_context_find_node(&now, ctx->call->node);
-    item = mu_pcmk_context_find(&now, clone->name, true);
+    item = mu_pcmk_context_find_resource(&now, clone->name, true);
     if (!item || !mu_pcmk_is_active_on(item, now.node)) {
         code = mu_pcmk_context_fail(ctx, MU_PCMK_ERROR,
                                     "%s did not start again on %s; run \"muster why "
@@ -100,14 +101,14 @@ running_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
 static int
 instance_restart(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone, int64_t end_ms)
 {
-    int code = mu_pcmk_move_suspend(ctx, clone->name, wait_limit_ms(ctx) + 1000);
+    int code = mu_pcmk_move_set_temporary_ban(ctx, clone->name, wait_limit_ms(ctx) + 1000);
     int stopped;
 
     if (code) {
         return code;
     }
     stopped = idle_await(ctx, end_ms);
-    code = mu_pcmk_move_suspend(ctx, clone->name, 0);
+    code = mu_pcmk_move_set_temporary_ban(ctx, clone->name, 0);
     code = stopped ? stopped : code;
     code = code ? code : idle_await(ctx, end_ms);
     return code ? code : running_check(ctx, clone);
@@ -116,7 +117,7 @@ instance_restart(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone, 
 int
 mu_pcmk_act_restart(struct mu_pcmk_context *ctx)
 {
-    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
+    const struct mu_tree_item *top = mu_pcmk_context_top_parent(ctx->item);
     bool is_cloned = top->kind == MU_RESOURCE_CLONE;
     bool has_node = ctx->node != MU_CONFIG_NONE;
     char *ids[] = {mu_arena_strdup(ctx->arena, ctx->call->resource), NULL};

@@ -55,7 +55,7 @@ static void
 answer_print(struct mu_tool *tool, const char *tag, const char *const *pairs, const char *text)
 {
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(tool, tag, pairs, NULL);
+        mu_pcmk_result_print_element(tool, tag, pairs, NULL);
     } else {
         mu_output_line(text);
     }
@@ -80,7 +80,7 @@ print_coordinator(struct mu_tool *tool, const struct call *call)
 }
 
 static int
-print_daemon(struct mu_tool *tool, const struct call *call)
+print_pacemakerd_status(struct mu_tool *tool, const struct call *call)
 {
     const char *now = mu_classic_words_utc(&tool->arena, mu_tool_now_ms());
     json_t *nodes;
@@ -115,8 +115,9 @@ nodes_add(struct mu_text_buffer *text, const struct call *call, const struct mu_
         }
         id = id ? id : name;
         if (mu_pcmk_result_wants_xml()) {
-            mu_pcmk_result_add(text, 2, "node",
-                               (const char *[]){"type", type, "name", name, "id", id, NULL}, NULL);
+            mu_pcmk_result_add_element(text, 2, "node",
+                                       (const char *[]){"type", type, "name", name, "id", id, NULL},
+                                       NULL);
         } else if (call->is_quiet) {
             mu_text_buffer_add(text, "%s\n", name);
         } else if (call->is_bash) {
@@ -157,7 +158,7 @@ print_nodes(struct mu_tool *tool, const struct call *call)
 
 /* Names the state of a node that answers. Only the DC is idle or in a transition. */
 static int
-state_find(struct mu_tool *tool, const char *node, const char **ret_state)
+controller_state_find(struct mu_tool *tool, const char *node, const char **ret_state)
 {
     json_t *nodes;
     int code = mu_pcmk_nodes(tool, &nodes);
@@ -179,7 +180,7 @@ state_find(struct mu_tool *tool, const char *node, const char **ret_state)
 
 /* The node itself must answer: what others believe may be a moment old. */
 static int
-print_state(struct mu_tool *tool, const struct call *call)
+print_controller_state(struct mu_tool *tool, const struct call *call)
 {
     const char *node = call->argument;
     json_t *machines = NULL;
@@ -194,7 +195,7 @@ print_state(struct mu_tool *tool, const struct call *call)
         code = mu_pcmk_result_error(tool, machine ? MU_PCMK_TIMEOUT : MU_PCMK_NOT_THERE, "%s",
                                     machine ? "the node is not responding" : "node not found");
     } else {
-        code = state_find(tool, node, &state);
+        code = controller_state_find(tool, node, &state);
     }
     if (!code) {
         answer_print(tool, "crmd",
@@ -231,7 +232,7 @@ mu_pcmk_admin_run(struct mu_tool *tool, int argc, char **argv)
             return MU_PCMK_USAGE;
         }
         if (option == 't' && !timeout_set(optarg)) {
-            mu_pcmk_result_select("text", false);
+            mu_pcmk_result_set_format("text", false);
             return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "Error parsing option -t");
         }
         if (strchr("DNPS", option)) {
@@ -247,9 +248,9 @@ mu_pcmk_admin_run(struct mu_tool *tool, int argc, char **argv)
     case 'N':
         return print_nodes(tool, &call);
     case 'P':
-        return print_daemon(tool, &call);
+        return print_pacemakerd_status(tool, &call);
     case 'S':
-        return print_state(tool, &call);
+        return print_controller_state(tool, &call);
     default:
         mu_pcmk_result_complain(tool, "error: Must specify a command option; "
                                       "see: crmadmin --help");

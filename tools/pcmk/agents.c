@@ -41,7 +41,7 @@ names_print(struct mu_tool *tool, const struct mu_agents_list *names, const char
     mu_text_buffer_init(&items, &tool->arena);
     for (size_t i = 0; i < names->count; i++) {
         *mu_vec_add(&tool->arena, &list.items) = names->names[i];
-        mu_pcmk_result_add(&items, 2, tags[1], NULL, names->names[i]);
+        mu_pcmk_result_add_element(&items, 2, tags[1], NULL, names->names[i]);
     }
     if (mu_pcmk_result_wants_xml()) {
         mu_output_xml(mu_pcmk_xml_wrap(&tool->arena, 1, tags[0], pairs, items.data));
@@ -121,7 +121,7 @@ mu_pcmk_agents_providers(struct mu_tool *tool, const char *type, const char **re
 
 /* Generates generic metadata for a unit or script. Returns null if it does not exist. */
 static const char *
-plain_describe(struct mu_tool *tool, const struct mu_agents_name *name)
+generic_metadata_make(struct mu_tool *tool, const struct mu_agents_name *name)
 {
     struct mu_agents_list list = mu_agents_types(&tool->arena, name->class_name, NULL);
     struct mu_text_buffer text;
@@ -154,7 +154,7 @@ plain_describe(struct mu_tool *tool, const struct mu_agents_name *name)
 /* Adapts a fence agent's metadata to a cluster device: the cluster supplies the action and the
  * target, and starts and stops the device. */
 static const char *
-device_describe(struct mu_tool *tool, const char *xml, size_t size)
+fence_metadata_adapt(struct mu_tool *tool, const char *xml, size_t size)
 {
     static const char *const added[] = {"stop", "start"};
     const struct mu_doc_element *actions;
@@ -196,9 +196,9 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name, const char **ret
     char *xml;
 
     if (is_name && !is_ocf && strcmp(agent.class_name, "stonith") != 0) {
-        agent_output = plain_describe(tool, &agent);
+        agent_output = generic_metadata_make(tool, &agent);
     } else if (is_name && mu_agents_metadata(&tool->arena, &agent, &xml, &size, &err) == 0) {
-        agent_output = is_ocf ? xml : device_describe(tool, xml, size);
+        agent_output = is_ocf ? xml : fence_metadata_adapt(tool, xml, size);
     }
     if (!agent_output) {
         *ret_problem =
@@ -218,7 +218,7 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name, const char **ret
 
 /* Returns the target parameter that the cluster adds for an agent that needs it. */
 static const char *
-plug_of(struct mu_tool *tool, const char *agent, const char *options)
+dummy_target_parameter(struct mu_tool *tool, const char *agent, const char *options)
 {
     const struct mu_agents_name name = {"stonith", NULL, agent};
     struct mu_errbuf err = {.text = ""};
@@ -235,14 +235,14 @@ plug_of(struct mu_tool *tool, const char *agent, const char *options)
 
 /* 'rc' is a code of Pacemaker's fencer; the texts may be null. */
 static void
-validity_print(struct mu_tool *tool, const char *agent, int rc, const char *output,
-               const char *errors)
+validation_result_print(struct mu_tool *tool, const char *agent, int rc, const char *output,
+                        const char *errors)
 {
     if (mu_pcmk_result_wants_xml()) {
         mu_output_xml(mu_pcmk_xml_wrap(
             &tool->arena, 1, "validate",
             (const char *[]){"agent", agent, "valid", rc == 0 ? "true" : "false", NULL},
-            mu_pcmk_xml_command(&tool->arena, rc, output, errors)));
+            mu_pcmk_xml_command_output(&tool->arena, rc, output, errors)));
         return;
     }
     mu_output_format("Validation of %s %s\n", agent, rc == 0 ? "succeeded" : "failed");
@@ -267,12 +267,12 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent, const char *opt
     int error;
 
     if (strncmp(agent, "fence_", 6) != 0 || strchr(agent, '/') || access(path, X_OK)) {
-        validity_print(tool, agent, -ENOENT, NULL,
-                       mu_text_make(&tool->arena, "Agent %s not found", agent));
+        validation_result_print(tool, agent, -ENOENT, NULL,
+                                mu_text_make(&tool->arena, "Agent %s not found", agent));
         return MU_PCMK_NOT_THERE;
     }
-    options = mu_text_make(&tool->arena, "action=validate-all\n%s%s", plug_of(tool, agent, options),
-                           options);
+    options = mu_text_make(&tool->arena, "action=validate-all\n%s%s",
+                           dummy_target_parameter(tool, agent, options), options);
     input = mu_file_open_memory(options, strlen(options));
     if (input < 0) {
         return mu_pcmk_result_error(tool, MU_PCMK_ERROR, "cannot run %s: %s", agent,
@@ -287,10 +287,10 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent, const char *opt
                                                 .ret_rc = &rc},
                            (const char *[]){path, NULL}, &output, &size);
     (void)close(input);
-    validity_print(tool, agent,
-                   rc == 0               ? 0
-                   : error == -ETIMEDOUT ? -ETIME
-                                         : FENCER_ERROR,
-                   size > 0 ? output : NULL, errors);
+    validation_result_print(tool, agent,
+                            rc == 0               ? 0
+                            : error == -ETIMEDOUT ? -ETIME
+                                                  : FENCER_ERROR,
+                            size > 0 ? output : NULL, errors);
     return rc == 0 ? MU_PCMK_OK : error == -ETIMEDOUT ? MU_PCMK_TIMEOUT : MU_PCMK_ERROR;
 }

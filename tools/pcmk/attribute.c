@@ -129,10 +129,10 @@ value_print(const struct call *call, const char *name, const char *value, const 
     const char *id = call->pairs.id;
 
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(call->tool, "attribute",
-                             (const char *[]){"name", name, "value", value ? value : "", "scope",
-                                              scope, "id", id, "host", host, NULL},
-                             NULL);
+        mu_pcmk_result_print_element(call->tool, "attribute",
+                                     (const char *[]){"name", name, "value", value ? value : "",
+                                                      "scope", scope, "id", id, "host", host, NULL},
+                                     NULL);
     } else if (!call->is_quiet) {
         (void)printf("scope=%s %s%s %s%s value=%s\n", scope, id ? "id=" : "", id ? id : "",
                      name ? "name=" : "", name ? name : "", value ? value : "(null)");
@@ -166,7 +166,7 @@ query(const struct work *work)
 
 /* Lists the selected pairs if there are several. */
 static bool
-is_ambiguous(const struct work *work, const struct mu_doc_element *first)
+list_pairs_if_ambiguous(const struct work *work, const struct mu_doc_element *first)
 {
     const struct mu_doc *doc = work->edit->doc;
     struct mu_tool *tool = work->call->tool;
@@ -193,7 +193,7 @@ static int
 change_fail(const struct work *work, int code)
 {
     const struct call *call = work->call;
-    const char *text = mu_cib_file_text(code);
+    const char *text = mu_cib_file_strerror(code);
 
     if (!text) {
         return mu_pcmk_exit_of(code);
@@ -214,13 +214,13 @@ update(struct work *work)
     struct mu_doc *doc = work->edit->doc;
     struct mu_doc_element *pair = mu_doc_edit(doc, mu_pcmk_pairs_next(&work->pairs, doc, NULL));
 
-    if (is_ambiguous(work, pair)) {
+    if (list_pairs_if_ambiguous(work, pair)) {
         return fail(call, MU_PCMK_MULTIPLE,
                     "Please choose from one of the matches below and supply "
                     "the 'id' with --attr-id");
     }
     if (!pair) {
-        work->set = mu_pcmk_pairs_set_id(&work->pairs, &call->tool->arena);
+        work->set = mu_pcmk_pairs_nvset_id(&work->pairs, &call->tool->arena);
         pair = mu_pcmk_pairs_add(&work->pairs, doc, &call->tool->arena);
     }
     if (!pair) {
@@ -229,7 +229,7 @@ update(struct work *work)
     if (!mu_doc_get(pair, "value")) {
         mu_doc_set(pair, "value", "0"); /* For "value++". */
     }
-    mu_cib_update_set(pair, "value", call->value);
+    mu_cib_update_set_attribute(pair, "value", call->value);
     return MU_PCMK_OK;
 }
 
@@ -242,7 +242,7 @@ erase(struct work *work)
         pairs->id ? mu_pcmk_pairs_by_id(pairs, doc) : mu_pcmk_pairs_next(pairs, doc, NULL);
     const char *id = pair && !pairs->id ? mu_doc_get(pair, "id") : NULL;
 
-    if (!pairs->id && (!pair || is_ambiguous(work, pair))) {
+    if (!pairs->id && (!pair || list_pairs_if_ambiguous(work, pair))) {
         return MU_PCMK_OK;
     }
     work->deleted = mu_text_make(&work->call->tool->arena, "Deleted %s %s: id=%s%s%s name=%s",
@@ -304,7 +304,7 @@ change_matching(struct work *work)
 
 /* Returns an exit code for what cannot be done with any CIB. */
 static int
-call_check(const struct call *call)
+options_validate(const struct call *call)
 {
     const struct mu_pcmk_pairs *pairs = &call->pairs;
     bool is_transient = pairs->section == MU_PCMK_SECTION_STATUS;
@@ -340,7 +340,7 @@ command_execute(struct work *work)
     if (needs_node(call) && !mu_pcmk_pairs_select_node(&work->pairs, work->edit->doc, call->node)) {
         return fail_unknown_node(call);
     }
-    code = call_check(call);
+    code = options_validate(call);
     if (code) {
         return code;
     }
@@ -355,7 +355,7 @@ command_execute(struct work *work)
 }
 
 static int
-attempt(struct mu_cib_edit *edit, void *context)
+cib_edit_attempt(struct mu_cib_edit *edit, void *context)
 {
     struct work *work = context;
     const struct call *call = work->call;
@@ -366,9 +366,9 @@ attempt(struct mu_cib_edit *edit, void *context)
 }
 
 static int
-open_fail(const struct call *call, int code)
+cib_open_fail(const struct call *call, int code)
 {
-    const char *text = mu_cib_file_text(code);
+    const char *text = mu_cib_file_strerror(code);
 
     if (!text) {
         return mu_pcmk_exit_of(code);
@@ -390,17 +390,17 @@ run_on_cib(const struct call *call)
     int code;
 
     if (call->command != 'G') {
-        code = mu_cib_edit_run(call->tool, attempt, &work);
+        code = mu_cib_edit_run(call->tool, cib_edit_attempt, &work);
         if (!work.edit) {
-            return open_fail(call, code);
+            return cib_open_fail(call, code);
         }
         return work.code ? work.code : change_finish(&work, code);
     }
     code = mu_cib_edit_open(call->tool, false, &edit);
     if (code) {
-        return open_fail(call, code);
+        return cib_open_fail(call, code);
     }
-    (void)attempt(&edit, &work);
+    (void)cib_edit_attempt(&edit, &work);
     mu_cib_edit_close(&edit);
     return work.code;
 }
@@ -420,7 +420,7 @@ run_on_daemon(struct call *call)
     if (!call->node) {
         call->node = mu_arena_strdup(&call->tool->arena, mu_field_text(nodes, "local"));
     }
-    edit.doc = mu_pcmk_transient_cib(&call->tool->arena, nodes);
+    edit.doc = mu_pcmk_transient_build_cib(&call->tool->arena, nodes);
     work.nodes = nodes;
     work.pairs.set = NULL;
     code = call->node ? command_execute(&work) : MU_PCMK_NOT_CONNECTED;
@@ -434,13 +434,13 @@ run_in_section(struct call *call)
     struct mu_tool *tool = call->tool;
     enum mu_pcmk_section section = call->pairs.section;
     struct utsname host;
-    int code = tool->file ? MU_PCMK_OK : call_check(call);
+    int code = tool->file ? MU_PCMK_OK : options_validate(call);
 
     if (code) {
         return code;
     }
     if (section != MU_PCMK_SECTION_CLUSTER && section != MU_PCMK_SECTION_TICKETS) {
-        call->node = mu_pcmk_transient_target(call->node);
+        call->node = mu_pcmk_transient_target_node(call->node);
     }
     if (section == MU_PCMK_SECTION_STATUS && !tool->file) {
         return run_on_daemon(call);
@@ -448,7 +448,7 @@ run_in_section(struct call *call)
     if (!call->node && needs_node(call) && tool->file) {
         call->node = mu_arena_strdup(&tool->arena, uname(&host) == 0 ? host.nodename : "");
     } else if (!call->node && needs_node(call)) {
-        code = mu_pcmk_transient_local(tool, &call->node);
+        code = mu_pcmk_transient_local_node(tool, &call->node);
     }
     return code ? code : run_on_cib(call);
 }
@@ -459,7 +459,7 @@ run(struct call call, const char *type)
 {
     int code;
 
-    call.pairs.section = mu_pcmk_pairs_section(call.type ? call.type : type);
+    call.pairs.section = mu_pcmk_pairs_parse_section(call.type ? call.type : type);
     if (call.pattern && regcomp(&call.regex, call.pattern, REG_EXTENDED | REG_NOSUB) != 0) {
         return fail(&call, MU_PCMK_USAGE, "--pattern is not a valid regular expression");
     }
@@ -472,7 +472,7 @@ run(struct call call, const char *type)
 
 /* Returns the name of the promotion score; null without a resource. */
 static const char *
-score_name(struct mu_tool *tool, const char *resource)
+promotion_score_name(struct mu_tool *tool, const char *resource)
 {
     if (!resource || !*resource) {
         resource = getenv("OCF_RESOURCE_INSTANCE");
@@ -503,7 +503,7 @@ option_take(struct call *call, int option)
         call->value = option == 'v' ? optarg : NULL;
     } else if (option == 'p') {
         call->is_promotion = true;
-        call->pairs.name = score_name(call->tool, optarg);
+        call->pairs.name = promotion_score_name(call->tool, optarg);
     } else if (option == 'z') {
         call->pairs.is_utilization = true;
         call->type = "nodes";
@@ -513,7 +513,7 @@ option_take(struct call *call, int option)
 }
 
 static bool
-call_parse(struct mu_tool *tool, int argc, char **argv, struct call *ret_call)
+options_parse(struct mu_tool *tool, int argc, char **argv, struct call *ret_call)
 {
     int option;
 
@@ -532,7 +532,7 @@ mu_pcmk_attribute_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call;
 
-    if (!call_parse(tool, argc, argv, &call)) {
+    if (!options_parse(tool, argc, argv, &call)) {
         return MU_PCMK_USAGE;
     }
     if (call.list) {
@@ -562,15 +562,15 @@ is_on_remote_node(struct mu_tool *tool)
 }
 
 int
-mu_pcmk_attribute_master(struct mu_tool *tool, int argc, char **argv)
+mu_pcmk_crm_master_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call;
 
-    if (!call_parse(tool, argc, argv, &call)) {
+    if (!options_parse(tool, argc, argv, &call)) {
         return MU_PCMK_ERROR;
     }
     if (!call.pairs.name) {
-        call.pairs.name = score_name(tool, call.resource);
+        call.pairs.name = promotion_score_name(tool, call.resource);
     }
     if (!call.pairs.name) {
         mu_pcmk_result_complain(tool, "error: No resource specified");
@@ -599,12 +599,12 @@ is_standby_permanent(struct call *call)
 
 /* Without a lifetime, an update is permanent; query and delete cover both. */
 int
-mu_pcmk_attribute_standby(struct mu_tool *tool, int argc, char **argv)
+mu_pcmk_crm_standby_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call;
     int code;
 
-    if (!call_parse(tool, argc, argv, &call)) {
+    if (!options_parse(tool, argc, argv, &call)) {
         return MU_PCMK_ERROR;
     }
     if (call.pairs.name && strcmp(call.pairs.name, "standby") != 0) {
@@ -621,8 +621,8 @@ mu_pcmk_attribute_standby(struct mu_tool *tool, int argc, char **argv)
         }
         return code == MU_PCMK_NOT_THERE ? MU_PCMK_OK : code;
     }
-    call.node = mu_pcmk_transient_target(call.node);
-    code = call.node ? MU_PCMK_OK : mu_pcmk_transient_local(tool, &call.node);
+    call.node = mu_pcmk_transient_target_node(call.node);
+    code = call.node ? MU_PCMK_OK : mu_pcmk_transient_local_node(tool, &call.node);
     call.fallback = call.fallback ? call.fallback : "off";
     return code ? code : run(call, is_standby_permanent(&call) ? "forever" : "reboot");
 }

@@ -40,7 +40,7 @@ mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const char *path)
 void
 mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top)
 {
-    mu_output_xml(mu_cib_file_xml(&tool->arena, top, true));
+    mu_output_xml(mu_cib_file_format_xml(&tool->arena, top, true));
 }
 
 const char *
@@ -57,14 +57,15 @@ mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc, const char *f
             mu_doc_unset(one, unsummed[i]);
         }
     }
-    text = mu_cib_file_xml(&tool->arena, root, false);
+    text = mu_cib_file_format_xml(&tool->arena, root, false);
     text = is_versioned ? text : mu_text_make(&tool->arena, " %s\n", text);
     mu_digest_md5_text(text, strlen(text), digest);
     return digest;
 }
 
 bool
-mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc, const struct mu_doc *patch)
+mu_pcmk_xml_matches_digest(struct mu_tool *tool, const struct mu_doc *doc,
+                           const struct mu_doc *patch)
 {
     const char *expected = mu_doc_get(mu_doc_root(patch), "digest");
     const char *feature_set = mu_doc_get(mu_doc_root(doc), "crm_feature_set");
@@ -73,20 +74,20 @@ mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc, const st
 }
 
 struct mu_pcmk_outcome
-mu_pcmk_xml_outcome(int code)
+mu_pcmk_xml_outcome_from_code(int code)
 {
     return (struct mu_pcmk_outcome){.code = mu_pcmk_exit_of(code),
-                                    .reason = mu_cib_file_text(code)};
+                                    .reason = mu_cib_file_strerror(code)};
 }
 
 struct mu_pcmk_outcome
-mu_pcmk_xml_refusal(int error)
+mu_pcmk_xml_outcome_from_errno(int error)
 {
     switch (error) {
     case -ENXIO:
-        return mu_pcmk_xml_outcome(MU_CIB_FILE_MISSING);
+        return mu_pcmk_xml_outcome_from_code(MU_CIB_FILE_MISSING);
     case -ESTALE:
-        return mu_pcmk_xml_outcome(MU_CIB_FILE_OLD);
+        return mu_pcmk_xml_outcome_from_code(MU_CIB_FILE_OLD);
     case -EEXIST:
         return (struct mu_pcmk_outcome){MU_PCMK_EXISTS, "File exists", false};
     case -EINVAL:
@@ -109,10 +110,10 @@ changed_section(const struct mu_doc_element *element)
 }
 
 static struct mu_pcmk_outcome
-file_request(struct mu_tool *tool, struct mu_cib_request *request)
+request_apply_to_file(struct mu_tool *tool, struct mu_cib_request *request)
 {
     struct mu_cib_edit edit = {.tool = tool};
-    struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome(mu_cib_file_open(&edit, true));
+    struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome_from_code(mu_cib_file_open(&edit, true));
     bool is_patch = request->kind == MU_CIB_REQUEST_PATCH;
     int error;
 
@@ -121,7 +122,7 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
         return outcome;
     }
     error = mu_cib_request_apply(&tool->arena, edit.doc, request);
-    if (!error && is_patch && !mu_pcmk_xml_fits_digest(tool, edit.doc, request->input)) {
+    if (!error && is_patch && !mu_pcmk_xml_matches_digest(tool, edit.doc, request->input)) {
         error = -EBADMSG;
     }
     /* Pacemaker keeps the epoch when --allow-create appends its input. */
@@ -129,10 +130,11 @@ file_request(struct mu_tool *tool, struct mu_cib_request *request)
                        ? MU_CIB_EDIT_MINOR
                        : changed_section(request->touched);
     edit.is_replacement = is_patch || request->kind == MU_CIB_REQUEST_REPLACE;
-    outcome = error ? mu_pcmk_xml_refusal(error) : mu_pcmk_xml_outcome(mu_cib_file_commit(&edit));
+    outcome = error ? mu_pcmk_xml_outcome_from_errno(error)
+                    : mu_pcmk_xml_outcome_from_code(mu_cib_file_commit(&edit));
     /* Pacemaker names the element only to a user without any permission. */
     if (!error && (outcome.code != MU_PCMK_NO_RIGHT ||
-                   mu_cib_access_has_permissions(mu_cib_file_access(tool, edit.stored)))) {
+                   mu_cib_access_has_permissions(mu_cib_file_get_permissions(tool, edit.stored)))) {
         request->subject = NULL;
     }
     mu_cib_edit_close(&edit);
@@ -162,7 +164,7 @@ changes_status(const struct mu_cib_request *request)
 }
 
 static int
-live_change(struct mu_cib_edit *edit, void *context)
+request_apply_to_cluster(struct mu_cib_edit *edit, void *context)
 {
     struct live *live = context;
     struct mu_doc *before = mu_doc_copy(edit->doc);
@@ -176,7 +178,7 @@ live_change(struct mu_cib_edit *edit, void *context)
         error = -ENXIO;
     }
     if (error) {
-        live->outcome = mu_pcmk_xml_refusal(error);
+        live->outcome = mu_pcmk_xml_outcome_from_errno(error);
         mu_doc_free(before);
         return MU_TOOL_FAILED;
     }
@@ -191,13 +193,13 @@ live_change(struct mu_cib_edit *edit, void *context)
 }
 
 struct mu_pcmk_outcome
-mu_pcmk_xml_request(struct mu_tool *tool, struct mu_cib_request *request)
+mu_pcmk_xml_apply_request(struct mu_tool *tool, struct mu_cib_request *request)
 {
     struct live live = {.request = request};
     int code;
 
     if (tool->file) {
-        return file_request(tool, request);
+        return request_apply_to_file(tool, request);
     }
     if (changes_status(request)) {
         return (struct mu_pcmk_outcome){MU_PCMK_ERROR,
@@ -207,7 +209,7 @@ mu_pcmk_xml_request(struct mu_tool *tool, struct mu_cib_request *request)
                                         false};
     }
     request->is_live = true;
-    code = mu_cib_edit_run(tool, live_change, &live);
+    code = mu_cib_edit_run(tool, request_apply_to_cluster, &live);
     if (!live.outcome.code) {
         request->subject = NULL;
         live.outcome.code = code == MU_TOOL_FAILED ? MU_PCMK_INVALID : mu_pcmk_exit_of(code);

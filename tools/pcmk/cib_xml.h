@@ -21,8 +21,8 @@ const char *mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,
 
 /* Returns whether 'doc' has the digest that 'patch' expects, if it expects one.
  */
-bool mu_pcmk_xml_fits_digest(struct mu_tool *tool, const struct mu_doc *doc,
-                             const struct mu_doc *patch);
+bool mu_pcmk_xml_matches_digest(struct mu_tool *tool, const struct mu_doc *doc,
+                                const struct mu_doc *patch);
 
 struct mu_pcmk_outcome {
     int code;           /* Exit code. */
@@ -31,13 +31,14 @@ struct mu_pcmk_outcome {
 };
 
 /* Returns the outcome for an error of mu_cib_request_apply(), */
-struct mu_pcmk_outcome mu_pcmk_xml_refusal(int error);
+struct mu_pcmk_outcome mu_pcmk_xml_outcome_from_errno(int error);
 
 /* and for a code of cib_edit.h. */
-struct mu_pcmk_outcome mu_pcmk_xml_outcome(int code);
+struct mu_pcmk_outcome mu_pcmk_xml_outcome_from_code(int code);
 
 /* Performs and commits 'request' in the tool's file or the cluster. */
-struct mu_pcmk_outcome mu_pcmk_xml_request(struct mu_tool *tool, struct mu_cib_request *request);
+struct mu_pcmk_outcome mu_pcmk_xml_apply_request(struct mu_tool *tool,
+                                                 struct mu_cib_request *request);
 
 /* Prints 'doc' with the access that its ACLs give 'user'. 'form' is a value of
  * cibadmin --show-access. Returns an exit code. */

@@ -91,7 +91,7 @@ deletion_targets_find(const struct mu_cib_edit *edit, const struct mu_cib_reques
         return error;
     }
     if (request->input) {
-        top = mu_cib_request_section(edit->doc, request->scope);
+        top = mu_cib_request_find_section(edit->doc, request->scope);
         top = mu_doc_is(mu_doc_root(request->input), "status")
                   ? top
                   : mu_cib_request_find_to_delete(top, mu_doc_root(request->input));
@@ -119,7 +119,7 @@ status_delete(struct mu_tool *tool, const struct mu_cib_request *request, int *r
     if (*ret_code) {
         return true;
     }
-    status = mu_cib_request_section(edit.doc, "status");
+    status = mu_cib_request_find_section(edit.doc, "status");
     if (deletion_targets_find(&edit, request, &found) == 0) {
         for (size_t i = 0; i < found.count && !*ret_code; i++) {
             const struct mu_doc_element *one = found.items[i];
@@ -141,7 +141,7 @@ status_delete(struct mu_tool *tool, const struct mu_cib_request *request, int *r
 static int
 user_become(const char *name)
 {
-    int error = mu_act_as_now(name);
+    int error = mu_act_as_switch_user(name);
 
     if (error == -ENOENT) {
         (void)fprintf(stderr, "cibadmin: user \"%s\" not found\n", name);
@@ -248,7 +248,8 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
 }
 
 static int
-report(const struct mu_tool *tool, const char *operation, struct mu_pcmk_outcome outcome)
+call_failure_report(const struct mu_tool *tool, const char *operation,
+                    struct mu_pcmk_outcome outcome)
 {
     if (outcome.reason && outcome.is_unopened) {
         (void)fprintf(stderr,
@@ -265,7 +266,7 @@ report(const struct mu_tool *tool, const char *operation, struct mu_pcmk_outcome
 /* Returns a document with copies of the matches; several share an
  * <xpath-query>. */
 static struct mu_doc *
-answer_make(const struct mu_doc_path *found, bool is_bare)
+query_result_make(const struct mu_doc_path *found, bool is_bare)
 {
     struct mu_doc *answer = mu_doc_new("xpath-query");
     struct mu_doc_element *root = mu_doc_edit(answer, mu_doc_root(answer));
@@ -286,7 +287,7 @@ answer_make(const struct mu_doc_path *found, bool is_bare)
 }
 
 static int
-answer_print(struct mu_tool *tool, const struct call *call, const struct mu_doc_path *found)
+query_result_print(struct mu_tool *tool, const struct call *call, const struct mu_doc_path *found)
 {
     MU_XML_AUTO struct mu_doc *answer = NULL;
     int code = MU_PCMK_OK;
@@ -294,7 +295,7 @@ answer_print(struct mu_tool *tool, const struct call *call, const struct mu_doc_
     if (call->is_path) {
         for (size_t i = 0; i < found->count; i++) {
             const char *line = call->request.is_xpath && !call->is_bare
-                                   ? mu_doc_patch_path(&tool->arena, found->items[i])
+                                   ? mu_doc_patch_element_xpath(&tool->arena, found->items[i])
                                    : mu_doc_get(found->items[i], "id");
 
             if (line) {
@@ -303,7 +304,7 @@ answer_print(struct mu_tool *tool, const struct call *call, const struct mu_doc_
         }
         return MU_PCMK_OK;
     }
-    answer = answer_make(found, call->is_bare);
+    answer = query_result_make(found, call->is_bare);
     if (call->access_form) {
         code = mu_pcmk_xml_show_access(tool, answer, call->user, call->access_form);
     } else {
@@ -322,27 +323,28 @@ query(struct mu_tool *tool, const struct call *call)
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (code) {
-        struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome(code);
+        struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome_from_code(code);
 
         outcome.is_unopened = code != MU_CIB_FILE_DENIED;
-        return report(tool, "cib_query", outcome);
+        return call_failure_report(tool, "cib_query", outcome);
     }
     if (!call->request.is_xpath) {
-        section = mu_cib_request_section(edit.doc, call->request.scope);
+        section = mu_cib_request_find_section(edit.doc, call->request.scope);
         found.count = section ? 1 : 0;
     } else if (mu_doc_path_find(edit.doc, call->request.scope, &tool->arena, &found, &err) &&
                !tool->file) {
         code = usage(err.text);
     }
     if (!code) {
-        code = found.count > 0 ? answer_print(tool, call, &found)
-                               : report(tool, "cib_query", mu_pcmk_xml_refusal(-ENXIO));
+        code = found.count > 0
+                   ? query_result_print(tool, call, &found)
+                   : call_failure_report(tool, "cib_query", mu_pcmk_xml_outcome_from_errno(-ENXIO));
     }
     return code;
 }
 
 static void
-failed_print(struct mu_tool *tool, const struct mu_doc_element *failed, const char *reason)
+failed_update_print(struct mu_tool *tool, const struct mu_doc_element *failed, const char *reason)
 {
     MU_XML_AUTO struct mu_doc *doc = mu_doc_new("failed");
     struct mu_doc_element *update =
@@ -375,10 +377,10 @@ change(struct mu_tool *tool, struct call *call)
         (strchr("uB", call->what) || (call->what == 'D' && status_delete(tool, request, &code)))) {
         return code;
     }
-    outcome = mu_pcmk_xml_request(tool, request);
-    code = report(tool, request_names[request->kind], outcome);
+    outcome = mu_pcmk_xml_apply_request(tool, request);
+    code = call_failure_report(tool, request_names[request->kind], outcome);
     if (request->subject && outcome.reason && !call->is_path) {
-        failed_print(tool, request->subject, outcome.reason);
+        failed_update_print(tool, request->subject, outcome.reason);
     }
     return code;
 }
@@ -406,9 +408,9 @@ digest_print(struct mu_tool *tool, const struct call *call)
 }
 
 static int
-empty_print(struct mu_tool *tool, const char *schema)
+empty_cib_print(struct mu_tool *tool, const char *schema)
 {
-    MU_XML_AUTO struct mu_doc *doc = mu_cib_request_empty(1);
+    MU_XML_AUTO struct mu_doc *doc = mu_cib_request_make_empty_cib(1);
 
     if (schema) {
         mu_doc_set(mu_doc_edit(doc, mu_doc_root(doc)), "validate-with", schema);
@@ -419,7 +421,7 @@ empty_print(struct mu_tool *tool, const char *schema)
 
 /* With --show-access, --user names whose access is shown, not who asks. */
 static int
-user_apply(const struct mu_tool *tool, const struct call *call)
+user_option_apply(const struct mu_tool *tool, const struct call *call)
 {
     if (call->access_form && !call->user) {
         (void)fputs("The supplied command requires -U user specified.\n", stderr);
@@ -446,7 +448,7 @@ mu_pcmk_cibadmin_run(struct mu_tool *tool, int argc, char **argv)
     int code = options_parse(tool, argc, argv, &call);
 
     if (code || call.what == 'a') {
-        return code ? code : empty_print(tool, call.xml_text);
+        return code ? code : empty_cib_print(tool, call.xml_text);
     }
     if (call.xml_file || call.xml_text || call.has_stdin) {
         input = mu_pcmk_xml_read(tool, call.xml_file ? NULL : call.xml_text,
@@ -460,7 +462,7 @@ mu_pcmk_cibadmin_run(struct mu_tool *tool, int argc, char **argv)
         }
     }
     call.request.input = input;
-    code = user_apply(tool, &call);
+    code = user_option_apply(tool, &call);
     if (!code) {
         code = call.what == 'Q'          ? query(tool, &call)
                : strchr("56", call.what) ? digest_print(tool, &call)

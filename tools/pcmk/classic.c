@@ -452,7 +452,7 @@ mu_classic_fail_count(const struct mu_classic *classic, uint32_t node,
         int32_t count;
         int64_t at_s;
 
-        if (!mu_failcount_read(one->attributes[i].name, &key) ||
+        if (!mu_failcount_parse_name(one->attributes[i].name, &key) ||
             key.resource_length != length ||
             memcmp(key.resource, resource, length) != 0) {
             continue;

@@ -18,7 +18,7 @@ is_hidden(const char *name)
     static const char *const words[] = {"shutdown", "terminate", "standby"};
     struct mu_failcount_key key;
 
-    if (*name == '#' || mu_failcount_read(name, &key)) {
+    if (*name == '#' || mu_failcount_parse_name(name, &key)) {
         return true;
     }
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {

@@ -6,7 +6,7 @@
 #include "tools/pcmk/classic_writer.h"
 
 const char *
-mu_classic_filter_id(const struct mu_classic *classic, const struct mu_tree_item *item)
+mu_classic_filter_base_id(const struct mu_classic *classic, const struct mu_tree_item *item)
 {
     return item->kind == MU_RESOURCE_GROUP && !item->is_unique
                ? classic->snapshot->config->resources[item->index].id
@@ -47,7 +47,7 @@ item_add(struct mu_classic_writer *writer, const char *id)
         const struct mu_tree_item *item = tree->rows.items[i];
 
         if (strcmp(item->name, id) == 0 ||
-            strcmp(mu_classic_filter_id(writer->classic, item), id) == 0) {
+            strcmp(mu_classic_filter_base_id(writer->classic, item), id) == 0) {
             *mu_vec_add(writer->arena, &writer->items.names) = id;
             return true;
         }
@@ -124,23 +124,25 @@ mu_classic_filter_has_id(const struct mu_classic_writer *writer, const char *id)
 }
 
 bool
-mu_classic_filter_names(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
+mu_classic_filter_matches_item(const struct mu_classic_writer *writer,
+                               const struct mu_tree_item *item)
 {
-    return filter_matches(&writer->items, mu_classic_filter_id(writer->classic, item)) ||
+    return filter_matches(&writer->items, mu_classic_filter_base_id(writer->classic, item)) ||
            filter_matches(&writer->items, item->name);
 }
 
 /* NOLINTBEGIN(misc-no-recursion): at most a clone of a group of primitives. */
 
 bool
-mu_classic_filter_is_within(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
+mu_classic_filter_matches_subtree(const struct mu_classic_writer *writer,
+                                  const struct mu_tree_item *item)
 {
     for (size_t i = 0; i < item->children.count; i++) {
-        if (mu_classic_filter_is_within(writer, item->children.items[i])) {
+        if (mu_classic_filter_matches_subtree(writer, item->children.items[i])) {
             return true;
         }
     }
-    return mu_classic_filter_names(writer, item);
+    return mu_classic_filter_matches_item(writer, item);
 }
 
 static bool
@@ -162,8 +164,8 @@ is_on_wanted_node(const struct mu_classic_writer *writer, const struct mu_tree_i
 /* NOLINTEND(misc-no-recursion) */
 
 bool
-mu_classic_filter_is_related(const struct mu_classic_writer *writer,
-                             const struct mu_tree_item *item)
+mu_classic_filter_shows_resource(const struct mu_classic_writer *writer,
+                                 const struct mu_tree_item *item)
 {
     const struct mu_tree_item *top = item;
 
@@ -171,14 +173,15 @@ mu_classic_filter_is_related(const struct mu_classic_writer *writer,
         top = top->parent;
     }
     if (item->kind == MU_RESOURCE_PRIMITIVE) {
-        return mu_classic_filter_is_within(writer, top);
+        return mu_classic_filter_matches_subtree(writer, top);
     }
-    return mu_classic_filter_names(writer, top) || mu_classic_filter_is_within(writer, item);
+    return mu_classic_filter_matches_item(writer, top) ||
+           mu_classic_filter_matches_subtree(writer, item);
 }
 
 bool
-mu_classic_filter_is_elsewhere(const struct mu_classic_writer *writer,
-                               const struct mu_tree_item *item)
+mu_classic_filter_hides_by_node(const struct mu_classic_writer *writer,
+                                const struct mu_tree_item *item)
 {
     return writer->nodes.is_set && mu_classic_is_active(item, false) &&
            !is_on_wanted_node(writer, item);

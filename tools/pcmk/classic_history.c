@@ -16,7 +16,7 @@ enum {
 };
 
 static const char *
-task_of(const struct mu_status_op *op)
+op_task_name(const struct mu_status_op *op)
 {
     return op->task == MU_OP_TASK_MONITOR && op->key.interval_ms == 0 ? "probe" : op->key.name;
 }
@@ -26,7 +26,7 @@ static bool
 is_op_shown(const struct mu_status_op *op)
 {
     return op->task != MU_OP_TASK_NOTIFY &&
-           (strcmp(task_of(op), "probe") != 0 || op->rc != MU_RC_NOT_RUNNING);
+           (strcmp(op_task_name(op), "probe") != 0 || op->rc != MU_RC_NOT_RUNNING);
 }
 
 bool
@@ -41,7 +41,7 @@ mu_classic_history_is_shown(const struct mu_status_resource *resource)
 }
 
 static const char *
-milliseconds(struct mu_arena *arena, int64_t ms)
+milliseconds_text(struct mu_arena *arena, int64_t ms)
 {
     return mu_text_make(arena, "%" PRId64 "ms", ms);
 }
@@ -53,17 +53,18 @@ operation_write(const struct mu_classic_writer *writer, const struct mu_status_o
     bool has_timing = writer->view.has_timing;
     bool has_durations = has_timing && !op->lacks_durations;
     const char *const *pairs = MU_XML_PAIRS(
-        "call", mu_classic_number(arena, op->call_id), "task", task_of(op), "rc",
+        "call", mu_classic_number(arena, op->call_id), "task", op_task_name(op), "rc",
         mu_classic_number(arena, op->rc), "rc_text", mu_pcmk_names_rc(op->rc), "interval",
-        op->key.interval_ms > 0 ? milliseconds(arena, op->key.interval_ms) : NULL, "last-rc-change",
+        op->key.interval_ms > 0 ? milliseconds_text(arena, op->key.interval_ms) : NULL,
+        "last-rc-change",
         has_timing && op->last_change_ms > 0 ? mu_classic_words_time(arena, op->last_change_ms)
                                              : NULL,
-        "exec-time", has_durations ? milliseconds(arena, op->exec_ms) : NULL, "queue-time",
-        has_durations ? milliseconds(arena, op->queue_ms) : NULL);
+        "exec-time", has_durations ? milliseconds_text(arena, op->exec_ms) : NULL, "queue-time",
+        has_durations ? milliseconds_text(arena, op->queue_ms) : NULL);
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, arena);
-    mu_text_buffer_add(&line, "(%" PRId32 ") %s%s", op->call_id, task_of(op),
+    mu_text_buffer_add(&line, "(%" PRId32 ") %s%s", op->call_id, op_task_name(op),
                        op->key.interval_ms > 0 || has_timing ? ":" : "");
     /* From the interval on, the text has the attributes of the XML. */
     for (const char *const *pair = &pairs[8]; pair[0]; pair += 2) {
@@ -74,7 +75,7 @@ operation_write(const struct mu_classic_writer *writer, const struct mu_status_o
     if (has_timing) {
         mu_text_buffer_add(&line, " rc=%" PRId32 " (%s)", op->rc, mu_pcmk_names_rc(op->rc));
     }
-    mu_classic_page_add(writer->page, line.data, "operation_history", pairs);
+    mu_classic_page_add_entry(writer->page, line.data, "operation_history", pairs);
 }
 
 static void
@@ -97,17 +98,17 @@ resource_write(const struct mu_classic_writer *writer, uint32_t node,
 
     if (!(writer->view.parts & MU_CLASSIC_OPERATIONS)) {
         if (failures) {
-            mu_classic_page_add(writer->page, line, "resource_history", pairs);
+            mu_classic_page_add_entry(writer->page, line, "resource_history", pairs);
         }
         return;
     }
-    mu_classic_page_open(writer->page, line, "resource_history", pairs);
+    mu_classic_page_open_list(writer->page, line, "resource_history", pairs);
     for (uint32_t i = 0; i < history->ops_count; i++) {
         if (is_op_shown(&history->ops[i])) {
             operation_write(writer, &history->ops[i]);
         }
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 /* Returns whether --resource admits the history of an item. */
@@ -117,9 +118,10 @@ is_resource_selected(const struct mu_classic_writer *writer, const struct mu_tre
     const struct mu_tree_item *parent = item->parent;
 
     if (parent && parent->kind == MU_RESOURCE_GROUP && !parent->parent) {
-        return mu_classic_filter_names(writer, item) || mu_classic_filter_names(writer, parent);
+        return mu_classic_filter_matches_item(writer, item) ||
+               mu_classic_filter_matches_item(writer, parent);
     }
-    return mu_classic_filter_is_related(writer, item);
+    return mu_classic_filter_shows_resource(writer, item);
 }
 
 static void
@@ -128,7 +130,7 @@ node_write(const struct mu_classic_writer *writer, uint32_t node)
     const struct mu_classic *classic = writer->classic;
     const struct mu_status_resource *const *histories = mu_classic_histories(classic, node);
 
-    mu_classic_nodes_open(writer, node);
+    mu_classic_nodes_open_sublist(writer, node);
     for (; *histories; histories++) {
         const struct mu_tree_item *item = mu_classic_find(classic, (*histories)->id);
 
@@ -136,7 +138,7 @@ node_write(const struct mu_classic_writer *writer, uint32_t node)
             resource_write(writer, node, *histories, item ? item->id : (*histories)->id);
         }
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 void
@@ -144,17 +146,17 @@ mu_classic_history_write(const struct mu_classic_writer *writer)
 {
     const struct mu_classic *classic = writer->classic;
 
-    mu_classic_page_section(writer->page,
-                            writer->view.parts & MU_CLASSIC_OPERATIONS ? "Operations"
-                                                                       : "Migration Summary",
-                            "node_history");
+    mu_classic_page_open_section(writer->page,
+                                 writer->view.parts & MU_CLASSIC_OPERATIONS ? "Operations"
+                                                                            : "Migration Summary",
+                                 "node_history");
     for (uint32_t i = 0; i < classic->online_count; i++) {
         if (mu_classic_filter_has_node(writer, classic->online[i])) {
-            mu_classic_page_show(writer->page);
+            mu_classic_page_flush_headings(writer->page);
             node_write(writer, classic->online[i]);
         }
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 /* Formats a duration as Pacemaker does: 25ms, 15.023s, 1m35.134s, 60s, 2h. A whole unit is still
@@ -186,20 +188,20 @@ duration_text(struct mu_arena *arena, int64_t ms)
 }
 
 static const char *
-key_of(struct mu_arena *arena, const struct mu_classic_failure *failure)
+op_key_text(struct mu_arena *arena, const struct mu_classic_failure *failure)
 {
     return mu_text_make(arena, "%s_%s_%" PRId64, failure->resource, failure->op->key.name,
                         failure->op->key.interval_ms);
 }
 
 static void
-detail_write(const struct mu_classic_failure *failure, const char *node,
-             struct mu_text_buffer *line)
+failure_write_technical(const struct mu_classic_failure *failure, const char *node,
+                        struct mu_text_buffer *line)
 {
     const struct mu_status_op *op = failure->op;
 
     mu_text_buffer_add(line, "%s on %s '%s' (%" PRId32 "): call=%" PRId32 ", status='%s'",
-                       key_of(line->arena, failure), node, mu_pcmk_names_rc(op->rc), op->rc,
+                       op_key_text(line->arena, failure), node, mu_pcmk_names_rc(op->rc), op->rc,
                        op->call_id, mu_pcmk_names_status(op->status));
     if (op->exit_reason && *op->exit_reason) {
         mu_text_buffer_add(line, ", exitreason='%s'", op->exit_reason);
@@ -215,8 +217,8 @@ detail_write(const struct mu_classic_failure *failure, const char *node,
 }
 
 static void
-sentence_write(const struct mu_classic_failure *failure, const char *node,
-               struct mu_text_buffer *line)
+failure_write_friendly(const struct mu_classic_failure *failure, const char *node,
+                       struct mu_text_buffer *line)
 {
     const struct mu_status_op *op = failure->op;
     const char *reason = op->exit_reason ? op->exit_reason : "";
@@ -225,7 +227,7 @@ sentence_write(const struct mu_classic_failure *failure, const char *node,
     if (op->key.interval_ms > 0) {
         mu_text_buffer_add(line, "%s-interval ", duration_text(line->arena, op->key.interval_ms));
     }
-    mu_text_buffer_add(line, "%s on %s ", task_of(op), node);
+    mu_text_buffer_add(line, "%s on %s ", op_task_name(op), node);
     if (op->status == MU_OP_STATUS_DONE) {
         mu_text_buffer_add(line, "returned '%s'%s%s%s", mu_pcmk_names_rc(op->rc),
                            *reason ? " (" : "", reason, *reason ? ")" : "");
@@ -252,16 +254,17 @@ failure_write(const struct mu_classic_writer *writer, const struct mu_classic_fa
     struct mu_text_buffer line;
 
     mu_text_buffer_init(&line, arena);
-    (writer->view.has_failure_details ? detail_write : sentence_write)(failure, node, &line);
-    mu_classic_page_add(
+    (writer->view.has_failure_details ? failure_write_technical
+                                      : failure_write_friendly)(failure, node, &line);
+    mu_classic_page_add_entry(
         writer->page, line.data, "failure",
         MU_XML_PAIRS(
-            "op_key", key_of(arena, failure), "node", node, "exitstatus", mu_pcmk_names_rc(op->rc),
-            "exitreason", op->exit_reason ? op->exit_reason : "none", "exitcode",
-            mu_classic_number(arena, op->rc), "call", mu_classic_number(arena, op->call_id),
-            "status", mu_pcmk_names_status(op->status), "last-rc-change",
-            has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL, "queued",
-            has_durations ? mu_classic_number(arena, op->queue_ms) : NULL, "exec",
+            "op_key", op_key_text(arena, failure), "node", node, "exitstatus",
+            mu_pcmk_names_rc(op->rc), "exitreason", op->exit_reason ? op->exit_reason : "none",
+            "exitcode", mu_classic_number(arena, op->rc), "call",
+            mu_classic_number(arena, op->call_id), "status", mu_pcmk_names_status(op->status),
+            "last-rc-change", has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL,
+            "queued", has_durations ? mu_classic_number(arena, op->queue_ms) : NULL, "exec",
             has_durations ? mu_classic_number(arena, op->exec_ms) : NULL, "interval",
             has_time ? mu_classic_number(arena, op->key.interval_ms) : NULL, "task",
             has_time ? op->key.name : NULL));
@@ -272,7 +275,7 @@ mu_classic_history_write_failures(const struct mu_classic_writer *writer)
 {
     const struct mu_classic *classic = writer->classic;
 
-    mu_classic_page_section(writer->page, "Failed Resource Actions", "failures");
+    mu_classic_page_open_section(writer->page, "Failed Resource Actions", "failures");
     for (size_t i = 0; i < classic->failures.count; i++) {
         const struct mu_classic_failure *failure = &classic->failures.items[i];
 
@@ -281,5 +284,5 @@ mu_classic_history_write_failures(const struct mu_classic_writer *writer)
             failure_write(writer, failure);
         }
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }

@@ -28,21 +28,21 @@ mu_classic_nodes_label(const struct mu_classic_writer *writer, uint32_t node)
 }
 
 void
-mu_classic_nodes_open(const struct mu_classic_writer *writer, uint32_t node)
+mu_classic_nodes_open_sublist(const struct mu_classic_writer *writer, uint32_t node)
 {
-    mu_classic_page_open(
+    mu_classic_page_open_list(
         writer->page, mu_text_make(writer->arena, "Node: %s", mu_classic_nodes_label(writer, node)),
         "node", MU_XML_PAIRS("name", mu_classic_node_name(writer->classic, node)));
 }
 
 static void
-element_write(const struct mu_classic_writer *writer, uint32_t node)
+node_xml_write(const struct mu_classic_writer *writer, uint32_t node)
 {
     const struct mu_classic *classic = writer->classic;
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
     const struct mu_plan_node *state = &classic->plan->nodes_before[node];
 
-    mu_classic_page_open(
+    mu_classic_page_open_list(
         writer->page, NULL, "node",
         MU_XML_PAIRS("name", one->name, "id", one->id ? one->id : one->name, "online",
                      mu_classic_bool_text(state->is_online), "standby",
@@ -61,15 +61,15 @@ element_write(const struct mu_classic_writer *writer, uint32_t node)
                      mu_classic_number(writer->arena, classic->tree.running_counts[node]), "type",
                      one->is_remote ? "remote" : "member", "id_as_resource",
                      classic->containers[node] ? classic->containers[node]->id : NULL));
-    mu_classic_page_show(writer->page);
+    mu_classic_page_flush_headings(writer->page);
     if (writer->view.is_by_node) {
         mu_classic_resources_write_node(writer, node);
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 static const char *
-kind_of(const struct mu_classic *classic, uint32_t node)
+node_type_prefix(const struct mu_classic *classic, uint32_t node)
 {
     return classic->containers[node]                          ? "Guest"
            : classic->snapshot->status->nodes[node].is_remote ? "Remote"
@@ -77,13 +77,13 @@ kind_of(const struct mu_classic *classic, uint32_t node)
 }
 
 static void
-line_write(const struct mu_classic_writer *writer, uint32_t node)
+node_text_write(const struct mu_classic_writer *writer, uint32_t node)
 {
     const struct mu_classic *classic = writer->classic;
     const char *health = mu_classic_health(classic, node);
     const char *features = writer->view.is_detailed ? mu_classic_feature_set(classic, node) : NULL;
     const char *line =
-        mu_text_make(writer->arena, "%sNode %s: %s%s%s%s", kind_of(classic, node),
+        mu_text_make(writer->arena, "%sNode %s: %s%s%s%s", node_type_prefix(classic, node),
                      mu_classic_nodes_label(writer, node), mu_classic_node_state(classic, node),
                      strcmp(health, "red") == 0      ? " (health is RED)"
                      : strcmp(health, "yellow") == 0 ? " (health is YELLOW)"
@@ -91,14 +91,14 @@ line_write(const struct mu_classic_writer *writer, uint32_t node)
                      features ? ", feature set " : "", features ? features : "");
 
     if (!writer->view.is_by_node) {
-        mu_classic_page_add(writer->page, line, NULL, NULL);
+        mu_classic_page_add_entry(writer->page, line, NULL, NULL);
         return;
     }
-    mu_classic_page_open(writer->page, line, NULL, NULL);
-    mu_classic_page_open(writer->page, "Resources", NULL, NULL);
+    mu_classic_page_open_list(writer->page, line, NULL, NULL);
+    mu_classic_page_open_list(writer->page, "Resources", NULL, NULL);
     mu_classic_resources_write_node(writer, node);
-    (void)mu_classic_page_close(writer->page);
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 /* Returns whether a node only appears in a list of nodes in the same state. */
@@ -113,7 +113,7 @@ is_listed_briefly(const struct mu_classic_writer *writer, uint32_t node)
 }
 
 static void
-list_write(const struct mu_classic_writer *writer, const char *kind, bool is_online)
+nodes_by_state_write(const struct mu_classic_writer *writer, const char *kind, bool is_online)
 {
     const struct mu_classic *classic = writer->classic;
     struct mu_text_buffer names;
@@ -121,13 +121,13 @@ list_write(const struct mu_classic_writer *writer, const char *kind, bool is_onl
     mu_text_buffer_init(&names, writer->arena);
     for (uint32_t i = 0; i < classic->snapshot->status->nodes_count; i++) {
         if (classic->plan->nodes_before[i].is_online == is_online &&
-            strcmp(kind_of(classic, i), kind) == 0 && mu_classic_filter_has_node(writer, i) &&
-            is_listed_briefly(writer, i)) {
+            strcmp(node_type_prefix(classic, i), kind) == 0 &&
+            mu_classic_filter_has_node(writer, i) && is_listed_briefly(writer, i)) {
             mu_text_buffer_add(&names, " %s", mu_classic_node_name(classic, i));
         }
     }
     if (names.length > 0) {
-        mu_classic_page_label(
+        mu_classic_page_add_labeled(
             writer->page,
             mu_text_make(writer->arena, "%s%s", kind, is_online ? "Online" : "OFFLINE"),
             mu_text_make(writer->arena, "[%s ]", names.data));
@@ -137,25 +137,25 @@ list_write(const struct mu_classic_writer *writer, const char *kind, bool is_onl
 void
 mu_classic_nodes_write(const struct mu_classic_writer *writer)
 {
-    mu_classic_page_section(writer->page, "Node List", "nodes");
+    mu_classic_page_open_section(writer->page, "Node List", "nodes");
     if (writer->is_xml) {
-        mu_classic_page_show(writer->page);
+        mu_classic_page_flush_headings(writer->page);
     }
     for (uint32_t i = 0; i < writer->classic->snapshot->status->nodes_count; i++) {
         if (!mu_classic_filter_has_node(writer, i)) {
             continue;
         }
-        mu_classic_page_show(writer->page);
+        mu_classic_page_flush_headings(writer->page);
         if (!is_listed_briefly(writer, i)) {
-            (writer->is_xml ? element_write : line_write)(writer, i);
+            (writer->is_xml ? node_xml_write : node_text_write)(writer, i);
         }
     }
-    list_write(writer, "", true);
-    list_write(writer, "", false);
-    list_write(writer, "Remote", true);
-    list_write(writer, "Remote", false);
-    list_write(writer, "Guest", true);
-    (void)mu_classic_page_close(writer->page);
+    nodes_by_state_write(writer, "", true);
+    nodes_by_state_write(writer, "", false);
+    nodes_by_state_write(writer, "Remote", true);
+    nodes_by_state_write(writer, "Remote", false);
+    nodes_by_state_write(writer, "Guest", true);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 static void
@@ -172,7 +172,7 @@ attribute_write(const struct mu_classic_writer *writer, uint32_t node, const cha
         remark = mu_text_make(writer->arena, "\t: Connectivity is degraded (Expected=%d)",
                               (int)expected);
     }
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         writer->page, mu_text_make(writer->arena, "%-32s\t: %-10s%s", name, value, remark),
         "attribute",
         MU_XML_PAIRS("name", name, "value", value, "expected",
@@ -184,7 +184,7 @@ mu_classic_nodes_write_attributes(const struct mu_classic_writer *writer)
 {
     const struct mu_classic *classic = writer->classic;
 
-    mu_classic_page_section(writer->page, "Node Attributes", "node_attributes");
+    mu_classic_page_open_section(writer->page, "Node Attributes", "node_attributes");
     for (uint32_t i = 0; i < classic->snapshot->status->nodes_count; i++) {
         const char *const *names;
         size_t count;
@@ -193,11 +193,11 @@ mu_classic_nodes_write_attributes(const struct mu_classic_writer *writer)
             continue;
         }
         names = mu_classic_facts_names(classic, i, &count);
-        mu_classic_nodes_open(writer, i);
+        mu_classic_nodes_open_sublist(writer, i);
         for (size_t j = 0; j < count; j++) {
             attribute_write(writer, i, names[j]);
         }
-        (void)mu_classic_page_close(writer->page);
+        (void)mu_classic_page_close_list(writer->page);
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }

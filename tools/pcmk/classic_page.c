@@ -33,8 +33,8 @@ line_begin(struct mu_classic_page *page, unsigned depth, const char *words)
 }
 
 void
-mu_classic_page_open(struct mu_classic_page *page, const char *heading, const char *tag,
-                     const char *const *pairs)
+mu_classic_page_open_list(struct mu_classic_page *page, const char *heading, const char *tag,
+                          const char *const *pairs)
 {
     mu_assert(page->depth < MU_CLASSIC_DEPTH_MAX);
     page->lists[page->depth].head =
@@ -44,21 +44,21 @@ mu_classic_page_open(struct mu_classic_page *page, const char *heading, const ch
 }
 
 void
-mu_classic_page_section(struct mu_classic_page *page, const char *heading, const char *tag)
+mu_classic_page_open_section(struct mu_classic_page *page, const char *heading, const char *tag)
 {
-    mu_classic_page_open(page, heading, tag, NULL);
+    mu_classic_page_open_list(page, heading, tag, NULL);
     page->lists[page->depth - 1].is_section = true;
 }
 
 void
-mu_classic_page_show(struct mu_classic_page *page)
+mu_classic_page_flush_headings(struct mu_classic_page *page)
 {
     for (; page->shown_count < page->depth; page->shown_count++) {
         const char *head = page->lists[page->shown_count].head;
 
         if (page->lists[page->shown_count].is_section) {
             if (page->has_section) {
-                mu_classic_page_note(page, "");
+                mu_classic_page_add_raw_line(page, "");
             }
             page->has_section = true;
         }
@@ -73,7 +73,7 @@ mu_classic_page_show(struct mu_classic_page *page)
 }
 
 bool
-mu_classic_page_close(struct mu_classic_page *page)
+mu_classic_page_close_list(struct mu_classic_page *page)
 {
     if (page->shown_count < page->depth--) {
         return false;
@@ -90,25 +90,25 @@ mu_classic_page_close(struct mu_classic_page *page)
 }
 
 void
-mu_classic_page_add(struct mu_classic_page *page, const char *line, const char *tag,
-                    const char *const *pairs)
+mu_classic_page_add_entry(struct mu_classic_page *page, const char *line, const char *tag,
+                          const char *const *pairs)
 {
     if (page->form == MU_CLASSIC_XML && tag) {
-        mu_classic_page_open(page, NULL, tag, pairs);
-        mu_classic_page_show(page);
-        (void)mu_classic_page_close(page);
+        mu_classic_page_open_list(page, NULL, tag, pairs);
+        mu_classic_page_flush_headings(page);
+        (void)mu_classic_page_close_list(page);
     } else if (page->form != MU_CLASSIC_XML && line) {
-        mu_classic_page_show(page);
+        mu_classic_page_flush_headings(page);
         line_begin(page, page->depth, line);
         mu_text_buffer_add(page->text, "\n");
     }
 }
 
 void
-mu_classic_page_content(struct mu_classic_page *page, const char *tag, const char *content)
+mu_classic_page_add_xml_text(struct mu_classic_page *page, const char *tag, const char *content)
 {
     if (page->form == MU_CLASSIC_XML && mu_text_is_id(tag)) {
-        mu_classic_page_show(page);
+        mu_classic_page_flush_headings(page);
         line_begin(page, page->depth, mu_text_make(page->text->arena, "<%s>", tag));
         mu_doc_write_value(content, page->text);
         mu_text_buffer_add(page->text, "</%s>\n", tag);
@@ -116,17 +116,17 @@ mu_classic_page_content(struct mu_classic_page *page, const char *tag, const cha
 }
 
 void
-mu_classic_page_label(struct mu_classic_page *page, const char *label, const char *line)
+mu_classic_page_add_labeled(struct mu_classic_page *page, const char *label, const char *line)
 {
-    mu_classic_page_add(page,
-                        page->form == MU_CLASSIC_FANCY
-                            ? mu_text_make(page->text->arena, "%s: %s", label, line)
-                            : line,
-                        NULL, NULL);
+    mu_classic_page_add_entry(page,
+                              page->form == MU_CLASSIC_FANCY
+                                  ? mu_text_make(page->text->arena, "%s: %s", label, line)
+                                  : line,
+                              NULL, NULL);
 }
 
 void
-mu_classic_page_note(struct mu_classic_page *page, const char *line)
+mu_classic_page_add_raw_line(struct mu_classic_page *page, const char *line)
 {
     if (page->form != MU_CLASSIC_XML) {
         mu_text_buffer_add(page->text, "%s\n", line);

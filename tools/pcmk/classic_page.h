@@ -37,29 +37,31 @@ struct mu_classic_page {
 };
 
 /* Opens a list. Without 'heading' it only indents its entries. */
-void mu_classic_page_open(struct mu_classic_page *page, const char *heading, const char *tag,
-                          const char *const *pairs);
+void mu_classic_page_open_list(struct mu_classic_page *page, const char *heading, const char *tag,
+                               const char *const *pairs);
 
 /* Opens a list that an empty line separates from the previous section. */
-void mu_classic_page_section(struct mu_classic_page *page, const char *heading, const char *tag);
+void mu_classic_page_open_section(struct mu_classic_page *page, const char *heading,
+                                  const char *tag);
 
 /* Writes the open lists even if they stay empty. */
-void mu_classic_page_show(struct mu_classic_page *page);
+void mu_classic_page_flush_headings(struct mu_classic_page *page);
 
 /* Closes the innermost list; returns whether it was written. */
-bool mu_classic_page_close(struct mu_classic_page *page);
+bool mu_classic_page_close_list(struct mu_classic_page *page);
 
 /* Adds an entry. A null 'line' or 'tag' leaves it out of that form. */
-void mu_classic_page_add(struct mu_classic_page *page, const char *line, const char *tag,
-                         const char *const *pairs);
+void mu_classic_page_add_entry(struct mu_classic_page *page, const char *line, const char *tag,
+                               const char *const *pairs);
 
 /* Adds <TAG>CONTENT</TAG> to XML. */
-void mu_classic_page_content(struct mu_classic_page *page, const char *tag, const char *content);
+void mu_classic_page_add_xml_text(struct mu_classic_page *page, const char *tag,
+                                  const char *content);
 
 /* Adds "LABEL: LINE" to text; plain text has no labels. */
-void mu_classic_page_label(struct mu_classic_page *page, const char *label, const char *line);
+void mu_classic_page_add_labeled(struct mu_classic_page *page, const char *label, const char *line);
 
 /* Appends a line to text as it is, outside the lists. */
-void mu_classic_page_note(struct mu_classic_page *page, const char *line);
+void mu_classic_page_add_raw_line(struct mu_classic_page *page, const char *line);
 
 #endif /* MU_TOOLS_PCMK_CLASSIC_PAGE_H */

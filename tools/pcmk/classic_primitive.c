@@ -26,7 +26,7 @@ is_monitoring(const struct mu_classic_writer *writer, const struct mu_tree_item 
 
 /* Returns the role, or the operation that is changing it. */
 static const char *
-state_of(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
+role_or_pending_label(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     const char *word = pending_op_label(writer, item);
 
@@ -71,7 +71,7 @@ mu_classic_primitive_line(const struct mu_classic_writer *writer, const struct m
     mu_text_buffer_init(&text, writer->arena);
     mu_text_buffer_add(&text, "%s\t(%s):\t%s %s%s", name, item->agent,
                        item->is_removed ? " ORPHANED" : "",
-                       item->is_failed ? "FAILED" : state_of(writer, item),
+                       item->is_failed ? "FAILED" : role_or_pending_label(writer, item),
                        item->is_failed && item->role == MU_ROLE_PROMOTED ? " Promoted" : "");
     if (node != MU_CONFIG_NONE) {
         mu_text_buffer_add(&text, " %s", mu_classic_node_name(classic, node));
@@ -93,15 +93,15 @@ mu_classic_primitive_line(const struct mu_classic_writer *writer, const struct m
 }
 
 static void
-element_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
+primitive_xml_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
     const struct mu_classic *classic = writer->classic;
 
-    mu_classic_page_open(
+    mu_classic_page_open_list(
         writer->page, NULL, "resource",
         MU_XML_PAIRS(
-            "id", item->id, "resource_agent", item->agent, "role", state_of(writer, item),
-            "target_role", item->wanted, "active",
+            "id", item->id, "resource_agent", item->agent, "role",
+            role_or_pending_label(writer, item), "target_role", item->wanted, "active",
             mu_classic_bool_text(mu_classic_is_active(item, false)), "orphaned",
             mu_classic_bool_text(item->is_removed), "blocked",
             mu_classic_bool_text(item->is_blocked), "managed",
@@ -111,17 +111,17 @@ element_write(const struct mu_classic_writer *writer, const struct mu_tree_item 
             is_monitoring(writer, item) ? "Monitoring" : NULL, "locked_to",
             item->locked_to == MU_CONFIG_NONE ? NULL
                                               : mu_classic_node_name(classic, item->locked_to)));
-    mu_classic_page_show(writer->page);
+    mu_classic_page_flush_headings(writer->page);
     for (uint32_t i = 0; i < item->nodes_count; i++) {
         const struct mu_status_node *node = &classic->snapshot->status->nodes[item->nodes[i]];
 
-        mu_classic_page_add(
+        mu_classic_page_add_entry(
             writer->page, NULL, "node",
             MU_XML_PAIRS(
                 "name", node->name, "id", node->id ? node->id : node->name, "cached",
                 mu_classic_bool_text(classic->plan->nodes_before[item->nodes[i]].is_online)));
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 static const char *
@@ -136,13 +136,13 @@ item_line(const struct mu_classic_writer *writer, const struct mu_tree_item *ite
 void
 mu_classic_primitive_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
 {
-    if (!mu_classic_filter_is_related(writer, item)) {
+    if (!mu_classic_filter_shows_resource(writer, item)) {
         return;
     }
     if (writer->is_xml) {
-        element_write(writer, item);
+        primitive_xml_write(writer, item);
     } else if (writer->view.has_implicit || !mu_classic_remote_container(writer->classic, item)) {
-        mu_classic_page_add(writer->page, item_line(writer, item), NULL, NULL);
+        mu_classic_page_add_entry(writer->page, item_line(writer, item), NULL, NULL);
     }
 }
 
@@ -158,8 +158,8 @@ mu_classic_resources_write_state(const struct mu_classic *classic, const struct 
 
 /* Writes the lines for 'count' primitives of one agent. */
 static void
-agent_write(const struct mu_classic_writer *writer, const struct mu_tree_item *const *items,
-            size_t count, bool has_totals)
+agent_counts_write(const struct mu_classic_writer *writer, const struct mu_tree_item *const *items,
+                   size_t count, bool has_totals)
 {
     uint32_t nodes_count = writer->classic->snapshot->status->nodes_count;
     unsigned *active = mu_arena_new(writer->arena, unsigned, (size_t)nodes_count + 1);
@@ -174,7 +174,7 @@ agent_write(const struct mu_classic_writer *writer, const struct mu_tree_item *c
     }
     for (uint32_t i = 0; i < nodes_count; i++) {
         if (active[i] > 0) {
-            mu_classic_page_add(
+            mu_classic_page_add_entry(
                 writer->page,
                 mu_text_make(
                     writer->arena, "%u%s\t(%s):\tActive %s", active[i], total, items[0]->agent,
@@ -183,7 +183,7 @@ agent_write(const struct mu_classic_writer *writer, const struct mu_tree_item *c
         }
     }
     if (!is_active && has_totals) {
-        mu_classic_page_add(
+        mu_classic_page_add_entry(
             writer->page, mu_text_make(writer->arena, "0%s\t(%s):\tActive", total, items[0]->agent),
             NULL, NULL);
     }
@@ -210,15 +210,16 @@ mu_classic_primitive_write_counts(const struct mu_classic_writer *writer,
 
         if (item->kind == MU_RESOURCE_PRIMITIVE &&
             (mu_classic_filter_has_id(writer, item->id) ||
-             (item->parent && mu_classic_filter_has_id(
-                                  writer, mu_classic_filter_id(writer->classic, item->parent))))) {
+             (item->parent &&
+              mu_classic_filter_has_id(
+                  writer, mu_classic_filter_base_id(writer->classic, item->parent))))) {
             sorted[kept++] = item;
         }
     }
     qsort((void *)sorted, kept, sizeof(const struct mu_tree_item *), agent_cmp);
     for (size_t begin = 0, end = 1; begin < kept; end++) {
         if (end == kept || agent_cmp(&sorted[begin], &sorted[end]) != 0) {
-            agent_write(writer, &sorted[begin], end - begin, has_totals);
+            agent_counts_write(writer, &sorted[begin], end - begin, has_totals);
             begin = end;
         }
     }

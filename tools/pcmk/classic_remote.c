@@ -15,7 +15,7 @@ mu_classic_remote_container(const struct mu_classic *classic, const struct mu_tr
 }
 
 static void
-bundle_arrange(struct mu_classic *classic, const struct mu_tree_item *bundle)
+bundle_replicas_build(struct mu_classic *classic, const struct mu_tree_item *bundle)
 {
     struct mu_classic_replica replica = {0};
 
@@ -85,7 +85,7 @@ mu_classic_remote_arrange(struct mu_classic *classic)
     }
     for (size_t i = 0; i < tree->items.count; i++) {
         if (tree->items.items[i]->kind == MU_RESOURCE_BUNDLE) {
-            bundle_arrange(classic, tree->items.items[i]);
+            bundle_replicas_build(classic, tree->items.items[i]);
         }
     }
 }

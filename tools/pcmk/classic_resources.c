@@ -29,7 +29,7 @@ children_of(const struct mu_tree_item *item)
 }
 
 static void
-group_open(const struct mu_classic_writer *writer, const struct mu_tree_item *group)
+group_heading_open(const struct mu_classic_writer *writer, const struct mu_tree_item *group)
 {
     const char *flags[] = {NULL, is_managed(group) ? NULL : "unmanaged",
                            is_disabled(group) ? "disabled" : NULL};
@@ -42,7 +42,7 @@ group_open(const struct mu_classic_writer *writer, const struct mu_tree_item *gr
         flags[0] = mu_text_make(writer->arena, "%zu member%s inactive", inactive,
                                 inactive == 1 ? "" : "s");
     }
-    mu_classic_page_open(
+    mu_classic_page_open_list(
         writer->page,
         mu_text_make(writer->arena, "Resource Group: %s%s", group->id,
                      mu_classic_words_flags(writer->arena, flags, 3)),
@@ -56,28 +56,28 @@ group_open(const struct mu_classic_writer *writer, const struct mu_tree_item *gr
 static void
 group_write(const struct mu_classic_writer *writer, const struct mu_tree_item *group)
 {
-    bool is_whole = mu_classic_filter_names(writer, group);
+    bool is_whole = mu_classic_filter_matches_item(writer, group);
 
-    group_open(writer, group);
+    group_heading_open(writer, group);
     if (writer->view.is_brief && !writer->is_xml) {
         mu_classic_primitive_write_counts(writer, children_of(group), group->children.count, true);
     } else {
         for (size_t i = 0; i < group->children.count; i++) {
             const struct mu_tree_item *member = group->children.items[i];
 
-            if ((writer->items.is_set && mu_classic_filter_names(writer, member)) ||
+            if ((writer->items.is_set && mu_classic_filter_matches_item(writer, member)) ||
                 (is_whole && (member->nodes_count > 0 || writer->view.has_inactive))) {
                 mu_classic_primitive_write(writer, member);
             }
         }
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 /* Returns the one node on which all of an instance is active and healthy, or
  * NONE: then the instance needs lines of its own. */
 static uint32_t
-healthy_node(const struct mu_classic *classic, const struct mu_tree_item *instance)
+healthy_instance_node(const struct mu_classic *classic, const struct mu_tree_item *instance)
 {
     bool is_group = instance->kind == MU_RESOURCE_GROUP;
     const struct mu_tree_item *const *parts = is_group ? children_of(instance) : &instance;
@@ -107,12 +107,12 @@ is_listed_separately(const struct mu_classic_writer *writer, const struct mu_tre
         return true;
     }
     return mu_classic_is_active(instance, false) &&
-           healthy_node(writer->classic, instance) == MU_CONFIG_NONE;
+           healthy_instance_node(writer->classic, instance) == MU_CONFIG_NONE;
 }
 
 /* Returns the clone, or its first instance if only that has a target-role. */
 static const struct mu_tree_item *
-target_holder(const struct mu_tree_item *clone)
+target_role_holder(const struct mu_tree_item *clone)
 {
     return clone->wanted || clone->children.count == 0 ? clone : clone->children.items[0];
 }
@@ -155,13 +155,13 @@ stopped_label(const struct mu_classic_writer *writer, const struct mu_tree_item 
     if (probe) {
         return mu_text_make(writer->arena, "Stopped (%s)", mu_pcmk_names_rc(probe->rc));
     }
-    return target_holder(clone)->target == MU_ROLE_STOPPED ? "Stopped (disabled)" : "Stopped";
+    return target_role_holder(clone)->target == MU_ROLE_STOPPED ? "Stopped (disabled)" : "Stopped";
 }
 
 /* Lists the nodes that have a label, one line for each label, in ascending
  * order. */
 static void
-labels_write(const struct mu_classic_writer *writer, const char **labels)
+nodes_by_label_write(const struct mu_classic_writer *writer, const char **labels)
 {
     uint32_t count = writer->classic->snapshot->status->nodes_count;
 
@@ -184,7 +184,7 @@ labels_write(const struct mu_classic_writer *writer, const char **labels)
                 labels[i] = NULL;
             }
         }
-        mu_classic_page_add(
+        mu_classic_page_add_entry(
             writer->page, mu_text_make(writer->arena, "%s: [%s ]", least, names.data), NULL, NULL);
     }
 }
@@ -192,21 +192,21 @@ labels_write(const struct mu_classic_writer *writer, const char **labels)
 static const char *
 role_label(const struct mu_tree_item *clone, const struct mu_tree_item *instance)
 {
-    return instance->role == MU_ROLE_PROMOTED                   ? "Promoted"
-           : !clone->is_promotable                              ? "Started"
-           : target_holder(clone)->target == MU_ROLE_UNPROMOTED ? "Unpromoted (target-role)"
-                                                                : "Unpromoted";
+    return instance->role == MU_ROLE_PROMOTED                        ? "Promoted"
+           : !clone->is_promotable                                   ? "Started"
+           : target_role_holder(clone)->target == MU_ROLE_UNPROMOTED ? "Unpromoted (target-role)"
+                                                                     : "Unpromoted";
 }
 
 static void
-clone_open(const struct mu_classic_writer *writer, const struct mu_tree_item *clone)
+clone_heading_open(const struct mu_classic_writer *writer, const struct mu_tree_item *clone)
 {
     const char *flags[] = {
         clone->is_promotable ? "promotable" : NULL, clone->is_unique ? "unique" : NULL,
         is_managed(clone) ? NULL : "unmanaged", is_disabled(clone) ? "disabled" : NULL};
 
     /* Only instances have failures in this format. */
-    mu_classic_page_open(
+    mu_classic_page_open_list(
         writer->page,
         mu_text_make(writer->arena, "Clone Set: %s [%s]%s", clone->id,
                      child_id(writer->classic, clone),
@@ -216,7 +216,7 @@ clone_open(const struct mu_classic_writer *writer, const struct mu_tree_item *cl
                      "unique", mu_classic_bool_text(clone->is_unique), "managed",
                      mu_classic_bool_text(is_managed(clone)), "disabled",
                      mu_classic_bool_text(is_disabled(clone)), "failed", "false", "failure_ignored",
-                     "false", "target_role", target_holder(clone)->wanted));
+                     "false", "target_role", target_role_holder(clone)->wanted));
 }
 
 static void
@@ -224,38 +224,38 @@ clone_write(const struct mu_classic_writer *writer, const struct mu_tree_item *c
 {
     uint32_t nodes_count = writer->classic->snapshot->status->nodes_count;
     const char **labels = mu_arena_new(writer->arena, const char *, (size_t)nodes_count + 1);
-    bool is_whole = mu_classic_filter_names(writer, clone);
+    bool is_whole = mu_classic_filter_matches_item(writer, clone);
     struct mu_classic_writer unfiltered = *writer;
     int64_t listed = 0;
 
     unfiltered.items = (struct mu_classic_filter){0};
-    clone_open(writer, clone);
+    clone_heading_open(writer, clone);
     for (size_t i = 0; i < clone->children.count; i++) {
         const struct mu_tree_item *instance = clone->children.items[i];
 
-        if (mu_classic_filter_is_elsewhere(writer, instance) ||
-            (!is_whole && !mu_classic_filter_is_within(writer, instance))) {
+        if (mu_classic_filter_hides_by_node(writer, instance) ||
+            (!is_whole && !mu_classic_filter_matches_subtree(writer, instance))) {
             continue;
         }
         if (is_listed_separately(writer, instance)) {
-            mu_classic_page_show(writer->page);
+            mu_classic_page_flush_headings(writer->page);
             (instance->kind == MU_RESOURCE_GROUP ? group_write : mu_classic_primitive_write)(
                 &unfiltered, instance);
         } else if (mu_classic_is_active(instance, false)) {
-            labels[healthy_node(writer->classic, instance)] = role_label(clone, instance);
+            labels[healthy_instance_node(writer->classic, instance)] = role_label(clone, instance);
             listed++;
         }
     }
-    labels_write(writer, labels);
+    nodes_by_label_write(writer, labels);
     if (writer->view.has_inactive && !writer->is_xml && !writer->view.is_detailed) {
         for (uint32_t i = 0; !clone->is_unique && clone->copies_max > listed && i < nodes_count;
              i++) {
             labels[i] = stopped_label(writer, clone, i);
         }
-        labels_write(writer, labels);
-        mu_classic_page_show(writer->page);
+        nodes_by_label_write(writer, labels);
+        mu_classic_page_flush_headings(writer->page);
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 /* The one line that stands for all parts of a replica. */
@@ -277,31 +277,33 @@ static void
 replica_write(const struct mu_classic_writer *writer, const struct mu_classic_replica *replica,
               bool is_one_of_many)
 {
-    bool is_whole = mu_classic_filter_names(writer, replica->bundle);
+    bool is_whole = mu_classic_filter_matches_item(writer, replica->bundle);
     struct mu_classic_writer inner = *writer;
     const struct mu_tree_item *parts[MU_CLASSIC_PARTS_COUNT];
     size_t count = 0;
 
     for (size_t i = 0; i < MU_CLASSIC_PARTS_COUNT; i++) {
-        if (replica->parts[i] && (is_whole || mu_classic_filter_names(writer, replica->parts[i]))) {
+        if (replica->parts[i] &&
+            (is_whole || mu_classic_filter_matches_item(writer, replica->parts[i]))) {
             parts[count++] = replica->parts[i];
         }
     }
     if (is_whole && !writer->is_xml && !writer->view.has_implicit) {
-        mu_classic_page_add(writer->page, replica_line(writer, replica), NULL, NULL);
+        mu_classic_page_add_entry(writer->page, replica_line(writer, replica), NULL, NULL);
         return;
     }
     if (is_one_of_many && (count > 0 || writer->view.has_implicit)) {
-        mu_classic_page_add(
+        mu_classic_page_add_entry(
             writer->page, mu_text_make(writer->arena, "Replica[%u]", replica->number), NULL, NULL);
     }
     inner.view.has_implicit = true;
-    mu_classic_page_open(writer->page, NULL, "replica",
-                         MU_XML_PAIRS("id", mu_classic_number(writer->arena, replica->number)));
+    mu_classic_page_open_list(
+        writer->page, NULL, "replica",
+        MU_XML_PAIRS("id", mu_classic_number(writer->arena, replica->number)));
     for (size_t i = 0; i < count; i++) {
         mu_classic_primitive_write(&inner, parts[i]);
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 static void
@@ -313,24 +315,24 @@ bundle_write(const struct mu_classic_writer *writer, const struct mu_tree_item *
     const char *image = bundle->image ? bundle->image : "";
     bool is_unique = bundle->replicas_per_host > 1;
 
-    mu_classic_page_open(writer->page,
-                         mu_text_make(writer->arena, "Container bundle%s: %s [%s]%s%s",
-                                      bundle->replicas > 1 ? " set" : "", item->id, image,
-                                      is_unique ? " (unique)" : "",
-                                      is_managed(item) ? "" : " (unmanaged)"),
-                         "bundle",
-                         MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image,
-                                      "unique", mu_classic_bool_text(is_unique), "managed",
-                                      mu_classic_bool_text(is_managed(item)), "failed", "false"));
+    mu_classic_page_open_list(
+        writer->page,
+        mu_text_make(writer->arena, "Container bundle%s: %s [%s]%s%s",
+                     bundle->replicas > 1 ? " set" : "", item->id, image,
+                     is_unique ? " (unique)" : "", is_managed(item) ? "" : " (unmanaged)"),
+        "bundle",
+        MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image, "unique",
+                     mu_classic_bool_text(is_unique), "managed",
+                     mu_classic_bool_text(is_managed(item)), "failed", "false"));
     for (size_t i = 0; i < classic->replicas.count; i++) {
         const struct mu_classic_replica *replica = &classic->replicas.items[i];
 
         if (replica->bundle == item &&
-            !mu_classic_filter_is_elsewhere(writer, replica->parts[MU_CLASSIC_CONTAINER])) {
+            !mu_classic_filter_hides_by_node(writer, replica->parts[MU_CLASSIC_CONTAINER])) {
             replica_write(writer, replica, bundle->replicas > 1);
         }
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 static void
@@ -344,7 +346,7 @@ item_write(const struct mu_classic_writer *writer, const struct mu_tree_item *it
         [MU_RESOURCE_BUNDLE] = bundle_write,
     };
 
-    if (mu_classic_filter_is_related(writer, item)) {
+    if (mu_classic_filter_shows_resource(writer, item)) {
         writers[item->kind](writer, item);
     }
 }
@@ -362,7 +364,7 @@ is_listed(const struct mu_classic_writer *writer, const struct mu_tree_item *ite
     if (writer->view.is_brief && !writer->is_xml && item->kind == MU_RESOURCE_PRIMITIVE) {
         return false;
     }
-    return mu_classic_is_active(item, false) ? !mu_classic_filter_is_elsewhere(writer, item)
+    return mu_classic_is_active(item, false) ? !mu_classic_filter_hides_by_node(writer, item)
                                              : writer->view.has_inactive;
 }
 
@@ -375,7 +377,7 @@ list_write(const struct mu_classic_writer *writer)
     size_t length;
 
     if (!writer->is_xml) {
-        mu_classic_page_show(writer->page);
+        mu_classic_page_flush_headings(writer->page);
     }
     length = writer->page->text->length;
     if (view->is_brief && !view->is_by_node && !writer->is_xml) {
@@ -385,18 +387,18 @@ list_write(const struct mu_classic_writer *writer)
     }
     for (size_t i = 0; i < tree->items.count; i++) {
         if (is_listed(writer, tree->items.items[i])) {
-            mu_classic_page_show(writer->page);
+            mu_classic_page_flush_headings(writer->page);
             item_write(writer, tree->items.items[i]);
         }
     }
     if (writer->page->text->length > length) {
         return true;
     }
-    mu_classic_page_add(writer->page,
-                        view->is_by_node     ? "No inactive resources"
-                        : view->has_inactive ? "No resources"
-                                             : "No active resources",
-                        NULL, NULL);
+    mu_classic_page_add_entry(writer->page,
+                              view->is_by_node     ? "No inactive resources"
+                              : view->has_inactive ? "No resources"
+                                                   : "No active resources",
+                              NULL, NULL);
     return false;
 }
 
@@ -409,13 +411,13 @@ mu_classic_resources_write_section(const struct mu_classic_writer *writer)
     if (view->is_by_node && !view->has_inactive) {
         return;
     }
-    mu_classic_page_section(writer->page,
-                            view->is_by_node     ? "Inactive Resources"
-                            : view->has_inactive ? "Full List of Resources"
-                                                 : "Active Resources",
-                            "resources");
+    mu_classic_page_open_section(writer->page,
+                                 view->is_by_node     ? "Inactive Resources"
+                                 : view->has_inactive ? "Full List of Resources"
+                                                      : "Active Resources",
+                                 "resources");
     writer->page->has_section = list_write(writer) || had_section;
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 void
@@ -492,7 +494,7 @@ mu_classic_resources_write_node(const struct mu_classic_writer *writer, uint32_t
         mu_classic_primitive_write_counts(&inner, items, count, false);
         return;
     }
-    mu_classic_page_show(writer->page);
+    mu_classic_page_flush_headings(writer->page);
     for (size_t i = 0; i < count; i++) {
         mu_classic_primitive_write(&inner, items[i]);
     }

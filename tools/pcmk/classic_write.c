@@ -49,13 +49,13 @@ dc_write(const struct mu_classic_writer *writer)
     const struct mu_status_node *node;
 
     if (snapshot->coordinator == MU_CONFIG_NONE) {
-        mu_classic_page_add(writer->page, "Current DC: NONE", "current_dc",
-                            MU_XML_PAIRS("present", "false"));
+        mu_classic_page_add_entry(writer->page, "Current DC: NONE", "current_dc",
+                                  MU_XML_PAIRS("present", "false"));
         return;
     }
     node = &snapshot->status->nodes[snapshot->coordinator];
     version = !version && classic->origin.is_live ? "muster-" PACKAGE_VERSION : version;
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         writer->page,
         mu_text_make(writer->arena, "Current DC: %s (version %s) - %spartition %s quorum",
                      mu_classic_nodes_label(writer, snapshot->coordinator),
@@ -77,16 +77,17 @@ times_write(const struct mu_classic_writer *writer)
                               ? mu_classic_words_time(writer->arena, origin->changed_ms)
                               : or_empty(origin->changed);
 
-    mu_classic_page_add(writer->page, mu_text_make(writer->arena, "Last updated: %s", now),
-                        "last_update", MU_XML_PAIRS("time", now));
-    mu_classic_page_add(writer->page,
-                        mu_text_make(writer->arena, "Last change:  %s%s%s%s%s%s%s", changed,
-                                     origin->user ? " by " : "", or_empty(origin->user),
-                                     origin->client ? " via " : "", or_empty(origin->client),
-                                     origin->node ? " on " : "", or_empty(origin->node)),
-                        "last_change",
-                        MU_XML_PAIRS("time", changed, "user", or_empty(origin->user), "client",
-                                     or_empty(origin->client), "origin", or_empty(origin->node)));
+    mu_classic_page_add_entry(writer->page, mu_text_make(writer->arena, "Last updated: %s", now),
+                              "last_update", MU_XML_PAIRS("time", now));
+    mu_classic_page_add_entry(writer->page,
+                              mu_text_make(writer->arena, "Last change:  %s%s%s%s%s%s%s", changed,
+                                           origin->user ? " by " : "", or_empty(origin->user),
+                                           origin->client ? " via " : "", or_empty(origin->client),
+                                           origin->node ? " on " : "", or_empty(origin->node)),
+                              "last_change",
+                              MU_XML_PAIRS("time", changed, "user", or_empty(origin->user),
+                                           "client", or_empty(origin->client), "origin",
+                                           or_empty(origin->node)));
 }
 
 static void
@@ -103,17 +104,17 @@ counts_write(const struct mu_classic_writer *writer)
             ? mu_text_make(arena, "%s BLOCKED from further action due to failure", blocked)
             : NULL};
 
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         writer->page, mu_text_make(arena, "%u node%s configured", nodes, nodes == 1 ? "" : "s"),
         "nodes_configured", MU_XML_PAIRS("number", mu_classic_number(arena, nodes)));
-    mu_classic_page_add(writer->page,
-                        mu_text_make(arena, "%" PRIu32 " resource instance%s configured%s",
-                                     classic->instances_count,
-                                     classic->instances_count == 1 ? "" : "s",
-                                     mu_classic_words_flags(arena, flags, 2)),
-                        "resources_configured",
-                        MU_XML_PAIRS("number", mu_classic_number(arena, classic->instances_count),
-                                     "disabled", disabled, "blocked", blocked));
+    mu_classic_page_add_entry(
+        writer->page,
+        mu_text_make(arena, "%" PRIu32 " resource instance%s configured%s",
+                     classic->instances_count, classic->instances_count == 1 ? "" : "s",
+                     mu_classic_words_flags(arena, flags, 2)),
+        "resources_configured",
+        MU_XML_PAIRS("number", mu_classic_number(arena, classic->instances_count), "disabled",
+                     disabled, "blocked", blocked));
 }
 
 static void
@@ -127,14 +128,14 @@ options_write(const struct mu_classic_writer *writer)
         [MU_QUORUM_FENCE] = "Suicide"};
     const struct mu_config_options *options = &writer->classic->snapshot->config->options;
 
-    mu_classic_page_add(writer->page,
-                        options->fencing_enabled ? "STONITH of failed nodes enabled"
-                                                 : "STONITH of failed nodes disabled",
-                        NULL, NULL);
-    mu_classic_page_add(
+    mu_classic_page_add_entry(writer->page,
+                              options->fencing_enabled ? "STONITH of failed nodes enabled"
+                                                       : "STONITH of failed nodes disabled",
+                              NULL, NULL);
+    mu_classic_page_add_entry(
         writer->page, options->symmetric_cluster ? "Cluster is symmetric" : "Cluster is asymmetric",
         NULL, NULL);
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         writer->page,
         mu_text_make(writer->arena, "No quorum policy: %s", policies[options->quorum_policy]),
         "cluster_options",
@@ -157,12 +158,13 @@ mu_classic_write_maintenance(const struct mu_classic *classic, struct mu_classic
     const struct mu_config_options *options = &classic->snapshot->config->options;
 
     if (options->maintenance_mode) {
-        mu_classic_page_note(page, "\n              *** Resource management is DISABLED ***\n"
-                                   "  The cluster will not attempt to start, stop or "
-                                   "recover services");
+        mu_classic_page_add_raw_line(page,
+                                     "\n              *** Resource management is DISABLED ***\n"
+                                     "  The cluster will not attempt to start, stop or "
+                                     "recover services");
     } else if (options->stop_all_resources) {
-        mu_classic_page_note(page, "\n    *** Resource management is DISABLED ***\n"
-                                   "  The cluster will keep all resources stopped");
+        mu_classic_page_add_raw_line(page, "\n    *** Resource management is DISABLED ***\n"
+                                           "  The cluster will keep all resources stopped");
     }
     page->has_section |= options->maintenance_mode || options->stop_all_resources;
 }
@@ -174,10 +176,10 @@ summary_write(const struct mu_classic_writer *writer)
     const char *stack = mu_classic_property(classic, "cluster-infrastructure");
 
     stack = stack ? stack : classic->origin.is_live ? "corosync" : "unknown";
-    mu_classic_page_section(writer->page, "Cluster Summary", "summary");
+    mu_classic_page_open_section(writer->page, "Cluster Summary", "summary");
     if (has_section(writer, MU_CLASSIC_STACK)) {
-        mu_classic_page_add(writer->page, mu_text_make(writer->arena, "Stack: %s", stack), "stack",
-                            MU_XML_PAIRS("type", stack));
+        mu_classic_page_add_entry(writer->page, mu_text_make(writer->arena, "Stack: %s", stack),
+                                  "stack", MU_XML_PAIRS("type", stack));
     }
     if (has_section(writer, MU_CLASSIC_DC)) {
         dc_write(writer);
@@ -191,7 +193,7 @@ summary_write(const struct mu_classic_writer *writer)
     if (has_section(writer, MU_CLASSIC_OPTIONS)) {
         options_write(writer);
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
     if (has_section(writer, MU_CLASSIC_MAINTENANCE)) {
         mu_classic_write_maintenance(classic, writer->page);
     }
@@ -213,7 +215,7 @@ fence_write(const struct mu_classic_writer *writer, const json_t *fence, bool is
     if (!target || !action) {
         return;
     }
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         writer->page,
         mu_text_make(writer->arena, "%s%s of %s%s%s for musterd@%s%s %s%s%s",
                      mu_names_is_among(action, "on off") ? "turning " : "", action, target,
@@ -238,29 +240,29 @@ fences_write(const struct mu_classic_writer *writer, const char *state)
             fence_write(writer, fence, state != NULL);
         }
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 static void
 fencing_write(const struct mu_classic_writer *writer)
 {
     if (writer->is_xml) {
-        mu_classic_page_open(writer->page, NULL, "fence_history", MU_XML_PAIRS("status", "0"));
-        mu_classic_page_show(writer->page);
+        mu_classic_page_open_list(writer->page, NULL, "fence_history", MU_XML_PAIRS("status", "0"));
+        mu_classic_page_flush_headings(writer->page);
         fences_write(writer, NULL);
         return;
     }
     if (has_section(writer, MU_CLASSIC_FENCING_DONE)) {
-        mu_classic_page_section(writer->page, "Fencing History", NULL);
+        mu_classic_page_open_section(writer->page, "Fencing History", NULL);
         fences_write(writer, NULL);
         return;
     }
     if (has_section(writer, MU_CLASSIC_FENCING_FAILED)) {
-        mu_classic_page_section(writer->page, "Failed Fencing Actions", NULL);
+        mu_classic_page_open_section(writer->page, "Failed Fencing Actions", NULL);
         fences_write(writer, "failed");
     }
     if (has_section(writer, MU_CLASSIC_FENCING_PENDING)) {
-        mu_classic_page_section(writer->page, "Pending Fencing Actions", NULL);
+        mu_classic_page_open_section(writer->page, "Pending Fencing Actions", NULL);
         fences_write(writer, "pending");
     }
 }
@@ -273,7 +275,7 @@ ticket_write(const struct mu_classic_writer *writer, const struct mu_status_tick
                            ? NULL
                            : mu_classic_words_time(writer->arena, ticket->last_granted_s * 1000);
 
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         writer->page,
         mu_text_make(writer->arena, "%s: %s%s%s", ticket->id, state,
                      ticket->is_standby ? " [standby]" : "",
@@ -302,14 +304,14 @@ tickets_write(const struct mu_classic_writer *writer)
         count += mu_index_add(&places, ids[count].name, i);
     }
     mu_pcmk_hash_order(writer->arena, ids, count);
-    mu_classic_page_section(writer->page, "Tickets", "tickets");
+    mu_classic_page_open_section(writer->page, "Tickets", "tickets");
     for (size_t i = 0; i < count; i++) {
         const struct mu_status_ticket revoked = {.id = ids[i].name, .last_granted_s = -1};
         uint32_t place = mu_index_find(&places, ids[i].name);
 
         ticket_write(writer, place < status->tickets_count ? &status->tickets[place] : &revoked);
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 static void
@@ -319,7 +321,7 @@ bans_write(const struct mu_classic_writer *writer)
     const struct mu_config *config = writer->classic->snapshot->config;
     const char *prefix = or_empty(writer->view.ban_prefix);
 
-    mu_classic_page_section(writer->page, "Negative Location Constraints", "bans");
+    mu_classic_page_open_section(writer->page, "Negative Location Constraints", "bans");
     for (uint32_t i = 0; i < plan->bans_count; i++) {
         const struct mu_plan_ban *ban = &plan->bans[i];
         const char *resource = config->resources[ban->resource].id;
@@ -330,7 +332,7 @@ bans_write(const struct mu_classic_writer *writer)
               mu_classic_filter_has_id(writer, top))) {
             continue;
         }
-        mu_classic_page_add(
+        mu_classic_page_add_entry(
             writer->page,
             mu_text_make(writer->arena, "%s\tprevents %s from running %son %s", ban->id, resource,
                          ban->is_promoted_only ? "in Promoted role " : "",
@@ -342,7 +344,7 @@ bans_write(const struct mu_classic_writer *writer)
                          mu_classic_bool_text(ban->is_promoted_only), "master_only",
                          mu_classic_bool_text(ban->is_promoted_only)));
     }
-    (void)mu_classic_page_close(writer->page);
+    (void)mu_classic_page_close_list(writer->page);
 }
 
 void
@@ -377,8 +379,8 @@ mu_classic_write(const struct mu_classic *classic, const struct mu_classic_view 
 
 /* The lack of a DC is shown whatever sections were chosen. */
 static void
-monitor_write(const struct mu_classic *classic, const struct mu_classic_view *view,
-              struct mu_classic_page *page)
+crm_mon_page_write(const struct mu_classic *classic, const struct mu_classic_view *view,
+                   struct mu_classic_page *page)
 {
     struct mu_classic_view shown = *view;
 
@@ -396,7 +398,7 @@ mu_classic_text_write(const struct mu_classic *classic, const struct mu_classic_
         mu_text_buffer_add(text, "Status of pacemakerd: 'Pacemaker is running' (last updated %s)\n",
                            mu_classic_words_time(classic->arena, classic->origin.now_ms));
     }
-    monitor_write(classic, view, &page);
+    crm_mon_page_write(classic, view, &page);
 }
 
 void
@@ -409,24 +411,25 @@ mu_classic_xml_write(const struct mu_classic *classic, const struct mu_classic_v
     shown.has_inactive = true;
     shown.has_timing = true;
     if (view->is_legacy_xml) {
-        mu_classic_page_open(&page, NULL, "crm_mon", MU_XML_PAIRS("version", "2.1.5"));
+        mu_classic_page_open_list(&page, NULL, "crm_mon", MU_XML_PAIRS("version", "2.1.5"));
     } else {
-        mu_classic_page_open(&page, NULL, "pacemaker-result",
-                             MU_XML_PAIRS("api-version", "2.25", "request",
-                                          view->request ? view->request : "crm_mon"));
+        mu_classic_page_open_list(&page, NULL, "pacemaker-result",
+                                  MU_XML_PAIRS("api-version", "2.25", "request",
+                                               view->request ? view->request : "crm_mon"));
     }
-    mu_classic_page_show(&page);
+    mu_classic_page_flush_headings(&page);
     if (classic->origin.is_live) {
-        mu_classic_page_add(
+        mu_classic_page_add_entry(
             &page, NULL, "pacemakerd",
             MU_XML_PAIRS("sys_from", "pacemakerd", "state", "running", "last_updated",
                          mu_classic_words_utc(classic->arena, classic->origin.now_ms)));
     }
-    monitor_write(classic, &shown, &page);
+    crm_mon_page_write(classic, &shown, &page);
     if (!view->is_legacy_xml) {
-        mu_classic_page_add(&page, NULL, "status", MU_XML_PAIRS("code", "0", "message", "OK"));
+        mu_classic_page_add_entry(&page, NULL, "status",
+                                  MU_XML_PAIRS("code", "0", "message", "OK"));
     }
-    (void)mu_classic_page_close(&page);
+    (void)mu_classic_page_close_list(&page);
 }
 
 int

@@ -34,30 +34,31 @@ bool mu_classic_filter_has_id(const struct mu_classic_writer *writer, const char
 
 /* Returns whether --resource names the item, with or without its instance number.
  */
-bool mu_classic_filter_names(const struct mu_classic_writer *writer,
-                             const struct mu_tree_item *item);
+bool mu_classic_filter_matches_item(const struct mu_classic_writer *writer,
+                                    const struct mu_tree_item *item);
 
 /* Returns whether --resource names the item or anything in it. */
-bool mu_classic_filter_is_within(const struct mu_classic_writer *writer,
-                                 const struct mu_tree_item *item);
+bool mu_classic_filter_matches_subtree(const struct mu_classic_writer *writer,
+                                       const struct mu_tree_item *item);
 
 /* Returns whether --resource admits the item, counting its outermost parent too.
  */
-bool mu_classic_filter_is_related(const struct mu_classic_writer *writer,
-                                  const struct mu_tree_item *item);
+bool mu_classic_filter_shows_resource(const struct mu_classic_writer *writer,
+                                      const struct mu_tree_item *item);
 
 /* Returns whether the item is active, and only on nodes that --node excludes. */
-bool mu_classic_filter_is_elsewhere(const struct mu_classic_writer *writer,
-                                    const struct mu_tree_item *item);
+bool mu_classic_filter_hides_by_node(const struct mu_classic_writer *writer,
+                                     const struct mu_tree_item *item);
 
 /* Returns the id of an item without the number of an anonymous instance. */
-const char *mu_classic_filter_id(const struct mu_classic *classic, const struct mu_tree_item *item);
+const char *mu_classic_filter_base_id(const struct mu_classic *classic,
+                                      const struct mu_tree_item *item);
 
 /* Returns the name of a node; with details, its host and id follow. */
 const char *mu_classic_nodes_label(const struct mu_classic_writer *writer, uint32_t node);
 
 /* Opens the list of what belongs to one node. */
-void mu_classic_nodes_open(const struct mu_classic_writer *writer, uint32_t node);
+void mu_classic_nodes_open_sublist(const struct mu_classic_writer *writer, uint32_t node);
 
 /* The sections. */
 void mu_classic_nodes_write(const struct mu_classic_writer *writer);

@@ -30,7 +30,7 @@ struct page {
 
 /* A constraint that names a part of a clone applies to the clone. */
 static uint32_t
-subject_of(const struct mu_config *config, uint32_t index)
+resource_or_its_clone(const struct mu_config *config, uint32_t index)
 {
     uint32_t top = mu_config_outermost(config, index);
 
@@ -67,28 +67,28 @@ comes_before(const struct mu_pcmk_context *ctx, uint32_t a, uint32_t b)
 }
 
 static uint32_t
-partner_of(const struct mu_pcmk_colocation *pair, bool of_dependents)
+colocation_other_resource(const struct mu_pcmk_colocation *pair, bool of_dependents)
 {
     return of_dependents ? pair->dependent : pair->primary;
 }
 
 static void
-pair_add(struct collector *collector, struct mu_pcmk_colocation pair)
+colocation_add(struct collector *collector, struct mu_pcmk_colocation pair)
 {
     const struct mu_pcmk_context *ctx = collector->ctx;
     bool of_dependents = collector->of_dependents;
     size_t at = collector->found.all.count;
     struct mu_pcmk_colocation *items;
 
-    pair.dependent = subject_of(ctx->config, pair.dependent);
-    pair.primary = subject_of(ctx->config, pair.primary);
-    if (pair.score == 0 || partner_of(&pair, !of_dependents) != collector->index) {
+    pair.dependent = resource_or_its_clone(ctx->config, pair.dependent);
+    pair.primary = resource_or_its_clone(ctx->config, pair.primary);
+    if (pair.score == 0 || colocation_other_resource(&pair, !of_dependents) != collector->index) {
         return;
     }
     (void)mu_vec_add(ctx->arena, &collector->found.all);
     items = collector->found.all.items;
-    for (; at > 0 && comes_before(ctx, partner_of(&pair, of_dependents),
-                                  partner_of(&items[at - 1], of_dependents));
+    for (; at > 0 && comes_before(ctx, colocation_other_resource(&pair, of_dependents),
+                                  colocation_other_resource(&items[at - 1], of_dependents));
          at--) {
         items[at] = items[at - 1];
     }
@@ -97,17 +97,17 @@ pair_add(struct collector *collector, struct mu_pcmk_colocation pair)
 
 /* Members follow their predecessor, or avoid all before them. */
 static void
-set_add(struct collector *collector, const struct mu_config_set *set, int32_t score)
+set_colocations_add(struct collector *collector, const struct mu_config_set *set, int32_t score)
 {
     score = set->has_score ? set->score : score;
     for (uint32_t i = 1; i < set->resources_count && set->is_sequential; i++) {
         bool is_reversed = set->is_listed && score > 0;
 
         for (uint32_t j = score > 0 ? i - 1 : 0; j < i; j++) {
-            pair_add(collector,
-                     (struct mu_pcmk_colocation){set->id, set->resources[is_reversed ? j : i],
-                                                 set->resources[is_reversed ? i : j], set->role,
-                                                 set->role, score, NULL});
+            colocation_add(collector,
+                           (struct mu_pcmk_colocation){set->id, set->resources[is_reversed ? j : i],
+                                                       set->resources[is_reversed ? i : j],
+                                                       set->role, set->role, score, NULL});
         }
     }
 }
@@ -115,8 +115,8 @@ set_add(struct collector *collector, const struct mu_config_set *set, int32_t sc
 /* A sequential set is linked by its first member as the dependent, and by its
  * last as the primary. */
 static void
-sets_link(struct collector *collector, const struct mu_config_colocation *one,
-          const struct mu_config_set *dependents)
+inter_set_colocations_add(struct collector *collector, const struct mu_config_colocation *one,
+                          const struct mu_config_set *dependents)
 {
     const struct mu_config_set *primaries = dependents + 1;
 
@@ -124,9 +124,10 @@ sets_link(struct collector *collector, const struct mu_config_colocation *one,
         for (uint32_t j = 0; j < primaries->resources_count; j++) {
             if ((!dependents->is_sequential || i == 0) &&
                 (!primaries->is_sequential || j + 1 == primaries->resources_count)) {
-                pair_add(collector, (struct mu_pcmk_colocation){
-                                        one->id, dependents->resources[i], primaries->resources[j],
-                                        dependents->role, primaries->role, one->score, NULL});
+                colocation_add(collector,
+                               (struct mu_pcmk_colocation){
+                                   one->id, dependents->resources[i], primaries->resources[j],
+                                   dependents->role, primaries->role, one->score, NULL});
             }
         }
     }
@@ -142,14 +143,15 @@ mu_pcmk_constraints_colocations(const struct mu_pcmk_context *ctx, uint32_t inde
         const struct mu_config_colocation *one = &ctx->config->colocations[i];
 
         if (one->dependent != MU_CONFIG_NONE && one->primary != MU_CONFIG_NONE) {
-            pair_add(&collector, (struct mu_pcmk_colocation){one->id, one->dependent, one->primary,
-                                                             one->dependent_role, one->primary_role,
-                                                             one->score, one->node_attribute});
+            colocation_add(&collector,
+                           (struct mu_pcmk_colocation){one->id, one->dependent, one->primary,
+                                                       one->dependent_role, one->primary_role,
+                                                       one->score, one->node_attribute});
         }
         for (uint32_t j = 0; j < one->sets_count; j++) {
-            set_add(&collector, &one->sets[j], one->score);
+            set_colocations_add(&collector, &one->sets[j], one->score);
             if (j > 0) {
-                sets_link(&collector, one, &one->sets[j - 1]);
+                inter_set_colocations_add(&collector, one, &one->sets[j - 1]);
             }
         }
     }
@@ -192,8 +194,8 @@ struct preferences {
 };
 
 static void
-rule_add(const struct mu_pcmk_context *ctx, const struct mu_config_location_rule *rule,
-         const struct mu_config_match *match, struct preferences *found)
+rule_scores_add(const struct mu_pcmk_context *ctx, const struct mu_config_location_rule *rule,
+                const struct mu_config_match *match, struct preferences *found)
 {
     uint32_t count = ctx->status->nodes_count;
 
@@ -226,8 +228,8 @@ rule_add(const struct mu_pcmk_context *ctx, const struct mu_config_location_rule
 }
 
 static bool
-location_names(const struct mu_config *config, const struct mu_config_location *location,
-               struct mu_config_match *match)
+location_applies_to(const struct mu_config *config, const struct mu_config_location *location,
+                    struct mu_config_match *match)
 {
     for (uint32_t i = 0; i < location->matches_count; i++) {
         if (location->matches[i].resource == match->resource) {
@@ -237,18 +239,18 @@ location_names(const struct mu_config *config, const struct mu_config_location *
     }
     for (uint32_t i = 0; i < location->sets_count; i++) {
         for (uint32_t j = 0; j < location->sets[i].resources_count; j++) {
-            if (subject_of(config, location->sets[i].resources[j]) == match->resource) {
+            if (resource_or_its_clone(config, location->sets[i].resources[j]) == match->resource) {
                 return true;
             }
         }
     }
     return location->resource != MU_CONFIG_NONE &&
-           subject_of(config, location->resource) == match->resource;
+           resource_or_its_clone(config, location->resource) == match->resource;
 }
 
 /* The last constraint and the last rule come first. */
 static struct preferences
-preferences_of(const struct mu_pcmk_context *ctx, uint32_t index)
+location_scores_list(const struct mu_pcmk_context *ctx, uint32_t index)
 {
     struct preferences found = {0};
 
@@ -257,14 +259,14 @@ preferences_of(const struct mu_pcmk_context *ctx, uint32_t index)
         struct mu_config_match match = {.resource = index};
         uint32_t node = one->node ? mu_pcmk_context_find_node(ctx, one->node) : MU_CONFIG_NONE;
 
-        if (!location_names(ctx->config, one, &match)) {
+        if (!location_applies_to(ctx->config, one, &match)) {
             continue;
         }
         if (node != MU_CONFIG_NONE) {
             *mu_vec_add(ctx->arena, &found.all) = (struct preference){one->id, node, one->score};
         }
         for (uint32_t j = one->rules_count; j-- > 0;) {
-            rule_add(ctx, &one->rules[j], &match, &found);
+            rule_scores_add(ctx, &one->rules[j], &match, &found);
         }
     }
     return found;
@@ -274,7 +276,7 @@ static void
 locations_write(struct page *page, uint32_t index, unsigned depth)
 {
     const struct mu_pcmk_context *ctx = page->ctx;
-    const struct preferences found = preferences_of(ctx, index);
+    const struct preferences found = location_scores_list(ctx, index);
     const char *rsc = ctx->config->resources[index].id;
 
     if (found.all.count > 0 && !ctx->is_xml) {
@@ -287,7 +289,7 @@ locations_write(struct page *page, uint32_t index, unsigned depth)
         const char *score = score_text(ctx, one->score);
 
         if (ctx->is_xml) {
-            mu_pcmk_result_add(
+            mu_pcmk_result_add_element(
                 &page->text, 2, "rsc_location",
                 (const char *[]){"node", node, "rsc", rsc, "id", one->id, "score", score, NULL},
                 NULL);
@@ -300,20 +302,20 @@ locations_write(struct page *page, uint32_t index, unsigned depth)
 }
 
 static void
-pair_write(struct page *page, const struct mu_pcmk_colocation *pair, unsigned depth)
+colocation_write(struct page *page, const struct mu_pcmk_colocation *pair, unsigned depth)
 {
     const struct mu_config_resource *resources = page->ctx->config->resources;
-    uint32_t partner = partner_of(pair, page->of_dependents);
+    uint32_t partner = colocation_other_resource(pair, page->of_dependents);
     const char *score = score_text(page->ctx, pair->score);
 
     if (page->ctx->is_xml) {
-        mu_pcmk_result_add(&page->text, 2, "rsc_colocation",
-                           (const char *[]){"id", pair->id, "rsc", resources[pair->dependent].id,
-                                            "with-rsc", resources[pair->primary].id, "score", score,
-                                            "node-attribute", pair->node_attribute, "rsc-role",
-                                            role_text(pair->dependent_role), "with-rsc-role",
-                                            role_text(pair->primary_role), NULL},
-                           NULL);
+        mu_pcmk_result_add_element(
+            &page->text, 2, "rsc_colocation",
+            (const char *[]){"id", pair->id, "rsc", resources[pair->dependent].id, "with-rsc",
+                             resources[pair->primary].id, "score", score, "node-attribute",
+                             pair->node_attribute, "rsc-role", role_text(pair->dependent_role),
+                             "with-rsc-role", role_text(pair->primary_role), NULL},
+            NULL);
         return;
     }
     bullet_write(page, depth);
@@ -337,7 +339,7 @@ struct level {
 };
 
 static struct level
-level_begin(struct page *page, uint32_t index, unsigned depth)
+colocation_list_start(struct page *page, uint32_t index, unsigned depth)
 {
     const struct mu_pcmk_context *ctx = page->ctx;
     const struct level level = {
@@ -356,13 +358,13 @@ level_begin(struct page *page, uint32_t index, unsigned depth)
 
 /* Lists the partners of each resource at most once. */
 static void
-partners_write(struct page *page, uint32_t index)
+colocation_tree_write(struct page *page, uint32_t index)
 {
     const struct mu_pcmk_context *ctx = page->ctx;
     struct level *levels = mu_arena_new(ctx->arena, struct level, ctx->config->resources_count);
     unsigned count = 1;
 
-    levels[0] = level_begin(page, index, 0);
+    levels[0] = colocation_list_start(page, index, 0);
     while (count > 0) {
         struct level *level = &levels[count - 1];
         const struct mu_pcmk_colocation *pair;
@@ -373,14 +375,14 @@ partners_write(struct page *page, uint32_t index)
             continue;
         }
         pair = &level->pairs.all.items[level->next++];
-        partner = partner_of(pair, page->of_dependents);
-        pair_write(page, pair, 2 * count - 1);
+        partner = colocation_other_resource(pair, page->of_dependents);
+        colocation_write(page, pair, 2 * count - 1);
         if (page->is_seen[partner]) {
             continue;
         }
         locations_write(page, partner, 2 * count);
         if (ctx->call->is_recursive || ctx->call->what == 'A') {
-            levels[count] = level_begin(page, partner, 2 * count);
+            levels[count] = colocation_list_start(page, partner, 2 * count);
             count++;
         }
     }
@@ -389,7 +391,8 @@ partners_write(struct page *page, uint32_t index)
 int
 mu_pcmk_constraints_run(struct mu_pcmk_context *ctx)
 {
-    uint32_t index = (ctx->call->is_forced ? ctx->item : mu_pcmk_context_top(ctx->item))->index;
+    uint32_t index =
+        (ctx->call->is_forced ? ctx->item : mu_pcmk_context_top_parent(ctx->item))->index;
     struct page page = {.ctx = ctx};
 
     mu_text_buffer_init(&page.text, ctx->arena);
@@ -398,7 +401,7 @@ mu_pcmk_constraints_run(struct mu_pcmk_context *ctx)
         for (int pass = 0; pass < 2; pass++) {
             page.of_dependents = pass == 0;
             page.is_seen = mu_arena_new(ctx->arena, bool, ctx->config->resources_count);
-            partners_write(&page, index);
+            colocation_tree_write(&page, index);
         }
     }
     if (ctx->is_xml) {

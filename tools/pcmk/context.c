@@ -45,7 +45,7 @@ mu_pcmk_context_cib(struct mu_pcmk_context *ctx)
 }
 
 const struct mu_doc_element *
-mu_pcmk_context_element(const struct mu_doc_element *cib, const char *id)
+mu_pcmk_context_resource_xml(const struct mu_doc_element *cib, const char *id)
 {
     const struct mu_doc_element *top = mu_doc_first_named(cib, "configuration");
 
@@ -53,7 +53,7 @@ mu_pcmk_context_element(const struct mu_doc_element *cib, const char *id)
 }
 
 const struct mu_tree_item *
-mu_pcmk_context_walk(const struct mu_tree_item *item, const struct mu_tree_item *top)
+mu_pcmk_context_next_in_subtree(const struct mu_tree_item *item, const struct mu_tree_item *top)
 {
     if (item->children.count > 0) {
         return item->children.items[0];
@@ -69,25 +69,27 @@ mu_pcmk_context_walk(const struct mu_tree_item *item, const struct mu_tree_item 
 }
 
 const struct mu_tree_item *
-mu_pcmk_context_next(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, size_t *at)
+mu_pcmk_context_next_resource(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
+                              size_t *at)
 {
     const struct mu_tree *tree = &ctx->classic.tree;
 
-    item = item ? mu_pcmk_context_walk(item, tree->items.items[*at - 1]) : NULL;
+    item = item ? mu_pcmk_context_next_in_subtree(item, tree->items.items[*at - 1]) : NULL;
     return !item && *at < tree->items.count ? tree->items.items[(*at)++] : item;
 }
 
 const struct mu_tree_item *
-mu_pcmk_context_find(const struct mu_pcmk_context *ctx, const char *id, bool is_any)
+mu_pcmk_context_find_resource(const struct mu_pcmk_context *ctx, const char *id, bool is_any)
 {
     const struct mu_tree_item *one = NULL;
     size_t length = strlen(id);
     size_t at = 0;
 
-    while ((one = mu_pcmk_context_next(ctx, one, &at))) {
+    while ((one = mu_pcmk_context_next_resource(ctx, one, &at))) {
         if (strncmp(one->name, id, length) == 0 &&
             (one->name[length] == '\0' ||
-             (one->name[length] == ':' && (is_any || !mu_pcmk_context_top(one)->is_unique)))) {
+             (one->name[length] == ':' &&
+              (is_any || !mu_pcmk_context_top_parent(one)->is_unique)))) {
             return one;
         }
     }
@@ -95,13 +97,13 @@ mu_pcmk_context_find(const struct mu_pcmk_context *ctx, const char *id, bool is_
 }
 
 const char *
-mu_pcmk_context_base(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
+mu_pcmk_context_base_name(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     return mu_arena_strndup(ctx->arena, item->name, strcspn(item->name, ":"));
 }
 
 const struct mu_tree_item *
-mu_pcmk_context_top(const struct mu_tree_item *item)
+mu_pcmk_context_top_parent(const struct mu_tree_item *item)
 {
     while (item->parent && item->parent->kind != MU_RESOURCE_BUNDLE) {
         item = item->parent;
@@ -132,7 +134,8 @@ mu_pcmk_context_active_nodes(const struct mu_pcmk_context *ctx, const struct mu_
     bool *is_listed = mu_arena_new(ctx->arena, bool, ctx->status->nodes_count + 1);
     struct mu_pcmk_nodes nodes = {0};
 
-    for (const struct mu_tree_item *one = item; one; one = mu_pcmk_context_walk(one, item)) {
+    for (const struct mu_tree_item *one = item; one;
+         one = mu_pcmk_context_next_in_subtree(one, item)) {
         for (uint32_t i = 0; i < one->nodes_count; i++) {
             if (!is_listed[one->nodes[i]]) {
                 is_listed[one->nodes[i]] = true;
@@ -146,7 +149,8 @@ mu_pcmk_context_active_nodes(const struct mu_pcmk_context *ctx, const struct mu_
 bool
 mu_pcmk_is_active_on(const struct mu_tree_item *item, uint32_t node)
 {
-    for (const struct mu_tree_item *one = item; one; one = mu_pcmk_context_walk(one, item)) {
+    for (const struct mu_tree_item *one = item; one;
+         one = mu_pcmk_context_next_in_subtree(one, item)) {
         for (uint32_t i = 0; i < one->nodes_count; i++) {
             if (node == MU_CONFIG_NONE || one->nodes[i] == node) {
                 return true;
@@ -181,7 +185,7 @@ mu_pcmk_context_meta(const struct mu_pcmk_context *ctx, const struct mu_tree_ite
 }
 
 void
-mu_pcmk_context_info(const struct mu_pcmk_context *ctx, const char *format, ...)
+mu_pcmk_context_print_info(const struct mu_pcmk_context *ctx, const char *format, ...)
 {
     va_list args;
 
@@ -203,8 +207,8 @@ list_print_xml(struct mu_arena *arena, const struct mu_pcmk_list *list)
     }
     mu_text_buffer_init(&items, arena);
     for (size_t i = 0; i < list->items.count; i++) {
-        mu_pcmk_result_add(&items, 2, "item", (const char *[]){"name", list->label, NULL},
-                           list->items.items[i]);
+        mu_pcmk_result_add_element(&items, 2, "item", (const char *[]){"name", list->label, NULL},
+                                   list->items.items[i]);
     }
     mu_output_xml(
         mu_pcmk_xml_wrap(arena, 1, "list",
@@ -243,10 +247,10 @@ mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth, const char *tag, const 
 
     mu_text_buffer_init(&text, arena);
     if (inner && *inner) {
-        mu_pcmk_result_open(&text, depth, tag, pairs);
+        mu_pcmk_result_open_element(&text, depth, tag, pairs);
         mu_text_buffer_add(&text, "\n%s%*s</%s>\n", inner, (int)depth * 2, "", tag);
     } else {
-        mu_pcmk_result_add(&text, depth, tag, pairs, NULL);
+        mu_pcmk_result_add_element(&text, depth, tag, pairs, NULL);
     }
     return text.data;
 }
@@ -267,7 +271,7 @@ mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char *tag, const
 }
 
 const char *
-mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output, const char *errors)
+mu_pcmk_xml_command_output(struct mu_arena *arena, int code, const char *output, const char *errors)
 {
     const char *const streams[][2] = {{"stdout", output}, {"stderr", errors}};
     struct mu_text_buffer items;
@@ -275,8 +279,9 @@ mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output, const 
     mu_text_buffer_init(&items, arena);
     for (size_t i = 0; i < 2; i++) {
         if (streams[i][1]) {
-            mu_pcmk_result_add(&items, 3, "output", (const char *[]){"source", streams[i][0], NULL},
-                               streams[i][1]);
+            mu_pcmk_result_add_element(&items, 3, "output",
+                                       (const char *[]){"source", streams[i][0], NULL},
+                                       streams[i][1]);
         }
     }
     return mu_pcmk_xml_wrap(arena, 2, "command",

@@ -29,27 +29,27 @@ struct mu_pcmk_context {
 
 typedef int mu_pcmk_context_command(struct mu_pcmk_context *ctx);
 
-mu_pcmk_context_command mu_pcmk_query_list;       /* --list */
-mu_pcmk_context_command mu_pcmk_query_names;      /* --list-raw */
-mu_pcmk_context_command mu_pcmk_query_locate;     /* --locate */
-mu_pcmk_context_command mu_pcmk_query_xml;        /* --query-xml, --query-xml-raw */
-mu_pcmk_context_command mu_pcmk_query_parameter;  /* --get-parameter */
-mu_pcmk_context_command mu_pcmk_query_property;   /* --get-property */
-mu_pcmk_context_command mu_pcmk_why_run;          /* --why */
-mu_pcmk_context_command mu_pcmk_operations_run;   /* --list-operations, ... */
-mu_pcmk_context_command mu_pcmk_constraints_run;  /* --constraints, --stack */
-mu_pcmk_context_command mu_pcmk_digest_run;       /* --digests */
-mu_pcmk_context_command mu_pcmk_parameter_set;    /* --set-parameter */
-mu_pcmk_context_command mu_pcmk_parameter_delete; /* --delete-parameter */
-mu_pcmk_context_command mu_pcmk_element_set;      /* --set-property */
-mu_pcmk_context_command mu_pcmk_element_delete;   /* --delete */
-mu_pcmk_context_command mu_pcmk_move_run;         /* --move, --ban */
-mu_pcmk_context_command mu_pcmk_move_clear;       /* --clear */
-mu_pcmk_context_command mu_pcmk_cleanup_run;      /* --cleanup, --refresh */
-mu_pcmk_context_command mu_pcmk_cleanup_fail;     /* --fail */
-mu_pcmk_context_command mu_pcmk_act_wait;         /* --wait */
-mu_pcmk_context_command mu_pcmk_act_restart;      /* --restart */
-mu_pcmk_context_command mu_pcmk_execute_run;      /* --validate, --force-* */
+mu_pcmk_context_command mu_pcmk_query_list;             /* --list */
+mu_pcmk_context_command mu_pcmk_query_names;            /* --list-raw */
+mu_pcmk_context_command mu_pcmk_query_locate;           /* --locate */
+mu_pcmk_context_command mu_pcmk_query_xml;              /* --query-xml, --query-xml-raw */
+mu_pcmk_context_command mu_pcmk_query_parameter;        /* --get-parameter */
+mu_pcmk_context_command mu_pcmk_query_property;         /* --get-property */
+mu_pcmk_context_command mu_pcmk_why_run;                /* --why */
+mu_pcmk_context_command mu_pcmk_operations_run;         /* --list-operations, ... */
+mu_pcmk_context_command mu_pcmk_constraints_run;        /* --constraints, --stack */
+mu_pcmk_context_command mu_pcmk_digest_run;             /* --digests */
+mu_pcmk_context_command mu_pcmk_parameter_set;          /* --set-parameter */
+mu_pcmk_context_command mu_pcmk_parameter_delete;       /* --delete-parameter */
+mu_pcmk_context_command mu_pcmk_element_set;            /* --set-property */
+mu_pcmk_context_command mu_pcmk_element_delete;         /* --delete */
+mu_pcmk_context_command mu_pcmk_move_run;               /* --move, --ban */
+mu_pcmk_context_command mu_pcmk_move_clear_constraints; /* --clear */
+mu_pcmk_context_command mu_pcmk_cleanup_run;            /* --cleanup, --refresh */
+mu_pcmk_context_command mu_pcmk_resource_fail_run;      /* --fail */
+mu_pcmk_context_command mu_pcmk_act_wait_idle;          /* --wait */
+mu_pcmk_context_command mu_pcmk_act_restart;            /* --restart */
+mu_pcmk_context_command mu_pcmk_execute_run;            /* --validate, --force-* */
 
 /* Sets 'problem'. Returns 'code'. */
 MU_PRINTF(3, 4)
@@ -59,29 +59,30 @@ int mu_pcmk_context_fail(struct mu_pcmk_context *ctx, int code, const char *form
 const struct mu_doc_element *mu_pcmk_context_cib(struct mu_pcmk_context *ctx);
 
 /* Returns the element of a configured resource or template, or null. */
-const struct mu_doc_element *mu_pcmk_context_element(const struct mu_doc_element *cib,
-                                                     const char *id);
+const struct mu_doc_element *mu_pcmk_context_resource_xml(const struct mu_doc_element *cib,
+                                                          const char *id);
 
 /* Returns the item after 'item' within 'top', parents first, or null at the
  * end. Start with 'top'. */
-const struct mu_tree_item *mu_pcmk_context_walk(const struct mu_tree_item *item,
-                                                const struct mu_tree_item *top);
+const struct mu_tree_item *mu_pcmk_context_next_in_subtree(const struct mu_tree_item *item,
+                                                           const struct mu_tree_item *top);
 
 /* The same for all items, in the order of crm_mon. Start with null and 0. */
-const struct mu_tree_item *mu_pcmk_context_next(const struct mu_pcmk_context *ctx,
-                                                const struct mu_tree_item *item, size_t *at);
+const struct mu_tree_item *mu_pcmk_context_next_resource(const struct mu_pcmk_context *ctx,
+                                                         const struct mu_tree_item *item,
+                                                         size_t *at);
 
 /* Returns the first item called 'id', or null. The name without a number finds
  * an instance of an anonymous clone, and with 'is_any' that of a unique one. */
-const struct mu_tree_item *mu_pcmk_context_find(const struct mu_pcmk_context *ctx, const char *id,
-                                                bool is_any);
+const struct mu_tree_item *mu_pcmk_context_find_resource(const struct mu_pcmk_context *ctx,
+                                                         const char *id, bool is_any);
 
 /* Returns the name of an item without its instance number. */
-const char *mu_pcmk_context_base(const struct mu_pcmk_context *ctx,
-                                 const struct mu_tree_item *item);
+const char *mu_pcmk_context_base_name(const struct mu_pcmk_context *ctx,
+                                      const struct mu_tree_item *item);
 
 /* Returns the outermost item around 'item'; a bundle does not count. */
-const struct mu_tree_item *mu_pcmk_context_top(const struct mu_tree_item *item);
+const struct mu_tree_item *mu_pcmk_context_top_parent(const struct mu_tree_item *item);
 
 /* Returns the node of a name in any case, or MU_CONFIG_NONE; and the reverse.
  */
@@ -110,7 +111,7 @@ const char *mu_pcmk_context_meta(const struct mu_pcmk_context *ctx, const struct
 
 /* Prints a line, unless the output is XML or --quiet is given. */
 MU_PRINTF(2, 3)
-void mu_pcmk_context_info(const struct mu_pcmk_context *ctx, const char *format, ...);
+void mu_pcmk_context_print_info(const struct mu_pcmk_context *ctx, const char *format, ...);
 
 /* A titled list whose items are printed in the form that the options select. */
 struct mu_pcmk_list {
@@ -123,7 +124,7 @@ struct mu_pcmk_list {
 void mu_pcmk_list_print(struct mu_tool *tool, const struct mu_pcmk_list *list);
 
 /* Returns an element of 'depth' around 'inner', which are lines of XML or null;
- * 'pairs' as for mu_pcmk_result_open(). */
+ * 'pairs' as for mu_pcmk_result_open_element(). */
 const char *mu_pcmk_xml_wrap(struct mu_arena *arena, unsigned depth, const char *tag,
                              const char *const *pairs, const char *inner);
 
@@ -133,12 +134,12 @@ const char *mu_pcmk_xml_cdata(struct mu_arena *arena, unsigned depth, const char
 
 /* Returns an element of depth 2 with what a program wrote; each text may be
  * null. */
-const char *mu_pcmk_xml_command(struct mu_arena *arena, int code, const char *output,
-                                const char *errors);
+const char *mu_pcmk_xml_command_output(struct mu_arena *arena, int code, const char *output,
+                                       const char *errors);
 
 /* Prints why 'item' might stay stopped on the node of the call, if there is a
  * reason. */
-void mu_pcmk_why_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *item);
+void mu_pcmk_why_print_stop_reasons(struct mu_pcmk_context *ctx, const struct mu_tree_item *item);
 
 /* One pair of resources that a colocation constraint links. */
 struct mu_pcmk_colocation {
@@ -162,6 +163,6 @@ struct mu_pcmk_colocations mu_pcmk_constraints_colocations(const struct mu_pcmk_
 
 /* Bans the resource 'id' from the node of the call for 'ms', or with 0 removes
  * that ban. Returns an exit code. */
-int mu_pcmk_move_suspend(struct mu_pcmk_context *ctx, const char *id, int64_t ms);
+int mu_pcmk_move_set_temporary_ban(struct mu_pcmk_context *ctx, const char *id, int64_t ms);
 
 #endif /* MU_TOOLS_PCMK_CONTEXT_H */

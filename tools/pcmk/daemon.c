@@ -74,7 +74,7 @@ is_in_list(const char *names, const char *name)
 }
 
 static const char *
-type_of(const struct mu_option *option)
+option_type_name(const struct mu_option *option)
 {
     switch (option->type) {
     case MU_OPTION_BOOL:
@@ -106,13 +106,13 @@ struct listing {
 };
 
 static bool
-is_generated(const struct mu_option *option)
+is_generated_option(const struct mu_option *option)
 {
     return is_in_list(generated_names, option->name);
 }
 
 static bool
-is_advanced(const struct mu_option *option)
+is_advanced_option(const struct mu_option *option)
 {
     return !mu_option_is_obeyed(option);
 }
@@ -122,22 +122,22 @@ descriptions_add(struct listing *listing, unsigned depth, const char *text)
 {
     const char *const language[] = {"lang", "en", NULL};
 
-    mu_pcmk_result_add(&listing->text, depth, "longdesc", language, text);
-    mu_pcmk_result_add(&listing->text, depth, "shortdesc", language, text);
+    mu_pcmk_result_add_element(&listing->text, depth, "longdesc", language, text);
+    mu_pcmk_result_add_element(&listing->text, depth, "shortdesc", language, text);
 }
 
 static void
-content_add(struct listing *listing, const struct mu_option *option, const char *fallback)
+content_element_add(struct listing *listing, const struct mu_option *option, const char *fallback)
 {
     struct mu_text_buffer *text = &listing->text;
-    const char *pairs[] = {"type", type_of(option), "default", fallback, NULL};
+    const char *pairs[] = {"type", option_type_name(option), "default", fallback, NULL};
     unsigned depth = listing->depth + 3;
 
     if (!option->words) {
-        mu_pcmk_result_add(text, depth, "content", pairs, NULL);
+        mu_pcmk_result_add_element(text, depth, "content", pairs, NULL);
         return;
     }
-    mu_pcmk_result_open(text, depth, "content", pairs);
+    mu_pcmk_result_open_element(text, depth, "content", pairs);
     mu_text_buffer_add(text, "\n");
     for (const char *word = option->words; *word;) {
         int length = (int)strcspn(word, " ");
@@ -160,18 +160,19 @@ option_add(struct listing *listing, const struct mu_option *option, const char *
     fallback = option->default_value ? option->default_value : fallback;
     if (!listing->is_xml) {
         mu_text_buffer_add(text, "\n  * %s: %s\n    * Possible values: %s%s%s%s\n", name,
-                           option->help, option->words ? option->words : type_of(option),
+                           option->help, option->words ? option->words : option_type_name(option),
                            fallback ? " (default: " : " (no default)", fallback ? fallback : "",
                            fallback ? ")" : "");
         return;
     }
-    mu_pcmk_result_open(text, depth, "parameter",
-                        (const char *[]){"name", name, listing->has_all_names ? "advanced" : NULL,
-                                         is_advanced(option) ? "1" : "0", "generated",
-                                         is_generated(option) ? "1" : "0", NULL});
+    mu_pcmk_result_open_element(
+        text, depth, "parameter",
+        (const char *[]){"name", name, listing->has_all_names ? "advanced" : NULL,
+                         is_advanced_option(option) ? "1" : "0", "generated",
+                         is_generated_option(option) ? "1" : "0", NULL});
     mu_text_buffer_add(text, "\n");
     descriptions_add(listing, depth + 1, option->help);
-    content_add(listing, option, fallback || listing->has_all_names ? fallback : "");
+    content_element_add(listing, option, fallback || listing->has_all_names ? fallback : "");
     mu_text_buffer_add(text, "%*s</parameter>\n", (int)depth * 2, "");
 }
 
@@ -201,7 +202,7 @@ options_add(struct listing *listing, const struct mu_option *option)
 }
 
 static void
-listing_start(struct listing *listing, const char *name, const char *about)
+metadata_start(struct listing *listing, const char *name, const char *about)
 {
     struct mu_text_buffer *text = &listing->text;
     unsigned depth = listing->depth;
@@ -210,16 +211,16 @@ listing_start(struct listing *listing, const char *name, const char *about)
         mu_text_buffer_add(text, "%s\n", about);
         return;
     }
-    mu_pcmk_result_open(text, depth, "resource-agent",
-                        (const char *[]){"name", name, "version", PACKAGE_VERSION, NULL});
+    mu_pcmk_result_open_element(text, depth, "resource-agent",
+                                (const char *[]){"name", name, "version", PACKAGE_VERSION, NULL});
     mu_text_buffer_add(text, "\n");
-    mu_pcmk_result_add(text, depth + 1, "version", NULL, "1.1");
+    mu_pcmk_result_add_element(text, depth + 1, "version", NULL, "1.1");
     descriptions_add(listing, depth + 1, about);
     mu_text_buffer_add(text, "%*s<parameters>\n", (int)depth * 2 + 2, "");
 }
 
 static int
-listing_print(struct listing *listing)
+metadata_print(struct listing *listing)
 {
     int indent = (int)listing->depth * 2;
 
@@ -249,19 +250,19 @@ mu_pcmk_daemon_list_options(struct mu_tool *tool, const char *type, bool is_all)
             strcmp(tool->program, "crm_resource") == 0 ? "fencing, primitive" : "cluster");
     }
     mu_text_buffer_init(&listing.text, &tool->arena);
-    listing_start(&listing, lists[i].name, lists[i].about);
+    metadata_start(&listing, lists[i].name, lists[i].about);
     while ((option = mu_option_next(lists[i].scope, option))) {
         if (!option->is_for_clones &&
-            (is_generated(option) || !is_in_list(unlisted_names, option->name)) &&
-            (is_all || listing.is_xml || !is_advanced(option))) {
+            (is_generated_option(option) || !is_in_list(unlisted_names, option->name)) &&
+            (is_all || listing.is_xml || !is_advanced_option(option))) {
             options_add(&listing, option);
         }
     }
-    return listing_print(&listing);
+    return metadata_print(&listing);
 }
 
 static bool
-is_listed_by(const struct mu_option *option, const char *names)
+is_option_of_daemon(const struct mu_option *option, const char *names)
 {
     const char *old = option->old_name ? option->old_name : option->name;
     bool is_quorum =
@@ -299,11 +300,11 @@ mu_pcmk_daemon_run(struct mu_tool *tool, int argc, char **argv)
     }
     mu_text_buffer_init(&listing.text, &tool->arena);
     mu_text_buffer_add(&listing.text, "<?xml version=\"1.0\"?>\n");
-    listing_start(&listing, daemons[i].program, daemons[i].about);
+    metadata_start(&listing, daemons[i].program, daemons[i].about);
     while ((option = mu_option_next(daemons[i].scope, option))) {
-        if (daemons[i].scope != MU_SCOPE_CLUSTER || is_listed_by(option, daemons[i].names)) {
+        if (daemons[i].scope != MU_SCOPE_CLUSTER || is_option_of_daemon(option, daemons[i].names)) {
             options_add(&listing, option);
         }
     }
-    return listing_print(&listing);
+    return metadata_print(&listing);
 }

@@ -52,7 +52,7 @@ mu_pcmk_date_now(void)
 /* Completes "epoch", a time without a date, and a month, day or hour of one
  * digit to what the scheduler's parser takes. */
 static const char *
-date_complete(struct mu_arena *arena, const char *text)
+partial_date_expand(struct mu_arena *arena, const char *text)
 {
     struct mu_text_buffer full;
 
@@ -84,7 +84,7 @@ mu_pcmk_date_parse(struct mu_arena *arena, const char *text, struct mu_pcmk_date
     time_t wall_s;
     bool is_wall;
 
-    if (mu_rule_date_parse_offset(date_complete(arena, text), &ret_date->at_s, &is_wall,
+    if (mu_rule_date_parse_offset(partial_date_expand(arena, text), &ret_date->at_s, &is_wall,
                                   &ret_date->offset_s)) {
         return false;
     }
@@ -170,7 +170,7 @@ date_format(struct mu_arena *arena, struct mu_pcmk_date date, unsigned form)
 
 /* Prints "NUMBER UNITs" and 'after', unless the number is 0. */
 static void
-amount_print(int width, int64_t number, const char *unit, const char *after)
+duration_unit_print(int width, int64_t number, const char *unit, const char *after)
 {
     if (number != 0) {
         (void)printf("%*" PRId64 " %s%s%s", width, number, unit, number == 1 ? "" : "s", after);
@@ -185,15 +185,15 @@ duration_print(const struct mu_rule_duration *duration)
     int64_t size_s = imaxabs(seconds);
 
     (void)printf("Duration: ");
-    amount_print(4, duration->years, "year", " ");
-    amount_print(2, duration->months, "month", " ");
-    amount_print(2, days, "day", " ");
-    amount_print(0, seconds, "second", "");
+    duration_unit_print(4, duration->years, "year", " ");
+    duration_unit_print(2, duration->months, "month", " ");
+    duration_unit_print(2, days, "day", " ");
+    duration_unit_print(0, seconds, "second", "");
     if (size_s >= MINUTE_S) {
         (void)printf(" (");
-        amount_print(0, size_s / HOUR_S, "hour", size_s % HOUR_S ? " " : "");
-        amount_print(0, size_s % HOUR_S / MINUTE_S, "minute", size_s % MINUTE_S ? " " : "");
-        amount_print(0, size_s % MINUTE_S, "second", "");
+        duration_unit_print(0, size_s / HOUR_S, "hour", size_s % HOUR_S ? " " : "");
+        duration_unit_print(0, size_s % HOUR_S / MINUTE_S, "minute", size_s % MINUTE_S ? " " : "");
+        duration_unit_print(0, size_s % MINUTE_S, "second", "");
         (void)printf(")");
     }
     (void)puts(duration->years || duration->months || days || seconds ? "" : "0 seconds");
@@ -231,7 +231,7 @@ period_parse(struct mu_arena *arena, const char *text, struct mu_pcmk_date *ret_
 
 /* Sums saturate at the end of the calendar. */
 static bool
-is_in_calendar(struct mu_pcmk_date date)
+is_in_supported_range(struct mu_pcmk_date date)
 {
     int64_t wall_s = date.at_s + date.offset_s;
 
@@ -246,7 +246,7 @@ fail_invalid(struct mu_tool *tool, const char *what, const char *text)
 }
 
 static int
-call_run(struct mu_tool *tool, const struct call *call)
+iso8601_options_run(struct mu_tool *tool, const struct call *call)
 {
     struct mu_arena *arena = &tool->arena;
     struct mu_pcmk_date date = mu_pcmk_date_now();
@@ -272,7 +272,8 @@ call_run(struct mu_tool *tool, const struct call *call)
         struct mu_pcmk_date end;
 
         if (!period_parse(arena, call->period, &start, &end) ||
-            (strchr(call->period, 'P') && !(is_in_calendar(start) && is_in_calendar(end)))) {
+            (strchr(call->period, 'P') &&
+             !(is_in_supported_range(start) && is_in_supported_range(end)))) {
             return fail_invalid(tool, "interval", call->period);
         }
         (void)printf("Period: %s to %s\n", date_format(arena, start, call->form),
@@ -280,7 +281,7 @@ call_run(struct mu_tool *tool, const struct call *call)
     }
     if (call->date && call->duration) {
         date = mu_pcmk_date_add(date, &duration);
-        if (!is_in_calendar(date)) {
+        if (!is_in_supported_range(date)) {
             return fail_invalid(tool, "duration", call->duration);
         }
         (void)printf("Duration ends at: %s\n", date_format(arena, date, call->form | LOCAL));
@@ -320,5 +321,5 @@ mu_pcmk_date_run(struct mu_tool *tool, int argc, char **argv)
             break;
         }
     }
-    return call_run(tool, &call);
+    return iso8601_options_run(tool, &call);
 }

@@ -84,14 +84,14 @@ patch_apply(struct mu_tool *tool, const struct call *call)
 {
     struct mu_doc *doc = call->first.doc;
     const struct mu_doc *patch = call->second.doc;
-    int error = call->is_cib ? mu_cib_request_patch_check(doc, patch, false) : 0;
+    int error = call->is_cib ? mu_cib_request_patch_check_version(doc, patch, false) : 0;
 
     if (!error && (mu_doc_patch_apply_exact(&tool->arena, doc, patch, NULL) ||
-                   !mu_pcmk_xml_fits_digest(tool, doc, patch))) {
+                   !mu_pcmk_xml_matches_digest(tool, doc, patch))) {
         error = -EBADMSG;
     }
     if (error) {
-        struct mu_pcmk_outcome outcome = mu_pcmk_xml_refusal(error);
+        struct mu_pcmk_outcome outcome = mu_pcmk_xml_outcome_from_errno(error);
 
         (void)fprintf(stderr, "Could not apply patch: %s\n", outcome.reason);
         return outcome.code;

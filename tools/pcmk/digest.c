@@ -22,7 +22,7 @@ struct digest {
 };
 
 static bool
-sets_parameters(const struct mu_status_op *op)
+op_records_parameters(const struct mu_status_op *op)
 {
     return op->key.interval_ms == 0 &&
            mu_names_is_among(op->key.name, "monitor start promote migrate_from");
@@ -33,15 +33,15 @@ sets_parameters(const struct mu_status_op *op)
 static bool
 is_preferred_op(const struct mu_status_op *op, const struct mu_status_op *best)
 {
-    if (!sets_parameters(op) &&
-        (sets_parameters(best) || (best->key.interval_ms != 0 && op->key.interval_ms == 0))) {
+    if (!op_records_parameters(op) &&
+        (op_records_parameters(best) || (best->key.interval_ms != 0 && op->key.interval_ms == 0))) {
         return false;
     }
     return (best->is_failure || !op->is_failure) && (!best->digest_restart || op->digest_restart);
 }
 
 static const struct mu_status_op *
-history_find(const struct mu_status_node *node, const char *resource)
+history_op_find(const struct mu_status_node *node, const char *resource)
 {
     const struct mu_status_op *best = NULL;
 
@@ -81,7 +81,7 @@ pairs_merge(struct mu_arena *arena, struct mu_pcmk_pairs *all, const struct mu_p
 }
 
 static bool
-is_included(const struct digest *digest, const char *name)
+is_parameter_in_digest(const struct digest *digest, const char *name)
 {
     return (!digest->only || mu_names_is_among(name, digest->only)) &&
            (!digest->without || !mu_names_is_among(name, digest->without));
@@ -101,7 +101,7 @@ digest_make(const struct mu_pcmk_context *ctx, const struct digest *digest,
     size_t at = 0;
 
     for (uint32_t i = 0; i < whole->params_count; i++) {
-        if (is_included(digest, whole->params[i].name)) {
+        if (is_parameter_in_digest(digest, whole->params[i].name)) {
             pairs[params.params_count++] = whole->params[i];
             attributes[at++] = whole->params[i].name;
             attributes[at++] = whole->params[i].value;
@@ -165,7 +165,7 @@ mu_pcmk_digest_run(struct mu_pcmk_context *ctx)
     const struct mu_pcmk_pairs *overrides = &ctx->call->overrides;
     const struct mu_params_context context =
         mu_pcmk_context_for_params(ctx, ctx->item->index, ctx->node);
-    const struct mu_status_op *last = history_find(context.node, ctx->item->name);
+    const struct mu_status_op *last = history_op_find(context.node, ctx->item->name);
     const struct digest digests[] = {
         {"all", "all", NULL, NULL},
         {"nonprivate", "non-private", NULL, last ? last->private_params : "passwd password user"},

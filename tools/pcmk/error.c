@@ -139,7 +139,7 @@ struct meaning {
 };
 
 static struct meaning
-meaning_find(struct mu_arena *arena, enum family family, int code)
+code_description_find(struct mu_arena *arena, enum family family, int code)
 {
     const char *name;
 
@@ -175,7 +175,7 @@ meaning_find(struct mu_arena *arena, enum family family, int code)
 static void
 code_print(struct mu_tool *tool, enum family family, int code, bool has_name, bool is_list)
 {
-    struct meaning meaning = meaning_find(&tool->arena, family, code);
+    struct meaning meaning = code_description_find(&tool->arena, family, code);
     const char *unknown = family == EXIT ? "CRM_EX_UNKNOWN" : "Unknown";
     const char *name = meaning.name ? meaning.name : unknown;
     bool is_long = is_list || mu_pcmk_result_verbosity() > 0;
@@ -184,11 +184,11 @@ code_print(struct mu_tool *tool, enum family family, int code, bool has_name, bo
         return;
     }
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(tool, "result-code",
-                             (const char *[]){"code", mu_text_make(&tool->arena, "%d", code),
-                                              "name", has_name ? name : NULL, "description",
-                                              meaning.words, NULL},
-                             NULL);
+        mu_pcmk_result_print_element(
+            tool, "result-code",
+            (const char *[]){"code", mu_text_make(&tool->arena, "%d", code), "name",
+                             has_name ? name : NULL, "description", meaning.words, NULL},
+            NULL);
         return;
     }
     if (is_long) {

@@ -28,7 +28,7 @@ struct execution {
 /* An anonymous instance is listed with its number until its clone has a
  * history. */
 static const char *
-name_of(const struct execution *execution, const struct mu_action *action)
+action_resource_name(const struct execution *execution, const struct mu_action *action)
 {
     return action->instance &&
                    mu_index_find(&execution->histories, action->op.resource) == MU_INDEX_NONE
@@ -37,7 +37,7 @@ name_of(const struct execution *execution, const struct mu_action *action)
 }
 
 static const char *
-digest_of(const struct execution *execution, const struct mu_action *action)
+parameters_digest(const struct execution *execution, const struct mu_action *action)
 {
     const struct mu_snapshot *snapshot = execution->snapshot;
     char *digest = mu_arena_new(execution->arena, char, MU_DIGEST_TEXT_SIZE);
@@ -58,7 +58,7 @@ digest_of(const struct execution *execution, const struct mu_action *action)
 }
 
 static const struct mu_pcmk_operation *
-failure_find(const struct execution *execution, const struct mu_pcmk_operation *operation)
+injected_failure_find(const struct execution *execution, const struct mu_pcmk_operation *operation)
 {
     for (size_t i = 0; i < execution->failures_count; i++) {
         const struct mu_pcmk_operation *failure = &execution->failures[i];
@@ -75,10 +75,10 @@ failure_find(const struct execution *execution, const struct mu_pcmk_operation *
 }
 
 static enum progress
-operation_run(struct execution *execution, const struct mu_action *action)
+operation_simulate(struct execution *execution, const struct mu_action *action)
 {
     struct mu_classic_page *page = execution->simulation->page;
-    const char *name = name_of(execution, action);
+    const char *name = action_resource_name(execution, action);
     const char *interval = action->op.interval_ms > 0
                                ? mu_text_make(execution->arena, "%" PRId64, action->op.interval_ms)
                                : NULL;
@@ -93,22 +93,22 @@ operation_run(struct execution *execution, const struct mu_action *action)
         .type = action->agent.type,
         .reason = "User-injected result",
         .action = action};
-    const struct mu_pcmk_operation *failure = failure_find(execution, &operation);
+    const struct mu_pcmk_operation *failure = injected_failure_find(execution, &operation);
 
-    mu_classic_page_add(page,
-                        mu_text_make(execution->arena, "Resource action: %-15s %s%s%s on %s", name,
-                                     operation.task, interval ? "=" : "", interval ? interval : "",
-                                     operation.node),
-                        "rsc_action",
-                        MU_XML_PAIRS("resource", name, "op", operation.task, "node", operation.node,
-                                     "interval", interval));
+    mu_classic_page_add_entry(page,
+                              mu_text_make(execution->arena, "Resource action: %-15s %s%s%s on %s",
+                                           name, operation.task, interval ? "=" : "",
+                                           interval ? interval : "", operation.node),
+                              "rsc_action",
+                              MU_XML_PAIRS("resource", name, "op", operation.task, "node",
+                                           operation.node, "interval", interval));
     if (action->task == MU_TASK_DELETE) {
         return DONE;
     }
     operation.rc = failure ? failure->rc : operation.expected_rc;
-    operation.digest = digest_of(execution, action);
+    operation.digest = parameters_digest(execution, action);
     if (failure) {
-        mu_classic_page_note(
+        mu_classic_page_add_raw_line(
             page, mu_text_make(execution->arena, "Pretending action %d failed with rc=%d",
                                (int)(action - execution->plan->actions) + 1, (int)failure->rc));
         execution->is_aborted = true;
@@ -118,7 +118,7 @@ operation_run(struct execution *execution, const struct mu_action *action)
 }
 
 static enum progress
-action_run(struct execution *execution, const struct mu_action *action)
+action_simulate(struct execution *execution, const struct mu_action *action)
 {
     struct mu_classic_page *page = execution->simulation->page;
     struct mu_arena *arena = execution->arena;
@@ -127,32 +127,32 @@ action_run(struct execution *execution, const struct mu_action *action)
 
     switch (action->kind) {
     case MU_ACTION_RESOURCE:
-        return operation_run(execution, action);
+        return operation_simulate(execution, action);
     case MU_ACTION_FENCE:
-        mu_classic_page_add(page, mu_text_make(arena, "Fencing %s (%s)", node, task),
-                            "fencing_action", MU_XML_PAIRS("target", node, "op", task));
+        mu_classic_page_add_entry(page, mu_text_make(arena, "Fencing %s (%s)", node, task),
+                                  "fencing_action", MU_XML_PAIRS("target", node, "op", task));
         if (action->task != MU_TASK_FENCE_ON) {
-            (void)mu_pcmk_inject_node(execution->simulation, node, MU_PCMK_NODE_FENCED);
+            (void)mu_pcmk_inject_node_event(execution->simulation, node, MU_PCMK_NODE_FENCED);
         }
         break;
     case MU_ACTION_NODE:
         task = action->task == MU_TASK_SHUTDOWN ? "do_shutdown" : task;
-        mu_classic_page_add(page,
-                            mu_text_make(arena, "Cluster action:  %s%s%s on %s", task,
-                                         action->op.resource ? " for " : "",
-                                         action->op.resource ? action->op.resource : "", node),
-                            "cluster_action",
-                            MU_XML_PAIRS("task", task, "node", node, "id", action->op.resource));
+        mu_classic_page_add_entry(
+            page,
+            mu_text_make(arena, "Cluster action:  %s%s%s on %s", task,
+                         action->op.resource ? " for " : "",
+                         action->op.resource ? action->op.resource : "", node),
+            "cluster_action", MU_XML_PAIRS("task", task, "node", node, "id", action->op.resource));
         break;
     case MU_ACTION_PSEUDO:
         task = action->instance && action->primitive != MU_PLAN_NONE &&
                        execution->snapshot->config->resources[action->primitive].kind ==
                            MU_RESOURCE_PRIMITIVE
-                   ? mu_text_make(arena, "%s_%s_0", name_of(execution, action), task)
+                   ? mu_text_make(arena, "%s_%s_0", action_resource_name(execution, action), task)
                : action->name ? action->name
                               : task;
-        mu_classic_page_add(page, mu_text_make(arena, "Pseudo action:   %s", task), "pseudo_action",
-                            MU_XML_PAIRS("task", task));
+        mu_classic_page_add_entry(page, mu_text_make(arena, "Pseudo action:   %s", task),
+                                  "pseudo_action", MU_XML_PAIRS("task", task));
         break;
     }
     return DONE;
@@ -162,7 +162,7 @@ action_run(struct execution *execution, const struct mu_action *action)
  * The orderings that defer a stop do not change the outcome, and are left out.
  */
 static bool
-is_ready(const struct execution *execution, const struct mu_action *action)
+is_action_ready(const struct execution *execution, const struct mu_action *action)
 {
     bool is_urgent = action->priority >= MU_SCORE_INFINITY;
 
@@ -190,9 +190,9 @@ pending_ops_remove(struct mu_doc *doc)
 }
 
 void
-mu_pcmk_execute(struct mu_pcmk_simulation *simulation, const struct mu_snapshot *snapshot,
-                const struct mu_plan *plan, const struct mu_pcmk_operation *failures,
-                size_t failures_count)
+mu_pcmk_simulate_transition(struct mu_pcmk_simulation *simulation,
+                            const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                            const struct mu_pcmk_operation *failures, size_t failures_count)
 {
     struct mu_arena *arena = simulation->arena;
     size_t count = plan->actions_count;
@@ -222,8 +222,8 @@ mu_pcmk_execute(struct mu_pcmk_simulation *simulation, const struct mu_snapshot 
         for (size_t i = 0; i < count; i++) {
             const struct mu_action *action = &plan->actions[order[i]];
 
-            if (execution.progress[order[i]] == WAITING && is_ready(&execution, action)) {
-                execution.progress[order[i]] = action_run(&execution, action);
+            if (execution.progress[order[i]] == WAITING && is_action_ready(&execution, action)) {
+                execution.progress[order[i]] = action_simulate(&execution, action);
                 has_run = true;
             }
         }

@@ -93,8 +93,8 @@ count_sum(json_t *attributes, const struct mu_op *op)
         struct mu_failcount_key key;
         int32_t count;
 
-        if (strchr(name, '#') && mu_failcount_read(name, &key) && !key.is_time &&
-            mu_failcount_is_of(&key, op) && json_is_string(value) &&
+        if (strchr(name, '#') && mu_failcount_parse_name(name, &key) && !key.is_time &&
+            mu_failcount_matches_op(&key, op) && json_is_string(value) &&
             mu_text_parse_score(json_string_value(value), &count) == 0) {
             sum += count;
         }
@@ -126,7 +126,7 @@ count_print(struct mu_tool *tool, const struct mu_pcmk_resource *call, json_t *a
 }
 
 int
-mu_pcmk_attribute_failcount(struct mu_tool *tool, int argc, char **argv)
+mu_pcmk_crm_failcount_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_pcmk_resource call = {0};
     int code = options_read(tool, argc, argv, &call);

@@ -12,7 +12,7 @@
 /* The name of an action: RESOURCE_TASK_INTERVAL, or that of a point of order.
  */
 static const char *
-key_of(struct mu_arena *arena, const struct mu_action *action)
+action_key_text(struct mu_arena *arena, const struct mu_action *action)
 {
     if (!action->op.resource) {
         return action->name ? action->name : mu_plan_task_name(action->task);
@@ -46,7 +46,7 @@ action_add(struct mu_arena *arena, struct mu_doc_element *parent,
                is_fencing(action) ? "stonith"
                : action->op.name  ? action->op.name
                                   : mu_plan_task_name(action->task));
-    mu_doc_set(one, "operation_key", key_of(arena, action));
+    mu_doc_set(one, "operation_key", action_key_text(arena, action));
     if (action->node != MU_PLAN_NONE) {
         const struct mu_status_node *node = &snapshot->status->nodes[action->node];
 
@@ -119,7 +119,7 @@ static void
 vertex_add(struct mu_text_buffer *text, const struct mu_snapshot *snapshot,
            const struct mu_action *action)
 {
-    quoted_add(text, mu_text_make(text->arena, "%s%s%s", key_of(text->arena, action),
+    quoted_add(text, mu_text_make(text->arena, "%s%s%s", action_key_text(text->arena, action),
                                   action->node == MU_PLAN_NONE ? "" : " ",
                                   action->node == MU_PLAN_NONE
                                       ? ""
@@ -127,8 +127,8 @@ vertex_add(struct mu_text_buffer *text, const struct mu_snapshot *snapshot,
 }
 
 void
-mu_pcmk_graph_draw(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
-                   struct mu_text_buffer *text)
+mu_pcmk_graph_write_dot(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                        struct mu_text_buffer *text)
 {
     mu_text_buffer_add(text, " digraph \"g\" {\n");
     for (uint32_t i = 0; i < plan->actions_count; i++) {

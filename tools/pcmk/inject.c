@@ -23,7 +23,7 @@ attributes_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *ele
                const char *const *pairs)
 {
     for (; pairs[0]; pairs += 2) {
-        if (pairs[1] && !mu_doc_has(element, pairs[0], pairs[1])) {
+        if (pairs[1] && !mu_doc_attribute_equals(element, pairs[0], pairs[1])) {
             mu_doc_set(element, pairs[0], pairs[1]);
             simulation->is_touched = true;
         }
@@ -33,7 +33,7 @@ attributes_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *ele
 /* Returns the first child 'name'. A missing one is added, with 'id' unless that
  * is null. */
 static struct mu_doc_element *
-part_get(struct mu_doc_element *parent, const char *name, const char *id)
+child_find_or_add(struct mu_doc_element *parent, const char *name, const char *id)
 {
     struct mu_doc_element *part = mu_doc_first_named(parent, name);
 
@@ -42,7 +42,7 @@ part_get(struct mu_doc_element *parent, const char *name, const char *id)
 
 /* Advances the version as one update of the CIB does, if anything changed. */
 static void
-commit(struct mu_pcmk_simulation *simulation, bool is_configuration)
+cib_version_bump(struct mu_pcmk_simulation *simulation, bool is_configuration)
 {
     struct mu_doc_element *cib = root_of(simulation);
     const char *counter = is_configuration ? "epoch" : "num_updates";
@@ -50,7 +50,7 @@ commit(struct mu_pcmk_simulation *simulation, bool is_configuration)
     if (!simulation->is_touched) {
         return;
     }
-    mu_cib_update_counter_set(cib, counter, mu_cib_update_counter(cib, counter, 0) + 1);
+    mu_cib_update_counter_set(cib, counter, mu_cib_update_counter_get(cib, counter, 0) + 1);
     if (is_configuration) {
         mu_cib_update_counter_set(cib, "num_updates", 0);
     }
@@ -59,8 +59,8 @@ commit(struct mu_pcmk_simulation *simulation, bool is_configuration)
 }
 
 bool
-mu_pcmk_inject_parse(struct mu_arena *arena, const char *text,
-                     struct mu_pcmk_operation *ret_operation)
+mu_pcmk_inject_parse_op_spec(struct mu_arena *arena, const char *text,
+                             struct mu_pcmk_operation *ret_operation)
 {
     char *words = mu_arena_strdup(arena, text);
     char *parts[4]; /* From the end: ids may contain underscores. */
@@ -92,14 +92,14 @@ void
 mu_pcmk_inject_quorum(struct mu_pcmk_simulation *simulation, const char *value)
 {
     attributes_set(simulation, root_of(simulation), MU_XML_PAIRS("have-quorum", value));
-    commit(simulation, false);
+    cib_version_bump(simulation, false);
 }
 
 void
 mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation, const char *value)
 {
-    struct mu_doc_element *options =
-        part_get(part_get(root_of(simulation), "configuration", NULL), "crm_config", NULL);
+    struct mu_doc_element *options = child_find_or_add(
+        child_find_or_add(root_of(simulation), "configuration", NULL), "crm_config", NULL);
     struct mu_doc_element *pair =
         mu_doc_edit(simulation->doc, mu_xml_search(options, NULL, "name", "have-watchdog"));
 
@@ -109,7 +109,7 @@ mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation, const char *value
             "cib-bootstrap-options-have-watchdog");
     }
     attributes_set(simulation, pair, MU_XML_PAIRS("name", "have-watchdog", "value", value));
-    commit(simulation, true);
+    cib_version_bump(simulation, true);
 }
 
 void
@@ -117,15 +117,15 @@ mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ticket,
                       bool value)
 {
     struct mu_doc_element *tickets =
-        part_get(part_get(root_of(simulation), "status", NULL), "tickets", NULL);
+        child_find_or_add(child_find_or_add(root_of(simulation), "status", NULL), "tickets", NULL);
 
     attributes_set(simulation, mu_doc_ensure_child(tickets, "ticket_state", ticket),
                    MU_XML_PAIRS(name, value ? "true" : "false"));
-    commit(simulation, false);
+    cib_version_bump(simulation, false);
 }
 
 static struct mu_doc_element *
-named_find(struct mu_doc_element *parent, const char *tag, const char *node)
+node_element_find(struct mu_doc_element *parent, const char *tag, const char *node)
 {
     struct mu_doc_element *one = mu_doc_first_named(parent, tag);
 
@@ -138,7 +138,7 @@ named_find(struct mu_doc_element *parent, const char *tag, const char *node)
 
 /* Returns whether a resource defines the node 'name', which then needs no entry. */
 static bool
-is_implied(const struct mu_pcmk_simulation *simulation, const char *name)
+is_node_defined_by_resource(const struct mu_pcmk_simulation *simulation, const char *name)
 {
     const struct mu_config_node *node = NULL;
     const struct mu_config *config;
@@ -157,53 +157,53 @@ is_implied(const struct mu_pcmk_simulation *simulation, const char *name)
 /* Returns the node_state of a node, which is added if it is missing; null if
  * the node is unknown. */
 static struct mu_doc_element *
-state_get(struct mu_pcmk_simulation *simulation, const char *name)
+node_state_find_or_add(struct mu_pcmk_simulation *simulation, const char *name)
 {
-    struct mu_doc_element *status = part_get(root_of(simulation), "status", NULL);
-    struct mu_doc_element *nodes =
-        part_get(part_get(root_of(simulation), "configuration", NULL), "nodes", NULL);
-    struct mu_doc_element *node = named_find(nodes, "node", name);
-    struct mu_doc_element *state = named_find(status, "node_state", name);
+    struct mu_doc_element *status = child_find_or_add(root_of(simulation), "status", NULL);
+    struct mu_doc_element *nodes = child_find_or_add(
+        child_find_or_add(root_of(simulation), "configuration", NULL), "nodes", NULL);
+    struct mu_doc_element *node = node_element_find(nodes, "node", name);
+    struct mu_doc_element *state = node_element_find(status, "node_state", name);
 
     if (!node && state && mu_doc_get(state, "remote_node")) {
         return state;
     }
-    if (!node && is_implied(simulation, name)) {
+    if (!node && is_node_defined_by_resource(simulation, name)) {
         state = state ? state : mu_doc_ensure_child(status, "node_state", name);
         attributes_set(simulation, state, MU_XML_PAIRS("uname", name, "remote_node", "true"));
-        commit(simulation, false);
+        cib_version_bump(simulation, false);
         return state;
     }
     if (!node && simulation->adds_nodes) {
         node = mu_doc_add(nodes, "node");
         attributes_set(simulation, node, MU_XML_PAIRS("id", name, "uname", name));
-        commit(simulation, true);
+        cib_version_bump(simulation, true);
     }
     if (!state && node) {
         state = mu_doc_ensure_child(status, "node_state", mu_doc_get(node, "id"));
         attributes_set(simulation, state, MU_XML_PAIRS("uname", mu_doc_get(node, "uname")));
-        commit(simulation, false);
+        cib_version_bump(simulation, false);
     }
     return state;
 }
 
 static void
-part_remove(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state, const char *name)
+child_remove(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state, const char *name)
 {
     struct mu_doc_element *part = mu_doc_first_named(state, name);
 
     if (part) {
         mu_doc_remove(part);
         simulation->is_touched = true;
-        commit(simulation, false);
+        cib_version_bump(simulation, false);
     }
 }
 
 bool
-mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
-                    enum mu_pcmk_node_event event)
+mu_pcmk_inject_node_event(struct mu_pcmk_simulation *simulation, const char *node,
+                          enum mu_pcmk_node_event event)
 {
-    struct mu_doc_element *state = state_get(simulation, node);
+    struct mu_doc_element *state = node_state_find_or_add(simulation, node);
     bool is_gone = event == MU_PCMK_NODE_DOWN || event == MU_PCMK_NODE_FENCED;
     const char *join = is_gone ? "down" : "member";
 
@@ -216,30 +216,31 @@ mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
                      is_gone ? "offline" : "online", "join", join, "expected", join,
                      "crm-debug-origin",
                      event == MU_PCMK_NODE_FENCED ? "simulate_fencing_action" : "crm_simulate"));
-    commit(simulation, false);
+    cib_version_bump(simulation, false);
     if (is_gone) {
-        part_remove(simulation, state, "lrm");
-        part_remove(simulation, state, "transient_attributes");
+        child_remove(simulation, state, "lrm");
+        child_remove(simulation, state, "transient_attributes");
     }
     return true;
 }
 
 /* Sets the transient attribute PREFIX-RESOURCE#TASK_INTERVAL. */
 static void
-attribute_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state,
-              const struct mu_pcmk_operation *operation, const char *prefix, const char *value)
+failure_attribute_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *state,
+                      const struct mu_pcmk_operation *operation, const char *prefix,
+                      const char *value)
 {
     struct mu_arena *arena = simulation->arena;
     const char *node = mu_doc_get(state, "id");
-    struct mu_doc_element *block =
-        part_get(part_get(state, "transient_attributes", node), "instance_attributes", node);
+    struct mu_doc_element *block = child_find_or_add(
+        child_find_or_add(state, "transient_attributes", node), "instance_attributes", node);
     const char *name = mu_text_make(arena, "%s-%s#%s_%" PRId64, prefix, operation->resource,
                                     operation->task, operation->interval_ms);
     char *id = mu_text_make(arena, "%s-%s",
                             mu_doc_get(block, "id") ? mu_doc_get(block, "id") : node, name);
     struct mu_doc_element *pair;
 
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         simulation->page,
         mu_text_make(arena, "Injecting attribute %s=%s into /node_state '%s'", name, value, node),
         "inject_attr",
@@ -252,11 +253,11 @@ attribute_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *stat
     if (!mu_doc_get(pair, "value")) {
         mu_doc_set(pair, "value", "0");
     }
-    mu_cib_update_set(pair, "value", value);
+    mu_cib_update_set_attribute(pair, "value", value);
 }
 
 static const char *
-meta_of(const struct mu_pcmk_operation *operation, const char *name)
+op_meta_value(const struct mu_pcmk_operation *operation, const char *name)
 {
     return operation->action
                ? mu_pair_find(operation->action->meta, operation->action->meta_count, name)
@@ -270,7 +271,7 @@ next_call_id(const struct mu_doc_element *history)
 
     MU_DOC_FOREACH(op, history)
     {
-        int64_t id = mu_cib_update_counter(op, "call-id", 0);
+        int64_t id = mu_cib_update_counter_get(op, "call-id", 0);
 
         last = id > last && id < INT32_MAX ? id : last;
     }
@@ -278,8 +279,8 @@ next_call_id(const struct mu_doc_element *history)
 }
 
 static void
-entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
-          const struct mu_pcmk_operation *operation, const char *suffix, int64_t call_id)
+lrm_rsc_op_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
+               const struct mu_pcmk_operation *operation, const char *suffix, int64_t call_id)
 {
     struct mu_arena *arena = simulation->arena;
     const char *key =
@@ -303,16 +304,16 @@ entry_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
             mu_classic_number(simulation->arena, operation->rc), "op-status", "0", "interval",
             mu_classic_number(simulation->arena, operation->interval_ms), "last-rc-change",
             mu_classic_number(simulation->arena, simulation->now_s), "exec-time", "0", "queue-time",
-            "0", "migrate_source", is_migration ? meta_of(operation, "migrate_source") : NULL,
-            "migrate_target", is_migration ? meta_of(operation, "migrate_target") : NULL,
+            "0", "migrate_source", is_migration ? op_meta_value(operation, "migrate_source") : NULL,
+            "migrate_target", is_migration ? op_meta_value(operation, "migrate_target") : NULL,
             "op-digest", operation->digest));
 }
 
 /* A history keeps the last operation, the last failure, and one entry for each
  * recurring operation, notification and step of a migration. */
 static void
-entries_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
-            struct mu_pcmk_operation operation)
+op_history_update(struct mu_pcmk_simulation *simulation, struct mu_doc_element *history,
+                  struct mu_pcmk_operation operation)
 {
     int64_t call_id = next_call_id(history);
     const char *suffix = "last_0";
@@ -320,30 +321,30 @@ entries_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *histor
     if (mu_names_is_among(operation.task, "reload reload-agent")) {
         operation.task = "start";
     }
-    if (strcmp(operation.task, "notify") == 0 && meta_of(&operation, "notify_type")) {
-        suffix =
-            mu_text_make(simulation->arena, "%s_notify_%s_0", meta_of(&operation, "notify_type"),
-                         meta_of(&operation, "notify_operation"));
+    if (strcmp(operation.task, "notify") == 0 && op_meta_value(&operation, "notify_type")) {
+        suffix = mu_text_make(simulation->arena, "%s_notify_%s_0",
+                              op_meta_value(&operation, "notify_type"),
+                              op_meta_value(&operation, "notify_operation"));
         operation.rc = 0;
     } else if (strncmp(operation.task, "migrate_", 8) == 0 ||
                (operation.interval_ms > 0 && operation.rc == operation.expected_rc)) {
         suffix =
             mu_text_make(simulation->arena, "%s_%" PRId64, operation.task, operation.interval_ms);
     } else if (operation.rc != operation.expected_rc) {
-        entry_set(simulation, history, &operation, "last_failure_0", call_id);
+        lrm_rsc_op_set(simulation, history, &operation, "last_failure_0", call_id);
         if (operation.interval_ms > 0) {
             return;
         }
     }
-    entry_set(simulation, history, &operation, suffix, call_id);
+    lrm_rsc_op_set(simulation, history, &operation, suffix, call_id);
 }
 
 /* An anonymous instance continues a history that has its number. */
 static struct mu_doc_element *
-history_get(struct mu_doc_element *state, const struct mu_pcmk_operation *operation)
+lrm_resource_find_or_add(struct mu_doc_element *state, const struct mu_pcmk_operation *operation)
 {
-    struct mu_doc_element *histories =
-        part_get(part_get(state, "lrm", mu_doc_get(state, "id")), "lrm_resources", NULL);
+    struct mu_doc_element *histories = child_find_or_add(
+        child_find_or_add(state, "lrm", mu_doc_get(state, "id")), "lrm_resources", NULL);
     const char *instance = operation->action ? operation->action->instance : NULL;
     bool is_numbered = instance && mu_doc_first_with(histories, "lrm_resource", "id", instance) &&
                        !mu_doc_first_with(histories, "lrm_resource", "id", operation->resource);
@@ -356,7 +357,7 @@ bool
 mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
                       const struct mu_pcmk_operation *operation, bool is_counted)
 {
-    struct mu_doc_element *state = state_get(simulation, operation->node);
+    struct mu_doc_element *state = node_state_find_or_add(simulation, operation->node);
     bool is_failure =
         operation->rc != 0 && (operation->rc != MU_RC_NOT_RUNNING || operation->interval_ms > 0);
     struct mu_doc_element *history;
@@ -365,15 +366,15 @@ mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
         return false;
     }
     if (is_counted && is_failure) {
-        attribute_set(simulation, state, operation, "fail-count", "value++");
-        attribute_set(simulation, state, operation, "last-failure",
-                      mu_classic_number(simulation->arena, simulation->now_s));
+        failure_attribute_set(simulation, state, operation, "fail-count", "value++");
+        failure_attribute_set(simulation, state, operation, "last-failure",
+                              mu_classic_number(simulation->arena, simulation->now_s));
     }
-    history = history_get(state, operation);
+    history = lrm_resource_find_or_add(state, operation);
     attributes_set(simulation, history,
                    MU_XML_PAIRS("class", operation->class_name, "provider", operation->provider,
                                 "type", operation->type));
-    entries_set(simulation, history, *operation);
-    commit(simulation, false);
+    op_history_update(simulation, history, *operation);
+    cib_version_bump(simulation, false);
     return true;
 }

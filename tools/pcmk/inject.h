@@ -43,8 +43,8 @@ enum mu_pcmk_node_event {
 };
 
 /* Fills the first five members from 'text'; false if it has another form. */
-bool mu_pcmk_inject_parse(struct mu_arena *arena, const char *text,
-                          struct mu_pcmk_operation *ret_operation);
+bool mu_pcmk_inject_parse_op_spec(struct mu_arena *arena, const char *text,
+                                  struct mu_pcmk_operation *ret_operation);
 
 void mu_pcmk_inject_quorum(struct mu_pcmk_simulation *simulation, const char *value);
 void mu_pcmk_inject_watchdog(struct mu_pcmk_simulation *simulation, const char *value);
@@ -55,15 +55,15 @@ void mu_pcmk_inject_ticket(struct mu_pcmk_simulation *simulation, const char *ti
 
 /* These return false if the node is unknown. With 'is_counted', a failure
  * raises the fail count. */
-bool mu_pcmk_inject_node(struct mu_pcmk_simulation *simulation, const char *node,
-                         enum mu_pcmk_node_event event);
+bool mu_pcmk_inject_node_event(struct mu_pcmk_simulation *simulation, const char *node,
+                               enum mu_pcmk_node_event event);
 bool mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
                            const struct mu_pcmk_operation *operation, bool is_counted);
 
 /* Carries out a plan made with MU_SCHED_OUTLINE. An action among 'failures'
  * ends with that exit code, and aborts the transition. */
-void mu_pcmk_execute(struct mu_pcmk_simulation *simulation, const struct mu_snapshot *snapshot,
-                     const struct mu_plan *plan, const struct mu_pcmk_operation *failures,
-                     size_t failures_count);
+void mu_pcmk_simulate_transition(struct mu_pcmk_simulation *simulation,
+                                 const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                                 const struct mu_pcmk_operation *failures, size_t failures_count);
 
 #endif /* MU_TOOLS_PCMK_INJECT_H */

@@ -49,9 +49,9 @@ static const struct {
     const struct option *options; /* For --help; null: it has its own. */
 } commands[] = {
     {"crm_attribute", mu_pcmk_attribute_run, mu_pcmk_attribute_options},
-    {"crm_master", mu_pcmk_attribute_master, mu_pcmk_attribute_options},
-    {"attrd_updater", mu_pcmk_attribute_updater, mu_pcmk_updater_options},
-    {"crm_failcount", mu_pcmk_attribute_failcount, mu_pcmk_failures_options},
+    {"crm_master", mu_pcmk_crm_master_run, mu_pcmk_attribute_options},
+    {"attrd_updater", mu_pcmk_attrd_updater_run, mu_pcmk_updater_options},
+    {"crm_failcount", mu_pcmk_crm_failcount_run, mu_pcmk_failures_options},
     {"crm_node", mu_pcmk_node_run, mu_pcmk_node_options},
     {"crm_resource", mu_pcmk_resource_run, mu_pcmk_resource_options},
     {"crm_mon", mu_pcmk_mon_run, NULL},
@@ -66,7 +66,7 @@ static const struct {
     {"crm_shadow", mu_pcmk_shadow_run, mu_pcmk_shadow_options},
     {"crm_rule", mu_pcmk_rule_run, mu_pcmk_rule_options},
     {"crm_error", mu_pcmk_error_run, mu_pcmk_error_options},
-    {"crm_standby", mu_pcmk_attribute_standby, mu_pcmk_attribute_options},
+    {"crm_standby", mu_pcmk_crm_standby_run, mu_pcmk_attribute_options},
     {"iso8601", mu_pcmk_date_run, mu_pcmk_date_options},
     {"crm_verify", mu_pcmk_verify_run, mu_pcmk_verify_options},
     {"pacemaker-based", mu_pcmk_daemon_run, NULL},
@@ -233,7 +233,7 @@ mu_pcmk_version(struct mu_tool *tool, int argc, char **argv)
         return features_print();
     }
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(
+        mu_pcmk_result_print_element(
             tool, "version",
             (const char *[]){"program", "Pacemaker", "version",
                              MU_PCMK_PEER_VERSION, "author", "Muster", "build",

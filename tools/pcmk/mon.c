@@ -147,8 +147,8 @@ disconnected_report(struct mu_tool *tool, const struct mu_classic_call *call)
                                     "CLUSTER CRIT: Connection to cluster failed");
     }
     if (call->is_xml && !call->output) {
-        mu_pcmk_result_select("xml", call->view.is_legacy_xml);
-        mu_pcmk_result_begin(tool);
+        mu_pcmk_result_set_format("xml", call->view.is_legacy_xml);
+        mu_pcmk_result_open_root(tool);
     }
     return MU_PCMK_NOT_CONNECTED;
 }
@@ -163,8 +163,8 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
     mu_classic_options_read(&tool->arena, argc - 1,
                             (const char *const *)argv + 1, &call);
     if (call.trouble && call.is_parsed && call.is_xml) {
-        mu_pcmk_result_select("xml", call.view.is_legacy_xml);
-        mu_pcmk_result_begin(tool);
+        mu_pcmk_result_set_format("xml", call.view.is_legacy_xml);
+        mu_pcmk_result_open_root(tool);
     }
     if (call.trouble) {
         return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "%s", call.trouble);
@@ -193,9 +193,9 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
     if (code == MU_TOOL_NO_DAEMON) {
         return disconnected_report(tool, &call);
     }
-    if (mu_cib_file_text(code)) {
+    if (mu_cib_file_strerror(code)) {
         mu_pcmk_result_complain(tool, "Could not connect to the CIB: %s",
-                                mu_cib_file_text(code));
+                                mu_cib_file_strerror(code));
     }
     return call.is_line && code == MU_TOOL_FAILED ? MU_PCMK_ERROR
                                                   : mu_pcmk_exit_of(code);

@@ -132,8 +132,8 @@ mu_pcmk_node_run(struct mu_tool *tool, int argc, char **argv)
         (void)fprintf(stderr, "crm_node: specify -n, -N ID, -i, -l, -p or -q\n");
         return MU_PCMK_USAGE;
     }
-    if (what == 'n' && mu_pcmk_transient_target(NULL)) {
-        (void)puts(mu_pcmk_transient_target(NULL));
+    if (what == 'n' && mu_pcmk_transient_target_node(NULL)) {
+        (void)puts(mu_pcmk_transient_target_node(NULL));
         return MU_PCMK_OK;
     }
     code = mu_pcmk_nodes(tool, &nodes);

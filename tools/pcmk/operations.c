@@ -27,7 +27,7 @@ struct history {
 };
 
 static const char *
-text_of(const struct mu_doc_element *op, const char *name)
+op_attribute_text(const struct mu_doc_element *op, const char *name)
 {
     return mu_doc_get(op, name) ? mu_doc_get(op, name) : "(null)";
 }
@@ -56,14 +56,14 @@ last_start_find(const struct history *history)
 
     for (ptrdiff_t i = 0; i < (ptrdiff_t)history->entries.count; i++) {
         const struct mu_doc_element *op = history->entries.items[i].op;
-        const char *task = text_of(op, "operation");
+        const char *task = op_attribute_text(op, "operation");
 
         if (strcmp(task, "stop") == 0 && mu_value_number(mu_doc_get(op, "op-status"), -1) == 0) {
             stop = i;
         } else if (mu_names_is_among(task, "start migrate_from")) {
             start = i;
         } else if (monitor <= stop && strcmp(task, "monitor") == 0 &&
-                   mu_names_is_among(text_of(op, "rc-code"), "0 8")) {
+                   mu_names_is_among(op_attribute_text(op, "rc-code"), "0 8")) {
             monitor = i;
         } else if (mu_names_is_among(task, "promote demote")) {
             role_change = i;
@@ -76,16 +76,16 @@ last_start_find(const struct history *history)
 /* Of an anonymous clone, the history names no instance: the first one stands
  * for all. */
 static const struct mu_tree_item *
-item_of(const struct mu_pcmk_context *ctx, const struct history *history)
+history_resource_find(const struct mu_pcmk_context *ctx, const struct history *history)
 {
-    return mu_pcmk_context_find(ctx, history->resource, false);
+    return mu_pcmk_context_find_resource(ctx, history->resource, false);
 }
 
 static const char *
 entry_xml(const struct mu_pcmk_context *ctx, const struct history *history,
           const struct entry *entry, const char *const *words)
 {
-    const struct mu_tree_item *item = item_of(ctx, history);
+    const struct mu_tree_item *item = history_resource_find(ctx, history);
     const char *agent = item ? item->agent : NULL;
     const char *colon = agent ? strchr(agent, ':') : NULL;
 
@@ -106,10 +106,10 @@ static const char *
 entry_text(const struct mu_pcmk_context *ctx, const struct history *history,
            const struct entry *entry)
 {
-    const struct mu_tree_item *item = item_of(ctx, history);
+    const struct mu_tree_item *item = history_resource_find(ctx, history);
     const struct mu_doc_element *op = entry->op;
     const char *const words[] = {
-        text_of(op, mu_doc_get(op, "operation_key") ? "operation_key" : "id"),
+        op_attribute_text(op, mu_doc_get(op, "operation_key") ? "operation_key" : "id"),
         mu_pcmk_names_status((enum mu_op_status)mu_value_number(mu_doc_get(op, "op-status"), -2)),
         entry->time_s < 0 ? NULL : mu_classic_words_time(ctx->arena, entry->time_s * 1000)};
     struct mu_text_buffer text;
@@ -124,10 +124,10 @@ entry_text(const struct mu_pcmk_context *ctx, const struct history *history,
         mu_text_buffer_add(&text, "Unknown resource %s", history->resource);
     }
     mu_text_buffer_add(&text, ": %s (node=%s, call=%s, rc=%s", words[0], history->node,
-                       text_of(op, "call-id"), text_of(op, "rc-code"));
+                       op_attribute_text(op, "call-id"), op_attribute_text(op, "rc-code"));
     if (words[2]) {
         mu_text_buffer_add(&text, ", last-rc-change='%s', exec=%sms", words[2],
-                           text_of(op, "exec-time"));
+                           op_attribute_text(op, "exec-time"));
     }
     mu_text_buffer_add(&text, "): %s", words[1]);
     return text.data;
@@ -137,7 +137,7 @@ static void
 history_add(const struct mu_pcmk_context *ctx, const char *node,
             const struct mu_doc_element *resource, struct mu_pcmk_list *list)
 {
-    struct history history = {.node = node, .resource = text_of(resource, "id")};
+    struct history history = {.node = node, .resource = op_attribute_text(resource, "id")};
     const struct mu_doc_element *op = mu_doc_first_named(resource, "lrm_rsc_op");
 
     if (!op ||

@@ -29,7 +29,7 @@ static const struct {
 };
 
 enum mu_pcmk_section
-mu_pcmk_pairs_section(const char *type)
+mu_pcmk_pairs_parse_section(const char *type)
 {
     enum mu_pcmk_section section = MU_PCMK_SECTION_CLUSTER;
 
@@ -56,22 +56,24 @@ mu_pcmk_pairs_node_name(const struct mu_doc_element *element, const char **ret_t
 {
     *ret_type = NULL;
     if (mu_doc_is(element, "node")) {
-        if (!mu_doc_has(element, "type", "remote") && !mu_doc_has(element, "type", "ping")) {
+        if (!mu_doc_attribute_equals(element, "type", "remote") &&
+            !mu_doc_attribute_equals(element, "type", "ping")) {
             *ret_type = "cluster";
         }
         return mu_doc_get(element, "uname");
     }
-    if (mu_doc_is(element, "nvpair") && mu_doc_has(element, "name", "remote-node") &&
+    if (mu_doc_is(element, "nvpair") && mu_doc_attribute_equals(element, "name", "remote-node") &&
         mu_doc_is(mu_doc_parent(element), "meta_attributes")) {
         *ret_type = "guest";
         return mu_doc_get(element, "value");
     }
-    if (mu_doc_is(element, "primitive") && mu_doc_has(element, "type", "remote") &&
-        mu_doc_has(element, "provider", "pacemaker")) {
+    if (mu_doc_is(element, "primitive") && mu_doc_attribute_equals(element, "type", "remote") &&
+        mu_doc_attribute_equals(element, "provider", "pacemaker")) {
         *ret_type = "remote";
         return mu_doc_get(element, "id");
     }
-    return mu_doc_is(element, "node_state") && mu_doc_has(element, "remote_node", "true")
+    return mu_doc_is(element, "node_state") &&
+                   mu_doc_attribute_equals(element, "remote_node", "true")
                ? mu_doc_get(element, "id")
                : NULL;
 }
@@ -98,7 +100,8 @@ mu_pcmk_pairs_select_node(struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
     if (!found) {
         return false;
     }
-    pairs->is_remote = !mu_doc_is(found, "node") || mu_doc_has(found, "type", "remote");
+    pairs->is_remote =
+        !mu_doc_is(found, "node") || mu_doc_attribute_equals(found, "type", "remote");
     pairs->node_id =
         pairs->is_remote ? mu_pcmk_pairs_node_name(found, &type) : mu_doc_get(found, "id");
     return pairs->node_id != NULL;
@@ -130,7 +133,7 @@ is_node_section(const struct mu_pcmk_pairs *pairs)
 
 /* Returns the section, or the node's entry in it; or null. */
 static const struct mu_doc_element *
-owner_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
+section_or_node_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 {
     const struct mu_doc_element *section = section_find(pairs, doc);
 
@@ -143,7 +146,7 @@ owner_find(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 }
 
 static const char *
-set_name(const struct mu_pcmk_pairs *pairs)
+nvset_element_name(const struct mu_pcmk_pairs *pairs)
 {
     return pairs->is_utilization && is_node_section(pairs) ? "utilization"
                                                            : sections[pairs->section].set;
@@ -154,7 +157,8 @@ is_selected(const struct mu_pcmk_pairs *pairs, const struct mu_doc_element *pair
 {
     const char *name = mu_doc_get(pair, "name");
 
-    return mu_doc_is(pair, "nvpair") && (!pairs->id || mu_doc_has(pair, "id", pairs->id)) &&
+    return mu_doc_is(pair, "nvpair") &&
+           (!pairs->id || mu_doc_attribute_equals(pair, "id", pairs->id)) &&
            (!pairs->name ||
             (name && mu_option_is_same(sections[pairs->section].scope, name, pairs->name)));
 }
@@ -163,14 +167,15 @@ const struct mu_doc_element *
 mu_pcmk_pairs_next(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc,
                    const struct mu_doc_element *pair)
 {
-    const struct mu_doc_element *top = owner_find(pairs, doc);
+    const struct mu_doc_element *top = section_or_node_find(pairs, doc);
 
     for (pair = pair ? mu_doc_walk(pair, top) : top; pair; pair = mu_doc_walk(pair, top)) {
         const struct mu_doc_element *set = mu_doc_parent(pair);
 
         if (is_selected(pairs, pair) &&
-            (pairs->section == MU_PCMK_SECTION_STATUS || mu_doc_is(set, set_name(pairs))) &&
-            (!pairs->set || mu_doc_has(set, "id", pairs->set))) {
+            (pairs->section == MU_PCMK_SECTION_STATUS ||
+             mu_doc_is(set, nvset_element_name(pairs))) &&
+            (!pairs->set || mu_doc_attribute_equals(set, "id", pairs->set))) {
             return pair;
         }
     }
@@ -190,7 +195,7 @@ mu_pcmk_pairs_by_id(const struct mu_pcmk_pairs *pairs, const struct mu_doc *doc)
 }
 
 const char *
-mu_pcmk_pairs_set_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena)
+mu_pcmk_pairs_nvset_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena)
 {
     if (pairs->set || !is_node_section(pairs)) {
         return pairs->set ? pairs->set : sections[pairs->section].set_id;
@@ -201,9 +206,9 @@ mu_pcmk_pairs_set_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena)
 
 /* Returns the element that holds the sets, or null. */
 static struct mu_doc_element *
-holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
+nvset_parent_ensure(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
 {
-    struct mu_doc_element *owner = mu_doc_edit(doc, owner_find(pairs, doc));
+    struct mu_doc_element *owner = mu_doc_edit(doc, section_or_node_find(pairs, doc));
     struct mu_doc_element *parent = mu_doc_edit(doc, section_parent(pairs, doc));
 
     if (pairs->section == MU_PCMK_SECTION_STATUS) {
@@ -224,8 +229,8 @@ holder_get(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc)
 struct mu_doc_element *
 mu_pcmk_pairs_add(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc, struct mu_arena *arena)
 {
-    struct mu_doc_element *holder = holder_get(pairs, doc);
-    const char *set_id = mu_pcmk_pairs_set_id(pairs, arena);
+    struct mu_doc_element *holder = nvset_parent_ensure(pairs, doc);
+    const char *set_id = mu_pcmk_pairs_nvset_id(pairs, arena);
     const char *name = pairs->name ? pairs->name : pairs->id;
     char *id = mu_text_make(arena, "%s-%s", set_id, name);
     struct mu_doc_element *pair;
@@ -236,8 +241,8 @@ mu_pcmk_pairs_add(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc, struct 
     for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
         *at = '.';
     }
-    pair = mu_doc_ensure_child(mu_doc_ensure_child(holder, set_name(pairs), set_id), "nvpair",
-                               pairs->id ? pairs->id : id);
+    pair = mu_doc_ensure_child(mu_doc_ensure_child(holder, nvset_element_name(pairs), set_id),
+                               "nvpair", pairs->id ? pairs->id : id);
     mu_doc_set(pair, "name", name);
     return pair;
 }

@@ -32,7 +32,7 @@ struct mu_pcmk_pairs {
 };
 
 /* Reads a value of --type or --lifetime. */
-enum mu_pcmk_section mu_pcmk_pairs_section(const char *type);
+enum mu_pcmk_section mu_pcmk_pairs_parse_section(const char *type);
 const char *mu_pcmk_pairs_section_name(enum mu_pcmk_section section);
 
 /* Returns the name of the node that 'element' stands for, or null. '*ret_type'
@@ -55,7 +55,7 @@ const struct mu_doc_element *mu_pcmk_pairs_by_id(const struct mu_pcmk_pairs *pai
                                                  const struct mu_doc *doc);
 
 /* Returns the id of the set that a new pair goes into. */
-const char *mu_pcmk_pairs_set_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena);
+const char *mu_pcmk_pairs_nvset_id(const struct mu_pcmk_pairs *pairs, struct mu_arena *arena);
 
 /* Adds a pair without a value, and whatever must contain it. Null when the node
  * has no entry in the section. */

@@ -29,7 +29,7 @@ mu_pcmk_query(struct mu_tool *tool, const char *prefix,
 {
     int code = mu_cib_edit_open(tool, false, ret_edit);
 
-    if (!mu_cib_file_text(code)) {
+    if (!mu_cib_file_strerror(code)) {
         return mu_pcmk_exit_of(code);
     }
     mu_pcmk_result_complain(tool, "%s: %s", prefix,

@@ -48,9 +48,9 @@ enum mu_pcmk_exit {
 typedef int mu_pcmk_function(struct mu_tool *tool, int argc, char **argv);
 
 mu_pcmk_function mu_pcmk_attribute_run;       /* crm_attribute */
-mu_pcmk_function mu_pcmk_attribute_master;    /* crm_master */
-mu_pcmk_function mu_pcmk_attribute_updater;   /* attrd_updater */
-mu_pcmk_function mu_pcmk_attribute_failcount; /* crm_failcount */
+mu_pcmk_function mu_pcmk_crm_master_run;    /* crm_master */
+mu_pcmk_function mu_pcmk_attrd_updater_run;   /* attrd_updater */
+mu_pcmk_function mu_pcmk_crm_failcount_run; /* crm_failcount */
 mu_pcmk_function mu_pcmk_node_run;            /* crm_node */
 mu_pcmk_function mu_pcmk_resource_run;        /* crm_resource */
 mu_pcmk_function mu_pcmk_mon_run;             /* crm_mon */
@@ -64,7 +64,7 @@ mu_pcmk_function mu_pcmk_shadow_run;          /* crm_shadow */
 mu_pcmk_function mu_pcmk_rule_run;            /* crm_rule */
 mu_pcmk_function mu_pcmk_date_run;            /* iso8601 */
 mu_pcmk_function mu_pcmk_error_run;           /* crm_error */
-mu_pcmk_function mu_pcmk_attribute_standby;   /* crm_standby */
+mu_pcmk_function mu_pcmk_crm_standby_run;   /* crm_standby */
 
 mu_pcmk_function mu_pcmk_cibadmin_run; /* cibadmin */
 mu_pcmk_function mu_pcmk_ticket_run;   /* crm_ticket */

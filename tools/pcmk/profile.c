@@ -25,7 +25,7 @@ is_xml_file(const struct dirent *entry)
 
 /* Seconds for 'repeats' plans, or negative when it cannot be read. */
 static double
-measure(struct mu_span xml, int64_t repeats)
+scheduler_time_measure(struct mu_span xml, int64_t repeats)
 {
     struct mu_errbuf err = {.text = ""};
     clock_t begin = clock();
@@ -64,7 +64,7 @@ mu_pcmk_profile_run(struct mu_tool *tool, const char *directory, int64_t repeats
         char *text;
 
         if (mu_tool_read_file(tool, path, &text, &size) == 0) {
-            seconds = measure(mu_tool_span(text, size), repeats);
+            seconds = scheduler_time_measure(mu_tool_span(text, size), repeats);
         }
         if (seconds < 0) {
             mu_output_format("  * Testing %s ... is no CIB\n", path);

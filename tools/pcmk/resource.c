@@ -86,7 +86,7 @@ enum {
     NEEDS_NODE = 1 << 1,
     NO_CIB = 1 << 2,      /* The command works without the CIB. */
     FINDS_ANON = 1 << 3,  /* --resource must exist. */
-    FINDS_ANY = 1 << 4,   /* Likewise; see mu_pcmk_context_find(). */
+    FINDS_ANY = 1 << 4,   /* Likewise; see mu_pcmk_context_find_resource(). */
     NO_INSTANCE = 1 << 5, /* --resource must not be a clone's instance. */
     TAKES_OVERRIDES = 1 << 6,
     READS = NEEDS_RESOURCE | FINDS_ANON,
@@ -137,16 +137,16 @@ static const struct command {
     {'Y', FINDS_ANON, mu_pcmk_why_run},
     {'C', FINDS_ANON, mu_pcmk_cleanup_run},
     {'R', FINDS_ANON, mu_pcmk_cleanup_run},
-    {'F', NEEDS_RESOURCE | NEEDS_NODE, mu_pcmk_cleanup_fail},
+    {'F', NEEDS_RESOURCE | NEEDS_NODE, mu_pcmk_resource_fail_run},
     {'p', EDITS, mu_pcmk_parameter_set},
     {'d', EDITS, mu_pcmk_parameter_delete},
     {'S', EDITS, mu_pcmk_element_set},
     {'D', EDITS, mu_pcmk_element_delete},
     {'M', READS | NO_INSTANCE, mu_pcmk_move_run},
     {'B', READS | NO_INSTANCE, mu_pcmk_move_run},
-    {'U', READS | NO_INSTANCE, mu_pcmk_move_clear},
+    {'U', READS | NO_INSTANCE, mu_pcmk_move_clear_constraints},
     {MU_PCMK_RESTART, READS | NO_INSTANCE, mu_pcmk_act_restart},
-    {MU_PCMK_WAIT, NO_CIB, mu_pcmk_act_wait},
+    {MU_PCMK_WAIT, NO_CIB, mu_pcmk_act_wait_idle},
     {MU_PCMK_DIGESTS, EXECUTES | NEEDS_NODE, mu_pcmk_digest_run},
     {MU_PCMK_VALIDATE, EXECUTES, mu_pcmk_execute_run},
     {MU_PCMK_FORCE_CHECK, EXECUTES, mu_pcmk_execute_run},
@@ -248,7 +248,7 @@ options_read(struct mu_tool *tool, int argc, char **argv,
     while ((option = mu_pcmk_result_getopt(tool, argc, argv,
                                            mu_pcmk_resource_options)) != -1) {
         if (option == '?') {
-            if (!mu_names_is_among(mu_pcmk_result_format(), "text xml none")) {
+            if (!mu_names_is_among(mu_pcmk_result_get_format(), "text xml none")) {
                 mu_pcmk_result_complain(tool, "Error performing operation: %s",
                                         mu_pcmk_exit_words(MU_PCMK_ERROR));
             }
@@ -321,7 +321,7 @@ item_find(struct mu_pcmk_context *look, const struct command *command)
 {
     const char *id = look->call->resource;
     const struct mu_tree_item *item =
-        mu_pcmk_context_find(look, id, command->flags & FINDS_ANY);
+        mu_pcmk_context_find_resource(look, id, command->flags & FINDS_ANY);
 
     look->item = item;
     /* The daemon knows the history of resources that are removed and stopped.
@@ -353,7 +353,7 @@ look_open(struct mu_pcmk_context *look, const struct command *command,
     if (code == MU_CIB_FILE_MISSING || code == MU_CIB_FILE_INVALID) {
         look->problem =
             mu_text_make(look->arena, "Could not connect to the CIB: %s",
-                         mu_cib_file_text(code));
+                         mu_cib_file_strerror(code));
     }
     if (code) {
         return mu_pcmk_exit_of(code);

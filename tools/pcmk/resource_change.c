@@ -8,7 +8,7 @@ struct attempt {
 };
 
 static int
-attempt_make(struct mu_cib_edit *edit, void *context)
+cib_edit_attempt(struct mu_cib_edit *edit, void *context)
 {
     struct attempt *attempt = context;
 
@@ -23,10 +23,10 @@ mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *functio
                    const void *context)
 {
     struct attempt attempt = {.change = {.ctx = ctx, .context = context}, .function = function};
-    int code = mu_cib_edit_run(ctx->tool, attempt_make, &attempt);
+    int code = mu_cib_edit_run(ctx->tool, cib_edit_attempt, &attempt);
 
     if (attempt.change.messages.data && (!code || attempt.code)) {
-        mu_pcmk_context_info(ctx, "%s", attempt.change.messages.data + 1);
+        mu_pcmk_context_print_info(ctx, "%s", attempt.change.messages.data + 1);
     }
     return attempt.code             ? attempt.code
            : code == MU_TOOL_FAILED ? MU_PCMK_INVALID
@@ -34,7 +34,7 @@ mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *functio
 }
 
 int
-mu_pcmk_change_step(struct mu_pcmk_change *change)
+mu_pcmk_change_commit_if_file(struct mu_pcmk_change *change)
 {
     return change->ctx->tool->file ? mu_pcmk_exit_of(mu_cib_edit_commit(change->edit)) : MU_PCMK_OK;
 }
@@ -50,9 +50,9 @@ mu_pcmk_change_add_message(struct mu_pcmk_change *change, const char *format, ..
 }
 
 struct mu_doc_element *
-mu_pcmk_change_element(struct mu_pcmk_change *change, const char *id)
+mu_pcmk_change_get_resource_xml(struct mu_pcmk_change *change, const char *id)
 {
     struct mu_doc *doc = change->edit->doc;
 
-    return mu_doc_edit(doc, mu_pcmk_context_element(mu_doc_root(doc), id));
+    return mu_doc_edit(doc, mu_pcmk_context_resource_xml(mu_doc_root(doc), id));
 }

@@ -28,13 +28,14 @@ int mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *fun
                        const void *context);
 
 /* Ends a step. Returns an exit code of Pacemaker. */
-MU_NODISCARD int mu_pcmk_change_step(struct mu_pcmk_change *change);
+MU_NODISCARD int mu_pcmk_change_commit_if_file(struct mu_pcmk_change *change);
 
-/* Reports a line, as mu_pcmk_context_info() would. */
+/* Reports a line, as mu_pcmk_context_print_info() would. */
 MU_PRINTF(2, 3)
 void mu_pcmk_change_add_message(struct mu_pcmk_change *change, const char *format, ...);
 
 /* Returns the element of a resource for editing, or null. */
-struct mu_doc_element *mu_pcmk_change_element(struct mu_pcmk_change *change, const char *id);
+struct mu_doc_element *mu_pcmk_change_get_resource_xml(struct mu_pcmk_change *change,
+                                                       const char *id);
 
 #endif /* MU_TOOLS_PCMK_RESOURCE_CHANGE_H */

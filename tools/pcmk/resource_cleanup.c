@@ -25,7 +25,8 @@ request_send(struct mu_pcmk_context *ctx, const char *request, const char *resou
 
 /* Returns whether the history on 'node' is that of 'item'. */
 static bool
-is_known_on(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, uint32_t node)
+has_history_on_node(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
+                    uint32_t node)
 {
     const struct mu_status_node *one = &ctx->status->nodes[node];
 
@@ -43,13 +44,13 @@ is_known_on(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, 
 /* Returns IDs and names of the nodes where 'item' is cleaned up: that of the
  * call, or those that have its history, or else all. */
 static struct mu_pcmk_pairs
-nodes_of(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
+cleanup_nodes_list(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     struct mu_pcmk_pairs nodes = {0};
     bool has_history = false;
 
     for (uint32_t i = 0; i < ctx->status->nodes_count; i++) {
-        has_history |= is_known_on(ctx, item, i);
+        has_history |= has_history_on_node(ctx, item, i);
     }
     for (uint32_t i = 0; i < ctx->status->nodes_count; i++) {
         const struct mu_status_node *node = &ctx->status->nodes[i];
@@ -58,7 +59,7 @@ nodes_of(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
                 ? ctx->node == i
                 : ctx->classic.plan->nodes_before[i].is_online &&
                       (has_history
-                           ? is_known_on(ctx, item, i)
+                           ? has_history_on_node(ctx, item, i)
                            : ctx->call->is_forced || ctx->config->options.symmetric_cluster)) {
             *mu_vec_add(ctx->arena, &nodes.all) =
                 (struct mu_pair){node->id ? node->id : node->name, node->name};
@@ -73,7 +74,7 @@ nodes_of(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 static void
 cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
-    const struct mu_pcmk_pairs nodes = nodes_of(ctx, item);
+    const struct mu_pcmk_pairs nodes = cleanup_nodes_list(ctx, item);
 
     for (size_t i = nodes.all.count; i-- > 0;) {
         const char *node = ctx->call->node ? ctx->call->node : nodes.all.items[i].value;
@@ -83,7 +84,7 @@ cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *ite
                                     "Dry run: skipping clean-up of %s on %s due to CIB_file",
                                     item->name, node);
         } else {
-            mu_pcmk_context_info(ctx, "Cleaned up %s on %s", item->name, node);
+            mu_pcmk_context_print_info(ctx, "Cleaned up %s on %s", item->name, node);
         }
     }
 }
@@ -91,8 +92,8 @@ cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *ite
 /* Clears the failures of the call's operation of one resource on a node. The
  * daemon clears all of that resource there, so nothing else may have failed. */
 static int
-operation_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *item, uint32_t node,
-                int64_t interval_ms)
+operation_failures_clear(struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
+                         uint32_t node, int64_t interval_ms)
 {
     const struct mu_status_node *one = &ctx->status->nodes[node];
     const struct mu_op any = {item->resource, NULL, -1};
@@ -103,12 +104,12 @@ operation_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *item, ui
     for (uint32_t i = 0; i < one->attributes_count; i++) {
         struct mu_failcount_key key;
 
-        if (!mu_failcount_read(one->attributes[i].name, &key) || key.is_time) {
+        if (!mu_failcount_parse_name(one->attributes[i].name, &key) || key.is_time) {
             continue;
         }
-        if (mu_failcount_is_of(&key, &meant)) {
+        if (mu_failcount_matches_op(&key, &meant)) {
             has_failed = true;
-        } else if (mu_failcount_is_of(&key, &any)) {
+        } else if (mu_failcount_matches_op(&key, &any)) {
             other = one->attributes[i].name;
         }
     }
@@ -122,7 +123,7 @@ operation_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *item, ui
 }
 
 static int
-operations_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *top)
+subtree_op_failures_clear(struct mu_pcmk_context *ctx, const struct mu_tree_item *top)
 {
     const struct mu_tree *tree = &ctx->classic.tree;
     int64_t interval_ms = 0;
@@ -146,7 +147,7 @@ operations_clean(struct mu_pcmk_context *ctx, const struct mu_tree_item *top)
         }
         for (uint32_t j = 0; j < ctx->status->nodes_count && !code; j++) {
             if (ctx->node == MU_CONFIG_NONE || ctx->node == j) {
-                code = operation_clean(ctx, item, j, interval_ms);
+                code = operation_failures_clear(ctx, item, j, interval_ms);
             }
         }
     }
@@ -158,13 +159,13 @@ mu_pcmk_cleanup_run(struct mu_pcmk_context *ctx)
 {
     const struct mu_pcmk_resource *call = ctx->call;
     const struct mu_tree_item *item =
-        ctx->item && !call->is_forced ? mu_pcmk_context_top(ctx->item) : ctx->item;
+        ctx->item && !call->is_forced ? mu_pcmk_context_top_parent(ctx->item) : ctx->item;
     const char *nodes = call->node ? call->node : "all nodes";
     int code = MU_PCMK_OK;
 
     if (!ctx->tool->file) {
         code = call->what == 'C' && call->operation && (item || !call->resource)
-                   ? operations_clean(ctx, item)
+                   ? subtree_op_failures_clear(ctx, item)
                    : request_send(ctx, call->what == 'C' ? "cleanup" : "refresh",
                                   item ? item->id : call->resource, ctx->node);
     }
@@ -176,25 +177,26 @@ mu_pcmk_cleanup_run(struct mu_pcmk_context *ctx)
         return code;
     }
     if (item) {
-        for (const struct mu_tree_item *one = item; one; one = mu_pcmk_context_walk(one, item)) {
+        for (const struct mu_tree_item *one = item; one;
+             one = mu_pcmk_context_next_in_subtree(one, item)) {
             if (one->kind == MU_RESOURCE_PRIMITIVE) {
                 cleaned_report(ctx, one);
             }
         }
         if (!call->is_quiet) {
-            mu_pcmk_why_check(ctx, item);
+            mu_pcmk_why_print_stop_reasons(ctx, item);
         }
     } else if (ctx->tool->file) {
-        mu_pcmk_context_info(ctx, "Dry run: skipping clean-up of %s due to CIB_file", nodes);
+        mu_pcmk_context_print_info(ctx, "Dry run: skipping clean-up of %s due to CIB_file", nodes);
     } else {
-        mu_pcmk_context_info(ctx, "Cleaned up %s on %s",
-                             call->resource ? call->resource : "all resources", nodes);
+        mu_pcmk_context_print_info(ctx, "Cleaned up %s on %s",
+                                   call->resource ? call->resource : "all resources", nodes);
     }
     return MU_PCMK_OK;
 }
 
 int
-mu_pcmk_cleanup_fail(struct mu_pcmk_context *ctx)
+mu_pcmk_resource_fail_run(struct mu_pcmk_context *ctx)
 {
     return ctx->tool->file ? mu_pcmk_context_fail(ctx, MU_PCMK_NOT_CONNECTED,
                                                   "--fail requires a cluster; unset CIB_file "

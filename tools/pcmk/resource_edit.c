@@ -34,8 +34,8 @@ value_matches(const char *wanted, const char *value)
 }
 
 static bool
-is_selected(const struct mu_doc_element *pair, const struct mu_doc_element *owner,
-            const struct selector *selector, const char *name)
+nvpair_matches(const struct mu_doc_element *pair, const struct mu_doc_element *owner,
+               const struct selector *selector, const char *name)
 {
     const struct mu_doc_element *set = mu_doc_parent(pair);
 
@@ -54,12 +54,12 @@ pair_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 {
     const char *name = change->ctx->call->argument;
     struct mu_doc_element *owner =
-        mu_pcmk_change_element(change, mu_pcmk_context_base(change->ctx, item));
+        mu_pcmk_change_get_resource_xml(change, mu_pcmk_context_base_name(change->ctx, item));
     MU_VEC(struct mu_pair) found = {0}; /* IDs and values. */
 
     *ret_pair = NULL;
     for (struct mu_doc_element *one = owner; one; one = mu_doc_walk(one, owner)) {
-        if (is_selected(one, owner, selector, name)) {
+        if (nvpair_matches(one, owner, selector, name)) {
             *ret_pair = one;
             *mu_vec_add(change->ctx->arena, &found) =
                 (struct mu_pair){mu_doc_get(one, "id"), mu_doc_get(one, "value")};
@@ -93,15 +93,15 @@ ambiguity_report(struct mu_pcmk_change *change, const struct mu_tree_item *item,
                  const struct selector *selector)
 {
     if (!selector->pair_id && !change->ctx->call->is_forced) {
-        (void)has_pair(change, mu_pcmk_context_top(item), &(struct selector){0});
+        (void)has_pair(change, mu_pcmk_context_top_parent(item), &(struct selector){0});
     }
 }
 
 /* Adds the members that have a value of their own, which would override that of
  * 'item'. */
 static void
-members_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
-            const struct selector *selector, struct targets *targets)
+overriding_members_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+                       const struct selector *selector, struct targets *targets)
 {
     for (size_t i = 0; i < item->children.count; i++) {
         const struct mu_tree_item *member = item->children.items[i];
@@ -117,8 +117,8 @@ members_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 /* Returns the resources whose attribute changes when that of 'item' is to. The
  * last one is the only one that might not have it yet. */
 static struct targets
-targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
-             const struct selector *selector, const char *verb)
+resources_to_edit_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+                       const struct selector *selector, const char *verb)
 {
     const struct mu_pcmk_context *ctx = change->ctx;
     const char *name = ctx->call->argument;
@@ -142,10 +142,10 @@ targets_find(struct mu_pcmk_change *change, const struct mu_tree_item *item,
             mu_pcmk_change_add_message(change,
                                        "A value for '%s' already exists in child '%s', "
                                        "performing %s on that instead of '%s'",
-                                       name, mu_pcmk_context_base(ctx, child), verb, asked);
+                                       name, mu_pcmk_context_base_name(ctx, child), verb, asked);
         }
     } else {
-        members_add(change, item, selector, &targets);
+        overriding_members_add(change, item, selector, &targets);
         (void)has_pair(change, item, selector);
     }
     mu_vec_add(ctx->arena, &targets.all)->item = item;
@@ -158,8 +158,8 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
 {
     const struct mu_pcmk_resource *call = change->ctx->call;
     struct mu_arena *arena = change->ctx->arena;
-    const char *id = mu_pcmk_context_base(change->ctx, item);
-    struct mu_doc_element *owner = mu_pcmk_change_element(change, id);
+    const char *id = mu_pcmk_context_base_name(change->ctx, item);
+    struct mu_doc_element *owner = mu_pcmk_change_get_resource_xml(change, id);
     const char *set_id = selector->set_id;
     struct mu_doc_element *pair;
     int code = pair_find(change, item, selector, &pair);
@@ -175,11 +175,11 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
                                        : mu_text_make(arena, "%s-%s", set_id, call->argument));
         mu_doc_set(pair, "name", call->argument);
     }
-    mu_cib_update_set(pair, "value", call->value);
+    mu_cib_update_set_attribute(pair, "value", call->value);
     /* Pacemaker does not repeat the ID that was given for a new nvpair. */
     id = mu_text_make(arena, "'%s' option: id=%s", id,
                       code && selector->pair_id ? "(null)" : mu_doc_get(pair, "id"));
-    code = mu_pcmk_change_step(change);
+    code = mu_pcmk_change_commit_if_file(change);
     if (!code) {
         mu_pcmk_change_add_message(change, "Set %s%s%s name=%s value=%s", id, set_id ? " set=" : "",
                                    set_id ? set_id : "", call->argument, call->value);
@@ -192,7 +192,7 @@ static int
 meta_clash_check(struct mu_pcmk_change *change, const struct selector *selector)
 {
     const struct mu_pcmk_context *ctx = change->ctx;
-    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
+    const struct mu_tree_item *top = mu_pcmk_context_top_parent(ctx->item);
     const struct selector meta = {"meta_attributes", selector->set_id, selector->pair_id};
     struct mu_doc_element *pair;
 
@@ -214,13 +214,13 @@ meta_clash_check(struct mu_pcmk_change *change, const struct selector *selector)
 /* Puts the targets for 'item' on the stack, the first one on top. With IDs in
  * 'selector' there is only one. */
 static void
-targets_push(struct mu_pcmk_change *change, const struct mu_tree_item *item,
-             const struct selector *selector, struct targets *stack)
+resources_to_edit_push(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+                       const struct selector *selector, struct targets *stack)
 {
     struct targets targets;
 
     ambiguity_report(change, item, selector);
-    targets = targets_find(change, item, selector, "update");
+    targets = resources_to_edit_find(change, item, selector, "update");
     for (size_t i = targets.all.count; i-- > 0;) {
         *mu_vec_add(change->ctx->arena, &stack->all) = targets.all.items[i];
         if (selector->set_id || selector->pair_id) {
@@ -238,7 +238,7 @@ dependents_push(const struct mu_pcmk_context *ctx, const struct mu_tree_item *it
         mu_pcmk_constraints_colocations(ctx, item->index, true);
 
     for (size_t i = pairs.all.count; i-- > 0;) {
-        const struct mu_tree_item *dependent = mu_pcmk_context_find(
+        const struct mu_tree_item *dependent = mu_pcmk_context_find_resource(
             ctx, ctx->config->resources[pairs.all.items[i].dependent].id, true);
 
         if (dependent && pairs.all.items[i].score > 0) {
@@ -262,7 +262,7 @@ parameter_set(struct mu_pcmk_change *change)
         code = meta_clash_check(change, &selector);
         return code ? code : pair_set(change, ctx->item, &selector);
     }
-    targets_push(change, ctx->item, &selector, &stack);
+    resources_to_edit_push(change, ctx->item, &selector, &stack);
     while (stack.all.count > 0 && !code) {
         const struct target target = stack.all.items[--stack.all.count];
 
@@ -275,7 +275,7 @@ parameter_set(struct mu_pcmk_change *change)
             }
         } else if (!is_done[target.item->index]) {
             is_done[target.item->index] = true;
-            targets_push(change, target.item, &selector, &stack);
+            resources_to_edit_push(change, target.item, &selector, &stack);
         }
     }
     return code;
@@ -303,11 +303,11 @@ pair_delete(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     }
     id = mu_arena_strdup(change->ctx->arena, mu_doc_get(pair, "id"));
     mu_doc_remove(pair);
-    code = mu_pcmk_change_step(change);
+    code = mu_pcmk_change_commit_if_file(change);
     if (!code) {
         mu_pcmk_change_add_message(
             change, "Deleted '%s' option: id=%s%s%s name=%s",
-            mu_pcmk_context_base(change->ctx, item), id, selector->set_id ? " set=" : "",
+            mu_pcmk_context_base_name(change->ctx, item), id, selector->set_id ? " set=" : "",
             selector->set_id ? selector->set_id : "", change->ctx->call->argument);
     }
     return code;
@@ -325,7 +325,7 @@ parameter_delete(struct mu_pcmk_change *change)
     if (strcmp(selector.set_tag, "meta_attributes") != 0) {
         return pair_delete(change, ctx->item, &selector);
     }
-    targets = targets_find(change, ctx->item, &selector, "delete");
+    targets = resources_to_edit_find(change, ctx->item, &selector, "delete");
     for (size_t i = 0; i < targets.all.count && !code; i++) {
         code = pair_delete(change, targets.all.items[i].item, &selector);
     }
@@ -342,7 +342,7 @@ static int
 element_change(struct mu_pcmk_change *change)
 {
     const struct mu_pcmk_resource *call = change->ctx->call;
-    struct mu_doc_element *element = mu_pcmk_change_element(change, call->resource);
+    struct mu_doc_element *element = mu_pcmk_change_get_resource_xml(change, call->resource);
 
     if (!element || mu_text_casecmp(mu_doc_name(element), call->element) != 0) {
         return call->what == 'D' ? MU_PCMK_OK : MU_PCMK_NOT_THERE;
@@ -350,9 +350,9 @@ element_change(struct mu_pcmk_change *change)
     if (call->what == 'D') {
         mu_doc_remove(element);
     } else {
-        mu_cib_update_set(element, call->argument, call->value);
+        mu_cib_update_set_attribute(element, call->argument, call->value);
     }
-    return mu_pcmk_change_step(change);
+    return mu_pcmk_change_commit_if_file(change);
 }
 
 int

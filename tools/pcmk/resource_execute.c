@@ -34,7 +34,7 @@ struct work {
 };
 
 static struct mu_agent_host
-host_make(const char *node)
+agent_paths_make(const char *node)
 {
     return (struct mu_agent_host){.ocf_root = mu_agents_ocf_root(),
                                   .lsb_folder = "/etc/init.d",
@@ -46,7 +46,7 @@ host_make(const char *node)
 
 /* The agent's commands must work on the file that this one works on. */
 static char *const *
-variables_make(const struct mu_pcmk_context *ctx, char *const *usual)
+environment_make(const struct mu_pcmk_context *ctx, char *const *usual)
 {
     unsigned verbosity = mu_pcmk_result_verbosity();
     const char *const extra[][2] = {{"OCF_CHECK_LEVEL", ctx->call->argument},
@@ -70,7 +70,7 @@ variables_make(const struct mu_pcmk_context *ctx, char *const *usual)
 }
 
 static const char *
-reason_of(struct mu_arena *arena, const char *errors)
+exit_reason_extract(struct mu_arena *arena, const char *errors)
 {
     static const char prefix[] = "ocf-exit-reason:";
     const char *found = NULL;
@@ -87,31 +87,32 @@ command_run(const struct mu_pcmk_context *ctx, const struct mu_agent_command *co
             struct work *work)
 {
     size_t size = 0;
-    int error = mu_capture_run(ctx->arena,
-                               &(struct mu_capture){.timeout_ms = work->request.timeout_ms,
-                                                    .size_max = OUTPUT_SIZE_MAX,
-                                                    .is_truncated = true,
-                                                    .variables = variables_make(ctx, command->envp),
-                                                    .ret_errors = &work->errors,
-                                                    .ret_rc = &work->rc},
-                               (const char *const *)command->argv, &work->output, &size);
+    int error =
+        mu_capture_run(ctx->arena,
+                       &(struct mu_capture){.timeout_ms = work->request.timeout_ms,
+                                            .size_max = OUTPUT_SIZE_MAX,
+                                            .is_truncated = true,
+                                            .variables = environment_make(ctx, command->envp),
+                                            .ret_errors = &work->errors,
+                                            .ret_rc = &work->rc},
+                       (const char *const *)command->argv, &work->output, &size);
 
     work->output = size > 0 ? work->output : NULL;
-    work->reason = reason_of(ctx->arena, work->errors);
+    work->reason = exit_reason_extract(ctx->arena, work->errors);
     if (work->rc < 0) {
         work->rc = MU_PCMK_ERROR;
         work->status = error == -ETIMEDOUT ? MU_OP_STATUS_TIMEOUT : MU_OP_STATUS_ERROR;
         work->reason = error == -ETIMEDOUT ? "Process did not exit within specified timeout"
                                            : strerror(-error);
     } else if (work->request.agent_class == MU_AGENT_LSB) {
-        work->rc = mu_agent_lsb_rc(work->request.op.name, work->rc);
+        work->rc = mu_agent_lsb_to_ocf_rc(work->request.op.name, work->rc);
     }
 }
 
 static void
 agent_run(const struct mu_pcmk_context *ctx, struct work *work)
 {
-    const struct mu_agent_host host = host_make(work->node);
+    const struct mu_agent_host host = agent_paths_make(work->node);
     const struct mu_agent_context context = {
         .arena = ctx->arena,
         .host = &host,
@@ -154,22 +155,22 @@ result_print_xml(const struct mu_pcmk_context *ctx, const struct work *work,
     mu_text_buffer_init(&items, arena);
     mu_text_buffer_init(&inner, arena);
     for (size_t i = 0; i < overrides->all.count; i++) {
-        mu_pcmk_result_add(&items, 3, "override",
-                           (const char *[]){"name", overrides->all.items[i].name, "value",
-                                            overrides->all.items[i].value, "rsc", work->resource,
-                                            NULL},
-                           NULL);
+        mu_pcmk_result_add_element(&items, 3, "override",
+                                   (const char *[]){"name", overrides->all.items[i].name, "value",
+                                                    overrides->all.items[i].value, "rsc",
+                                                    work->resource, NULL},
+                                   NULL);
     }
     mu_text_buffer_add(&inner, "%s", mu_pcmk_xml_wrap(arena, 2, "overrides", NULL, items.data));
-    mu_pcmk_result_add(&inner, 2, "agent-status",
-                       (const char *[]){"code", rc, "message", mu_pcmk_names_rc(work->rc),
-                                        "execution_code", mu_text_make(arena, "%d", work->status),
-                                        "execution_message", mu_pcmk_names_status(work->status),
-                                        "reason", work->reason, NULL},
-                       NULL);
+    mu_pcmk_result_add_element(
+        &inner, 2, "agent-status",
+        (const char *[]){"code", rc, "message", mu_pcmk_names_rc(work->rc), "execution_code",
+                         mu_text_make(arena, "%d", work->status), "execution_message",
+                         mu_pcmk_names_status(work->status), "reason", work->reason, NULL},
+        NULL);
     if (work->output || work->errors) {
         mu_text_buffer_add(&inner, "%s",
-                           mu_pcmk_xml_command(arena, work->rc, work->output, work->errors));
+                           mu_pcmk_xml_command_output(arena, work->rc, work->output, work->errors));
     }
     mu_output_xml(
         mu_pcmk_xml_wrap(arena, 1, "resource-agent-action",
@@ -200,8 +201,8 @@ result_print(const struct mu_pcmk_context *ctx, const struct work *work,
     }
     mu_pcmk_list_print(ctx->tool, &list);
     if (work->status == MU_OP_STATUS_DONE) {
-        mu_pcmk_context_info(ctx, "%s returned %d (%s%s)", operation, work->rc,
-                             mu_pcmk_names_rc(work->rc), reason);
+        mu_pcmk_context_print_info(ctx, "%s returned %d (%s%s)", operation, work->rc,
+                                   mu_pcmk_names_rc(work->rc), reason);
     } else {
         mu_pcmk_result_complain(ctx->tool, "%s could not be executed (%s%s)", operation,
                                 mu_pcmk_names_status(work->status), reason);
@@ -232,7 +233,7 @@ is_installed(struct mu_arena *arena, const struct mu_pcmk_resource *call)
 }
 
 static int
-agent_read(struct mu_pcmk_context *ctx, struct work *work)
+agent_options_read(struct mu_pcmk_context *ctx, struct work *work)
 {
     const struct mu_pcmk_resource *call = ctx->call;
     const char *type = call->type ? call->type : "";
@@ -264,7 +265,7 @@ primitive_find(const struct mu_pcmk_context *ctx, const struct work *work,
                const struct mu_tree_item **ret_item)
 {
     const struct mu_tree_item *item = ctx->item;
-    const struct mu_tree_item *top = mu_pcmk_context_top(item);
+    const struct mu_tree_item *top = mu_pcmk_context_top_parent(item);
     uint32_t here = mu_pcmk_context_find_node(ctx, work->node);
     bool is_active = top->kind == MU_RESOURCE_CLONE && (item == top || here != MU_CONFIG_NONE) &&
                      mu_pcmk_is_active_on(top, item == top ? MU_CONFIG_NONE : here);
@@ -342,7 +343,7 @@ mu_pcmk_execute_run(struct mu_pcmk_context *ctx)
                         .node = "",
                         .request.op.name = names[call->what - MU_PCMK_VALIDATE][1]};
     struct mu_pcmk_pairs overrides = call->overrides;
-    int code = ctx->item ? resource_read(ctx, &work) : agent_read(ctx, &work);
+    int code = ctx->item ? resource_read(ctx, &work) : agent_options_read(ctx, &work);
 
     if (code) {
         return code;

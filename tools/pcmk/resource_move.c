@@ -27,17 +27,18 @@ struct presence {
 };
 
 static struct mu_doc_element *
-constraints_of(struct mu_pcmk_change *change)
+constraints_section(struct mu_pcmk_change *change)
 {
     struct mu_doc *doc = change->edit->doc;
-    struct mu_doc_element *section = mu_doc_edit(doc, mu_cib_request_section(doc, "constraints"));
+    struct mu_doc_element *section =
+        mu_doc_edit(doc, mu_cib_request_find_section(doc, "constraints"));
 
     /* A user may be denied the section; the commit then refuses the change. */
     return section ? section : mu_doc_make(doc, "constraints");
 }
 
 static const char *
-id_make(struct mu_arena *arena, const char *resource, const char *banned)
+constraint_id_make(struct mu_arena *arena, const char *resource, const char *banned)
 {
     return banned ? mu_text_make(arena, "cli-ban-%s-on-%s", resource, banned)
                   : mu_text_make(arena, "cli-prefer-%s", resource);
@@ -46,8 +47,8 @@ id_make(struct mu_arena *arena, const char *resource, const char *banned)
 static struct mu_doc_element *
 location_find(struct mu_pcmk_change *change, const char *resource, const char *banned)
 {
-    return mu_doc_first_with(constraints_of(change), "rsc_location", "id",
-                             id_make(change->ctx->arena, resource, banned));
+    return mu_doc_first_with(constraints_section(change), "rsc_location", "id",
+                             constraint_id_make(change->ctx->arena, resource, banned));
 }
 
 static void
@@ -82,12 +83,12 @@ location_put(struct mu_pcmk_change *change, const struct placement *placement, b
     const char *banned = is_ban ? placement->ban : NULL;
     struct mu_doc_element *old = location_find(change, placement->resource, banned);
     struct mu_doc_element *location =
-        mu_xml_add(constraints_of(change), "rsc_location",
-                   (const char *[]){"id", id_make(arena, placement->resource, banned), "rsc",
-                                    placement->resource, "role",
+        mu_xml_add(constraints_section(change), "rsc_location",
+                   (const char *[]){"id", constraint_id_make(arena, placement->resource, banned),
+                                    "rsc", placement->resource, "role",
                                     placement->is_promoted ? "Promoted" : "Started", NULL});
 
-    if (!mu_doc_parent(constraints_of(change))) {
+    if (!mu_doc_parent(constraints_section(change))) {
         return MU_PCMK_NO_RIGHT;
     }
     if (placement->until) {
@@ -100,17 +101,18 @@ location_put(struct mu_pcmk_change *change, const struct placement *placement, b
         mu_doc_insert_before(old, location);
         mu_doc_remove(old);
     }
-    return mu_pcmk_change_step(change);
+    return mu_pcmk_change_commit_if_file(change);
 }
 
 /* Returns whether a constraint names 'node', by itself or in a rule. */
 static bool
-names_node(const struct mu_doc_element *location, const char *node)
+constraint_names_node(const struct mu_doc_element *location, const char *node)
 {
     MU_DOC_FOREACH_IN_TREE(one, location)
     {
-        const char *name = mu_doc_has(one, "attribute", "#uname") ? mu_doc_get(one, "value")
-                                                                  : mu_doc_get(one, "node");
+        const char *name = mu_doc_attribute_equals(one, "attribute", "#uname")
+                               ? mu_doc_get(one, "value")
+                               : mu_doc_get(one, "node");
 
         if (name && mu_text_casecmp(name, node) == 0) {
             return true;
@@ -122,19 +124,20 @@ names_node(const struct mu_doc_element *location, const char *node)
 /* Removes the preference of 'resource' for 'node' (with --force: for any), and
  * its ban from there if 'with_ban'. */
 static int
-node_clear(struct mu_pcmk_change *change, const char *resource, const char *node, bool with_ban)
+node_constraints_clear(struct mu_pcmk_change *change, const char *resource, const char *node,
+                       bool with_ban)
 {
     struct mu_doc_element *prefer = location_find(change, resource, NULL);
     struct mu_doc_element *ban;
     int code = MU_PCMK_OK;
 
-    if (prefer && mu_doc_first(prefer) && names_node(prefer, node)) {
+    if (prefer && mu_doc_first(prefer) && constraint_names_node(prefer, node)) {
         mu_doc_remove(prefer);
-        code = mu_pcmk_change_step(change);
+        code = mu_pcmk_change_commit_if_file(change);
     }
     prefer = location_find(change, resource, NULL);
     ban = with_ban ? location_find(change, resource, node) : NULL;
-    if (prefer && !change->ctx->call->is_forced && !names_node(prefer, node)) {
+    if (prefer && !change->ctx->call->is_forced && !constraint_names_node(prefer, node)) {
         prefer = NULL;
     }
     if (code || (!prefer && !ban)) {
@@ -146,16 +149,17 @@ node_clear(struct mu_pcmk_change *change, const char *resource, const char *node
     if (ban) {
         mu_doc_remove(ban);
     }
-    return mu_pcmk_change_step(change);
+    return mu_pcmk_change_commit_if_file(change);
 }
 
 static int
-nodes_clear(struct mu_pcmk_change *change, const char *resource, bool with_bans)
+all_nodes_constraints_clear(struct mu_pcmk_change *change, const char *resource, bool with_bans)
 {
     int code = MU_PCMK_OK;
 
     for (uint32_t i = 0; i < change->ctx->status->nodes_count && !code; i++) {
-        code = node_clear(change, resource, mu_pcmk_context_node_name(change->ctx, i), with_bans);
+        code = node_constraints_clear(change, resource, mu_pcmk_context_node_name(change->ctx, i),
+                                      with_bans);
     }
     return code;
 }
@@ -170,7 +174,7 @@ lifetime_print(struct mu_pcmk_change *change, const struct placement *placement)
 }
 
 static int
-placement_make(struct mu_pcmk_change *change)
+move_or_ban_create(struct mu_pcmk_change *change)
 {
     const struct placement *placement = change->context;
     const char *resource = placement->resource;
@@ -178,8 +182,8 @@ placement_make(struct mu_pcmk_change *change)
     int code = MU_PCMK_OK;
 
     if (placement->prefer) {
-        code = nodes_clear(change, resource, false);
-        code = code ? code : node_clear(change, resource, placement->prefer, true);
+        code = all_nodes_constraints_clear(change, resource, false);
+        code = code ? code : node_constraints_clear(change, resource, placement->prefer, true);
         lifetime_print(change, placement);
         code = code ? code : location_put(change, placement, false);
     }
@@ -198,7 +202,7 @@ placement_make(struct mu_pcmk_change *change)
         "an appropriate tool\n\tThis will be the case even if %s is the last "
         "node "
         "in the cluster",
-        id_make(change->ctx->arena, resource, ban), resource, ban, resource,
+        constraint_id_make(change->ctx->arena, resource, ban), resource, ban, resource,
         placement->is_promoted ? "being promoted" : "running", ban, ban);
     return location_put(change, placement, true);
 }
@@ -216,7 +220,7 @@ date_text(struct mu_tool *tool, struct mu_pcmk_date date)
 }
 
 static int
-placement_run(struct mu_pcmk_context *ctx, struct placement *placement)
+move_or_ban_run(struct mu_pcmk_context *ctx, struct placement *placement)
 {
     const char *lifetime = ctx->call->lifetime;
     struct mu_rule_duration duration;
@@ -232,11 +236,11 @@ placement_run(struct mu_pcmk_context *ctx, struct placement *placement)
                                 lifetime);
         return MU_PCMK_USAGE;
     }
-    return mu_pcmk_change_run(ctx, placement_make, placement);
+    return mu_pcmk_change_run(ctx, move_or_ban_create, placement);
 }
 
 static struct presence
-active_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
+active_nodes_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     const struct mu_pcmk_nodes nodes = mu_pcmk_context_active_nodes(ctx, item);
 
@@ -251,13 +255,13 @@ is_promotable(const struct mu_tree_item *item)
 }
 
 static struct presence
-promoted_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
+promoted_nodes_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     struct presence promoted = {.node = MU_CONFIG_NONE};
 
     for (size_t i = 0; i < item->children.count && is_promotable(item); i++) {
         if (item->children.items[i]->role == MU_ROLE_PROMOTED) {
-            promoted.node = active_find(ctx, item->children.items[i]).node;
+            promoted.node = active_nodes_find(ctx, item->children.items[i]).node;
             promoted.count++;
         }
     }
@@ -269,14 +273,14 @@ static int
 ban_from_current_node(struct mu_pcmk_context *ctx, struct placement *placement)
 {
     const char *id = placement->resource;
-    const struct presence active = active_find(ctx, ctx->item);
-    const struct presence promoted = promoted_find(ctx, ctx->item);
+    const struct presence active = active_nodes_find(ctx, ctx->item);
+    const struct presence promoted = promoted_nodes_find(ctx, ctx->item);
     bool has_roles = is_promotable(ctx->item);
 
     if (active.count == 1 || (promoted.count == 1 && promoted.node != MU_CONFIG_NONE)) {
         placement->ban =
             mu_pcmk_context_node_name(ctx, active.count == 1 ? active.node : promoted.node);
-        return placement_run(ctx, placement);
+        return move_or_ban_run(ctx, placement);
     }
     return mu_pcmk_context_fail(
         ctx, MU_PCMK_USAGE,
@@ -294,21 +298,21 @@ ban_from_current_node(struct mu_pcmk_context *ctx, struct placement *placement)
 
 /* Returns what is moved: only a promotable clone has a promoted role. */
 static const struct mu_tree_item *
-subject_find(const struct mu_pcmk_context *ctx, struct placement *placement)
+resource_to_move_find(const struct mu_pcmk_context *ctx, struct placement *placement)
 {
-    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
+    const struct mu_tree_item *top = mu_pcmk_context_top_parent(ctx->item);
 
     if (!placement->is_promoted || is_promotable(ctx->item)) {
         return ctx->item;
     }
     if (is_promotable(top)) {
-        mu_pcmk_context_info(ctx, "Using parent '%s' for move instead of '%s'.", ctx->item->name,
-                             placement->resource);
+        mu_pcmk_context_print_info(ctx, "Using parent '%s' for move instead of '%s'.",
+                                   ctx->item->name, placement->resource);
         placement->resource = top->name;
         return top;
     }
-    mu_pcmk_context_info(ctx, "Ignoring --promoted option: %s is not promotable",
-                         placement->resource);
+    mu_pcmk_context_print_info(ctx, "Ignoring --promoted option: %s is not promotable",
+                               placement->resource);
     placement->is_promoted = false;
     return ctx->item;
 }
@@ -316,10 +320,10 @@ subject_find(const struct mu_pcmk_context *ctx, struct placement *placement)
 static int
 move(struct mu_pcmk_context *ctx, struct placement *placement)
 {
-    const struct mu_tree_item *item = subject_find(ctx, placement);
-    const struct presence promoted = promoted_find(ctx, item);
+    const struct mu_tree_item *item = resource_to_move_find(ctx, placement);
+    const struct presence promoted = promoted_nodes_find(ctx, item);
     const struct presence now =
-        placement->is_promoted || promoted.count > 0 ? promoted : active_find(ctx, item);
+        placement->is_promoted || promoted.count > 0 ? promoted : active_nodes_find(ctx, item);
     const char *state = placement->is_promoted ? "promoted" : "active";
     bool is_forced = ctx->call->is_forced;
     int code;
@@ -334,14 +338,14 @@ move(struct mu_pcmk_context *ctx, struct placement *placement)
     if (is_forced && now.count == 1 && now.node != ctx->node && now.node != MU_CONFIG_NONE) {
         placement->ban = mu_pcmk_context_node_name(ctx, now.node);
     }
-    code = placement_run(ctx, placement);
+    code = move_or_ban_run(ctx, placement);
     if (is_forced && now.count > 1) {
-        mu_pcmk_context_info(ctx,
-                             "Resource '%s' is currently %s in %zu locations. One "
-                             "may now move to %s\nTo prevent '%s' from being %s at a "
-                             "specific location, specify a node.",
-                             placement->resource, state, now.count, placement->prefer,
-                             placement->resource, state);
+        mu_pcmk_context_print_info(ctx,
+                                   "Resource '%s' is currently %s in %zu locations. One "
+                                   "may now move to %s\nTo prevent '%s' from being %s at a "
+                                   "specific location, specify a node.",
+                                   placement->resource, state, now.count, placement->prefer,
+                                   placement->resource, state);
     }
     return code;
 }
@@ -359,7 +363,7 @@ mu_pcmk_move_run(struct mu_pcmk_context *ctx)
         return move(ctx, &placement);
     }
     placement.ban = mu_pcmk_context_node_name(ctx, ctx->node);
-    return placement_run(ctx, &placement);
+    return move_or_ban_run(ctx, &placement);
 }
 
 /* Returns whether a move or ban has ended, and is among those of the call. */
@@ -375,7 +379,7 @@ is_expired(const struct mu_pcmk_context *ctx, const struct mu_doc_element *locat
 
     if (!id || !rsc || (strncmp(id, "cli-ban-", 8) != 0 && strncmp(id, "cli-prefer-", 11) != 0) ||
         (call->resource && strcmp(call->resource, rsc) != 0) ||
-        (call->node && !names_node(location, call->node)) ||
+        (call->node && !constraint_names_node(location, call->node)) ||
         (call->is_promoted && !mu_text_equal_or_null(role, "Promoted") &&
          !mu_text_equal_or_null(role, "Master"))) {
         return false;
@@ -390,7 +394,7 @@ is_expired(const struct mu_pcmk_context *ctx, const struct mu_doc_element *locat
 static int
 expired_clear(struct mu_pcmk_change *change)
 {
-    struct mu_doc_element *one = mu_doc_first_named(constraints_of(change), "rsc_location");
+    struct mu_doc_element *one = mu_doc_first_named(constraints_section(change), "rsc_location");
     int code = MU_PCMK_OK;
 
     while (one && !code) {
@@ -398,7 +402,7 @@ expired_clear(struct mu_pcmk_change *change)
 
         if (is_expired(change->ctx, one)) {
             mu_doc_remove(one);
-            code = mu_pcmk_change_step(change);
+            code = mu_pcmk_change_commit_if_file(change);
         }
         one = next;
     }
@@ -419,7 +423,7 @@ constraints_clear(struct mu_pcmk_change *change)
     MU_VEC(const char *) ids = {0};
     int code;
 
-    MU_DOC_FOREACH(one, constraints_of(change))
+    MU_DOC_FOREACH(one, constraints_section(change))
     {
         const char *id = mu_doc_get(one, "id");
 
@@ -429,13 +433,14 @@ constraints_clear(struct mu_pcmk_change *change)
     }
     code = ctx->call->is_expired ? expired_clear(change)
            : ctx->node == MU_CONFIG_NONE
-               ? nodes_clear(change, resource, true)
-               : node_clear(change, resource, mu_pcmk_context_node_name(ctx, ctx->node), true);
+               ? all_nodes_constraints_clear(change, resource, true)
+               : node_constraints_clear(change, resource, mu_pcmk_context_node_name(ctx, ctx->node),
+                                        true);
     if (ids.count > 1) {
         qsort(ids.items, ids.count, sizeof(*ids.items), id_cmp);
     }
     for (size_t i = 0; i < ids.count && !code; i++) {
-        if (!mu_doc_find(constraints_of(change), ids.items[i])) {
+        if (!mu_doc_find(constraints_section(change), ids.items[i])) {
             mu_pcmk_change_add_message(change, "Removing constraint: %s", ids.items[i]);
         }
     }
@@ -443,13 +448,13 @@ constraints_clear(struct mu_pcmk_change *change)
 }
 
 int
-mu_pcmk_move_clear(struct mu_pcmk_context *ctx)
+mu_pcmk_move_clear_constraints(struct mu_pcmk_context *ctx)
 {
     return mu_pcmk_change_run(ctx, constraints_clear, NULL);
 }
 
 static int
-suspension_change(struct mu_pcmk_change *change)
+temporary_ban_edit(struct mu_pcmk_change *change)
 {
     const struct placement *placement = change->context;
     struct mu_doc_element *ban = location_find(change, placement->resource, placement->ban);
@@ -460,16 +465,16 @@ suspension_change(struct mu_pcmk_change *change)
     if (ban) {
         mu_doc_remove(ban);
     }
-    return mu_pcmk_change_step(change);
+    return mu_pcmk_change_commit_if_file(change);
 }
 
 int
-mu_pcmk_move_suspend(struct mu_pcmk_context *ctx, const char *id, int64_t ms)
+mu_pcmk_move_set_temporary_ban(struct mu_pcmk_context *ctx, const char *id, int64_t ms)
 {
     const struct placement placement = {
         .resource = id,
         .ban = mu_pcmk_context_node_name(ctx, ctx->node),
         .until = ms > 0 ? mu_moment_text(ctx->tool, mu_tool_now_ms() + ms) : NULL};
 
-    return mu_pcmk_change_run(ctx, suspension_change, &placement);
+    return mu_pcmk_change_run(ctx, temporary_ban_edit, &placement);
 }

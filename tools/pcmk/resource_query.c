@@ -35,7 +35,7 @@ mu_pcmk_query_list(struct mu_pcmk_context *ctx)
     }
     if (ctx->is_xml) {
         if (count == 0) {
-            mu_pcmk_result_add(&text, 2, "item", NULL, "No resources");
+            mu_pcmk_result_add_element(&text, 2, "item", NULL, "No resources");
         }
         mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "resources", NULL, text.data));
     } else {
@@ -48,7 +48,8 @@ mu_pcmk_query_list(struct mu_pcmk_context *ctx)
 
 /* Pacemaker lists container, address and connection of each replica, and then the instances. */
 static void
-parts_add(struct mu_pcmk_context *ctx, const struct mu_tree_item *bundle, struct mu_pcmk_list *list)
+bundle_part_names_add(struct mu_pcmk_context *ctx, const struct mu_tree_item *bundle,
+                      struct mu_pcmk_list *list)
 {
     static const unsigned order[] = {MU_TREE_PART_CONTAINER, MU_TREE_PART_ADDRESS,
                                      MU_TREE_PART_CONNECTION};
@@ -73,9 +74,9 @@ mu_pcmk_query_names(struct mu_pcmk_context *ctx)
     const struct mu_tree_item *one = NULL;
     size_t at = 0;
 
-    while ((one = mu_pcmk_context_next(ctx, one, &at))) {
+    while ((one = mu_pcmk_context_next_resource(ctx, one, &at))) {
         if (one->kind == MU_RESOURCE_BUNDLE && one->children.count > 0) {
-            parts_add(ctx, one, &list);
+            bundle_part_names_add(ctx, one, &list);
         } else if (one->children.count == 0 &&
                    (one->part == MU_TREE_PART_NONE || one->part == MU_TREE_PART_PRIMITIVE)) {
             *mu_vec_add(ctx->arena, &list.items) = one->name;
@@ -100,8 +101,8 @@ locations_add(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item
     for (size_t i = nodes.all.count; i-- > 0;) {
         const char *node = mu_pcmk_context_node_name(ctx, nodes.all.items[i]);
 
-        mu_pcmk_result_add(xml, 2, "node",
-                           (const char *[]){"state", is_promoted ? "promoted" : NULL, NULL}, node);
+        mu_pcmk_result_add_element(
+            xml, 2, "node", (const char *[]){"state", is_promoted ? "promoted" : NULL, NULL}, node);
         *mu_vec_add(ctx->arena, &list->items) =
             ctx->call->is_quiet
                 ? node
@@ -114,7 +115,7 @@ int
 mu_pcmk_query_locate(struct mu_pcmk_context *ctx)
 {
     const char *id = ctx->call->resource;
-    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
+    const struct mu_tree_item *top = mu_pcmk_context_top_parent(ctx->item);
     struct mu_pcmk_list list = {.title = "Nodes", .label = "node"};
     struct mu_text_buffer xml;
 
@@ -192,7 +193,7 @@ template_expand(struct mu_doc *doc, const struct mu_doc_element *resource,
 
 /* An orphan has the attributes of its history, if any. */
 static const struct mu_doc_element *
-orphan_make(struct mu_pcmk_context *ctx)
+orphan_xml_make(struct mu_pcmk_context *ctx)
 {
     const struct mu_doc_element *status = mu_doc_first_named(mu_pcmk_context_cib(ctx), "status");
     const struct mu_doc_element *history = mu_doc_find(status, ctx->item->name);
@@ -208,18 +209,18 @@ orphan_make(struct mu_pcmk_context *ctx)
 /* Returns a copy of the element of the call's resource; an instance has its
  * number in it. */
 static const struct mu_doc_element *
-element_make(struct mu_pcmk_context *ctx, bool is_raw)
+resource_xml_copy(struct mu_pcmk_context *ctx, bool is_raw)
 {
     const struct mu_doc_element *cib = mu_pcmk_context_cib(ctx);
     const struct mu_doc_element *own =
-        mu_pcmk_context_element(cib, mu_pcmk_context_base(ctx, ctx->item));
+        mu_pcmk_context_resource_xml(cib, mu_pcmk_context_base_name(ctx, ctx->item));
     const char *name = own && !is_raw ? mu_doc_get(own, "template") : NULL;
-    const struct mu_doc_element *template = name ? mu_pcmk_context_element(cib, name) : NULL;
+    const struct mu_doc_element *template = name ? mu_pcmk_context_resource_xml(cib, name) : NULL;
     const char *number = strchr(ctx->item->name, ':');
     struct mu_doc_element *copy;
 
     if (!own) {
-        return orphan_make(ctx);
+        return orphan_xml_make(ctx);
     }
     copy = template ? template_expand(ctx->doc, own, template) : mu_doc_make_copy(ctx->doc, own);
     for (struct mu_doc_element *one = copy; one && number; one = mu_doc_walk(one, copy)) {
@@ -266,7 +267,7 @@ mu_pcmk_query_xml(struct mu_pcmk_context *ctx)
 
     mu_text_buffer_init(&element, ctx->arena);
     mu_text_buffer_init(&inner, ctx->arena);
-    mu_doc_write_pretty(element_make(ctx, ctx->call->what == 'w'), 0, &element);
+    mu_doc_write_pretty(resource_xml_copy(ctx, ctx->call->what == 'w'), 0, &element);
     if (!ctx->is_xml) {
         state_print(ctx);
         mu_output_line("Resource XML:");
@@ -299,8 +300,8 @@ value_print(const struct mu_pcmk_context *ctx, const char *title, const char *va
 static const char *
 meta_get(struct mu_pcmk_context *ctx, const struct mu_params_context *context, const char *name)
 {
-    const struct mu_tree_item *top = mu_pcmk_context_top(ctx->item);
-    const char *value = mu_doc_get(element_make(ctx, false), name);
+    const struct mu_tree_item *top = mu_pcmk_context_top_parent(ctx->item);
+    const char *value = mu_doc_get(resource_xml_copy(ctx, false), name);
     struct mu_instant next = MU_INSTANT_NEVER;
 
     value = value ? value : mu_params_meta(context, name, &next);
@@ -364,7 +365,7 @@ mu_pcmk_query_parameter(struct mu_pcmk_context *ctx)
 int
 mu_pcmk_query_property(struct mu_pcmk_context *ctx)
 {
-    const char *value = mu_doc_get(element_make(ctx, false), ctx->call->argument);
+    const char *value = mu_doc_get(resource_xml_copy(ctx, false), ctx->call->argument);
 
     if (value) {
         value_print(ctx, "Properties", value);

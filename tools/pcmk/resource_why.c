@@ -19,7 +19,7 @@ struct checks {
 };
 
 static bool
-is_unhealthy(const struct mu_pcmk_context *ctx, uint32_t node)
+is_node_unhealthy(const struct mu_pcmk_context *ctx, uint32_t node)
 {
     const char *strategy = ctx->config->options.node_health_strategy;
     const char *health = mu_classic_health(&ctx->classic, node);
@@ -29,14 +29,14 @@ is_unhealthy(const struct mu_pcmk_context *ctx, uint32_t node)
 }
 
 static struct checks
-checks_make(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
+stop_reasons_find(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     const char *managed = mu_pcmk_context_meta(ctx, item, "is-managed");
     const char *role = mu_pcmk_context_meta(ctx, item, "target-role");
     struct checks checks = {
         .remains_stopped = role && mu_text_casecmp(role, "Stopped") == 0,
         .is_unpromotable =
-            role && mu_pcmk_context_top(item)->is_promotable &&
+            role && mu_pcmk_context_top_parent(item)->is_promotable &&
             (mu_text_casecmp(role, "Unpromoted") == 0 || mu_text_casecmp(role, "Slave") == 0),
         .is_unhealthy = ctx->node != MU_CONFIG_NONE ||
                         (ctx->config->options.symmetric_cluster && ctx->status->nodes_count > 0)};
@@ -47,20 +47,20 @@ checks_make(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
     }
     for (uint32_t i = 0; i < ctx->status->nodes_count; i++) {
         if (ctx->node == MU_CONFIG_NONE || ctx->node == i) {
-            checks.is_unhealthy &= is_unhealthy(ctx, i);
+            checks.is_unhealthy &= is_node_unhealthy(ctx, i);
         }
     }
     return checks;
 }
 
 static const char *
-checks_xml(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, unsigned depth)
+stop_reasons_xml(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, unsigned depth)
 {
-    const struct checks checks = checks_make(ctx, item);
+    const struct checks checks = stop_reasons_find(ctx, item);
 
     return mu_pcmk_xml_wrap(
         ctx->arena, depth, "check",
-        (const char *[]){"id", mu_pcmk_context_top(item)->name, "remain_stopped",
+        (const char *[]){"id", mu_pcmk_context_top_parent(item)->name, "remain_stopped",
                          checks.remains_stopped ? "true" : NULL, "promotable",
                          checks.is_unpromotable ? "false" : NULL, "unmanaged",
                          checks.is_unmanaged ? "true" : NULL, "locked-to", checks.locked_to,
@@ -69,10 +69,11 @@ checks_xml(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, u
 }
 
 static void
-checks_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item, unsigned depth)
+stop_reasons_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
+                   unsigned depth)
 {
-    const struct checks checks = checks_make(ctx, item);
-    const char *id = mu_pcmk_context_top(item)->name;
+    const struct checks checks = stop_reasons_find(ctx, item);
+    const char *id = mu_pcmk_context_top_parent(item)->name;
     struct mu_arena *arena = ctx->arena;
     struct mu_pcmk_list list = {.title = "Resource Checks", .label = "check", .depth = depth};
 
@@ -108,12 +109,12 @@ checks_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item,
 }
 
 void
-mu_pcmk_why_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
+mu_pcmk_why_print_stop_reasons(struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     if (ctx->is_xml) {
-        mu_output_xml(checks_xml(ctx, item, 1));
+        mu_output_xml(stop_reasons_xml(ctx, item, 1));
     } else {
-        checks_print(ctx, item, 0);
+        stop_reasons_print(ctx, item, 0);
     }
 }
 
@@ -128,7 +129,7 @@ struct subjects {
 /* Adds the instances with the history 'id' that are active on the call's node.
  */
 static void
-running_add(const struct mu_pcmk_context *ctx, const char *id, struct subjects *subjects)
+active_instances_add(const struct mu_pcmk_context *ctx, const char *id, struct subjects *subjects)
 {
     const struct mu_tree *tree = &ctx->classic.tree;
 
@@ -144,7 +145,7 @@ running_add(const struct mu_pcmk_context *ctx, const char *id, struct subjects *
 /* With a node and no resource, the question is about what runs there, in the
  * order of its history. */
 static struct subjects
-subjects_find(struct mu_pcmk_context *ctx, const char *node)
+resources_to_explain_find(struct mu_pcmk_context *ctx, const char *node)
 {
     const struct mu_tree *tree = &ctx->classic.tree;
     const struct mu_doc_element *state;
@@ -162,7 +163,7 @@ subjects_find(struct mu_pcmk_context *ctx, const char *node)
     MU_DOC_FOREACH_IN_TREE(one, state)
     {
         if (mu_doc_is(one, "lrm_resource")) {
-            running_add(ctx, mu_doc_get(one, "id"), &subjects);
+            active_instances_add(ctx, mu_doc_get(one, "id"), &subjects);
         }
     }
     return subjects;
@@ -181,7 +182,7 @@ reasons_print_xml(const struct mu_pcmk_context *ctx, const char *node,
         mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "reason",
                                        (const char *[]){"running", node ? NULL : running,
                                                         "running_on", is_on ? node : NULL, NULL},
-                                       checks_xml(ctx, ctx->item, 2)));
+                                       stop_reasons_xml(ctx, ctx->item, 2)));
         return;
     }
     mu_text_buffer_init(&items, ctx->arena);
@@ -193,7 +194,7 @@ reasons_print_xml(const struct mu_pcmk_context *ctx, const char *node,
                            mu_pcmk_xml_wrap(ctx->arena, 3, "resource",
                                             (const char *[]){"id", one->name, "running", running,
                                                              "host", node, NULL},
-                                            checks_xml(ctx, one, 4)));
+                                            stop_reasons_xml(ctx, one, 4)));
     }
     mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "reason", NULL,
                                    mu_pcmk_xml_wrap(ctx->arena, 2, "resources", NULL, items.data)));
@@ -203,7 +204,7 @@ int
 mu_pcmk_why_run(struct mu_pcmk_context *ctx)
 {
     const char *node = ctx->call->node ? mu_pcmk_context_node_name(ctx, ctx->node) : NULL;
-    const struct subjects subjects = subjects_find(ctx, node);
+    const struct subjects subjects = resources_to_explain_find(ctx, node);
 
     if (ctx->is_xml) {
         reasons_print_xml(ctx, node, &subjects);
@@ -219,7 +220,7 @@ mu_pcmk_why_run(struct mu_pcmk_context *ctx)
                          mu_pcmk_is_active_on(one, ctx->node) ? "" : "not ",
                          node ? " on host " : "", node ? node : "");
         mu_pcmk_list_print(ctx->tool, &list);
-        checks_print(ctx, one, 1);
+        stop_reasons_print(ctx, one, 1);
     }
     return MU_PCMK_OK;
 }

@@ -28,7 +28,8 @@ static struct {
 
 /* Appends <TAG and its attributes. */
 static void
-head_add(struct mu_text_buffer *text, unsigned depth, const char *tag, const char *const *pairs)
+start_tag_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
+              const char *const *pairs)
 {
     mu_text_buffer_add(text, "%*s<%s", (int)depth * 2, "", tag);
     for (; pairs && pairs[0]; pairs += 2) {
@@ -41,10 +42,10 @@ head_add(struct mu_text_buffer *text, unsigned depth, const char *tag, const cha
 }
 
 void
-mu_pcmk_result_open(struct mu_text_buffer *text, unsigned depth, const char *tag,
-                    const char *const *pairs)
+mu_pcmk_result_open_element(struct mu_text_buffer *text, unsigned depth, const char *tag,
+                            const char *const *pairs)
 {
-    head_add(text, depth, tag, pairs);
+    start_tag_add(text, depth, tag, pairs);
     mu_text_buffer_append(text, ">", 1);
 }
 
@@ -62,10 +63,10 @@ content_add(struct mu_text_buffer *text, const char *content)
 }
 
 void
-mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
-                   const char *const *pairs, const char *content)
+mu_pcmk_result_add_element(struct mu_text_buffer *text, unsigned depth, const char *tag,
+                           const char *const *pairs, const char *content)
 {
-    head_add(text, depth, tag, pairs);
+    start_tag_add(text, depth, tag, pairs);
     if (content) {
         mu_text_buffer_append(text, ">", 1);
         content_add(text, mu_text_clean(text->arena, content, MU_TEXT_LINES));
@@ -76,18 +77,18 @@ mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
 }
 
 void
-mu_pcmk_result_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
-                     const char *content)
+mu_pcmk_result_print_element(struct mu_tool *tool, const char *tag, const char *const *pairs,
+                             const char *content)
 {
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &tool->arena);
-    mu_pcmk_result_add(&text, 1, tag, pairs, content);
+    mu_pcmk_result_add_element(&text, 1, tag, pairs, content);
     mu_output_xml(text.data);
 }
 
 void
-mu_pcmk_result_begin(struct mu_tool *tool)
+mu_pcmk_result_open_root(struct mu_tool *tool)
 {
     struct mu_text_buffer text;
 
@@ -97,10 +98,10 @@ mu_pcmk_result_begin(struct mu_tool *tool)
     result.is_framed = true;
     mu_text_buffer_init(&text, &tool->arena);
     if (result.is_legacy) {
-        mu_pcmk_result_open(&text, 0, "crm_mon",
-                            (const char *[]){"version", MU_PCMK_PEER_VERSION, NULL});
+        mu_pcmk_result_open_element(&text, 0, "crm_mon",
+                                    (const char *[]){"version", MU_PCMK_PEER_VERSION, NULL});
     } else {
-        mu_pcmk_result_open(
+        mu_pcmk_result_open_element(
             &text, 0, "pacemaker-result",
             (const char *[]){"api-version", MU_PCMK_API_VERSION, "request", result.request, NULL});
     }
@@ -109,7 +110,7 @@ mu_pcmk_result_begin(struct mu_tool *tool)
 }
 
 static int
-frame_close(struct mu_tool *tool, int code)
+root_element_close(struct mu_tool *tool, int code)
 {
     const char *status[] = {"code", mu_text_make(&tool->arena, "%d", code), "message",
                             mu_pcmk_exit_words(code), NULL};
@@ -128,11 +129,11 @@ frame_close(struct mu_tool *tool, int code)
     }
     mu_text_buffer_init(&text, &tool->arena);
     if (result.errors.data) {
-        mu_pcmk_result_open(&text, 1, "status", status);
+        mu_pcmk_result_open_element(&text, 1, "status", status);
         mu_text_buffer_add(&text, "\n    <errors>\n%s    </errors>\n  </status>\n",
                            result.errors.data);
     } else {
-        mu_pcmk_result_add(&text, 1, "status", status, NULL);
+        mu_pcmk_result_add_element(&text, 1, "status", status, NULL);
     }
     mu_text_buffer_add(&text, "</pacemaker-result>\n");
     mu_output_xml(text.data);
@@ -140,14 +141,14 @@ frame_close(struct mu_tool *tool, int code)
 }
 
 void
-mu_pcmk_result_select(const char *format, bool is_legacy)
+mu_pcmk_result_set_format(const char *format, bool is_legacy)
 {
     result.format = format;
     result.is_legacy = is_legacy;
 }
 
 const char *
-mu_pcmk_result_format(void)
+mu_pcmk_result_get_format(void)
 {
     return result.format;
 }
@@ -174,7 +175,7 @@ static void
 error_report(const char *message)
 {
     if (result.is_framed && !result.is_legacy) {
-        mu_pcmk_result_add(&result.errors, 3, "error", NULL, message);
+        mu_pcmk_result_add_element(&result.errors, 3, "error", NULL, message);
     } else if (strcmp(result.format, "none") != 0) {
         (void)fflush(stdout);
         mu_output_write(stderr, message);
@@ -218,7 +219,7 @@ mu_pcmk_result_info(struct mu_tool *tool, const char *format, ...)
 
 /* Returns what mu_pcmk_result_getopt() does when the command must not run. */
 static int
-stop(int code)
+option_parsing_stop(int code)
 {
     result.is_stopped = true;
     result.stop_code = code;
@@ -258,13 +259,13 @@ output_open(struct mu_tool *tool, int argc, char **argv)
     const char *problem = output_redirect(tool);
 
     if (problem) {
-        return stop(mu_pcmk_result_error(tool, MU_PCMK_ERROR, "Error creating output format %s: %s",
-                                         result.format, problem));
+        return option_parsing_stop(mu_pcmk_result_error(
+            tool, MU_PCMK_ERROR, "Error creating output format %s: %s", result.format, problem));
     }
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_begin(tool);
+        mu_pcmk_result_open_root(tool);
     }
-    return result.has_version ? stop(mu_pcmk_version(tool, argc, argv)) : -1;
+    return result.has_version ? option_parsing_stop(mu_pcmk_version(tool, argc, argv)) : -1;
 }
 
 /* Reports the option for which getopt_long() has returned 'found'. */
@@ -281,13 +282,13 @@ option_refuse(struct mu_tool *tool, int found, char **argv, const char *letters)
         name = next; /* A negative number. */
     }
     result.format = "text";
-    return stop(mu_pcmk_result_error(tool, MU_PCMK_USAGE, "%s %s",
-                                     found == ':' ? "Missing argument for" : "Unknown option",
-                                     name));
+    return option_parsing_stop(
+        mu_pcmk_result_error(tool, MU_PCMK_USAGE, "%s %s",
+                             found == ':' ? "Missing argument for" : "Unknown option", name));
 }
 
 static const char *
-letters_make(struct mu_arena *arena, const struct option *options)
+optstring_make(struct mu_arena *arena, const struct option *options)
 {
     static const char *const marks[] = {
         [no_argument] = "", [required_argument] = ":", [optional_argument] = "::"};
@@ -306,7 +307,7 @@ letters_make(struct mu_arena *arena, const struct option *options)
 int
 mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv, const struct option *options)
 {
-    const char *letters = letters_make(&tool->arena, options);
+    const char *letters = optstring_make(&tool->arena, options);
 
     for (;;) {
         int found = getopt_long(argc, argv, letters, options, NULL);
@@ -374,5 +375,5 @@ mu_pcmk_result_finish(struct mu_tool *tool, int code)
     if (result.is_stopped && (code == MU_PCMK_USAGE || result.stop_code != MU_PCMK_USAGE)) {
         code = result.stop_code;
     }
-    return frame_close(tool, code);
+    return root_element_close(tool, code);
 }

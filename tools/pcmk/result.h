@@ -50,10 +50,10 @@ int mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv,
 
 /* Sets the format as --output-as does, for options such as --as-xml; with
  * 'is_legacy' the root element is <crm_mon>. Call it while parsing options. */
-void mu_pcmk_result_select(const char *format, bool is_legacy);
+void mu_pcmk_result_set_format(const char *format, bool is_legacy);
 
 /* Returns the value of --output-as, "text" by default. */
-const char *mu_pcmk_result_format(void);
+const char *mu_pcmk_result_get_format(void);
 bool mu_pcmk_result_wants_xml(void);
 bool mu_pcmk_result_is_fancy(void);
 
@@ -73,9 +73,9 @@ void mu_pcmk_result_complain(struct mu_tool *tool, const char *format, ...);
 MU_PRINTF(2, 3)
 void mu_pcmk_result_info(struct mu_tool *tool, const char *format, ...);
 
-/* Prints one element of depth 1; arguments as for mu_pcmk_result_add(). */
-void mu_pcmk_result_print(struct mu_tool *tool, const char *tag, const char *const *pairs,
-                          const char *content);
+/* Prints one element of depth 1; arguments as for mu_pcmk_result_add_element(). */
+void mu_pcmk_result_print_element(struct mu_tool *tool, const char *tag, const char *const *pairs,
+                                  const char *content);
 
 /* For main(): notes the command line before the command runs, and completes the
  * output afterwards. Returns the exit code of the process. */
@@ -83,16 +83,16 @@ void mu_pcmk_result_start(struct mu_tool *tool, int argc, char **argv);
 int mu_pcmk_result_finish(struct mu_tool *tool, int code);
 
 /* Opens the root element, for a command that calls getopt_long() itself. */
-void mu_pcmk_result_begin(struct mu_tool *tool);
+void mu_pcmk_result_open_root(struct mu_tool *tool);
 
 /* Appends <TAG NAME="VALUE">, without a newline: 'pairs' are names and values,
  * ended by a null name; null values are left out. */
-void mu_pcmk_result_open(struct mu_text_buffer *text, unsigned depth, const char *tag,
-                         const char *const *pairs);
+void mu_pcmk_result_open_element(struct mu_text_buffer *text, unsigned depth, const char *tag,
+                                 const char *const *pairs);
 
 /* Likewise, a whole element in a line of its own with 'content', or empty when
  * that is null. */
-void mu_pcmk_result_add(struct mu_text_buffer *text, unsigned depth, const char *tag,
-                        const char *const *pairs, const char *content);
+void mu_pcmk_result_add_element(struct mu_text_buffer *text, unsigned depth, const char *tag,
+                                const char *const *pairs, const char *content);
 
 #endif /* MU_TOOLS_PCMK_RESULT_H */

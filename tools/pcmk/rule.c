@@ -33,7 +33,7 @@ static const struct verdict malformed = {MU_PCMK_UNDETERMINED, "Error parsing ru
 
 /* The first field that does not match decides. */
 static struct verdict
-fields_check(const struct mu_doc_element *spec, const struct mu_rule_date *now)
+date_spec_fields_check(const struct mu_doc_element *spec, const struct mu_rule_date *now)
 {
     const struct {
         const char *name;
@@ -64,7 +64,7 @@ fields_check(const struct mu_doc_element *spec, const struct mu_rule_date *now)
 }
 
 static struct verdict
-spec_check(const struct mu_doc_element *spec, struct mu_pcmk_date now)
+date_spec_check(const struct mu_doc_element *spec, struct mu_pcmk_date now)
 {
     struct mu_rule_date parts;
 
@@ -73,12 +73,12 @@ spec_check(const struct mu_doc_element *spec, struct mu_pcmk_date now)
                                                "date_spec with years= but not moon="};
     }
     mu_rule_date_from(now.at_s + now.offset_s, &parts);
-    return fields_check(spec, &parts);
+    return date_spec_fields_check(spec, &parts);
 }
 
 /* Adds the <duration> 'span' to 'date'. False when it is invalid. */
 static bool
-span_add(const struct mu_doc_element *span, struct mu_pcmk_date *date)
+duration_add(const struct mu_doc_element *span, struct mu_pcmk_date *date)
 {
     static const char *const names[] = {"years", "months",  "weeks",  "days",
                                         "hours", "minutes", "seconds"};
@@ -111,7 +111,7 @@ expression_check(struct mu_arena *arena, const struct mu_doc_element *date, stru
     struct mu_pcmk_date end = {INT64_MAX, 0};
 
     if (mu_text_equal_or_null(operation, "date_spec")) {
-        return spec_check(mu_doc_first_named(date, "date_spec"), now);
+        return date_spec_check(mu_doc_first_named(date, "date_spec"), now);
     }
     if ((!first && !last) || (first && !mu_pcmk_date_parse(arena, first, &start)) ||
         (last && !mu_pcmk_date_parse(arena, last, &end))) {
@@ -119,7 +119,7 @@ expression_check(struct mu_arena *arena, const struct mu_doc_element *date, stru
     }
     if (span && !last && !is_gt) {
         end = start;
-        if (!span_add(span, &end)) {
+        if (!duration_add(span, &end)) {
             return malformed;
         }
     }
@@ -155,10 +155,11 @@ static void
 verdict_print(struct mu_tool *tool, const char *id, struct verdict verdict)
 {
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(tool, "rule-check",
-                             (const char *[]){"rule-id", id, "rc",
-                                              mu_text_make(&tool->arena, "%d", verdict.code), NULL},
-                             NULL);
+        mu_pcmk_result_print_element(
+            tool, "rule-check",
+            (const char *[]){"rule-id", id, "rc", mu_text_make(&tool->arena, "%d", verdict.code),
+                             NULL},
+            NULL);
     }
     if (verdict.code == MU_PCMK_OK || verdict.code == MU_PCMK_EXPIRED ||
         verdict.code == MU_PCMK_NOT_YET) {

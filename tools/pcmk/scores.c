@@ -31,14 +31,14 @@ score_write(const struct scores *scores, const struct mu_plan_score *one)
                                                          : "pcmk__primitive_assign";
 
     if (one->kind == MU_SCORE_PROMOTION) {
-        mu_classic_page_add(scores->page,
-                            mu_text_make(scores->arena, "%s promotion score on %s: %s",
-                                         one->instance, node ? node : "none", score),
-                            "promotion_score",
-                            MU_XML_PAIRS("id", one->instance, "score", score, "node", node));
+        mu_classic_page_add_entry(scores->page,
+                                  mu_text_make(scores->arena, "%s promotion score on %s: %s",
+                                               one->instance, node ? node : "none", score),
+                                  "promotion_score",
+                                  MU_XML_PAIRS("id", one->instance, "score", score, "node", node));
         return;
     }
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         scores->page,
         mu_text_make(scores->arena, "%s: %s allocation score on %s: %s", function, one->instance,
                      node, score),
@@ -47,7 +47,8 @@ score_write(const struct scores *scores, const struct mu_plan_score *one)
 }
 
 static const char *
-amount_of(const struct scores *scores, const struct mu_config_blocks *blocks, const char *name)
+utilization_value(const struct scores *scores, const struct mu_config_blocks *blocks,
+                  const char *name)
 {
     const struct mu_rule_input input = {.now_ms = scores->snapshot->now_ms};
 
@@ -57,7 +58,7 @@ amount_of(const struct scores *scores, const struct mu_config_blocks *blocks, co
 /* Returns the values in 'blocks' (or null) that hold now, in Pacemaker's order.
  */
 static struct amounts
-amounts_read(const struct scores *scores, const struct mu_config_blocks *blocks)
+utilization_read(const struct scores *scores, const struct mu_config_blocks *blocks)
 {
     struct amounts amounts = {0};
     struct mu_index known;
@@ -66,7 +67,7 @@ amounts_read(const struct scores *scores, const struct mu_config_blocks *blocks)
     for (uint32_t i = 0; blocks && i < blocks->count; i++) {
         for (uint32_t j = 0; j < blocks->blocks[i].pairs_count; j++) {
             const char *name = blocks->blocks[i].pairs[j].name;
-            const char *value = amount_of(scores, blocks, name);
+            const char *value = utilization_value(scores, blocks, name);
 
             if (value && mu_index_add(&known, name, 0)) {
                 *mu_vec_add(scores->arena, &amounts.list) = (struct mu_pair){name, value};
@@ -80,23 +81,23 @@ amounts_read(const struct scores *scores, const struct mu_config_blocks *blocks)
 /* Writes 'amounts' behind 'line', or into the element that is open, and closes
  * it. */
 static void
-amounts_write(const struct scores *scores, const char *line, const struct amounts *amounts)
+utilization_write(const struct scores *scores, const char *line, const struct amounts *amounts)
 {
     for (size_t i = 0; i < amounts->list.count; i++) {
         const struct mu_pair *pair = &amounts->list.items[i];
 
         line = mu_text_make(scores->arena, "%s %s=%s", line, pair->name, pair->value);
-        mu_classic_page_content(scores->page, pair->name, pair->value);
+        mu_classic_page_add_xml_text(scores->page, pair->name, pair->value);
     }
     if (scores->page->form == MU_CLASSIC_XML) {
-        mu_classic_page_show(scores->page);
+        mu_classic_page_flush_headings(scores->page);
     }
-    (void)mu_classic_page_close(scores->page);
-    mu_classic_page_add(scores->page, line, NULL, NULL);
+    (void)mu_classic_page_close_list(scores->page);
+    mu_classic_page_add_entry(scores->page, line, NULL, NULL);
 }
 
 static const struct mu_config_blocks *
-needs_of(const struct scores *scores, const struct mu_plan_score *assigned)
+resource_utilization(const struct scores *scores, const struct mu_plan_score *assigned)
 {
     return assigned->primitive == MU_PLAN_NONE
                ? NULL
@@ -108,12 +109,12 @@ assignment_write(const struct scores *scores, const struct mu_plan_score *one)
 {
     static const char function[] = "pcmk__finalize_assignment";
     const char *node = scores->snapshot->status->nodes[one->node].name;
-    const struct amounts amounts = amounts_read(scores, needs_of(scores, one));
+    const struct amounts amounts = utilization_read(scores, resource_utilization(scores, one));
 
-    mu_classic_page_open(
+    mu_classic_page_open_list(
         scores->page, NULL, "utilization",
         MU_XML_PAIRS("resource", one->instance, "node", node, "function", function));
-    amounts_write(
+    utilization_write(
         scores,
         mu_text_make(scores->arena, "%s: %s utilization on %s:", function, one->instance, node),
         &amounts);
@@ -128,8 +129,10 @@ remaining_capacity(const struct scores *scores, uint32_t node, const struct mu_p
     for (uint32_t i = 0; i < scores->plan->scores_count; i++) {
         const struct mu_plan_score *one = &scores->plan->scores[i];
 
-        if (one->kind == MU_SCORE_ASSIGNED && one->node == node && needs_of(scores, one)) {
-            rest -= mu_value_score(amount_of(scores, needs_of(scores, one), capacity->name), 0);
+        if (one->kind == MU_SCORE_ASSIGNED && one->node == node &&
+            resource_utilization(scores, one)) {
+            rest -= mu_value_score(
+                utilization_value(scores, resource_utilization(scores, one), capacity->name), 0);
         }
     }
     return mu_text_make(scores->arena, "%lld", (long long)rest);
@@ -137,7 +140,7 @@ remaining_capacity(const struct scores *scores, uint32_t node, const struct mu_p
 
 /* Adds what the resources on a node need and the node does not have, as 0. */
 static void
-lacking_add(const struct scores *scores, uint32_t node, struct amounts *amounts)
+missing_capacities_add(const struct scores *scores, uint32_t node, struct amounts *amounts)
 {
     struct mu_index known;
 
@@ -147,9 +150,10 @@ lacking_add(const struct scores *scores, uint32_t node, struct amounts *amounts)
     }
     for (uint32_t i = 0; i < scores->plan->scores_count; i++) {
         const struct mu_plan_score *one = &scores->plan->scores[i];
-        const struct amounts needs = amounts_read(
-            scores,
-            one->kind == MU_SCORE_ASSIGNED && one->node == node ? needs_of(scores, one) : NULL);
+        const struct amounts needs =
+            utilization_read(scores, one->kind == MU_SCORE_ASSIGNED && one->node == node
+                                         ? resource_utilization(scores, one)
+                                         : NULL);
 
         for (size_t j = 0; j < needs.list.count; j++) {
             if (mu_index_add(&known, needs.list.items[j].name, 0)) {
@@ -169,20 +173,20 @@ capacities_write(const struct scores *scores, bool is_remaining)
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const struct mu_status_node *node = &snapshot->status->nodes[i];
         struct amounts amounts =
-            amounts_read(scores, node->config_node == MU_CONFIG_NONE
-                                     ? NULL
-                                     : &snapshot->config->nodes[node->config_node].utilization);
+            utilization_read(scores, node->config_node == MU_CONFIG_NONE
+                                         ? NULL
+                                         : &snapshot->config->nodes[node->config_node].utilization);
 
         for (size_t j = 0; is_remaining && j < amounts.list.count; j++) {
             amounts.list.items[j].value = remaining_capacity(scores, i, &amounts.list.items[j]);
         }
         if (is_remaining) {
-            lacking_add(scores, i, &amounts);
+            missing_capacities_add(scores, i, &amounts);
         }
-        mu_classic_page_open(scores->page, NULL, "capacity",
-                             MU_XML_PAIRS("node", node->name, "comment", comment));
-        amounts_write(scores, mu_text_make(scores->arena, "%s: %s capacity:", comment, node->name),
-                      &amounts);
+        mu_classic_page_open_list(scores->page, NULL, "capacity",
+                                  MU_XML_PAIRS("node", node->name, "comment", comment));
+        utilization_write(
+            scores, mu_text_make(scores->arena, "%s: %s capacity:", comment, node->name), &amounts);
     }
 }
 

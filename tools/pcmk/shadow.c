@@ -119,9 +119,9 @@ exit_hint_print(const struct call *call, int code)
 }
 
 static int
-copy_write(struct mu_tool *tool, const struct call *call, const struct mu_doc *doc)
+shadow_file_write(struct mu_tool *tool, const struct call *call, const struct mu_doc *doc)
 {
-    const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
+    const char *text = mu_cib_file_format_xml(&tool->arena, mu_doc_root(doc), true);
     const char *directory =
         mu_arena_strndup(&tool->arena, call->path, (size_t)(strrchr(call->path, '/') - call->path));
     int error = mkdir(directory, 0750) && errno != EEXIST
@@ -138,21 +138,21 @@ copy_write(struct mu_tool *tool, const struct call *call, const struct mu_doc *d
 static int
 create_empty(struct mu_tool *tool, const struct call *call)
 {
-    MU_XML_AUTO struct mu_doc *doc = mu_cib_request_empty(0);
+    MU_XML_AUTO struct mu_doc *doc = mu_cib_request_make_empty_cib(0);
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
 
     if (call->schema) {
         mu_doc_set(root, "validate-with", call->schema);
     }
     mu_output_format("Created new %s configuration\n", mu_doc_get(root, "validate-with"));
-    return copy_write(tool, call, doc);
+    return shadow_file_write(tool, call, doc);
 }
 
 /* The status and the attributes of a cluster's <cib> move by themselves. */
 static void
-live_parts_take(struct mu_doc *copy, const struct mu_doc *live)
+live_status_copy(struct mu_doc *copy, const struct mu_doc *live)
 {
-    const struct mu_doc_element *configuration = mu_cib_request_section(copy, "configuration");
+    const struct mu_doc_element *configuration = mu_cib_request_find_section(copy, "configuration");
     struct mu_doc_element *root = mu_doc_make_copy(copy, mu_doc_root(live));
 
     if (configuration && mu_doc_first(root)) {
@@ -163,25 +163,27 @@ live_parts_take(struct mu_doc *copy, const struct mu_doc *live)
 
 /* Creates or resets the copy from the active CIB, or compares the two. */
 static int
-active_use(struct mu_tool *tool, const struct call *call, struct mu_doc *copy)
+active_cib_copy_or_diff(struct mu_tool *tool, const struct call *call, struct mu_doc *copy)
 {
     struct mu_cib_edit edit;
     int code = mu_cib_edit_open(tool, true, &edit);
 
     if (code == MU_CIB_FILE_DENIED) {
         return fail(MU_PCMK_NO_RIGHT, "Could not %s: %s",
-                    copy ? "query the CIB" : "connect to the CIB manager", mu_cib_file_text(code));
+                    copy ? "query the CIB" : "connect to the CIB manager",
+                    mu_cib_file_strerror(code));
     }
     if (code) {
-        return mu_cib_file_text(code) ? fail(mu_pcmk_exit_of(code), "Could not connect to CIB: %s",
-                                             mu_cib_file_text(code))
-                                      : mu_pcmk_exit_of(code);
+        return mu_cib_file_strerror(code)
+                   ? fail(mu_pcmk_exit_of(code), "Could not connect to CIB: %s",
+                          mu_cib_file_strerror(code))
+                   : mu_pcmk_exit_of(code);
     }
     if (copy && !tool->file) {
-        live_parts_take(copy, edit.doc);
+        live_status_copy(copy, edit.doc);
     }
-    code =
-        copy ? mu_pcmk_xml_print_changes(tool, edit.doc, copy) : copy_write(tool, call, edit.doc);
+    code = copy ? mu_pcmk_xml_print_changes(tool, edit.doc, copy)
+                : shadow_file_write(tool, call, edit.doc);
     mu_cib_edit_close(&edit);
     return code;
 }
@@ -198,7 +200,7 @@ commit(struct mu_tool *tool, const struct call *call, const struct mu_doc *copy)
         return fail(MU_PCMK_USAGE, "crm_shadow: the status of a cluster cannot be "
                                    "replaced; commit without --all");
     }
-    outcome = mu_pcmk_xml_request(tool, &request);
+    outcome = mu_pcmk_xml_apply_request(tool, &request);
     if (outcome.is_unopened) {
         return fail(outcome.code, "Could not connect to CIB: %s", outcome.reason);
     }
@@ -210,7 +212,7 @@ commit(struct mu_tool *tool, const struct call *call, const struct mu_doc *copy)
 }
 
 static int
-copy_use(struct mu_tool *tool, const struct call *call)
+shadow_show_diff_or_commit(struct mu_tool *tool, const struct call *call)
 {
     struct mu_doc *copy = mu_pcmk_xml_read(tool, NULL, call->path);
     int code = MU_PCMK_OK;
@@ -221,7 +223,8 @@ copy_use(struct mu_tool *tool, const struct call *call)
     if (call->what == 'p') {
         mu_pcmk_xml_print(tool, mu_doc_root(copy));
     } else {
-        code = call->what == 'C' ? commit(tool, call, copy) : active_use(tool, call, copy);
+        code = call->what == 'C' ? commit(tool, call, copy)
+                                 : active_cib_copy_or_diff(tool, call, copy);
     }
     mu_doc_free(copy);
     return code;
@@ -262,7 +265,7 @@ run(struct mu_tool *tool, const struct call *call)
         return create_empty(tool, call);
     case 'c':
     case 'r':
-        return active_use(tool, call, NULL);
+        return active_cib_copy_or_diff(tool, call, NULL);
     case 's':
         return shell_start(call);
     case 'D':
@@ -274,7 +277,7 @@ run(struct mu_tool *tool, const struct call *call)
     case 'E':
         return editor_run(call);
     default:
-        return copy_use(tool, call);
+        return shadow_show_diff_or_commit(tool, call);
     }
 }
 

@@ -60,8 +60,8 @@ static void
 element_print(const struct page *page, const struct mu_doc_element *element, int indent)
 {
     const struct mu_doc_element *parent = mu_doc_parent(element);
-    enum mu_acl_access level = mu_cib_access_get(page->access, element);
-    bool is_new = !parent || level != mu_cib_access_get(page->access, parent);
+    enum mu_acl_access level = mu_cib_access_get_for_element(page->access, element);
+    bool is_new = !parent || level != mu_cib_access_get_for_element(page->access, parent);
     const char *color = page->form == 'c' ? levels[level].color : "";
     const char *reset = page->form == 'c' ? "\033[0m" : "";
     const char *name = mu_doc_name(element);
@@ -95,7 +95,7 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc, const ch
                         const char *form)
 {
     const struct mu_doc_element *root = mu_doc_root(doc);
-    struct mu_acl_user account = mu_cib_file_user(tool, user);
+    struct mu_acl_user account = mu_cib_file_lookup_acl_user(tool, user);
     struct page page = {.arena = &tool->arena, .form = *form};
     const char *reason = NULL;
 
@@ -103,8 +103,8 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc, const ch
         reason = "Invalid argument";
     } else if (!*user || mu_names_is_among(user, "root hacluster")) {
         reason = "Already in requested state";
-    } else if (mu_cib_schema_of(doc) < SCHEMA_WITH_ROLES) {
-        reason = mu_cib_file_text(MU_CIB_FILE_INVALID);
+    } else if (mu_cib_schema_doc_version(doc) < SCHEMA_WITH_ROLES) {
+        reason = mu_cib_file_strerror(MU_CIB_FILE_INVALID);
     }
     if (reason) {
         (void)fprintf(stderr, "Could not evaluate access per request (%s, error: %s)\n", user,
@@ -117,7 +117,7 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc, const ch
     page.access = mu_cib_access_make(&tool->arena, doc, &account);
     MU_DOC_FOREACH_IN_TREE(one, root)
     {
-        page.is_used[mu_cib_access_get(page.access, one)] = true;
+        page.is_used[mu_cib_access_get_for_element(page.access, one)] = true;
     }
     mu_output_format("<!-- ACLs as evaluated for user %s -->\n", user);
     element_print(&page, root, 0);

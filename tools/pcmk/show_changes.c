@@ -16,9 +16,9 @@ version_text(struct mu_arena *arena, const struct mu_doc *doc)
     const struct mu_doc_element *cib = mu_doc_root(doc);
 
     return mu_text_make(arena, "%lld.%lld.%lld",
-                        (long long)mu_cib_update_counter(cib, "admin_epoch", 1),
-                        (long long)mu_cib_update_counter(cib, "epoch", 1),
-                        (long long)mu_cib_update_counter(cib, "num_updates", 1));
+                        (long long)mu_cib_update_counter_get(cib, "admin_epoch", 1),
+                        (long long)mu_cib_update_counter_get(cib, "epoch", 1),
+                        (long long)mu_cib_update_counter_get(cib, "num_updates", 1));
 }
 
 /* The path stands before the first line; the others are aligned with it. */

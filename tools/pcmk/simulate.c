@@ -109,7 +109,7 @@ has_option(const struct run *run, const char *letters)
 
 /* Returns the last value of an option, or null. */
 static const char *
-value_of(const struct run *run, char letter)
+option_value(const struct run *run, char letter)
 {
     size_t count = run->values[(size_t)letter].count;
 
@@ -118,17 +118,17 @@ value_of(const struct run *run, char letter)
 
 /* Opens a part of the output, after an empty line unless it is the first. */
 static void
-part_open(struct run *run, const char *heading, const char *tag, const char *const *pairs)
+output_section_open(struct run *run, const char *heading, const char *tag, const char *const *pairs)
 {
     if (run->is_separated) {
-        mu_classic_page_note(&run->page, "");
+        mu_classic_page_add_raw_line(&run->page, "");
     }
-    mu_classic_page_open(run->simulation.page, heading, tag, pairs);
-    mu_classic_page_show(run->simulation.page);
+    mu_classic_page_open_list(run->simulation.page, heading, tag, pairs);
+    mu_classic_page_flush_headings(run->simulation.page);
 }
 
 static struct mu_span
-xml_of(struct run *run)
+cib_serialize(struct run *run)
 {
     struct mu_text_buffer text;
 
@@ -145,12 +145,13 @@ time_write(struct run *run)
     const char *utc = mu_classic_words_utc(arena, run->now_ms);
 
     if (has_option(run, "t")) {
-        mu_classic_page_note(
+        mu_classic_page_add_raw_line(
             run->simulation.page,
-            mu_text_make(arena, "Setting effective cluster time: %s", value_of(run, 't')));
+            mu_text_make(arena, "Setting effective cluster time: %s", option_value(run, 't')));
     } else if (mu_doc_get(mu_doc_root(run->simulation.doc), "execution-date")) {
-        mu_classic_page_note(run->simulation.page,
-                             mu_text_make(arena, "Using the original execution date of: %s", utc));
+        mu_classic_page_add_raw_line(
+            run->simulation.page,
+            mu_text_make(arena, "Using the original execution date of: %s", utc));
     }
 }
 
@@ -162,13 +163,13 @@ notices_write(struct run *run, const struct mu_classic *classic)
         run->is_separated = true;
     }
     if (classic->disabled_count + classic->blocked_count > 0) {
-        mu_classic_page_note(&run->page,
-                             mu_text_make(&run->tool->arena,
-                                          "%s%" PRIu32 " of %" PRIu32
-                                          " resource instances DISABLED and %" PRIu32
-                                          " BLOCKED from further action due to failure",
-                                          run->is_separated ? "\n" : "", classic->disabled_count,
-                                          classic->instances_count, classic->blocked_count));
+        mu_classic_page_add_raw_line(
+            &run->page,
+            mu_text_make(&run->tool->arena,
+                         "%s%" PRIu32 " of %" PRIu32 " resource instances DISABLED and %" PRIu32
+                         " BLOCKED from further action due to failure",
+                         run->is_separated ? "\n" : "", classic->disabled_count,
+                         classic->instances_count, classic->blocked_count));
         run->is_separated = true;
     }
 }
@@ -176,7 +177,7 @@ notices_write(struct run *run, const struct mu_classic *classic)
 static int
 status_write(struct run *run, bool is_first)
 {
-    struct mu_classic_origin origin = {.now_ms = run->now_ms, .xml = xml_of(run)};
+    struct mu_classic_origin origin = {.now_ms = run->now_ms, .xml = cib_serialize(run)};
     const struct mu_classic_view view = {
         .parts = MU_CLASSIC_NODES | MU_CLASSIC_RESOURCES |
                  (has_option(run, "A") ? MU_CLASSIC_ATTRIBUTES : 0) |
@@ -197,11 +198,11 @@ status_write(struct run *run, bool is_first)
     if (is_first) {
         notices_write(run, &classic);
     }
-    part_open(run, is_first ? "Current cluster status" : "Revised Cluster Status",
-              is_first ? "cluster_status" : "revised_cluster_status", NULL);
+    output_section_open(run, is_first ? "Current cluster status" : "Revised Cluster Status",
+                        is_first ? "cluster_status" : "revised_cluster_status", NULL);
     run->page.has_section = false;
     mu_classic_write(&classic, &view, &run->page);
-    (void)mu_classic_page_close(&run->page);
+    (void)mu_classic_page_close_list(&run->page);
     run->is_separated = true;
     return MU_PCMK_OK;
 }
@@ -211,8 +212,8 @@ snapshot_read(struct run *run, struct mu_snapshot **ret_snapshot)
 {
     struct mu_errbuf err = {.text = ""};
 
-    if (mu_read_cib(&run->tool->arena, xml_of(run), run->now_ms, MU_CONFIG_LENIENT, ret_snapshot,
-                    &err)) {
+    if (mu_read_cib(&run->tool->arena, cib_serialize(run), run->now_ms, MU_CONFIG_LENIENT,
+                    ret_snapshot, &err)) {
         return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID, "%s", err.text);
     }
     (*ret_snapshot)->now_ms = run->now_ms;
@@ -220,16 +221,16 @@ snapshot_read(struct run *run, struct mu_snapshot **ret_snapshot)
 }
 
 static int
-node_refuse(struct run *run, const char *node)
+unknown_node_fail(struct run *run, const char *node)
 {
     return mu_pcmk_result_error(run->tool, MU_PCMK_NOT_THERE,
                                 "node \"%s\" not found; --node-up adds a node", node);
 }
 
 static int
-spec_parse(struct run *run, const char *spec, struct mu_pcmk_operation *ret_operation)
+op_spec_parse(struct run *run, const char *spec, struct mu_pcmk_operation *ret_operation)
 {
-    if (mu_pcmk_inject_parse(&run->tool->arena, spec, ret_operation)) {
+    if (mu_pcmk_inject_parse_op_spec(&run->tool->arena, spec, ret_operation)) {
         return MU_PCMK_OK;
     }
     mu_pcmk_result_complain(run->tool,
@@ -252,14 +253,14 @@ operation_inject(struct run *run, const struct mu_config *config, const char *sp
     struct mu_arena *arena = &run->tool->arena;
     struct mu_pcmk_operation operation;
     uint32_t index;
-    int code = spec_parse(run, spec, &operation);
+    int code = op_spec_parse(run, spec, &operation);
 
     if (code) {
         return code;
     }
-    mu_classic_page_add(run->simulation.page,
-                        mu_text_make(arena, "Injecting %s into the configuration", spec),
-                        "inject_spec", MU_XML_PAIRS("spec", spec));
+    mu_classic_page_add_entry(run->simulation.page,
+                              mu_text_make(arena, "Injecting %s into the configuration", spec),
+                              "inject_spec", MU_XML_PAIRS("spec", spec));
     index = mu_config_find_resource(
         config, mu_arena_strndup(arena, operation.resource, strcspn(operation.resource, ":")));
     if (index == MU_CONFIG_NONE || config->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
@@ -273,13 +274,13 @@ operation_inject(struct run *run, const struct mu_config *config, const char *sp
     operation.reason = "Simulated action result";
     return mu_pcmk_inject_result(&run->simulation, &operation, true)
                ? MU_PCMK_OK
-               : node_refuse(run, operation.node);
+               : unknown_node_fail(run, operation.node);
 }
 
 static int
 event_inject(struct run *run, const struct event *event, const char *name)
 {
-    mu_classic_page_add(
+    mu_classic_page_add_entry(
         run->simulation.page,
         mu_text_make(&run->tool->arena, "%s%s%s", event->before, name, event->after),
         event->attribute ? "modify_ticket" : "modify_node",
@@ -288,30 +289,30 @@ event_inject(struct run *run, const struct event *event, const char *name)
         mu_pcmk_inject_ticket(&run->simulation, name, event->attribute, event->value);
         return MU_PCMK_OK;
     }
-    return mu_pcmk_inject_node(&run->simulation, name, (enum mu_pcmk_node_event)event->value)
+    return mu_pcmk_inject_node_event(&run->simulation, name, (enum mu_pcmk_node_event)event->value)
                ? MU_PCMK_OK
-               : node_refuse(run, name);
+               : unknown_node_fail(run, name);
 }
 
 static void
-settings_inject(struct run *run)
+quorum_and_watchdog_inject(struct run *run)
 {
     struct mu_pcmk_simulation *simulation = &run->simulation;
-    const char *quorum = value_of(run, 'q');
-    const char *watchdog = value_of(run, 'w');
+    const char *quorum = option_value(run, 'q');
+    const char *watchdog = option_value(run, 'w');
 
-    part_open(run, "Performing Requested Modifications", "modifications",
-              MU_XML_PAIRS("quorum", quorum, "watchdog", watchdog));
+    output_section_open(run, "Performing Requested Modifications", "modifications",
+                        MU_XML_PAIRS("quorum", quorum, "watchdog", watchdog));
     if (quorum) {
-        mu_classic_page_add(simulation->page,
-                            mu_text_make(simulation->arena, "Setting quorum: %s", quorum), NULL,
-                            NULL);
+        mu_classic_page_add_entry(simulation->page,
+                                  mu_text_make(simulation->arena, "Setting quorum: %s", quorum),
+                                  NULL, NULL);
         mu_pcmk_inject_quorum(simulation, quorum);
     }
     if (watchdog) {
-        mu_classic_page_add(simulation->page,
-                            mu_text_make(simulation->arena, "Setting watchdog: %s", watchdog), NULL,
-                            NULL);
+        mu_classic_page_add_entry(simulation->page,
+                                  mu_text_make(simulation->arena, "Setting watchdog: %s", watchdog),
+                                  NULL, NULL);
         mu_pcmk_inject_watchdog(simulation, watchdog);
     }
 }
@@ -325,7 +326,7 @@ events_inject(struct run *run)
     if (code) {
         return code;
     }
-    settings_inject(run);
+    quorum_and_watchdog_inject(run);
     for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
         size_t letter = (size_t)events[i].letter;
 
@@ -336,7 +337,7 @@ events_inject(struct run *run)
     for (size_t i = 0; i < run->values['i'].count && !code; i++) {
         code = operation_inject(run, snapshot->config, run->values['i'].items[i]);
     }
-    (void)mu_classic_page_close(run->simulation.page);
+    (void)mu_classic_page_close_list(run->simulation.page);
     time_write(run);
     run->is_separated = true;
     return code;
@@ -379,13 +380,13 @@ graphs_write(struct run *run, const struct mu_snapshot *snapshot, const struct m
 
         mu_text_buffer_init(&text, arena);
         mu_doc_write_pretty(mu_doc_root(graph), 0, &text);
-        code = file_write(run, value_of(run, 'G'), &text, EXIT_IO);
+        code = file_write(run, option_value(run, 'G'), &text, EXIT_IO);
         mu_doc_free(graph);
     }
     if (!code && has_option(run, "D")) {
         mu_text_buffer_init(&text, arena);
-        mu_pcmk_graph_draw(snapshot, plan, &text);
-        code = file_write(run, value_of(run, 'D'), &text, EXIT_IO);
+        mu_pcmk_graph_write_dot(snapshot, plan, &text);
+        code = file_write(run, option_value(run, 'D'), &text, EXIT_IO);
     }
     return code;
 }
@@ -403,15 +404,15 @@ scores_write(struct run *run, const struct mu_snapshot *snapshot, const struct m
 
     /* They are wanted with --quiet, too. */
     run->simulation.page = &run->page;
-    part_open(run, name[0], name[1], NULL);
+    output_section_open(run, name[0], name[1], NULL);
     mu_pcmk_scores_write(snapshot, plan, has_option(run, "s"), has_option(run, "U"), &run->page);
-    (void)mu_classic_page_close(&run->page);
+    (void)mu_classic_page_close_list(&run->page);
     run->simulation.page = page;
     run->is_separated = true;
 }
 
 static int
-plan_run(struct run *run)
+plan_compute_and_simulate(struct run *run)
 {
     struct mu_classic_page *page = run->simulation.page;
     struct mu_snapshot *snapshot = NULL;
@@ -428,26 +429,27 @@ plan_run(struct run *run)
     }
     code = graphs_write(run, snapshot, plan);
     if (!code && !run->is_quiet) {
-        part_open(run, "Transition Summary", "actions", NULL);
+        output_section_open(run, "Transition Summary", "actions", NULL);
         mu_pcmk_summary_write(snapshot, plan, page);
-        (void)mu_classic_page_close(page);
+        (void)mu_classic_page_close_list(page);
     }
     if (code || !has_option(run, "SXF")) {
         return code;
     }
-    part_open(run, "Executing Cluster Transition", "transition", NULL);
-    mu_pcmk_execute(&run->simulation, snapshot, plan, run->failures.items, run->failures.count);
-    (void)mu_classic_page_close(page);
+    output_section_open(run, "Executing Cluster Transition", "transition", NULL);
+    mu_pcmk_simulate_transition(&run->simulation, snapshot, plan, run->failures.items,
+                                run->failures.count);
+    (void)mu_classic_page_close_list(page);
     return status_write(run, false);
 }
 
 /* A shadow copy keeps the changes even without --in-place. */
 static int
-results_write(struct run *run)
+resulting_cib_save(struct run *run)
 {
     const char *shadow = getenv("CIB_shadow");
     bool is_kept = has_option(run, "X") || (shadow && *shadow && !run->source);
-    int code = cib_write(run, value_of(run, 'O'));
+    int code = cib_write(run, option_value(run, 'O'));
 
     if (code || !is_kept || !run->simulation.has_changed) {
         return code;
@@ -455,7 +457,7 @@ results_write(struct run *run)
     if (run->is_filtered) {
         return mu_pcmk_result_error(run->tool, MU_PCMK_NO_RIGHT,
                                     "cannot store the result: %s; use --save-output",
-                                    mu_cib_file_text(MU_CIB_FILE_DENIED));
+                                    mu_cib_file_strerror(MU_CIB_FILE_DENIED));
     }
     return cib_write(run, run->source ? run->source : run->tool->file);
 }
@@ -464,7 +466,7 @@ static int
 simulate(struct run *run)
 {
     struct mu_doc_element *cib = mu_doc_edit(run->simulation.doc, mu_doc_root(run->simulation.doc));
-    int64_t date_s = mu_cib_update_counter(cib, "execution-date", 0);
+    int64_t date_s = mu_cib_update_counter_get(cib, "execution-date", 0);
     int code;
 
     if (!mu_doc_first_named(cib, "status")) {
@@ -480,12 +482,12 @@ simulate(struct run *run)
     if (!code && has_option(run, "udfigrbeqw")) {
         code = events_inject(run);
     }
-    code = code ? code : cib_write(run, value_of(run, 'I'));
+    code = code ? code : cib_write(run, option_value(run, 'I'));
     /* Agents read the summary of a running cluster without asking for it. */
     if (!code && (has_option(run, "RSXFsUGD") || (!run->source && !run->tool->file))) {
-        code = plan_run(run);
+        code = plan_compute_and_simulate(run);
     }
-    return code ? code : results_write(run);
+    return code ? code : resulting_cib_save(run);
 }
 
 static int
@@ -499,9 +501,9 @@ cluster_read(struct run *run)
                                     "CIB query failed: Input file not available");
     }
     if (code) {
-        return mu_cib_file_text(code)
+        return mu_cib_file_strerror(code)
                    ? mu_pcmk_result_error(run->tool, mu_pcmk_exit_of(code), "CIB query failed: %s",
-                                          mu_cib_file_text(code))
+                                          mu_cib_file_strerror(code))
                    : mu_pcmk_exit_of(code);
     }
     mu_snapshot_warn_hidden(run->tool);
@@ -546,20 +548,21 @@ options_check(struct run *run)
     int code = MU_PCMK_OK;
 
     for (const char *letter = "qw"; *letter; letter++) {
-        if (value_of(run, *letter) && mu_text_parse_bool(value_of(run, *letter), &flag)) {
+        if (option_value(run, *letter) && mu_text_parse_bool(option_value(run, *letter), &flag)) {
             return mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
                                         "invalid value \"%s\" for -%c; use true or false",
-                                        value_of(run, *letter), *letter);
+                                        option_value(run, *letter), *letter);
         }
     }
-    if (has_option(run, "t") && !mu_pcmk_date_parse(&tool->arena, value_of(run, 't'), &date)) {
+    if (has_option(run, "t") && !mu_pcmk_date_parse(&tool->arena, option_value(run, 't'), &date)) {
         return mu_pcmk_result_error(tool, MU_PCMK_NOT_THERE,
                                     "invalid value \"%s\" for --set-datetime; use ISO 8601",
-                                    value_of(run, 't'));
+                                    option_value(run, 't'));
     }
     run->now_ms = has_option(run, "t") ? date.at_s * 1000 : mu_tool_now_ms();
     for (size_t i = 0; i < run->values['F'].count && !code; i++) {
-        code = spec_parse(run, run->values['F'].items[i], mu_vec_add(&tool->arena, &run->failures));
+        code =
+            op_spec_parse(run, run->values['F'].items[i], mu_vec_add(&tool->arena, &run->failures));
     }
     return code;
 }
@@ -595,22 +598,22 @@ profile(struct run *run)
     int64_t repeats = 1;
 
     if (has_option(run, "N") &&
-        (mu_text_parse_int64(value_of(run, 'N'), &repeats) || repeats < 1)) {
+        (mu_text_parse_int64(option_value(run, 'N'), &repeats) || repeats < 1)) {
         return mu_pcmk_result_error(run->tool, MU_PCMK_USAGE,
                                     "invalid value \"%s\" for --repeat; use a number above 0",
-                                    value_of(run, 'N'));
+                                    option_value(run, 'N'));
     }
     if (mu_pcmk_result_wants_xml()) {
         return mu_pcmk_result_error(run->tool, MU_PCMK_USAGE,
                                     "--profile has no XML output; use --output-as=text");
     }
-    return mu_pcmk_profile_run(run->tool, value_of(run, 'P'), repeats);
+    return mu_pcmk_profile_run(run->tool, option_value(run, 'P'), repeats);
 }
 
 /* Scores come without headings, but those of a running cluster keep them:
  * agents look for "Transition Summary:" in the output of -Ls. */
 static enum mu_classic_form
-form_of(const struct run *run)
+output_format_choose(const struct run *run)
 {
     bool is_live = !run->source && !run->tool->file;
 
@@ -644,8 +647,9 @@ mu_pcmk_simulate_run(struct mu_tool *tool, int argc, char **argv)
     }
     mu_text_buffer_init(&unseen, &tool->arena);
     mu_text_buffer_init(&run->text, &tool->arena);
-    run->page = (struct mu_classic_page){
-        .text = &run->text, .form = form_of(run), .indent = mu_pcmk_result_wants_xml()};
+    run->page = (struct mu_classic_page){.text = &run->text,
+                                         .form = output_format_choose(run),
+                                         .indent = mu_pcmk_result_wants_xml()};
     code = code ? code : simulate(run);
     if (run->text.data) {
         (mu_pcmk_result_wants_xml() ? mu_output_xml : mu_output_print)(run->text.data);

@@ -18,8 +18,8 @@ struct mu_doc *mu_pcmk_graph_make(struct mu_arena *arena, const struct mu_snapsh
                                   const struct mu_plan *plan);
 
 /* Appends the same in the language of Graphviz. */
-void mu_pcmk_graph_draw(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
-                        struct mu_text_buffer *text);
+void mu_pcmk_graph_write_dot(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                             struct mu_text_buffer *text);
 
 /* Lists the fencings and changes of a plan made with MU_SCHED_OUTLINE. */
 void mu_pcmk_summary_write(const struct mu_snapshot *snapshot, const struct mu_plan *plan,

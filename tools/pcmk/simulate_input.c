@@ -11,10 +11,10 @@
 /* A CIB may use the syntax of a later schema than it claims. If it conforms to
  * none, the latest decides. */
 static void
-upgrade(struct mu_arena *arena, struct mu_doc *doc, int version)
+schema_upgrade(struct mu_arena *arena, struct mu_doc *doc, int version)
 {
     while (version < MU_CIB_SCHEMA_LATEST && mu_cib_schema_check(arena, doc, version, NULL)) {
-        version = mu_cib_schema_next(version);
+        version = mu_cib_schema_next_version(version);
     }
     mu_doc_set(mu_doc_edit(doc, mu_doc_root(doc)), "validate-with",
                mu_cib_schema_name(arena, version));
@@ -24,7 +24,7 @@ upgrade(struct mu_arena *arena, struct mu_doc *doc, int version)
 int
 mu_pcmk_simulate_input_check(struct mu_tool *tool, struct mu_doc *doc)
 {
-    const int version = mu_cib_schema_of(doc);
+    const int version = mu_cib_schema_doc_version(doc);
     struct mu_errbuf err = {0};
 
     if (version == MU_CIB_SCHEMA_UNKNOWN) {
@@ -36,7 +36,7 @@ mu_pcmk_simulate_input_check(struct mu_tool *tool, struct mu_doc *doc)
         return MU_PCMK_INVALID;
     }
     if (version < MU_CIB_SCHEMA_SUPPORTED) {
-        upgrade(&tool->arena, doc, version);
+        schema_upgrade(&tool->arena, doc, version);
     }
     if (!mu_cib_file_conforms(tool, doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, "the configuration", &err);

@@ -238,7 +238,7 @@ newest(const json_t *fencing, const char *node)
     const json_t *found = NULL;
 
     mu_field_foreach_in(one, fencing) {
-        if (mu_field_is(one, "target", node) && !mu_field_is(one, "action", "on") &&
+        if (mu_field_text_equals(one, "target", node) && !mu_field_text_equals(one, "action", "on") &&
             (!found || mu_field_time_or(one, "asked", 0) >= mu_field_time_or(found, "asked", 0))) {
             found = one;
         }
@@ -261,7 +261,7 @@ outcome(const json_t *one)
 static bool
 is_sufficient(const struct call *call, const json_t *one)
 {
-    return call->what != 'F' || mu_field_is(one, "action", "off");
+    return call->what != 'F' || mu_field_text_equals(one, "action", "off");
 }
 
 static int
@@ -366,8 +366,8 @@ last_success(const json_t *fencing, const char *node)
     const json_t *found = NULL;
 
     mu_field_foreach_in(one, fencing) {
-        if (is_about(one, node) && !mu_field_is(one, "action", "on") &&
-            mu_field_is(one, "state", "done") &&
+        if (is_about(one, node) && !mu_field_text_equals(one, "action", "on") &&
+            mu_field_text_equals(one, "state", "done") &&
             (!found || mu_field_time_or(one, "ended", 0) >= mu_field_time_or(found, "ended", 0))) {
             found = one;
         }
@@ -390,7 +390,7 @@ event_add(struct mu_text_buffer *text, const json_t *one)
         is_pending ? NULL : mu_classic_words_utc(text->arena, mu_field_time_or(one, "ended", 0));
 
     if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_add(
+        mu_pcmk_result_add_element(
             text, 2, "fence_event",
             (const char *[]){"action", action, "target", target, "client", "musterd",
                              "origin", by ? by : "", "status", status, "extended-status",
@@ -462,7 +462,7 @@ last_print(struct mu_tool *tool, const char *node, const json_t *last)
     if (!last) {
         mu_pcmk_result_info(tool, "Node %s has never been fenced", node);
     } else if (mu_pcmk_result_wants_xml()) {
-        mu_pcmk_result_print(tool, "last-fenced",
+        mu_pcmk_result_print_element(tool, "last-fenced",
                              (const char *[]){"target", node, "when",
                                               mu_classic_words_utc(&tool->arena, ended_ms),
                                               NULL},

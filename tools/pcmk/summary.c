@@ -25,7 +25,7 @@ struct detail {
 };
 
 static struct detail
-detail_make(const struct summary *summary, const struct mu_plan_change *change)
+role_and_node_detail_make(const struct summary *summary, const struct mu_plan_change *change)
 {
     struct mu_arena *arena = summary->arena;
     const char *from = mu_plan_names_node(summary->snapshot, change->from);
@@ -60,7 +60,7 @@ detail_make(const struct summary *summary, const struct mu_plan_change *change)
 }
 
 static const char *
-reason_of(struct mu_arena *arena, const struct mu_plan_change *change)
+action_reason_text(struct mu_arena *arena, const struct mu_plan_change *change)
 {
     switch (change->cause) {
     case MU_CAUSE_NONE:
@@ -98,8 +98,8 @@ change_write(struct summary *summary, const struct mu_plan_change *change)
         [MU_OUTLINE_DEMOTE] = {"Demote", "demote"},
         [MU_OUTLINE_REPROMOTE] = {"Re-promote", "re-promote"},
     };
-    const struct detail detail = detail_make(summary, change);
-    const char *reason = reason_of(summary->arena, change);
+    const struct detail detail = role_and_node_detail_make(summary, change);
+    const char *reason = action_reason_text(summary->arena, change);
     const char *pairs[17] = {"action", words[change->kind][1], "resource", change->instance};
     const char *remark = reason ? mu_text_make(summary->arena, "  due to %s%s", reason,
                                                change->is_blocked ? " (blocked)" : "")
@@ -115,11 +115,12 @@ change_write(struct summary *summary, const struct mu_plan_change *change)
     pairs[count++] = reason;
     pairs[count++] = "blocked";
     pairs[count] = change->is_blocked ? "true" : NULL;
-    mu_classic_page_add(summary->page,
-                        mu_text_make(summary->arena, "%-8s   %-*s   ( %*s )%s",
-                                     words[change->kind][0], summary->name_width, change->instance,
-                                     summary->detail_width, detail.text, remark),
-                        "rsc_action", pairs);
+    mu_classic_page_add_entry(summary->page,
+                              mu_text_make(summary->arena, "%-8s   %-*s   ( %*s )%s",
+                                           words[change->kind][0], summary->name_width,
+                                           change->instance, summary->detail_width, detail.text,
+                                           remark),
+                              "rsc_action", pairs);
 }
 
 /* Returns Pacemaker's words for why a node is fenced, where it has fixed ones. */
@@ -167,13 +168,13 @@ mu_pcmk_summary_write(const struct mu_snapshot *snapshot, const struct mu_plan *
                      ? action->cause
                      : fence_reason(summary.arena, &plan->nodes_before[action->node]);
         reason = reason ? reason : "node is unclean";
-        mu_classic_page_add(page, mu_text_make(summary.arena, "%s %s '%s'", task, node, reason),
-                            "node_action",
-                            MU_XML_PAIRS("task", task, "node", node, "reason", reason));
+        mu_classic_page_add_entry(
+            page, mu_text_make(summary.arena, "%s %s '%s'", task, node, reason), "node_action",
+            MU_XML_PAIRS("task", task, "node", node, "reason", reason));
     }
     for (uint32_t i = 0; i < plan->changes_count; i++) {
         int name = (int)strlen(plan->changes[i].instance);
-        const char *text = detail_make(&summary, &plan->changes[i]).text;
+        const char *text = role_and_node_detail_make(&summary, &plan->changes[i]).text;
         int detail = text ? (int)strlen(text) : 0;
 
         summary.name_width = name > summary.name_width ? name + 2 : summary.name_width;

@@ -219,7 +219,7 @@ constraints_find(struct call *call)
     const struct mu_doc_element *first;
 
     MU_DOC_FOREACH_NAMED(one, section, "rsc_ticket") {
-        if (!call->ticket || mu_doc_has(one, "ticket", call->ticket)) {
+        if (!call->ticket || mu_doc_attribute_equals(one, "ticket", call->ticket)) {
             mu_doc_append(all, mu_doc_make_copy(call->edit.doc, one));
         }
     }
@@ -297,10 +297,10 @@ commit(struct call *call, const char *request, const char *verb)
                                      (const char *[]){"name", call->ticket,
                                                       "value", request, NULL});
 
-    return mu_cib_file_text(code)
+    return mu_cib_file_strerror(code)
                ? mu_pcmk_result_error(call->tool, mu_pcmk_exit_of(code),
                                       "Could not %s ticket: %s", verb,
-                                      mu_cib_file_text(code))
+                                      mu_cib_file_strerror(code))
                : mu_pcmk_exit_of(code);
 }
 
@@ -466,11 +466,11 @@ mu_pcmk_ticket_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     code = mu_cib_edit_open(tool, true, &call.edit);
-    if (mu_cib_file_text(code)) {
+    if (mu_cib_file_strerror(code)) {
         return mu_pcmk_result_error(
             tool, mu_pcmk_exit_of(code), "Could not %s CIB: %s",
             code == MU_CIB_FILE_DENIED ? "get local" : "connect to the",
-            mu_cib_file_text(code));
+            mu_cib_file_strerror(code));
     }
     if (code) {
         return mu_pcmk_exit_of(code);

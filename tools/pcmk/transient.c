@@ -53,7 +53,7 @@ struct call {
 };
 
 const char *
-mu_pcmk_transient_target(const char *name)
+mu_pcmk_transient_target_node(const char *name)
 {
     const char *target = getenv("OCF_RESKEY_CRM_meta_container_attribute_target");
     const char *host = getenv("OCF_RESKEY_CRM_meta_physical_host");
@@ -68,7 +68,7 @@ mu_pcmk_transient_target(const char *name)
 }
 
 int
-mu_pcmk_transient_local(struct mu_tool *tool, const char **ret_name)
+mu_pcmk_transient_local_node(struct mu_tool *tool, const char **ret_name)
 {
     json_auto_t *nodes = NULL;
     int code = mu_pcmk_nodes(tool, &nodes);
@@ -78,7 +78,7 @@ mu_pcmk_transient_local(struct mu_tool *tool, const char **ret_name)
 }
 
 struct mu_doc *
-mu_pcmk_transient_cib(struct mu_arena *arena, json_t *nodes)
+mu_pcmk_transient_build_cib(struct mu_arena *arena, json_t *nodes)
 {
     struct mu_doc *doc = mu_doc_new("cib");
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
@@ -132,7 +132,7 @@ mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node, const char *name
         struct mu_doc_element *pair = mu_doc_edit(doc, mu_doc_root(doc));
 
         mu_doc_set(pair, "value", old ? old : "0");
-        mu_cib_update_set(pair, "value", value);
+        mu_cib_update_set_attribute(pair, "value", value);
         value = mu_arena_strdup(&tool->arena, mu_doc_get(pair, "value"));
         mu_doc_free(doc);
     }
@@ -159,7 +159,7 @@ query(struct mu_tool *tool, const struct call *call, const json_t *nodes)
         is_found = true;
         mu_pcmk_result_info(tool, "name=\"%s\" host=\"%s\" value=\"%s\"", call->name, host, value);
         if (mu_pcmk_result_wants_xml()) {
-            mu_pcmk_result_print(
+            mu_pcmk_result_print_element(
                 tool, "attribute",
                 (const char *[]){"name", call->name, "value", value, "host", host, NULL}, NULL);
         }
@@ -190,7 +190,7 @@ change(struct mu_tool *tool, const struct call *call, const json_t *nodes)
 }
 
 int
-mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
+mu_pcmk_attrd_updater_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct call call = {.command = 'Q'};
     json_auto_t *nodes = NULL;
@@ -220,7 +220,7 @@ mu_pcmk_attribute_updater(struct mu_tool *tool, int argc, char **argv)
         mu_pcmk_result_info(tool, "Warning: '%c' command given without required --delay",
                             call.command);
     }
-    call.node = mu_pcmk_transient_target(call.node);
+    call.node = mu_pcmk_transient_target_node(call.node);
     code = mu_pcmk_nodes(tool, &nodes);
     if (!code) {
         code = call.command == 'Q' ? query(tool, &call, nodes) : change(tool, &call, nodes);

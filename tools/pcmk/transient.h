@@ -12,15 +12,15 @@
 
 /* Returns 'name', unless it is null or stands for the local node: then the node
  * that an agent runs on, or null outside an agent. */
-const char *mu_pcmk_transient_target(const char *name);
+const char *mu_pcmk_transient_target_node(const char *name);
 
 /* Sets '*ret_name' to the name of the local node. Returns an exit code. */
-MU_NODISCARD int mu_pcmk_transient_local(struct mu_tool *tool, const char **ret_name);
+MU_NODISCARD int mu_pcmk_transient_local_node(struct mu_tool *tool, const char **ret_name);
 
 /* Returns a CIB with only the nodes and transient attributes of 'nodes', an
  * answer of mu_pcmk_nodes(). The id of a node is its name. The caller frees it.
  */
-struct mu_doc *mu_pcmk_transient_cib(struct mu_arena *arena, json_t *nodes);
+struct mu_doc *mu_pcmk_transient_build_cib(struct mu_arena *arena, json_t *nodes);
 
 /* Sets an attribute of 'node', an entry of that answer, or deletes it if
  * 'value' is null. "value++" and "value+=N" add to it. 'delay' (may be null)

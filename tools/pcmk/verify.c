@@ -58,7 +58,7 @@ source_read(struct mu_tool *tool, const struct call *call, struct mu_doc **ret_d
 
     if (call->is_live) {
         code = mu_cib_edit_open(tool, false, &edit);
-        if (mu_cib_file_text(code)) {
+        if (mu_cib_file_strerror(code)) {
             return fail(MU_PCMK_NO_INPUT, "CIB query failed: ", "Input file not available");
         }
         *ret_doc = code ? NULL : mu_doc_copy(edit.doc);
@@ -83,13 +83,13 @@ source_read(struct mu_tool *tool, const struct call *call, struct mu_doc **ret_d
 
 /* Prints the warnings about valid but suspicious settings. */
 static void
-remarks_print(struct mu_tool *tool, const struct mu_doc *doc, unsigned verbosity)
+warnings_print(struct mu_tool *tool, const struct mu_doc *doc, unsigned verbosity)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_validate_options options = {.may_lack_agents = true};
     struct mu_report report;
 
-    (void)(mu_validate(&rules, doc, &options, &report) != 0); /* It is in the report. */
+    (void)(mu_validate_config(&rules, doc, &options, &report) != 0); /* It is in the report. */
     for (size_t i = 0; i < report.count; i++) {
         if (report.items[i].severity == MU_SEVERITY_ERROR || verbosity >= VERBOSE_ALL) {
             (void)fputs("(crm_verify) \twarning: ", stderr);
@@ -102,7 +102,7 @@ remarks_print(struct mu_tool *tool, const struct mu_doc *doc, unsigned verbosity
 static void
 check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *findings)
 {
-    int schema = mu_cib_schema_of(doc);
+    int schema = mu_cib_schema_doc_version(doc);
     struct mu_errbuf err = {0};
     const struct mu_config *config;
     bool is_refused;
@@ -115,7 +115,7 @@ check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *finding
         if (schema != MU_CIB_SCHEMA_UNKNOWN) {
             (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
         }
-        mu_pcmk_verify_note(findings, true, "main", "CIB did not pass schema validation");
+        mu_pcmk_verify_report_finding(findings, true, "main", "CIB did not pass schema validation");
         return;
     }
     mu_cib_file_warn_unvalidated(doc);
@@ -124,7 +124,7 @@ check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *finding
         findings->has_error = true;
         (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
     } else if (!is_refused && findings->verbosity >= VERBOSE_FAULTS) {
-        remarks_print(tool, doc, findings->verbosity);
+        warnings_print(tool, doc, findings->verbosity);
     }
 }
 
@@ -139,7 +139,7 @@ verify(struct mu_tool *tool, const struct call *call, struct mu_doc *doc)
                     " (i.e. those starting with <cib>).");
     }
     if (call->saved) {
-        const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
+        const char *text = mu_cib_file_format_xml(&tool->arena, mu_doc_root(doc), true);
         int error = mu_tool_write_file(call->saved, text, strlen(text));
 
         if (error) {

@@ -18,8 +18,8 @@ struct mu_pcmk_findings {
 /* Records a finding. 'origin' is the tag that Pacemaker prints in front of it.
  */
 MU_PRINTF(4, 5)
-void mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error, const char *origin,
-                         const char *format, ...);
+void mu_pcmk_verify_report_finding(struct mu_pcmk_findings *findings, bool is_error,
+                                   const char *origin, const char *format, ...);
 
 /* Records the findings for a CIB that conforms to its schema. */
 void mu_pcmk_verify_rules(struct mu_pcmk_findings *findings, const struct mu_doc *cib);

@@ -11,8 +11,8 @@
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/verify.h"
 
-#define ERROR(check, ...) mu_pcmk_verify_note((check)->findings, true, __VA_ARGS__)
-#define WARNING(check, ...) mu_pcmk_verify_note((check)->findings, false, __VA_ARGS__)
+#define ERROR(check, ...) mu_pcmk_verify_report_finding((check)->findings, true, __VA_ARGS__)
+#define WARNING(check, ...) mu_pcmk_verify_report_finding((check)->findings, false, __VA_ARGS__)
 #define DEPRECATED "deprecated and will be removed in a future release"
 
 struct check {
@@ -24,8 +24,8 @@ struct check {
 };
 
 void
-mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error, const char *origin,
-                    const char *format, ...)
+mu_pcmk_verify_report_finding(struct mu_pcmk_findings *findings, bool is_error, const char *origin,
+                              const char *format, ...)
 {
     va_list args;
 
@@ -44,7 +44,7 @@ mu_pcmk_verify_note(struct mu_pcmk_findings *findings, bool is_error, const char
 /* Returns the first value of 'name' in the sets of 'owner' that have no rule.
  */
 static const char *
-value_of(const struct mu_doc_element *owner, const char *set_name, const char *name)
+nvpair_value(const struct mu_doc_element *owner, const char *set_name, const char *name)
 {
     return mu_doc_get(mu_xml_find_pair(owner, set_name, name), "value");
 }
@@ -52,7 +52,8 @@ value_of(const struct mu_doc_element *owner, const char *set_name, const char *n
 static const char *
 property_get(const struct check *check, const char *name)
 {
-    return value_of(mu_cib_request_section(check->cib, "crm_config"), "cluster_property_set", name);
+    return nvpair_value(mu_cib_request_find_section(check->cib, "crm_config"),
+                        "cluster_property_set", name);
 }
 
 static bool
@@ -112,7 +113,7 @@ is_promotable(const struct mu_doc_element *resource)
 {
     for (; resource; resource = mu_doc_parent(resource)) {
         if (mu_doc_is(resource, "master") || mu_doc_is(resource, "bundle") ||
-            mu_value_bool(value_of(resource, "meta_attributes", "promotable"), false)) {
+            mu_value_bool(nvpair_value(resource, "meta_attributes", "promotable"), false)) {
             return true;
         }
     }
@@ -122,15 +123,15 @@ is_promotable(const struct mu_doc_element *resource)
 static void
 resource_check(struct check *check, const struct mu_doc_element *resource, const char *id)
 {
-    const char *role = value_of(resource, "meta_attributes", "target-role");
-    const char *requires = value_of(resource, "meta_attributes", "requires");
+    const char *role = nvpair_value(resource, "meta_attributes", "target-role");
+    const char *requires = nvpair_value(resource, "meta_attributes", "requires");
     const char *template = mu_doc_get(resource, "template");
     const struct mu_doc_element *agent =
         template ? mu_doc_find(mu_doc_root(check->cib), template) : resource;
     enum mu_role parsed;
 
     check->has_device |= agent && equals_ignoring_case(mu_doc_get(agent, "class"), "stonith");
-    if (value_of(resource, "meta_attributes", "restart-type")) {
+    if (nvpair_value(resource, "meta_attributes", "restart-type")) {
         WARNING(check, "pe__unpack_resource", "Support for restart-type is " DEPRECATED);
     }
     if (equals_ignoring_case(requires, "fencing") && !check->is_fencing) {
@@ -226,7 +227,7 @@ op_check(struct check *check, const struct mu_doc_element *op, const char *id)
 static void
 node_state_check(struct check *check, const struct mu_doc_element *state, const char *id)
 {
-    const struct mu_doc_element *nodes = mu_cib_request_section(check->cib, "nodes");
+    const struct mu_doc_element *nodes = mu_cib_request_find_section(check->cib, "nodes");
     const char *name = mu_doc_get(state, "uname");
 
     if (nodes && name && !mu_doc_get(state, "remote_node") &&
@@ -244,7 +245,7 @@ static void
 elements_visit(struct check *check, const char *section, const char *names,
                void (*visit)(struct check *, const struct mu_doc_element *, const char *))
 {
-    const struct mu_doc_element *top = mu_cib_request_section(check->cib, section);
+    const struct mu_doc_element *top = mu_cib_request_find_section(check->cib, section);
 
     MU_DOC_FOREACH_IN_TREE(one, top)
     {
@@ -257,7 +258,7 @@ elements_visit(struct check *check, const char *section, const char *names,
 void
 mu_pcmk_verify_rules(struct mu_pcmk_findings *findings, const struct mu_doc *cib)
 {
-    const struct mu_doc_element *nodes = mu_cib_request_section(cib, "nodes");
+    const struct mu_doc_element *nodes = mu_cib_request_find_section(cib, "nodes");
     struct check check = {.findings = findings, .cib = cib};
 
     properties_check(&check);

@@ -61,20 +61,20 @@ struct admit {
 };
 
 static int
-code_generate(struct admit *admit)
+join_code_generate(struct admit *admit)
 {
     unsigned char random[MU_INVITE_RANDOM_SIZE];
 
     if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
         return -EIO;
     }
-    mu_invite_write(random, admit->code);
+    mu_invite_format_code(random, admit->code);
     admit->attempts = 0;
-    return mu_setup_channel_derive(admit->code, &admit->key);
+    return mu_setup_channel_derive_key(admit->code, &admit->key);
 }
 
 static const char *
-command_of(const struct admit *admit)
+join_command_text(const struct admit *admit)
 {
     return mu_text_make(&admit->tool->arena, "muster cluster join %s %s%s", admit->address,
                         admit->code, admit->is_remote ? " --remote" : "");
@@ -111,8 +111,8 @@ round_trip_measure(struct mu_setup_channel *channel, uint32_t *ret_us)
 
 /* Parses a join request; 'conf' is the local one. Returns false with a message if it is invalid. */
 static bool
-candidate_read(const json_t *hello, const struct mu_ringconf *conf,
-               struct mu_ringconf_node *ret_node, struct mu_errbuf *err)
+join_request_parse(const json_t *hello, const struct mu_ringconf *conf,
+                   struct mu_ringconf_node *ret_node, struct mu_errbuf *err)
 {
     const json_t *addresses = json_object_get(hello, "addresses");
     const char *cluster = mu_field_text(hello, "cluster");
@@ -141,7 +141,7 @@ candidate_read(const json_t *hello, const struct mu_ringconf *conf,
                       links, links > 1 ? ",ADDRESS2" : "");
         return false;
     }
-    return mu_ringconf_check(ret_node, err) == 0;
+    return mu_ringconf_check_node(ret_node, err) == 0;
 }
 
 /* Whether the node takes part now. */
@@ -157,7 +157,7 @@ is_member(struct mu_tool *tool, const char *name)
 static bool
 is_remote_node(struct mu_tool *tool, const char *name)
 {
-    json_auto_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_daemon_status(tool);
     const json_t *node = mu_field_find_any_case(json_object_get(status, "nodes"), "name", name);
 
     return node && mu_status_fold_is_remote(node);
@@ -169,7 +169,7 @@ static int
 node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
          uint32_t round_trip_us, struct mu_errbuf *err)
 {
-    const struct mu_ringconf_node *known = mu_ringconf_find(conf, node->name);
+    const struct mu_ringconf_node *known = mu_ringconf_find_node(conf, node->name);
 
     if (is_remote_node(admit->tool, node->name)) {
         mu_errbuf_set(err,
@@ -181,8 +181,9 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
     if (!known) {
         return mu_setup_members_change(
             admit->tool,
-            &(struct mu_setup_members_change){.change = mu_setup_members_add(node, round_trip_us),
-                                              .undo = mu_setup_members_remove(node->name)},
+            &(struct mu_setup_members_change){.change =
+                                                  mu_setup_members_add_request(node, round_trip_us),
+                                              .undo = mu_setup_members_remove_request(node->name)},
             err);
     }
     if (is_member(admit->tool, node->name)) {
@@ -223,7 +224,7 @@ key_read(struct mu_tool *tool, const char *path)
 
 /* The configuration and the keys, for who has proved that it may have them. */
 static json_t *
-package_make(struct mu_tool *tool, const char *key_path)
+config_and_keys_pack(struct mu_tool *tool, const char *key_path)
 {
     json_t *key = key_read(tool, key_path ? key_path : MU_SETUP_KEY);
     char *conf = NULL;
@@ -241,7 +242,7 @@ package_make(struct mu_tool *tool, const char *key_path)
 
 /* Sees one machine through. Once it has the key, the code is another one. */
 static void
-candidate_serve(struct admit *admit, struct mu_setup_channel *channel, const json_t *hello)
+join_request_serve(struct admit *admit, struct mu_setup_channel *channel, const json_t *hello)
 {
     struct mu_tool *tool = admit->tool;
     struct mu_ringconf_node node;
@@ -261,14 +262,14 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel, const jso
         mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
         can_admit = false;
     }
-    if (!can_admit || !candidate_read(hello, &conf, &node, &err) ||
+    if (!can_admit || !join_request_parse(hello, &conf, &node, &err) ||
         node_add(admit, &conf, &node, round_trip_us, &err)) {
         (void)mu_setup_channel_send(channel, json_pack("{s:s}", "refused", err.text));
         return;
     }
     syslog(LOG_NOTICE, "node \"%s\" is joining the cluster", node.name);
     /* From here on the code is worth nothing. */
-    is_there = mu_setup_channel_send(channel, package_make(tool, conf.key_path)) == 0 &&
+    is_there = mu_setup_channel_send(channel, config_and_keys_pack(tool, conf.key_path)) == 0 &&
                mu_setup_channel_receive(channel, JOINED_MS, &answer) == 0 &&
                mu_field_is_true(answer, "joined");
     if (!is_there && !is_member(tool, node.name)) {
@@ -278,16 +279,17 @@ candidate_serve(struct admit *admit, struct mu_setup_channel *channel, const jso
                node.name);
         (void)mu_setup_members_change(
             tool,
-            &(struct mu_setup_members_change){.change = mu_setup_members_remove(node.name),
-                                              .undo = mu_setup_members_add(&node, round_trip_us),
-                                              .absent = node.name},
+            &(struct mu_setup_members_change){
+                .change = mu_setup_members_remove_request(node.name),
+                .undo = mu_setup_members_add_request(&node, round_trip_us),
+                .absent = node.name},
             &err);
     }
-    if (code_generate(admit)) {
+    if (join_code_generate(admit)) {
         admit->end_ms = 0; /* A code is valid only once. */
         return;
     }
-    (void)mu_setup_channel_send(channel, json_pack("{s:s}", "next", command_of(admit)));
+    (void)mu_setup_channel_send(channel, json_pack("{s:s}", "next", join_command_text(admit)));
 }
 
 /* Takes the next connection. Returns whether it has proven the code and sent hello. */
@@ -317,7 +319,7 @@ candidate_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_one)
 }
 
 static void
-remotes_serve(struct admit *admit, const struct mu_setup_remote_candidate *batch, size_t count)
+remote_joins_serve(struct admit *admit, const struct mu_setup_remote_candidate *batch, size_t count)
 {
     size_t joined = mu_setup_remote_admit(admit->tool, &admit->offer, batch, count);
 
@@ -327,10 +329,11 @@ remotes_serve(struct admit *admit, const struct mu_setup_remote_candidate *batch
     if (admit->left > 0) {
         admit->left -= (int64_t)joined;
         admit->end_ms = admit->left > 0 ? admit->end_ms : 0;
-    } else if (code_generate(admit)) {
+    } else if (join_code_generate(admit)) {
         admit->end_ms = 0;
     } else {
-        (void)mu_setup_channel_send(batch->channel, json_pack("{s:s}", "next", command_of(admit)));
+        (void)mu_setup_channel_send(batch->channel,
+                                    json_pack("{s:s}", "next", join_command_text(admit)));
     }
 }
 
@@ -349,9 +352,9 @@ connections_serve(struct admit *admit)
              admit->attempts < ATTEMPTS_MAX && mu_clock_now().ms < end_ms &&
              poll(&ready, 1, GATHER_MS) > 0);
     if (count > 0 && admit->is_remote) {
-        remotes_serve(admit, batch, count);
+        remote_joins_serve(admit, batch, count);
     } else if (count > 0) {
-        candidate_serve(admit, batch->channel, batch->hello);
+        join_request_serve(admit, batch->channel, batch->hello);
     }
     for (size_t i = 0; i < count; i++) {
         json_decref(batch[i].hello);
@@ -388,7 +391,7 @@ lock_take(void)
 }
 
 void
-mu_setup_admit_end(void)
+mu_setup_admit_stop(void)
 {
     int fd = open(lock_path, O_RDWR | O_CLOEXEC);
 
@@ -471,7 +474,7 @@ invitation_print(const struct admit *admit, int64_t open_ms)
         what = "a remote node, run this command on the new node";
     }
     mu_output_format("To add %s within %lld minutes:\n    %s\n", what,
-                     (long long)((open_ms + 59999) / 60000), command_of(admit));
+                     (long long)((open_ms + 59999) / 60000), join_command_text(admit));
 }
 
 static int
@@ -489,14 +492,14 @@ admit_start(struct admit admit, int64_t open_ms)
     if (mu_local_settings_read_corosync(tool, &conf)) {
         const char *local = mu_field_text(json_object_get(status, "cluster"), "local");
 
-        node = local ? mu_ringconf_find(&conf, local) : NULL;
+        node = local ? mu_ringconf_find_node(&conf, local) : NULL;
     }
     json_decref(status);
     if (!node || !node->addresses[0]) {
         return mu_tool_fail(tool, MU_SETUP_CONF " has no nodelist entry with the "
                                                 "name and address of this node");
     }
-    if (admit.is_remote && mu_setup_remote_offer_prepare(
+    if (admit.is_remote && mu_setup_remote_admit_prepare(
                                tool, conf.key_path ? conf.key_path : MU_SETUP_KEY, &admit.offer)) {
         return MU_TOOL_FAILED;
     }
@@ -510,7 +513,7 @@ admit_start(struct admit admit, int64_t open_ms)
     admit.address = node->addresses[0];
     open_ms = open_ms > 0 ? open_ms : OPEN_MS;
     admit.end_ms = mu_clock_now().ms + open_ms;
-    if (code_generate(&admit)) {
+    if (join_code_generate(&admit)) {
         return mu_tool_fail(tool, "cannot generate random numbers for the join code");
     }
     code = background_start(&admit);
@@ -527,14 +530,14 @@ mu_setup_admit_start(struct mu_tool *tool, int64_t open_ms)
 }
 
 static int
-remotes_run(struct mu_tool *tool, int64_t open_ms)
+remote_admit_start(struct mu_tool *tool, int64_t open_ms)
 {
     struct admit admit = {.tool = tool,
                           .is_remote = true,
                           .offer.guest = mu_arguments_text(tool, "--guest"),
                           .left = mu_arguments_number(tool, "--count", 0)};
     struct mu_setup_machine machine;
-    int code = mu_setup_self_fencing_refuse(tool);
+    int code = mu_setup_self_fencing_refuse_args(tool);
 
     if (code) {
         return code;
@@ -581,13 +584,13 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (mu_arguments_has(tool, "--remote") || mu_arguments_has(tool, "--guest") ||
         mu_arguments_has(tool, "--count")) {
-        return remotes_run(tool, open_ms);
+        return remote_admit_start(tool, open_ms);
     }
     if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
         return mu_tool_fail(tool, MU_NODELIST_PROXMOX_REFUSAL);
     }
     code = tool->is_dry_run ? MU_TOOL_OK : mu_setup_machine_inspect(tool, &machine);
-    code = code ? code : mu_setup_self_fencing_read(tool, &self_fencing);
+    code = code ? code : mu_setup_self_fencing_read_args(tool, &self_fencing);
     if (!code && tool->is_dry_run) {
         mu_output_line("This node would accept join requests, one machine at a "
                        "time, each with its own join code.");

@@ -18,7 +18,7 @@
 #include "tools/setup/state.h"
 
 static int
-node_switch(struct mu_adopt *adopt, const struct mu_doc *before, const char **ret_left)
+cluster_manager_switch(struct mu_adopt *adopt, const struct mu_doc *before, const char **ret_left)
 {
     struct mu_tool *tool = adopt->tool;
     MU_XML_AUTO struct mu_doc *cib = NULL;
@@ -28,16 +28,16 @@ node_switch(struct mu_adopt *adopt, const struct mu_doc *before, const char **re
     (void)unlink(adopt->from.saved_cib);
     (void)unlink(adopt->to.saved_cib);
     (void)unlink(MU_ADOPT_RETURNING);
-    code = mu_handover_start(tool, &adopt->from.manager, before);
+    code = mu_handover_enter_maintenance(tool, &adopt->from.manager, before);
     if (!code) {
-        code = mu_setup_manager_cib(tool, &adopt->from.manager, &cib);
+        code = mu_setup_manager_query_cib(tool, &adopt->from.manager, &cib);
     }
     if (!code) {
-        *ret_left = mu_adopt_find_others(adopt, cib, true);
-        (void)mu_handover_convert(tool, &adopt->to.manager, cib);
-        code = mu_handover_save(tool, cib, adopt->to.saved_cib);
+        *ret_left = mu_adopt_list_other_nodes(adopt, cib, true);
+        (void)mu_handover_convert_cib(tool, &adopt->to.manager, cib);
+        code = mu_handover_save_cib(tool, cib, adopt->to.saved_cib);
     }
-    code = code ? code : mu_adopt_sbd_record(adopt, cib);
+    code = code ? code : mu_adopt_sbd_save_marker(adopt, cib);
     if (code || mu_adopt_save_enabled(adopt, &adopt->from) ||
         mu_adopt_save_enabled(adopt, &adopt->to) ||
         mu_setup_state_retire_in(tool, adopt->to.manager.state, &adopt->retired)) {
@@ -93,11 +93,11 @@ node_hand_over(struct mu_adopt *adopt, const struct mu_doc *cib)
     const char *left = "";
     int code = mu_adopt_check(adopt, cib);
 
-    adopt->is_first = !mu_handover_is_marked(cib);
+    adopt->is_first = !mu_handover_is_in_progress(cib);
     if (code) {
         return adopt->is_first ? code : mu_adopt_print_remedy(adopt);
     }
-    adopt->changed_count = mu_adopt_count_absent(adopt, cib);
+    adopt->changed_count = mu_adopt_count_absent_nodes(adopt, cib);
     plan_print(adopt, cib);
     mu_adopt_warn_of_hooks(adopt, cib);
     if (adopt->is_first && adopt->to.manager.is_ours) {
@@ -112,10 +112,10 @@ node_hand_over(struct mu_adopt *adopt, const struct mu_doc *cib)
         return code;
     }
     (void)mu_followers_stop();
-    if (node_switch(adopt, cib, &left)) {
+    if (cluster_manager_switch(adopt, cib, &left)) {
         return mu_adopt_handle_failure(adopt, false);
     }
-    if (mu_adopt_arrive(adopt, left)) {
+    if (mu_adopt_continue_after_start(adopt, left)) {
         return mu_adopt_handle_failure(adopt, !*left);
     }
     old_log_rotate(adopt);
@@ -125,9 +125,9 @@ node_hand_over(struct mu_adopt *adopt, const struct mu_doc *cib)
 /* Returns a node that has changed to a manager without a configuration. The
  * other manager still has its state. 'cib' is null if there is no answer. */
 static int
-cancel(struct mu_adopt *adopt, const struct mu_doc *cib)
+handover_cancel(struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    const char *left = cib ? mu_adopt_find_others(adopt, cib, true) : NULL;
+    const char *left = cib ? mu_adopt_list_other_nodes(adopt, cib, true) : NULL;
     int code;
 
     mu_output_format("The handover to %s is incomplete; returning this node to "
@@ -146,27 +146,28 @@ cancel(struct mu_adopt *adopt, const struct mu_doc *cib)
         mu_adopt_restore_unit(adopt, &adopt->to, true)) {
         return mu_adopt_print_remedy(adopt);
     }
-    mu_adopt_start_return(&adopt->from, &adopt->to);
-    return mu_adopt_arrive(adopt, left && *left ? left : NULL) ? mu_adopt_print_remedy(adopt)
-                                                               : MU_TOOL_OK;
+    mu_adopt_start_rollback(&adopt->from, &adopt->to);
+    return mu_adopt_continue_after_start(adopt, left && *left ? left : NULL)
+               ? mu_adopt_print_remedy(adopt)
+               : MU_TOOL_OK;
 }
 
 /* Continues on a node where the old manager has stopped. */
 static int
-resume(struct mu_adopt *adopt)
+handover_resume(struct mu_adopt *adopt)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
     bool is_active = mu_setup_manager_is_active(to);
     bool is_saved = access(adopt->to.saved_cib, F_OK) == 0;
     struct mu_doc *cib = is_active ? mu_setup_manager_try_cib(adopt->tool, to) : NULL;
-    bool is_marked = cib && mu_handover_is_marked(cib);
+    bool is_marked = cib && mu_handover_is_in_progress(cib);
     bool is_silent = is_active && !cib;
     const char *absent;
 
     /* A node without a saved CIB has never left the manager that has the mark.
      */
     adopt->is_returning = !is_saved || access(MU_ADOPT_RETURNING, F_OK) == 0;
-    absent = cib ? mu_adopt_find_others(adopt, cib, false) : "";
+    absent = cib ? mu_adopt_list_other_nodes(adopt, cib, false) : "";
     mu_doc_free(cib);
     if (!is_saved && !is_active) {
         return mu_tool_fail(adopt->tool,
@@ -188,7 +189,7 @@ resume(struct mu_adopt *adopt)
         absent = "the other nodes";
     }
     return (!is_active && mu_adopt_change_unit(adopt, &adopt->to, "enable")) ||
-                   mu_adopt_arrive(adopt, *absent ? absent : NULL)
+                   mu_adopt_continue_after_start(adopt, *absent ? absent : NULL)
                ? mu_adopt_print_remedy(adopt)
                : MU_TOOL_OK;
 }
@@ -204,12 +205,12 @@ run(struct mu_adopt *adopt)
     if (access(adopt->from.saved_cib, F_OK) == 0 &&
         (cib ? mu_handover_is_unconfigured(cib)
              : !mu_setup_manager_has_config(adopt->tool, from))) {
-        code = cancel(adopt, cib);
+        code = handover_cancel(adopt, cib);
     } else if (!is_active) {
-        code = resume(adopt);
+        code = handover_resume(adopt);
     } else {
         if (!cib) {
-            code = mu_setup_manager_cib(adopt->tool, from, &cib);
+            code = mu_setup_manager_query_cib(adopt->tool, from, &cib);
         }
         code = code ? code : node_hand_over(adopt, cib);
     }
@@ -230,18 +231,18 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0) {
-        return mu_error_unexpected(tool, argv[0]);
+        return mu_error_unexpected_argument(tool, argv[0]);
     }
     code = mu_setup_machine_inspect(tool, &adopt.machine);
     if (code) {
         return code;
     }
-    if (!mu_setup_machine_conf(&adopt.machine)) {
+    if (!mu_setup_machine_corosync_conf(&adopt.machine)) {
         return mu_tool_fail(tool, MU_SETUP_CONF " not found, so this machine "
                                                 "is not a cluster node; to create a cluster, "
                                                 "run \"muster cluster init\"");
     }
-    code = mu_setup_machine_check_ours(&adopt.machine, &adopt.machine.conf);
+    code = mu_setup_machine_check_listed(&adopt.machine, &adopt.machine.conf);
     if (code) {
         return code;
     }
@@ -249,5 +250,5 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
         return run(&adopt);
     }
     return tool->is_dry_run ? mu_tool_usage(tool, "--follower does not support --dry-run")
-                            : mu_adopt_follow(&adopt);
+                            : mu_adopt_run_follower(&adopt);
 }

@@ -51,17 +51,17 @@ struct mu_adopt {
 /* adopt_check.c */
 
 /* Returns whether the manager of 'cib' runs on this node. */
-bool mu_adopt_has_started(const struct mu_adopt *adopt, const struct mu_doc *cib);
+bool mu_adopt_is_manager_running(const struct mu_adopt *adopt, const struct mu_doc *cib);
 
 /* Returns on how many nodes the manager of 'cib' does not run. */
-size_t mu_adopt_count_absent(const struct mu_adopt *adopt, const struct mu_doc *cib);
+size_t mu_adopt_count_absent_nodes(const struct mu_adopt *adopt, const struct mu_doc *cib);
 
 /* Returns the other nodes of corosync.conf that take part, or those that do
  * not, separated by commas. A return does not wait for nodes that are down:
  * their manager has the mark or no configuration, and the old one fences them.
  */
-const char *mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib,
-                                 bool are_there);
+const char *mu_adopt_list_other_nodes(const struct mu_adopt *adopt, const struct mu_doc *cib,
+                                      bool are_there);
 
 /* Checks that this node can change from the manager whose CIB is 'cib'. */
 int mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib);
@@ -87,18 +87,18 @@ int mu_adopt_restore_unit(const struct mu_adopt *adopt, const struct mu_adopt_si
 
 /* Finishes a return once 'to' runs on all nodes, which it does at once unless
  * it 'is_restarted' somewhere. */
-int mu_adopt_finish_return(struct mu_adopt *adopt, bool is_restarted);
+int mu_adopt_finish_rollback(struct mu_adopt *adopt, bool is_restarted);
 
 /* Continues once the new manager is started here. 'left' has the nodes that
  * still run the old one; null if that is unknown. */
-int mu_adopt_arrive(struct mu_adopt *adopt, const char *left);
+int mu_adopt_continue_after_start(struct mu_adopt *adopt, const char *left);
 
 /* adopt_undo.c */
 
 /* Turns this node's part of the change around: the saved CIB is now meant for
  * 'origin'. A manager that was restarted on all nodes has lost its tickets. */
-void mu_adopt_start_return(const struct mu_adopt_side *abandoned,
-                           const struct mu_adopt_side *origin);
+void mu_adopt_start_rollback(const struct mu_adopt_side *abandoned,
+                             const struct mu_adopt_side *origin);
 
 /* The result of a run that cannot restore the cluster by itself. */
 int mu_adopt_print_remedy(const struct mu_adopt *adopt);
@@ -108,6 +108,6 @@ int mu_adopt_print_remedy(const struct mu_adopt *adopt);
 int mu_adopt_handle_failure(const struct mu_adopt *adopt, bool is_last);
 
 /* Runs on a node that has changed, until the handover is over. */
-int mu_adopt_follow(const struct mu_adopt *adopt);
+int mu_adopt_run_follower(const struct mu_adopt *adopt);
 
 #endif /* MU_TOOLS_SETUP_ADOPT_H */

@@ -23,11 +23,11 @@ is_yes(const char *value)
 }
 
 static const struct mu_doc_element *
-state_find(const struct mu_doc *cib, const char *node)
+node_state_find(const struct mu_doc *cib, const char *node)
 {
     MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(cib))
     {
-        if (mu_doc_is(one, "node_state") && mu_doc_has(one, "uname", node)) {
+        if (mu_doc_is(one, "node_state") && mu_doc_attribute_equals(one, "uname", node)) {
             return one;
         }
     }
@@ -37,15 +37,15 @@ state_find(const struct mu_doc *cib, const char *node)
 static bool
 is_member(const struct mu_doc *cib, const char *node)
 {
-    const struct mu_doc_element *state = state_find(cib, node);
+    const struct mu_doc_element *state = node_state_find(cib, node);
 
     return state && is_yes(mu_doc_get(state, "in_ccm")) && is_yes(mu_doc_get(state, "crmd"));
 }
 
 bool
-mu_adopt_has_started(const struct mu_adopt *adopt, const struct mu_doc *cib)
+mu_adopt_is_manager_running(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    const struct mu_doc_element *local = state_find(cib, adopt->machine.name);
+    const struct mu_doc_element *local = node_state_find(cib, adopt->machine.name);
 
     return local && is_yes(mu_doc_get(local, "crmd"));
 }
@@ -57,7 +57,7 @@ is_down(const struct mu_ringconf_node *node)
 }
 
 size_t
-mu_adopt_count_absent(const struct mu_adopt *adopt, const struct mu_doc *cib)
+mu_adopt_count_absent_nodes(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     size_t count = 0;
 
@@ -68,7 +68,7 @@ mu_adopt_count_absent(const struct mu_adopt *adopt, const struct mu_doc *cib)
 }
 
 const char *
-mu_adopt_find_others(const struct mu_adopt *adopt, const struct mu_doc *cib, bool are_there)
+mu_adopt_list_other_nodes(const struct mu_adopt *adopt, const struct mu_doc *cib, bool are_there)
 {
     struct mu_text_buffer text;
 
@@ -107,7 +107,7 @@ nodes_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
         if (!mu_doc_is(one, "node") || !name || mu_text_equal_or_null(type, "remote")) {
             continue;
         }
-        if (!mu_ringconf_find(&adopt->machine.conf, name)) {
+        if (!mu_ringconf_find_node(&adopt->machine.conf, name)) {
             return mu_tool_fail(adopt->tool,
                                 "node \"%s\" not found in " MU_SETUP_CONF "; add "
                                 "\"name: %s\" to its nodelist entry on all "
@@ -148,7 +148,7 @@ int
 mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     struct mu_tool *tool = adopt->tool;
-    const char *absent = mu_adopt_find_others(adopt, cib, false);
+    const char *absent = mu_adopt_list_other_nodes(adopt, cib, false);
     int code = nodes_check(adopt, cib);
 
     if (code) {
@@ -177,7 +177,7 @@ mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
                             adopt->from.manager.is_ours ? "muster status" : "crm_mon -1");
     }
     code = mu_adopt_sbd_check(adopt, cib);
-    if (code || mu_handover_is_marked(cib)) {
+    if (code || mu_handover_is_in_progress(cib)) {
         return code;
     }
     return *absent ? mu_tool_fail(tool,

@@ -34,10 +34,10 @@ progress_get(const struct mu_adopt *adopt, const char **ret_absent)
     if (!cib) {
         return PROGRESS_UNKNOWN;
     }
-    *ret_absent = mu_adopt_find_others(adopt, cib, false);
-    if (!mu_handover_is_unconfigured(cib) && !mu_handover_is_marked(cib)) {
+    *ret_absent = mu_adopt_list_other_nodes(adopt, cib, false);
+    if (!mu_handover_is_unconfigured(cib) && !mu_handover_is_in_progress(cib)) {
         progress = PROGRESS_DONE;
-    } else if (**ret_absent || !mu_adopt_has_started(adopt, cib)) {
+    } else if (**ret_absent || !mu_adopt_is_manager_running(adopt, cib)) {
         progress = PROGRESS_WAITING;
     } else {
         progress = PROGRESS_COMPLETE;
@@ -49,8 +49,8 @@ progress_get(const struct mu_adopt *adopt, const char **ret_absent)
 /* Waits until the new manager runs on all nodes, or for 'wait_ms'. Returns an
  * exit code. */
 static int
-progress_wait(const struct mu_adopt *adopt, int64_t wait_ms, enum progress *ret_progress,
-              const char **ret_absent)
+new_manager_wait(const struct mu_adopt *adopt, int64_t wait_ms, enum progress *ret_progress,
+                 const char **ret_absent)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
@@ -71,7 +71,7 @@ progress_wait(const struct mu_adopt *adopt, int64_t wait_ms, enum progress *ret_
 
 /* '*ret_cib' stays null if there is no such file. */
 static int
-saved_read(const struct mu_adopt *adopt, struct mu_doc **ret_cib)
+saved_cib_read(const struct mu_adopt *adopt, struct mu_doc **ret_cib)
 {
     const char *path = adopt->to.saved_cib;
     struct mu_errbuf err = {0};
@@ -94,10 +94,10 @@ finish(struct mu_adopt *adopt, bool is_restarted)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
     struct mu_doc *saved = NULL;
-    int code = saved_read(adopt, &saved);
+    int code = saved_cib_read(adopt, &saved);
 
     if (!code) {
-        code = mu_handover_carry(adopt->tool, to, saved);
+        code = mu_handover_load_saved_cib(adopt->tool, to, saved);
     }
     mu_doc_free(saved);
     /* Nothing may keep the old manager from recovering what has failed since.
@@ -105,18 +105,18 @@ finish(struct mu_adopt *adopt, bool is_restarted)
     if (!code && is_restarted && adopt->is_returning) {
         mu_handover_wait_probes(adopt->tool, to);
     } else if (!code && is_restarted) {
-        code = to->is_ours ? mu_adopt_sbd_wait_armed(adopt) : MU_TOOL_OK;
-        code = code ? code : mu_handover_check_end(adopt->tool, to);
+        code = to->is_ours ? mu_adopt_sbd_wait_guards_armed(adopt) : MU_TOOL_OK;
+        code = code ? code : mu_handover_check_final_plan(adopt->tool, to);
     }
     if (!code) {
         adopt->is_ending = true;
         mu_setup_machine_ignore_signals();
-        code = mu_handover_end(adopt->tool, to);
+        code = mu_handover_leave_maintenance(adopt->tool, to);
     }
     if (!code) {
         (void)unlink(adopt->to.saved_cib);
         (void)unlink(MU_ADOPT_RETURNING);
-        mu_followers_send(to, MU_FOLLOWERS_EXIT);
+        mu_followers_send_order(to, MU_FOLLOWERS_EXIT);
     }
     return code;
 }
@@ -138,14 +138,14 @@ timeout_fail(const struct mu_adopt *adopt, const char *absent)
 }
 
 int
-mu_adopt_finish_return(struct mu_adopt *adopt, bool is_restarted)
+mu_adopt_finish_rollback(struct mu_adopt *adopt, bool is_restarted)
 {
     enum progress progress = PROGRESS_COMPLETE;
     const char *absent = "";
     int code = MU_TOOL_OK;
 
     if (is_restarted) {
-        code = progress_wait(adopt, START_MS, &progress, &absent);
+        code = new_manager_wait(adopt, START_MS, &progress, &absent);
     }
     if (!code && progress < PROGRESS_COMPLETE) {
         code = timeout_fail(adopt, absent);
@@ -154,16 +154,16 @@ mu_adopt_finish_return(struct mu_adopt *adopt, bool is_restarted)
 }
 
 int
-mu_adopt_arrive(struct mu_adopt *adopt, const char *left)
+mu_adopt_continue_after_start(struct mu_adopt *adopt, const char *left)
 {
     const char *name = adopt->to.manager.name;
     const char *absent = "";
     enum progress progress;
-    int code = progress_wait(adopt,
-                             !left   ? REJOIN_MS
-                             : *left ? 0
-                                     : start_timeout_ms(adopt),
-                             &progress, &absent);
+    int code = new_manager_wait(adopt,
+                                !left   ? REJOIN_MS
+                                : *left ? 0
+                                        : start_timeout_ms(adopt),
+                                &progress, &absent);
 
     if (code) {
         return code;

@@ -36,7 +36,7 @@ struct facts {
 };
 
 static bool
-sbd_query(const char *verb)
+sbd_systemctl(const char *verb)
 {
     return mu_setup_machine_systemctl(verb, "sbd");
 }
@@ -49,7 +49,7 @@ exists(const char *path)
 
 /* Returns the first line that a program prints; "" if it prints nothing. */
 static const char *
-line_capture(struct mu_tool *tool, const char *const *argv)
+first_output_line(struct mu_tool *tool, const char *const *argv)
 {
     const struct mu_capture capture = {.timeout_ms = ASK_MS, .size_max = 4096};
     char *text = NULL;
@@ -65,7 +65,7 @@ facts_read(const struct mu_adopt *adopt, const struct mu_doc *cib)
     struct mu_arena *arena = &adopt->tool->arena;
     struct facts facts = {.policy.disk_device = MU_CONFIG_NONE,
                           .settings = mu_arena_new(arena, struct mu_sbd_settings, 1),
-                          .is_active = sbd_query("is-active")};
+                          .is_active = sbd_systemctl("is-active")};
     struct mu_snapshot *snapshot;
     struct mu_text_buffer text;
 
@@ -78,10 +78,10 @@ facts_read(const struct mu_adopt *adopt, const struct mu_doc *cib)
     mu_sbd_read_settings(facts.settings);
     facts.is_needed = facts.policy.least_ms != 0 || facts.policy.disk_device != MU_CONFIG_NONE;
     if (adopt->to.manager.is_ours) {
-        facts.is_stopping = facts.is_active || sbd_query("is-enabled");
+        facts.is_stopping = facts.is_active || sbd_systemctl("is-enabled");
     } else {
         facts.is_starting =
-            !facts.is_active && (facts.is_needed || exists(disabled_file)) && sbd_query("cat");
+            !facts.is_active && (facts.is_needed || exists(disabled_file)) && sbd_systemctl("cat");
     }
     return facts;
 }
@@ -106,17 +106,18 @@ is_nowayout(struct mu_tool *tool, const struct mu_sbd_settings *settings)
 static bool
 is_two_node(struct mu_tool *tool)
 {
-    return strstr(line_capture(tool,
-                               (const char *[]){"corosync-cmapctl", "-g", "quorum.two_node", NULL}),
+    return strstr(first_output_line(
+                      tool, (const char *[]){"corosync-cmapctl", "-g", "quorum.two_node", NULL}),
                   "= 1") != NULL;
 }
 
 /* Returns why stopping sbd would reset a node; or null. */
 static const char *
-reset_find(struct mu_tool *tool, const struct facts *facts)
+reset_risk_find(struct mu_tool *tool, const struct facts *facts)
 {
     if (!facts->is_active) {
-        return mu_agent_lease_has_sbd() ? "sbd runs outside sbd.service; stop it first" : NULL;
+        return mu_agent_lease_is_sbd_running() ? "sbd runs outside sbd.service; stop it first"
+                                               : NULL;
     }
     if (is_nowayout(tool, facts->settings)) {
         return "the watchdog cannot be stopped (nowayout), so stopping sbd would reset this "
@@ -220,7 +221,7 @@ mu_adopt_sbd_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     struct mu_tool *tool = adopt->tool;
     struct facts facts = facts_read(adopt, cib);
-    const char *obstacle = adopt->to.manager.is_ours ? reset_find(tool, &facts) : NULL;
+    const char *obstacle = adopt->to.manager.is_ours ? reset_risk_find(tool, &facts) : NULL;
 
     if (obstacle) {
         return mu_tool_fail(tool, "cannot hand over this node: %s", obstacle);
@@ -278,7 +279,7 @@ mu_adopt_sbd_print_plan(const struct mu_adopt *adopt, const struct mu_doc *cib)
 
 /* Makes 'path' the only one of the two files. */
 static int
-record_set(struct mu_tool *tool, const char *path)
+marker_file_set(struct mu_tool *tool, const char *path)
 {
     int error = mu_tool_write_file(path, "", 0);
 
@@ -290,12 +291,12 @@ record_set(struct mu_tool *tool, const char *path)
 }
 
 int
-mu_adopt_sbd_record(const struct mu_adopt *adopt, const struct mu_doc *cib)
+mu_adopt_sbd_save_marker(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     struct facts facts = facts_read(adopt, cib);
 
     if (facts.is_stopping || facts.is_starting) {
-        return record_set(adopt->tool, facts.is_stopping ? enabled_file : disabled_file);
+        return marker_file_set(adopt->tool, facts.is_stopping ? enabled_file : disabled_file);
     }
     (void)unlink(enabled_file);
     if (!adopt->to.manager.is_ours) {
@@ -307,7 +308,8 @@ mu_adopt_sbd_record(const struct mu_adopt *adopt, const struct mu_doc *cib)
 static bool
 is_stopped(struct mu_tool *tool, const char *unit)
 {
-    const char *state = line_capture(tool, (const char *[]){"systemctl", "is-active", unit, NULL});
+    const char *state =
+        first_output_line(tool, (const char *[]){"systemctl", "is-active", unit, NULL});
 
     return mu_text_equal(state, "inactive") || mu_text_equal(state, "failed");
 }
@@ -327,7 +329,7 @@ stop_wait(struct mu_tool *tool, const char *unit, const struct mu_setup_manager 
         }
         /* With SBD_SYNC_RESOURCE_STARTUP, pacemakerd exits only after a ping from sbd. */
         if (pinged) {
-            (void)mu_setup_manager_run(
+            (void)mu_setup_manager_run_tool(
                 tool, pinged,
                 (const char *[]){"crmadmin", "--pacemakerd", "--ipc-name", "sbd", NULL}, NULL);
         }
@@ -345,22 +347,22 @@ mu_adopt_sbd_stop(const struct mu_adopt *adopt)
     if (!exists(enabled_file) && !exists(disabled_file)) {
         return MU_TOOL_OK;
     }
-    if (record_set(tool, disabled_file)) {
+    if (marker_file_set(tool, disabled_file)) {
         return MU_TOOL_FAILED;
     }
-    if (sbd_query("cat") && !sbd_query("disable")) {
+    if (sbd_systemctl("cat") && !sbd_systemctl("disable")) {
         return mu_tool_fail(tool, "cannot disable sbd; for the cause, run \"systemctl disable "
                                   "sbd\"");
     }
-    (void)mu_setup_machine_run(
+    (void)mu_setup_machine_run_program(
         (const char *[]){"systemctl", "kill", "--kill-who=main", "--signal=TERM", "sbd", NULL},
         true);
     if (stop_wait(tool, "sbd", NULL)) {
         return MU_TOOL_FAILED;
     }
     /* Its ExecStop finds no process to kill. */
-    (void)sbd_query("reset-failed");
-    (void)mu_setup_machine_run(
+    (void)sbd_systemctl("reset-failed");
+    (void)mu_setup_machine_run_program(
         (const char *[]){"systemctl", "stop", "--no-block", pacemaker.service, NULL}, true);
     return stop_wait(tool, pacemaker.service, &pacemaker);
 }
@@ -371,14 +373,15 @@ mu_adopt_sbd_enable(const struct mu_adopt *adopt)
     if (!exists(disabled_file)) {
         return MU_TOOL_OK;
     }
-    return sbd_query("enable") ? record_set(adopt->tool, enabled_file)
-                               : mu_tool_fail(adopt->tool, "cannot enable sbd; for the cause, run "
-                                                           "\"systemctl enable sbd\"");
+    return sbd_systemctl("enable")
+               ? marker_file_set(adopt->tool, enabled_file)
+               : mu_tool_fail(adopt->tool, "cannot enable sbd; for the cause, run "
+                                           "\"systemctl enable sbd\"");
 }
 
 /* Returns a node that is not armed although it should be, with the cause; or null. */
 static const char *
-unarmed_find(struct mu_tool *tool)
+unarmed_node_find(struct mu_tool *tool)
 {
     struct mu_state *state;
     uint32_t coordinator;
@@ -393,7 +396,7 @@ unarmed_find(struct mu_tool *tool)
                                                   .now_ms = snapshot->now_ms};
         struct mu_lease_status lease = mu_lease_read_status(context.node);
 
-        if (lease.state != MU_LEASE_ARMED && mu_lease_covers(&tool->arena, &context)) {
+        if (lease.state != MU_LEASE_ARMED && mu_lease_covers_node(&tool->arena, &context)) {
             return mu_text_make(&tool->arena, "node \"%s\" is not armed: %s", context.node->name,
                                 *lease.problem ? lease.problem
                                                : "see \"journalctl -u muster-guard\" on it");
@@ -403,13 +406,13 @@ unarmed_find(struct mu_tool *tool)
 }
 
 int
-mu_adopt_sbd_wait_armed(const struct mu_adopt *adopt)
+mu_adopt_sbd_wait_guards_armed(const struct mu_adopt *adopt)
 {
     struct mu_tool *tool = adopt->tool;
     int64_t end_ms = mu_clock_now().ms + mu_tool_timeout_ms(tool, ARM_MS);
     const char *unarmed;
 
-    while ((unarmed = unarmed_find(tool)) && mu_clock_now().ms < end_ms) {
+    while ((unarmed = unarmed_node_find(tool)) && mu_clock_now().ms < end_ms) {
         (void)usleep(2 * PAUSE_US);
         if (mu_setup_machine_is_interrupted()) {
             return mu_tool_fail(tool, "interrupted");

@@ -22,7 +22,7 @@ MU_NODISCARD int mu_adopt_sbd_check(const struct mu_adopt *adopt, const struct m
 void mu_adopt_sbd_print_plan(const struct mu_adopt *adopt, const struct mu_doc *cib);
 
 /* Records on disk whether sbd goes with Pacemaker. The next two do nothing if it does not. */
-MU_NODISCARD int mu_adopt_sbd_record(const struct mu_adopt *adopt, const struct mu_doc *cib);
+MU_NODISCARD int mu_adopt_sbd_save_marker(const struct mu_adopt *adopt, const struct mu_doc *cib);
 
 /* Stops sbd, and then Pacemaker, which waits for sbd when it stops. */
 MU_NODISCARD int mu_adopt_sbd_stop(const struct mu_adopt *adopt);
@@ -31,6 +31,6 @@ MU_NODISCARD int mu_adopt_sbd_stop(const struct mu_adopt *adopt);
 MU_NODISCARD int mu_adopt_sbd_enable(const struct mu_adopt *adopt);
 
 /* Waits until Muster has armed each node that it is to fence by lease. */
-MU_NODISCARD int mu_adopt_sbd_wait_armed(const struct mu_adopt *adopt);
+MU_NODISCARD int mu_adopt_sbd_wait_guards_armed(const struct mu_adopt *adopt);
 
 #endif /* MU_TOOLS_SETUP_ADOPT_SBD_H */

@@ -14,7 +14,7 @@
 enum { FOLLOW_MS = 24 * 3600 * 1000 };
 
 void
-mu_adopt_start_return(const struct mu_adopt_side *abandoned, const struct mu_adopt_side *origin)
+mu_adopt_start_rollback(const struct mu_adopt_side *abandoned, const struct mu_adopt_side *origin)
 {
     (void)rename(abandoned->saved_cib, origin->saved_cib);
     /* Without the file, the return only makes the checks of a new change. */
@@ -37,7 +37,7 @@ mu_adopt_print_remedy(const struct mu_adopt *adopt)
 }
 
 static struct mu_adopt
-reverse_handover(const struct mu_adopt *adopt)
+reversed_handover_make(const struct mu_adopt *adopt)
 {
     return (struct mu_adopt){.tool = adopt->tool,
                              .machine = adopt->machine,
@@ -50,15 +50,15 @@ reverse_handover(const struct mu_adopt *adopt)
 static int
 cluster_restore(const struct mu_adopt *adopt)
 {
-    struct mu_adopt back = reverse_handover(adopt);
+    struct mu_adopt back = reversed_handover_make(adopt);
     bool is_restarted = adopt->is_switching || adopt->changed_count > 0;
 
-    mu_adopt_start_return(&adopt->to, &adopt->from);
+    mu_adopt_start_rollback(&adopt->to, &adopt->from);
     if (adopt->changed_count > 0) {
         mu_output_format("The other nodes are returning to %s.\n", adopt->from.manager.name);
-        mu_followers_send(&adopt->to.manager, MU_FOLLOWERS_RETURN);
+        mu_followers_send_order(&adopt->to.manager, MU_FOLLOWERS_RETURN);
     }
-    return mu_adopt_finish_return(&back, is_restarted);
+    return mu_adopt_finish_rollback(&back, is_restarted);
 }
 
 static int
@@ -106,7 +106,7 @@ mu_adopt_handle_failure(const struct mu_adopt *adopt, bool is_last)
 /* Stopping a manager that is out of maintenance would stop services, so one
  * that has a configuration and does not respond is left running. */
 static bool
-can_stop(const struct mu_adopt *adopt)
+can_stop_manager_safely(const struct mu_adopt *adopt)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
     MU_XML_AUTO struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, to);
@@ -116,15 +116,15 @@ can_stop(const struct mu_adopt *adopt)
 }
 
 int
-mu_adopt_follow(const struct mu_adopt *adopt)
+mu_adopt_run_follower(const struct mu_adopt *adopt)
 {
-    enum mu_followers_order order = mu_followers_receive(&adopt->to.manager, FOLLOW_MS);
+    enum mu_followers_order order = mu_followers_receive_order(&adopt->to.manager, FOLLOW_MS);
 
     if (order == MU_FOLLOWERS_EXIT) {
         (void)unlink(adopt->to.saved_cib);
     }
     if (order != MU_FOLLOWERS_RETURN || access(adopt->to.saved_cib, F_OK) != 0 ||
-        !can_stop(adopt)) {
+        !can_stop_manager_safely(adopt)) {
         return MU_TOOL_OK;
     }
     mu_setup_machine_ignore_signals();
@@ -134,6 +134,6 @@ mu_adopt_follow(const struct mu_adopt *adopt)
         mu_adopt_restore_unit(adopt, &adopt->from, true)) {
         return mu_adopt_print_remedy(adopt);
     }
-    mu_adopt_start_return(&adopt->to, &adopt->from);
+    mu_adopt_start_rollback(&adopt->to, &adopt->from);
     return MU_TOOL_OK;
 }

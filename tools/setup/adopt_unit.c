@@ -12,11 +12,11 @@
 #include "tools/setup/handover.h"
 
 static int
-unit_change(const struct mu_adopt *adopt, const struct mu_adopt_side *side, const char *verb)
+systemctl_run(const struct mu_adopt *adopt, const struct mu_adopt_side *side, const char *verb)
 {
     const char *unit = side->manager.service;
     bool is_lasting = strstr(verb, "able") != NULL;
-    int rc = mu_setup_machine_run(
+    int rc = mu_setup_machine_run_program(
         (const char *[]){"systemctl", "-q", verb, unit, is_lasting ? "--now" : NULL, NULL}, false);
 
     if (mu_setup_machine_is_interrupted()) {
@@ -38,7 +38,7 @@ mu_adopt_change_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *s
     bool is_start = mu_text_equal(verb, "start") || mu_text_equal(verb, "enable");
 
     if (side->manager.is_ours) {
-        return unit_change(adopt, side, verb) || (!is_start && mu_setup_guard_stop(adopt->tool))
+        return systemctl_run(adopt, side, verb) || (!is_start && mu_setup_guard_stop(adopt->tool))
                    ? MU_TOOL_FAILED
                    : MU_TOOL_OK;
     }
@@ -46,12 +46,12 @@ mu_adopt_change_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *s
                  : mu_adopt_sbd_stop(adopt)) {
         return MU_TOOL_FAILED;
     }
-    return unit_change(adopt, side, verb);
+    return systemctl_run(adopt, side, verb);
 }
 
 /* Returns the file that exists if the unit was enabled before the change. */
 static const char *
-enabled_path(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
+enabled_marker_path(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
 {
     return mu_text_make(&adopt->tool->arena, MU_HANDOVER_DIRECTORY "/%s.enabled",
                         side->manager.service);
@@ -60,7 +60,7 @@ enabled_path(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
 int
 mu_adopt_save_enabled(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
 {
-    const char *path = enabled_path(adopt, side);
+    const char *path = enabled_marker_path(adopt, side);
     int error = 0;
 
     if (mu_setup_machine_systemctl("is-enabled", side->manager.service)) {
@@ -75,7 +75,7 @@ int
 mu_adopt_restore_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *side,
                       bool is_active)
 {
-    bool was_enabled = access(enabled_path(adopt, side), F_OK) == 0;
+    bool was_enabled = access(enabled_marker_path(adopt, side), F_OK) == 0;
 
     return mu_adopt_change_unit(adopt, side,
                                 is_active ? (was_enabled ? "enable" : "start")

@@ -21,13 +21,13 @@ cluster_read(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
 {
     int code = mu_setup_machine_inspect(tool, ret_machine);
 
-    if (!code && !mu_setup_machine_conf(ret_machine)) {
+    if (!code && !mu_setup_machine_corosync_conf(ret_machine)) {
         return mu_tool_fail(tool, "this machine is not a cluster node; run "
                                   "\"muster cluster init\" to create a "
                                   "cluster, or run the command on a cluster "
                                   "node");
     }
-    return code || mu_setup_peers_local(&ret_machine->conf)
+    return code || mu_setup_peers_find_local_node(&ret_machine->conf)
                ? code
                : mu_tool_fail(tool, "this machine is not in the nodelist of "
                                     "" MU_SETUP_CONF "; run the command on a "
@@ -36,7 +36,7 @@ cluster_read(struct mu_tool *tool, struct mu_setup_machine *ret_machine)
 
 /* Reports what the stop leaves running. Returns false if that is unknown. */
 static bool
-leftovers_report(struct mu_tool *tool, const json_t *status)
+resources_left_running_report(struct mu_tool *tool, const json_t *status)
 {
     const char *unmanaged = mu_setup_resources_on(tool, status, NULL, true);
     bool is_quorate = mu_field_is_true(json_object_get(status, "cluster"), "quorate");
@@ -70,7 +70,7 @@ is_in_list(struct mu_tool *tool, const char *list, const char *name)
 /* Reports the state after a stop that has not finished. 'is_accepted': all
  * daemons have received the request. */
 static int
-progress_report(struct mu_tool *tool, const struct mu_ringconf *conf, bool is_accepted)
+incomplete_stop_report(struct mu_tool *tool, const struct mu_ringconf *conf, bool is_accepted)
 {
     const char *running = mu_setup_peers_running(tool, conf, true);
     struct mu_text_buffer others;
@@ -107,15 +107,16 @@ progress_report(struct mu_tool *tool, const struct mu_ringconf *conf, bool is_ac
 
 /* One message asks all daemons to stop, so either all receive it or none. */
 static int
-stop_run(struct mu_tool *tool, const struct mu_ringconf *conf)
+all_daemons_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
 {
     if (mu_setup_machine_is_interrupted()) {
         return mu_tool_fail(tool, "interrupted; nothing was stopped");
     }
     if (mu_setup_members_stop(tool, NULL)) {
-        return progress_report(tool, conf, false);
+        return incomplete_stop_report(tool, conf, false);
     }
-    return mu_setup_peers_wait_stopped(tool, conf) ? MU_TOOL_OK : progress_report(tool, conf, true);
+    return mu_setup_peers_wait_stopped(tool, conf) ? MU_TOOL_OK
+                                                   : incomplete_stop_report(tool, conf, true);
 }
 
 int
@@ -126,7 +127,8 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     const char *running;
     json_t *status = NULL;
     bool is_known;
-    int code = argc > 0 ? mu_error_unexpected(tool, argv[0]) : cluster_read(tool, &machine);
+    int code =
+        argc > 0 ? mu_error_unexpected_argument(tool, argv[0]) : cluster_read(tool, &machine);
 
     if (code) {
         return code;
@@ -139,9 +141,9 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_live_status(tool, &status);
     if (code) {
-        return progress_report(tool, &machine.conf, false) ? code : MU_TOOL_OK;
+        return incomplete_stop_report(tool, &machine.conf, false) ? code : MU_TOOL_OK;
     }
-    is_known = leftovers_report(tool, status);
+    is_known = resources_left_running_report(tool, status);
     json_decref(status);
     if (mu_setup_members_can_stop(tool, &err)) {
         return mu_tool_fail(tool,
@@ -154,7 +156,7 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
         mu_output_format("All resources would stop, then musterd on %s.\n", running);
         return MU_TOOL_OK;
     }
-    code = stop_run(tool, &machine.conf);
+    code = all_daemons_stop(tool, &machine.conf);
     if (!code) {
         mu_output_format("musterd has stopped on %s. To start it again, run: "
                          "muster cluster start --all\n",
@@ -169,7 +171,7 @@ static bool
 run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf, const char *command,
                    bool *has_failed)
 {
-    const struct mu_ringconf_node *local = mu_setup_peers_local(conf);
+    const struct mu_ringconf_node *local = mu_setup_peers_find_local_node(conf);
     const char *running = mu_setup_peers_running(tool, conf, false);
     bool is_good = true;
 
@@ -178,7 +180,7 @@ run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf, const c
         const char *cause = NULL;
 
         if (node != local && !has_failed[i] && !is_in_list(tool, running, node->name)) {
-            cause = mu_setup_peers_run(tool, node, command);
+            cause = mu_setup_peers_run_by_ssh(tool, node, command);
         }
         if (cause) {
             (void)mu_tool_fail(tool,
@@ -200,7 +202,8 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     const char *missing;
     bool *has_failed;
     bool is_good;
-    int code = argc > 0 ? mu_error_unexpected(tool, argv[0]) : cluster_read(tool, &machine);
+    int code =
+        argc > 0 ? mu_error_unexpected_argument(tool, argv[0]) : cluster_read(tool, &machine);
 
     if (code) {
         return code;
@@ -219,7 +222,7 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
         return MU_TOOL_OK;
     }
     is_good = run_on_other_nodes(tool, &machine.conf, command, has_failed);
-    if (mu_setup_machine_run((const char *[]){"sh", "-c", command, NULL}, false)) {
+    if (mu_setup_machine_run_program((const char *[]){"sh", "-c", command, NULL}, false)) {
         return mu_tool_fail(tool, "cannot start musterd on this node; see "
                                   "\"systemctl status musterd\"");
     }

@@ -39,7 +39,7 @@ padding_of(size_t size)
 }
 
 static unsigned
-checksum_of(struct header header)
+tar_header_checksum(struct header header)
 {
     const unsigned char *bytes = (const void *)&header;
     unsigned sum = 0;
@@ -52,7 +52,7 @@ checksum_of(struct header header)
 }
 
 static void
-sum_line_add(const struct mu_setup_archive_file *file, struct mu_text_buffer *text)
+checksum_line_add(const struct mu_setup_archive_file *file, struct mu_text_buffer *text)
 {
     unsigned char digest[SHA256_SIZE] = {0};
 
@@ -95,7 +95,7 @@ file_pack(const struct mu_setup_archive_file *file, struct mu_text_buffer *bytes
     mu_text_format(header.size, sizeof(header.size), "%011zo", file->size);
     mu_text_format(header.mtime, sizeof(header.mtime), "%011llo",
                    (unsigned long long)mu_clock_wall_ms() / 1000);
-    mu_text_format(header.checksum, sizeof(header.checksum), "%07o", checksum_of(header));
+    mu_text_format(header.checksum, sizeof(header.checksum), "%07o", tar_header_checksum(header));
     mu_text_buffer_append(bytes, (const char *)&header, sizeof(header));
     mu_text_buffer_append(bytes, file->data, file->size);
     mu_text_buffer_append(bytes, zeros, padding_of(file->size));
@@ -111,7 +111,7 @@ mu_setup_archive_pack(const struct mu_setup_archive *archive, struct mu_text_buf
 
     mu_text_buffer_init(&sums, bytes->arena);
     for (size_t i = 0; i < archive->files.count && !error; i++) {
-        sum_line_add(&archive->files.items[i], &sums);
+        checksum_line_add(&archive->files.items[i], &sums);
         error = file_pack(&archive->files.items[i], bytes, err);
     }
     if (!error) {
@@ -124,13 +124,13 @@ mu_setup_archive_pack(const struct mu_setup_archive *archive, struct mu_text_buf
 }
 
 static size_t
-octal_of(struct mu_arena *arena, const char *field, size_t size)
+octal_field_parse(struct mu_arena *arena, const char *field, size_t size)
 {
     return strtoul(mu_text_make(arena, "%.*s", (int)size, field), NULL, 8);
 }
 
 static const char *
-name_of(struct mu_arena *arena, const struct header *header)
+tar_member_name(struct mu_arena *arena, const struct header *header)
 {
     bool has_prefix = header->prefix[0] && memcmp(header->magic, TMAGIC, TMAGLEN) == 0;
     const char *name = mu_text_make(arena, "%.*s%s%.*s",
@@ -141,7 +141,8 @@ name_of(struct mu_arena *arena, const struct header *header)
 }
 
 static int
-sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive, struct mu_errbuf *err)
+checksums_verify(struct mu_arena *arena, const struct mu_setup_archive *archive,
+                 struct mu_errbuf *err)
 {
     const struct mu_setup_archive_file *sums = mu_setup_archive_find(archive, SUMS);
     size_t lines = 0;
@@ -151,7 +152,7 @@ sums_check(struct mu_arena *arena, const struct mu_setup_archive *archive, struc
         struct mu_text_buffer line;
 
         mu_text_buffer_init(&line, arena);
-        sum_line_add(file, &line);
+        checksum_line_add(file, &line);
         if (strstr(mu_text_make(arena, "/%s/", file->name), "/../")) {
             mu_errbuf_set(err, "invalid member name \"%s\"", file->name);
             return -EBADMSG;
@@ -181,12 +182,13 @@ mu_setup_archive_unpack(struct mu_arena *arena, const char *bytes, size_t size,
         size_t length;
 
         if (memcmp(bytes + at, zeros, BLOCK_SIZE) == 0) {
-            return sums_check(arena, ret_archive, err);
+            return checksums_verify(arena, ret_archive, err);
         }
         memcpy(&header, bytes + at, sizeof(header));
         at += BLOCK_SIZE;
-        length = octal_of(arena, header.size, sizeof(header.size));
-        if (octal_of(arena, header.checksum, sizeof(header.checksum)) != checksum_of(header) ||
+        length = octal_field_parse(arena, header.size, sizeof(header.size));
+        if (octal_field_parse(arena, header.checksum, sizeof(header.checksum)) !=
+                tar_header_checksum(header) ||
             length > size - at) {
             break;
         }
@@ -195,7 +197,7 @@ mu_setup_archive_unpack(struct mu_arena *arena, const char *bytes, size_t size,
 
             memcpy(data, bytes + at, length);
             *mu_vec_add(arena, &ret_archive->files) =
-                (struct mu_setup_archive_file){name_of(arena, &header), data, length};
+                (struct mu_setup_archive_file){tar_member_name(arena, &header), data, length};
         }
         at += length + padding_of(length);
     }

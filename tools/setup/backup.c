@@ -21,8 +21,8 @@ const struct mu_setup_backup_directory mu_setup_backup_directories[] = {
 };
 
 static void
-member_add(struct mu_tool *tool, struct mu_setup_archive *archive, const char *name,
-           const char *data, size_t size)
+archive_file_add(struct mu_tool *tool, struct mu_setup_archive *archive, const char *name,
+                 const char *data, size_t size)
 {
     *mu_vec_add(&tool->arena, &archive->files) = (struct mu_setup_archive_file){name, data, size};
 }
@@ -43,10 +43,10 @@ directory_add(struct mu_tool *tool, struct mu_setup_archive *archive,
         int error = mu_tool_read_file(tool, path, &data, &size);
 
         if (!error) {
-            member_add(tool, archive,
-                       mu_text_make(&tool->arena, "%s%s", directory->member,
-                                    path + strlen(directory->path)),
-                       data, size);
+            archive_file_add(tool, archive,
+                             mu_text_make(&tool->arena, "%s%s", directory->member,
+                                          path + strlen(directory->path)),
+                             data, size);
         } else if (error != -EISDIR) {
             code = mu_tool_fail(tool, "cannot read \"%s\": %s", path, strerror(-error));
         }
@@ -56,8 +56,8 @@ directory_add(struct mu_tool *tool, struct mu_setup_archive *archive,
 }
 
 static int
-collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
-        struct mu_setup_archive *archive)
+backup_files_collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
+                     struct mu_setup_archive *archive)
 {
     const struct mu_setup_file *conf = &machine->files[0];
     const struct mu_setup_file *key = &machine->files[1];
@@ -72,10 +72,10 @@ collect(struct mu_tool *tool, const struct mu_setup_machine *machine,
     }
     mu_text_buffer_init(&xml, &tool->arena);
     mu_doc_write_file(edit.doc, &xml);
-    member_add(tool, archive, MU_SETUP_BACKUP_CIB, xml.data, xml.length);
-    member_add(tool, archive, MU_SETUP_BACKUP_CONF, conf->before, conf->size);
+    archive_file_add(tool, archive, MU_SETUP_BACKUP_CIB, xml.data, xml.length);
+    archive_file_add(tool, archive, MU_SETUP_BACKUP_CONF, conf->before, conf->size);
     if (key->before) {
-        member_add(tool, archive, MU_SETUP_BACKUP_KEY, key->before, key->size);
+        archive_file_add(tool, archive, MU_SETUP_BACKUP_KEY, key->before, key->size);
     }
     for (size_t i = 0; mu_setup_backup_directories[i].member && !code; i++) {
         code = directory_add(tool, archive, &mu_setup_backup_directories[i]);
@@ -126,7 +126,7 @@ mu_setup_backup_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = mu_setup_machine_inspect(tool, &machine);
     if (!code) {
-        code = collect(tool, &machine, &archive);
+        code = backup_files_collect(tool, &machine, &archive);
     }
     if (!code && !tool->is_dry_run) {
         code = archive_write(tool, &archive, argv[0]);

@@ -31,7 +31,7 @@ struct mu_setup_channel {
 };
 
 int
-mu_setup_channel_derive(const char code[MU_INVITE_SIZE], struct mu_tls_key *ret_key)
+mu_setup_channel_derive_key(const char code[MU_INVITE_SIZE], struct mu_tls_key *ret_key)
 {
     char secret[MU_INVITE_SIZE];
     char public[sizeof(salt)];
@@ -126,7 +126,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
 }
 
 void
-mu_setup_channel_address(const struct mu_setup_channel *channel, char *buffer, size_t size)
+mu_setup_channel_local_address(const struct mu_setup_channel *channel, char *buffer, size_t size)
 {
     struct sockaddr_storage address = {0};
     socklen_t length = sizeof(address);

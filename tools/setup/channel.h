@@ -22,8 +22,8 @@ enum {
 struct mu_setup_channel;
 
 /* Makes the key for 'code', which takes a moment. 0 or -EIO. */
-MU_NODISCARD int mu_setup_channel_derive(const char code[MU_INVITE_SIZE],
-                                         struct mu_tls_key *ret_key);
+MU_NODISCARD int mu_setup_channel_derive_key(const char code[MU_INVITE_SIZE],
+                                             struct mu_tls_key *ret_key);
 
 /* Returns a socket that listens at 'address', or negative errno. */
 MU_NODISCARD int mu_setup_channel_listen(const char *address);
@@ -40,7 +40,8 @@ MU_NODISCARD int mu_setup_channel_connect(const char *address, const struct mu_t
                                           struct mu_errbuf *err);
 
 /* Our own address in 'channel', as text into 'buffer'. */
-void mu_setup_channel_address(const struct mu_setup_channel *channel, char *buffer, size_t size);
+void mu_setup_channel_local_address(const struct mu_setup_channel *channel, char *buffer,
+                                    size_t size);
 
 /* Sends 'message', whose reference is taken. 0 or -EPIPE. */
 int mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message);

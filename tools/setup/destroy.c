@@ -35,11 +35,11 @@ struct destroy {
 };
 
 static int
-refusal_check(struct mu_tool *tool, const struct destroy *destroy)
+preconditions_check(struct mu_tool *tool, const struct destroy *destroy)
 {
     const struct mu_ringconf *conf = &destroy->machine.conf;
 
-    if (destroy->is_all && conf->nodes_count > 0 && !mu_setup_peers_local(conf)) {
+    if (destroy->is_all && conf->nodes_count > 0 && !mu_setup_peers_find_local_node(conf)) {
         return mu_tool_fail(tool, "cannot use --all: this machine is not in the "
                                   "nodelist of " MU_SETUP_CONF);
     }
@@ -99,12 +99,13 @@ corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
     static const char *const services[] = {"corosync-qdevice", "corosync"};
 
     for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
-        (void)mu_setup_machine_run(
+        (void)mu_setup_machine_run_program(
             (const char *[]){"systemctl", "disable", "--now", services[i], NULL}, true);
     }
     /* It may have been started without systemd. */
     if (mu_setup_peers_running(tool, conf, true) &&
-        mu_setup_machine_run((const char *[]){"corosync-cfgtool", "-H", "--force", NULL}, true) &&
+        mu_setup_machine_run_program((const char *[]){"corosync-cfgtool", "-H", "--force", NULL},
+                                     true) &&
         mu_setup_peers_running(tool, conf, true)) {
         return mu_tool_fail(tool, "cannot stop Corosync; stop it, and run the "
                                   "command again");
@@ -116,7 +117,7 @@ corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
  * there is no such directory or no space in it, the file is renamed where it
  * is. */
 static int
-file_retire(struct mu_tool *tool, const struct mu_setup_file *file, const char *directory)
+file_move_aside(struct mu_tool *tool, const struct mu_setup_file *file, const char *directory)
 {
     const char *path =
         directory ? mu_text_make(&tool->arena, "%s/%s", directory, basename(file->path)) : NULL;
@@ -149,7 +150,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     const char *retired = NULL;
     int code;
 
-    mu_setup_admit_end();
+    mu_setup_admit_stop();
     (void)mu_setup_machine_systemctl("disable", "musterd");
     code = mu_setup_state_stop_daemon(tool);
     /* The other nodes need our vote until their resources have stopped. */
@@ -176,7 +177,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
         mu_output_format("Moved the state to %s\n", retired);
     }
     for (size_t i = 0; i < MU_SETUP_FILES_COUNT && !code && !destroy->keeps_corosync; i++) {
-        code = file_retire(tool, &machine->files[i], retired);
+        code = file_move_aside(tool, &machine->files[i], retired);
     }
     if (!code) {
         mu_output_line("This machine is no longer part of a Muster cluster.");
@@ -186,10 +187,10 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
 
 /* The nodes that no daemon could notify are tried by ssh. */
 static int
-others_finish(struct mu_tool *tool, const struct destroy *destroy)
+other_nodes_destroy(struct mu_tool *tool, const struct destroy *destroy)
 {
     const struct mu_ringconf *conf = &destroy->machine.conf;
-    const struct mu_ringconf_node *local = mu_setup_peers_local(conf);
+    const struct mu_ringconf_node *local = mu_setup_peers_find_local_node(conf);
     int code = MU_TOOL_OK;
 
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
@@ -207,7 +208,7 @@ others_finish(struct mu_tool *tool, const struct destroy *destroy)
                              node->name);
             continue;
         }
-        cause = mu_setup_peers_run(tool, node, "muster cluster destroy --yes --force");
+        cause = mu_setup_peers_run_by_ssh(tool, node, "muster cluster destroy --yes --force");
         if (cause) {
             code = mu_tool_fail(tool,
                                 "cannot destroy the cluster on node \"%s\" by "
@@ -238,7 +239,7 @@ remotes_print(struct mu_tool *tool, const struct destroy *destroy)
 }
 
 static bool
-is_empty(struct mu_tool *tool, const struct destroy *destroy)
+has_nothing_to_destroy(struct mu_tool *tool, const struct destroy *destroy)
 {
     const struct mu_setup_machine *machine = &destroy->machine;
 
@@ -256,12 +257,12 @@ static int
 run(struct mu_tool *tool, struct destroy *destroy)
 {
     struct mu_errbuf err;
-    int code = refusal_check(tool, destroy);
+    int code = preconditions_check(tool, destroy);
 
     if (code) {
         return code;
     }
-    if (is_empty(tool, destroy)) {
+    if (has_nothing_to_destroy(tool, destroy)) {
         mu_output_line("This machine is not a cluster node; nothing was changed.");
         return MU_TOOL_OK;
     }
@@ -275,7 +276,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
         mu_setup_members_can_stop(tool, &err) == 0) {
         destroy->is_after_all = true;
         code = *mu_setup_remote_names(tool, destroy->status, true)
-                   ? mu_setup_remote_dismiss_all(tool)
+                   ? mu_setup_remote_destroy_all(tool)
                    : MU_TOOL_OK;
         code = code ? code : mu_setup_members_stop(tool, destroy->local);
     }
@@ -283,7 +284,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
         code = local_destroy(tool, destroy);
     }
     if (!code && destroy->is_all) {
-        code = others_finish(tool, destroy);
+        code = other_nodes_destroy(tool, destroy);
         remotes_print(tool, destroy);
     } else if (!code && *destroy->others && !destroy->is_after_all) {
         mu_output_format("If you have not done so already, run on another "
@@ -315,7 +316,7 @@ mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
     if (mu_setup_remote_is_configured(tool) && !mu_setup_state_has_config(tool)) {
         return mu_setup_remote_destroy(tool);
     }
-    destroy.status = mu_setup_machine_status(tool);
+    destroy.status = mu_setup_machine_daemon_status(tool);
     destroy.local = mu_field_text(json_object_get(destroy.status, "cluster"), "local");
     destroy.others = mu_setup_peers_running(tool, &destroy.machine.conf, false);
     destroy.others = destroy.others ? destroy.others : "";

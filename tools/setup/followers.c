@@ -24,7 +24,7 @@ struct group {
 };
 
 static struct group *
-group_of(cpg_handle_t handle)
+cpg_handle_group(cpg_handle_t handle)
 {
     void *group = NULL;
 
@@ -41,16 +41,17 @@ on_message(cpg_handle_t handle, const struct cpg_name *name, uint32_t node_id, u
 
     (void)name, (void)node_id, (void)pid;
     if (order == MU_FOLLOWERS_RETURN || order == MU_FOLLOWERS_EXIT) {
-        group_of(handle)->order = order;
+        cpg_handle_group(handle)->order = order;
     }
 }
 
 static void
-on_change(cpg_handle_t handle, const struct cpg_name *name, const struct cpg_address *members,
-          size_t members_count, const struct cpg_address *left, size_t left_count,
-          const struct cpg_address *joined, size_t joined_count)
+on_membership_change(cpg_handle_t handle, const struct cpg_name *name,
+                     const struct cpg_address *members, size_t members_count,
+                     const struct cpg_address *left, size_t left_count,
+                     const struct cpg_address *joined, size_t joined_count)
 {
-    struct group *group = group_of(handle);
+    struct group *group = cpg_handle_group(handle);
 
     (void)name, (void)left, (void)left_count, (void)joined, (void)joined_count;
     group->is_joined = true;
@@ -78,8 +79,9 @@ group_dispatch(struct group *group, int64_t end_ms)
 static bool
 group_join(struct group *group, const struct mu_setup_manager *to)
 {
-    cpg_model_v1_data_t model = {
-        .model = CPG_MODEL_V1, .cpg_deliver_fn = on_message, .cpg_confchg_fn = on_change};
+    cpg_model_v1_data_t model = {.model = CPG_MODEL_V1,
+                                 .cpg_deliver_fn = on_message,
+                                 .cpg_confchg_fn = on_membership_change};
     int64_t end_ms = mu_tool_now_ms() + COROSYNC_MS;
     struct cpg_name name = {0};
     cs_error_t rc = CS_ERR_TRY_AGAIN;
@@ -110,10 +112,11 @@ mu_followers_start(struct mu_tool *tool, const struct mu_setup_manager *to)
     char *program = mu_arena_new(&tool->arena, char, PATH_MAX);
 
     if (readlink("/proc/self/exe", program, PATH_MAX - 1) < 0 ||
-        mu_setup_machine_run((const char *[]){"systemd-run", "-q", "--collect", "--unit", UNIT,
-                                              "--description=Muster handover", program, "adopt",
-                                              "--follower", to->is_ours ? NULL : "--back", NULL},
-                             false)) {
+        mu_setup_machine_run_program((const char *[]){"systemd-run", "-q", "--collect", "--unit",
+                                                      UNIT, "--description=Muster handover",
+                                                      program, "adopt", "--follower",
+                                                      to->is_ours ? NULL : "--back", NULL},
+                                     false)) {
         mu_tool_warn(tool, "cannot start systemd unit {UNIT}; if the handover "
                            "fails on another node, you must switch this node "
                            "back manually");
@@ -139,7 +142,7 @@ mu_followers_count(const struct mu_setup_manager *to)
 }
 
 void
-mu_followers_send(const struct mu_setup_manager *to, enum mu_followers_order order)
+mu_followers_send_order(const struct mu_setup_manager *to, enum mu_followers_order order)
 {
     unsigned char byte = (unsigned char)order;
     struct iovec message = {&byte, sizeof(byte)};
@@ -160,7 +163,7 @@ mu_followers_send(const struct mu_setup_manager *to, enum mu_followers_order ord
 }
 
 enum mu_followers_order
-mu_followers_receive(const struct mu_setup_manager *to, int64_t wait_ms)
+mu_followers_receive_order(const struct mu_setup_manager *to, int64_t wait_ms)
 {
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
     struct group group = {0};

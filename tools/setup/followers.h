@@ -33,9 +33,10 @@ size_t mu_followers_count(const struct mu_setup_manager *to);
 
 /* Sends 'order' to all followers. A follower that misses it leaves its node as
  * it is. */
-void mu_followers_send(const struct mu_setup_manager *to, enum mu_followers_order order);
+void mu_followers_send_order(const struct mu_setup_manager *to, enum mu_followers_order order);
 
 /* Acts as a follower: waits for the next order, for at most 'wait_ms'. */
-enum mu_followers_order mu_followers_receive(const struct mu_setup_manager *to, int64_t wait_ms);
+enum mu_followers_order mu_followers_receive_order(const struct mu_setup_manager *to,
+                                                   int64_t wait_ms);
 
 #endif /* MU_TOOLS_SETUP_FOLLOWERS_H */

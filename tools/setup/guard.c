@@ -27,7 +27,7 @@ enum {
 #define UNIT "muster-guard"
 
 bool
-mu_setup_guard_probe(struct mu_tool *tool, const char **ret_text)
+mu_setup_guard_probe_watchdog(struct mu_tool *tool, const char **ret_text)
 {
     const struct mu_capture capture = {.timeout_ms = PROBE_MS,
                                        .size_max = PROBE_SIZE_MAX,
@@ -52,7 +52,7 @@ mu_setup_guard_probe(struct mu_tool *tool, const char **ret_text)
 int
 mu_setup_guard_start(struct mu_tool *tool)
 {
-    if (mu_setup_machine_run((const char *[]){"systemctl", "start", UNIT, NULL}, true)) {
+    if (mu_setup_machine_run_program((const char *[]){"systemctl", "start", UNIT, NULL}, true)) {
         return mu_tool_fail(tool, "cannot start " UNIT "; see \"journalctl -u " UNIT "\"");
     }
     return MU_TOOL_OK;
@@ -75,7 +75,7 @@ guard_connect(struct mu_tool *tool)
 }
 
 static bool
-is_readable_by(int fd, int64_t end_ms)
+wait_readable_until(int fd, int64_t end_ms)
 {
     int64_t left_ms = end_ms - mu_clock_now().ms;
 
@@ -101,7 +101,7 @@ disarm(struct mu_tool *tool, int fd)
     if (send(fd, bytes.data, bytes.size, MSG_NOSIGNAL) < 0) {
         return false;
     }
-    while (is_readable_by(fd, end_ms)) {
+    while (wait_readable_until(fd, end_ms)) {
         ssize_t size = recv(fd, packet, MU_GUARD_CONTROL_SIZE_MAX, 0);
 
         if (size <= 0 ||
@@ -118,7 +118,7 @@ disarm(struct mu_tool *tool, int fd)
 
 /* For a guard that systemd has not started. Returns whether it has exited. */
 static bool
-guard_signal(int fd)
+guard_terminate(int fd)
 {
     struct ucred peer = {0};
     socklen_t size = sizeof(peer);
@@ -131,7 +131,7 @@ guard_signal(int fd)
         return true;
     }
     (void)kill(peer.pid, SIGTERM);
-    has_exited = is_readable_by(pidfd, mu_clock_now().ms + EXIT_MS);
+    has_exited = wait_readable_until(pidfd, mu_clock_now().ms + EXIT_MS);
     (void)close(pidfd);
     return has_exited;
 }
@@ -150,7 +150,7 @@ mu_setup_guard_stop(struct mu_tool *tool)
     }
     (void)mu_setup_machine_systemctl("stop", UNIT);
     if (fd >= 0) {
-        code = guard_signal(fd)
+        code = guard_terminate(fd)
                    ? MU_TOOL_OK
                    : mu_tool_fail(tool, UNIT " has not stopped; see \"journalctl -u " UNIT
                                              "\", then run this command again");

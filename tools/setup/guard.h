@@ -13,7 +13,7 @@
 
 /* Returns whether this machine has a usable watchdog. '*ret_text' is its name, or else the
  * cause and the remedy. */
-bool mu_setup_guard_probe(struct mu_tool *tool, const char **ret_text);
+bool mu_setup_guard_probe_watchdog(struct mu_tool *tool, const char **ret_text);
 
 /* Starts the guard; at boot, the unit of musterd does that. Returns an exit code. */
 MU_NODISCARD int mu_setup_guard_start(struct mu_tool *tool);

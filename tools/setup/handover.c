@@ -48,13 +48,14 @@ matches_remove(struct mu_doc *cib, element_filter *matches)
 }
 
 static bool
-is_mark(const struct mu_doc_element *element)
+is_handover_marker(const struct mu_doc_element *element)
 {
-    return mu_doc_is(element, "cluster_property_set") && mu_doc_has(element, "id", MARK_ID);
+    return mu_doc_is(element, "cluster_property_set") &&
+           mu_doc_attribute_equals(element, "id", MARK_ID);
 }
 
 static bool
-is_saved_set(const struct mu_doc_element *element)
+is_saved_attribute_set(const struct mu_doc_element *element)
 {
     const char *id = mu_doc_get(element, "id");
 
@@ -65,52 +66,55 @@ is_saved_set(const struct mu_doc_element *element)
 static bool
 is_maintenance_off(const struct mu_doc_element *element)
 {
-    return mu_doc_has(element, "name", "maintenance-mode") &&
+    return mu_doc_attribute_equals(element, "name", "maintenance-mode") &&
            !mu_value_bool(mu_doc_get(element, "value"), false);
 }
 
 static bool
-is_mark_property(const struct mu_doc_element *element)
+is_marker_maintenance_pair(const struct mu_doc_element *element)
 {
-    return mu_doc_has(element, "name", "maintenance-mode") && is_mark(mu_doc_parent(element));
+    return mu_doc_attribute_equals(element, "name", "maintenance-mode") &&
+           is_handover_marker(mu_doc_parent(element));
 }
 
 static bool
 is_conflicting_property(const struct mu_doc_element *element)
 {
-    return is_maintenance_off(element) && !is_mark_property(element);
+    return is_maintenance_off(element) && !is_marker_maintenance_pair(element);
 }
 
 static bool
 is_user_property(const struct mu_doc_element *element)
 {
-    return mu_doc_is(element, "nvpair") && !mu_doc_has(element, "name", "dc-version") &&
-           !mu_doc_has(element, "name", "cluster-infrastructure") &&
-           !mu_doc_has(element, "name", "cluster-name") &&
-           !mu_doc_has(element, "name", "have-watchdog");
+    return mu_doc_is(element, "nvpair") &&
+           !mu_doc_attribute_equals(element, "name", "dc-version") &&
+           !mu_doc_attribute_equals(element, "name", "cluster-infrastructure") &&
+           !mu_doc_attribute_equals(element, "name", "cluster-name") &&
+           !mu_doc_attribute_equals(element, "name", "have-watchdog");
 }
 
 bool
-mu_handover_is_marked(const struct mu_doc *cib)
+mu_handover_is_in_progress(const struct mu_doc *cib)
 {
-    const struct mu_doc_element *properties = mu_cib_request_section(cib, "crm_config");
+    const struct mu_doc_element *properties = mu_cib_request_find_section(cib, "crm_config");
 
-    return match_find(properties, properties, is_mark);
+    return match_find(properties, properties, is_handover_marker);
 }
 
 bool
 mu_handover_is_in_maintenance(const struct mu_doc *cib)
 {
-    const struct mu_doc_element *top = mu_cib_request_section(cib, "crm_config");
+    const struct mu_doc_element *top = mu_cib_request_find_section(cib, "crm_config");
 
-    return match_find(top, top, is_mark_property) && !match_find(top, top, is_maintenance_off);
+    return match_find(top, top, is_marker_maintenance_pair) &&
+           !match_find(top, top, is_maintenance_off);
 }
 
 bool
 mu_handover_is_unconfigured(const struct mu_doc *cib)
 {
-    const struct mu_doc_element *properties = mu_cib_request_section(cib, "crm_config");
-    const struct mu_doc_element *resources = mu_cib_request_section(cib, "resources");
+    const struct mu_doc_element *properties = mu_cib_request_find_section(cib, "crm_config");
+    const struct mu_doc_element *resources = mu_cib_request_find_section(cib, "resources");
 
     return !(resources && mu_doc_first(resources)) &&
            !match_find(properties, properties, is_user_property);
@@ -124,7 +128,7 @@ file_save(struct mu_tool *tool, const struct mu_text_buffer *text, const char *p
 }
 
 int
-mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib, const char *path)
+mu_handover_save_cib(struct mu_tool *tool, const struct mu_doc *cib, const char *path)
 {
     struct mu_text_buffer text;
 
@@ -134,7 +138,7 @@ mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib, const char *pat
 }
 
 size_t
-mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to, struct mu_doc *cib)
+mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to, struct mu_doc *cib)
 {
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
@@ -148,14 +152,14 @@ mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to, str
 
 /* Runs a program of 'manager'; 'purpose' completes "cannot ...". */
 static int
-step_run(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *purpose,
-         const char *const *arguments)
+manager_command_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                    const char *purpose, const char *const *arguments)
 {
     const char *text = "";
     size_t length;
 
     if (!mu_setup_machine_is_interrupted() &&
-        mu_setup_manager_run(tool, manager, arguments, &text) == 0) {
+        mu_setup_manager_run_tool(tool, manager, arguments, &text) == 0) {
         return MU_TOOL_OK;
     }
     if (mu_setup_machine_is_interrupted()) {
@@ -172,7 +176,7 @@ static const char *const wait_arguments[] = {"crm_resource", "--wait", "--timeou
 static int
 idle_wait(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *purpose)
 {
-    int code = step_run(tool, manager, purpose, wait_arguments);
+    int code = manager_command_run(tool, manager, purpose, wait_arguments);
 
     if (code && !mu_setup_machine_is_interrupted()) {
         mu_tool_warn(tool, "a failed or blocked resource can keep the cluster "
@@ -187,19 +191,19 @@ idle_wait(struct mu_tool *tool, const struct mu_setup_manager *manager, const ch
 static bool
 is_fence_device(const struct mu_doc *cib, const char *id)
 {
-    const struct mu_doc_element *resources = mu_cib_request_section(cib, "resources");
+    const struct mu_doc_element *resources = mu_cib_request_find_section(cib, "resources");
     const struct mu_doc_element *one = mu_doc_find(resources, id);
 
     if (one && mu_doc_get(one, "template")) {
         one = mu_doc_find(resources, mu_doc_get(one, "template"));
     }
-    return mu_doc_has(one, "class", "stonith");
+    return mu_doc_attribute_equals(one, "class", "stonith");
 }
 
 /* 'line' is like "  * Start  power:0  ( node1 )". A started fence device is
  * only a registration with its manager, which every new manager must repeat. */
 static bool
-is_harmless(struct mu_arena *arena, const struct mu_doc *cib, const char *line)
+is_harmless_action(struct mu_arena *arena, const struct mu_doc *cib, const char *line)
 {
     const char *verb = line + strspn(line, " *");
     const char *id = verb + strcspn(verb, " ");
@@ -215,7 +219,7 @@ is_harmless(struct mu_arena *arena, const struct mu_doc *cib, const char *line)
 static int
 plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager, const struct mu_doc *cib)
 {
-    const char *plan = mu_setup_manager_plan(tool, manager, scratch_file);
+    const char *plan = mu_setup_manager_simulate(tool, manager, scratch_file);
     char *rest = plan ? mu_arena_strdup(&tool->arena, plan) : NULL;
     unsigned count = 0;
 
@@ -232,7 +236,7 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager, const s
     while (rest) {
         const char *line = strsep(&rest, "\n");
 
-        if (!is_harmless(&tool->arena, cib, line)) {
+        if (!is_harmless_action(&tool->arena, cib, line)) {
             mu_output_write(stderr, mu_text_make(&tool->arena, "%s\n", line));
             count++;
         }
@@ -256,7 +260,7 @@ is_attribute_copied(const char *name)
 
 /* The status that a new manager neither receives nor finds by probing. */
 static bool
-is_lost_status(const struct mu_doc_element *element)
+is_untransferred_status(const struct mu_doc_element *element)
 {
     if (mu_doc_is(element, "nvpair")) {
         const struct mu_doc_element *owner = mu_doc_parent(mu_doc_parent(element));
@@ -264,14 +268,15 @@ is_lost_status(const struct mu_doc_element *element)
         return owner && mu_doc_is(owner, "transient_attributes") &&
                !is_attribute_copied(mu_doc_get(element, "name"));
     }
-    return mu_doc_is(element, "lrm_resource") && mu_doc_has(element, "class", "stonith");
+    return mu_doc_is(element, "lrm_resource") &&
+           mu_doc_attribute_equals(element, "class", "stonith");
 }
 
 int
 mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to, const struct mu_doc *cib)
 {
     MU_XML_AUTO struct mu_doc *expected = mu_doc_copy(cib);
-    size_t count = mu_handover_convert(tool, to, expected);
+    size_t count = mu_handover_convert_cib(tool, to, expected);
     int code;
 
     if (count > 0) {
@@ -280,12 +285,12 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to, const
                          "fencing-enabled to stonith-enabled.\n",
                          to->name, count, count == 1 ? "" : "s");
     }
-    matches_remove(expected, is_lost_status);
-    code = mu_handover_save(tool, expected, scratch_file);
+    matches_remove(expected, is_untransferred_status);
+    code = mu_handover_save_cib(tool, expected, scratch_file);
     if (code) {
         return code;
     }
-    if (mu_setup_manager_verify(tool, to, scratch_file) && !mu_setup_machine_is_interrupted()) {
+    if (mu_setup_manager_verify_cib(tool, to, scratch_file) && !mu_setup_machine_is_interrupted()) {
         (void)unlink(scratch_file);
         return mu_tool_fail(tool,
                             "%s does not accept the configuration; correct the "
@@ -296,17 +301,17 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to, const
 }
 
 int
-mu_handover_check_end(struct mu_tool *tool, const struct mu_setup_manager *to)
+mu_handover_check_final_plan(struct mu_tool *tool, const struct mu_setup_manager *to)
 {
     MU_XML_AUTO struct mu_doc *cib = NULL;
     int code = idle_wait(tool, to, "wait for the probes");
 
     if (!code) {
-        code = mu_setup_manager_cib(tool, to, &cib);
+        code = mu_setup_manager_query_cib(tool, to, &cib);
     }
     if (!code) {
-        matches_remove(cib, is_mark);
-        code = mu_handover_save(tool, cib, scratch_file);
+        matches_remove(cib, is_handover_marker);
+        code = mu_handover_save_cib(tool, cib, scratch_file);
     }
     if (!code) {
         code = plan_check(tool, to, cib);
@@ -318,7 +323,7 @@ void
 mu_handover_wait_probes(struct mu_tool *tool, const struct mu_setup_manager *to)
 {
     /* In maintenance, Pacemaker never counts as idle while a resource is failed. */
-    (void)mu_setup_manager_run(
+    (void)mu_setup_manager_run_tool(
         tool, to, (const char *[]){"crm_resource", "--wait", "--timeout=15", NULL}, NULL);
 }
 
@@ -358,35 +363,35 @@ attributes_save(struct mu_tool *tool, const struct mu_setup_manager *from, const
     MU_DOC_FOREACH_NAMED(state, status, "node_state")
     {
         /* A remote node is offline during a handover, and need not be listed. */
-        if (mu_doc_get(state, "id") && !mu_doc_has(state, "remote_node", "true")) {
+        if (mu_doc_get(state, "id") && !mu_doc_attribute_equals(state, "remote_node", "true")) {
             attributes_write(state, &nodes);
         }
     }
     mu_text_buffer_add(&nodes, "</nodes>");
     return file_save(tool, &nodes, scratch_file)
                ? MU_TOOL_FAILED
-               : step_run(tool, from, "save the transient attributes",
-                          (const char *[]){"cibadmin", "--modify", "-o", "nodes", "-x",
-                                           scratch_file, NULL});
+               : manager_command_run(tool, from, "save the transient attributes",
+                                     (const char *[]){"cibadmin", "--modify", "-o", "nodes", "-x",
+                                                      scratch_file, NULL});
 }
 
 static int
 property_delete(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *element,
                 const char *id)
 {
-    return step_run(tool, manager, "change maintenance-mode",
-                    (const char *[]){"cibadmin", "--delete", "-o", "crm_config", "-X",
-                                     mu_text_make(&tool->arena, "<%s id=\"%s\"/>", element, id),
-                                     NULL});
+    return manager_command_run(
+        tool, manager, "change maintenance-mode",
+        (const char *[]){"cibadmin", "--delete", "-o", "crm_config", "-X",
+                         mu_text_make(&tool->arena, "<%s id=\"%s\"/>", element, id), NULL});
 }
 
 int
-mu_handover_start(struct mu_tool *tool, const struct mu_setup_manager *from,
-                  const struct mu_doc *cib)
+mu_handover_enter_maintenance(struct mu_tool *tool, const struct mu_setup_manager *from,
+                              const struct mu_doc *cib)
 {
-    const struct mu_doc_element *top = mu_cib_request_section(cib, "crm_config");
+    const struct mu_doc_element *top = mu_cib_request_find_section(cib, "crm_config");
     const struct mu_doc_element *off = match_find(top, top, is_conflicting_property);
-    const struct mu_doc_element *own = match_find(top, top, is_mark_property);
+    const struct mu_doc_element *own = match_find(top, top, is_marker_maintenance_pair);
     const char *mark =
         mu_text_make(&tool->arena,
                      "<cluster_property_set id=\"" MARK_ID "\"><nvpair id=\"%s\" "
@@ -397,38 +402,38 @@ mu_handover_start(struct mu_tool *tool, const struct mu_setup_manager *from,
     int code = MU_TOOL_OK;
 
     if (!own || is_maintenance_off(own)) {
-        code = step_run(tool, from, "enable maintenance mode",
-                        (const char *[]){"cibadmin", "--modify", "--allow-create", "-o",
-                                         "crm_config", "-X", mark, NULL});
+        code = manager_command_run(tool, from, "enable maintenance mode",
+                                   (const char *[]){"cibadmin", "--modify", "--allow-create", "-o",
+                                                    "crm_config", "-X", mark, NULL});
     }
     /* These could take precedence over the mark. */
     for (; off && !code; off = match_find(mu_doc_walk(off, top), top, is_conflicting_property)) {
         code = property_delete(tool, from, "nvpair", mu_doc_get(off, "id"));
     }
-    top = mu_cib_request_section(cib, "nodes");
-    if (!code && !match_find(top, top, is_saved_set)) {
+    top = mu_cib_request_find_section(cib, "nodes");
+    if (!code && !match_find(top, top, is_saved_attribute_set)) {
         code = attributes_save(tool, from, cib);
     }
     return code ? code : idle_wait(tool, from, "wait for running operations");
 }
 
 int
-mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
+mu_handover_leave_maintenance(struct mu_tool *tool, const struct mu_setup_manager *to)
 {
     MU_XML_AUTO struct mu_doc *cib = NULL;
-    int code = mu_setup_manager_cib(tool, to, &cib);
+    int code = mu_setup_manager_query_cib(tool, to, &cib);
 
-    if (!code && mu_handover_is_marked(cib)) {
+    if (!code && mu_handover_is_in_progress(cib)) {
         code = property_delete(tool, to, "cluster_property_set", MARK_ID);
         /* The rest has no bearing on the result: false is the default. */
         if (!code && mu_doc_find(mu_doc_root(cib), REPLACING_ID)) {
-            (void)mu_setup_manager_run(
+            (void)mu_setup_manager_run_tool(
                 tool, to,
                 (const char *[]){"crm_attribute", "-n", "maintenance-mode", "-v", "false", NULL},
                 NULL);
         }
         if (!code) {
-            (void)mu_setup_manager_run(tool, to, wait_arguments, NULL);
+            (void)mu_setup_manager_run_tool(tool, to, wait_arguments, NULL);
         }
     }
     (void)unlink(scratch_file);
@@ -440,18 +445,18 @@ mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to)
 static int
 attributes_copy(struct mu_tool *tool, const struct mu_setup_manager *to, const struct mu_doc *cib)
 {
-    const struct mu_doc_element *top = mu_cib_request_section(cib, "nodes");
+    const struct mu_doc_element *top = mu_cib_request_find_section(cib, "nodes");
     int code = MU_TOOL_OK;
 
     for (const struct mu_doc_element *one = top; one && !code; one = mu_doc_walk(one, top)) {
         const struct mu_doc_element *set = mu_doc_parent(one);
 
-        if (mu_doc_is(one, "nvpair") && is_saved_set(set)) {
-            code = step_run(tool, to, "set a transient attribute",
-                            (const char *[]){"crm_attribute", "-l", "reboot", "-N",
-                                             mu_doc_get(mu_doc_parent(set), "uname"), "-n",
-                                             mu_doc_get(one, "name"), "-v",
-                                             mu_doc_get(one, "value"), NULL});
+        if (mu_doc_is(one, "nvpair") && is_saved_attribute_set(set)) {
+            code = manager_command_run(tool, to, "set a transient attribute",
+                                       (const char *[]){"crm_attribute", "-l", "reboot", "-N",
+                                                        mu_doc_get(mu_doc_parent(set), "uname"),
+                                                        "-n", mu_doc_get(one, "name"), "-v",
+                                                        mu_doc_get(one, "value"), NULL});
         }
     }
     return code;
@@ -496,7 +501,7 @@ tickets_copy(struct mu_tool *tool, const struct mu_setup_manager *to, const stru
 
     for (const struct mu_doc_element *one = top; one && !code; one = mu_doc_walk(one, top)) {
         if (is_ticket(one)) {
-            code = step_run(tool, to, "set a ticket", ticket_arguments(tool, one));
+            code = manager_command_run(tool, to, "set a ticket", ticket_arguments(tool, one));
         }
     }
     return code;
@@ -510,25 +515,25 @@ configuration_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &tool->arena);
-    matches_remove(bare, is_saved_set);
-    (void)mu_handover_convert(tool, to, bare);
+    matches_remove(bare, is_saved_attribute_set);
+    (void)mu_handover_convert_cib(tool, to, bare);
     mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"), 0, &text);
     return file_save(tool, &text, scratch_file)
                ? MU_TOOL_FAILED
-               : step_run(tool, to, "load the configuration",
-                          (const char *[]){"cibadmin", "--replace", "--force", "-o",
-                                           "configuration", "-x", scratch_file, NULL});
+               : manager_command_run(tool, to, "load the configuration",
+                                     (const char *[]){"cibadmin", "--replace", "--force", "-o",
+                                                      "configuration", "-x", scratch_file, NULL});
 }
 
 int
-mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
-                  const struct mu_doc *saved)
+mu_handover_load_saved_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
+                           const struct mu_doc *saved)
 {
     const struct mu_doc_element *nodes;
     const struct mu_doc_element *top;
     const struct mu_doc *source;
     struct mu_doc *live = NULL;
-    int code = mu_setup_manager_cib(tool, to, &live);
+    int code = mu_setup_manager_query_cib(tool, to, &live);
 
     if (code) {
         return code;
@@ -536,8 +541,8 @@ mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
     /* What the manager has already is at least as new as what was saved. */
     source = saved && mu_handover_is_unconfigured(live) ? saved : live;
     top = mu_doc_root(live);
-    nodes = mu_cib_request_section(source, "nodes");
-    if (source == saved || match_find(nodes, nodes, is_saved_set)) {
+    nodes = mu_cib_request_find_section(source, "nodes");
+    if (source == saved || match_find(nodes, nodes, is_saved_attribute_set)) {
         code = attributes_copy(tool, to, source);
         if (!code && saved && (source == saved || !match_find(top, top, is_ticket))) {
             code = tickets_copy(tool, to, saved);

@@ -20,7 +20,7 @@
 #include "tools/setup/manager.h"
 
 /* Returns whether a handover has started in 'cib'. */
-bool mu_handover_is_marked(const struct mu_doc *cib);
+bool mu_handover_is_in_progress(const struct mu_doc *cib);
 
 /* Returns whether the mark in 'cib' still enables maintenance mode, which a user
  * can turn off without removing the mark. */
@@ -30,7 +30,8 @@ bool mu_handover_is_in_maintenance(const struct mu_doc *cib);
 bool mu_handover_is_unconfigured(const struct mu_doc *cib);
 
 /* Writes 'cib' to 'path' in MU_HANDOVER_DIRECTORY. Returns an exit code. */
-MU_NODISCARD int mu_handover_save(struct mu_tool *tool, const struct mu_doc *cib, const char *path);
+MU_NODISCARD int mu_handover_save_cib(struct mu_tool *tool, const struct mu_doc *cib,
+                                      const char *path);
 
 /* Checks that 'to' would accept 'cib' and, unless --force is given, leave all
  * services alone. Changes nothing. Returns an exit code. */
@@ -38,27 +39,30 @@ MU_NODISCARD int mu_handover_check(struct mu_tool *tool, const struct mu_setup_m
                                    const struct mu_doc *cib);
 
 /* Puts 'from', whose CIB is 'cib', into maintenance. Returns an exit code. */
-MU_NODISCARD int mu_handover_start(struct mu_tool *tool, const struct mu_setup_manager *from,
-                                   const struct mu_doc *cib);
+MU_NODISCARD int mu_handover_enter_maintenance(struct mu_tool *tool,
+                                               const struct mu_setup_manager *from,
+                                               const struct mu_doc *cib);
 
 /* Gives 'to' what it lacks of 'saved' (null: nothing was saved): transient
  * attributes, tickets and the configuration. Returns an exit code. */
-MU_NODISCARD int mu_handover_carry(struct mu_tool *tool, const struct mu_setup_manager *to,
-                                   const struct mu_doc *saved);
+MU_NODISCARD int mu_handover_load_saved_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
+                                            const struct mu_doc *saved);
 
 /* Checks that 'to' would leave all services alone after the maintenance.
  * Returns an exit code. */
-MU_NODISCARD int mu_handover_check_end(struct mu_tool *tool, const struct mu_setup_manager *to);
+MU_NODISCARD int mu_handover_check_final_plan(struct mu_tool *tool,
+                                              const struct mu_setup_manager *to);
 
 /* Gives 'to' a short time to finish its probes. */
 void mu_handover_wait_probes(struct mu_tool *tool, const struct mu_setup_manager *to);
 
 /* Removes the mark, which ends the maintenance. Returns an exit code. */
-MU_NODISCARD int mu_handover_end(struct mu_tool *tool, const struct mu_setup_manager *to);
+MU_NODISCARD int mu_handover_leave_maintenance(struct mu_tool *tool,
+                                               const struct mu_setup_manager *to);
 
 /* Rewrites the durations and option names in 'cib' that 'to' would misread.
  * Returns how many. */
-size_t mu_handover_convert(struct mu_tool *tool, const struct mu_setup_manager *to,
-                           struct mu_doc *cib);
+size_t mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
+                               struct mu_doc *cib);
 
 #endif /* MU_TOOLS_SETUP_HANDOVER_H */

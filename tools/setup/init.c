@@ -31,7 +31,7 @@ struct init {
 };
 
 int
-mu_setup_addresses(struct mu_tool *tool, const char *text, struct mu_ringconf_node *node)
+mu_setup_parse_addresses(struct mu_tool *tool, const char *text, struct mu_ringconf_node *node)
 {
     char *rest = mu_arena_strdup(&tool->arena, text);
     struct mu_errbuf err;
@@ -58,7 +58,7 @@ mu_setup_addresses(struct mu_tool *tool, const char *text, struct mu_ringconf_no
                              "expected at most %d addresses",
                              text, MU_RINGCONF_LINKS_COUNT_MAX);
     }
-    return mu_ringconf_check(node, &err) ? mu_tool_usage(tool, "%s", err.text) : MU_TOOL_OK;
+    return mu_ringconf_check_node(node, &err) ? mu_tool_usage(tool, "%s", err.text) : MU_TOOL_OK;
 }
 
 /* Checks the existing configuration: none, an example, this cluster, or a foreign one that must not
@@ -66,7 +66,7 @@ mu_setup_addresses(struct mu_tool *tool, const char *text, struct mu_ringconf_no
 static int
 existing_config_check(struct mu_tool *tool, struct init *init)
 {
-    const char *text = mu_setup_machine_conf(&init->machine);
+    const char *text = mu_setup_machine_corosync_conf(&init->machine);
     struct mu_ringconf found;
     int code;
 
@@ -78,13 +78,14 @@ existing_config_check(struct mu_tool *tool, struct init *init)
         init->is_example = true;
         return MU_TOOL_OK;
     }
-    code = mu_setup_machine_check_ours(&init->machine, &found);
+    code = mu_setup_machine_check_listed(&init->machine, &found);
     if (code) {
         return code;
     }
     if ((init->name && strcmp(init->name, found.cluster_name) != 0) ||
         (init->address &&
-         strcmp(init->address, mu_ringconf_find(&found, init->machine.name)->addresses[0]) != 0) ||
+         strcmp(init->address, mu_ringconf_find_node(&found, init->machine.name)->addresses[0]) !=
+             0) ||
         (init->failover && found.pace.name && strcmp(init->failover, found.pace.name) != 0) ||
         (init->device && (!found.device_host || strcmp(init->device, found.device_host) != 0))) {
         return mu_tool_fail(tool,
@@ -109,14 +110,14 @@ existing_config_check(struct mu_tool *tool, struct init *init)
 }
 
 static int
-device_check(struct mu_tool *tool, const char *host)
+quorum_device_check(struct mu_tool *tool, const char *host)
 {
     const struct mu_ringconf_node node = {.name = "device", .id = 1, .addresses = {host}};
     struct mu_errbuf err;
 
-    return mu_ringconf_check(&node, &err)
+    return mu_ringconf_check_node(&node, &err)
                ? mu_tool_usage(tool, "invalid value for --quorum-device: %s", err.text)
-               : mu_setup_machine_check_device(tool);
+               : mu_setup_machine_check_qdevice(tool);
 }
 
 /* One qnetd distinguishes its clusters by their names alone, so the default name
@@ -143,7 +144,7 @@ name_prompt(struct mu_tool *tool, const char *uuid)
 
 /* Gives the cluster a name and, in the format of pcs, a UUID. */
 static int
-identity_make(struct mu_tool *tool, struct init *init)
+name_and_uuid_make(struct mu_tool *tool, struct init *init)
 {
     struct mu_ringconf *conf = &init->conf;
     unsigned long long random[2];
@@ -159,11 +160,11 @@ identity_make(struct mu_tool *tool, struct init *init)
         return mu_tool_usage(tool, "invalid cluster name: it must not be empty "
                                    "or contain braces or line breaks");
     }
-    return mu_setup_machine_use_key(&init->machine, conf);
+    return mu_setup_machine_read_authkey(&init->machine, conf);
 }
 
 static int
-plan(struct mu_tool *tool, struct init *init)
+corosync_conf_prepare(struct mu_tool *tool, struct init *init)
 {
     struct mu_token_profile profile;
     int code;
@@ -186,20 +187,20 @@ plan(struct mu_tool *tool, struct init *init)
                                   "nodes could reach; configure one first");
     }
     if (init->device) {
-        code = device_check(tool, init->device);
+        code = quorum_device_check(tool, init->device);
         if (code) {
             return code;
         }
     }
     init->node = (struct mu_ringconf_node){.name = init->machine.name, .id = 1};
-    code = mu_setup_addresses(tool, init->address, &init->node);
+    code = mu_setup_parse_addresses(tool, init->address, &init->node);
     init->conf = (struct mu_ringconf){
         .nodes = &init->node,
         .nodes_count = 1,
         .pace = profile,
         .device_host = init->device,
     };
-    return code ? code : identity_make(tool, init);
+    return code ? code : name_and_uuid_make(tool, init);
 }
 
 static void
@@ -211,14 +212,14 @@ print_token_profile(const struct mu_ringconf *conf)
     if (conf->device_host) {
         mu_output_format("  failover %s: a node failure is detected after up "
                          "to %u ms, including the quorum device's timeout\n",
-                         conf->pace.name, mu_token_profile_device_lost_ms(&conf->pace, nodes));
+                         conf->pace.name, mu_token_profile_qdevice_detect_ms(&conf->pace, nodes));
         return;
     }
     mu_output_format("  failover %s: a node failure is detected after %u ms "
                      "(token timeout %u ms, consensus %u ms)\n",
                      conf->pace.name ? conf->pace.name : "custom",
-                     mu_token_profile_lost_ms(&conf->pace, nodes), token_ms,
-                     mu_token_profile_lost_ms(&conf->pace, nodes) - token_ms);
+                     mu_token_profile_detection_ms(&conf->pace, nodes), token_ms,
+                     mu_token_profile_detection_ms(&conf->pace, nodes) - token_ms);
 }
 
 static void
@@ -252,7 +253,7 @@ print_plan(const struct init *init)
 }
 
 static int
-set_up(struct mu_tool *tool, struct init *init)
+cluster_create(struct mu_tool *tool, struct init *init)
 {
     unsigned char key[MU_SETUP_KEY_SIZE];
     int code = MU_TOOL_OK;
@@ -262,22 +263,23 @@ set_up(struct mu_tool *tool, struct init *init)
             return mu_tool_fail(tool, "cannot generate random numbers for the "
                                       "Corosync key");
         }
-        code = mu_setup_machine_write(
+        code = mu_setup_machine_write_config(
             &init->machine,
-            mu_ringconf_write(&tool->arena, &init->conf, mu_setup_machine_is_container()), key,
+            mu_ringconf_format(&tool->arena, &init->conf, mu_setup_machine_is_container()), key,
             sizeof(key));
         explicit_bzero(key, sizeof(key));
     }
     init->machine.retires_state = !init->is_again;
     if (!code && (!init->is_again || !mu_setup_machine_is_quorate(tool, init->machine.name))) {
-        code = mu_setup_machine_start(&init->machine, init->machine.name);
+        code = mu_setup_machine_start_services(&init->machine, init->machine.name);
     }
     /* From the first configuration on a node can leave in order. */
     if (!code && !init->is_again &&
-        mu_setup_machine_run(
-            (const char *[]){
-                "muster", mu_setup_message(tool, "muster cluster init"), "configure", "property",
-                mu_text_make(&tool->arena, "cluster-name=%s", init->conf.cluster_name), NULL},
+        mu_setup_machine_run_program(
+            (const char *[]){"muster", mu_setup_message_option(tool, "muster cluster init"),
+                             "configure", "property",
+                             mu_text_make(&tool->arena, "cluster-name=%s", init->conf.cluster_name),
+                             NULL},
             true)) {
         code = mu_tool_fail(tool, "cannot store the initial configuration; see "
                                   "\"journalctl -u musterd\"");
@@ -299,15 +301,15 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     init.failover = mu_arguments_text(tool, "--failover");
     init.device = mu_arguments_text(tool, "--quorum-device");
     if (argc > 0) {
-        return mu_error_unexpected(tool, argv[0]);
+        return mu_error_unexpected_argument(tool, argv[0]);
     }
     code = mu_setup_machine_inspect(tool, &init.machine);
-    code = code ? code : mu_setup_remote_check_none(tool);
+    code = code ? code : mu_setup_remote_fail_if_set_up(tool);
     if (!code) {
-        code = mu_setup_self_fencing_read(tool, &init.self_fencing);
+        code = mu_setup_self_fencing_read_args(tool, &init.self_fencing);
     }
     if (!code) {
-        code = plan(tool, &init);
+        code = corosync_conf_prepare(tool, &init);
     }
     if (code) {
         return code;
@@ -319,7 +321,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (!init.is_again && mu_setup_confirm(tool, "Continue?")) {
         return MU_TOOL_USAGE;
     }
-    code = set_up(tool, &init);
+    code = cluster_create(tool, &init);
     if (!code) {
         mu_output_format("Cluster \"%s\" is running and has quorum.\n", init.conf.cluster_name);
         code = mu_setup_self_fencing_apply(tool, &init.self_fencing);

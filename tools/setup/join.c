@@ -35,7 +35,7 @@ struct join {
 static int
 existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done)
 {
-    const char *text = mu_setup_machine_conf(&join->machine);
+    const char *text = mu_setup_machine_corosync_conf(&join->machine);
     struct mu_ringconf conf;
     int code;
 
@@ -45,7 +45,7 @@ existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done
     }
     mu_ringconf_read(&tool->arena, text, &conf);
     if (mu_ringconf_is_example(&conf)) {
-        return !tool->is_forced && mu_setup_machine_has_services(tool)
+        return !tool->is_forced && mu_setup_machine_has_resources(tool)
                    ? mu_tool_fail(tool, "this machine already has its own cluster, "
                                         "whose resource configuration would be "
                                         "discarded; save that configuration with "
@@ -53,7 +53,7 @@ existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done
                                         "--force")
                    : MU_TOOL_OK;
     }
-    code = mu_setup_machine_check_ours(&join->machine, &conf);
+    code = mu_setup_machine_check_listed(&join->machine, &conf);
     if (code) {
         return code;
     }
@@ -82,7 +82,7 @@ hello_send(struct join *join)
 
 /* Identifies this machine, and responds until the member sends the join package. */
 static int
-package_get(struct mu_tool *tool, struct join *join)
+config_and_keys_receive(struct mu_tool *tool, struct join *join)
 {
     int error = hello_send(join);
     json_t *message = NULL;
@@ -118,15 +118,15 @@ is_same_node(const struct mu_setup_machine *machine, const struct mu_ringconf *c
              const void *key, size_t key_size)
 {
     const struct mu_setup_file *own = &machine->files[1];
-    const struct mu_ringconf_node *before = mu_ringconf_find(&machine->conf, machine->name);
-    const struct mu_ringconf_node *now = mu_ringconf_find(conf, machine->name);
+    const struct mu_ringconf_node *before = mu_ringconf_find_node(&machine->conf, machine->name);
+    const struct mu_ringconf_node *now = mu_ringconf_find_node(conf, machine->name);
 
     return before && now && before->id == now->id && own->before && own->size == key_size &&
            memcmp(own->before, key, key_size) == 0;
 }
 
 static unsigned char *
-bytes_read(struct mu_tool *tool, const json_t *bytes)
+bytes_from_json(struct mu_tool *tool, const json_t *bytes)
 {
     unsigned char *data = mu_arena_new(&tool->arena, unsigned char, json_array_size(bytes) + 1);
 
@@ -138,7 +138,7 @@ bytes_read(struct mu_tool *tool, const json_t *bytes)
 
 /* Without it, this node cannot connect to the remote nodes that came from Pacemaker. */
 static void
-shared_key_store(struct mu_tool *tool, const json_t *bytes)
+pacemaker_authkey_store(struct mu_tool *tool, const json_t *bytes)
 {
     int error;
 
@@ -146,8 +146,8 @@ shared_key_store(struct mu_tool *tool, const json_t *bytes)
         return;
     }
     (void)mkdir("/etc/pacemaker", 0750);
-    error = mu_tool_write_file(MU_REMOTE_KEY_PACEMAKER_PATH, (const char *)bytes_read(tool, bytes),
-                               json_array_size(bytes));
+    error = mu_tool_write_file(MU_REMOTE_KEY_PACEMAKER_PATH,
+                               (const char *)bytes_from_json(tool, bytes), json_array_size(bytes));
     if (error) {
         mu_tool_warn(tool,
                      "cannot write \"" MU_REMOTE_KEY_PACEMAKER_PATH "\": %s; copy it from "
@@ -157,35 +157,35 @@ shared_key_store(struct mu_tool *tool, const json_t *bytes)
 }
 
 static int
-set_up(struct mu_tool *tool, struct join *join)
+node_configure_and_start(struct mu_tool *tool, struct join *join)
 {
     const char *conf = mu_field_text(join->package, "conf");
     const json_t *bytes = json_object_get(join->package, "key");
     size_t size = json_array_size(bytes);
-    unsigned char *key = bytes_read(tool, bytes);
+    unsigned char *key = bytes_from_json(tool, bytes);
     struct mu_ringconf parsed;
     const char *warning;
     int code;
 
     mu_ringconf_read(&tool->arena, conf ? conf : "", &parsed);
-    warning = mu_ringconf_warning(&tool->arena, conf ? conf : "");
-    if (mu_setup_machine_use_key(&join->machine, &parsed)) {
+    warning = mu_ringconf_quorum_warning(&tool->arena, conf ? conf : "");
+    if (mu_setup_machine_read_authkey(&join->machine, &parsed)) {
         return MU_TOOL_FAILED;
     }
     join->machine.retires_state = !is_same_node(&join->machine, &parsed, key, size);
-    code = conf && size > 0 ? mu_setup_machine_write(&join->machine, conf, key, size)
+    code = conf && size > 0 ? mu_setup_machine_write_config(&join->machine, conf, key, size)
                             : mu_tool_fail(tool, "the cluster node runs an incompatible "
                                                  "version of Muster; upgrade the older of "
                                                  "the two machines");
     explicit_bzero(key, size);
     if (!code) {
-        code = mu_setup_machine_start(&join->machine, join->machine.name);
+        code = mu_setup_machine_start_services(&join->machine, join->machine.name);
     }
     if (code) {
         mu_setup_machine_undo(&join->machine);
         return code;
     }
-    shared_key_store(tool, json_object_get(join->package, "pacemaker_key"));
+    pacemaker_authkey_store(tool, json_object_get(join->package, "pacemaker_key"));
     if (warning) {
         mu_tool_warn(tool, "%s", warning);
     }
@@ -194,7 +194,7 @@ set_up(struct mu_tool *tool, struct join *join)
 
 /* Reports the result to the member and prints the next steps. Returns an exit code. */
 static int
-finish(struct mu_tool *tool, struct join *join, int code)
+join_result_report(struct mu_tool *tool, struct join *join, int code)
 {
     json_auto_t *message = NULL;
     const char *next;
@@ -226,29 +226,29 @@ run(struct mu_tool *tool, struct join *join, const char *address, const char *co
     struct mu_errbuf err;
     int code;
 
-    if (mu_invite_read(code_text, code_read)) {
+    if (mu_invite_parse_code(code_text, code_read)) {
         return mu_tool_fail(tool,
                             "invalid join code \"%s\"; check it for a "
                             "typing error",
                             code_text);
     }
-    if (mu_setup_channel_derive(code_read, &key) ||
+    if (mu_setup_channel_derive_key(code_read, &key) ||
         mu_setup_channel_connect(address, &key, &join->channel, &err)) {
         return mu_tool_fail(tool, "%s", err.text);
     }
     if (!join->node.addresses[0]) {
-        mu_setup_channel_address(join->channel, ours, sizeof(ours));
+        mu_setup_channel_local_address(join->channel, ours, sizeof(ours));
         join->node.addresses[0] = mu_arena_strdup(&tool->arena, ours);
     }
     mu_output_format("Joining the cluster as node %s, address %s.\n", join->machine.name,
                      join->node.addresses[0]);
-    code = package_get(tool, join);
+    code = config_and_keys_receive(tool, join);
     if (!code) {
-        code = set_up(tool, join);
+        code = node_configure_and_start(tool, join);
         if (!code) {
             mu_output_format("This node is now a member of the cluster.\n");
         }
-        code = finish(tool, join, code);
+        code = join_result_report(tool, join, code);
     }
     json_decref(join->package);
     mu_setup_channel_free(join->channel);
@@ -269,17 +269,17 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
                                    "\"muster cluster add\"");
     }
     if (mu_arguments_has(tool, "--remote") || mu_local_daemon_lacks_musterd()) {
-        code = mu_setup_self_fencing_refuse(tool);
+        code = mu_setup_self_fencing_refuse_args(tool);
         return code ? code : mu_setup_remote_join(tool, argv[0], argv[1]);
     }
     code = mu_setup_machine_inspect(tool, &join.machine);
-    code = code ? code : mu_setup_remote_check_none(tool);
+    code = code ? code : mu_setup_remote_fail_if_set_up(tool);
     if (!code) {
         join.node = (struct mu_ringconf_node){.name = join.machine.name, .id = 1};
-        code = address ? mu_setup_addresses(tool, address, &join.node) : MU_TOOL_OK;
+        code = address ? mu_setup_parse_addresses(tool, address, &join.node) : MU_TOOL_OK;
     }
     if (!code) {
-        code = mu_setup_self_fencing_read(tool, &join.self_fencing);
+        code = mu_setup_self_fencing_read_args(tool, &join.self_fencing);
     }
     if (!code) {
         code = existing_config_check(tool, &join, &is_done);

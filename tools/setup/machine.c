@@ -55,7 +55,7 @@ mu_setup_machine_ignore_signals(void)
 }
 
 int
-mu_setup_machine_run(const char *const *argv, bool is_quiet)
+mu_setup_machine_run_program(const char *const *argv, bool is_quiet)
 {
     const struct mu_spawn spawn = {.argv = argv,
                                    .options = {.stdin_fd = MU_SPAWN_NULL,
@@ -84,7 +84,7 @@ mu_setup_machine_run_interruptible(const char *const *argv)
             (void)sigaction(numbers[i], &action, NULL);
         }
     }
-    code = mu_setup_machine_run(argv, false);
+    code = mu_setup_machine_run_program(argv, false);
     for (size_t i = 0; i < SIGNALS_COUNT && !is_interrupted; i++) {
         (void)sigaction(numbers[i], &before[i], NULL);
     }
@@ -94,7 +94,8 @@ mu_setup_machine_run_interruptible(const char *const *argv)
 bool
 mu_setup_machine_systemctl(const char *verb, const char *unit)
 {
-    return mu_setup_machine_run((const char *[]){"systemctl", "-q", verb, unit, NULL}, true) == 0;
+    return mu_setup_machine_run_program((const char *[]){"systemctl", "-q", verb, unit, NULL},
+                                        true) == 0;
 }
 
 static int
@@ -110,7 +111,7 @@ file_read(struct mu_tool *tool, const char *path, struct mu_setup_file *file)
 }
 
 int
-mu_setup_machine_use_key(struct mu_setup_machine *machine, const struct mu_ringconf *conf)
+mu_setup_machine_read_authkey(struct mu_setup_machine *machine, const struct mu_ringconf *conf)
 {
     return file_read(machine->tool, conf->key_path ? conf->key_path : MU_SETUP_KEY,
                      &machine->files[1]);
@@ -141,7 +142,7 @@ mu_setup_machine_inspect(struct mu_tool *tool, struct mu_setup_machine *ret_mach
     }
     mu_ringconf_read(&tool->arena, machine.files[0].before ? machine.files[0].before : "",
                      &machine.conf);
-    if (mu_setup_machine_use_key(&machine, &machine.conf)) {
+    if (mu_setup_machine_read_authkey(&machine, &machine.conf)) {
         return MU_TOOL_FAILED;
     }
     for (size_t i = 0; i < MU_SETUP_SERVICES_COUNT; i++) {
@@ -159,15 +160,16 @@ mu_setup_machine_inspect(struct mu_tool *tool, struct mu_setup_machine *ret_mach
 }
 
 const char *
-mu_setup_machine_conf(const struct mu_setup_machine *machine)
+mu_setup_machine_corosync_conf(const struct mu_setup_machine *machine)
 {
     return machine->files[0].before;
 }
 
 int
-mu_setup_machine_check_ours(const struct mu_setup_machine *machine, const struct mu_ringconf *conf)
+mu_setup_machine_check_listed(const struct mu_setup_machine *machine,
+                              const struct mu_ringconf *conf)
 {
-    return mu_ringconf_find(conf, machine->name)
+    return mu_ringconf_find_node(conf, machine->name)
                ? MU_TOOL_OK
                : mu_tool_fail(machine->tool,
                               MU_SETUP_CONF " defines cluster \"%s\", which does not include "
@@ -178,7 +180,7 @@ mu_setup_machine_check_ours(const struct mu_setup_machine *machine, const struct
 
 /* Returns the interface of the default route, or "". */
 static void
-main_interface(char name[IF_NAMESIZE])
+default_route_interface(char name[IF_NAMESIZE])
 {
     FILE *file = fopen("/proc/net/route", "re");
     char line[256];
@@ -200,7 +202,8 @@ main_interface(char name[IF_NAMESIZE])
 
 /* How good an address is for others: 0 is of no use. */
 static int
-address_read(const struct ifaddrs *one, const char *interface, char text[INET6_ADDRSTRLEN])
+address_format_and_rank(const struct ifaddrs *one, const char *interface,
+                        char text[INET6_ADDRSTRLEN])
 {
     const struct sockaddr_in *four = (const void *)one->ifa_addr;
     const struct sockaddr_in6 *six = (const void *)one->ifa_addr;
@@ -227,13 +230,13 @@ mu_setup_machine_address(struct mu_tool *tool)
     struct ifaddrs *all = NULL;
     int best_worth = 0;
 
-    main_interface(interface);
+    default_route_interface(interface);
     if (getifaddrs(&all) < 0) {
         return NULL;
     }
     for (const struct ifaddrs *one = all; one; one = one->ifa_next) {
         char text[INET6_ADDRSTRLEN];
-        int worth = address_read(one, interface, text);
+        int worth = address_format_and_rank(one, interface, text);
 
         if (worth > best_worth) {
             best = mu_arena_strdup(&tool->arena, text);
@@ -294,8 +297,8 @@ file_write(struct mu_setup_machine *machine, struct mu_setup_file *file, const c
 }
 
 int
-mu_setup_machine_write(struct mu_setup_machine *machine, const char *conf, const void *key,
-                       size_t key_size)
+mu_setup_machine_write_config(struct mu_setup_machine *machine, const char *conf, const void *key,
+                              size_t key_size)
 {
     int code = key ? file_write(machine, &machine->files[1], key, key_size) : MU_TOOL_OK;
 
@@ -303,7 +306,7 @@ mu_setup_machine_write(struct mu_setup_machine *machine, const char *conf, const
 }
 
 json_t *
-mu_setup_machine_status(struct mu_tool *tool)
+mu_setup_machine_daemon_status(struct mu_tool *tool)
 {
     struct mu_client_answer answer = {.takes_refusal = true};
     struct mu_connection *ipc;
@@ -320,22 +323,22 @@ mu_setup_machine_status(struct mu_tool *tool)
 bool
 mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name)
 {
-    json_auto_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_daemon_status(tool);
     const json_t *cluster = json_object_get(status, "cluster");
 
-    return mu_field_is(cluster, "local", name) && mu_field_is_true(cluster, "quorate");
+    return mu_field_text_equals(cluster, "local", name) && mu_field_is_true(cluster, "quorate");
 }
 
 bool
-mu_setup_machine_has_services(struct mu_tool *tool)
+mu_setup_machine_has_resources(struct mu_tool *tool)
 {
-    json_auto_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_daemon_status(tool);
 
     return json_array_size(json_object_get(status, "resources")) > 0;
 }
 
 int
-mu_setup_machine_check_device(struct mu_tool *tool)
+mu_setup_machine_check_qdevice(struct mu_tool *tool)
 {
     return access("/usr/sbin/corosync-qdevice", X_OK) == 0
                ? MU_TOOL_OK
@@ -359,10 +362,10 @@ services_start(bool is_with_device)
 {
     const char *device = is_with_device ? "corosync-qdevice" : NULL;
 
-    return !mu_setup_machine_run(
+    return !mu_setup_machine_run_program(
                (const char *[]){"systemctl", "-q", "enable", "corosync", "musterd", device, NULL},
                true) &&
-           !mu_setup_machine_run(
+           !mu_setup_machine_run_program(
                (const char *[]){"systemctl", "restart", "corosync", "musterd", device, NULL},
                false);
 }
@@ -373,7 +376,7 @@ state_retire(struct mu_setup_machine *machine)
     struct mu_tool *tool = machine->tool;
     bool has_config = mu_setup_state_has_config(tool);
 
-    mu_setup_admit_end();
+    mu_setup_admit_stop();
     machine->is_retired =
         !mu_setup_state_stop_daemon(tool) && !mu_setup_state_retire(tool, &machine->retired);
     if (machine->retired && has_config) {
@@ -391,7 +394,7 @@ mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine, int64_t wait
     struct mu_text_buffer missing;
 
     for (;;) {
-        json_t *status = mu_setup_machine_status(tool);
+        json_t *status = mu_setup_machine_daemon_status(tool);
 
         mu_text_buffer_init(&missing, &tool->arena);
         for (uint32_t i = 0; i < conf.nodes_count; i++) {
@@ -410,13 +413,13 @@ mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine, int64_t wait
 }
 
 int
-mu_setup_machine_start(struct mu_setup_machine *machine, const char *name)
+mu_setup_machine_start_services(struct mu_setup_machine *machine, const char *name)
 {
     struct mu_tool *tool = machine->tool;
     bool is_with_device = conf_read(tool).has_device;
     int64_t end_ms = mu_tool_now_ms() + mu_tool_timeout_ms(tool, START_MS);
 
-    if (is_with_device && mu_setup_machine_check_device(tool)) {
+    if (is_with_device && mu_setup_machine_check_qdevice(tool)) {
         return MU_TOOL_FAILED;
     }
     machine->is_started = true;

@@ -48,7 +48,7 @@ struct mu_setup_machine {
                                 node, so a leftover state must go. */
     bool is_retired;         /* The start has retired the state, */
     const char *retired;     /* to this directory; null: there was none. */
-    bool is_started;         /* mu_setup_machine_start() has touched the services. */
+    bool is_started;         /* mu_setup_machine_start_services() has touched the services. */
 };
 
 /* Records the current files and services. Returns an exit code. */
@@ -56,15 +56,15 @@ MU_NODISCARD int mu_setup_machine_inspect(struct mu_tool *tool,
                                           struct mu_setup_machine *ret_machine);
 
 /* Takes the key to be the file that 'conf' names. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_use_key(struct mu_setup_machine *machine,
-                                          const struct mu_ringconf *conf);
+MU_NODISCARD int mu_setup_machine_read_authkey(struct mu_setup_machine *machine,
+                                               const struct mu_ringconf *conf);
 
 /* Returns the current corosync.conf, or null if there is none. */
-const char *mu_setup_machine_conf(const struct mu_setup_machine *machine);
+const char *mu_setup_machine_corosync_conf(const struct mu_setup_machine *machine);
 
 /* Fails with a message unless this machine is a node in 'conf'. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_check_ours(const struct mu_setup_machine *machine,
-                                             const struct mu_ringconf *conf);
+MU_NODISCARD int mu_setup_machine_check_listed(const struct mu_setup_machine *machine,
+                                               const struct mu_ringconf *conf);
 
 /* The address by which others reach this machine, or null. */
 const char *mu_setup_machine_address(struct mu_tool *tool);
@@ -76,12 +76,12 @@ bool mu_setup_machine_has_address(const char *address);
 bool mu_setup_machine_is_container(void);
 
 /* Writes both files; 'key' may be null. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_write(struct mu_setup_machine *machine, const char *conf,
-                                        const void *key, size_t key_size);
+MU_NODISCARD int mu_setup_machine_write_config(struct mu_setup_machine *machine, const char *conf,
+                                               const void *key, size_t key_size);
 
 /* Returns the status of the local daemon, a new reference; null when there is
  * none, or it has no status yet. Prints nothing. */
-json_t *mu_setup_machine_status(struct mu_tool *tool);
+json_t *mu_setup_machine_daemon_status(struct mu_tool *tool);
 
 /* Waits until all nodes of corosync.conf are online. Returns those that are not
  * after 'wait_ms', with commas between them; "" for none. */
@@ -91,14 +91,15 @@ const char *mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine, 
 bool mu_setup_machine_is_quorate(struct mu_tool *tool, const char *name);
 
 /* Whether the daemon here knows any service. */
-bool mu_setup_machine_has_services(struct mu_tool *tool);
+bool mu_setup_machine_has_resources(struct mu_tool *tool);
 
 /* Reports what is missing for a quorum device. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_check_device(struct mu_tool *tool);
+MU_NODISCARD int mu_setup_machine_check_qdevice(struct mu_tool *tool);
 
 /* Enables the services, restarts them and waits until this machine is the node 'name' of a cluster
  * that has quorum; with a null name it does not wait. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_start(struct mu_setup_machine *machine, const char *name);
+MU_NODISCARD int mu_setup_machine_start_services(struct mu_setup_machine *machine,
+                                                 const char *name);
 
 /* Puts back what was there before. */
 void mu_setup_machine_undo(struct mu_setup_machine *machine);
@@ -106,7 +107,7 @@ void mu_setup_machine_undo(struct mu_setup_machine *machine);
 /* Returns whether a signal was received; all changes are then rolled back. */
 bool mu_setup_machine_is_interrupted(void);
 
-/* As mu_setup_machine_run(), for a command that catches signals at no other time. */
+/* As mu_setup_machine_run_program(), for a command that catches signals at no other time. */
 int mu_setup_machine_run_interruptible(const char *const *argv);
 
 /* Discards an earlier signal and ignores further ones, for steps that must be
@@ -115,7 +116,7 @@ void mu_setup_machine_ignore_signals(void);
 
 /* Runs a program, its output thrown away if 'is_quiet'. Returns its exit status,
  * or -1. */
-int mu_setup_machine_run(const char *const *argv, bool is_quiet);
+int mu_setup_machine_run_program(const char *const *argv, bool is_quiet);
 
 /* Runs "systemctl VERB UNIT" without output. Returns whether it succeeded. */
 bool mu_setup_machine_systemctl(const char *verb, const char *unit);

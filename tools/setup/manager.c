@@ -35,7 +35,7 @@ mu_setup_manager_get(struct mu_tool *tool, bool is_ours)
 
 /* With muster-pacemaker-compat, Pacemaker's programs and unit are Muster's. */
 static bool
-is_alias(const struct mu_setup_manager *manager)
+is_compat_alias(const struct mu_setup_manager *manager)
 {
     char *target = manager->is_ours ? NULL : realpath("/usr/sbin/cibadmin", NULL);
     bool is_ours = target && strstr(target, "/pcmk/");
@@ -47,7 +47,7 @@ is_alias(const struct mu_setup_manager *manager)
 bool
 mu_setup_manager_is_installed(struct mu_tool *tool, const struct mu_setup_manager *manager)
 {
-    return !is_alias(manager) &&
+    return !is_compat_alias(manager) &&
            access(mu_text_make(&tool->arena, "%s/cibadmin", manager->programs), X_OK) == 0 &&
            mu_setup_machine_systemctl("cat", manager->service);
 }
@@ -55,12 +55,12 @@ mu_setup_manager_is_installed(struct mu_tool *tool, const struct mu_setup_manage
 bool
 mu_setup_manager_is_active(const struct mu_setup_manager *manager)
 {
-    return !is_alias(manager) && mu_setup_machine_systemctl("is-active", manager->service);
+    return !is_compat_alias(manager) && mu_setup_machine_systemctl("is-active", manager->service);
 }
 
 static int
-run(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *const *words,
-    bool with_errors, const char **ret_text)
+tool_run(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *const *words,
+         bool with_errors, const char **ret_text)
 {
     int rc = -1;
     struct mu_capture capture = {.timeout_ms = PROGRAM_MS,
@@ -88,10 +88,10 @@ run(struct mu_tool *tool, const struct mu_setup_manager *manager, const char *co
 }
 
 int
-mu_setup_manager_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                     const char *const *words, const char **ret_text)
+mu_setup_manager_run_tool(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                          const char *const *words, const char **ret_text)
 {
-    return run(tool, manager, words, true, ret_text);
+    return tool_run(tool, manager, words, true, ret_text);
 }
 
 struct mu_doc *
@@ -102,7 +102,7 @@ mu_setup_manager_try_cib(struct mu_tool *tool, const struct mu_setup_manager *ma
     const char *text;
 
     /* The XML starts after any warning. */
-    if (run(tool, manager, (const char *[]){"cibadmin", "-Q", NULL}, true, &text) ||
+    if (tool_run(tool, manager, (const char *[]){"cibadmin", "-Q", NULL}, true, &text) ||
         !(text = strstr(text, "<cib")) ||
         mu_doc_parse(mu_tool_span(text, strlen(text)), &cib, &err)) {
         return NULL;
@@ -111,8 +111,8 @@ mu_setup_manager_try_cib(struct mu_tool *tool, const struct mu_setup_manager *ma
 }
 
 int
-mu_setup_manager_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                     struct mu_doc **ret_cib)
+mu_setup_manager_query_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                           struct mu_doc **ret_cib)
 {
     *ret_cib = mu_setup_manager_try_cib(tool, manager);
     return *ret_cib ? MU_TOOL_OK
@@ -131,36 +131,37 @@ mu_setup_manager_has_config(struct mu_tool *tool, const struct mu_setup_manager 
 }
 
 int
-mu_setup_manager_verify(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                        const char *path)
+mu_setup_manager_verify_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                            const char *path)
 {
     const char *text;
     int rc;
 
     if (manager->is_ours) {
-        rc =
-            mu_setup_machine_run((const char *[]){"muster", "--file", path, "verify", NULL}, false);
+        rc = mu_setup_machine_run_program(
+            (const char *[]){"muster", "--file", path, "verify", NULL}, false);
         return rc == MU_TOOL_OK || rc == MU_TOOL_WARNED ? MU_TOOL_OK : MU_TOOL_FAILED;
     }
     /* crm_verify also fails for what Pacemaker accepts; a plan needs no more
      * than a CIB that conforms to the schema. */
-    if (mu_setup_manager_plan(tool, manager, path)) {
+    if (mu_setup_manager_simulate(tool, manager, path)) {
         return MU_TOOL_OK;
     }
-    (void)run(tool, manager, (const char *[]){"crm_verify", "-V", "-x", path, NULL}, true, &text);
+    (void)tool_run(tool, manager, (const char *[]){"crm_verify", "-V", "-x", path, NULL}, true,
+                   &text);
     mu_output_write(stderr, text);
     return MU_TOOL_FAILED;
 }
 
 const char *
-mu_setup_manager_plan(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                      const char *path)
+mu_setup_manager_simulate(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                          const char *path)
 {
     static const char title[] = "Transition Summary:\n";
     const char *text;
     const char *end;
-    int rc =
-        run(tool, manager, (const char *[]){"crm_simulate", "-S", "-x", path, NULL}, false, &text);
+    int rc = tool_run(tool, manager, (const char *[]){"crm_simulate", "-S", "-x", path, NULL},
+                      false, &text);
 
     text = strstr(text, title);
     if (rc || !text) {

@@ -30,13 +30,14 @@ bool mu_setup_manager_is_active(const struct mu_setup_manager *manager);
 
 /* Runs one of its programs: 'words' are the name and what follows, ended by null. '*ret_text' (may
  * be null) is its standard output and error. Returns its exit status, or -1 on timeout. */
-int mu_setup_manager_run(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                         const char *const *words, const char **ret_text);
+int mu_setup_manager_run_tool(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                              const char *const *words, const char **ret_text);
 
 /* Gets its configuration with the status; the caller frees the document. Prints any error. Returns
  * an exit code. */
-MU_NODISCARD int mu_setup_manager_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                                      struct mu_doc **ret_cib);
+MU_NODISCARD int mu_setup_manager_query_cib(struct mu_tool *tool,
+                                            const struct mu_setup_manager *manager,
+                                            struct mu_doc **ret_cib);
 
 /* The same without a message: null if it does not answer. */
 struct mu_doc *mu_setup_manager_try_cib(struct mu_tool *tool,
@@ -47,12 +48,13 @@ bool mu_setup_manager_has_config(struct mu_tool *tool, const struct mu_setup_man
 
 /* Validates the CIB in 'path' and prints the findings. Returns an exit code;
  * warnings are no failure. */
-MU_NODISCARD int mu_setup_manager_verify(struct mu_tool *tool,
-                                         const struct mu_setup_manager *manager, const char *path);
+MU_NODISCARD int mu_setup_manager_verify_cib(struct mu_tool *tool,
+                                             const struct mu_setup_manager *manager,
+                                             const char *path);
 
 /* What it would do with services if 'path' were its configuration and status: a line each, "" for
  * nothing, null on failure. */
-const char *mu_setup_manager_plan(struct mu_tool *tool, const struct mu_setup_manager *manager,
-                                  const char *path);
+const char *mu_setup_manager_simulate(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                                      const char *path);
 
 #endif /* MU_TOOLS_SETUP_MANAGER_H */

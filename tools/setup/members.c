@@ -17,7 +17,7 @@
 enum { RELOAD_MS = 60000, PAUSE_US = 200000 };
 
 json_t *
-mu_setup_members_add(const struct mu_ringconf_node *node, uint32_t round_trip_us)
+mu_setup_members_add_request(const struct mu_ringconf_node *node, uint32_t round_trip_us)
 {
     json_t *addresses = json_array();
 
@@ -30,7 +30,7 @@ mu_setup_members_add(const struct mu_ringconf_node *node, uint32_t round_trip_us
 }
 
 json_t *
-mu_setup_members_remove(const char *name)
+mu_setup_members_remove_request(const char *name)
 {
     return json_pack("{s:s}", "remove", name);
 }
@@ -38,17 +38,17 @@ mu_setup_members_remove(const char *name)
 /* Whether the nodelist here has the node: one that was taken out is still known
  * for a moment. */
 static bool
-is_listed(struct mu_tool *tool, const char *node)
+is_in_nodelist(struct mu_tool *tool, const char *node)
 {
     struct mu_ringconf conf = {0};
 
     (void)mu_local_settings_read_corosync(tool, &conf);
-    return mu_ringconf_find(&conf, node) != NULL;
+    return mu_ringconf_find_node(&conf, node) != NULL;
 }
 
 /* Why not all have made the change; false when they have. */
 static bool
-has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
+has_failed_reply(const json_t *machines, const char *absent, struct mu_errbuf *err)
 {
     mu_field_foreach_in(one, machines)
     {
@@ -80,7 +80,7 @@ has_problem(const json_t *machines, const char *absent, struct mu_errbuf *err)
 }
 
 static struct mu_node_query
-query_of(struct mu_tool *tool, const json_t *change)
+nodelist_query_make(struct mu_tool *tool, const json_t *change)
 {
     char *text = json_dumps(change, JSON_COMPACT);
     const struct mu_node_query query = {.type = MU_NODE_QUERY_NODELIST,
@@ -94,7 +94,7 @@ query_of(struct mu_tool *tool, const json_t *change)
 static int
 members_query(struct mu_tool *tool, const json_t *change, json_t **ret_machines)
 {
-    const struct mu_node_query query = query_of(tool, change);
+    const struct mu_node_query query = nodelist_query_make(tool, change);
 
     return mu_machines_query(tool, &query, ret_machines);
 }
@@ -106,13 +106,13 @@ send_all(struct mu_tool *tool, const json_t *change, const char *absent, struct 
     json_auto_t *machines = NULL;
 
     return members_query(tool, change, &machines) || json_array_size(machines) == 0 ||
-                   has_problem(machines, absent, err)
+                   has_failed_reply(machines, absent, err)
                ? -EIO
                : 0;
 }
 
 int
-mu_setup_members_check(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
+mu_setup_members_check_online(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
 {
     json_auto_t *result = NULL;
     int code = mu_client_get(tool, "nodes", &result);
@@ -120,8 +120,9 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent, struct mu_errbu
     mu_errbuf_set(err, "musterd on this node is not responding");
     mu_field_foreach(one, result, "nodes")
     {
-        if (!mu_field_is_true(one, "member") && !(absent && mu_field_is(one, "name", absent)) &&
-            is_listed(tool, mu_field_text(one, "name"))) {
+        if (!mu_field_is_true(one, "member") &&
+            !(absent && mu_field_text_equals(one, "name", absent)) &&
+            is_in_nodelist(tool, mu_field_text(one, "name"))) {
             mu_errbuf_set(err,
                           "node \"%s\" is offline, so its corosync.conf cannot "
                           "be updated; start or remove that node first",
@@ -133,7 +134,7 @@ mu_setup_members_check(struct mu_tool *tool, const char *absent, struct mu_errbu
 }
 
 int
-mu_setup_members_dismiss(struct mu_tool *tool, const char *name, struct mu_errbuf *err)
+mu_setup_members_destroy_node(struct mu_tool *tool, const char *name, struct mu_errbuf *err)
 {
     json_auto_t *leave = json_pack("{s:s}", "leave", name);
 
@@ -155,7 +156,7 @@ int
 mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
 {
     json_auto_t *stop = json_pack("{s:b, s:s*}", "stop", 1, "destroy_except", destroy_except);
-    const struct mu_node_query query = query_of(tool, stop);
+    const struct mu_node_query query = nodelist_query_make(tool, stop);
     json_auto_t *result = NULL;
 
     return mu_client_ask(tool, mu_machines_request(tool, &query), &result);
@@ -163,7 +164,7 @@ mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
 
 /* Corosync is busy while it forms a ring, which a quorum device prolongs. */
 static int
-reload(struct mu_errbuf *err)
+corosync_config_reload(struct mu_errbuf *err)
 {
     int64_t end_ms = mu_tool_now_ms() + RELOAD_MS;
     cs_error_t rc;
@@ -195,7 +196,7 @@ mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_chan
 {
     json_t *name = json_sprintf("%lld-%u", (long long)mu_tool_now_ms(), (unsigned)getpid());
     json_auto_t *ignored = NULL;
-    int error = mu_setup_members_check(tool, change->absent, err);
+    int error = mu_setup_members_check_online(tool, change->absent, err);
 
     (void)json_object_set(change->change, "change", name);
     (void)json_object_set_new(change->undo, "undoes", name);
@@ -205,7 +206,7 @@ mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_chan
             error = change->before_reload(tool, change->context, err);
         }
         if (!error) {
-            error = reload(err);
+            error = corosync_config_reload(err);
         }
         if (error) {
             (void)members_query(tool, change->undo, &ignored);

@@ -16,14 +16,14 @@
 #include "tools/common/cli/tool.h"
 
 /* Returns the change that adds 'node'. */
-json_t *mu_setup_members_add(const struct mu_ringconf_node *node, uint32_t round_trip_us);
+json_t *mu_setup_members_add_request(const struct mu_ringconf_node *node, uint32_t round_trip_us);
 
 /* Returns the change that takes 'name' out. */
-json_t *mu_setup_members_remove(const char *name);
+json_t *mu_setup_members_remove_request(const char *name);
 
 /* Has the node 'name' destroy itself. 0, or -EIO with a message. */
-MU_NODISCARD int mu_setup_members_dismiss(struct mu_tool *tool, const char *name,
-                                          struct mu_errbuf *err);
+MU_NODISCARD int mu_setup_members_destroy_node(struct mu_tool *tool, const char *name,
+                                               struct mu_errbuf *err);
 
 /* Checks that all members can stop at once. 0, or -EIO with a message. */
 MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbuf *err);
@@ -34,8 +34,8 @@ MU_NODISCARD int mu_setup_members_stop(struct mu_tool *tool, const char *destroy
 
 /* Checks that all nodes but 'absent' (may be null) are members. 0, or -EIO with
  * a sentence. */
-MU_NODISCARD int mu_setup_members_check(struct mu_tool *tool, const char *absent,
-                                        struct mu_errbuf *err);
+MU_NODISCARD int mu_setup_members_check_online(struct mu_tool *tool, const char *absent,
+                                               struct mu_errbuf *err);
 
 struct mu_setup_members_change {
     json_t *change;     /* The reference is taken. */

@@ -22,7 +22,7 @@ enum {
 };
 
 static const char *
-name_of(struct mu_tool *tool, const struct mu_ringconf *conf, uint32_t id)
+node_name_by_id(struct mu_tool *tool, const struct mu_ringconf *conf, uint32_t id)
 {
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         if (conf->nodes[i].id == id) {
@@ -62,7 +62,7 @@ mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf, boo
     for (int i = 0; i < count; i++) {
         if (with_local || members[i].nodeid != local) {
             mu_text_buffer_add(&names, "%s%s", names.length ? ", " : "",
-                               name_of(tool, conf, members[i].nodeid));
+                               node_name_by_id(tool, conf, members[i].nodeid));
         }
     }
     return names.length ? names.data : "";
@@ -148,7 +148,7 @@ is_local_address(const char *host)
 }
 
 const struct mu_ringconf_node *
-mu_setup_peers_local(const struct mu_ringconf *conf)
+mu_setup_peers_find_local_node(const struct mu_ringconf *conf)
 {
     char host[HOST_NAME_MAX + 1] = "";
     size_t length;
@@ -200,7 +200,8 @@ ssh_run(struct mu_tool *tool, const char *host, const char *command, const char 
 }
 
 const char *
-mu_setup_peers_run(struct mu_tool *tool, const struct mu_ringconf_node *node, const char *command)
+mu_setup_peers_run_by_ssh(struct mu_tool *tool, const struct mu_ringconf_node *node,
+                          const char *command)
 {
     const char *cause = NULL;
     /* The name first: host keys are known by it. */

@@ -37,10 +37,10 @@ bool mu_setup_peers_wait_left(uint32_t id, int64_t wait_ms);
 
 /* Returns the entry of this machine, as Corosync finds it: by the host name,
  * else by an address. Null if there is none. */
-const struct mu_ringconf_node *mu_setup_peers_local(const struct mu_ringconf *conf);
+const struct mu_ringconf_node *mu_setup_peers_find_local_node(const struct mu_ringconf *conf);
 
 /* Runs a shell command on 'node'. Returns null on success, else the cause. */
-const char *mu_setup_peers_run(struct mu_tool *tool, const struct mu_ringconf_node *node,
-                               const char *command);
+const char *mu_setup_peers_run_by_ssh(struct mu_tool *tool, const struct mu_ringconf_node *node,
+                                      const char *command);
 
 #endif /* MU_TOOLS_SETUP_PEERS_H */

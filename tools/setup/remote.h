@@ -27,7 +27,7 @@ MU_NODISCARD int mu_setup_remote_join(struct mu_tool *tool, const char *address,
 bool mu_setup_remote_is_configured(struct mu_tool *tool);
 
 /* Fails if it is so. */
-MU_NODISCARD int mu_setup_remote_check_none(struct mu_tool *tool);
+MU_NODISCARD int mu_setup_remote_fail_if_set_up(struct mu_tool *tool);
 
 /* Stops the daemon, deletes the key and retires the state. */
 MU_NODISCARD int mu_setup_remote_destroy(struct mu_tool *tool);
@@ -40,7 +40,7 @@ MU_NODISCARD int mu_setup_remote_remove(struct mu_tool *tool, const json_t *stat
                                         struct mu_admission *admission);
 
 /* Has all remote and guest nodes that are online destroy themselves once they are disconnected. */
-MU_NODISCARD int mu_setup_remote_dismiss_all(struct mu_tool *tool);
+MU_NODISCARD int mu_setup_remote_destroy_all(struct mu_tool *tool);
 
 /* Returns the remote and guest nodes of 'status' that are online, or those that are not, with
  * commas between them; "" for none. */
@@ -50,9 +50,9 @@ const char *mu_setup_remote_names(struct mu_tool *tool, const json_t *status, bo
 
 /* Returns a CIB with only the connections of the backup 'xml', to be loaded before it. Returns
  * null if there is none, or if the cluster already has other resources. */
-const char *mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml);
+const char *mu_setup_remote_connections_cib(struct mu_tool *tool, struct mu_span xml);
 
 /* Waits until those remote nodes are online. With --force, a timeout only warns. */
-MU_NODISCARD int mu_setup_remote_stage_wait(struct mu_tool *tool);
+MU_NODISCARD int mu_setup_remote_wait_online(struct mu_tool *tool);
 
 #endif /* MU_TOOLS_SETUP_REMOTE_H */

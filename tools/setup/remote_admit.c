@@ -45,7 +45,7 @@ config_read(struct mu_tool *tool, const struct mu_doc *cib)
 }
 
 int
-mu_setup_remote_offer_prepare(struct mu_tool *tool, const char *key_path,
+mu_setup_remote_admit_prepare(struct mu_tool *tool, const char *key_path,
                               struct mu_setup_remote_offer *offer)
 {
     const struct mu_config *config;
@@ -83,8 +83,8 @@ refuse(struct joiner *joiner, const char *text)
 
 /* Returns false with a message. */
 static bool
-is_available(const struct batch *batch, const struct joiner *joiner, const json_t *status,
-             struct mu_errbuf *err)
+is_unique_and_reachable(const struct batch *batch, const struct joiner *joiner,
+                        const json_t *status, struct mu_errbuf *err)
 {
     const struct mu_setup_remote_entry *entry = &joiner->entry;
     bool is_taken = mu_field_is_true(
@@ -138,7 +138,7 @@ static void
 keys_send(struct batch *batch)
 {
     MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
-    json_auto_t *status = mu_setup_machine_status(&batch->tool);
+    json_auto_t *status = mu_setup_machine_daemon_status(&batch->tool);
     bool is_open = status && mu_cib_edit_open(&batch->tool, false, &edit) == MU_TOOL_OK;
     const struct mu_config *config = is_open ? config_read(&batch->tool, edit.doc) : NULL;
 
@@ -150,7 +150,7 @@ keys_send(struct batch *batch)
             continue;
         }
         if (config && mu_setup_remote_entry_check(edit.doc, config, &one->entry, &err) == 0 &&
-            is_available(batch, one, status, &err)) {
+            is_unique_and_reachable(batch, one, status, &err)) {
             key_send(batch, one);
         } else {
             refuse(one, err.text);
@@ -160,7 +160,7 @@ keys_send(struct batch *batch)
 
 /* Returns how many machines have stored their key. */
 static size_t
-ready_wait(struct batch *batch)
+keys_stored_wait(struct batch *batch)
 {
     int64_t end_ms = mu_tool_now_ms() + READY_MS;
     size_t count = 0;
@@ -181,7 +181,7 @@ ready_wait(struct batch *batch)
 }
 
 static int
-entries_add(struct mu_cib_edit *edit, void *context)
+nodes_add_to_cib(struct mu_cib_edit *edit, void *context)
 {
     struct batch *batch = context;
     const struct mu_config *config = config_read(edit->tool, edit->doc);
@@ -215,7 +215,7 @@ commit(struct batch *batch)
 
     tool->is_collected = false;
     (void)dup2(errors, STDERR_FILENO);
-    code = mu_cib_edit_run(tool, entries_add, batch);
+    code = mu_cib_edit_run(tool, nodes_add_to_cib, batch);
     (void)fflush(stderr);
     length = pread(errors, text, MU_REASON_SIZE_MAX, 0);
     (void)close(errors);
@@ -228,8 +228,8 @@ commit(struct batch *batch)
 }
 
 static void
-joiner_read(const struct mu_setup_remote_offer *offer,
-            const struct mu_setup_remote_candidate *candidate, struct joiner *ret_joiner)
+join_request_parse(const struct mu_setup_remote_offer *offer,
+                   const struct mu_setup_remote_candidate *candidate, struct joiner *ret_joiner)
 {
     json_int_t port = json_integer_value(json_object_get(candidate->hello, "port"));
 
@@ -257,10 +257,10 @@ mu_setup_remote_admit(const struct mu_tool *tool, const struct mu_setup_remote_o
     batch.tool.message = tool->message ? tool->message : "muster cluster join --remote";
     batch.joiners = mu_arena_new(&batch.tool.arena, struct joiner, count);
     for (size_t i = 0; i < count; i++) {
-        joiner_read(offer, &candidates[i], &batch.joiners[i]);
+        join_request_parse(offer, &candidates[i], &batch.joiners[i]);
     }
     keys_send(&batch);
-    if (ready_wait(&batch) > 0) {
+    if (keys_stored_wait(&batch) > 0) {
         failure = commit(&batch);
     }
     for (struct joiner *one = batch.joiners; one < batch.joiners + count; one++) {

@@ -35,7 +35,7 @@ struct mu_setup_remote_candidate {
 
 /* Checks that the cluster can admit such nodes, and reads its secret from 'key_path', or else
  * from Pacemaker's authkey. Returns an exit code. */
-MU_NODISCARD int mu_setup_remote_offer_prepare(struct mu_tool *tool, const char *key_path,
+MU_NODISCARD int mu_setup_remote_admit_prepare(struct mu_tool *tool, const char *key_path,
                                                struct mu_setup_remote_offer *offer);
 
 /* Answers all 'candidates', of which there are at most MU_SETUP_REMOTE_BATCH_MAX. Returns how

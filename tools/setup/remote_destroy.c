@@ -24,7 +24,7 @@ mu_setup_remote_is_configured(struct mu_tool *tool)
 }
 
 int
-mu_setup_remote_check_none(struct mu_tool *tool)
+mu_setup_remote_fail_if_set_up(struct mu_tool *tool)
 {
     return mu_setup_remote_is_configured(tool)
                ? mu_tool_fail(tool, "this machine is set up as a remote node; if its cluster no "
@@ -34,12 +34,12 @@ mu_setup_remote_check_none(struct mu_tool *tool)
 
 /* A cluster that dismisses this node stops the resources here before it disconnects. */
 static int
-release_wait(struct mu_tool *tool)
+cluster_disconnect_wait(struct mu_tool *tool)
 {
     int64_t end_ms = mu_tool_now_ms() + mu_tool_timeout_ms(tool, RELEASE_MS);
     json_t *status;
 
-    while ((status = mu_setup_machine_status(tool))) {
+    while ((status = mu_setup_machine_daemon_status(tool))) {
         json_decref(status);
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return mu_tool_fail(tool, "the cluster is still connected to this node; nothing was "
@@ -56,7 +56,7 @@ local_destroy(struct mu_tool *tool)
     const char *retired = NULL;
     int code;
 
-    (void)mu_setup_machine_run(
+    (void)mu_setup_machine_run_program(
         (const char *[]){"systemctl", "disable", "--now", MU_SETUP_REMOTE_UNIT, NULL}, true);
     code = mu_setup_state_stop_daemon(tool);
     code = code ? code : mu_setup_state_retire_in(tool, mu_setup_state_directory(tool), &retired);
@@ -89,10 +89,10 @@ mu_setup_remote_destroy(struct mu_tool *tool)
         return mu_tool_fail(tool, "cannot use --all on a remote node; run the command on a "
                                   "cluster node");
     }
-    if (is_after_all && !tool->is_dry_run && release_wait(tool)) {
+    if (is_after_all && !tool->is_dry_run && cluster_disconnect_wait(tool)) {
         return MU_TOOL_FAILED;
     }
-    status = is_after_all ? NULL : mu_setup_machine_status(tool);
+    status = is_after_all ? NULL : mu_setup_machine_daemon_status(tool);
     name = mu_field_text(json_object_get(status, "cluster"), "local");
     if (name && !tool->is_forced) {
         return mu_tool_fail(tool,

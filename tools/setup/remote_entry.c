@@ -21,18 +21,18 @@
 static const struct mu_doc_element *
 resource_find(const struct mu_doc *cib, const char *id)
 {
-    return mu_doc_find(mu_cib_request_section(cib, "resources"), id);
+    return mu_doc_find(mu_cib_request_find_section(cib, "resources"), id);
 }
 
 /* Unlike mu_edit_get(), it never takes the node for the connection of the same name. */
 static const char *
-value_find(const struct mu_doc *cib, const char *id, const char *name)
+resource_nvpair_value(const struct mu_doc *cib, const char *id, const char *name)
 {
     return mu_doc_get(mu_xml_search(resource_find(cib, id), "nvpair", "name", name), "value");
 }
 
 static bool
-is_numeric(const char *address)
+is_ip_address(const char *address)
 {
     unsigned char bytes[sizeof(struct in6_addr)];
 
@@ -67,15 +67,15 @@ mu_setup_remote_entry_check_guest(const struct mu_config *config, const char *re
 
 /* A machine that was reinstalled can join again under its name. */
 static int
-known_check(const struct mu_doc *cib, const struct mu_config *config,
-            const struct mu_config_node *node, const struct mu_setup_remote_entry *entry,
-            struct mu_errbuf *err)
+rejoining_node_check(const struct mu_doc *cib, const struct mu_config *config,
+                     const struct mu_config_node *node, const struct mu_setup_remote_entry *entry,
+                     struct mu_errbuf *err)
 {
     const char *guest = node->connection != MU_CONFIG_NONE && node->container != MU_CONFIG_NONE
                             ? config->resources[node->container].id
                             : NULL;
-    const char *address =
-        guest ? value_find(cib, guest, "remote-addr") : value_find(cib, node->name, "server");
+    const char *address = guest ? resource_nvpair_value(cib, guest, "remote-addr")
+                                : resource_nvpair_value(cib, node->name, "server");
 
     if (node->kind != MU_NODE_REMOTE || strcmp(node->name, entry->name) != 0 ||
         (node->connection != MU_CONFIG_NONE && !mu_text_equal_or_null(guest, entry->guest) &&
@@ -86,7 +86,7 @@ known_check(const struct mu_doc *cib, const struct mu_config *config,
                       node->name);
         return -EINVAL;
     }
-    if (address && is_numeric(address) && strcmp(address, entry->address) != 0) {
+    if (address && is_ip_address(address) && strcmp(address, entry->address) != 0) {
         mu_errbuf_set(err,
                       "node \"%s\" already exists with the address %s; run \"muster cluster "
                       "remove %s\" on a cluster node first",
@@ -102,10 +102,11 @@ mu_setup_remote_entry_check(const struct mu_doc *cib, const struct mu_config *co
 {
     const struct mu_ringconf_node syntax = {
         .name = entry->name, .id = 1, .addresses = {entry->address}};
-    const char *other = entry->guest ? value_find(cib, entry->guest, "remote-node") : NULL;
+    const char *other =
+        entry->guest ? resource_nvpair_value(cib, entry->guest, "remote-node") : NULL;
     const struct mu_config_node *node;
 
-    if (mu_ringconf_check(&syntax, err) ||
+    if (mu_ringconf_check_node(&syntax, err) ||
         (entry->guest && mu_setup_remote_entry_check_guest(config, entry->guest, err))) {
         return -EINVAL;
     }
@@ -144,7 +145,7 @@ mu_setup_remote_entry_check(const struct mu_doc *cib, const struct mu_config *co
                       entry->name);
         return -EINVAL;
     }
-    return node ? known_check(cib, config, node, entry, err) : 0;
+    return node ? rejoining_node_check(cib, config, node, entry, err) : 0;
 }
 
 static int
@@ -155,7 +156,7 @@ meta_set(struct mu_doc *cib, const char *id, const char *name, const char *value
 }
 
 static int
-text_apply(struct mu_doc *cib, const char *text, struct mu_report *report)
+crm_text_apply(struct mu_doc *cib, const char *text, struct mu_report *report)
 {
     return mu_crm_apply(cib, mu_tool_span(text, strlen(text)),
                         &(struct mu_crm_options){.mode = MU_CRM_TYPED}, report);
@@ -171,7 +172,7 @@ mu_setup_remote_entry_add(struct mu_doc *cib, const struct mu_setup_remote_entry
     int error = 0;
 
     if (!guest && !resource_find(cib, entry->name)) {
-        return text_apply(
+        return crm_text_apply(
             cib,
             mu_text_make(
                 report->arena,
@@ -179,7 +180,8 @@ mu_setup_remote_entry_add(struct mu_doc *cib, const struct mu_setup_remote_entry
                 entry->name, entry->address, port ? " port=" : "", port ? port : "", entry->salt),
             report);
     }
-    if (guest && !resource_find(cib, entry->name) && !value_find(cib, guest, "remote-node")) {
+    if (guest && !resource_find(cib, entry->name) &&
+        !resource_nvpair_value(cib, guest, "remote-node")) {
         error = meta_set(cib, guest, "remote-node", entry->name, report);
         error = error ? error : meta_set(cib, guest, "remote-addr", entry->address, report);
         error = error || !port ? error : meta_set(cib, guest, "remote-port", port, report);
@@ -196,7 +198,7 @@ mu_setup_remote_entry_delete(struct mu_doc *cib, const char *name, const char *g
     static const char *const names[] = {"remote-node",          "remote-addr",
                                         "remote-port",          "remote-connect-timeout",
                                         "remote-allow-migrate", SALT};
-    const struct mu_doc_element *nodes = mu_cib_request_section(cib, "nodes");
+    const struct mu_doc_element *nodes = mu_cib_request_find_section(cib, "nodes");
     const struct mu_doc_element *listed = mu_doc_first_with(nodes, "node", "uname", name);
     int error = 0;
 
@@ -205,13 +207,15 @@ mu_setup_remote_entry_delete(struct mu_doc *cib, const char *name, const char *g
         mu_doc_remove(mu_doc_edit(cib, listed));
     }
     if (resource_find(cib, name)) {
-        error = text_apply(cib, mu_text_make(report->arena, "delete %s\n", name), report);
+        error = crm_text_apply(cib, mu_text_make(report->arena, "delete %s\n", name), report);
     }
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && guest && !error; i++) {
-        error = value_find(cib, guest, names[i]) ? meta_set(cib, guest, names[i], NULL, report) : 0;
+        error = resource_nvpair_value(cib, guest, names[i])
+                    ? meta_set(cib, guest, names[i], NULL, report)
+                    : 0;
     }
     if (!error) {
-        error = text_apply(cib, mu_text_make(report->arena, "node %s:remote\n", name), report);
+        error = crm_text_apply(cib, mu_text_make(report->arena, "node %s:remote\n", name), report);
     }
     return error ? error : mu_edit_node_delete(cib, name, report);
 }

@@ -46,9 +46,9 @@ systemctl(const char *verb)
 
 /* Returns the name under which this machine is online, which need not be its host name; or null. */
 static const char *
-online_name(struct mu_tool *tool)
+online_node_name(struct mu_tool *tool)
 {
-    json_auto_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_daemon_status(tool);
     const char *local = mu_field_text(json_object_get(status, "cluster"), "local");
 
     return mu_field_is_true(mu_live_node(status, local), "online")
@@ -109,11 +109,11 @@ channel_open(struct join *join, const char *member, const char *code_text)
     struct mu_errbuf err = {.text = "cannot derive a key from the join code"};
     int error;
 
-    if (mu_invite_read(code_text, code)) {
+    if (mu_invite_parse_code(code_text, code)) {
         return mu_tool_fail(join->tool, "invalid join code \"%s\"; check it for a typing error",
                             code_text);
     }
-    error = mu_setup_channel_derive(code, &key) ? -EIO : -EPIPE;
+    error = mu_setup_channel_derive_key(code, &key) ? -EIO : -EPIPE;
     for (int i = 0; i < CONNECT_TRIES && error == -EPIPE && !mu_setup_machine_is_interrupted();
          i++) {
         error = mu_setup_channel_connect(member, &key, &join->channel, &err);
@@ -124,7 +124,7 @@ channel_open(struct join *join, const char *member, const char *code_text)
 /* Sends 'message', whose reference is taken. Returns the answer, a new reference; or null after
  * a message. */
 static json_t *
-exchange(struct join *join, json_t *message)
+send_and_receive(struct join *join, json_t *message)
 {
     json_t *answer = NULL;
 
@@ -147,9 +147,9 @@ exchange(struct join *join, json_t *message)
 static int
 key_fetch(struct join *join)
 {
-    json_t *answer = exchange(join, json_pack("{s:b, s:s, s:s, s:i}", "remote", 1, "name",
-                                              join->machine.name, "address", join->address, "port",
-                                              (int)mu_setup_state_remote_port(join->tool)));
+    json_t *answer = send_and_receive(
+        join, json_pack("{s:b, s:s, s:s, s:i}", "remote", 1, "name", join->machine.name, "address",
+                        join->address, "port", (int)mu_setup_state_remote_port(join->tool)));
     const char *text = mu_field_text(answer, "key");
     struct mu_errbuf err = {.text = "the cluster node runs an incompatible version of Muster; "
                                     "upgrade the older of the two machines"};
@@ -178,7 +178,7 @@ online_wait(struct join *join)
     struct mu_tool *tool = join->tool;
     int64_t end_ms = mu_tool_now_ms() + mu_tool_timeout_ms(tool, ONLINE_MS);
 
-    while (!online_name(tool)) {
+    while (!online_node_name(tool)) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return mu_tool_fail(tool,
                                 "node \"%s\" was added, but the cluster has not connected to it "
@@ -200,13 +200,13 @@ run(struct join *join, const char *member, const char *code_text)
 
     code = code ? code : channel_open(join, member, code_text);
     if (!code) {
-        mu_setup_channel_address(join->channel, ours, sizeof(ours));
+        mu_setup_channel_local_address(join->channel, ours, sizeof(ours));
         join->address = join->address ? join->address : mu_arena_strdup(&join->tool->arena, ours);
         mu_output_format("Joining the cluster as remote node %s, address %s.\n", join->machine.name,
                          join->address);
         code = key_fetch(join);
     }
-    if (code || !(answer = exchange(join, json_pack("{s:b}", "ready", 1)))) {
+    if (code || !(answer = send_and_receive(join, json_pack("{s:b}", "ready", 1)))) {
         undo(join);
         return MU_TOOL_FAILED;
     }
@@ -243,17 +243,18 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
                              "machine",
                              join.address);
     }
-    if ((mu_setup_machine_conf(&join.machine) && !mu_ringconf_is_example(&join.machine.conf)) ||
+    if ((mu_setup_machine_corosync_conf(&join.machine) &&
+         !mu_ringconf_is_example(&join.machine.conf)) ||
         mu_setup_state_has_config(tool)) {
         return mu_tool_fail(tool, "this machine is set up as a cluster node; run \"muster cluster "
                                   "destroy\" first");
     }
-    name = mu_setup_remote_is_configured(tool) ? online_name(tool) : NULL;
+    name = mu_setup_remote_is_configured(tool) ? online_node_name(tool) : NULL;
     if (name) {
         mu_output_format("This machine is already the remote node %s.\n", name);
         return MU_TOOL_OK;
     }
-    code = mu_setup_remote_check_none(tool);
+    code = mu_setup_remote_fail_if_set_up(tool);
     if (!code && tool->is_dry_run) {
         mu_output_format("This machine would join as remote node %s: it would enable and start "
                          "muster-remoted, and fetch its key from %s.\n",

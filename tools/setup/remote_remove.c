@@ -31,7 +31,8 @@ mu_setup_remote_names(struct mu_tool *tool, const json_t *status, bool are_onlin
 
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
-        if ((mu_field_is(node, "kind", "remote") || mu_field_is(node, "kind", "guest")) &&
+        if ((mu_field_text_equals(node, "kind", "remote") ||
+             mu_field_text_equals(node, "kind", "guest")) &&
             mu_field_is_true(node, "online") == are_online) {
             *mu_vec_add(&tool->arena, &names) = mu_field_text(node, "name");
         }
@@ -58,7 +59,7 @@ entry_delete(struct mu_cib_edit *edit, void *context)
 /* Returns whether the node will destroy itself when its connection stops. If it left by itself,
  * the cluster would try to recover it. */
 static bool
-dismiss(struct mu_tool *tool, const char *name)
+self_destroy_request(struct mu_tool *tool, const char *name)
 {
     struct mu_node_query query = {.type = MU_NODE_QUERY_DISMISS, .text = "-"};
     struct mu_connection *ipc;
@@ -77,7 +78,7 @@ dismiss(struct mu_tool *tool, const char *name)
 }
 
 int
-mu_setup_remote_dismiss_all(struct mu_tool *tool)
+mu_setup_remote_destroy_all(struct mu_tool *tool)
 {
     const struct mu_node_query query = {.type = MU_NODE_QUERY_DISMISS_ALL};
     json_t *result = NULL;
@@ -141,7 +142,7 @@ mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, struct mu_adm
         tool->message = mu_text_make(&tool->arena, "muster cluster remove %s", name);
     }
     code = is_online ? mu_setup_remove_drain(tool, admission) : MU_TOOL_OK;
-    is_retired = !code && is_online && dismiss(tool, name);
+    is_retired = !code && is_online && self_destroy_request(tool, name);
     code = code ? code : mu_cib_edit_run(tool, entry_delete, &removal);
     if (!code) {
         wait_unlisted(tool, &removal);

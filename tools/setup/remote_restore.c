@@ -25,7 +25,7 @@ enum { ONLINE_MS = 100000, PAUSE_US = 500000 };
 static bool
 has_services(struct mu_tool *tool)
 {
-    json_auto_t *status = mu_setup_machine_status(tool);
+    json_auto_t *status = mu_setup_machine_daemon_status(tool);
     bool is_so = false;
 
     mu_field_foreach(one, status, "resources")
@@ -77,7 +77,7 @@ connection_add(struct mu_arena *arena, const struct mu_config *config,
 }
 
 const char *
-mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml)
+mu_setup_remote_connections_cib(struct mu_tool *tool, struct mu_span xml)
 {
     const struct mu_span empty = {(const unsigned char *)mu_cib_edit_empty,
                                   strlen(mu_cib_edit_empty)};
@@ -108,7 +108,7 @@ mu_setup_remote_stage(struct mu_tool *tool, struct mu_span xml)
 }
 
 int
-mu_setup_remote_stage_wait(struct mu_tool *tool)
+mu_setup_remote_wait_online(struct mu_tool *tool)
 {
     int64_t wait_ms = mu_tool_timeout_ms(tool, ONLINE_MS);
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
@@ -122,7 +122,7 @@ mu_setup_remote_stage_wait(struct mu_tool *tool)
         json_t *status;
 
         (void)usleep(PAUSE_US);
-        status = mu_setup_machine_status(tool);
+        status = mu_setup_machine_daemon_status(tool);
         offline = status ? mu_setup_remote_names(tool, status, false) : "unknown";
         json_decref(status);
     } while (*offline && !mu_setup_machine_is_interrupted() && mu_tool_now_ms() < end_ms);

@@ -46,13 +46,13 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name, bool is
                             "to list the nodes",
                             name);
     }
-    if (mu_field_is(json_object_get(status, "cluster"), "local", name)) {
+    if (mu_field_text_equals(json_object_get(status, "cluster"), "local", name)) {
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": it is the local "
                             "node; run the command on another node",
                             name);
     }
-    if (mu_field_is(node, "kind", "bundle")) {
+    if (mu_field_text_equals(node, "kind", "bundle")) {
         return mu_tool_fail(tool,
                             "cannot remove node \"%s\": it is a replica of a bundle; reduce the "
                             "replicas of that bundle, or delete the bundle",
@@ -109,18 +109,19 @@ wait_until(struct mu_tool *tool, int64_t default_ms, mu_live_enough *is_enough, 
 }
 
 static const char *
-message_make(struct mu_tool *tool, const char *name)
+message_option_make(struct mu_tool *tool, const char *name)
 {
-    return mu_setup_message(tool, mu_text_make(&tool->arena, "muster cluster remove %s", name));
+    return mu_setup_message_option(tool,
+                                   mu_text_make(&tool->arena, "muster cluster remove %s", name));
 }
 
 /* Starts or renews the removal. Returns why it must stop, with the remedy, or null. */
 static const char *
-refusal_find(struct mu_tool *tool, struct mu_admission *admission)
+admission_renew(struct mu_tool *tool, struct mu_admission *admission)
 {
-    const char *conflict = mu_admission_request(tool, admission);
+    const char *conflict = mu_admission_start_procedure(tool, admission);
     const char *cause =
-        conflict || tool->is_forced ? conflict : mu_admission_review(tool, admission);
+        conflict || tool->is_forced ? conflict : mu_admission_find_new_incident(tool, admission);
 
     return cause ? mu_text_make(&tool->arena,
                                 "cannot remove node \"%s\": %s; check \"muster status\", and try "
@@ -132,24 +133,26 @@ refusal_find(struct mu_tool *tool, struct mu_admission *admission)
 static int
 removal_admit(struct mu_tool *tool, struct mu_admission *admission)
 {
-    const char *refusal = refusal_find(tool, admission);
+    const char *refusal = admission_renew(tool, admission);
 
     return refusal ? mu_tool_fail(tool, "%s", refusal) : MU_TOOL_OK;
 }
 
 /* An offline node needs no admission, unless a procedure has taken it down. */
 static int
-offline_check(struct mu_tool *tool, const json_t *status, const char *name)
+offline_node_procedure_check(struct mu_tool *tool, const json_t *status, const char *name)
 {
     const json_t *procedure = json_object_get(status, "procedure");
-    json_auto_t *update = mu_field_is(procedure, "kind", "update") ? mu_client_try("update") : NULL;
-    bool is_expected =
-        mu_field_is(procedure, "kind", "drill") && mu_field_is(procedure, "node", name);
+    json_auto_t *update =
+        mu_field_text_equals(procedure, "kind", "update") ? mu_client_try("update") : NULL;
+    bool is_expected = mu_field_text_equals(procedure, "kind", "drill") &&
+                       mu_field_text_equals(procedure, "node", name);
 
     mu_field_foreach(one, update, "nodes")
     {
-        is_expected |= mu_field_is(update, "state", "running") && mu_field_is(one, "name", name) &&
-                       mu_field_is(one, "phase", "rebooting");
+        is_expected |= mu_field_text_equals(update, "state", "running") &&
+                       mu_field_text_equals(one, "name", name) &&
+                       mu_field_text_equals(one, "phase", "rebooting");
     }
     return is_expected && !tool->is_forced
                ? mu_tool_fail(tool,
@@ -165,10 +168,11 @@ mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
 {
     const char *name = admission->node;
     json_auto_t *status = NULL;
-    int code = !tool->is_forced && setenv(MU_ADMISSION_REMOVAL_VARIABLE, "1", 1) < 0
-                   ? MU_TOOL_FAILED
-                   : mu_setup_machine_run_interruptible((const char *[]){
-                         "muster", "-q", message_make(tool, name), "node", "drain", name, NULL});
+    int code =
+        !tool->is_forced && setenv(MU_ADMISSION_REMOVAL_VARIABLE, "1", 1) < 0
+            ? MU_TOOL_FAILED
+            : mu_setup_machine_run_interruptible((const char *[]){
+                  "muster", "-q", message_option_make(tool, name), "node", "drain", name, NULL});
 
     if (mu_setup_machine_is_interrupted()) {
         code = mu_tool_fail(tool, "interrupted: node \"%s\" was not removed", name);
@@ -191,15 +195,15 @@ mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
  * node must have left before the reload. A node without a daemon cannot be
  * asked to, and runs nothing: its Corosync is shut down. */
 static int
-ring_leave(struct mu_tool *tool, const struct removal *removal, struct mu_errbuf *err)
+corosync_leave_ensure(struct mu_tool *tool, const struct removal *removal, struct mu_errbuf *err)
 {
     if (mu_setup_peers_wait_left(removal->id, removal->is_online ? RELOAD_MS : 0)) {
         return 0;
     }
-    (void)mu_setup_machine_run((const char *[]){"corosync-cfgtool", "-k",
-                                                mu_text_make(&tool->arena, "%u", removal->id),
-                                                NULL},
-                               true);
+    (void)mu_setup_machine_run_program(
+        (const char *[]){"corosync-cfgtool", "-k", mu_text_make(&tool->arena, "%u", removal->id),
+                         NULL},
+        true);
     if (mu_setup_peers_wait_left(removal->id, RELOAD_MS)) {
         return 0;
     }
@@ -215,16 +219,16 @@ static int
 node_stop(struct mu_tool *tool, void *context, struct mu_errbuf *err)
 {
     struct removal *removal = context;
-    const char *refusal = removal->is_online ? refusal_find(tool, &removal->admission) : NULL;
+    const char *refusal = removal->is_online ? admission_renew(tool, &removal->admission) : NULL;
 
     if (refusal) {
         mu_errbuf_set(err, "%s", refusal);
         return -ECANCELED;
     }
     if (!removal->is_online) {
-        return ring_leave(tool, removal, err);
+        return corosync_leave_ensure(tool, removal, err);
     }
-    if (mu_setup_members_dismiss(tool, removal->name, err)) {
+    if (mu_setup_members_destroy_node(tool, removal->name, err)) {
         return -EIO;
     }
     if (!wait_until(tool, LEAVE_MS, is_cleanly_offline, removal->name)) {
@@ -234,12 +238,12 @@ node_stop(struct mu_tool *tool, void *context, struct mu_errbuf *err)
                       removal->name);
         return -EIO;
     }
-    return ring_leave(tool, removal, err);
+    return corosync_leave_ensure(tool, removal, err);
 }
 
 /* Makes the edit that each member will make, and discards it. */
 static int
-edit_check(struct mu_tool *tool, struct removal *removal)
+nodelist_edit_dry_run(struct mu_tool *tool, struct removal *removal)
 {
     struct mu_ringconf conf;
     struct mu_errbuf err;
@@ -255,7 +259,7 @@ edit_check(struct mu_tool *tool, struct removal *removal)
         return mu_tool_fail(tool, "cannot read \"" MU_SETUP_CONF "\": %s", strerror(-error));
     }
     mu_ringconf_read(&tool->arena, text, &conf);
-    removal->node = mu_ringconf_find(&conf, removal->name);
+    removal->node = mu_ringconf_find_node(&conf, removal->name);
     if (!removal->node) {
         return mu_tool_fail(tool,
                             "node \"%s\" not found in the nodelist of " MU_SETUP_CONF
@@ -263,8 +267,8 @@ edit_check(struct mu_tool *tool, struct removal *removal)
                             "configuration, run \"muster node delete %s\"",
                             removal->name, removal->name);
     }
-    if (mu_ringconf_remove(&tool->arena, text, removal->name, &after, &err) ||
-        mu_setup_members_check(tool, removal->name, &err)) {
+    if (mu_ringconf_remove_node(&tool->arena, text, removal->name, &after, &err) ||
+        mu_setup_members_check_online(tool, removal->name, &err)) {
         return mu_tool_fail(tool, "cannot remove node \"%s\": %s", removal->name, err.text);
     }
     if (mu_setup_peers_is_member(removal->id) && !tool->is_forced &&
@@ -276,7 +280,7 @@ edit_check(struct mu_tool *tool, struct removal *removal)
                             "the node anyway",
                             removal->name);
     }
-    removal->warning = mu_ringconf_warning(&tool->arena, after);
+    removal->warning = mu_ringconf_quorum_warning(&tool->arena, after);
     removal->fencing_warning = mu_setup_self_fencing_warning(tool, conf.nodes_count - 1);
     return MU_TOOL_OK;
 }
@@ -285,27 +289,27 @@ static int
 node_remove(struct mu_tool *tool, struct removal *removal)
 {
     char *name = removal->name;
-    const char *message = message_make(tool, name);
+    const char *message = message_option_make(tool, name);
     struct mu_errbuf err;
 
     if (removal->is_online && removal->is_moving &&
         mu_setup_remove_drain(tool, &removal->admission)) {
         return MU_TOOL_FAILED;
     }
-    if (mu_setup_members_change(
-            tool,
-            &(struct mu_setup_members_change){.change = mu_setup_members_remove(name),
-                                              .undo = mu_setup_members_add(removal->node, 0),
-                                              .absent = name,
-                                              .before_reload = node_stop,
-                                              .context = removal},
-            &err)) {
+    if (mu_setup_members_change(tool,
+                                &(struct mu_setup_members_change){
+                                    .change = mu_setup_members_remove_request(name),
+                                    .undo = mu_setup_members_add_request(removal->node, 0),
+                                    .absent = name,
+                                    .before_reload = node_stop,
+                                    .context = removal},
+                                &err)) {
         return mu_tool_fail(tool, "%s", err.text);
     }
     /* The cluster would add a node again that is deleted too early. */
     if (!wait_until(tool, RELOAD_MS, is_unlisted, name) ||
-        mu_setup_machine_run((const char *[]){"muster", message, "node", "delete", name, NULL},
-                             true)) {
+        mu_setup_machine_run_program(
+            (const char *[]){"muster", message, "node", "delete", name, NULL}, true)) {
         mu_tool_warn(tool,
                      "cannot delete the node from the cluster configuration; "
                      "if \"muster configure show\" still lists it, run "
@@ -344,24 +348,24 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     removal.is_moving |= mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0;
     if (!code) {
         code = removal.is_online ? removal_admit(tool, &removal.admission)
-                                 : offline_check(tool, status, argv[0]);
+                                 : offline_node_procedure_check(tool, status, argv[0]);
     }
     if (!code && !tool->is_dry_run && removal.is_online &&
         mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0) {
         mu_tool_say(tool, "node \"%s\" runs job tasks; the removal waits up to 10 min for them",
                     argv[0]);
     }
-    if (!code && (mu_field_is(mu_live_node(status, argv[0]), "kind", "remote") ||
-                  mu_field_is(mu_live_node(status, argv[0]), "kind", "guest"))) {
+    if (!code && (mu_field_text_equals(mu_live_node(status, argv[0]), "kind", "remote") ||
+                  mu_field_text_equals(mu_live_node(status, argv[0]), "kind", "guest"))) {
         code = mu_setup_remote_remove(tool, status, &removal.admission);
-        mu_admission_release(tool, &removal.admission, MU_PROCEDURE_FINISH);
+        mu_admission_end_procedure(tool, &removal.admission, MU_PROCEDURE_FINISH);
         json_decref(status);
         return code;
     }
     removal.id = (uint32_t)mu_field_number(mu_live_node(status, argv[0]), "id");
     json_decref(status);
     if (!code) {
-        code = edit_check(tool, &removal);
+        code = nodelist_edit_dry_run(tool, &removal);
     }
     if (!code && tool->is_dry_run) {
         mu_output_format("Node \"%s\" would %sbe removed from " MU_SETUP_CONF " "
@@ -373,7 +377,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     } else if (!code) {
         code = node_remove(tool, &removal);
     }
-    mu_admission_release(tool, &removal.admission, MU_PROCEDURE_FINISH);
+    mu_admission_end_procedure(tool, &removal.admission, MU_PROCEDURE_FINISH);
     if (!code && removal.warning) {
         mu_tool_warn(tool, "%s", removal.warning);
     }

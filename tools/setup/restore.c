@@ -88,7 +88,7 @@ is_same_cluster(const struct restore *restore)
     const struct mu_setup_file *own = &restore->machine.files[1];
     const struct mu_setup_archive_file *key = restore->key;
 
-    if (!mu_setup_machine_conf(&restore->machine) ||
+    if (!mu_setup_machine_corosync_conf(&restore->machine) ||
         !mu_text_equal_or_null(here->cluster_name, restore->conf.cluster_name)) {
         return false;
     }
@@ -105,7 +105,7 @@ machine_check(struct mu_tool *tool, struct restore *restore)
     struct mu_setup_machine *machine = &restore->machine;
     const struct mu_ringconf *here = &machine->conf;
     const struct mu_ringconf *saved = &restore->conf;
-    const struct mu_ringconf_node *node = mu_setup_peers_local(saved);
+    const struct mu_ringconf_node *node = mu_setup_peers_find_local_node(saved);
 
     restore->is_node = is_same_cluster(restore);
     if (restore->is_node) {
@@ -126,15 +126,15 @@ machine_check(struct mu_tool *tool, struct restore *restore)
                             "\"muster configure load\"",
                             machine->name);
     }
-    return mu_setup_remote_check_none(tool) || mu_setup_peers_check_none(tool)
+    return mu_setup_remote_fail_if_set_up(tool) || mu_setup_peers_check_none(tool)
                ? MU_TOOL_FAILED
-               : mu_setup_machine_use_key(machine, saved);
+               : mu_setup_machine_read_authkey(machine, saved);
 }
 
 static void
 plan_print(const struct restore *restore)
 {
-    const char *conf = mu_setup_machine_conf(&restore->machine);
+    const char *conf = mu_setup_machine_corosync_conf(&restore->machine);
 
     mu_output_format("Restore the cluster \"%s\":\n", restore->conf.cluster_name);
     if (restore->is_node) {
@@ -219,7 +219,7 @@ node_start(struct mu_tool *tool, struct restore *restore)
     struct mu_setup_machine *machine = &restore->machine;
     const struct mu_setup_archive_file *key =
         restore->is_node && machine->files[1].before ? NULL : restore->key;
-    json_t *status = mu_setup_machine_status(tool);
+    json_t *status = mu_setup_machine_daemon_status(tool);
     bool is_running = restore->is_node && status;
     int code = secrets_write(tool, restore);
 
@@ -229,11 +229,12 @@ node_start(struct mu_tool *tool, struct restore *restore)
         return code;
     }
     machine->retires_state = !restore->is_node;
-    code = mu_setup_machine_write(
-        machine, restore->is_node ? mu_setup_machine_conf(machine) : restore->conf_file->data,
-        key ? key->data : NULL, key ? key->size : 0);
+    code = mu_setup_machine_write_config(machine,
+                                         restore->is_node ? mu_setup_machine_corosync_conf(machine)
+                                                          : restore->conf_file->data,
+                                         key ? key->data : NULL, key ? key->size : 0);
     if (!code && !is_running) {
-        code = mu_setup_machine_start(machine, NULL);
+        code = mu_setup_machine_start_services(machine, NULL);
     }
     if (code) {
         mu_setup_machine_undo(machine);
@@ -248,8 +249,8 @@ xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, s
          bool is_part)
 {
     char path[] = "/run/muster/restore.XXXXXX";
-    const char *message =
-        mu_setup_message(tool, mu_text_make(&tool->arena, "restored from %s", restore->path));
+    const char *message = mu_setup_message_option(
+        tool, mu_text_make(&tool->arena, "restored from %s", restore->path));
     static const char *const options[] = {"--replace-all", "--replace-overrides", "--keep-unknown"};
     const char *argv[11] = {"muster", "--force", message, "configure", "load", "replace", path};
     size_t count = 7;
@@ -263,7 +264,7 @@ xml_load(struct mu_tool *tool, const struct restore *restore, const char *xml, s
     }
     rc = fd < 0 || close(fd) < 0 || mu_tool_write_file(path, xml, size) ||
          setenv("MUSTER_RESTORE", tool->is_forced ? "force" : "1", 1) < 0 ||
-         mu_setup_machine_run(argv, is_part);
+         mu_setup_machine_run_program(argv, is_part);
     (void)unlink(path);
     return rc == 0;
 }
@@ -272,11 +273,11 @@ static int
 configuration_load(struct mu_tool *tool, const struct restore *restore)
 {
     const char *connections =
-        mu_setup_remote_stage(tool, mu_tool_span(restore->cib->data, restore->cib->size));
+        mu_setup_remote_connections_cib(tool, mu_tool_span(restore->cib->data, restore->cib->size));
     bool is_loaded =
         !connections || xml_load(tool, restore, connections, strlen(connections), true);
 
-    if (is_loaded && connections && mu_setup_remote_stage_wait(tool)) {
+    if (is_loaded && connections && mu_setup_remote_wait_online(tool)) {
         return MU_TOOL_FAILED;
     }
     if (!is_loaded || !xml_load(tool, restore, restore->cib->data, restore->cib->size, false)) {
@@ -290,7 +291,7 @@ configuration_load(struct mu_tool *tool, const struct restore *restore)
 /* A configuration with fence devices would fence the nodes that are still being
  * restored. */
 static int
-finish(struct mu_tool *tool, struct restore *restore)
+nodes_wait_and_load(struct mu_tool *tool, struct restore *restore)
 {
     const char *missing =
         mu_setup_machine_wait_nodes(&restore->machine, mu_tool_timeout_ms(tool, NODES_MS));
@@ -300,7 +301,7 @@ finish(struct mu_tool *tool, struct restore *restore)
                                   "configuration was not loaded; run this "
                                   "command again");
     }
-    if (!restore->is_node && mu_setup_machine_has_services(tool)) {
+    if (!restore->is_node && mu_setup_machine_has_resources(tool)) {
         mu_output_line("This node has joined the running cluster, which keeps "
                        "its current configuration. To replace that "
                        "configuration with the backup, run this command again.");
@@ -352,7 +353,7 @@ mu_setup_restore_run(struct mu_tool *tool, int argc, char **argv)
         code = node_start(tool, &restore);
     }
     if (!code) {
-        code = finish(tool, &restore);
+        code = nodes_wait_and_load(tool, &restore);
     }
     /* A node that this command has started keeps running, and needs them. */
     if (code && !restore.machine.is_started) {

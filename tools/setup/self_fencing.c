@@ -91,17 +91,17 @@ options_check(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
     }
     if (outage && (choice->outage_ms <= 0 || choice->outage_ms % 1000 != 0 ||
                    choice->outage_ms > MU_GUARD_OUTAGE_MS_MAX)) {
-        return mu_error_invalid(tool, outage, "--outage", "whole seconds from 1s to 1h");
+        return mu_error_invalid_value(tool, outage, "--outage", "whole seconds from 1s to 1h");
     }
     if (choice->witness && mu_witness_parse(choice->witness, &witness) != NULL) {
-        return mu_error_invalid(tool, choice->witness, "--witness",
-                                "an IP address with an optional port, such as 192.0.2.9");
+        return mu_error_invalid_value(tool, choice->witness, "--witness",
+                                      "an IP address with an optional port, such as 192.0.2.9");
     }
     return MU_TOOL_OK;
 }
 
 int
-mu_setup_self_fencing_read(struct mu_tool *tool, struct mu_setup_self_fencing *ret_choice)
+mu_setup_self_fencing_read_args(struct mu_tool *tool, struct mu_setup_self_fencing *ret_choice)
 {
     struct mu_setup_self_fencing choice = {
         .is_wanted = mu_arguments_has(tool, "--self-fencing") ||
@@ -114,7 +114,7 @@ mu_setup_self_fencing_read(struct mu_tool *tool, struct mu_setup_self_fencing *r
     if (!code && choice.is_declined && mu_setup_self_fencing_is_on(tool)) {
         code = mu_tool_fail(tool, MU_SETUP_SELF_FENCING_CONFLICT);
     }
-    if (!code && choice.is_wanted && !mu_setup_guard_probe(tool, &choice.watchdog)) {
+    if (!code && choice.is_wanted && !mu_setup_guard_probe_watchdog(tool, &choice.watchdog)) {
         code = mu_tool_fail(tool, "cannot use self-fencing: %s", choice.watchdog);
     }
     *ret_choice = choice;
@@ -135,12 +135,12 @@ reset_risk_print(struct mu_tool *tool, const struct cluster *cluster,
     int64_t lost_ms;
 
     nodes += !has_third_voter(tool, policy, nodes);
-    lost_ms = mu_token_profile_lost_ms(&conf->pace, nodes);
+    lost_ms = mu_token_profile_detection_ms(&conf->pace, nodes);
     outage_ms = outage_ms > 0 ? outage_ms : mu_guard_default_outage_ms(lost_ms);
     lost_ms = conf->has_device || conf->device_host
-                  ? mu_token_profile_device_lost_ms(&conf->pace, nodes)
+                  ? mu_token_profile_qdevice_detect_ms(&conf->pace, nodes)
                   : lost_ms;
-    failover_ms = reported.wait_ms > 0 ? reported.wait_ms : mu_guard_wait_ms(outage_ms);
+    failover_ms = reported.wait_ms > 0 ? reported.wait_ms : mu_guard_fencing_wait_ms(outage_ms);
     failover_ms = failover_ms > lost_ms ? failover_ms : lost_ms;
     failover_ms = failover_ms > policy->least_ms ? failover_ms : policy->least_ms;
     mu_output_format("  failover: a lost node is fenced after about %s\n"
@@ -175,8 +175,8 @@ mu_setup_self_fencing_preview(struct mu_tool *tool, const struct mu_setup_self_f
 /* Lists the online nodes that are to be armed and are not, and returns the longest wait and
  * the shortest outage of the others. */
 static struct mu_lease_status
-nodes_query(struct mu_tool *tool, const struct mu_snapshot *snapshot,
-            struct mu_text_buffer *unarmed)
+unarmed_nodes_list(struct mu_tool *tool, const struct mu_snapshot *snapshot,
+                   struct mu_text_buffer *unarmed)
 {
     struct mu_lease_status worst = {0};
 
@@ -192,7 +192,7 @@ nodes_query(struct mu_tool *tool, const struct mu_snapshot *snapshot,
             if (worst.outage_ms == 0 || status.outage_ms < worst.outage_ms) {
                 worst.outage_ms = status.outage_ms;
             }
-        } else if (node->is_member && mu_lease_covers(&tool->arena, &context)) {
+        } else if (node->is_member && mu_lease_covers_node(&tool->arena, &context)) {
             mu_text_buffer_add(unarmed, "  node %s is not armed: %s\n", node->name,
                                *status.problem ? status.problem : "it has not reported yet");
         }
@@ -201,7 +201,7 @@ nodes_query(struct mu_tool *tool, const struct mu_snapshot *snapshot,
 }
 
 static void
-witness_print(const struct cluster *cluster)
+witness_setup_hint_print(const struct cluster *cluster)
 {
     mu_output_format(
         "  the witness grants no lease until it has the package muster-witness and "
@@ -212,12 +212,12 @@ witness_print(const struct cluster *cluster)
 }
 
 static void
-rooms_print(struct mu_tool *tool, const struct cluster *cluster)
+two_rooms_warning_print(struct mu_tool *tool, const struct cluster *cluster)
 {
-    const char *missing =
-        mu_rooms_list_missing(&tool->arena, &cluster->policy, cluster->conf.has_device);
+    const char *missing = mu_rooms_list_missing_requirements(&tool->arena, &cluster->policy,
+                                                             cluster->conf.has_device);
 
-    if (missing && mu_rooms_is_even(cluster->conf.nodes_count)) {
+    if (missing && mu_rooms_can_split_evenly(cluster->conf.nodes_count)) {
         mu_output_format("If the nodes are in two rooms, the loss of one room can stop all "
                          "resources.\n  missing: %s; see TWO ROOMS in muster-setup(7)\n",
                          missing);
@@ -231,12 +231,12 @@ state_print(struct mu_tool *tool)
     struct cluster cluster = cluster_read(tool);
     bool can_arm = has_third_voter(tool, &cluster.policy, cluster.conf.nodes_count);
     struct mu_text_buffer unarmed;
-    struct mu_lease_status worst = nodes_query(tool, cluster.snapshot, &unarmed);
+    struct mu_lease_status worst = unarmed_nodes_list(tool, cluster.snapshot, &unarmed);
 
     while (can_arm && unarmed.length > 0 && mu_clock_now().ms < end_ms &&
            !mu_setup_machine_is_interrupted()) {
         (void)usleep(PAUSE_US);
-        worst = nodes_query(tool, cluster_read(tool).snapshot, &unarmed);
+        worst = unarmed_nodes_list(tool, cluster_read(tool).snapshot, &unarmed);
     }
     if (!can_arm) {
         mu_output_format("Self-fencing is on, but no node is armed until there are three voters: "
@@ -254,16 +254,17 @@ state_print(struct mu_tool *tool)
     }
     reset_risk_print(tool, &cluster, worst);
     if (cluster.policy.witness) {
-        witness_print(&cluster);
+        witness_setup_hint_print(&cluster);
     }
-    rooms_print(tool, &cluster);
+    two_rooms_warning_print(tool, &cluster);
 }
 
 static int
 properties_set(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
 {
     const char *argv[8] = {
-        "muster", mu_setup_message(tool, mu_text_make(&tool->arena, "muster %s", tool->command)),
+        "muster",
+        mu_setup_message_option(tool, mu_text_make(&tool->arena, "muster %s", tool->command)),
         "configure", "property", choice->is_wanted ? "self-fencing=true" : "self-fencing=false"};
     size_t count = 5;
 
@@ -274,7 +275,7 @@ properties_set(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
     if (choice->witness) {
         argv[count++] = mu_text_make(&tool->arena, "self-fencing-witness=%s", choice->witness);
     }
-    if (mu_setup_machine_run(argv, true)) {
+    if (mu_setup_machine_run_program(argv, true)) {
         return mu_tool_fail(tool,
                             "the cluster is running, but did not accept the setting; for "
                             "the cause, run \"muster configure property %s %s %s\"",
@@ -310,12 +311,13 @@ lacks_fencing(struct mu_tool *tool, const struct cluster *cluster)
 }
 
 static void
-offer(struct mu_tool *tool, const struct cluster *cluster, struct mu_setup_self_fencing *choice)
+enable_prompt(struct mu_tool *tool, const struct cluster *cluster,
+              struct mu_setup_self_fencing *choice)
 {
     if (tool->is_yes || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO)) {
         mu_output_line(
             "  Configure a device, or let the nodes fence themselves by watchdog: " TURN_ON);
-    } else if (!mu_setup_guard_probe(tool, &choice->watchdog)) {
+    } else if (!mu_setup_guard_probe_watchdog(tool, &choice->watchdog)) {
         mu_output_format("  Self-fencing is not available: %s\n", choice->watchdog);
     } else {
         mu_output_format("With self-fencing, a node that loses contact is reset by its watchdog, "
@@ -343,12 +345,12 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
 
         mu_output_line("The cluster has no fence device, and starts no resource without fencing.");
         if (is_undecided && !choice.is_declined) {
-            offer(tool, &cluster, &choice);
+            enable_prompt(tool, &cluster, &choice);
         }
         code = is_undecided && choice.is_declined ? properties_set(tool, &choice) : MU_TOOL_OK;
     }
     if (!choice.is_wanted && !cluster.policy.is_on) {
-        rooms_print(tool, &cluster);
+        two_rooms_warning_print(tool, &cluster);
         return code;
     }
     code = mu_setup_guard_start(tool);
@@ -366,7 +368,7 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
 }
 
 int
-mu_setup_self_fencing_refuse(struct mu_tool *tool)
+mu_setup_self_fencing_refuse_args(struct mu_tool *tool)
 {
     static const char *const options[] = {"--self-fencing", "--no-self-fencing", "--outage",
                                           "--witness"};

@@ -30,11 +30,11 @@ struct mu_setup_self_fencing {
 
 /* Reads the options, and refuses those that this machine or the running cluster cannot obey.
  * Changes nothing. Returns an exit code. */
-MU_NODISCARD int mu_setup_self_fencing_read(struct mu_tool *tool,
-                                            struct mu_setup_self_fencing *ret_choice);
+MU_NODISCARD int mu_setup_self_fencing_read_args(struct mu_tool *tool,
+                                                 struct mu_setup_self_fencing *ret_choice);
 
 /* Refuses all these options, for a command about remote nodes. Returns an exit code. */
-MU_NODISCARD int mu_setup_self_fencing_refuse(struct mu_tool *tool);
+MU_NODISCARD int mu_setup_self_fencing_refuse_args(struct mu_tool *tool);
 
 /* Prints what 'choice' would do, as indented lines of a plan. 'conf' is the cluster's
  * corosync.conf, or null if that is not known yet. */

@@ -19,7 +19,7 @@ mu_setup_confirm(const struct mu_tool *tool, const char *question)
 }
 
 const char *
-mu_setup_message(struct mu_tool *tool, const char *fallback)
+mu_setup_message_option(struct mu_tool *tool, const char *fallback)
 {
     return mu_text_make(&tool->arena, "--message=%s", tool->message ? tool->message : fallback);
 }
@@ -30,7 +30,8 @@ runs_on_node(const json_t *resource, const char *node)
     const json_t *nodes = json_object_get(resource, "nodes");
 
     return (node ? mu_field_contains(nodes, node) : json_array_size(nodes) > 0) &&
-           mu_field_is(resource, "kind", "primitive") && !mu_field_text(resource, "remote_node");
+           mu_field_text_equals(resource, "kind", "primitive") &&
+           !mu_field_text(resource, "remote_node");
 }
 
 const char *

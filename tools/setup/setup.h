@@ -30,7 +30,7 @@ MU_NODISCARD int mu_setup_confirm(const struct mu_tool *tool, const char *questi
 
 /* Returns the --message option for a muster command that this command runs: the
  * user's message, else 'fallback'. */
-const char *mu_setup_message(struct mu_tool *tool, const char *fallback);
+const char *mu_setup_message_option(struct mu_tool *tool, const char *fallback);
 
 /* Returns the managed or the unmanaged resources of 'status' that run on 'node'
  * (null: on any), with commas between them; "" for none. Connections
@@ -46,11 +46,11 @@ MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission
 MU_NODISCARD int mu_setup_admit_start(struct mu_tool *tool, int64_t open_ms);
 
 /* Lets no more machines join this member. */
-void mu_setup_admit_end(void);
+void mu_setup_admit_stop(void);
 
 /* Sets the addresses of 'node' to those in 'text', with commas between them.
  * Returns an exit code. */
-MU_NODISCARD int mu_setup_addresses(struct mu_tool *tool, const char *text,
-                                    struct mu_ringconf_node *node);
+MU_NODISCARD int mu_setup_parse_addresses(struct mu_tool *tool, const char *text,
+                                          struct mu_ringconf_node *node);
 
 #endif /* MU_TOOLS_SETUP_SETUP_H */

@@ -69,7 +69,7 @@ lock_take(const char *directory)
 
 /* For a daemon that systemd has not started. */
 static bool
-daemon_signal(void)
+daemon_terminate(void)
 {
     struct ucred peer = {0};
     socklen_t size = sizeof(peer);
@@ -91,7 +91,7 @@ mu_setup_state_stop_daemon(struct mu_tool *tool)
     int fd;
 
     (void)mu_setup_machine_systemctl("stop", "musterd");
-    end_ms = mu_tool_now_ms() + (!daemon_signal() ? ASK_MS : mu_tool_timeout_ms(tool, STOP_MS));
+    end_ms = mu_tool_now_ms() + (!daemon_terminate() ? ASK_MS : mu_tool_timeout_ms(tool, STOP_MS));
     while ((fd = lock_take(directory)) == -EWOULDBLOCK) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return mu_tool_fail(tool, "musterd has not stopped; run \"muster "
@@ -125,7 +125,8 @@ entries_move_back(const char *path, int directory)
 }
 
 static int
-exchange(struct mu_tool *tool, const char *directory, const char *back, const char **ret_path)
+state_directory_swap(struct mu_tool *tool, const char *directory, const char *back,
+                     const char **ret_path)
 {
     int fd = lock_take(directory);
     char *path = mu_arena_new(&tool->arena, char, PATH_MAX);
@@ -139,7 +140,7 @@ exchange(struct mu_tool *tool, const char *directory, const char *back, const ch
                    : mu_tool_fail(tool, "cannot lock \"%s\": %s", directory,
                                   fd == -EWOULDBLOCK ? "musterd is running" : strerror(-fd));
     }
-    if (mu_retire_state(directory, path, &err)) {
+    if (mu_retire_archive_state_dir(directory, path, &err)) {
         code = mu_tool_fail(tool, "%s", err.text);
     } else if (back && entries_move_back(back, fd)) {
         code = mu_tool_fail(tool,
@@ -159,13 +160,13 @@ mu_setup_state_retire(struct mu_tool *tool, const char **ret_path)
     int code = mu_setup_guard_stop(tool);
 
     *ret_path = NULL;
-    return code ? code : exchange(tool, mu_setup_state_directory(tool), NULL, ret_path);
+    return code ? code : state_directory_swap(tool, mu_setup_state_directory(tool), NULL, ret_path);
 }
 
 int
 mu_setup_state_retire_in(struct mu_tool *tool, const char *directory, const char **ret_path)
 {
-    return exchange(tool, directory, NULL, ret_path);
+    return state_directory_swap(tool, directory, NULL, ret_path);
 }
 
 void
@@ -181,5 +182,5 @@ mu_setup_state_reinstate_in(struct mu_tool *tool, const char *directory, const c
 {
     const char *ignored;
 
-    (void)exchange(tool, directory, path, &ignored);
+    (void)state_directory_swap(tool, directory, path, &ignored);
 }

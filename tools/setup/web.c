@@ -100,7 +100,7 @@ host_name(struct web *web)
 
 /* Returns the names and addresses of this machine, null-terminated. */
 static const char *const *
-names_list(struct web *web)
+host_names_list(struct web *web)
 {
     const char *name = host_name(web);
     MU_VEC(const char *) names = {0};
@@ -145,7 +145,7 @@ urls_json(struct web *web)
 {
     const char *page = web->options.page;
     const char *scheme = web->options.certificate ? "https" : "http";
-    const char *host = page ? mu_setup_web_tls_host(web->arena, page) : NULL;
+    const char *host = page ? mu_setup_web_tls_parse_host(web->arena, page) : NULL;
     const char *address = mu_setup_machine_address(web->tool);
     json_t *urls = json_array();
 
@@ -163,7 +163,7 @@ urls_json(struct web *web)
 }
 
 static json_t *
-members_json(struct web *web, const char *group)
+group_members_json(struct web *web, const char *group)
 {
     json_t *names = json_array();
 
@@ -176,7 +176,7 @@ members_json(struct web *web, const char *group)
 }
 
 static const char *
-join(struct web *web, const json_t *strings)
+strings_join(struct web *web, const json_t *strings)
 {
     const char *text = NULL;
 
@@ -189,17 +189,17 @@ join(struct web *web, const json_t *strings)
 }
 
 static void
-console_print(struct web *web, const json_t *report)
+console_details_print(struct web *web, const json_t *report)
 {
-    mu_output_format("Address:      %s\n", join(web, json_object_get(report, "urls")));
+    mu_output_format("Address:      %s\n", strings_join(web, json_object_get(report, "urls")));
     if (web->certificate.fingerprint) {
         mu_output_format("Certificate:  %s, valid until %.10s\nSHA-256:      %s\n",
                          web->options.certificate, mu_field_text(report, "expires"),
                          web->certificate.fingerprint);
     }
     mu_output_format("Operators:    %s (group muster)\nViewers:      %s (group muster-view)\n",
-                     join(web, json_object_get(report, "operators")),
-                     join(web, json_object_get(report, "viewers")));
+                     strings_join(web, json_object_get(report, "operators")),
+                     strings_join(web, json_object_get(report, "viewers")));
     if (!web->tool->is_quiet) {
         mu_output_print(
             "\nUsers log in with their password on this node; root cannot. To add an operator:\n"
@@ -221,8 +221,8 @@ report_print(struct web *web, const char *problem)
         web->is_enabled, "active", web->is_active, "responds", !problem && !is_dry_run, "problem",
         problem, "urls", urls_json(web), "certificate", options->certificate, "fingerprint",
         web->certificate.fingerprint, "expires", mu_show_time(web->certificate.expires_ms),
-        "metrics", options->metrics, "operators", members_json(web, "muster"), "viewers",
-        members_json(web, "muster-view"), "steps", web->steps);
+        "metrics", options->metrics, "operators", group_members_json(web, "muster"), "viewers",
+        group_members_json(web, "muster-view"), "steps", web->steps);
 
     if (mu_tool_answer(web->tool, json_incref(report))) {
         return;
@@ -240,13 +240,13 @@ report_print(struct web *web, const char *problem)
         mu_output_format("Metrics:      %s\n", options->metrics);
     }
     if (!problem && !is_dry_run) {
-        console_print(web, report);
+        console_details_print(web, report);
     }
 }
 
 /* Returns why the console is not available, or null. */
 static const char *
-probe(struct web *web)
+console_probe(struct web *web)
 {
     if (!web->options.page) {
         return "it is disabled";
@@ -269,8 +269,8 @@ status(struct web *web)
     const char *problem =
         path ? mu_setup_web_tls_check(web->arena, path, NULL, &web->certificate) : NULL;
 
-    problem =
-        problem ? mu_text_make(web->arena, "certificate \"%s\": %s", path, problem) : probe(web);
+    problem = problem ? mu_text_make(web->arena, "certificate \"%s\": %s", path, problem)
+                      : console_probe(web);
     report_print(web, problem);
     if (problem) {
         mu_tool_say(web->tool, "to set it up, run \"muster cluster web enable\"");
@@ -282,7 +282,7 @@ status(struct web *web)
 
 /* Fails unless the unit, with its user and its sandbox, can read 'path'. */
 static int
-path_check(struct web *web, const char *path)
+path_readable_check(struct web *web, const char *path)
 {
     static const char *const hidden[] = {"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"};
     /* systemd also gives the user its supplementary groups, such as ssl-cert. */
@@ -294,7 +294,7 @@ path_check(struct web *web, const char *path)
     for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++) {
         is_hidden = is_hidden || strncmp(path, hidden[i], strlen(hidden[i])) == 0;
     }
-    if (path[0] != '/' || is_hidden || !mu_setup_web_options_is_plain(path)) {
+    if (path[0] != '/' || is_hidden || !mu_setup_web_options_is_safe_arg(path)) {
         return mu_tool_fail(web->tool,
                             "muster-web cannot use \"%s\": expected an absolute path without "
                             "spaces or quotes, outside home and temporary directories; copy the "
@@ -317,10 +317,10 @@ static int
 given_certificate_check(struct web *web)
 {
     const struct mu_setup_web_options *options = &web->options;
-    int code = path_check(web, options->certificate);
+    int code = path_readable_check(web, options->certificate);
     const char *problem;
 
-    code = code ? code : path_check(web, options->key);
+    code = code ? code : path_readable_check(web, options->key);
     if (code) {
         return code;
     }
@@ -335,7 +335,7 @@ given_certificate_check(struct web *web)
 
 /* An existing certificate is kept, because browsers remember it. */
 static int
-own_certificate_ensure(struct web *web)
+self_signed_cert_ensure(struct web *web)
 {
     const char *problem =
         mu_setup_web_tls_check(web->arena, OWN_CERTIFICATE, OWN_KEY, &web->certificate);
@@ -346,13 +346,13 @@ own_certificate_ensure(struct web *web)
     web->options.key = OWN_KEY;
     if (!problem && web->certificate.expires_ms > mu_tool_now_ms() + RENEW_MS &&
         !mu_arguments_has(web->tool, "--self-signed")) {
-        return path_check(web, OWN_KEY);
+        return path_readable_check(web, OWN_KEY);
     }
     web->certificate = (struct mu_setup_web_certificate){0};
     if (!step_record(web, "create the self-signed certificate " OWN_CERTIFICATE)) {
         return MU_TOOL_OK;
     }
-    problem = mu_setup_web_tls_create(web->arena, names_list(web), &pem);
+    problem = mu_setup_web_tls_create(web->arena, host_names_list(web), &pem);
     if (problem) {
         return mu_tool_fail(web->tool,
                             "cannot create a certificate (%s); specify one with "
@@ -381,9 +381,9 @@ options_choose(struct web *web)
     }
     /* Without a certificate, the configured address is a loopback address. */
     page = page ? page : options->page && options->certificate ? options->page : DEFAULT_PAGE;
-    if (!mu_setup_web_tls_host(web->arena, page)) {
-        return mu_error_invalid(tool, page, "--page",
-                                "a numeric ADDRESS:PORT, such as 0.0.0.0:7630 or [::]:7630");
+    if (!mu_setup_web_tls_parse_host(web->arena, page)) {
+        return mu_error_invalid_value(tool, page, "--page",
+                                      "a numeric ADDRESS:PORT, such as 0.0.0.0:7630 or [::]:7630");
     }
     options->page = page;
     if (certificate) {
@@ -391,7 +391,7 @@ options_choose(struct web *web)
         options->key = key;
     } else if (is_self_signed || !options->certificate || !options->key ||
                strcmp(options->certificate, OWN_CERTIFICATE) == 0) {
-        return own_certificate_ensure(web);
+        return self_signed_cert_ensure(web);
     }
     return given_certificate_check(web);
 }
@@ -405,7 +405,7 @@ unit_restart(void)
 
 /* Returns what muster-web has logged since 'since_ms' about its failure. */
 static const char *
-cause_find(struct web *web, int64_t since_ms)
+journal_error_find(struct web *web, int64_t since_ms)
 {
     const char *since = mu_text_make(web->arena, "--since=@%lld.%03lld", (long long)since_ms / 1000,
                                      (long long)since_ms % 1000);
@@ -415,7 +415,7 @@ cause_find(struct web *web, int64_t since_ms)
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, web->arena);
-    (void)mu_setup_machine_run((const char *[]){"journalctl", "--sync", NULL}, true);
+    (void)mu_setup_machine_run_program((const char *[]){"journalctl", "--sync", NULL}, true);
     if (mu_spawn_capture(&journal, &limits, &text) != 0 || text.length == 0) {
         return UNIT " did not start";
     }
@@ -424,7 +424,7 @@ cause_find(struct web *web, int64_t since_ms)
 
 /* Restarts the unit with the options that are stored. On failure, restores the previous ones. */
 static int
-start(struct web *web)
+restart_or_roll_back(struct web *web)
 {
     int64_t since_ms = mu_tool_now_ms();
     bool was_active = web->is_active;
@@ -432,7 +432,7 @@ start(struct web *web)
     bool is_restored;
 
     web->is_active = unit_restart();
-    problem = web->is_active ? probe(web) : cause_find(web, since_ms);
+    problem = web->is_active ? console_probe(web) : journal_error_find(web, since_ms);
     if (!problem) {
         return MU_TOOL_OK;
     }
@@ -459,9 +459,9 @@ enable(struct web *web)
         code = options_store(web, text);
     }
     /* A restart logs all users out and interrupts health checks. */
-    if (!code && (json_array_size(web->steps) > 0 || probe(web)) &&
+    if (!code && (json_array_size(web->steps) > 0 || console_probe(web)) &&
         step_record(web, web->is_active ? "restart " UNIT : "start " UNIT)) {
-        code = start(web);
+        code = restart_or_roll_back(web);
     }
     if (!code && !web->is_enabled && step_record(web, "enable " UNIT)) {
         web->is_enabled = mu_setup_machine_systemctl("enable", UNIT);
@@ -534,7 +534,7 @@ environment_query(struct web *web)
 }
 
 static int
-web_read(struct web *web)
+current_setup_read(struct web *web)
 {
     struct mu_tool *tool = web->tool;
     struct mu_nss_user user;
@@ -586,7 +586,7 @@ mu_setup_web_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (!run) {
-        return mu_error_invalid(tool, verb, "the subcommand", "enable, disable or status");
+        return mu_error_invalid_value(tool, verb, "the subcommand", "enable, disable or status");
     }
     for (size_t i = 0; i < sizeof(enable_options) / sizeof(enable_options[0]); i++) {
         if (run != enable && mu_arguments_has(tool, enable_options[i])) {
@@ -598,7 +598,7 @@ mu_setup_web_run(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_fail(tool, "permission denied: \"%s\" requires root", verb);
     }
     web.steps = json_array();
-    code = web_read(&web);
+    code = current_setup_read(&web);
     code = code ? code : run(&web);
     json_decref(web.steps);
     return code;

@@ -9,7 +9,7 @@
 #define NAME "OPTIONS"
 
 bool
-mu_setup_web_options_is_plain(const char *text)
+mu_setup_web_options_is_safe_arg(const char *text)
 {
     return text[0] && !strpbrk(text, SPACES "\"'\\$`");
 }
@@ -40,7 +40,7 @@ value_read(const char *at, struct mu_text_buffer *value)
 /* Returns the member for an argument "--name" or "--name=value", or null. As in getopt_long(3),
  * a name can be abbreviated. */
 static const char **
-member_find(struct mu_setup_web_options *options, const char *argument)
+option_field_find(struct mu_setup_web_options *options, const char *argument)
 {
     const struct {
         const char *name;
@@ -67,10 +67,10 @@ arguments_read(struct mu_arena *arena, const char *value, struct mu_setup_web_op
 
     for (const char *argument = strtok_r(mu_arena_strdup(arena, value), SPACES, &rest); argument;
          argument = strtok_r(NULL, SPACES, &rest)) {
-        const char **member = member_find(options, argument);
+        const char **member = option_field_find(options, argument);
         const char *equals = strchr(argument, '=');
 
-        if (!mu_setup_web_options_is_plain(argument)) {
+        if (!mu_setup_web_options_is_safe_arg(argument)) {
             return false;
         }
         if (awaited) {

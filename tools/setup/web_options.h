@@ -36,6 +36,6 @@ const char *mu_setup_web_options_write(struct mu_arena *arena,
                                        const struct mu_setup_web_options *options);
 
 /* Whether 'text' reaches muster-web unchanged as one argument. */
-bool mu_setup_web_options_is_plain(const char *text);
+bool mu_setup_web_options_is_safe_arg(const char *text);
 
 #endif /* MU_TOOLS_SETUP_WEB_OPTIONS_H */

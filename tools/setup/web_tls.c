@@ -34,7 +34,7 @@ now_s(void)
 }
 
 static int
-name_add(gnutls_x509_crt_t certificate, const char *name)
+subject_alt_name_add(gnutls_x509_crt_t certificate, const char *name)
 {
     struct in6_addr address;
     unsigned size = inet_pton(AF_INET, name, &address) == 1    ? sizeof(struct in_addr)
@@ -71,7 +71,7 @@ certificate_fill(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t key, const
     rc =
         rc < 0 ? rc : gnutls_x509_crt_set_key_purpose_oid(certificate, GNUTLS_KP_TLS_WWW_SERVER, 0);
     for (size_t i = 0; rc >= 0 && names[i]; i++) {
-        rc = name_add(certificate, names[i]);
+        rc = subject_alt_name_add(certificate, names[i]);
     }
     return rc < 0 ? rc : gnutls_x509_crt_sign2(certificate, certificate, key, GNUTLS_DIG_SHA256, 0);
 }
@@ -172,7 +172,7 @@ mu_setup_web_tls_check(struct mu_arena *arena, const char *path, const char *key
 /* ---- The server ----------------------------------------------------------------------- */
 
 const char *
-mu_setup_web_tls_host(struct mu_arena *arena, const char *address)
+mu_setup_web_tls_parse_host(struct mu_arena *arena, const char *address)
 {
     const char *colon = strrchr(address, ':');
     size_t brackets = colon && address[0] == '[' && colon[-1] == ']' ? 1 : 0;
@@ -199,7 +199,7 @@ static int
 connect_to(struct mu_arena *arena, const char *address)
 {
     const struct timeval timeout = {.tv_sec = PROBE_MS / 1000};
-    const char *host = mu_setup_web_tls_host(arena, address);
+    const char *host = mu_setup_web_tls_parse_host(arena, address);
     int64_t port;
     int fd = host && mu_text_parse_int64(strrchr(address, ':') + 1, &port) == 0
                  ? mu_tls_connect(host, (uint16_t)port, PROBE_MS)
@@ -213,7 +213,7 @@ connect_to(struct mu_arena *arena, const char *address)
 
 /* Reads the start of the response into 'response', which has the size of 'expected'. */
 static const char *
-exchange_encrypted(struct mu_arena *arena, int fd, const char *fingerprint, char *response)
+https_request(struct mu_arena *arena, int fd, const char *fingerprint, char *response)
 {
     struct mu_span certificate;
     struct mu_tls *tls;
@@ -243,7 +243,7 @@ mu_setup_web_tls_probe(struct mu_arena *arena, const char *address, const char *
         return mu_text_make(arena, "cannot connect to %s: %s", address, strerror(-fd));
     }
     if (fingerprint) {
-        problem = exchange_encrypted(arena, fd, fingerprint, response);
+        problem = https_request(arena, fd, fingerprint, response);
     } else if (send(fd, request, strlen(request), MSG_NOSIGNAL) < 0 ||
                recv(fd, response, strlen(expected), MSG_WAITALL) < 0) {
         problem = "the server does not respond";

@@ -34,7 +34,7 @@ MU_NODISCARD const char *mu_setup_web_tls_check(struct mu_arena *arena, const ch
 
 /* Returns the host of 'address', which is "HOST:PORT" with a numeric host and IPv6 in brackets;
  * null if it is invalid. */
-const char *mu_setup_web_tls_host(struct mu_arena *arena, const char *address);
+const char *mu_setup_web_tls_parse_host(struct mu_arena *arena, const char *address);
 
 /* Whether the host of an address stands for all addresses of this machine. */
 bool mu_setup_web_tls_is_wildcard(const char *host);

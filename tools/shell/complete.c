@@ -100,7 +100,7 @@ offer_options(const struct mu_complete *complete, const struct mu_tool_option *o
             options != mu_arguments_common &&
             (one->kind == MU_ARGUMENT_FORMAT ||
              (one->kind == MU_ARGUMENT_COMMON &&
-              mu_arguments_find(mu_arguments_common, one->name)->help));
+              mu_arguments_find_declaration(mu_arguments_common, one->name)->help));
 
         if (one->help && !is_offered_as_common) {
             mu_complete_offer(complete, one->name, note);
@@ -141,7 +141,7 @@ skip_options(struct mu_complete *complete, const struct mu_tool_option *options)
 
     for (int i = 0; i < complete->count; i++) {
         char *word = complete->words[i];
-        const struct mu_tool_option *option = mu_arguments_find(options, word);
+        const struct mu_tool_option *option = mu_arguments_find_declaration(options, word);
 
         if (pending) {
             pending = NULL;

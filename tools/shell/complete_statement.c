@@ -85,7 +85,7 @@ offer_parameter_values(const struct mu_complete *complete,
             complete, mu_text_make(arena, "%s=%s", name, value ? value : ""),
             NULL);
     }
-    if (mu_doc_has(content, "type", "boolean")) {
+    if (mu_doc_attribute_equals(content, "type", "boolean")) {
         mu_complete_offer(complete, mu_text_make(arena, "%s=true", name), NULL);
         mu_complete_offer(complete, mu_text_make(arena, "%s=false", name),
                           NULL);
@@ -162,7 +162,7 @@ offer_parameters(const struct mu_complete *complete, const struct mu_doc *agent)
             mu_complete_offer(
                 complete, with_equals(complete, name),
                 mu_text_make(&complete->tool->arena, "%s%s",
-                             mu_doc_has(one, "required", "1") ? "(required) "
+                             mu_doc_attribute_equals(one, "required", "1") ? "(required) "
                                                               : "",
                              one_line(complete, one, "shortdesc")));
         }
@@ -264,7 +264,7 @@ offer_advice(const struct mu_complete *complete, const struct mu_doc *agent)
     for (; one && operation; one = mu_doc_next_named(one, "action")) {
         static const char *const names[] = {"interval", "timeout"};
 
-        if (!mu_doc_has(one, "name", operation)) {
+        if (!mu_doc_attribute_equals(one, "name", operation)) {
             continue;
         }
         for (size_t i = 0; i < 2; i++) {

@@ -49,7 +49,7 @@ struct mu_agent_cache_entry
 mu_agent_cache_locate(struct mu_arena *arena, const char *path)
 {
     struct mu_agent_cache_entry entry = {0};
-    struct mu_digest key = mu_agent_read_stamp(path);
+    struct mu_digest key = mu_agent_file_fingerprint(path);
     char boot_id[MU_MACHINE_BOOT_ID_SIZE];
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char *block = mu_arena_new(arena, char, READ_SIZE);

@@ -137,7 +137,7 @@ mu_agent_rules_find_lack(const struct mu_agent_rules *rules, const char *provide
         hook.command = mu_pcmk_command_find_foreign(
             arena, mu_text_make(arena, "%s/resource.d/%s/%s", mu_agents_ocf_root(), provider, type));
     }
-    return hook.command ? mu_text_make(arena, "%s; " MU_HOOK_REMEDY, mu_hook_describe(arena, &hook))
+    return hook.command ? mu_text_make(arena, "%s; " MU_HOOK_REMEDY, mu_hook_describe_problem(arena, &hook))
                         : lack_find(type);
 }
 

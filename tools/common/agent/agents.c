@@ -348,7 +348,7 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
     int error;
 
     *ret_xml = strcmp(name->class_name, "stonith") == 0
-                   ? mu_lease_agent_describe(arena, name->type)
+                   ? mu_lease_agent_metadata(arena, name->type)
                : mu_config_is_connection(name->provider, name->type)
                    ? mu_arena_strdup(arena, mu_remote_agent_metadata)
                    : NULL;

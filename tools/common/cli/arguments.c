@@ -46,7 +46,7 @@ const struct mu_tool_option mu_arguments_common[] = {
 };
 
 static bool
-is_named(const char *word, const char *name)
+matches_option_name(const char *word, const char *name)
 {
     size_t length = strcspn(word, "=");
 
@@ -54,14 +54,14 @@ is_named(const char *word, const char *name)
 }
 
 const struct mu_tool_option *
-mu_arguments_find(const struct mu_tool_option *options, const char *word)
+mu_arguments_find_declaration(const struct mu_tool_option *options, const char *word)
 {
     for (const struct mu_tool_option *one = options; one && one->name; one++) {
         /* "-c=5" can be a value of any command, so it is not a common option. */
-        bool is_letter =
-            is_named(word, one->letter) && (options != mu_arguments_common || !strchr(word, '='));
+        bool is_letter = matches_option_name(word, one->letter) &&
+                         (options != mu_arguments_common || !strchr(word, '='));
 
-        if (is_letter || is_named(word, one->name)) {
+        if (is_letter || matches_option_name(word, one->name)) {
             return one;
         }
     }
@@ -84,7 +84,7 @@ mu_arguments_is_option(const char *word)
 }
 
 bool
-mu_arguments_has_format(const struct mu_tool_command *command, const char *format)
+mu_arguments_supports_format(const struct mu_tool_command *command, const char *format)
 {
     for (const struct mu_tool_option *one = command->options; one && one->name; one++) {
         if (one->kind == MU_ARGUMENT_FORMAT && strcmp(one->value, format) == 0) {
@@ -95,13 +95,13 @@ mu_arguments_has_format(const struct mu_tool_command *command, const char *forma
 }
 
 int
-mu_arguments_refuse(const struct mu_tool *tool, const struct mu_tool_command *command,
-                    const char *word)
+mu_arguments_refuse_unknown(const struct mu_tool *tool, const struct mu_tool_command *command,
+                            const char *word)
 {
     int length = (int)strcspn(word, "=");
 
     for (const char *const *pair = command ? command->hints : NULL; pair && *pair; pair += 2) {
-        if (is_named(word, pair[0])) {
+        if (matches_option_name(word, pair[0])) {
             return mu_tool_usage(tool, "unknown option \"%.*s\"; use %s", length, word, pair[1]);
         }
     }
@@ -182,7 +182,7 @@ mu_arguments_parse_common(struct mu_tool *tool, int *argc, char **argv)
     tool->rest_count = 0;
     for (int i = 0; i < *argc; i++) {
         const struct mu_tool_option *option =
-            is_over ? NULL : mu_arguments_find(mu_arguments_common, argv[i]);
+            is_over ? NULL : mu_arguments_find_declaration(mu_arguments_common, argv[i]);
 
         if (option) {
             option_record(tool, option, argv, &i, *argc);
@@ -205,7 +205,7 @@ mu_arguments_parse_common(struct mu_tool *tool, int *argc, char **argv)
 
 /* Returns whether a free value follows 'keyword' in the crm language. */
 static bool
-precedes_value(const char *keyword)
+keyword_takes_value(const char *keyword)
 {
     static const char *const keywords[] = {"lt", "gt", "lte", "gte", "eq", "ne", "to"};
     const char *colon = strchr(keyword, ':'); /* "string:eq" */
@@ -227,7 +227,7 @@ is_value(const struct mu_tool_command *command, char **argv, int count, bool is_
     bool is_short = argv[count][1] != '-';
 
     if (command->is_statement && count > 0) {
-        return is_rest || is_free || precedes_value(argv[count - 1]);
+        return is_rest || is_free || keyword_takes_value(argv[count - 1]);
     }
     return is_rest ? is_short || is_free || command->takes_command_line : is_short && is_free;
 }
@@ -245,7 +245,7 @@ mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_command *command, 
     tool->rest_count = 0;
     for (int i = 0; i < *argc; i++) {
         const struct mu_tool_option *option =
-            i < end ? mu_arguments_find(command->options, argv[i]) : NULL;
+            i < end ? mu_arguments_find_declaration(command->options, argv[i]) : NULL;
 
         if (option && option->kind != MU_ARGUMENT_COMMON && option->kind != MU_ARGUMENT_FORMAT) {
             if (option->kind == MU_ARGUMENT_FLAG && strchr(argv[i], '=')) {
@@ -256,7 +256,7 @@ mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_command *command, 
         }
         argv[count] = argv[i];
         if (mu_arguments_is_option(argv[i]) && !is_value(command, argv, count, i >= rest)) {
-            return mu_arguments_refuse(tool, command, argv[i]);
+            return mu_arguments_refuse_unknown(tool, command, argv[i]);
         }
         tool->rest_count += i >= rest ? 1 : 0;
         count++;
@@ -267,7 +267,7 @@ mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_command *command, 
 }
 
 static const struct mu_tool_given *
-last_given(const struct mu_tool *tool, const char *name)
+last_occurrence_find(const struct mu_tool *tool, const char *name)
 {
     for (size_t i = tool->given.count; i > 0; i--) {
         if (strcmp(tool->given.items[i - 1].option->name, name) == 0) {
@@ -280,13 +280,13 @@ last_given(const struct mu_tool *tool, const char *name)
 bool
 mu_arguments_has(const struct mu_tool *tool, const char *name)
 {
-    return last_given(tool, name) != NULL;
+    return last_occurrence_find(tool, name) != NULL;
 }
 
 const char *
 mu_arguments_text(const struct mu_tool *tool, const char *name)
 {
-    const struct mu_tool_given *given = last_given(tool, name);
+    const struct mu_tool_given *given = last_occurrence_find(tool, name);
 
     return given ? given->text : NULL;
 }
@@ -294,13 +294,13 @@ mu_arguments_text(const struct mu_tool *tool, const char *name)
 int64_t
 mu_arguments_number(const struct mu_tool *tool, const char *name, int64_t absent)
 {
-    const struct mu_tool_given *given = last_given(tool, name);
+    const struct mu_tool_given *given = last_occurrence_find(tool, name);
 
     return given ? given->number : absent;
 }
 
 const char *
-mu_arguments_next(const struct mu_tool *tool, const char *name, size_t *cursor)
+mu_arguments_next_value(const struct mu_tool *tool, const char *name, size_t *cursor)
 {
     while (*cursor < tool->given.count) {
         const struct mu_tool_given *given = &tool->given.items[(*cursor)++];

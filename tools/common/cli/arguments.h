@@ -63,18 +63,18 @@ MU_NODISCARD int mu_arguments_parse(struct mu_tool *tool, const struct mu_tool_c
                                     int *argc, char **argv);
 
 /* Reports 'word' as an unknown option; 'command' may be null. Returns MU_TOOL_USAGE. */
-int mu_arguments_refuse(const struct mu_tool *tool, const struct mu_tool_command *command,
-                        const char *word);
+int mu_arguments_refuse_unknown(const struct mu_tool *tool, const struct mu_tool_command *command,
+                                const char *word);
 
 /* Returns whether 'word' has the form of an option; "-", "-2" and "-inf:" do not. */
 bool mu_arguments_is_option(const char *word);
 
 /* Returns the declaration in 'options' (may be null) that 'word' names, or null. */
-const struct mu_tool_option *mu_arguments_find(const struct mu_tool_option *options,
-                                               const char *word);
+const struct mu_tool_option *mu_arguments_find_declaration(const struct mu_tool_option *options,
+                                                           const char *word);
 
 /* Returns whether 'command' supports --format 'format'. All support text and json. */
-bool mu_arguments_has_format(const struct mu_tool_command *command, const char *format);
+bool mu_arguments_supports_format(const struct mu_tool_command *command, const char *format);
 
 /* For commands, by the declared name of an option: */
 
@@ -88,6 +88,6 @@ const char *mu_arguments_text(const struct mu_tool *tool, const char *name);
 int64_t mu_arguments_number(const struct mu_tool *tool, const char *name, int64_t absent);
 
 /* Each of its values in turn, then null. '*cursor' starts at 0. */
-const char *mu_arguments_next(const struct mu_tool *tool, const char *name, size_t *cursor);
+const char *mu_arguments_next_value(const struct mu_tool *tool, const char *name, size_t *cursor);
 
 #endif /* MU_TOOLS_COMMON_ARGUMENTS_H */

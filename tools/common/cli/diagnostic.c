@@ -58,7 +58,7 @@ void
 mu_diagnostic_add(const struct mu_tool *tool, const struct mu_diagnostic *message)
 {
     mu_diagnostic_annotate(tool, json_pack("{s:[o]}", "diagnostics",
-                                           mu_diagnostic_build(message, MU_DIAGNOSTIC_INPUT)));
+                                           mu_diagnostic_to_json(message, MU_DIAGNOSTIC_INPUT)));
 }
 
 void

@@ -26,20 +26,20 @@ mu_error_no_resource(const struct mu_tool *tool, const char *name)
 }
 
 int
-mu_error_missing(const struct mu_tool *tool, const char *name)
+mu_error_missing_argument(const struct mu_tool *tool, const char *name)
 {
     return mu_tool_usage(tool, "missing argument: %s", name);
 }
 
 int
-mu_error_unexpected(const struct mu_tool *tool, const char *argument)
+mu_error_unexpected_argument(const struct mu_tool *tool, const char *argument)
 {
     return mu_tool_usage(tool, "unexpected argument \"%s\"", argument);
 }
 
 int
-mu_error_invalid(const struct mu_tool *tool, const char *value, const char *name,
-                 const char *expected)
+mu_error_invalid_value(const struct mu_tool *tool, const char *value, const char *name,
+                       const char *expected)
 {
     return mu_tool_reject(tool, MU_TOOL_USAGE, name, "invalid value \"%s\" for %s: expected %s",
                           value, name, expected);

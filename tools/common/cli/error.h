@@ -18,14 +18,14 @@ int mu_error_no_node(const struct mu_tool *tool, const char *name);
 int mu_error_no_resource(const struct mu_tool *tool, const char *name);
 
 /* 'name' is the argument as the synopsis shows it. Returns USAGE. */
-int mu_error_missing(const struct mu_tool *tool, const char *name);
+int mu_error_missing_argument(const struct mu_tool *tool, const char *name);
 
 /* Returns USAGE. */
-int mu_error_unexpected(const struct mu_tool *tool, const char *argument);
+int mu_error_unexpected_argument(const struct mu_tool *tool, const char *argument);
 
 /* 'name' is an option or an argument of the synopsis. Returns USAGE. */
-int mu_error_invalid(const struct mu_tool *tool, const char *value, const char *name,
-                     const char *expected);
+int mu_error_invalid_value(const struct mu_tool *tool, const char *value, const char *name,
+                           const char *expected);
 
 /* cannot VERB "PATH": REASON. 'error' is a negative errno. Returns FAILED. */
 int mu_error_file(const struct mu_tool *tool, const char *verb, const char *path, int error);

@@ -9,7 +9,7 @@ const json_t *
 mu_field_find(const json_t *array, const char *name, const char *text)
 {
     mu_field_foreach_in(one, array) {
-        if (text && mu_field_is(one, name, text)) {
+        if (text && mu_field_text_equals(one, name, text)) {
             return one;
         }
     }

@@ -84,7 +84,7 @@ is_ignored_number(const char *rest)
 
 /* Returns a string that similar entries have in common. */
 static const char *
-key_make(struct mu_arena *arena, const char *entry)
+similarity_key_make(struct mu_arena *arena, const char *entry)
 {
     struct mu_text_buffer key;
     const char *word;
@@ -175,7 +175,7 @@ block_fold(const char *block, unsigned depth, struct mu_text_buffer *text)
             is_folded |=
                 block_fold(mu_arena_strndup(arena, body, (size_t)(end - body)), depth + 1, &one);
         }
-        key = key_make(arena, one.data);
+        key = similarity_key_make(arena, one.data);
         group = *key ? mu_index_find(&keys, key) : MU_INDEX_NONE;
         if (group >= groups.count) {
             group = (uint32_t)groups.count;

@@ -24,7 +24,7 @@ daemon_request(const char *name)
     json_t *result = NULL;
 
     if (!mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err)) {
-        if (!mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err)) {
+        if (!mu_connection_request_json(ipc, request, TIMEOUT_MS, &answer, &err)) {
             result = json_incref(json_object_get(answer, "result"));
             json_decref(answer);
         }
@@ -53,7 +53,7 @@ cib_read(struct mu_tool *tool)
 /* Returns the nodes of 'cib' (may be null) as the request "nodes" lists them.
  */
 static json_t *
-nodes_of(const struct mu_doc *cib)
+cib_nodes_list(const struct mu_doc *cib)
 {
     const struct mu_doc_element *top = cib ? mu_doc_root(cib) : NULL;
     json_t *nodes = json_array();
@@ -106,7 +106,7 @@ name_correct(struct mu_tool *tool, struct lookup *lookup, const char *name, bool
     if (!lookup->is_fetched) {
         lookup->is_fetched = true;
         lookup->cib = tool->file ? cib_read(tool) : NULL;
-        lookup->nodes = tool->file ? nodes_of(lookup->cib) : daemon_request("nodes");
+        lookup->nodes = tool->file ? cib_nodes_list(lookup->cib) : daemon_request("nodes");
     }
     spelling = spelling_find(lookup->nodes, name);
     if (spelling && may_be_id && !lookup->cib) {

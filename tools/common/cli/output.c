@@ -36,7 +36,7 @@ write_sanitized(FILE *file, const char *text, enum mu_text_form form)
 }
 
 void
-mu_output_divert(struct mu_text_buffer *text)
+mu_output_divert_to_buffer(struct mu_text_buffer *text)
 {
     diverted = text;
 }

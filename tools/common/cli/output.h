@@ -18,7 +18,7 @@
 struct mu_text_buffer;
 
 /* Collects the text for standard output in 'text' instead, until it is called with null. */
-void mu_output_divert(struct mu_text_buffer *text);
+void mu_output_divert_to_buffer(struct mu_text_buffer *text);
 
 /* Prints 'text', or nothing for null, on standard output. */
 void mu_output_print(const char *text);

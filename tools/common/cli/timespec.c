@@ -83,7 +83,7 @@ mu_timespec_parse(struct mu_tool *tool, struct mu_timespec spec, int64_t *ret_wa
         return mu_tool_usage(tool, "invalid MUSTER_TIMEZONE: %s, or \"local\"", err.text);
     }
     if (mu_user_time_parse(spec.text, &rules, ret_wall_ms) < 0) {
-        return mu_error_invalid(tool, spec.text, spec.name, expected[spec.kind]);
+        return mu_error_invalid_value(tool, spec.text, spec.name, expected[spec.kind]);
     }
     /* Collected standard error becomes the "warnings" of a JSON result. */
     if (!spec.is_quiet && !tool->is_collected && !tool->is_peer) {

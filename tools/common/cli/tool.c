@@ -38,7 +38,7 @@ enum {
 static void
 error_export(const struct mu_tool *tool, const struct mu_diagnostic *error)
 {
-    json_auto_t *record = mu_diagnostic_build(error, MU_DIAGNOSTIC_INPUT);
+    json_auto_t *record = mu_diagnostic_to_json(error, MU_DIAGNOSTIC_INPUT);
 
     if (record && tool->is_collected) {
         (void)fputc(MU_TOOL_RECORD_SEPARATOR, stderr);

@@ -19,7 +19,7 @@ is_refusal(const json_t *answer)
 /* Frees 'answer'. Release 0.3 does not know the request. A client without permission gets a better
  * message from the change itself. */
 static const char *
-refusal_take(struct mu_tool *tool, json_t *answer)
+refusal_message_extract(struct mu_tool *tool, json_t *answer)
 {
     const json_t *error = json_object_get(answer, "error");
     const int64_t code = mu_field_number(error, "code");
@@ -33,7 +33,7 @@ refusal_take(struct mu_tool *tool, json_t *answer)
 }
 
 static json_t *
-action_send(const struct mu_admission *admission, const char *action)
+procedure_control_send(const struct mu_admission *admission, const char *action)
 {
     return mu_client_exchange(json_pack(
         "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*, s:s*}", "request", "procedure-control", "action",
@@ -44,7 +44,7 @@ action_send(const struct mu_admission *admission, const char *action)
 }
 
 const char *
-mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
+mu_admission_start_procedure(struct mu_tool *tool, struct mu_admission *admission)
 {
     const bool is_check = tool->is_dry_run || !admission->node || admission->duration_ms <= 0;
     const char *refusal;
@@ -57,7 +57,7 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
     if (admission->owner == 0) {
         admission->owner = mu_clock_monotonic_us() ^ ((int64_t)getpid() << 30);
     }
-    answer = action_send(admission, is_check ? "check" : "start");
+    answer = procedure_control_send(admission, is_check ? "check" : "start");
     code = answer ? mu_field_number(json_object_get(answer, "error"), "code") : -ETIMEDOUT;
     /* A check needs no storage. After a failed renewal, the record is still there. */
     if (code != 0 && !is_refusal(answer) &&
@@ -67,10 +67,10 @@ mu_admission_request(struct mu_tool *tool, struct mu_admission *admission)
                          mu_field_text(json_object_get(answer, "error"), "text"));
         }
         json_decref(answer);
-        answer = action_send(admission, "check");
+        answer = procedure_control_send(admission, "check");
     }
     admission->is_refused = is_refusal(answer);
-    refusal = refusal_take(tool, answer);
+    refusal = refusal_message_extract(tool, answer);
     admission->is_started |= !is_check && !refusal;
     return refusal;
 }
@@ -86,7 +86,7 @@ mu_admission_send_check(const struct mu_admission *admission)
 }
 
 const char *
-mu_admission_review(struct mu_tool *tool, struct mu_admission *admission)
+mu_admission_find_new_incident(struct mu_tool *tool, struct mu_admission *admission)
 {
     json_t *answer;
 
@@ -97,16 +97,17 @@ mu_admission_review(struct mu_tool *tool, struct mu_admission *admission)
     if (admission->since_ms == 0) {
         admission->since_ms = mu_field_number(json_object_get(answer, "result"), "now_ms");
     }
-    return refusal_take(tool, answer);
+    return refusal_message_extract(tool, answer);
 }
 
 void
-mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
-                     enum mu_procedure_action action)
+mu_admission_end_procedure(struct mu_tool *tool, struct mu_admission *admission,
+                           enum mu_procedure_action action)
 {
     if (admission->is_started) {
-        (void)refusal_take(
-            tool, action_send(admission, action == MU_PROCEDURE_CANCEL ? "cancel" : "finish"));
+        (void)refusal_message_extract(
+            tool,
+            procedure_control_send(admission, action == MU_PROCEDURE_CANCEL ? "cancel" : "finish"));
         admission->is_started = false;
     }
 }

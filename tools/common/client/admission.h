@@ -22,24 +22,24 @@ struct mu_admission {
     json_t *move;        /* Of MU_PROCEDURE_BALANCE; borrowed. */
     const char *drill;   /* The encoded plan of a live drill that the cluster is to direct. */
     int64_t owner;       /* Set by the first request. */
-    int64_t since_ms;    /* The daemon's wall clock at the first mu_admission_review(). */
+    int64_t since_ms; /* The daemon's wall clock at the first mu_admission_find_new_incident(). */
     bool is_started;
     bool is_refused; /* The last request was refused by the rule, and has not merely failed. */
 };
 
 /* Starts or renews the procedure. Returns why it must not go on, or null. */
-const char *mu_admission_request(struct mu_tool *tool, struct mu_admission *admission);
+const char *mu_admission_start_procedure(struct mu_tool *tool, struct mu_admission *admission);
 
 /* Returns the response to a check for incidents, a new reference; or null. */
 json_t *mu_admission_send_check(const struct mu_admission *admission);
 
 /* Returns what has happened since the first call that must stop the procedure, or null. Make that
  * call after the admission. */
-const char *mu_admission_review(struct mu_tool *tool, struct mu_admission *admission);
+const char *mu_admission_find_new_incident(struct mu_tool *tool, struct mu_admission *admission);
 
 /* Finishes or cancels the procedure, if it was started. */
-void mu_admission_release(struct mu_tool *tool, struct mu_admission *admission,
-                          enum mu_procedure_action action);
+void mu_admission_end_procedure(struct mu_tool *tool, struct mu_admission *admission,
+                                enum mu_procedure_action action);
 
 /* Ends the procedure of any owner that the field "procedure" of 'status' shows. Returns why that
  * has failed, or null. */

@@ -172,7 +172,7 @@ mu_client_ask_on(struct mu_tool *tool, struct mu_connection *ipc,
 {
     struct mu_errbuf err = {0};
     json_t *received = NULL;
-    int error = mu_connection_ask(ipc, request, timeout_ms, &received, &err);
+    int error = mu_connection_request_json(ipc, request, timeout_ms, &received, &err);
 
     json_decref(request);
     if (error == -ETIMEDOUT && answer->takes_refusal) {
@@ -214,7 +214,7 @@ mu_client_exchange(json_t *request)
     json_t *answer = NULL;
 
     if (mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err) < 0 ||
-        mu_connection_ask(ipc, request, TIMEOUT_MS, &answer, &err) < 0) {
+        mu_connection_request_json(ipc, request, TIMEOUT_MS, &answer, &err) < 0) {
         answer = NULL;
     }
     mu_connection_close(ipc);

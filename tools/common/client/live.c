@@ -70,7 +70,7 @@ mu_live_placed_kind(const json_t *status, const char *id)
 {
     const json_t *entry = mu_live_resource(status, id);
 
-    return mu_field_is(entry, "kind", "bundle") || mu_field_is(entry, "kind", "replica")
+    return mu_field_text_equals(entry, "kind", "bundle") || mu_field_text_equals(entry, "kind", "replica")
                ? "replica"
                : "primitive";
 }
@@ -84,7 +84,7 @@ mu_live_places(struct mu_tool *tool, const json_t *status, const char *id)
     mu_text_buffer_init(&text, &tool->arena);
     mu_text_buffer_add(&text, "%s", "");
     mu_field_foreach(one, status, "resources") {
-        if (!mu_field_is(one, "kind", kind) || !mu_live_is_below(status, one, id)) {
+        if (!mu_field_text_equals(one, "kind", kind) || !mu_live_is_below(status, one, id)) {
             continue;
         }
         mu_field_foreach(node, one, "nodes") {
@@ -125,7 +125,7 @@ static bool
 is_in_bundle(const json_t *status, const char *id, const json_t *bundle)
 {
     mu_field_foreach(one, status, "resources") {
-        if (mu_field_is(bundle, "kind", "bundle") && mu_live_is_below(status, one, id) &&
+        if (mu_field_text_equals(bundle, "kind", "bundle") && mu_live_is_below(status, one, id) &&
             mu_live_is_below(status, one, mu_field_text(bundle, "id"))) {
             return true;
         }
@@ -141,7 +141,7 @@ mu_live_is_intended(const json_t *status, const char *kind, const char *id)
     mu_field_foreach(one, status, "overrides") {
         const char *resource = mu_field_text(one, "resource");
 
-        if (resource && mu_field_is(one, "kind", kind) &&
+        if (resource && mu_field_text_equals(one, "kind", kind) &&
             mu_field_is_true(one, "once") &&
             (strcmp(resource, id) == 0 || mu_live_is_below(status, entry, resource) ||
              is_in_bundle(status, resource, entry))) {

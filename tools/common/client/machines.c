@@ -19,10 +19,10 @@ static bool
 is_concerned(const json_t *node, const struct mu_node_query *query)
 {
     if (!query || query->type == MU_NODE_QUERY_HOST_INFO) {
-        return !mu_field_is(node, "kind", "bundle");
+        return !mu_field_text_equals(node, "kind", "bundle");
     }
-    return query->type == MU_NODE_QUERY_FENCING ? mu_field_is(node, "kind", "remote")
-                                                : mu_field_is(node, "name", query->node);
+    return query->type == MU_NODE_QUERY_FENCING ? mu_field_text_equals(node, "kind", "remote")
+                                                : mu_field_text_equals(node, "name", query->node);
 }
 
 /* One entry for each node, members first; '*ret_members' are to answer. */
@@ -44,7 +44,7 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_
             (void)json_array_append_new(
                 is_remote ? remotes : machines,
                 json_pack("{s:s, s:b, s:b, s:b, s:n}", "node", name, "member", is_member, "remote",
-                          is_remote, "unclean", mu_field_is(node, "state", "unclean"), "facts"));
+                          is_remote, "unclean", mu_field_text_equals(node, "state", "unclean"), "facts"));
             *ret_members +=
                 is_member && !(is_remote && query && query->type == MU_NODE_QUERY_FENCING);
         }
@@ -75,7 +75,7 @@ answer_take(json_t *machines, const json_t *answer, int64_t asked_ms)
 
     json_array_foreach(machines, i, one)
     {
-        if (node && mu_field_is(one, "node", node) && json_is_object(facts) &&
+        if (node && mu_field_text_equals(one, "node", node) && json_is_object(facts) &&
             json_is_null(json_object_get(one, "facts"))) {
             (void)json_object_set(one, "facts", facts);
             (void)json_object_set_new(

@@ -22,7 +22,7 @@ mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs
             (void)json_object_set_new(request, pairs[0], json_string(pairs[1]));
         }
     }
-    code = mu_no_primary_before_request(tool, request);
+    code = mu_no_primary_check_request(tool, request);
     if (code || tool->is_dry_run) {
         return code ? code : mu_request_preview_show(tool, request);
     }

@@ -74,7 +74,7 @@ get_file(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot)
         code = read_cib(tool, tool->file, text, size, ret_snapshot);
     }
     if (!code) {
-        mu_validate_warn_read(tool, tool->file, (*ret_snapshot)->config);
+        mu_validate_print_parse_warnings(tool, tool->file, (*ret_snapshot)->config);
     }
     return code;
 }
@@ -264,7 +264,7 @@ mu_snapshot_find_refusal(struct mu_tool *tool, struct mu_span configuration)
         mu_apply_may_change(state, "the configuration", &err) != -EPROTO) {
         return NULL;
     }
-    /* The daemon can force these changes by itself; see mu_force_prepare(). */
+    /* The daemon can force these changes by itself; see mu_force_request_before_change(). */
     if (state->is_quorate &&
         (mu_apply_are_others_down(state) || mu_apply_is_fencing_change(state, configuration))) {
         return NULL;
@@ -281,7 +281,7 @@ mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
     struct mu_errbuf err = {0};
 
     if (snapshot) {
-        snapshot = mu_load_preview_complete(snapshot, cib, &tool->arena);
+        snapshot = mu_load_preview_add_attributes(snapshot, cib, &tool->arena);
         *ret_snapshot = mu_arena_copy(&tool->arena, snapshot, sizeof(*snapshot));
         return MU_TOOL_OK;
     }
@@ -292,7 +292,7 @@ mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
     if (tool->is_partial) {
         struct mu_doc *pruned = mu_doc_copy(cib);
 
-        mu_acl_partial_prune(&tool->arena, pruned);
+        mu_acl_partial_prune_dangling(&tool->arena, pruned);
         mu_doc_write_line(mu_doc_root(pruned), &text);
         mu_doc_free(pruned);
     } else {

@@ -50,7 +50,7 @@ static bool
 is_listed(const struct mu_doc_element *nodes, const char *name)
 {
     MU_DOC_FOREACH_NAMED(one, nodes, "node") {
-        if (!name || !mu_doc_get(one, "uname") || mu_doc_has(one, "uname", name)) {
+        if (!name || !mu_doc_get(one, "uname") || mu_doc_attribute_equals(one, "uname", name)) {
             return true;
         }
     }
@@ -248,7 +248,7 @@ mu_cib_edit_prune(struct mu_cib_edit *edit)
     struct mu_span after;
 
     if (edit->tool->is_partial) {
-        mu_acl_partial_prune(&edit->tool->arena, edit->doc);
+        mu_acl_partial_prune_dangling(&edit->tool->arena, edit->doc);
         after = mu_cib_edit_after(edit);
         edit->before = (const char *)after.data;
         edit->before_size = after.size;
@@ -327,7 +327,7 @@ validate(struct mu_tool *tool, const char *thing, const struct mu_doc *doc,
     }
     mu_arena_done(&arena);
     if (error && tool->is_json) {
-        mu_validate_diagnose(tool, doc, &err);
+        mu_validate_add_json_errors(tool, doc, &err);
     }
     return error ? mu_tool_fail_errbuf(tool, thing, &err) : MU_TOOL_OK;
 }
@@ -350,7 +350,7 @@ mu_cib_edit_keep_nodes(struct mu_cib_edit *edit)
     if (!to || mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return;
     }
-    MU_DOC_FOREACH_NAMED(from, mu_cib_request_section(before, "nodes"), "node") {
+    MU_DOC_FOREACH_NAMED(from, mu_cib_request_find_section(before, "nodes"), "node") {
         const char *id = mu_doc_get(from, "id");
 
         if (id && !is_listed(to, mu_doc_get(from, "uname")) && !mu_doc_find(to, id)) {
@@ -380,8 +380,8 @@ count_nodes(const struct mu_doc *doc, bool is_members_only)
 {
     unsigned count = 0;
 
-    MU_DOC_FOREACH_NAMED(node, mu_cib_request_section(doc, "nodes"), "node") {
-        count += !is_members_only || !mu_doc_has(node, "type", "remote");
+    MU_DOC_FOREACH_NAMED(node, mu_cib_request_find_section(doc, "nodes"), "node") {
+        count += !is_members_only || !mu_doc_attribute_equals(node, "type", "remote");
     }
     return count;
 }
@@ -492,7 +492,7 @@ request_make(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
 {
     const struct mu_span old = edit->in_force;
     size_t shorter = old.size < text.size ? old.size : text.size;
-    size_t head = mu_overlap_start(old, text);
+    size_t head = mu_overlap_common_prefix_size(old, text);
     size_t tail;
     char digest[MU_DIGEST_TEXT_SIZE];
 
@@ -503,7 +503,7 @@ request_make(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
     while (is_inside_character(text, head)) {
         head--;
     }
-    tail = mu_overlap_end(old, text, shorter - head);
+    tail = mu_overlap_common_suffix_size(old, text, shorter - head);
     while (is_inside_character(text, text.size - tail)) {
         tail--;
     }
@@ -572,7 +572,7 @@ configuration_write(const struct mu_cib_edit *edit)
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &edit->tool->arena);
-    mu_doc_write_pretty(mu_cib_request_section(edit->doc, "configuration"), 1, &text);
+    mu_doc_write_pretty(mu_cib_request_find_section(edit->doc, "configuration"), 1, &text);
     return mu_tool_span(text.data, text.length);
 }
 
@@ -640,7 +640,7 @@ mu_cib_edit_report_unchanged(const struct mu_cib_edit *edit)
 
     mu_diagnostic_annotate(tool, json_pack("{s:b}", "unchanged", true));
     if (!tool->file && !tool->draft && !tool->is_peer &&
-        mu_doc_has(mu_doc_root(edit->doc), "have-quorum", "0")) {
+        mu_doc_attribute_equals(mu_doc_root(edit->doc), "have-quorum", "0")) {
         mu_tool_warn(tool, "this node has no quorum, so the cluster might have a newer "
                            "configuration; repeat the command on a node that has quorum");
     }
@@ -650,7 +650,7 @@ int
 mu_cib_edit_commit(struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
-    int code = mu_precondition_check(edit);
+    int code = mu_precondition_check_revision(edit);
 
     if (!code && !is_restore(edit)) {
         code = mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
@@ -673,7 +673,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
         code = check_limits(edit);
     }
     if (!code) {
-        code = mu_no_primary_before_config(tool, edit->doc);
+        code = mu_no_primary_check_config(tool, edit->doc);
     }
     if (code) {
         return code;
@@ -687,7 +687,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     }
     code = tool->file ? commit_file(edit) : commit_cluster(edit);
     if (!code) {
-        mu_precondition_release(tool);
+        mu_precondition_clear(tool);
     }
     return code;
 }

@@ -41,7 +41,7 @@ struct mu_cib_edit {
     bool is_silent;   /* Commit without a word on success. */
     bool is_restore;  /* It was in force before: see "restore" in muster-api(7). */
     bool is_whole;    /* The change erases or replaces without naming the entries. */
-    bool is_replacement; /* "cibadmin --replace"; see also mu_cib_access_allows(). */
+    bool is_replacement; /* "cibadmin --replace"; see also mu_cib_access_allows_change(). */
     bool has_writers; /* The daemon supports the request "writers" and the field "source". */
     enum mu_change_source source; /* By default, it follows from the program. */
     const char *revision; /* That a commit to the cluster has made, or null. */

@@ -8,8 +8,8 @@
 #define SET_ID "cib-bootstrap-options"
 
 static void
-fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *name,
-         const char *value)
+property_add_if_missing(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *name,
+                        const char *value)
 {
     const char *id = mu_text_make(&edit->tool->arena, SET_ID "-%s", name);
     struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
@@ -32,31 +32,31 @@ fact_add(struct mu_cib_edit *edit, struct mu_doc_element *section, const char *n
 }
 
 static struct mu_doc_element *
-section_of(const struct mu_cib_edit *edit)
+crm_config_section(const struct mu_cib_edit *edit)
 {
-    return mu_doc_edit(edit->doc, mu_cib_request_section(edit->doc, "crm_config"));
+    return mu_doc_edit(edit->doc, mu_cib_request_find_section(edit->doc, "crm_config"));
 }
 
 void
 mu_cib_facts_add(struct mu_cib_edit *edit, const char *cluster_name)
 {
-    struct mu_doc_element *section = section_of(edit);
+    struct mu_doc_element *section = crm_config_section(edit);
 
     if (!section) {
         return;
     }
     edit->facts = mu_doc_new(SET);
-    fact_add(edit, section, "dc-version", MU_CIB_FACTS_VERSION);
-    fact_add(edit, section, "cluster-infrastructure", "corosync");
+    property_add_if_missing(edit, section, "dc-version", MU_CIB_FACTS_VERSION);
+    property_add_if_missing(edit, section, "cluster-infrastructure", "corosync");
     if (cluster_name) {
-        fact_add(edit, section, "cluster-name", cluster_name);
+        property_add_if_missing(edit, section, "cluster-name", cluster_name);
     }
 }
 
 void
 mu_cib_facts_remove(struct mu_cib_edit *edit)
 {
-    struct mu_doc_element *section = edit->facts ? section_of(edit) : NULL;
+    struct mu_doc_element *section = edit->facts ? crm_config_section(edit) : NULL;
     struct mu_doc_element *set = mu_doc_first_with(section, SET, "id", SET_ID);
 
     if (!set) {

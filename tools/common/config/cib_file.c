@@ -17,7 +17,7 @@
 #include "tools/common/config/xml.h"
 
 const char *
-mu_cib_file_text(int code)
+mu_cib_file_strerror(int code)
 {
     switch (code) {
     case MU_CIB_FILE_DENIED:
@@ -36,7 +36,7 @@ mu_cib_file_text(int code)
 }
 
 char *
-mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top, bool is_indented)
+mu_cib_file_format_xml(struct mu_arena *arena, const struct mu_doc_element *top, bool is_indented)
 {
     struct mu_text_buffer plain;
     struct mu_text_buffer text;
@@ -65,7 +65,7 @@ mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top, bool i
 }
 
 struct mu_acl_user
-mu_cib_file_user(struct mu_tool *tool, const char *name)
+mu_cib_file_lookup_acl_user(struct mu_tool *tool, const char *name)
 {
     const char *groups = mu_nss_list_groups(&tool->arena, name, MU_NSS_LISTED_GROUPS);
 
@@ -73,14 +73,14 @@ mu_cib_file_user(struct mu_tool *tool, const char *name)
 }
 
 struct mu_cib_access *
-mu_cib_file_access(struct mu_tool *tool, const struct mu_doc *cib)
+mu_cib_file_get_permissions(struct mu_tool *tool, const struct mu_doc *cib)
 {
     struct mu_acl_user user = {getenv("CIB_user"), ""};
 
     if (!user.name || !*user.name || !mu_acl_is_enforced(cib, &user)) {
         return NULL;
     }
-    user = mu_cib_file_user(tool, user.name);
+    user = mu_cib_file_lookup_acl_user(tool, user.name);
     return mu_cib_access_make(&tool->arena, cib, &user);
 }
 
@@ -92,7 +92,7 @@ is_valid(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
     if (mu_doc_is(root, "cib") && !mu_doc_get(root, "validate-with")) {
         mu_doc_set(root, "validate-with", "none");
     }
-    return mu_cib_schema_check(&tool->arena, doc, mu_cib_schema_of(doc), err) == 0;
+    return mu_cib_schema_check(&tool->arena, doc, mu_cib_schema_doc_version(doc), err) == 0;
 }
 
 /* A cluster accepts a few things that the schema does not, and a copy of its
@@ -102,9 +102,11 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_config *config;
 
-    return mu_cib_schema_of(doc) >= MU_CIB_SCHEMA_LATEST &&
-           mu_cib_request_section(doc, "crm_config") && mu_cib_request_section(doc, "nodes") &&
-           mu_cib_request_section(doc, "resources") && mu_cib_request_section(doc, "constraints") &&
+    return mu_cib_schema_doc_version(doc) >= MU_CIB_SCHEMA_LATEST &&
+           mu_cib_request_find_section(doc, "crm_config") &&
+           mu_cib_request_find_section(doc, "nodes") &&
+           mu_cib_request_find_section(doc, "resources") &&
+           mu_cib_request_find_section(doc, "constraints") &&
            mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, NULL) == 0;
 }
 
@@ -119,7 +121,7 @@ mu_cib_file_warn_unvalidated(const struct mu_doc *doc)
 {
     static bool has_warned;
 
-    if (!has_warned && mu_cib_schema_of(doc) == MU_CIB_SCHEMA_NONE) {
+    if (!has_warned && mu_cib_schema_doc_version(doc) == MU_CIB_SCHEMA_NONE) {
         has_warned = true;
         (void)fputs("Schema validation of configuration is disabled (enabling is "
                     "encouraged and prevents common misconfigurations)\n",
@@ -159,7 +161,7 @@ mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc)
 }
 
 static void
-before_note(struct mu_cib_edit *edit)
+baseline_xml_save(struct mu_cib_edit *edit)
 {
     struct mu_span text = mu_cib_edit_after(edit);
 
@@ -176,15 +178,15 @@ mu_cib_file_open(struct mu_cib_edit *edit, bool is_whole)
     if (code) {
         return code;
     }
-    access = is_whole ? NULL : mu_cib_file_access(edit->tool, edit->stored);
-    edit->doc = access ? mu_cib_access_filter(access) : mu_doc_copy(edit->stored);
+    access = is_whole ? NULL : mu_cib_file_get_permissions(edit->tool, edit->stored);
+    edit->doc = access ? mu_cib_access_filter_readable(access) : mu_doc_copy(edit->stored);
     if (!edit->doc) {
         mu_cib_edit_close(edit);
         return MU_CIB_FILE_DENIED;
     }
     edit->seen = access ? mu_doc_copy(edit->doc) : NULL;
     edit->has_status = true;
-    before_note(edit);
+    baseline_xml_save(edit);
     return MU_TOOL_OK;
 }
 
@@ -192,8 +194,8 @@ mu_cib_file_open(struct mu_cib_edit *edit, bool is_whole)
  * bounded by the parser. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
-edits_repeat(struct mu_doc *doc, struct mu_doc_element *to, const struct mu_doc_element *seen,
-             const struct mu_doc_element *edited)
+edits_apply_to_unfiltered(struct mu_doc *doc, struct mu_doc_element *to,
+                          const struct mu_doc_element *seen, const struct mu_doc_element *edited)
 {
     for (unsigned i = 0; seen && i < mu_doc_attributes_count(seen); i++) {
         if (!mu_doc_get(edited, mu_doc_attribute_name(seen, i))) {
@@ -205,30 +207,30 @@ edits_repeat(struct mu_doc *doc, struct mu_doc_element *to, const struct mu_doc_
         const char *value = mu_doc_attribute_value(edited, i);
 
         /* An earlier commit may have advanced the version in 'to'. */
-        if (!seen || !mu_doc_has(seen, name, value)) {
+        if (!seen || !mu_doc_attribute_equals(seen, name, value)) {
             mu_doc_set(to, name, value);
         }
     }
     MU_DOC_FOREACH(one, seen)
     {
-        const struct mu_doc_element *own = mu_doc_match_counterpart(to, one);
+        const struct mu_doc_element *own = mu_doc_match_find_counterpart(to, one);
 
-        if (own && !mu_doc_match_counterpart(edited, one)) {
+        if (own && !mu_doc_match_find_counterpart(edited, one)) {
             mu_doc_remove(mu_doc_edit(doc, own));
         }
     }
     MU_DOC_FOREACH(one, edited)
     {
-        struct mu_doc_element *own = mu_doc_edit(doc, mu_doc_match_counterpart(to, one));
+        struct mu_doc_element *own = mu_doc_edit(doc, mu_doc_match_find_counterpart(to, one));
 
-        edits_repeat(doc, own ? own : mu_doc_add(to, mu_doc_name(one)),
-                     seen ? mu_doc_match_counterpart(seen, one) : NULL, one);
+        edits_apply_to_unfiltered(doc, own ? own : mu_doc_add(to, mu_doc_name(one)),
+                                  seen ? mu_doc_match_find_counterpart(seen, one) : NULL, one);
     }
 }
 
 /* A file from a later release keeps its feature set; no change may raise it. */
 static bool
-is_too_new(const struct mu_doc_element *before, const struct mu_doc_element *after)
+is_feature_set_too_new(const struct mu_doc_element *before, const struct mu_doc_element *after)
 {
     const char *old_set = mu_doc_get(before, "crm_feature_set");
     const char *set = mu_doc_get(after, "crm_feature_set");
@@ -252,16 +254,16 @@ version_advance(const struct mu_cib_edit *edit, struct mu_doc_element *after)
     } else if (edit->touched == MU_CIB_EDIT_NOTHING && mu_doc_match_trees(before, after, true)) {
         return;
     }
-    mu_cib_update_counter_set(after, counter, mu_cib_update_counter(after, counter, 0) + 1);
+    mu_cib_update_counter_set(after, counter, mu_cib_update_counter_get(after, counter, 0) + 1);
 }
 
 /* pcs shows this listing to its user. */
 static void
-listing_print(struct mu_tool *tool, const struct mu_doc *doc)
+numbered_xml_print(struct mu_tool *tool, const struct mu_doc *doc)
 {
-    const struct mu_cib_access *access = mu_cib_file_access(tool, doc);
-    MU_XML_AUTO struct mu_doc *visible = access ? mu_cib_access_filter(access) : NULL;
-    char *line = mu_cib_file_xml(&tool->arena, mu_doc_root(visible ? visible : doc), true);
+    const struct mu_cib_access *access = mu_cib_file_get_permissions(tool, doc);
+    MU_XML_AUTO struct mu_doc *visible = access ? mu_cib_access_filter_readable(access) : NULL;
+    char *line = mu_cib_file_format_xml(&tool->arena, mu_doc_root(visible ? visible : doc), true);
     unsigned number = 1;
 
     for (char *end; (end = strchr(line, '\n')); line = end + 1) {
@@ -277,29 +279,30 @@ static int
 change_check(struct mu_cib_edit *edit, struct mu_doc *after)
 {
     struct mu_tool *tool = edit->tool;
-    struct mu_cib_access *access = mu_cib_file_access(tool, edit->stored);
+    struct mu_cib_access *access = mu_cib_file_get_permissions(tool, edit->stored);
     struct mu_doc_element *root = mu_doc_edit(after, mu_doc_root(after));
     struct mu_errbuf err = {0};
 
-    if (access && !mu_cib_access_allows(access, after, edit->is_replacement)) {
+    if (access && !mu_cib_access_allows_change(access, after, edit->is_replacement)) {
         return MU_CIB_FILE_DENIED;
     }
-    if (is_too_new(mu_doc_root(edit->stored), root)) {
+    if (is_feature_set_too_new(mu_doc_root(edit->stored), root)) {
         return MU_CIB_FILE_TOO_NEW;
     }
     if (mu_cib_update_version_cmp(root, mu_doc_root(edit->stored), 2) < 0) {
         return MU_CIB_FILE_OLD;
     }
-    mu_cib_update_resolve(after);
+    mu_cib_update_expand_increments(after);
     version_advance(edit, root);
     if (is_valid(tool, after, &err)) {
         return MU_TOOL_OK;
     }
-    if ((mu_cib_schema_of(after) == MU_CIB_SCHEMA_NEWER || !is_valid(tool, edit->stored, NULL)) &&
+    if ((mu_cib_schema_doc_version(after) == MU_CIB_SCHEMA_NEWER ||
+         !is_valid(tool, edit->stored, NULL)) &&
         is_accepted_by_cluster(tool, after)) {
         return MU_TOOL_OK;
     }
-    listing_print(tool, after);
+    numbered_xml_print(tool, after);
     if (isatty(STDERR_FILENO)) { /* Scripts compare standard error. */
         (void)mu_tool_fail(tool, "%s", err.text);
     }
@@ -309,7 +312,7 @@ change_check(struct mu_cib_edit *edit, struct mu_doc *after)
 static int
 file_write(struct mu_tool *tool, const struct mu_doc *doc)
 {
-    const char *text = mu_cib_file_xml(&tool->arena, mu_doc_root(doc), true);
+    const char *text = mu_cib_file_format_xml(&tool->arena, mu_doc_root(doc), true);
     struct mu_errbuf err = {0};
     MU_XML_AUTO struct mu_doc *readable = NULL;
     int error;
@@ -333,8 +336,8 @@ mu_cib_file_commit(struct mu_cib_edit *edit)
     int code;
 
     if (edit->seen) {
-        edits_repeat(after, mu_doc_edit(after, mu_doc_root(after)), mu_doc_root(edit->seen),
-                     mu_doc_root(edit->doc));
+        edits_apply_to_unfiltered(after, mu_doc_edit(after, mu_doc_root(after)),
+                                  mu_doc_root(edit->seen), mu_doc_root(edit->doc));
     }
     code = change_check(edit, after);
     if (!code && !mu_doc_match_trees(mu_doc_root(edit->stored), mu_doc_root(after), true)) {
@@ -344,7 +347,7 @@ mu_cib_file_commit(struct mu_cib_edit *edit)
         mu_doc_free(edit->stored);
         edit->stored = mu_doc_copy(after);
         edit->touched = MU_CIB_EDIT_NOTHING;
-        before_note(edit);
+        baseline_xml_save(edit);
     }
     if (edit->seen) {
         mu_doc_free(after);

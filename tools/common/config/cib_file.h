@@ -28,16 +28,17 @@ enum mu_cib_file_failure {
 
 /* Returns Pacemaker's text for a failure, such as "Permission denied"; null for
  * the codes of enum mu_tool_exit, whose message has been printed. */
-const char *mu_cib_file_text(int code);
+const char *mu_cib_file_strerror(int code);
 
 /* Returns 'top' as Pacemaker writes it, indented or on one line. */
-char *mu_cib_file_xml(struct mu_arena *arena, const struct mu_doc_element *top, bool is_indented);
+char *mu_cib_file_format_xml(struct mu_arena *arena, const struct mu_doc_element *top,
+                             bool is_indented);
 
 /* Returns 'name' with the groups that the name service lists for it. */
-struct mu_acl_user mu_cib_file_user(struct mu_tool *tool, const char *name);
+struct mu_acl_user mu_cib_file_lookup_acl_user(struct mu_tool *tool, const char *name);
 
 /* Returns the permissions of CIB_user in 'cib', or null if no ACLs apply. */
-struct mu_cib_access *mu_cib_file_access(struct mu_tool *tool, const struct mu_doc *cib);
+struct mu_cib_access *mu_cib_file_get_permissions(struct mu_tool *tool, const struct mu_doc *cib);
 
 /* Returns whether 'doc' conforms to its schema, or is of the latest schema and
  * acceptable to a cluster. A missing validate-with becomes "none". */

@@ -13,14 +13,14 @@
 static bool
 has_children(const struct mu_doc *doc, const char *section)
 {
-    return mu_doc_first(mu_cib_request_section(doc, section));
+    return mu_doc_first(mu_cib_request_find_section(doc, section));
 }
 
 /* A set with a rule does not always hold. */
 static struct mu_doc_element *
-defaults_get(struct mu_doc *doc)
+rsc_defaults_set_get(struct mu_doc *doc)
 {
-    const struct mu_doc_element *section = mu_cib_request_section(doc, "rsc_defaults");
+    const struct mu_doc_element *section = mu_cib_request_find_section(doc, "rsc_defaults");
     const struct mu_doc_element *set = mu_doc_first_named(section, "meta_attributes");
     struct mu_doc_element *made;
 
@@ -30,17 +30,17 @@ defaults_get(struct mu_doc *doc)
     if (set) {
         return mu_doc_edit(doc, set);
     }
-    made =
-        section
-            ? mu_doc_edit(doc, section)
-            : mu_doc_add(mu_doc_edit(doc, mu_doc_parent(mu_cib_request_section(doc, "resources"))),
-                         "rsc_defaults");
+    made = section
+               ? mu_doc_edit(doc, section)
+               : mu_doc_add(
+                     mu_doc_edit(doc, mu_doc_parent(mu_cib_request_find_section(doc, "resources"))),
+                     "rsc_defaults");
     return mu_xml_add(made, "meta_attributes", MU_XML_PAIRS("id", "rsc-options"));
 }
 
 /* A default that a user has changed is not added again. */
 static void
-changed_default_release(struct mu_doc *doc)
+edited_stickiness_rename(struct mu_doc *doc)
 {
     static const char plain_id[] = "rsc-options-resource-stickiness";
     const struct mu_doc_element *root = mu_doc_root(doc);
@@ -59,9 +59,9 @@ mu_initial_defaults_add(struct mu_cib_edit *edit, bool is_whole)
     bool is_new;
     bool had_default;
 
-    changed_default_release(edit->doc);
+    edited_stickiness_rename(edit->doc);
     if (!edit->base || edit->tool->file || !has_children(edit->doc, "resources") ||
-        mu_xml_search(mu_cib_request_section(edit->doc, "rsc_defaults"), "nvpair", "name",
+        mu_xml_search(mu_cib_request_find_section(edit->doc, "rsc_defaults"), "nvpair", "name",
                       "resource-stickiness") ||
         mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
         return;
@@ -72,7 +72,8 @@ mu_initial_defaults_add(struct mu_cib_edit *edit, bool is_whole)
     if (!is_new && !(is_whole && had_default)) {
         return;
     }
-    mu_xml_add_nvpair(defaults_get(edit->doc), INITIAL_ID, "resource-stickiness", INITIAL_VALUE);
+    mu_xml_add_nvpair(rsc_defaults_set_get(edit->doc), INITIAL_ID, "resource-stickiness",
+                      INITIAL_VALUE);
     if (is_new) {
         mu_tool_say(edit->tool, "new cluster: added rsc_defaults resource-stickiness=1, so "
                                 "that resources stay where they are running; set "

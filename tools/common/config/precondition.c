@@ -22,7 +22,7 @@ is_at_revision(const char *revision, const char *base)
 }
 
 static int
-check_file(const struct mu_cib_edit *edit, const char *expected)
+check_file_revision(const struct mu_cib_edit *edit, const char *expected)
 {
     const char *admin_epoch = mu_doc_get(mu_doc_root(edit->doc), "admin_epoch");
     const char *epoch = mu_doc_get(mu_doc_root(edit->doc), "epoch");
@@ -40,7 +40,7 @@ check_file(const struct mu_cib_edit *edit, const char *expected)
 }
 
 int
-mu_precondition_check(const struct mu_cib_edit *edit)
+mu_precondition_check_revision(const struct mu_cib_edit *edit)
 {
     const char *expected = mu_arguments_text(edit->tool, OPTION);
 
@@ -48,12 +48,12 @@ mu_precondition_check(const struct mu_cib_edit *edit)
         return MU_TOOL_OK;
     }
     if (edit->tool->file) {
-        return check_file(edit, expected);
+        return check_file_revision(edit, expected);
     }
     if (!edit->base || is_at_revision(expected, edit->base)) {
         return MU_TOOL_OK;
     }
-    return mu_precondition_report(edit->tool, expected);
+    return mu_precondition_report_conflict(edit->tool, expected);
 }
 
 int
@@ -70,14 +70,14 @@ mu_precondition_check_current(struct mu_tool *tool)
     code = mu_cib_edit_open(tool, false, &edit);
     tool->draft = draft;
     if (!code) {
-        code = mu_precondition_check(&edit);
+        code = mu_precondition_check_revision(&edit);
         mu_cib_edit_close(&edit);
     }
     return code;
 }
 
 void
-mu_precondition_release(struct mu_tool *tool)
+mu_precondition_clear(struct mu_tool *tool)
 {
     for (size_t i = 0; i < tool->given.count; i++) {
         if (strcmp(tool->given.items[i].option->name, OPTION) == 0) {
@@ -87,14 +87,14 @@ mu_precondition_release(struct mu_tool *tool)
 }
 
 const char *
-mu_precondition_author(struct mu_tool *tool, const json_t *revision)
+mu_precondition_revision_author(struct mu_tool *tool, const json_t *revision)
 {
     return mu_text_make(&tool->arena, "%s@%s", mu_field_text(revision, "by"),
                         mu_field_text(revision, "node"));
 }
 
 const char *
-mu_precondition_time(struct mu_tool *tool, const json_t *revision)
+mu_precondition_revision_time(struct mu_tool *tool, const json_t *revision)
 {
     const char *at = mu_field_text(revision, "at");
     int64_t at_ms;
@@ -107,7 +107,7 @@ mu_precondition_time(struct mu_tool *tool, const json_t *revision)
 }
 
 int
-mu_precondition_report(struct mu_tool *tool, const char *since)
+mu_precondition_report_conflict(struct mu_tool *tool, const char *since)
 {
     json_auto_t *answer = NULL;
     const char *current;
@@ -129,8 +129,8 @@ mu_precondition_report(struct mu_tool *tool, const char *since)
             break;
         }
         mu_output_write(stderr, mu_text_make(&tool->arena, "  %s  %s, %s: %s\n", name,
-                                             mu_precondition_author(tool, one),
-                                             mu_precondition_time(tool, one),
+                                             mu_precondition_revision_author(tool, one),
+                                             mu_precondition_revision_time(tool, one),
                                              mu_field_text(one, "message")));
     }
     return MU_TOOL_MOVED;

@@ -14,16 +14,16 @@
 MU_NODISCARD int mu_precondition_check_current(struct mu_tool *tool);
 
 /* The same against the revision from which 'edit' was read. */
-MU_NODISCARD int mu_precondition_check(const struct mu_cib_edit *edit);
+MU_NODISCARD int mu_precondition_check_revision(const struct mu_cib_edit *edit);
 
 /* Makes the remaining commits of the command unconditional. */
-void mu_precondition_release(struct mu_tool *tool);
+void mu_precondition_clear(struct mu_tool *tool);
 
 /* Prints an error that lists the revisions after 'since'. Returns MU_TOOL_MOVED. */
-int mu_precondition_report(struct mu_tool *tool, const char *since);
+int mu_precondition_report_conflict(struct mu_tool *tool, const char *since);
 
 /* Return the author and the time of an item of the response to "revisions". */
-const char *mu_precondition_author(struct mu_tool *tool, const json_t *revision);
-const char *mu_precondition_time(struct mu_tool *tool, const json_t *revision);
+const char *mu_precondition_revision_author(struct mu_tool *tool, const json_t *revision);
+const char *mu_precondition_revision_time(struct mu_tool *tool, const json_t *revision);
 
 #endif /* MU_TOOLS_COMMON_PRECONDITION_H */

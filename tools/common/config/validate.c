@@ -16,7 +16,8 @@
 enum { WARNINGS_COUNT_MAX = 20 };
 
 static const char *
-agent_nearest(struct mu_arena *arena, const char *class, const char *provider, const char *type)
+similar_agent_find(struct mu_arena *arena, const char *class, const char *provider,
+                   const char *type)
 {
     struct mu_agents_list types = {0};
     const char *nearest;
@@ -37,14 +38,14 @@ has_user(const char *name)
 }
 
 int
-mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
-            const struct mu_validate_options *options, struct mu_report *report)
+mu_validate_config(struct mu_agent_rules *rules, const struct mu_doc *doc,
+                   const struct mu_validate_options *options, struct mu_report *report)
 {
     struct mu_verify_options verify = {
         .roles = options->roles,
         .agent = mu_agent_rules_find,
         .context = rules,
-        .nearest = agent_nearest,
+        .nearest = similar_agent_find,
         .program = mu_agent_rules_program,
         .unit_stop = options->skips_unit_stops ? NULL : mu_agents_unit_stop_ms,
         .zones = &mu_zone_database,
@@ -60,7 +61,7 @@ mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
 }
 
 static void
-warn_more(struct mu_tool *tool, size_t count)
+warn_omitted_count(struct mu_tool *tool, size_t count)
 {
     if (count > WARNINGS_COUNT_MAX) {
         mu_tool_warn(tool, "%zu more warnings are not shown; run \"%s verify\"",
@@ -69,7 +70,8 @@ warn_more(struct mu_tool *tool, size_t count)
 }
 
 void
-mu_validate_warn_read(struct mu_tool *tool, const char *source_name, const struct mu_config *config)
+mu_validate_print_parse_warnings(struct mu_tool *tool, const char *source_name,
+                                 const struct mu_config *config)
 {
     const char **lines = mu_arena_new(&tool->arena, const char *, config->warnings_count + 1);
 
@@ -91,17 +93,17 @@ mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_
     size_t count = 0;
 
     mu_index_init(&reported, &tool->arena);
-    mu_validate_warn_read(tool, source_name, config);
+    mu_validate_print_parse_warnings(tool, source_name, config);
     for (uint32_t i = 0; i < config->warnings_count; i++) {
         (void)mu_index_add(&reported, config->warnings[i].message, 0);
     }
-    (void)(mu_validate(&rules, doc, &options, &report) != 0); /* Errors are in the report. */
+    (void)(mu_validate_config(&rules, doc, &options, &report) != 0); /* Errors are in the report. */
     for (size_t i = 0; i < report.count; i++) {
         if (mu_index_add(&reported, report.items[i].message, 0) && ++count <= WARNINGS_COUNT_MAX) {
             mu_tool_warn(tool, "%s: %s", source_name, report.items[i].message);
         }
     }
-    warn_more(tool, count);
+    warn_omitted_count(tool, count);
 }
 
 static void
@@ -115,9 +117,9 @@ warn_new(struct mu_tool *tool, struct mu_validate_options options, const struct 
     size_t count = 0;
 
     if (before) {
-        (void)(mu_validate(&rules, before, &options, &old) != 0);
+        (void)(mu_validate_config(&rules, before, &options, &old) != 0);
     }
-    (void)(mu_validate(&rules, after, &options, &new) != 0); /* Errors are in the report. */
+    (void)(mu_validate_config(&rules, after, &options, &new) != 0); /* Errors are in the report. */
     mu_index_init(&known, &tool->arena);
     for (size_t i = 0; i < old.count; i++) {
         (void)mu_index_add(&known, old.items[i].message, 0);
@@ -128,11 +130,12 @@ warn_new(struct mu_tool *tool, struct mu_validate_options options, const struct 
             mu_tool_warn(tool, "%s", new.items[i].message);
         }
     }
-    warn_more(tool, count);
+    warn_omitted_count(tool, count);
 }
 
 void
-mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const struct mu_errbuf *err)
+mu_validate_add_json_errors(struct mu_tool *tool, const struct mu_doc *doc,
+                            const struct mu_errbuf *err)
 {
     struct mu_report report;
     size_t count = 0;
@@ -154,7 +157,7 @@ mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc, const struc
 }
 
 enum mu_verify_roles
-mu_validate_roles(const struct mu_tool *tool)
+mu_validate_role_check_mode(const struct mu_tool *tool)
 {
     return tool->draft ? MU_VERIFY_ROLES_LATER : MU_VERIFY_ROLES_TOO;
 }
@@ -165,7 +168,7 @@ mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct mu_doc
 {
     warn_new(tool,
              (struct mu_validate_options){
-                 .name = name, .may_lack_agents = true, .roles = mu_validate_roles(tool)},
+                 .name = name, .may_lack_agents = true, .roles = mu_validate_role_check_mode(tool)},
              before, after);
 }
 

@@ -23,12 +23,13 @@ struct mu_validate_options {
 
 /* Fills 'report' with the findings for 'doc'. 'rules' caches agent metadata between calls. Returns
  * 0, or -EBADMSG if there are errors. */
-MU_NODISCARD int mu_validate(struct mu_agent_rules *rules, const struct mu_doc *doc,
-                             const struct mu_validate_options *options, struct mu_report *report);
+MU_NODISCARD int mu_validate_config(struct mu_agent_rules *rules, const struct mu_doc *doc,
+                                    const struct mu_validate_options *options,
+                                    struct mu_report *report);
 
 /* Prints the warnings from reading 'config' out of the file 'source_name'. */
-void mu_validate_warn_read(struct mu_tool *tool, const char *source_name,
-                           const struct mu_config *config);
+void mu_validate_print_parse_warnings(struct mu_tool *tool, const char *source_name,
+                                      const struct mu_config *config);
 
 /* Prints all findings for 'doc', which was read from 'source_name', starting with the warnings from
  * parsing 'config'. */
@@ -41,11 +42,11 @@ void mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct m
                           const struct mu_doc *after);
 
 /* Adds to the JSON result why 'doc' was refused: the errors with their objects, or else 'err'. */
-void mu_validate_diagnose(struct mu_tool *tool, const struct mu_doc *doc,
-                          const struct mu_errbuf *err);
+void mu_validate_add_json_errors(struct mu_tool *tool, const struct mu_doc *doc,
+                                 const struct mu_errbuf *err);
 
 /* Returns what a change checks: in a shell, roles are checked at the commit. */
-enum mu_verify_roles mu_validate_roles(const struct mu_tool *tool);
+enum mu_verify_roles mu_validate_role_check_mode(const struct mu_tool *tool);
 
 /* Prints the new findings about roles, which were put off until this commit. */
 void mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,

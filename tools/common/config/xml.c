@@ -37,7 +37,8 @@ mu_xml_search(const struct mu_doc_element *top, const char *name, const char *at
 {
     MU_DOC_FOREACH_IN_TREE(one, top)
     {
-        if ((!name || mu_doc_is(one, name)) && (!attribute || mu_doc_has(one, attribute, value))) {
+        if ((!name || mu_doc_is(one, name)) &&
+            (!attribute || mu_doc_attribute_equals(one, attribute, value))) {
             return one;
         }
     }

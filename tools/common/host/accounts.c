@@ -61,7 +61,8 @@ mu_accounts_list(struct mu_arena *arena, const struct mu_doc *cib)
     for (size_t i = 0; i < names.count; i++) {
         if (mu_index_add(&seen, names.items[i], 0) && find_user(arena, names.items[i], &user)) {
             struct mu_api_credentials rights = {0};
-            bool may_read = mu_credentials_grant(&rights, user.groups) && !rights.is_job_only;
+            bool may_read =
+                mu_credentials_set_group_rights(&rights, user.groups) && !rights.is_job_only;
 
             /* The unit of muster-web gives it the group for reading. */
             *mu_vec_add(arena, &accounts) =
@@ -79,7 +80,7 @@ has_no_read_access(const struct mu_doc *cib, const struct mu_acl *acl)
     const struct mu_doc_element *root = mu_doc_root(cib);
     const struct mu_doc_element *one = root;
 
-    while (one && mu_acl_get(acl, one, NULL) == MU_ACL_HIDDEN) {
+    while (one && mu_acl_get_access(acl, one, NULL) == MU_ACL_HIDDEN) {
         one = mu_doc_walk(one, root);
     }
     return !one;
@@ -95,7 +96,7 @@ check_lockouts(const struct mu_doc *cib, struct mu_report *report)
         const struct mu_acl_user user = accounts.items[i].user;
 
         if (accounts.items[i].may_read && mu_acl_is_enforced(cib, &user) &&
-            has_no_read_access(cib, mu_acl_make(arena, cib, cib, &user))) {
+            has_no_read_access(cib, mu_acl_evaluate(arena, cib, cib, &user))) {
             mu_report_warning(report, NULL, NULL,
                               "user \"%s\" has no access with "
                               "enable-acl=true%s; assign a role "
@@ -111,9 +112,9 @@ check_lockouts(const struct mu_doc *cib, struct mu_report *report)
 }
 
 static void
-check_holders(const struct mu_doc *cib, struct mu_report *report)
+check_acl_accounts_exist(const struct mu_doc *cib, struct mu_report *report)
 {
-    for (const struct mu_doc_element *one = mu_acl_first(cib); one; one = mu_doc_next(one)) {
+    for (const struct mu_doc_element *one = mu_acl_first_entry(cib); one; one = mu_doc_next(one)) {
         struct mu_acl_user user;
         struct mu_nss_user account;
         gid_t gid;
@@ -141,7 +142,7 @@ check_all(const struct mu_doc *stored, const struct mu_doc *cib, struct mu_repor
         mu_acl_is_enforced(cib, &(struct mu_acl_user){"", ""})) {
         check_lockouts(cib, report);
     }
-    check_holders(cib, report);
+    check_acl_accounts_exist(cib, report);
 }
 
 void

@@ -25,7 +25,7 @@ heartbeats_watch(struct mu_sbd_disk *disk, struct mu_sbd_task_result *result)
     r = mu_sbd_disk_read(disk, &result->fault);
     for (uint32_t i = 0; r == 0 && i < result->slots_count; i++) {
         const struct mu_guard_heartbeat *before = &result->slots[i].heartbeat;
-        const struct mu_sbd_slot *now = mu_sbd_disk_find(disk, result->slots[i].name);
+        const struct mu_sbd_slot *now = mu_sbd_disk_find_slot(disk, result->slots[i].name);
 
         result->is_beating[i] = now && (now->heartbeat.session != before->session ||
                                         now->heartbeat.counter != before->counter);
@@ -34,10 +34,10 @@ heartbeats_watch(struct mu_sbd_disk *disk, struct mu_sbd_task_result *result)
 }
 
 static int
-mailbox_access(struct mu_sbd_disk *disk, const struct mu_sbd_task *task,
-               struct mu_sbd_task_result *result)
+mailbox_read_or_clear(struct mu_sbd_disk *disk, const struct mu_sbd_task *task,
+                      struct mu_sbd_task_result *result)
 {
-    const struct mu_sbd_slot *slot = mu_sbd_disk_find(disk, task->node);
+    const struct mu_sbd_slot *slot = mu_sbd_disk_find_slot(disk, task->node);
 
     if (!slot) {
         mu_errbuf_set(&result->fault,
@@ -48,8 +48,8 @@ mailbox_access(struct mu_sbd_disk *disk, const struct mu_sbd_task *task,
     if (task->kind != MU_SBD_TASK_CLEAR || slot->pill == MU_GUARD_PILL_NONE) {
         return 0;
     }
-    return mu_sbd_disk_write(disk, &(struct mu_sbd_slot){.index = slot->index}, MU_SBD_MAILBOX,
-                             &result->fault);
+    return mu_sbd_disk_write_slot(disk, &(struct mu_sbd_slot){.index = slot->index}, MU_SBD_MAILBOX,
+                                  &result->fault);
 }
 
 static int
@@ -87,7 +87,7 @@ task_perform(struct mu_sbd_disk *disk, const struct mu_sbd_task *task,
     if (task->kind == MU_SBD_TASK_WATCH && disk->slots_count > 0) {
         return heartbeats_watch(disk, result);
     }
-    return task->node ? mailbox_access(disk, task, result) : 0;
+    return task->node ? mailbox_read_or_clear(disk, task, result) : 0;
 }
 
 static MU_NORETURN void

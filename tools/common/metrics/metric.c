@@ -4,7 +4,8 @@
 #include <inttypes.h>
 
 void
-mu_metric_head(struct mu_text_buffer *text, const char *name, const char *type, const char *help)
+mu_metric_write_header(struct mu_text_buffer *text, const char *name, const char *type,
+                       const char *help)
 {
     mu_text_buffer_add(text, "# TYPE %s %s\n# HELP %s %s\n", name, type, name, help);
 }
@@ -47,6 +48,6 @@ mu_metric_sample(struct mu_text_buffer *text, const char *name, const char *labe
 void
 mu_metric_gauge(struct mu_text_buffer *text, const char *name, const char *help, int64_t value)
 {
-    mu_metric_head(text, name, "gauge", help);
+    mu_metric_write_header(text, name, "gauge", help);
     mu_metric_write(text, name, NULL, "%" PRId64, value);
 }

@@ -10,8 +10,8 @@
 #include "base/text.h"
 
 /* Appends the lines that precede the samples of a metric. */
-void mu_metric_head(struct mu_text_buffer *text, const char *name, const char *type,
-                    const char *help);
+void mu_metric_write_header(struct mu_text_buffer *text, const char *name, const char *type,
+                            const char *help);
 
 /* Appends a sample that has one label. */
 void mu_metric_sample(struct mu_text_buffer *text, const char *name, const char *label,

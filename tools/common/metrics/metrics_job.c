@@ -18,7 +18,8 @@ read_failure(const json_t *schedule, const char *field)
     if (!mu_field_text(schedule, field)) {
         return NO_SAMPLE;
     }
-    return mu_field_is(schedule, field, "failed") || mu_field_is(schedule, field, "lost");
+    return mu_field_text_equals(schedule, field, "failed") ||
+           mu_field_text_equals(schedule, field, "lost");
 }
 
 static int64_t
@@ -55,8 +56,8 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
         json_is_false(json_object_get(json_object_get(status, "cluster"), "quorate"));
 
     if (jobs) {
-        mu_metric_head(text, "muster_job_tasks", "gauge",
-                       "Number of tasks of jobs that are running or waiting");
+        mu_metric_write_header(text, "muster_job_tasks", "gauge",
+                               "Number of tasks of jobs that are running or waiting");
         mu_metric_sample(text, "muster_job_tasks", "state", "running",
                          mu_field_number(jobs, "running"));
         mu_metric_sample(text, "muster_job_tasks", "state", "waiting",
@@ -64,7 +65,7 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
     }
     for (size_t k = 0; json_array_size(schedules) > 0 && k < sizeof(gauges) / sizeof(gauges[0]);
          k++) {
-        mu_metric_head(text, gauges[k].name, "gauge", gauges[k].help);
+        mu_metric_write_header(text, gauges[k].name, "gauge", gauges[k].help);
         mu_field_foreach_in(schedule, schedules)
         {
             int64_t value = gauges[k].read(schedule, gauges[k].field);
@@ -85,8 +86,8 @@ mu_metrics_job_add_counts(const json_t *counts, struct mu_text_buffer *text)
     const json_t *row;
 
     if (jobs) {
-        mu_metric_head(text, "muster_job_seconds", "summary",
-                       "Time from the submission of a job until it has finished");
+        mu_metric_write_header(text, "muster_job_seconds", "summary",
+                               "Time from the submission of a job until it has finished");
     }
     json_object_foreach(jobs, outcome, row)
     {

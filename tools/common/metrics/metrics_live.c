@@ -15,9 +15,9 @@
 
 /* Returns a resource's state for monitoring; a resource in transition is not failed. */
 static const char *
-state_of(const json_t *resource)
+resource_state_label(const json_t *resource)
 {
-    if (mu_field_is(resource, "state", "unknown")) {
+    if (mu_field_text_equals(resource, "state", "unknown")) {
         return "unknown";
     }
     if (mu_field_text(resource, "pending")) {
@@ -34,14 +34,14 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
 {
     static const char *const states[] = {"running", "stopped", "moving", "broken", "unknown"};
 
-    mu_metric_head(text, "muster_resources", "gauge", "Number of resources in each state");
+    mu_metric_write_header(text, "muster_resources", "gauge", "Number of resources in each state");
     for (size_t j = 0; j < sizeof(states) / sizeof(states[0]); j++) {
         unsigned count = 0;
 
         mu_field_foreach(resource, status, "resources")
         {
-            count += mu_field_is(resource, "kind", "primitive") &&
-                             strcmp(state_of(resource), states[j]) == 0
+            count += mu_field_text_equals(resource, "kind", "primitive") &&
+                             strcmp(resource_state_label(resource), states[j]) == 0
                          ? 1
                          : 0;
         }
@@ -50,11 +50,11 @@ add_resources(const json_t *status, struct mu_text_buffer *text)
 }
 
 static void
-add_down(const json_t *status, struct mu_text_buffer *text)
+add_down_resources(const json_t *status, struct mu_text_buffer *text)
 {
-    mu_metric_head(text, "muster_resource_down", "gauge",
-                   "Resources that should be running but are down, with no recovery "
-                   "in progress");
+    mu_metric_write_header(text, "muster_resource_down", "gauge",
+                           "Resources that should be running but are down, with no recovery "
+                           "in progress");
     mu_field_foreach(id, status, "down")
     {
         mu_metric_sample(text, "muster_resource_down", "resource", json_string_value(id), 1);
@@ -69,9 +69,9 @@ add_overrides(const json_t *status, struct mu_text_buffer *text)
     if (now_ms == INT64_MIN) {
         return;
     }
-    mu_metric_head(text, "muster_override_age_seconds", "gauge",
-                   "Age of each manual override, such as a ban, standby or "
-                   "maintenance");
+    mu_metric_write_header(text, "muster_override_age_seconds", "gauge",
+                           "Age of each manual override, such as a ban, standby or "
+                           "maintenance");
     mu_field_foreach(one, status, "overrides")
     {
         const int64_t since_ms = mu_field_time_or(one, "since", INT64_MIN);
@@ -92,7 +92,7 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
 {
     static const char *const states[] = {"armed", "degraded", "no-lease", "unarmed", "unknown"};
 
-    mu_metric_head(
+    mu_metric_write_header(
         text, "muster_lease_state", "gauge",
         "Whether the self-fencing of an online node is in the given state (1) or not (0)");
     mu_field_foreach_in(node, nodes)
@@ -105,16 +105,16 @@ add_leases(const json_t *nodes, struct mu_text_buffer *text)
             mu_metric_write(
                 text, "muster_lease_state",
                 MU_METRIC_LABELS("node", mu_field_text(node, "name"), "state", states[k]), "%d",
-                mu_field_is(lease, "state", states[k]));
+                mu_field_text_equals(lease, "state", states[k]));
         }
     }
-    mu_metric_head(text, "muster_node_self_reset", "gauge",
-                   "Whether the previous boot of a node was ended by its own muster-guard");
+    mu_metric_write_header(text, "muster_node_self_reset", "gauge",
+                           "Whether the previous boot of a node was ended by its own muster-guard");
     mu_field_foreach_in(node, nodes)
     {
         const json_t *lease = json_object_get(node, "lease");
 
-        if (json_is_object(lease) && !mu_field_is(lease, "state", "unknown")) {
+        if (json_is_object(lease) && !mu_field_text_equals(lease, "state", "unknown")) {
             mu_metric_sample(text, "muster_node_self_reset", "node", mu_field_text(node, "name"),
                              mu_field_text(lease, "last_reset") != NULL);
         }
@@ -128,10 +128,10 @@ seconds_format(struct mu_arena *arena, int64_t ms)
 }
 
 static void
-add_seconds(struct mu_text_buffer *text, const char *name, const char *help, int64_t ms)
+add_seconds_gauge(struct mu_text_buffer *text, const char *name, const char *help, int64_t ms)
 {
     if (ms > 0) {
-        mu_metric_head(text, name, "gauge", help);
+        mu_metric_write_header(text, name, "gauge", help);
         mu_metric_write(text, name, NULL, "%s", seconds_format(text->arena, ms));
     }
 }
@@ -147,12 +147,12 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
         return;
     }
     add_leases(json_object_get(status, "nodes"), text);
-    add_seconds(text, "muster_lease_failover_seconds",
-                "Time from the loss of an armed node until its lease has expired",
-                mu_field_number(summary, "failover_ms"));
-    add_seconds(text, "muster_lease_outage_seconds",
-                "Longest network outage that resets no armed node",
-                mu_field_number(summary, "outage_ms"));
+    add_seconds_gauge(text, "muster_lease_failover_seconds",
+                      "Time from the loss of an armed node until its lease has expired",
+                      mu_field_number(summary, "failover_ms"));
+    add_seconds_gauge(text, "muster_lease_outage_seconds",
+                      "Longest network outage that resets no armed node",
+                      mu_field_number(summary, "outage_ms"));
     if (mu_field_number(summary, "remote_online") > 0) {
         mu_metric_gauge(text, "muster_remote_nodes_unarmed",
                         "Number of online remote nodes that cannot be fenced by lease",
@@ -164,8 +164,8 @@ add_self_fencing(const json_t *status, struct mu_text_buffer *text)
                         "Whether the witness grants leases to all online nodes",
                         json_is_true(witness));
     }
-    mu_metric_head(text, "muster_sbd_disk_granting", "gauge",
-                   "Whether an SBD disk grants leases to all online nodes");
+    mu_metric_write_header(text, "muster_sbd_disk_granting", "gauge",
+                           "Whether an SBD disk grants leases to all online nodes");
     mu_field_foreach(disk, summary, "disks")
     {
         if (json_is_boolean(json_object_get(disk, "granting"))) {
@@ -194,18 +194,19 @@ add_remote_nodes(const json_t *status, struct mu_text_buffer *text)
             (void)json_object_set_new(hosts, host, json_integer(mu_field_number(hosts, host) + 1));
         }
         for (size_t k = 0; k < sizeof(states) / sizeof(states[0]); k++) {
-            counts[k] += mu_status_fold_is_remote(node) && mu_field_is(node, "state", states[k]);
+            counts[k] +=
+                mu_status_fold_is_remote(node) && mu_field_text_equals(node, "state", states[k]);
         }
         has_any |= mu_status_fold_is_remote(node);
     }
     if (has_any) {
-        mu_metric_head(text, "muster_remote_nodes", "gauge",
-                       "Number of remote, guest and bundle nodes in each state");
+        mu_metric_write_header(text, "muster_remote_nodes", "gauge",
+                               "Number of remote, guest and bundle nodes in each state");
         for (size_t k = 0; k < sizeof(states) / sizeof(states[0]); k++) {
             mu_metric_sample(text, "muster_remote_nodes", "state", states[k], counts[k]);
         }
-        mu_metric_head(text, "muster_remote_connections", "gauge",
-                       "Number of connections that a member holds");
+        mu_metric_write_header(text, "muster_remote_connections", "gauge",
+                               "Number of connections that a member holds");
         json_object_foreach(hosts, name, count)
         {
             mu_metric_sample(text, "muster_remote_connections", "node", name,
@@ -242,10 +243,10 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     add_self_fencing(status, text);
     add_remote_nodes(status, text);
     add_resources(status, text);
-    add_down(status, text);
+    add_down_resources(status, text);
     add_overrides(status, text);
     mu_metrics_job_add_status(status, text);
-    mu_metric_head(text, "muster_revision_info", "gauge", "Current configuration revision");
+    mu_metric_write_header(text, "muster_revision_info", "gauge", "Current configuration revision");
     mu_metric_sample(text, "muster_revision_info", "revision", revision, 1);
 }
 
@@ -278,12 +279,13 @@ add_histogram(const char *name, const json_t *row, const json_t *steps_ms,
 }
 
 static bool
-has_row(const json_t *counts, const char *kind, const char *task, const char *result)
+has_histogram_row(const json_t *counts, const char *kind, const char *task, const char *result)
 {
     mu_field_foreach(row, counts, "rows")
     {
-        if (mu_field_is(row, "kind", kind) &&
-            (!*task || (mu_field_is(row, "task", task) && mu_field_is(row, "result", result)))) {
+        if (mu_field_text_equals(row, "kind", kind) &&
+            (!*task || (mu_field_text_equals(row, "task", task) &&
+                        mu_field_text_equals(row, "result", result)))) {
             return true;
         }
     }
@@ -292,7 +294,8 @@ has_row(const json_t *counts, const char *kind, const char *task, const char *re
 
 /* increase() misses the first event of a series unless it has seen a zero before. */
 static void
-add_zeros(const char *name, const char *kind, const json_t *counts, struct mu_text_buffer *text)
+add_empty_histograms(const char *name, const char *kind, const json_t *counts,
+                     struct mu_text_buffer *text)
 {
     static const char *const common[][3] = {
         {"failover", "", ""},
@@ -309,7 +312,7 @@ add_zeros(const char *name, const char *kind, const json_t *counts, struct mu_te
         const char *task = common[i][1];
         const char *result = common[i][2];
 
-        if (strcmp(common[i][0], kind) == 0 && !has_row(counts, kind, task, result)) {
+        if (strcmp(common[i][0], kind) == 0 && !has_histogram_row(counts, kind, task, result)) {
             json_t *row = json_pack("{s:s, s:s}", "task", task, "result", result);
 
             add_histogram(name, row, json_object_get(counts, "steps_ms"), text);
@@ -339,7 +342,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
     const json_t *resilience = json_object_get(counts, "outlook");
 
     for (size_t j = 0; j < sizeof(families) / sizeof(families[0]); j++) {
-        mu_metric_head(text, families[j].name, "histogram", families[j].help);
+        mu_metric_write_header(text, families[j].name, "histogram", families[j].help);
         mu_field_foreach(row, counts, "rows")
         {
             const char *kind = mu_field_text(row, "kind");
@@ -348,7 +351,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
                 add_histogram(families[j].name, row, json_object_get(counts, "steps_ms"), text);
             }
         }
-        add_zeros(families[j].name, families[j].kind, counts, text);
+        add_empty_histograms(families[j].name, families[j].kind, counts, text);
     }
     mu_metrics_job_add_counts(counts, text);
     if (resilience) {
@@ -367,7 +370,7 @@ mu_metrics_live_add_counts(const json_t *counts, struct mu_text_buffer *text)
 
 /* The name of the node with this id; null: it is not known. */
 static const char *
-name_of(const json_t *status, int64_t id)
+node_name_by_id(const json_t *status, int64_t id)
 {
     mu_field_foreach(node, status, "nodes")
     {
@@ -383,8 +386,8 @@ add_links(const json_t *ring, struct mu_text_buffer *text)
 {
     unsigned faulty_count = 0;
 
-    mu_metric_head(text, "ha_cluster_corosync_rings", "gauge",
-                   "Whether each Corosync link reaches all members (1) or not (0)");
+    mu_metric_write_header(text, "ha_cluster_corosync_rings", "gauge",
+                           "Whether each Corosync link reaches all members (1) or not (0)");
     mu_field_foreach(link, ring, "links")
     {
         bool is_faulty = mu_field_is_true(link, "is_faulty");
@@ -415,20 +418,21 @@ mu_metrics_live_add_ring(const json_t *ring, const json_t *status, struct mu_tex
     if (!json_is_object(votes)) {
         return;
     }
-    mu_metric_head(text, "ha_cluster_corosync_quorum_votes", "gauge",
-                   "Expected votes, total votes and votes required for quorum");
+    mu_metric_write_header(text, "ha_cluster_corosync_quorum_votes", "gauge",
+                           "Expected votes, total votes and votes required for quorum");
     for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
         mu_metric_sample(text, "ha_cluster_corosync_quorum_votes", "type", types[i],
                          mu_field_number(votes, types[i]));
     }
-    mu_metric_head(text, "ha_cluster_corosync_member_votes", "gauge", "Votes of each member");
+    mu_metric_write_header(text, "ha_cluster_corosync_member_votes", "gauge",
+                           "Votes of each member");
     json_array_foreach(json_object_get(ring, "members"), i, member)
     {
         int64_t id = mu_field_number(member, "id");
 
         mu_metric_write(text, "ha_cluster_corosync_member_votes",
                         MU_METRIC_LABELS("node_id", mu_text_make(text->arena, "%" PRId64, id),
-                                         "node", name_of(status, id), "local",
+                                         "node", node_name_by_id(status, id), "local",
                                          id == mu_field_number(ring, "node_id") ? "true" : "false"),
                         "%" PRId64, mu_field_number(member, "votes"));
     }

@@ -76,7 +76,7 @@ family_add(const struct family *family, const json_t *nodes, struct mu_text_buff
         }
     }
     if (samples.length > 0) {
-        mu_metric_head(text, family->name, "gauge", family->help);
+        mu_metric_write_header(text, family->name, "gauge", family->help);
         mu_text_buffer_add(text, "%s", samples.data);
     }
 }

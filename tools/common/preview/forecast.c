@@ -69,7 +69,7 @@ mu_forecast_place(const struct mu_forecast *foresee, const char *id,
     for (uint32_t i = 0; i < count; i++) {
         if (is_active(foresee, &all[i]) && is_of(foresee, &all[i], id)) {
             return foresee->snapshot->status
-                ->nodes[mu_intent_host(foresee->snapshot, all, count, &all[i])]
+                ->nodes[mu_intent_find_host_node(foresee->snapshot, all, count, &all[i])]
                 .name;
         }
     }
@@ -87,7 +87,7 @@ mu_forecast_count_nodes(const struct mu_forecast *foresee, const char *id)
         const struct mu_plan_placement *one = &plan->before[i];
 
         if (is_active(foresee, one) && is_of(foresee, one, id)) {
-            uint32_t host = mu_intent_host(foresee->snapshot, plan->before, plan->before_count, one);
+            uint32_t host = mu_intent_find_host_node(foresee->snapshot, plan->before, plan->before_count, one);
 
             count += !is_counted[host];
             is_counted[host] = true;
@@ -113,10 +113,10 @@ mu_forecast_is_at(const struct mu_forecast *foresee, const char *id,
         if (!is_active(foresee, &all[i]) || !is_of(foresee, &all[i], id)) {
             continue;
         }
-        host = mu_intent_host(foresee->snapshot, all, count, &all[i]);
+        host = mu_intent_find_host_node(foresee->snapshot, all, count, &all[i]);
         if (strcmp(foresee->snapshot->status->nodes[host].name, node) == 0) {
             is_there = true;
-        } else if (!mu_intent_has_copies(config, all[i].primitive)) {
+        } else if (!mu_intent_is_multi_instance(config, all[i].primitive)) {
             is_elsewhere = true;
         }
     }

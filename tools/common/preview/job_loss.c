@@ -18,7 +18,7 @@ job_outcome(const json_t *job)
 }
 
 json_t *
-mu_job_loss_of(const json_t *jobs, const char *node)
+mu_job_loss_list_for_node(const json_t *jobs, const char *node)
 {
     json_t *losses = json_array();
 
@@ -53,7 +53,7 @@ mu_job_loss_write(const json_t *losses, const char *indent, struct mu_text_buffe
 
         mu_field_foreach_in(loss, losses)
         {
-            if (!mu_field_is(loss, "fate", fates[f][0])) {
+            if (!mu_field_text_equals(loss, "fate", fates[f][0])) {
                 continue;
             }
             if (count < NAMES_MAX) {

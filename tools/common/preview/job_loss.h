@@ -11,7 +11,7 @@
 /* Returns a new array of {"id", "name", "fate"} for those of 'jobs' (or null) that have a
  * part on 'node'. The fate is "again", "with" its resource, "waits" for the node, or
  * "lost". */
-json_t *mu_job_loss_of(const json_t *jobs, const char *node);
+json_t *mu_job_loss_list_for_node(const json_t *jobs, const char *node);
 
 /* Adds a line for each fate that is met. */
 void mu_job_loss_write(const json_t *losses, const char *indent, struct mu_text_buffer *text);

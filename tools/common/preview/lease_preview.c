@@ -32,7 +32,7 @@ mu_lease_preview_change(struct mu_tool *tool, struct mu_span before,
 }
 
 const char *
-mu_lease_preview_stop(struct mu_tool *tool)
+mu_lease_preview_node_stop(struct mu_tool *tool)
 {
     const struct mu_snapshot *snapshot;
     const struct mu_leases *leases;
@@ -48,9 +48,10 @@ mu_lease_preview_stop(struct mu_tool *tool)
     }
     cluster = json_object_get(status, "cluster");
     snapshot = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), &tool->arena);
-    leases = mu_leases_make(&tool->arena, snapshot, mu_hazard_read(cluster, &tool->arena).votes);
+    leases = mu_leases_make(&tool->arena, snapshot,
+                            mu_hazard_read_audit_facts(cluster, &tool->arena).votes);
     for (uint32_t i = 0; leases && i < snapshot->status->nodes_count; i++) {
-        if (mu_field_is(cluster, "local", snapshot->status->nodes[i].name)) {
+        if (mu_field_text_equals(cluster, "local", snapshot->status->nodes[i].name)) {
             text = mu_lease_change_describe_stop(leases, i, &tool->arena);
         }
     }

@@ -14,7 +14,7 @@
 #include "whatif/inject.h"
 
 static void
-uses_find(const struct mu_doc *cib, bool ret_is_used[static MU_LOAD_LEVELS_COUNT])
+used_load_attributes_find(const struct mu_doc *cib, bool ret_is_used[static MU_LOAD_LEVELS_COUNT])
 {
     MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(cib))
     {
@@ -40,7 +40,8 @@ attribute_add(const struct mu_snapshot *snapshot, enum mu_load_level_kind kind,
 
         if (load &&
             !mu_pair_find(node->attributes, node->attributes_count, mu_load_level_name(kind))) {
-            mu_load_level_take(&level, mu_load_level_figure(load, kind), (struct mu_instant){0}, 0);
+            mu_load_level_update(&level, mu_load_level_percent(load, kind), (struct mu_instant){0},
+                                 0);
         }
         if (level.is_set) {
             snapshot = mu_inject_attribute(arena, snapshot, i, mu_load_level_name(kind),
@@ -51,14 +52,14 @@ attribute_add(const struct mu_snapshot *snapshot, enum mu_load_level_kind kind,
 }
 
 const struct mu_snapshot *
-mu_load_preview_complete(const struct mu_snapshot *snapshot, const struct mu_doc *cib,
-                         struct mu_arena *arena)
+mu_load_preview_add_attributes(const struct mu_snapshot *snapshot, const struct mu_doc *cib,
+                               struct mu_arena *arena)
 {
     bool is_used[MU_LOAD_LEVELS_COUNT] = {false};
     struct mu_loads loads = {0};
     json_auto_t *answer = NULL;
 
-    uses_find(cib, is_used);
+    used_load_attributes_find(cib, is_used);
     for (enum mu_load_level_kind kind = 0; kind < MU_LOAD_LEVELS_COUNT; kind++) {
         if (is_used[kind] && !answer) {
             answer = mu_client_try("load");
@@ -73,7 +74,7 @@ mu_load_preview_complete(const struct mu_snapshot *snapshot, const struct mu_doc
 
 /* Returns false if the daemon does not answer. */
 static bool
-input_complete(struct mu_balance_input *input, struct mu_arena *arena)
+balance_input_fetch(struct mu_balance_input *input, struct mu_arena *arena)
 {
     json_auto_t *load = mu_client_try("load");
     json_auto_t *status = load ? mu_client_try_status() : NULL;
@@ -81,21 +82,21 @@ input_complete(struct mu_balance_input *input, struct mu_arena *arena)
     const bool is_complete = revisions;
 
     input->loads = mu_show_loads_read(json_object_get(load, "nodes"), arena);
-    input->facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
+    input->facts = mu_hazard_read_audit_facts(json_object_get(status, "cluster"), arena);
     input->procedure = mu_admission_describe_current(status, arena);
-    input->history = mu_show_balance_history(revisions, arena);
+    input->history = mu_show_balance_read_history(revisions, arena);
     return is_complete;
 }
 
 const char *
-mu_load_preview_move(struct mu_tool *tool, const struct mu_snapshot *snapshot)
+mu_load_preview_describe_move(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 {
     const struct mu_balance_policy policy = mu_balance_policy(snapshot->config, snapshot->now_ms);
     struct mu_balance_input input = {.snapshot = snapshot};
     const struct mu_balance_move *move;
 
     if (policy.mode != MU_BALANCE_AUTO || tool->file || tool->is_partial ||
-        !input_complete(&input, &tool->arena) ||
+        !balance_input_fetch(&input, &tool->arena) ||
         !mu_balance_is_due(&policy, &input.loads, &input.history, 0)) {
         return NULL;
     }

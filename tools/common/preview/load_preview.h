@@ -12,12 +12,12 @@
 
 /* Returns 'snapshot', which is of the running cluster, with each load attribute that a rule of
  * 'cib' uses. Asks the daemon only if there is such a rule. */
-const struct mu_snapshot *mu_load_preview_complete(const struct mu_snapshot *snapshot,
-                                                   const struct mu_doc *cib,
-                                                   struct mu_arena *arena);
+const struct mu_snapshot *mu_load_preview_add_attributes(const struct mu_snapshot *snapshot,
+                                                         const struct mu_doc *cib,
+                                                         struct mu_arena *arena);
 
 /* Returns a sentence about the move that balance=auto would make at once in 'snapshot', which is
  * the running cluster after a change; or null. Asks the daemon only with balance=auto. */
-const char *mu_load_preview_move(struct mu_tool *tool, const struct mu_snapshot *snapshot);
+const char *mu_load_preview_describe_move(struct mu_tool *tool, const struct mu_snapshot *snapshot);
 
 #endif /* MU_TOOLS_COMMON_LOAD_PREVIEW_H */

@@ -29,7 +29,7 @@ forecast_make(struct mu_tool *tool, const struct mu_snapshot *snapshot)
 
 /* Returns whether the instance or a parent is intentionally stopped or unpromoted. */
 static bool
-is_intended(const struct mu_plan *plan, uint32_t instance)
+is_unpromoted_on_purpose(const struct mu_plan *plan, uint32_t instance)
 {
     for (; instance != MU_PLAN_NONE; instance = plan->instances[instance].parent) {
         const struct mu_plan_instance *one = &plan->instances[instance];
@@ -128,7 +128,7 @@ change_evaluate(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
         node = then_snapshot->status->nodes[one->node].name;
         if (mu_forecast_place(&then, clone, true) ||
             !mu_text_equal_or_null(mu_forecast_place(&then, clone, false), node) ||
-            is_intended(then.plan, one->index)) {
+            is_unpromoted_on_purpose(then.plan, one->index)) {
             continue;
         }
         now = now.plan ? now : forecast_make(tool, now_snapshot);
@@ -154,7 +154,7 @@ has_promotable(const struct mu_doc *doc)
 }
 
 int
-mu_no_primary_before_config(struct mu_tool *tool, const struct mu_doc *doc)
+mu_no_primary_check_config(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_config *config;
     const struct mu_snapshot *now;
@@ -175,7 +175,7 @@ mu_no_primary_before_config(struct mu_tool *tool, const struct mu_doc *doc)
 }
 
 int
-mu_no_primary_before_request(struct mu_tool *tool, const json_t *request)
+mu_no_primary_check_request(struct mu_tool *tool, const json_t *request)
 {
     const struct mu_snapshot *now;
     const struct mu_snapshot *then;
@@ -195,7 +195,7 @@ mu_no_primary_before_request(struct mu_tool *tool, const json_t *request)
 }
 
 int
-mu_no_primary_before_leaving(struct mu_tool *tool)
+mu_no_primary_check_shutdown(struct mu_tool *tool)
 {
     const struct mu_snapshot *now = NULL;
     struct mu_state *state;

@@ -18,12 +18,12 @@
 
 /* To be called before the configuration of the cluster becomes that of 'doc'.
  * Returns an exit code: with another than OK it is not to be done. */
-MU_NODISCARD int mu_no_primary_before_config(struct mu_tool *tool, const struct mu_doc *doc);
+MU_NODISCARD int mu_no_primary_check_config(struct mu_tool *tool, const struct mu_doc *doc);
 
 /* The same before 'request', which is not about the configuration, is sent. */
-MU_NODISCARD int mu_no_primary_before_request(struct mu_tool *tool, const json_t *request);
+MU_NODISCARD int mu_no_primary_check_request(struct mu_tool *tool, const json_t *request);
 
 /* The same before the daemon of this node ends. */
-MU_NODISCARD int mu_no_primary_before_leaving(struct mu_tool *tool);
+MU_NODISCARD int mu_no_primary_check_shutdown(struct mu_tool *tool);
 
 #endif /* MU_TOOLS_COMMON_NO_PRIMARY_H */

@@ -51,8 +51,8 @@ is_fencing_due(const struct mu_pending_preview *change, const struct mu_plan *ol
 
 /* Returns an object that maps resources to the node whose fencing they wait for. */
 static json_t *
-waits_json(struct mu_arena *arena, const struct mu_pending_preview *change,
-           const struct mu_plan *old)
+fencing_waits_json(struct mu_arena *arena, const struct mu_pending_preview *change,
+                   const struct mu_plan *old)
 {
     const struct mu_plan *plan = change->plan;
     const char **nodes = mu_arena_new(arena, const char *, plan->actions_count + 1);
@@ -81,7 +81,7 @@ waits_json(struct mu_arena *arena, const struct mu_pending_preview *change,
 }
 
 static bool
-has_effect(const json_t *services, const json_t *effect)
+contains_service_change(const json_t *services, const json_t *effect)
 {
     static const char *const keys[] = {"service", "promotion", "kind", "from", "to"};
     const size_t count = sizeof(keys) / sizeof(*keys);
@@ -103,7 +103,7 @@ has_effect(const json_t *services, const json_t *effect)
 
 /* 'otherwise' is the node for which a service without an entry in 'waits' waits, or null. */
 static void
-mark_services(json_t *services, const json_t *due, const json_t *waits, json_t *otherwise)
+mark_waiting_services(json_t *services, const json_t *due, const json_t *waits, json_t *otherwise)
 {
     json_t *one;
     size_t i;
@@ -112,7 +112,7 @@ mark_services(json_t *services, const json_t *due, const json_t *waits, json_t *
     {
         json_t *node = json_object_get(waits, mu_field_text(one, "service"));
 
-        if (has_effect(due, one)) {
+        if (contains_service_change(due, one)) {
             (void)json_object_set_new(one, "pending", json_true());
         }
         if (node || otherwise) {
@@ -206,22 +206,22 @@ unmanaged_text(struct mu_arena *arena, const struct mu_pending_preview *change,
 }
 
 static void
-mark_answer(struct mu_arena *arena, const struct mu_pending_preview *change,
-            const struct mu_plan *old, json_t *answer)
+annotate_json_result(struct mu_arena *arena, const struct mu_pending_preview *change,
+                     const struct mu_plan *old, json_t *answer)
 {
     json_auto_t *due = mu_preview_plan_json(arena, change->before, old);
-    json_auto_t *waits = waits_json(arena, change, old);
+    json_auto_t *waits = fencing_waits_json(arena, change, old);
 
-    mark_services(json_object_get(json_object_get(answer, "plan"), "services"),
-                  json_object_get(due, "services"), waits, NULL);
+    mark_waiting_services(json_object_get(json_object_get(answer, "plan"), "services"),
+                          json_object_get(due, "services"), waits, NULL);
     /* These times include the whole first plan, and so its fencing. */
-    mark_services(json_object_get(answer, "services"), json_object_get(due, "services"), waits,
-                  json_array_get(json_object_get(answer, "pending_fencing"), 0));
+    mark_waiting_services(json_object_get(answer, "services"), json_object_get(due, "services"),
+                          waits, json_array_get(json_object_get(answer, "pending_fencing"), 0));
 }
 
 void
-mu_pending_preview_add(const struct mu_pending_preview *change, json_t *answer,
-                       struct mu_text_buffer *text)
+mu_pending_preview_add_warnings(const struct mu_pending_preview *change, json_t *answer,
+                                struct mu_text_buffer *text)
 {
     struct mu_arena *arena = text->arena;
     const struct mu_plan *old = mu_annotate_plan(arena, change->before, MU_SCHED_AHEAD);
@@ -253,6 +253,6 @@ mu_pending_preview_add(const struct mu_pending_preview *change, json_t *answer,
         mu_text_buffer_add(text, "warning: %s\n", deferred);
     }
     if (answer) {
-        mark_answer(arena, change, old, answer);
+        annotate_json_result(arena, change, old, answer);
     }
 }

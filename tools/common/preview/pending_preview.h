@@ -22,11 +22,11 @@ struct mu_pending_preview {
 };
 
 /* Returns whether 'plan' involves an unclean node, or a failed or unmanaged resource.
- * Otherwise mu_pending_preview_add() is not worth a second run of the scheduler. */
+ * Otherwise mu_pending_preview_add_warnings() is not worth a second run of the scheduler. */
 bool mu_pending_preview_is_needed(const struct mu_plan *plan);
 
 /* Annotates 'answer', which has its plans already, or, if that is null, appends to 'text'. */
-void mu_pending_preview_add(const struct mu_pending_preview *change, json_t *answer,
-                            struct mu_text_buffer *text);
+void mu_pending_preview_add_warnings(const struct mu_pending_preview *change, json_t *answer,
+                                     struct mu_text_buffer *text);
 
 #endif /* MU_TOOLS_COMMON_PENDING_PREVIEW_H */

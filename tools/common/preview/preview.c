@@ -101,8 +101,8 @@ static void
 forget_equal(struct mu_tool *tool, struct mu_doc *old, struct mu_doc *new,
              const char *section)
 {
-    const struct mu_doc_element *from = mu_cib_request_section(old, section);
-    const struct mu_doc_element *to = mu_cib_request_section(new, section);
+    const struct mu_doc_element *from = mu_cib_request_find_section(old, section);
+    const struct mu_doc_element *to = mu_cib_request_find_section(new, section);
     MU_VEC(const struct mu_doc_element *) ones = {0};
     const struct mu_doc_element *next;
     struct mu_index ids;
@@ -441,7 +441,7 @@ write_downtimes(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
                 struct mu_text_buffer *text)
 {
     const struct mu_downtimes *downtimes =
-        mu_downtime_make(text->arena, snapshot, plan);
+        mu_downtime_estimate(text->arena, snapshot, plan);
 
     for (uint32_t i = 0; i < downtimes->count; i++) {
         mu_text_buffer_add(text, "%s  %s\n",
@@ -630,7 +630,7 @@ static json_t *
 downtimes_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                const struct mu_plan *plan)
 {
-    const struct mu_downtimes *downtimes = mu_downtime_make(arena, snapshot, plan);
+    const struct mu_downtimes *downtimes = mu_downtime_estimate(arena, snapshot, plan);
     json_t *services = json_array();
 
     for (uint32_t i = 0; i < downtimes->count; i++) {
@@ -659,8 +659,8 @@ static json_t *
 downtimes_join_json(struct mu_arena *arena, const struct mu_snapshot *const snapshots[2],
                     const struct mu_plan *const plans[2])
 {
-    const struct mu_downtimes *first = mu_downtime_make(arena, snapshots[0], plans[0]);
-    const struct mu_downtimes *second = mu_downtime_make(arena, snapshots[1], plans[1]);
+    const struct mu_downtimes *first = mu_downtime_estimate(arena, snapshots[0], plans[0]);
+    const struct mu_downtimes *second = mu_downtime_estimate(arena, snapshots[1], plans[1]);
     bool *is_joined = mu_arena_new(arena, bool, second->count + 1);
     json_t *services = json_array();
 
@@ -710,7 +710,7 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     struct mu_arena *arena = &edit->tool->arena;
     struct mu_snapshot *later = NULL;
     const struct mu_plan *next = NULL;
-    const char *move = edit->reverts_to ? NULL : mu_load_preview_move(edit->tool, snapshot);
+    const char *move = edit->reverts_to ? NULL : mu_load_preview_describe_move(edit->tool, snapshot);
     struct mu_text_buffer own;
 
     mu_text_buffer_init(&own, arena);
@@ -804,7 +804,7 @@ add_pending(struct mu_pending_preview change, struct mu_span before, json_t *ans
         !mu_read_cib(text->arena, before, change.after->now_ms, MU_CONFIG_LENIENT, &without,
                      NULL)) {
         change.before = without;
-        mu_pending_preview_add(&change, answer, text);
+        mu_pending_preview_add_warnings(&change, answer, text);
     }
 }
 

@@ -35,7 +35,7 @@ tell_attributes(const struct mu_status_node *before,
                     : new == after->attributes_count ? -1
                                                      : strcmp(was->name, is->name);
 
-        if (order < 0 && mu_failcount_read(was->name, &key)) {
+        if (order < 0 && mu_failcount_parse_name(was->name, &key)) {
             has_forgotten = true;
         } else if (order < 0) {
             mu_text_buffer_add(text, "- node %s: %s\n", after->name, was->name);
@@ -259,7 +259,7 @@ show(struct mu_tool *tool, struct mu_pending_preview change, struct mu_text_buff
         mu_preview_plan(tool, change.after, change.plan, text);
     }
     if (mu_pending_preview_is_needed(change.plan)) {
-        mu_pending_preview_add(&change, answer, text);
+        mu_pending_preview_add_warnings(&change, answer, text);
     }
     if (!answer || !mu_tool_answer(tool, answer)) {
         mu_output_print(text->data);
@@ -306,7 +306,7 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     uint32_t coordinator = 0;
     bool is_permitted = mu_client_authorize(tool, json_deep_copy(request), &refusal);
     bool is_cleanup =
-        mu_field_is(request, "request", "cleanup") || mu_field_is(request, "request", "refresh");
+        mu_field_text_equals(request, "request", "cleanup") || mu_field_text_equals(request, "request", "refresh");
     const char *hidden = NULL;
     int code;
 

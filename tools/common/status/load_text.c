@@ -20,7 +20,7 @@ struct share {
 };
 
 void
-mu_load_text_attach(json_t *status, const json_t *answer)
+mu_load_text_add_to_status(json_t *status, const json_t *answer)
 {
     json_auto_t *by_name = json_object();
     json_t *node;
@@ -39,7 +39,7 @@ mu_load_text_attach(json_t *status, const json_t *answer)
 }
 
 static const char *
-figure_text(int32_t figure, const char *unit, struct mu_arena *arena)
+number_with_unit_text(int32_t figure, const char *unit, struct mu_arena *arena)
 {
     return figure < 0 ? "unknown" : mu_text_make(arena, "%" PRId32 "%s", figure, unit);
 }
@@ -57,7 +57,7 @@ usage_text(int32_t cpu_milli, int32_t memory_mib, struct mu_arena *arena)
         return "usage unknown";
     }
     return mu_text_make(arena, "cpu %s, memory %s", cores_text(cpu_milli, arena),
-                        figure_text(memory_mib, " MiB", arena));
+                        number_with_unit_text(memory_mib, " MiB", arena));
 }
 
 const char *
@@ -72,9 +72,9 @@ mu_load_text_brief(const json_t *node, struct mu_arena *arena)
     if (!json_is_object(report)) {
         return report ? "load unknown" : NULL;
     }
-    return mu_text_make(arena, "cpu %s%s, memory %s", figure_text(cpu, "%", arena),
+    return mu_text_make(arena, "cpu %s%s, memory %s", number_with_unit_text(cpu, "%", arena),
                         jobs > 0 ? mu_text_make(arena, " (jobs %" PRId32 "%%)", jobs) : "",
-                        figure_text(memory, "%", arena));
+                        number_with_unit_text(memory, "%", arena));
 }
 
 const char *
@@ -102,12 +102,13 @@ mu_load_text_details(const json_t *node, struct mu_arena *arena)
         &text, "  cpu       %s of %s cores, jobs %s\n", cores_text(load.cpu_used_milli, arena),
         cores_text(load.cpu_capacity_milli, arena), cores_text(load.cpu_jobs_milli, arena));
     mu_text_buffer_add(&text, "  memory    %s of %s, jobs %s\n",
-                       figure_text(mu_load_memory_used_mib(&load), "", arena),
-                       figure_text(load.memory_total_mib, " MiB", arena),
-                       figure_text(load.memory_jobs_mib, "", arena));
-    mu_text_buffer_add(
-        &text, "  pressure  cpu %s, memory %s, io %s\n", figure_text(load.pressure_cpu, "%", arena),
-        figure_text(load.pressure_memory, "%", arena), figure_text(load.pressure_io, "%", arena));
+                       number_with_unit_text(mu_load_memory_used_mib(&load), "", arena),
+                       number_with_unit_text(load.memory_total_mib, " MiB", arena),
+                       number_with_unit_text(load.memory_jobs_mib, "", arena));
+    mu_text_buffer_add(&text, "  pressure  cpu %s, memory %s, io %s\n",
+                       number_with_unit_text(load.pressure_cpu, "%", arena),
+                       number_with_unit_text(load.pressure_memory, "%", arena),
+                       number_with_unit_text(load.pressure_io, "%", arena));
     for (uint32_t i = 0; i < load.jobs_count; i++) {
         mu_text_buffer_add(&text, "  job %-5" PRIu64 " %s\n", load.jobs[i].id,
                            usage_text(load.jobs[i].cpu_milli, load.jobs[i].memory_mib, arena));
@@ -167,7 +168,7 @@ share_cmp(const void *a, const void *b)
 }
 
 const char *
-mu_load_text_shares(const struct mu_load *load, bool is_memory, struct mu_arena *arena)
+mu_load_text_top_consumers(const struct mu_load *load, bool is_memory, struct mu_arena *arena)
 {
     const int32_t capacity = is_memory ? load->memory_total_mib : load->cpu_capacity_milli;
     int32_t rest = is_memory ? mu_load_other_memory_mib(load) : mu_load_other_cpu_milli(load);
@@ -195,6 +196,6 @@ mu_load_text_shares(const struct mu_load *load, bool is_memory, struct mu_arena 
     }
     mu_text_buffer_add(&text, "%s %s",
                        has_unlisted ? "other resources and processes" : "other processes",
-                       figure_text(mu_load_percent(rest, capacity), "%", arena));
+                       number_with_unit_text(mu_load_percent(rest, capacity), "%", arena));
     return text.data;
 }

@@ -14,7 +14,7 @@
 
 /* Sets the field "load" of each node in 'status' from 'answer', the response to "load". It is
  * null for a node without a report, and for all nodes if 'answer' is null. */
-void mu_load_text_attach(json_t *status, const json_t *answer);
+void mu_load_text_add_to_status(json_t *status, const json_t *answer);
 
 /* Appends the section LOAD for such a status: all figures of each node that has a report, with
  * its jobs and resources. */
@@ -22,7 +22,8 @@ void mu_load_text_write(const json_t *status, bool is_color, struct mu_text_buff
 
 /* Returns what uses the CPU or the memory of a node, apart from jobs, with the largest resources
  * first: "db 45%, web 20%, other processes 15%". The node's own figure must be known. */
-const char *mu_load_text_shares(const struct mu_load *load, bool is_memory, struct mu_arena *arena);
+const char *mu_load_text_top_consumers(const struct mu_load *load, bool is_memory,
+                                       struct mu_arena *arena);
 
 /* The following take a node of such a status, and return null if no load was attached. */
 

@@ -125,7 +125,7 @@ read_problems(struct page *page)
     json_array_foreach(json_object_get(page->whole, "problems"), i, one)
     {
         if (mu_field_text(one, "what") && mu_field_text(one, "severity") &&
-            !mu_field_is(one, "severity", "notice")) {
+            !mu_field_text_equals(one, "severity", "notice")) {
             (void)mu_index_add(&page->told, mu_field_text(one, "what"), 0);
         }
     }
@@ -449,7 +449,7 @@ write_nodes(const struct page *page)
                        mu_field_is_true(node, "maintenance");
 
         /* The replicas of its bundle stand for it. */
-        if (mu_field_is(node, "kind", "bundle") && !page->view->is_full && !is_bad && !is_calm) {
+        if (mu_field_text_equals(node, "kind", "bundle") && !page->view->is_full && !is_bad && !is_calm) {
             continue;
         }
         row = mu_table_add(&table);
@@ -551,13 +551,13 @@ static void
 count_below(const struct page *page, const struct item *item,
             struct tally *tally)
 {
-    bool is_unknown = mu_field_is(item->json, "state", "unknown");
-    bool is_promoted = !is_unknown && mu_field_is(item->json, "role", "Promoted");
+    bool is_unknown = mu_field_text_equals(item->json, "state", "unknown");
+    bool is_promoted = !is_unknown && mu_field_text_equals(item->json, "role", "Promoted");
     bool is_active = !is_unknown && json_array_size(json_object_get(item->json, "nodes")) > 0;
     unsigned weight = (unsigned)mu_field_number(item->json, "weight");
     int64_t since_ms;
 
-    if (mu_field_is(item->json, "kind", "replica")) {
+    if (mu_field_text_equals(item->json, "kind", "replica")) {
         count_replica(page, item, tally);
         return;
     }
@@ -723,7 +723,7 @@ static void add_item(const struct page *page, struct mu_table *table,
 static bool
 shows_replicas(const struct item *item)
 {
-    return mu_field_is(item->json, "kind", "bundle") && item->children.count <= REPLICAS_SHOWN_MAX;
+    return mu_field_text_equals(item->json, "kind", "bundle") && item->children.count <= REPLICAS_SHOWN_MAX;
 }
 
 static void
@@ -755,7 +755,7 @@ add_item(const struct page *page, struct mu_table *table,
     count_below(page, item, &tally);
     row->indent = indent;
     row->cells[COLUMN_NAME].text = item->id;
-    if (mu_field_is(item->json, "kind", "replica")) {
+    if (mu_field_text_equals(item->json, "kind", "replica")) {
         const char *address = mu_field_text(item->json, "address");
 
         row->cells[COLUMN_NAME].text =
@@ -772,8 +772,8 @@ add_item(const struct page *page, struct mu_table *table,
     }
     fill_state(page, row, item, &tally);
     /* The parts of a replica that is stopped altogether have the same reason. */
-    if (mu_field_is(item->json, "kind", "replica") && !page->view->is_full &&
-        mu_field_is(item->json, "state", "stopped")) {
+    if (mu_field_text_equals(item->json, "kind", "replica") && !page->view->is_full &&
+        mu_field_text_equals(item->json, "state", "stopped")) {
         return;
     }
     if (item->children.count > 0 &&
@@ -807,7 +807,7 @@ write_folded(const struct page *page, struct mu_table *table)
             const json_t *nodes = json_object_get(item->json, "nodes");
             const char *at = json_string_value(json_array_get(nodes, 0));
 
-            if (item->is_top && mu_field_is(item->json, "kind", "primitive") &&
+            if (item->is_top && mu_field_text_equals(item->json, "kind", "primitive") &&
                 !is_left_out(page, item) && mu_status_fold_is_healthy(item->json) &&
                 json_array_size(nodes) == 1 && at && strcmp(at, name) == 0) {
                 mu_text_buffer_add(&list, "%s%s", list.length ? " " : "",
@@ -970,7 +970,7 @@ mu_muster_status_nodes(const json_t *status, const char *state,
     mu_field_foreach_in(node, nodes) {
         bool is_up = counts_waiting && mu_field_is_true(node, "pending");
 
-        if (!mu_field_is(node, "kind", "bundle")) {
+        if (!mu_field_text_equals(node, "kind", "bundle")) {
             online[mu_status_fold_is_remote(node)] += is_up || mu_field_is_true(node, "online");
             total[mu_status_fold_is_remote(node)]++;
         }
@@ -999,7 +999,7 @@ mu_muster_status_is_at_risk(const json_t *status)
 {
     const json_t *count = json_object_get(json_object_get(status, "cluster"), "tolerates");
 
-    return mu_field_is(status, "health", "healthy") && json_is_integer(count) &&
+    return mu_field_text_equals(status, "health", "healthy") && json_is_integer(count) &&
            json_integer_value(count) == 0 &&
            json_array_size(json_object_get(status, "nodes")) > 1;
 }
@@ -1069,8 +1069,8 @@ mu_muster_status_jobs(const json_t *status, struct mu_text_buffer *text)
 int
 mu_muster_status_exit(const json_t *status)
 {
-    if (mu_field_is(status, "health", "healthy")) {
+    if (mu_field_text_equals(status, "health", "healthy")) {
         return 0;
     }
-    return mu_field_is(status, "health", "outage") ? 2 : 1;
+    return mu_field_text_equals(status, "health", "outage") ? 2 : 1;
 }

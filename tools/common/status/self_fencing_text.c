@@ -15,7 +15,7 @@ summary_get(const json_t *status)
 }
 
 const char *
-mu_self_fencing_text_count(const json_t *status, struct mu_arena *arena)
+mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena)
 {
     const json_t *summary = summary_get(status);
     long long online = mu_field_number(summary, "online");
@@ -36,7 +36,7 @@ mu_self_fencing_text_count(const json_t *status, struct mu_arena *arena)
 }
 
 static void
-disks_add(const json_t *disks, struct mu_text_buffer *text)
+disk_status_append(const json_t *disks, struct mu_text_buffer *text)
 {
     size_t count = json_array_size(disks);
     size_t granting = 0;
@@ -67,7 +67,7 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
         return NULL;
     }
     mu_text_buffer_init(&text, arena);
-    mu_text_buffer_add(&text, "%s", mu_self_fencing_text_count(status, arena));
+    mu_text_buffer_add(&text, "%s", mu_self_fencing_text_armed_count(status, arena));
     if (mu_field_number(summary, "failover_ms") > 0) {
         mu_text_buffer_add(&text, ", failover %s",
                            mu_seconds_format(arena, mu_field_number(summary, "failover_ms")));
@@ -82,7 +82,7 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
                            : json_is_false(granting) ? "MISSING"
                                                      : "unknown");
     }
-    disks_add(json_object_get(summary, "disks"), &text);
+    disk_status_append(json_object_get(summary, "disks"), &text);
     if (mu_field_number(summary, "remote_online") > 0) {
         mu_text_buffer_add(&text, "; remote nodes: %lld of %lld armed",
                            (long long)mu_field_number(summary, "remote_armed"),
@@ -98,10 +98,11 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
 
 /* A hung node cannot power itself off, and its watchdog only resets it. */
 const char *
-mu_self_fencing_text_power(const json_t *fencing)
+mu_self_fencing_text_power_note(const json_t *fencing)
 {
-    return mu_field_is_true(fencing, "by_lease") && mu_field_is(fencing, "state", "done") &&
-                   mu_field_is(fencing, "action", "off")
+    return mu_field_is_true(fencing, "by_lease") &&
+                   mu_field_text_equals(fencing, "state", "done") &&
+                   mu_field_text_equals(fencing, "action", "off")
                ? " (power-off unconfirmed: the node might only have been reset)"
                : "";
 }
@@ -112,9 +113,9 @@ mu_self_fencing_text_method(const json_t *fencing, struct mu_arena *arena)
     const char *device = mu_field_text(fencing, "device");
 
     if (mu_field_is_true(fencing, "by_lease")) {
-        return mu_field_is(fencing, "state", "retrying")
+        return mu_field_text_equals(fencing, "state", "retrying")
                    ? ""
-                   : mu_text_make(arena, " by lease%s", mu_self_fencing_text_power(fencing));
+                   : mu_text_make(arena, " by lease%s", mu_self_fencing_text_power_note(fencing));
     }
     if (!device) {
         return "";

@@ -9,7 +9,7 @@
 #include "base/arena.h"
 
 /* Returns "3 of 3 armed", or null if self-fencing is off. */
-const char *mu_self_fencing_text_count(const json_t *status, struct mu_arena *arena);
+const char *mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena);
 
 /* Returns the same followed by the times, the witness and the disks; or null. */
 const char *mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena);
@@ -21,6 +21,6 @@ const char *mu_self_fencing_text_method(const json_t *fencing, struct mu_arena *
 
 /* Returns, with a separator in front, what is unknown about an "off" that only a lease has proved.
  * Empty for other entries of the fencing history. */
-const char *mu_self_fencing_text_power(const json_t *fencing);
+const char *mu_self_fencing_text_power_note(const json_t *fencing);
 
 #endif /* MU_TOOLS_COMMON_SELF_FENCING_TEXT_H */

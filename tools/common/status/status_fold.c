@@ -42,15 +42,15 @@ struct classes {
 bool
 mu_status_fold_is_remote(const json_t *node)
 {
-    return mu_field_text(node, "kind") && !mu_field_is(node, "kind", "member");
+    return mu_field_text(node, "kind") && !mu_field_text_equals(node, "kind", "member");
 }
 
 bool
 mu_status_fold_is_healthy(const json_t *resource)
 {
     return !mu_field_text(resource, "reason") && !mu_field_text(resource, "pending") &&
-           !mu_field_is(resource, "state", "unknown") && !mu_field_is_true(resource, "failed") &&
-           !mu_field_is_true(resource, "blocked") &&
+           !mu_field_text_equals(resource, "state", "unknown") &&
+           !mu_field_is_true(resource, "failed") && !mu_field_is_true(resource, "blocked") &&
            !json_is_false(json_object_get(resource, "managed"));
 }
 
@@ -68,7 +68,8 @@ set_number(json_t *object, const char *name, size_t number)
 
 /* Returns the class that 'member' has joined. */
 static uint32_t
-classify(struct mu_arena *arena, struct classes *classes, const char *key, uint32_t member)
+add_to_class_by_key(struct mu_arena *arena, struct classes *classes, const char *key,
+                    uint32_t member)
 {
     uint32_t at;
 
@@ -82,7 +83,7 @@ classify(struct mu_arena *arena, struct classes *classes, const char *key, uint3
 
 /* Appends 'text' without the names of nodes and resources, and without numbers. */
 static void
-add_pattern(const struct fold *fold, const char *text, struct mu_text_buffer *key)
+append_without_names(const struct fold *fold, const char *text, struct mu_text_buffer *key)
 {
     static const char separators[] = " ,;:()\"=";
 
@@ -102,8 +103,8 @@ add_pattern(const struct fold *fold, const char *text, struct mu_text_buffer *ke
 
 /* Returns the distinct values of a field of 'members' as ranges. */
 static const char *
-list_field(const struct fold *fold, const json_t *array, const index_vec *members,
-           const char *field, size_t length_max)
+format_field_ranges(const struct fold *fold, const json_t *array, const index_vec *members,
+                    const char *field, size_t length_max)
 {
     const char **names = mu_arena_new(fold->arena, const char *, members->count);
 
@@ -132,7 +133,7 @@ new_summary(const json_t *model, const json_t *array, const index_vec *members)
 
 /* Names that do not fit a cell are replaced with 'count'. */
 static void
-name_summary(json_t *summary, const char *field, const char *names, const char *count)
+set_summary_name(json_t *summary, const char *field, const char *names, const char *count)
 {
     bool fits = strlen(names) <= CELL_LENGTH;
 
@@ -144,7 +145,7 @@ name_summary(json_t *summary, const char *field, const char *names, const char *
 
 /* Returns "n1 (334), n2 (333)", or null if no node is connected. */
 static const char *
-count_hosts(const struct fold *fold, const index_vec *members)
+format_connection_hosts(const struct fold *fold, const index_vec *members)
 {
     struct classes hosts = {0};
     struct mu_text_buffer text;
@@ -155,7 +156,8 @@ count_hosts(const struct fold *fold, const index_vec *members)
         const json_t *node = json_array_get(fold->nodes, members->items[i]);
 
         if (mu_field_text(node, "connection_host")) {
-            (void)classify(fold->arena, &hosts, mu_field_text_or(node, "connection_host", ""), 0);
+            (void)add_to_class_by_key(fold->arena, &hosts,
+                                      mu_field_text_or(node, "connection_host", ""), 0);
         }
     }
     if (hosts.members.count > HOSTS_NAMED_MAX) {
@@ -178,7 +180,7 @@ summarize_nodes(const struct fold *fold, const index_vec *members)
 {
     const json_t *first = json_array_get(fold->nodes, members->items[0]);
     bool is_overloaded = mu_load_text_overload(first, fold->arena) != NULL;
-    bool is_well = mu_field_is(first, "state", "online") && !is_overloaded;
+    bool is_well = mu_field_text_equals(first, "state", "online") && !is_overloaded;
     json_t *summary = new_summary(first, fold->nodes, members);
     size_t resources = 0;
 
@@ -186,12 +188,12 @@ summarize_nodes(const struct fold *fold, const index_vec *members)
         resources +=
             (size_t)mu_field_number(json_array_get(fold->nodes, members->items[i]), "resources");
     }
-    name_summary(
-        summary, "name",
-        list_field(fold, fold->nodes, members, "name", is_well ? HEALTHY_LENGTH : FAULTY_LENGTH),
-        mu_text_make(fold->arena, "%zu nodes", members->count));
+    set_summary_name(summary, "name",
+                     format_field_ranges(fold, fold->nodes, members, "name",
+                                         is_well ? HEALTHY_LENGTH : FAULTY_LENGTH),
+                     mu_text_make(fold->arena, "%zu nodes", members->count));
     set_number(summary, "resources", resources);
-    set_text(summary, "connection_host", count_hosts(fold, members));
+    set_text(summary, "connection_host", format_connection_hosts(fold, members));
     set_text(summary, "container", NULL);
     (void)json_object_del(summary, "load"); /* Null would mean that it is unknown. */
     if (is_overloaded && !mu_field_text(first, "reason")) {
@@ -215,12 +217,13 @@ fold_nodes(const struct fold *fold)
             (void)json_array_append(folded, node);
             continue;
         }
-        (void)classify(fold->arena, &classes,
-                       mu_text_make(fold->arena, "%s %s %d %s", mu_field_text_or(node, "kind", ""),
-                                    mu_field_text_or(node, "state", ""),
-                                    mu_load_text_overload(node, fold->arena) != NULL,
-                                    mu_field_text_or(node, "reason", "")),
-                       (uint32_t)i);
+        (void)add_to_class_by_key(fold->arena, &classes,
+                                  mu_text_make(fold->arena, "%s %s %d %s",
+                                               mu_field_text_or(node, "kind", ""),
+                                               mu_field_text_or(node, "state", ""),
+                                               mu_load_text_overload(node, fold->arena) != NULL,
+                                               mu_field_text_or(node, "reason", "")),
+                                  (uint32_t)i);
     }
     for (i = 0; i < classes.members.count; i++) {
         const index_vec *members = &classes.members.items[i];
@@ -241,7 +244,7 @@ fold_nodes(const struct fold *fold)
 /* Lists the primitives in a resource. The depth is that of a group in a clone. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
-list_leaves(const struct fold *fold, uint32_t resource, index_vec *leaves)
+list_primitives(const struct fold *fold, uint32_t resource, index_vec *leaves)
 {
     const index_vec *children = &fold->children[resource];
 
@@ -249,7 +252,7 @@ list_leaves(const struct fold *fold, uint32_t resource, index_vec *leaves)
         *mu_vec_add(fold->arena, leaves) = resource;
     }
     for (size_t i = 0; i < children->count; i++) {
-        list_leaves(fold, children->items[i], leaves);
+        list_primitives(fold, children->items[i], leaves);
     }
 }
 
@@ -261,7 +264,7 @@ first_node(const json_t *resource)
 
 /* Healthy services on members are folded per member, as in a small cluster. */
 static void
-add_leaf_key(const struct fold *fold, const json_t *leaf, struct mu_text_buffer *key)
+append_primitive_key(const struct fold *fold, const json_t *leaf, struct mu_text_buffer *key)
 {
     uint32_t node = mu_index_find(&fold->node_index, first_node(leaf));
     bool is_connection = mu_field_text(leaf, "remote_node") != NULL;
@@ -278,29 +281,29 @@ add_leaf_key(const struct fold *fold, const json_t *leaf, struct mu_text_buffer 
                        mu_field_text_or(leaf, "pending", ""), is_connection,
                        mu_field_is_true(leaf, "implied"), mu_field_is_true(leaf, "blocked"),
                        mu_field_is_true(leaf, "managed"), is_on_member ? first_node(leaf) : "");
-    add_pattern(fold, mu_field_text_or(leaf, "reason", ""), key);
+    append_without_names(fold, mu_field_text_or(leaf, "reason", ""), key);
 }
 
 /* A clone or a bundle has a row of its own, and so has a group that is only partly well. */
 static const char *
-resource_key(const struct fold *fold, uint32_t index)
+resource_grouping_key(const struct fold *fold, uint32_t index)
 {
     const json_t *resource = json_array_get(fold->resources, index);
-    bool is_alone =
-        mu_field_is(resource, "kind", "clone") || mu_field_is(resource, "kind", "bundle");
+    bool is_alone = mu_field_text_equals(resource, "kind", "clone") ||
+                    mu_field_text_equals(resource, "kind", "bundle");
     index_vec leaves = {0};
     struct mu_text_buffer key;
 
     mu_text_buffer_init(&key, fold->arena);
     mu_text_buffer_add(&key, "%s ", mu_field_text_or(resource, "kind", ""));
-    list_leaves(fold, index, &leaves);
+    list_primitives(fold, index, &leaves);
     for (size_t i = 0; i < leaves.count && !is_alone; i++) {
         const json_t *first = json_array_get(fold->resources, leaves.items[0]);
         const json_t *leaf = json_array_get(fold->resources, leaves.items[i]);
 
         is_alone = mu_status_fold_is_healthy(leaf) != mu_status_fold_is_healthy(first) ||
                    !first_node(leaf) != !first_node(first);
-        add_leaf_key(fold, leaf, &key);
+        append_primitive_key(fold, leaf, &key);
     }
     return is_alone ? mu_text_make(fold->arena, "%u", index) : key.data;
 }
@@ -327,7 +330,7 @@ list_locations(const struct fold *fold, const index_vec *resources)
     for (size_t i = 0; i < resources->count; i++) {
         const json_t *one = json_array_get(fold->resources, resources->items[i]);
 
-        add_nodes(fold, one, mu_field_is(one, "state", "promoted") ? &promoted : &others);
+        add_nodes(fold, one, mu_field_text_equals(one, "state", "promoted") ? &promoted : &others);
     }
     if (promoted.count == 0 || others.count == 0) {
         others = others.count > 0 ? others : promoted;
@@ -346,9 +349,9 @@ static json_t *
 summarize_resources(const struct fold *fold, const index_vec *members)
 {
     const json_t *first = json_array_get(fold->resources, members->items[0]);
-    bool is_replica = mu_field_is(first, "kind", "replica");
+    bool is_replica = mu_field_text_equals(first, "kind", "replica");
     const char *noun = mu_field_text(first, "remote_node") ? "connection"
-                       : !mu_field_is(first, "kind", "primitive")
+                       : !mu_field_text_equals(first, "kind", "primitive")
                            ? mu_field_text_or(first, "kind", "")
                        : mu_field_text(first, "parent") ? "instance"
                                                         : "resource";
@@ -357,15 +360,16 @@ summarize_resources(const struct fold *fold, const index_vec *members)
     json_t *summary;
 
     for (size_t i = 0; i < members->count; i++) {
-        list_leaves(fold, members->items[i], &leaves);
+        list_primitives(fold, members->items[i], &leaves);
     }
     mu_assert(leaves.items);
     model = json_array_get(fold->resources, leaves.items[0]);
     summary = new_summary(model, fold->resources, members);
-    name_summary(summary, "id",
-                 list_field(fold, fold->resources, members, "id",
+    set_summary_name(
+        summary, "id",
+        format_field_ranges(fold, fold->resources, members, "id",
                             mu_status_fold_is_healthy(model) ? HEALTHY_LENGTH : FAULTY_LENGTH),
-                 mu_text_make(fold->arena, "%zu %ss", members->count, noun));
+        mu_text_make(fold->arena, "%zu %ss", members->count, noun));
     set_text(summary, "parent", mu_field_text(first, "parent"));
     set_text(summary, "role", mu_field_text(first, "role"));
     set_text(summary, "noun", noun);
@@ -384,8 +388,9 @@ fold_siblings(const struct fold *fold, const index_vec *siblings, json_t *folded
 
     mu_index_init(&classes.index, fold->arena);
     for (size_t i = 0; i < siblings->count; i++) {
-        class_of[i] = classify(fold->arena, &classes, resource_key(fold, siblings->items[i]),
-                               siblings->items[i]);
+        class_of[i] = add_to_class_by_key(fold->arena, &classes,
+                                          resource_grouping_key(fold, siblings->items[i]),
+                                          siblings->items[i]);
     }
     for (size_t i = 0; i < siblings->count; i++) {
         const index_vec *members = &classes.members.items[class_of[i]];
@@ -393,7 +398,8 @@ fold_siblings(const struct fold *fold, const index_vec *siblings, json_t *folded
         const index_vec self = {.items = &index, .count = 1};
         const index_vec *children = &fold->children[index];
         json_t *one = json_array_get(fold->resources, index);
-        bool has_copies = mu_field_is(one, "kind", "clone") || mu_field_is(one, "kind", "bundle");
+        bool has_copies = mu_field_text_equals(one, "kind", "clone") ||
+                          mu_field_text_equals(one, "kind", "bundle");
 
         if (members->count <= (mu_field_text(one, "remote_node") ? 1 : RESOURCES_LISTED_MAX)) {
             one = json_copy(one);
@@ -419,9 +425,10 @@ summarize_problems(const struct fold *fold, const json_t *problems, const index_
     set_text(summary, "example",
              mu_text_make(fold->arena, "%s%s%s", mu_field_text_or(first, "what", ""),
                           node ? " on " : "", node ? node : ""));
-    set_text(summary, "what", list_field(fold, problems, members, "what", FAULTY_LENGTH));
+    set_text(summary, "what", format_field_ranges(fold, problems, members, "what", FAULTY_LENGTH));
     if (node) {
-        set_text(summary, "node", list_field(fold, problems, members, "node", FAULTY_LENGTH));
+        set_text(summary, "node",
+                 format_field_ranges(fold, problems, members, "node", FAULTY_LENGTH));
     }
     return summary;
 }
@@ -442,10 +449,10 @@ fold_problems(const struct fold *fold, const json_t *problems)
         mu_text_buffer_init(&key, fold->arena);
         mu_text_buffer_add(&key, "%s %d", mu_field_text_or(one, "severity", ""),
                            !mu_field_text(one, "node"));
-        add_pattern(fold, mu_field_text_or(one, "what", ""), &key);
-        add_pattern(fold, mu_field_text_or(one, "text", ""), &key);
-        add_pattern(fold, mu_field_text_or(one, "next", ""), &key);
-        (void)classify(fold->arena, &classes, key.data, (uint32_t)i);
+        append_without_names(fold, mu_field_text_or(one, "what", ""), &key);
+        append_without_names(fold, mu_field_text_or(one, "text", ""), &key);
+        append_without_names(fold, mu_field_text_or(one, "next", ""), &key);
+        (void)add_to_class_by_key(fold->arena, &classes, key.data, (uint32_t)i);
     }
     for (i = 0; i < classes.members.count; i++) {
         const index_vec *members = &classes.members.items[i];
@@ -482,7 +489,7 @@ index_resources(struct fold *fold)
 
 /* Before the cluster has started, the status lists the connections but not their nodes. */
 static size_t
-count_connections(const json_t *resources)
+count_remote_connections(const json_t *resources)
 {
     size_t count = 0;
 
@@ -512,7 +519,7 @@ mu_status_fold(const json_t *status, struct mu_arena *arena)
         (void)mu_index_add(&fold.node_index, mu_field_text_or(node, "name", ""), (uint32_t)i);
     }
     if (remote_count <= MU_STATUS_FOLD_REMOTE_MAX &&
-        count_connections(fold.resources) <= MU_STATUS_FOLD_REMOTE_MAX) {
+        count_remote_connections(fold.resources) <= MU_STATUS_FOLD_REMOTE_MAX) {
         return NULL;
     }
     index_resources(&fold);

@@ -29,7 +29,7 @@
 enum { INDENT = 2, OBSTACLES_SHOWN_MAX = 12, NODES_SHOWN_MAX = 32 };
 
 int
-mu_muster_balance_loads(struct mu_tool *tool, struct mu_loads *ret_loads)
+mu_muster_balance_fetch_loads(struct mu_tool *tool, struct mu_loads *ret_loads)
 {
     json_t *result = NULL;
     int code = mu_client_ask(tool, json_pack("{s:s}", "request", "load"), &result);
@@ -40,19 +40,19 @@ mu_muster_balance_loads(struct mu_tool *tool, struct mu_loads *ret_loads)
 }
 
 int
-mu_muster_balance_history(struct mu_tool *tool, struct mu_balance_history *ret_history)
+mu_muster_balance_fetch_history(struct mu_tool *tool, struct mu_balance_history *ret_history)
 {
     json_t *result = NULL;
     int code = mu_client_ask(tool, json_pack("{s:s}", "request", "revisions"), &result);
 
-    *ret_history = mu_show_balance_history(result, &tool->arena);
+    *ret_history = mu_show_balance_read_history(result, &tool->arena);
     json_decref(result);
     return code;
 }
 
 const char *
-mu_muster_balance_explain(struct mu_tool *tool, const struct mu_balance_history *history,
-                          const char *id, const char *node)
+mu_muster_balance_explain_last_move(struct mu_tool *tool, const struct mu_balance_history *history,
+                                    const char *id, const char *node)
 {
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_balance_record *one = &history->items[i];
@@ -67,7 +67,8 @@ mu_muster_balance_explain(struct mu_tool *tool, const struct mu_balance_history 
             &tool->arena,
             "load balancing moved %s to %s %s ago (revision %s), because %s used "
             "%d%% of its %s",
-            id, node, mu_balance_span(&tool->arena, mu_tool_past_or_now_ms(tool) - one->wall_ms),
+            id, node,
+            mu_balance_format_duration(&tool->arena, mu_tool_past_or_now_ms(tool) - one->wall_ms),
             one->revision, one->move.from.node, one->move.from.before,
             mu_balance_metric_name(one->move.metric));
     }
@@ -85,11 +86,11 @@ input_get(struct mu_tool *tool, struct mu_balance_input *input)
                                   "moves cannot be evaluated; run the command as root");
     }
     code = code ? code : mu_live_status(tool, &status);
-    input->facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena);
+    input->facts = mu_hazard_read_audit_facts(json_object_get(status, "cluster"), &tool->arena);
     input->procedure = mu_admission_describe_current(status, &tool->arena);
     json_decref(status);
-    code = code ? code : mu_muster_balance_loads(tool, &input->loads);
-    return code ? code : mu_muster_balance_history(tool, &input->history);
+    code = code ? code : mu_muster_balance_fetch_loads(tool, &input->loads);
+    return code ? code : mu_muster_balance_fetch_history(tool, &input->history);
 }
 
 static const char *
@@ -134,14 +135,14 @@ nodes_write(struct mu_tool *tool, const struct mu_balance *balance, const struct
         row->cells[4].text = node->state;
         if (node->overloaded_ms > 0) {
             row->cells[4].color = MU_TABLE_YELLOW;
-            row->cells[4].text = mu_text_make(&tool->arena, "short of %s for %s",
-                                              mu_balance_metric_name(node->metric),
-                                              mu_balance_span(&tool->arena, node->overloaded_ms));
+            row->cells[4].text = mu_text_make(
+                &tool->arena, "short of %s for %s", mu_balance_metric_name(node->metric),
+                mu_balance_format_duration(&tool->arena, node->overloaded_ms));
         }
     }
     mu_text_buffer_add(text, "Load without jobs (balance=%s, threshold %d%%, hold %s)\n",
                        mu_balance_mode_name(balance->policy.mode), balance->policy.threshold,
-                       mu_balance_span(&tool->arena, balance->policy.hold_ms));
+                       mu_balance_format_duration(&tool->arena, balance->policy.hold_ms));
     if (table.rows.count > 1) {
         mu_table_write(&table, text);
     }
@@ -151,8 +152,8 @@ nodes_write(struct mu_tool *tool, const struct mu_balance *balance, const struct
 }
 
 static void
-shares_write(struct mu_tool *tool, const struct mu_balance *balance, const struct mu_loads *loads,
-             struct mu_text_buffer *text)
+top_consumers_write(struct mu_tool *tool, const struct mu_balance *balance,
+                    const struct mu_loads *loads, struct mu_text_buffer *text)
 {
     for (uint32_t i = 0; i < balance->nodes_count; i++) {
         const struct mu_balance_node *node = &balance->nodes[i];
@@ -160,8 +161,9 @@ shares_write(struct mu_tool *tool, const struct mu_balance *balance, const struc
         if (node->overloaded_ms > 0) {
             mu_text_buffer_add(text, "\nWhat uses the %s of %s\n%*s",
                                mu_balance_metric_name(node->metric), node->name, INDENT, "");
-            mu_table_wrap(mu_load_text_shares(mu_loads_find(loads, node->name),
-                                              node->metric == MU_BALANCE_MEMORY, &tool->arena),
+            mu_table_wrap(mu_load_text_top_consumers(mu_loads_find(loads, node->name),
+                                                     node->metric == MU_BALANCE_MEMORY,
+                                                     &tool->arena),
                           INDENT, INDENT, tool->width, text);
             mu_text_buffer_add(text, "\n");
         }
@@ -229,7 +231,7 @@ text_print(struct mu_tool *tool, const struct mu_balance *balance, const struct 
 
     mu_text_buffer_init(&text, &tool->arena);
     nodes_write(tool, balance, loads, &text);
-    shares_write(tool, balance, loads, &text);
+    top_consumers_write(tool, balance, loads, &text);
     for (uint32_t i = 0; i < balance->moves_count; i++) {
         const struct mu_balance_move *move = &balance->moves[i];
 
@@ -256,7 +258,7 @@ text_print(struct mu_tool *tool, const struct mu_balance *balance, const struct 
 }
 
 static int
-moves_run(struct mu_tool *tool)
+moves_propose_or_apply(struct mu_tool *tool)
 {
     const bool is_applied = mu_arguments_has(tool, "--apply");
     const struct mu_diagnostic *delay = NULL;
@@ -268,10 +270,10 @@ moves_run(struct mu_tool *tool)
     if (code) {
         return code;
     }
-    balance = mu_balance_decide(&tool->arena, &input);
+    balance = mu_balance_choose_moves(&tool->arena, &input);
     if (balance->policy.mode == MU_BALANCE_AUTO && !is_applied &&
         (balance->moves_count > 0 || balance->policy.paused_until_ms != 0)) {
-        delay = mu_balance_check_auto(&tool->arena, &input);
+        delay = mu_balance_find_auto_obstacle(&tool->arena, &input);
     }
     answer = mu_show_balance(balance, delay, &tool->arena);
     if (!tool->is_json) {
@@ -285,7 +287,7 @@ moves_run(struct mu_tool *tool)
 }
 
 static int
-pause_remove(struct mu_cib_edit *edit, void *context)
+pause_property_delete(struct mu_cib_edit *edit, void *context)
 {
     struct mu_report report;
     int error;
@@ -314,7 +316,7 @@ mu_muster_balance_run(struct mu_tool *tool, int argc, char **argv)
                                  : "");
     }
     if (argc > 0 && strcmp(argv[0], "resume") == 0) {
-        return mu_cib_edit_run(tool, pause_remove, NULL);
+        return mu_cib_edit_run(tool, pause_property_delete, NULL);
     }
     if (tool->file || tool->draft) {
         return mu_error_needs_cluster(tool);
@@ -323,5 +325,5 @@ mu_muster_balance_run(struct mu_tool *tool, int argc, char **argv)
         mu_tool_warn(tool, "%s has no effect without --apply",
                      tool->message ? "--message" : "--wait");
     }
-    return argc > 0 ? mu_muster_balance_needs(tool) : moves_run(tool);
+    return argc > 0 ? mu_muster_balance_needs(tool) : moves_propose_or_apply(tool);
 }

@@ -9,11 +9,11 @@
 #include "whatif/balance.h"
 
 /* Asks the daemon for the load reports. */
-MU_NODISCARD int mu_muster_balance_loads(struct mu_tool *tool, struct mu_loads *ret_loads);
+MU_NODISCARD int mu_muster_balance_fetch_loads(struct mu_tool *tool, struct mu_loads *ret_loads);
 
 /* Asks the daemon for the earlier moves. */
-MU_NODISCARD int mu_muster_balance_history(struct mu_tool *tool,
-                                           struct mu_balance_history *ret_history);
+MU_NODISCARD int mu_muster_balance_fetch_history(struct mu_tool *tool,
+                                                 struct mu_balance_history *ret_history);
 
 /* Runs "muster balance needs". */
 MU_NODISCARD int mu_muster_balance_needs(struct mu_tool *tool);
@@ -24,8 +24,8 @@ MU_NODISCARD int mu_muster_balance_apply(struct mu_tool *tool, const struct mu_b
                                          const struct mu_balance *balance, json_t *answer);
 
 /* Returns a sentence if balancing moved the outermost resource 'id' to 'node' last, or null. */
-const char *mu_muster_balance_explain(struct mu_tool *tool,
-                                      const struct mu_balance_history *history, const char *id,
-                                      const char *node);
+const char *mu_muster_balance_explain_last_move(struct mu_tool *tool,
+                                                const struct mu_balance_history *history,
+                                                const char *id, const char *node);
 
 #endif /* MU_TOOLS_MUSTER_BALANCE_H */

@@ -29,7 +29,7 @@ struct change {
 
 /* Runs again if another change was faster, so the check always sees the base revision. */
 static int
-move_add(struct mu_cib_edit *edit, void *context)
+move_add_to_cib(struct mu_cib_edit *edit, void *context)
 {
     struct change *change = context;
     struct mu_tool *tool = edit->tool;
@@ -43,12 +43,12 @@ move_add(struct mu_cib_edit *edit, void *context)
     struct mu_report report;
     int code = mu_snapshot_get(tool, &change->input.snapshot);
 
-    code = code ? code : mu_muster_balance_history(tool, &change->input.history);
+    code = code ? code : mu_muster_balance_fetch_history(tool, &change->input.history);
     if (code) {
         return code;
     }
-    obstacle = mu_balance_recheck(&tool->arena, &change->input, change->move);
-    refusal = obstacle ? obstacle->message : mu_admission_request(tool, &change->admission);
+    obstacle = mu_balance_recheck_move(&tool->arena, &change->input, change->move);
+    refusal = obstacle ? obstacle->message : mu_admission_start_procedure(tool, &change->admission);
     if (refusal) {
         return mu_tool_fail(tool, "cannot move resource \"%s\": %s; run \"muster balance\"",
                             place.resource, refusal);
@@ -93,10 +93,10 @@ move_await(struct mu_tool *tool, struct change *change)
 }
 
 static int
-move_make(struct mu_tool *tool, struct change *change)
+move_execute(struct mu_tool *tool, struct change *change)
 {
     const char *own_message = tool->message;
-    const char *record = mu_balance_record_move(&tool->arena, change->move);
+    const char *record = mu_balance_format_move_message(&tool->arena, change->move);
     const char *members = mu_balance_format_members(&tool->arena, change->move);
     const int64_t began_ms = mu_tool_now_ms();
     const struct mu_tool_voice voice = mu_tool_hush(tool);
@@ -106,11 +106,11 @@ move_make(struct mu_tool *tool, struct change *change)
         (struct mu_admission){.kind = MU_PROCEDURE_BALANCE,
                               .node = change->move->from.node,
                               .duration_ms = MU_PROCEDURE_BALANCE_MS,
-                              .move = mu_show_balance_change(
+                              .move = mu_show_balance_change_json(
                                   &(struct mu_balance_change){MU_BALANCE_MOVE, *change->move})};
     tool->message =
         own_message ? mu_text_make(&tool->arena, "%s; %s", record, own_message) : record;
-    code = mu_cib_edit_run(tool, move_add, change);
+    code = mu_cib_edit_run(tool, move_add_to_cib, change);
     tool->message = own_message;
     mu_tool_speak(tool, voice);
     if (!code && !tool->is_json) {
@@ -119,16 +119,16 @@ move_make(struct mu_tool *tool, struct change *change)
         (void)fflush(stdout);
     }
     if (code) {
-        mu_admission_release(tool, &change->admission, MU_PROCEDURE_CANCEL);
+        mu_admission_end_procedure(tool, &change->admission, MU_PROCEDURE_CANCEL);
     }
     code = code ? code : move_await(tool, change);
     if (!code) {
-        mu_admission_release(tool, &change->admission, MU_PROCEDURE_FINISH);
+        mu_admission_end_procedure(tool, &change->admission, MU_PROCEDURE_FINISH);
     }
     json_decref(change->admission.move);
     if (!code && !tool->is_json) {
         mu_output_format("%s moved to %s in %s\n", members, change->move->to.node,
-                         mu_balance_span(&tool->arena, mu_tool_now_ms() - began_ms));
+                         mu_balance_format_duration(&tool->arena, mu_tool_now_ms() - began_ms));
     }
     return code;
 }
@@ -151,7 +151,7 @@ move_review(struct mu_tool *tool, struct change *change)
 
 /* An obstacle is no failure while no node needs relief. */
 static int
-nothing_report(struct mu_tool *tool, const struct mu_balance *balance)
+no_moves_report(struct mu_tool *tool, const struct mu_balance *balance)
 {
     bool is_wanted = balance->policy.mode == MU_BALANCE_OFF;
 
@@ -189,13 +189,13 @@ mu_muster_balance_apply(struct mu_tool *tool, const struct mu_balance_input *inp
     }
     (void)fflush(stdout);
     if (balance->moves_count == 0) {
-        return nothing_report(tool, balance);
+        return no_moves_report(tool, balance);
     }
     for (uint32_t i = 0; i < balance->moves_count; i++) {
         change.move = &balance->moves[i];
         if (!code && !tool->is_dry_run) {
             code = i > 0 ? move_review(tool, &change) : MU_TOOL_OK;
-            code = code ? code : move_make(tool, &change);
+            code = code ? code : move_execute(tool, &change);
         }
         (void)json_object_set_new(json_array_get(json_object_get(answer, "moves"), i), "moved",
                                   json_boolean(!code && !tool->is_dry_run));

@@ -35,7 +35,7 @@ static int
 value_propose(struct proposal *proposal, const struct mu_balance_need *need,
               enum mu_balance_metric metric, json_t *row, struct mu_text_buffer *changes)
 {
-    const char *name = mu_balance_need_name(metric);
+    const char *name = mu_balance_utilization_name(metric);
     const char *declared = mu_edit_get(proposal->cib, need->name, MU_EDIT_UTILIZATION, name);
     const struct mu_edit_value value = {
         .set = MU_EDIT_UTILIZATION,
@@ -46,8 +46,8 @@ value_propose(struct proposal *proposal, const struct mu_balance_need *need,
         row, name,
         json_pack("{s:s?, s:o, s:o}", "declared", declared,
                   metric == MU_BALANCE_CPU ? "measured_milli" : "measured_mib",
-                  mu_show_balance_figure(need->measured[metric]), "proposed",
-                  mu_show_balance_figure(need->proposed[metric])));
+                  mu_show_balance_metric_json(need->measured[metric]), "proposed",
+                  mu_show_balance_metric_json(need->proposed[metric])));
     if (need->proposed[metric] < 0 || mu_text_equal(declared ? declared : "0", value.value)) {
         return 0;
     }
@@ -59,7 +59,7 @@ value_propose(struct proposal *proposal, const struct mu_balance_need *need,
 }
 
 static int
-need_propose(struct proposal *proposal, const struct mu_balance_need *need)
+utilization_propose(struct proposal *proposal, const struct mu_balance_need *need)
 {
     struct mu_arena *arena = &proposal->tool->arena;
     const int32_t cpu = need->measured[MU_BALANCE_CPU];
@@ -81,7 +81,7 @@ need_propose(struct proposal *proposal, const struct mu_balance_need *need)
         (void)json_object_set_new(row, "observed_ms", json_integer(need->observed_ms));
     }
     if (!need->is_node && (cpu >= 0 || memory >= 0)) {
-        line->cells[3].text = mu_balance_span(arena, need->observed_ms);
+        line->cells[3].text = mu_balance_format_duration(arena, need->observed_ms);
         if (need->observed_ms < proposal->shortest_ms) {
             proposal->shortest_ms = need->observed_ms;
         }
@@ -92,15 +92,15 @@ need_propose(struct proposal *proposal, const struct mu_balance_need *need)
 
 /* The scheduler takes a missing capacity for 0, so the node would be lost for failover. */
 static void
-exclusions_warn(const struct proposal *proposal, const struct mu_balance_needs *needs)
+missing_capacity_warn(const struct proposal *proposal, const struct mu_balance_needs *needs)
 {
     for (uint32_t i = 0; i < needs->count; i++) {
         const struct mu_balance_need *need = &needs->items[i];
 
         for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
-            const char *name = mu_balance_need_name(metric);
+            const char *name = mu_balance_utilization_name(metric);
 
-            if (mu_balance_needs_exclude(needs, need, metric) &&
+            if (mu_balance_needs_lack_capacity(needs, need, metric) &&
                 !mu_edit_get(proposal->cib, need->name, MU_EDIT_UTILIZATION, name)) {
                 mu_tool_warn(proposal->tool,
                              "node \"%s\" reports no load and gets no capacity \"%s\", so it "
@@ -126,7 +126,7 @@ summary_print(const struct proposal *proposal, const struct mu_snapshot *snapsho
         mu_text_buffer_add(&text,
                            "A resource has been observed for only %s, so daily peaks might "
                            "be missing.\n",
-                           mu_balance_span(&tool->arena, proposal->shortest_ms));
+                           mu_balance_format_duration(&tool->arena, proposal->shortest_ms));
     }
     if (mu_text_casecmp(snapshot->config->options.placement_strategy, "default") == 0) {
         mu_text_buffer_add(&text,
@@ -160,7 +160,7 @@ proposal_print(struct proposal *proposal, const struct mu_snapshot *snapshot,
                                                                       {.text = "OBSERVED"},
                                                                       {.text = "PROPOSED"}}};
     for (uint32_t i = 0; i < needs.count && !error; i++) {
-        error = need_propose(proposal, &needs.items[i]);
+        error = utilization_propose(proposal, &needs.items[i]);
     }
     mu_text_buffer_init(&text, &tool->arena);
     if (error || mu_crm_print(proposal->cib, &(struct mu_crm_selection){0},
@@ -178,7 +178,7 @@ proposal_print(struct proposal *proposal, const struct mu_snapshot *snapshot,
         }
     }
     (void)fflush(stdout);
-    exclusions_warn(proposal, &needs);
+    missing_capacity_warn(proposal, &needs);
     return MU_TOOL_OK;
 }
 
@@ -204,7 +204,7 @@ mu_muster_balance_needs(struct mu_tool *tool)
                                   "so the result would be incomplete; run the command as root");
     }
     code = code ? code : mu_snapshot_get(tool, &snapshot);
-    code = code ? code : mu_muster_balance_loads(tool, &loads);
+    code = code ? code : mu_muster_balance_fetch_loads(tool, &loads);
     if (!code) {
         proposal.cib = edit.doc;
         proposal.nodes = json_array();

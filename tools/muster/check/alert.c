@@ -13,7 +13,7 @@ enum { WAIT_MS = 600000 }; /* Each program has a deadline of its own. */
 
 /* Returns whether all went well. */
 static bool
-print_runs(const json_t *answer)
+print_test_results(const json_t *answer)
 {
     const json_t *one;
     bool is_good = true;
@@ -72,7 +72,7 @@ mu_muster_alert_test(struct mu_tool *tool, int argc, char **argv)
             is_good = is_good && mu_field_is_true(one, "ok");
         }
     } else {
-        is_good = print_runs(answer.result);
+        is_good = print_test_results(answer.result);
     }
     json_decref(answer.result);
     return is_good ? MU_TOOL_OK : MU_TOOL_WARNED;

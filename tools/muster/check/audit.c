@@ -50,7 +50,7 @@ jobs_add(struct report *report)
         if (run->rows[i] && event->kind == MU_AUDIT_NODE) {
             (void)json_object_set_new(
                 run->rows[i], "jobs",
-                mu_job_loss_of(report->jobs,
+                mu_job_loss_list_for_node(report->jobs,
                                report->snapshot->status->nodes[event->first].name));
         }
     }
@@ -110,7 +110,7 @@ print_json(const struct report *report)
                        (int)report->run->audit->members, "votes",
                        (int)report->run->audit->votes, "events", events);
     (void)json_object_set_new(answer, "warnings",
-                              mu_diagnostic_build_all(report->warnings.items,
+                              mu_diagnostic_list_to_json(report->warnings.items,
                                                       report->warnings.count, MU_DIAGNOSTIC_FINDING));
     mu_tool_print_json(answer);
     json_decref(answer);
@@ -275,7 +275,7 @@ static void
 guards_check(struct report *report)
 {
     mu_finding_lease_check_guards(report->run->audit->leases, &report->warnings);
-    mu_finding_lease_note_timing(report->run->audit->leases, &report->warnings);
+    mu_finding_lease_check_watchdogs(report->run->audit->leases, &report->warnings);
     for (size_t i = 0; i < report->warnings.count; i++) {
         struct mu_diagnostic *one = &report->warnings.items[i];
 
@@ -343,7 +343,7 @@ facts_get(struct mu_tool *tool, struct mu_audit_facts *facts)
     json_t *status = NULL;
     int code = tool->file ? MU_TOOL_OK : mu_live_status(tool, &status);
 
-    *facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena);
+    *facts = mu_hazard_read_audit_facts(json_object_get(status, "cluster"), &tool->arena);
     json_decref(status);
     return code;
 }
@@ -389,7 +389,7 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
             (struct mu_finding_site){"cluster", facts.links_count, mu_hypervisor_is_present()},
             &report.warnings);
     }
-    mu_diagnostic_classify(&report.warnings, MU_CODE_SELF_FENCING);
+    mu_diagnostic_set_default_code(&report.warnings, MU_CODE_SELF_FENCING);
     order_make(&report);
     if (tool->is_json) {
         print_json(&report);

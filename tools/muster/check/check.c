@@ -252,11 +252,11 @@ status_get(struct check *check, struct mu_finding_view *view)
     struct mu_arena *arena = &check->tool->arena;
     int code = mu_live_status(check->tool, &check->status);
 
-    check->facts = mu_hazard_read(json_object_get(check->status, "cluster"), arena);
+    check->facts = mu_hazard_read_audit_facts(json_object_get(check->status, "cluster"), arena);
     view->leases = mu_leases_make(arena, view->snapshot,
                                   check->facts.votes
                                       ? check->facts.votes
-                                      : mu_votes_assume(arena, view->snapshot->status));
+                                      : mu_votes_make_default(arena, view->snapshot->status));
     return code;
 }
 
@@ -294,11 +294,11 @@ readiness_build(const struct check *check, const struct mu_finding_view *view)
         input.device_votes_count +=
             check->machines[i].quorum && check->machines[i].quorum->has_device_vote;
     }
-    input.rooms_missing = mu_rooms_list_missing(
+    input.rooms_missing = mu_rooms_list_missing_requirements(
         &check->tool->arena, view->leases ? &view->leases->policy : &(struct mu_lease_policy){0},
         view->quorum && view->quorum->device);
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        input.needs_drill |= mu_drill_is_covered(config, i);
+        input.needs_drill |= mu_drill_covers_resource(config, i);
     }
     return mu_readiness_build(&input, &check->tool->arena);
 }
@@ -336,7 +336,7 @@ judge_language(struct check *check, const struct mu_doc *doc)
     struct mu_validate_options options = {.skips_unit_stops = !check->tool->file};
     struct mu_report report;
 
-    (void)(mu_validate(&rules, doc, &options, &report) != 0);
+    (void)(mu_validate_config(&rules, doc, &options, &report) != 0);
     mu_accounts_check(check->tool, doc, &report);
     for (size_t i = 0; i < report.count; i++) {
         struct mu_diagnostic one = report.items[i];
@@ -355,7 +355,7 @@ judge_language(struct check *check, const struct mu_doc *doc)
 static void
 judge_probes(struct check *check)
 {
-    const char *text = mu_remote_check_probes(check->snapshot->config, &check->tool->arena);
+    const char *text = mu_remote_check_probe_count(check->snapshot->config, &check->tool->arena);
 
     if (text) {
         mu_finding_add(&check->findings, MU_SEVERITY_NOTICE, "configuration",
@@ -369,7 +369,7 @@ judge_probes(struct check *check)
 static json_t *
 findings_json(const struct mu_diagnostics *findings)
 {
-    return mu_diagnostic_build_all(findings->items, findings->count, MU_DIAGNOSTIC_FINDING);
+    return mu_diagnostic_list_to_json(findings->items, findings->count, MU_DIAGNOSTIC_FINDING);
 }
 
 static void
@@ -456,7 +456,7 @@ result_print(const struct check *check)
     if (!mu_tool_answer(check->tool, json_pack("{s:O}", "failover", check->readiness))) {
         mu_output_line(mu_field_text(check->readiness, "state"));
     }
-    return mu_field_is(check->readiness, "state", "ready") ? MU_TOOL_OK : MU_TOOL_WARNED;
+    return mu_field_text_equals(check->readiness, "state", "ready") ? MU_TOOL_OK : MU_TOOL_WARNED;
 }
 
 int
@@ -503,11 +503,11 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
         mu_finding_merge(&view, &check->findings);
         mu_finding_sort(&check->findings);
         if (view.leases) {
-            mu_finding_lease_note_timing(view.leases, &check->notes);
-            mu_diagnostic_classify(&check->notes, MU_CODE_SELF_FENCING);
+            mu_finding_lease_check_watchdogs(view.leases, &check->notes);
+            mu_diagnostic_set_default_code(&check->notes, MU_CODE_SELF_FENCING);
             mu_finding_merge(&view, &check->notes);
         }
-        check->access = mu_access_lines(tool, edit.doc);
+        check->access = mu_access_summarize_acls(tool, edit.doc);
         check->readiness = readiness_build(check, &view);
         code = result_print(check);
     }

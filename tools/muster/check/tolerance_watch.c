@@ -19,7 +19,7 @@ mu_tolerance_watch_start(struct mu_tool *tool, struct mu_tolerance_watch *watch,
     const json_t *cluster = json_object_get(status, "cluster");
 
     watch->snapshot = snapshot;
-    watch->facts = mu_hazard_read(cluster, &tool->arena);
+    watch->facts = mu_hazard_read_audit_facts(cluster, &tool->arena);
     watch->baseline = snapshot ? tolerance_read(cluster) : 0;
 }
 
@@ -39,7 +39,7 @@ mu_tolerance_watch_find_loss(struct mu_tool *tool, struct mu_tolerance_watch *wa
     }
     mu_arena_init(&scratch.arena, (size_t)1 << 32);
     if (!now.text && watch->is_required && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
-        const struct mu_audit_facts facts = mu_hazard_read(cluster, &scratch.arena);
+        const struct mu_audit_facts facts = mu_hazard_read_audit_facts(cluster, &scratch.arena);
 
         now = *mu_tolerance_measure(&scratch.arena, snapshot, &facts, watch->vacated);
     }

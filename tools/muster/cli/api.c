@@ -42,11 +42,11 @@ field_add(struct mu_tool *tool, json_t *request, const json_t *kind, const char 
         value = json_string(equals + 1);
     }
     if (!value) {
-        return mu_error_invalid(tool, equals + 1, name,
-                                strcmp(type, "number") == 0   ? "a number"
-                                : strcmp(type, "flag") == 0   ? "true or false"
-                                : strcmp(type, "object") == 0 ? "a JSON object"
-                                                              : "UTF-8 text");
+        return mu_error_invalid_value(tool, equals + 1, name,
+                                      strcmp(type, "number") == 0   ? "a number"
+                                      : strcmp(type, "flag") == 0   ? "true or false"
+                                      : strcmp(type, "object") == 0 ? "a JSON object"
+                                                                    : "UTF-8 text");
     }
     (void)json_object_set_new(request, name, value);
     return MU_TOOL_OK;
@@ -54,7 +54,7 @@ field_add(struct mu_tool *tool, json_t *request, const json_t *kind, const char 
 
 /* Prints events, one in a line, until none comes in time. */
 static int
-follow(struct mu_tool *tool, struct mu_connection *ipc)
+events_follow(struct mu_tool *tool, struct mu_connection *ipc)
 {
     struct mu_errbuf err = {0};
     int error = 0;
@@ -104,7 +104,7 @@ request_send(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **a
     }
     code = mu_client_ask_on(tool, ipc, request, timeout_ms, &answer);
     if (!code && mu_field_is_true(answer.result, "subscribed")) {
-        code = follow(tool, ipc);
+        code = events_follow(tool, ipc);
     } else if (!code) {
         mu_tool_print_json(answer.result);
     }

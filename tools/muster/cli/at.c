@@ -29,19 +29,19 @@ struct at {
 
 /* From "status", MU_TOOL_FAILED would mean that the cluster was degraded. */
 static int
-fail_unknown(const struct mu_tool *tool, const struct mu_errbuf *err)
+fail_state_unavailable(const struct mu_tool *tool, const struct mu_errbuf *err)
 {
     (void)mu_tool_fail(tool, "%s", err->text);
     return MU_TOOL_NO_DAEMON;
 }
 
 static int
-query_files(struct mu_tool *tool, const char *name, json_t **ret_result)
+query_recording_files(struct mu_tool *tool, const char *name, json_t **ret_result)
 {
     struct mu_errbuf err = {0};
 
-    *ret_result = mu_past_answer(&((struct at *)tool->past)->past, name, &err);
-    return *ret_result ? MU_TOOL_OK : fail_unknown(tool, &err);
+    *ret_result = mu_past_answer_request(&((struct at *)tool->past)->past, name, &err);
+    return *ret_result ? MU_TOOL_OK : fail_state_unavailable(tool, &err);
 }
 
 static int
@@ -60,7 +60,7 @@ query_daemon(struct mu_tool *tool, const char *name, json_t **ret_result)
 
 /* Root reads the files itself, which also works while musterd is down. */
 static int
-open_files(struct mu_tool *tool, struct at *at)
+open_recording_files(struct mu_tool *tool, struct at *at)
 {
     int64_t wall_ms = at->base.wall_ms;
     const char *path = mu_arguments_text(tool, "--recording");
@@ -70,10 +70,10 @@ open_files(struct mu_tool *tool, struct at *at)
     if (!path && (geteuid() != 0 || getenv("MUSTER_SOCKET") || mu_local_daemon_is_remote())) {
         return MU_TOOL_OK;
     }
-    if (mu_segment_list_find(path ? path : mu_local_settings_read(tool)->state_folder, wall_ms,
-                             &tool->arena, &segment, &err) < 0 ||
+    if (mu_segment_list_read_at_time(path ? path : mu_local_settings_read(tool)->state_folder,
+                                     wall_ms, &tool->arena, &segment, &err) < 0 ||
         mu_player_seek(at->player, segment.entries, wall_ms, &err) < 0) {
-        return fail_unknown(tool, &err);
+        return fail_state_unavailable(tool, &err);
     }
     if (strcmp(segment.header.version, PACKAGE_VERSION) != 0) {
         mu_tool_warn(tool,
@@ -82,8 +82,8 @@ open_files(struct mu_tool *tool, struct at *at)
                      segment.header.version, PACKAGE_VERSION);
     }
     at->past = (struct mu_past){.arena = &tool->arena, .is_redacted = segment.header.is_redacted};
-    mu_past_open(&at->past, at->player, wall_ms);
-    at->base.ask = query_files;
+    mu_past_init_context(&at->past, at->player, wall_ms);
+    at->base.ask = query_recording_files;
     at->base.state = at->past.sight.phase == MU_CORE_ACTIVE ? &at->player->state : NULL;
     at->base.coordinator = at->past.sight.coordinator;
     return MU_TOOL_OK;
@@ -133,14 +133,14 @@ check_options(struct mu_tool *tool)
 }
 
 int
-mu_at_open(struct mu_tool *tool, const struct mu_tool_command *command)
+mu_at_open_past_state(struct mu_tool *tool, const struct mu_tool_command *command)
 {
     int64_t wall_ms = 0;
     struct at *at;
     int code;
 
     /* In other commands, --at is a start time. */
-    if (!mu_arguments_find(command->options, "--recording") ||
+    if (!mu_arguments_find_declaration(command->options, "--recording") ||
         (!mu_arguments_has(tool, "--at") && !mu_arguments_has(tool, "--recording"))) {
         return MU_TOOL_OK;
     }
@@ -154,12 +154,12 @@ mu_at_open(struct mu_tool *tool, const struct mu_tool_command *command)
     at->player = mu_player_new(&tool->arena);
     mu_time_format(wall_ms, at->time);
     tool->past = &at->base;
-    code = open_files(tool, at);
+    code = open_recording_files(tool, at);
     return code ? code : print_heading(tool, at);
 }
 
 void
-mu_at_close(struct mu_tool *tool)
+mu_at_close_past_state(struct mu_tool *tool)
 {
     if (tool->past) {
         mu_player_done(((struct at *)tool->past)->player);

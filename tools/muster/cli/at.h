@@ -9,9 +9,9 @@
 #include "tools/common/cli/tool.h"
 
 /* Sets tool->past if the options ask for that. Returns an exit code. */
-MU_NODISCARD int mu_at_open(struct mu_tool *tool, const struct mu_tool_command *command);
+MU_NODISCARD int mu_at_open_past_state(struct mu_tool *tool, const struct mu_tool_command *command);
 
 /* Releases tool->past, also after an error. */
-void mu_at_close(struct mu_tool *tool);
+void mu_at_close_past_state(struct mu_tool *tool);
 
 #endif /* MU_TOOLS_MUSTER_AT_H */

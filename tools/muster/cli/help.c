@@ -19,8 +19,9 @@ enum {
 static const struct mu_tool_option *
 declaration_find(const struct mu_tool_option *option)
 {
-    return option->kind == MU_ARGUMENT_COMMON ? mu_arguments_find(mu_arguments_common, option->name)
-                                              : option;
+    return option->kind == MU_ARGUMENT_COMMON
+               ? mu_arguments_find_declaration(mu_arguments_common, option->name)
+               : option;
 }
 
 static bool
@@ -103,7 +104,7 @@ options_json(const struct mu_tool_option *options)
 }
 
 static bool
-is_in_level(const struct mu_tool_command *command, const char *level)
+is_subcommand_of(const struct mu_tool_command *command, const char *level)
 {
     size_t length = strlen(level);
 
@@ -118,7 +119,7 @@ help_json(struct mu_tool *tool, const char *level, const struct mu_tool_command 
     for (size_t i = 0; i < mu_command_table_count; i++) {
         const struct mu_tool_command *one = &mu_command_table_items[i];
 
-        if (command ? one == command : !level || is_in_level(one, level)) {
+        if (command ? one == command : !level || is_subcommand_of(one, level)) {
             (void)json_array_append_new(
                 commands, json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:o}", "name", one->name,
                                     "aliases", one->aliases, "usage", usage_text(tool, one),
@@ -153,7 +154,7 @@ print_row(const char *name, const char *summary)
 }
 
 static void
-print_top_row(struct mu_tool *tool, const char *name)
+print_overview_row(struct mu_tool *tool, const char *name)
 {
     for (size_t i = 0; i < mu_command_table_count; i++) {
         if (strcmp(mu_command_table_items[i].name, name) == 0) {
@@ -169,12 +170,12 @@ print_top_row(struct mu_tool *tool, const char *name)
 }
 
 static void
-print_top(struct mu_tool *tool)
+print_overview(struct mu_tool *tool)
 {
     for (size_t i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++) {
         mu_output_format("%s:\n", tasks[i].title);
         for (size_t k = 0; k < TASK_NAMES_MAX && tasks[i].names[k]; k++) {
-            print_top_row(tool, tasks[i].names[k]);
+            print_overview_row(tool, tasks[i].names[k]);
         }
         mu_output_format("\n");
     }
@@ -185,16 +186,16 @@ print_top(struct mu_tool *tool)
 }
 
 static void
-print_level(struct mu_tool *tool, const char *level)
+print_subcommands(struct mu_tool *tool, const char *level)
 {
     mu_output_format("usage: %s %s COMMAND ...\n\n", tool->program, level ? level : "[OPTION...]");
     if (!level) {
-        print_top(tool);
+        print_overview(tool);
     }
     for (size_t i = 0; level && i < mu_command_table_count; i++) {
         const struct mu_tool_command *one = &mu_command_table_items[i];
 
-        if (is_in_level(one, level)) {
+        if (is_subcommand_of(one, level)) {
             print_row(mu_command_find_word(one), one->summary);
         }
     }
@@ -227,7 +228,7 @@ mu_help_print(struct mu_tool *tool, const char *level, const struct mu_tool_comm
     } else if (command) {
         print_command(tool, command);
     } else {
-        print_level(tool, level);
+        print_subcommands(tool, level);
     }
 }
 
@@ -237,7 +238,7 @@ mu_help_missing_command(struct mu_tool *tool, const char *level)
     json_t *answer;
 
     if (!tool->is_json) {
-        print_level(tool, level);
+        print_subcommands(tool, level);
         return MU_TOOL_USAGE;
     }
     answer = help_json(tool, level, NULL);

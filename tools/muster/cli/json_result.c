@@ -73,7 +73,7 @@ streams_collect(struct stream streams[STREAMS_COUNT])
 
 /* A line that is not UTF-8 keeps its ASCII characters. */
 static json_t *
-line_build(char *line)
+line_to_json(char *line)
 {
     json_t *string = json_string(line);
 
@@ -88,7 +88,7 @@ line_build(char *line)
 /* Returns the lines of 'stream' as an array, without records. With 'ret_error', the last record is
  * returned there, and the line that repeats it for users is left out. */
 static json_t *
-lines_build(const struct stream *stream, json_t **ret_error)
+lines_to_json(const struct stream *stream, json_t **ret_error)
 {
     char *rest = stream->text.length > 0 ? stream->text.data : NULL;
     json_t *lines = json_array();
@@ -99,7 +99,7 @@ lines_build(const struct stream *stream, json_t **ret_error)
         const char *record = strchr(line, MU_TOOL_RECORD_SEPARATOR);
 
         if (!record) {
-            (void)json_array_append_new(lines, line_build(line));
+            (void)json_array_append_new(lines, line_to_json(line));
         } else if (ret_error) {
             json_decref(*ret_error);
             *ret_error = json_loads(record + 1, 0, NULL);
@@ -114,7 +114,7 @@ static void
 result_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT], int code)
 {
     json_t *record = NULL;
-    json_t *warnings = lines_build(&streams[ERR], code ? &record : NULL);
+    json_t *warnings = lines_to_json(&streams[ERR], code ? &record : NULL);
     const char *error = mu_field_text(record, "text");
 
     /* clang-format off */
@@ -122,7 +122,7 @@ result_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT], i
         tool, json_pack("{s:b, s:s*, s:O*, s:o, s:o}", "ok", code == MU_TOOL_OK,
                         "error", code && !error ? "the command failed" : error,
                         "diagnostic", mu_field_text(record, "name") ? record : NULL,
-                        "messages", lines_build(&streams[OUT], NULL), "warnings", warnings));
+                        "messages", lines_to_json(&streams[OUT], NULL), "warnings", warnings));
     /* clang-format on */
     json_decref(record);
 }
@@ -143,7 +143,7 @@ output_split(struct mu_tool *tool, const char *text, json_t *documents, json_t *
             size = (size_t)error.position;
         } else {
             (void)json_array_append_new(lines,
-                                        line_build(mu_arena_strndup(&tool->arena, text, size)));
+                                        line_to_json(mu_arena_strndup(&tool->arena, text, size)));
         }
         text += size + (text[size] == '\n');
     }
@@ -161,7 +161,7 @@ error_build(const struct stream *stream)
     if (stream->text.data[length - 1] == '\n') {
         stream->text.data[length - 1] = '\0';
     }
-    return line_build(stream->text.data);
+    return line_to_json(stream->text.data);
 }
 
 /* Moves the annotations among 'documents' into 'extra'. Arrays are joined. */
@@ -314,13 +314,13 @@ command_capture(struct mu_tool *tool, mu_tool_function *run, int argc, char **ar
 }
 
 int
-mu_json_result_run(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
+mu_json_result_run_text_command(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
 {
     return command_capture(tool, run, argc, argv, NULL);
 }
 
 int
-mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
+mu_json_result_run_json_command(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
 {
     json_t *extra = json_object();
     int code = command_capture(tool, run, argc, argv, extra);
@@ -330,7 +330,7 @@ mu_json_result_ensure(struct mu_tool *tool, mu_tool_function *run, int argc, cha
 }
 
 int
-mu_json_result_preview(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
+mu_json_result_run_with_revision(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
 {
     json_t *revisions = mu_client_try("revisions");
     json_t *extra = json_pack("{s:O*}", "revision", json_object_get(revisions, "current"));
@@ -342,7 +342,7 @@ mu_json_result_preview(struct mu_tool *tool, mu_tool_function *run, int argc, ch
 }
 
 int
-mu_json_result_text(const struct mu_tool *tool, const char *key, const char *text)
+mu_json_result_print_text(const struct mu_tool *tool, const char *key, const char *text)
 {
     if (!mu_tool_answer(tool, json_pack("{s:s}", key, text ? text : ""))) {
         mu_output_xml(text);
@@ -351,8 +351,8 @@ mu_json_result_text(const struct mu_tool *tool, const char *key, const char *tex
 }
 
 void
-mu_json_result_value(const struct mu_tool *tool, const char *scope, const char *name,
-                     const char *value)
+mu_json_result_print_value(const struct mu_tool *tool, const char *scope, const char *name,
+                           const char *value)
 {
     if (mu_tool_answer(tool, json_pack("{s:s, s:s}", "name", name, "value", value))) {
         return;
@@ -365,7 +365,7 @@ mu_json_result_value(const struct mu_tool *tool, const char *scope, const char *
 }
 
 int
-mu_json_result_diff(struct mu_tool *tool, struct mu_span before, struct mu_span after)
+mu_json_result_print_diff(struct mu_tool *tool, struct mu_span before, struct mu_span after)
 {
     struct mu_text_buffer text;
     json_t *objects = NULL;

@@ -209,7 +209,7 @@ mu_muster_options_set(struct mu_tool *tool, int argc, char **argv)
         return unknown(tool, argv[0]);
     }
     if (option->values && !is_among(option->values, argv[1])) {
-        return mu_error_invalid(tool, argv[1], option->name, option->values);
+        return mu_error_invalid_value(tool, argv[1], option->name, option->values);
     }
     if (strpbrk(argv[1], "\n")) {
         return mu_tool_usage(tool,

@@ -97,9 +97,9 @@ mu_muster_cluster_status(struct mu_tool *tool, int argc, char **argv)
                          : "");
     mu_field_foreach(node, status, "nodes") {
         if (mu_status_fold_is_remote(node)) {
-            remote_count += !mu_field_is(node, "kind", "bundle");
+            remote_count += !mu_field_text_equals(node, "kind", "bundle");
             online_count +=
-                !mu_field_is(node, "kind", "bundle") && mu_field_is_true(node, "online");
+                !mu_field_text_equals(node, "kind", "bundle") && mu_field_is_true(node, "online");
             continue;
         }
         mu_output_format("Node %-3lld       %s: %s\n", (long long)mu_field_number(node, "id"),
@@ -138,8 +138,8 @@ ticket_print(struct mu_tool *tool, const struct mu_doc_element *element)
     const char *granted = mu_doc_get(element, "last-granted");
     struct mu_pair expires = {"expires", mu_doc_get(element, "expires")};
     struct mu_status_ticket ticket = {.id = mu_doc_get(element, "id"),
-                                      .is_granted = mu_doc_has(element, "granted", "true"),
-                                      .is_standby = mu_doc_has(element, "standby", "true"),
+                                      .is_granted = mu_doc_attribute_equals(element, "granted", "true"),
+                                      .is_standby = mu_doc_attribute_equals(element, "standby", "true"),
                                       .attributes = &expires,
                                       .attributes_count = expires.value ? 1 : 0};
     char end[MU_TIME_SIZE] = "";
@@ -200,7 +200,7 @@ warn_of_booth(struct mu_tool *tool, const char *ticket)
     }
     MU_DOC_FOREACH_IN_TREE(one, mu_doc_root(edit.doc)) {
         if (mu_doc_is(one, "ticket_state") && mu_doc_get(one, "owner") &&
-            mu_doc_has(one, "id", ticket)) {
+            mu_doc_attribute_equals(one, "id", ticket)) {
             mu_tool_warn(tool,
                          "ticket \"%s\" is managed by booth, which this grant bypasses; run "
                          "\"booth list\", and revoke the ticket here if another site has it",

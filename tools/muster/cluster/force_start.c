@@ -34,7 +34,7 @@ is_in_ring(const json_t *members, const json_t *node)
 /* Returns the names of the nodes outside Corosync's membership, or "". A node
  * that is still joining is not online, but not missing either. */
 static const char *
-missing_list(struct mu_tool *tool, const json_t *status, const json_t *counts)
+missing_nodes_text(struct mu_tool *tool, const json_t *status, const json_t *counts)
 {
     const json_t *members = json_object_get(json_object_get(counts, "corosync"), "members");
     const char *awaited = mu_field_text(json_object_get(status, "cluster"), "waiting_for");
@@ -155,7 +155,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = mu_client_ask(tool, json_pack("{s:s}", "request", "counts"), &counts);
     }
-    missing = missing_list(tool, status, counts);
+    missing = missing_nodes_text(tool, status, counts);
     cluster = json_object_get(status, "cluster");
     takes_device_votes =
         !mu_field_is_true(cluster, "quorate") &&

@@ -30,7 +30,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     int code = MU_TOOL_OK;
 
     if (mu_arguments_has(tool, "--all")) {
-        return mu_muster_setup_program(tool, argc, argv);
+        return mu_muster_setup_run_program(tool, argc, argv);
     }
     if (argc > 0) {
         return mu_tool_fail(tool,
@@ -39,14 +39,14 @@ service_control(struct mu_tool *tool, int argc, char **argv)
                             argv[0], argv[0], tool->program, verb);
     }
     if (is_leaving) {
-        code = mu_no_primary_before_leaving(tool);
+        code = mu_no_primary_check_shutdown(tool);
     }
     if (code) {
         return code;
     }
     if (tool->is_dry_run) {
         const char *consequence = strcmp(verb, "stop") == 0 && !mu_local_daemon_is_remote()
-                                      ? mu_lease_preview_stop(tool)
+                                      ? mu_lease_preview_node_stop(tool)
                                       : NULL;
 
         mu_output_format("systemctl %s %s\n", verb, unit);
@@ -69,7 +69,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_service_run(struct mu_tool *tool, int argc, char **argv)
 {
-    return mu_muster_setup_wrap(tool, service_control, argc, argv);
+    return mu_muster_setup_run_and_log(tool, service_control, argc, argv);
 }
 
 static int
@@ -80,8 +80,8 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
     struct mu_connection *ipc;
 
     if (argc > 1 || (argc == 1 && mu_text_parse_user_duration(argv[0], &wait_ms))) {
-        return argc > 1 ? mu_error_unexpected(tool, argv[1])
-                        : mu_error_invalid(tool, argv[0], "the timeout",
+        return argc > 1 ? mu_error_unexpected_argument(tool, argv[1])
+                        : mu_error_invalid_value(tool, argv[0], "the timeout",
                                            "a duration such as 30 or 2min");
     }
     end_ms = mu_tool_now_ms() + wait_ms;
@@ -111,5 +111,5 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_service_wait(struct mu_tool *tool, int argc, char **argv)
 {
-    return mu_muster_setup_wrap(tool, startup_wait, argc, argv);
+    return mu_muster_setup_run_and_log(tool, startup_wait, argc, argv);
 }

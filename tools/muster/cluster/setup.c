@@ -58,7 +58,7 @@ program_run(struct mu_tool *tool, int argc, char **argv)
         const struct mu_tool_given *given = &tool->given.items[i];
 
         /* Common options follow from the tool, which also has those of a shell. */
-        if (!mu_arguments_find(mu_arguments_common, given->option->name)) {
+        if (!mu_arguments_find_declaration(mu_arguments_common, given->option->name)) {
             words[count++] = mu_text_make(&tool->arena, "%s%s%s", given->option->name,
                                           given->text ? "=" : "", given->text ? given->text : "");
         }
@@ -79,7 +79,8 @@ program_run(struct mu_tool *tool, int argc, char **argv)
     for (int i = 0; i < argc; i++) {
         words[count++] = argv[i];
     }
-    status = mu_spawn_foreground(&(struct mu_spawn){.path = program, .argv = mu_spawn_argv(words)});
+    status = mu_spawn_foreground(
+        &(struct mu_spawn){.path = program, .argv = mu_spawn_const_argv(words)});
     if (status >= 0 && WIFSIGNALED(status)) {
         return mu_tool_fail(tool, "%s was killed by signal %d; run this command again", program,
                             WTERMSIG(status));
@@ -91,7 +92,7 @@ program_run(struct mu_tool *tool, int argc, char **argv)
 }
 
 int
-mu_muster_setup_program(struct mu_tool *tool, int argc, char **argv)
+mu_muster_setup_run_program(struct mu_tool *tool, int argc, char **argv)
 {
     if ((tool->file || tool->shadow) && !tool->is_dry_run) {
         return mu_tool_usage(tool, MU_MUSTER_LIVE_ONLY);
@@ -102,9 +103,10 @@ mu_muster_setup_program(struct mu_tool *tool, int argc, char **argv)
 /* The system log has the message even where no configuration or daemon is left
  * to record it. */
 int
-mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
+mu_muster_setup_run_and_log(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv)
 {
-    int code = tool->is_json ? mu_json_result_run(tool, run, argc, argv) : run(tool, argc, argv);
+    int code = tool->is_json ? mu_json_result_run_text_command(tool, run, argc, argv)
+                             : run(tool, argc, argv);
 
     if (tool->message && !tool->is_dry_run) {
         openlog("muster", 0, LOG_DAEMON);
@@ -118,5 +120,5 @@ mu_muster_setup_wrap(struct mu_tool *tool, mu_tool_function *run, int argc, char
 int
 mu_muster_setup_run(struct mu_tool *tool, int argc, char **argv)
 {
-    return mu_muster_setup_wrap(tool, mu_muster_setup_program, argc, argv);
+    return mu_muster_setup_run_and_log(tool, mu_muster_setup_run_program, argc, argv);
 }

@@ -65,7 +65,7 @@ usage_check(struct mu_tool *tool, const char *action, int argc, char **argv)
         return mu_tool_usage(tool, "cannot combine --detach with --follow or --wait");
     }
     if (action) {
-        return argc > 0 ? mu_error_unexpected(tool, argv[0]) : MU_TOOL_OK;
+        return argc > 0 ? mu_error_unexpected_argument(tool, argv[0]) : MU_TOOL_OK;
     }
     /* Otherwise "muster cluster update status" would drain a node. */
     if (argc == 0 || argc > tool->rest_count) {
@@ -76,18 +76,19 @@ usage_check(struct mu_tool *tool, const char *action, int argc, char **argv)
         return mu_tool_usage(tool, "option \"%s\" requires --reboot", reboot);
     }
     return reboot_command && !*reboot_command
-               ? mu_error_invalid(tool, "", "--reboot-command", "a shell command")
+               ? mu_error_invalid_value(tool, "", "--reboot-command", "a shell command")
                : MU_TOOL_OK;
 }
 
 static json_t *
-line_pack(struct mu_tool *tool, const char *text)
+sanitized_json_string(struct mu_tool *tool, const char *text)
 {
     return json_string(mu_text_clean(&tool->arena, text, MU_TEXT_LINE));
 }
 
 static void
-take_number(const struct mu_tool *tool, const char *option, json_t *update, const char *field)
+number_option_pack(const struct mu_tool *tool, const char *option, json_t *update,
+                   const char *field)
 {
     if (mu_arguments_has(tool, option)) {
         (void)json_object_set_new(update, field,
@@ -98,10 +99,10 @@ take_number(const struct mu_tool *tool, const char *option, json_t *update, cons
 static void
 timeouts_pack(const struct mu_tool *tool, json_t *update)
 {
-    take_number(tool, "--drain-timeout", update, "drain_timeout_ms");
-    take_number(tool, "--command-timeout", update, "command_timeout_ms");
-    take_number(tool, "--reboot-timeout", update, "reboot_timeout_ms");
-    take_number(tool, "--wait-timeout", update, "wait_timeout_ms");
+    number_option_pack(tool, "--drain-timeout", update, "drain_timeout_ms");
+    number_option_pack(tool, "--command-timeout", update, "command_timeout_ms");
+    number_option_pack(tool, "--reboot-timeout", update, "reboot_timeout_ms");
+    number_option_pack(tool, "--wait-timeout", update, "wait_timeout_ms");
 }
 
 static const char *
@@ -124,7 +125,7 @@ options_pack(struct mu_tool *tool, int argc, char **argv, json_t *update)
     size_t cursor = 0;
 
     for (int i = 0; i < argc; i++) {
-        (void)json_array_append_new(command, mu_job_request_bytes(argv[i], &tool->arena));
+        (void)json_array_append_new(command, mu_job_request_encode_bytes(argv[i], &tool->arena));
     }
     (void)json_object_set_new(update, "command", command);
     (void)json_object_set_new(update, "allow_stop",
@@ -132,27 +133,29 @@ options_pack(struct mu_tool *tool, int argc, char **argv, json_t *update)
     (void)json_object_set_new(update, "failback",
                               json_boolean(!mu_arguments_has(tool, "--no-failback")));
     (void)json_object_set_new(update, "message",
-                              line_pack(tool, tool->message ? tool->message : ""));
+                              sanitized_json_string(tool, tool->message ? tool->message : ""));
     if (mu_arguments_has(tool, "--reboot")) {
         (void)json_object_set_new(
             update, "reboot",
-            json_pack("[s, s, o]", "/bin/sh", "-c",
-                      mu_job_request_bytes(reboot ? reboot : "systemctl reboot", &tool->arena)));
+            json_pack(
+                "[s, s, o]", "/bin/sh", "-c",
+                mu_job_request_encode_bytes(reboot ? reboot : "systemctl reboot", &tool->arena)));
     }
     if (mu_arguments_has(tool, "--node")) {
         (void)json_object_set_new(update, "nodes", json_array());
     }
-    while ((node = mu_arguments_next(tool, "--node", &cursor)) != NULL) {
-        (void)json_array_append_new(json_object_get(update, "nodes"), line_pack(tool, node));
+    while ((node = mu_arguments_next_value(tool, "--node", &cursor)) != NULL) {
+        (void)json_array_append_new(json_object_get(update, "nodes"),
+                                    sanitized_json_string(tool, node));
     }
-    take_number(tool, "--batch", update, "batch");
-    take_number(tool, "--hold", update, "hold_ms");
+    number_option_pack(tool, "--batch", update, "batch");
+    number_option_pack(tool, "--hold", update, "hold_ms");
     timeouts_pack(tool, update);
     return mu_job_options_read_time(tool, "--at", update, "start_ms");
 }
 
 static bool
-is_job(void)
+is_running_inside_job(void)
 {
     return getenv("MUSTER_JOB") != NULL;
 }
@@ -171,7 +174,7 @@ forecast_check(struct mu_tool *tool, const struct mu_update_plan_input *pending)
     if (pending->nodes_count == 0 && !is_later) {
         return mu_tool_fail(tool, "cannot start the update: every node would be skipped");
     }
-    if (forecast->obstacle && !is_later && !tool->is_forced && !is_job()) {
+    if (forecast->obstacle && !is_later && !tool->is_forced && !is_running_inside_job()) {
         return mu_tool_fail(tool,
                             "cannot start the update: %s; to start it anyway and let it "
                             "wait, use --force",
@@ -185,7 +188,7 @@ forecast_check(struct mu_tool *tool, const struct mu_update_plan_input *pending)
 }
 
 static void
-boot_warn(struct mu_tool *tool, const struct mu_update *update)
+disabled_at_boot_warn(struct mu_tool *tool, const struct mu_update *update)
 {
     struct mu_connection *ipc;
     json_t *machines = NULL;
@@ -222,7 +225,7 @@ risks_warn(const struct mu_tool *tool)
 
 /* 'state' has the new update, before its first step. */
 static int
-start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coordinator)
+new_update_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coordinator)
 {
     struct mu_arena *arena = &tool->arena;
     const struct mu_update update = mu_update_step_select_nodes(arena, state);
@@ -253,7 +256,7 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
                            "are updated one at a time; omit it");
     }
     if (update.options.reboot.size > 0) {
-        boot_warn(tool, &update);
+        disabled_at_boot_warn(tool, &update);
     }
     if (!tool->is_quiet && !tool->is_json &&
         json_array_size(json_object_get(status, "resources")) > 0) {
@@ -262,8 +265,8 @@ start_preview(struct mu_tool *tool, const struct mu_state *state, uint32_t coord
     if (mu_update_review_find_warning(state)) {
         mu_tool_warn(tool, "%s", mu_update_review_find_warning(state));
     }
-    mu_drain_role_warn_mixed(tool, true);
-    input.facts = mu_hazard_read(json_object_get(status, "cluster"), arena);
+    mu_drain_role_warn_old_members(tool, true);
+    input.facts = mu_hazard_read_audit_facts(json_object_get(status, "cluster"), arena);
     pending = mu_update_step_list_pending(arena, &input, &update);
     code = (tool->is_dry_run ? mu_update_preview_print : forecast_check)(tool, &pending);
     json_decref(status);
@@ -295,7 +298,7 @@ request_preview(struct mu_tool *tool, const json_t *request)
         return mu_tool_fail(tool, "%s", answer.text);
     }
     if (entry.action == MU_UPDATE_START) {
-        return start_preview(tool, state, coordinator);
+        return new_update_preview(tool, state, coordinator);
     }
     if (!mu_tool_answer(tool, mu_show_update(&state->jobs.update, &tool->arena))) {
         mu_output_format("the result would be: %s\n", answer.text);
@@ -306,13 +309,13 @@ request_preview(struct mu_tool *tool, const json_t *request)
 static int
 request_send(struct mu_tool *tool, json_t *request)
 {
-    const bool is_pause = mu_field_is(request, "action", "pause");
-    const bool is_abort = mu_field_is(request, "action", "abort");
+    const bool is_pause = mu_field_text_equals(request, "action", "pause");
+    const bool is_abort = mu_field_text_equals(request, "action", "abort");
     const bool is_asked_to_follow = tool->is_following || tool->is_waiting;
     json_t *result = NULL;
     int code;
 
-    if (is_job() && is_asked_to_follow) {
+    if (is_running_inside_job() && is_asked_to_follow) {
         return mu_tool_usage(tool, "a job cannot wait for an update, because the update waits for "
                                    "the jobs of each node; omit --follow and --wait");
     }
@@ -321,7 +324,8 @@ request_send(struct mu_tool *tool, json_t *request)
     if (code) {
         return code;
     }
-    if (!is_asked_to_follow && (is_job() || is_pause || option_find(tool, "--detach --at", ""))) {
+    if (!is_asked_to_follow &&
+        (is_running_inside_job() || is_pause || option_find(tool, "--detach --at", ""))) {
         return mu_update_progress_print(tool);
     }
     if (is_pause || is_abort) {

@@ -64,7 +64,7 @@ mu_update_progress_print(struct mu_tool *tool)
         }
         if (json_array_size(json_object_get(update, "nodes")) > 0) {
             nodes_print(tool, json_object_get(update, "nodes"),
-                        mu_field_is(update, "state", "aborted"));
+                        mu_field_text_equals(update, "state", "aborted"));
         }
     }
     json_decref(update);
@@ -87,13 +87,15 @@ changes_print(const struct mu_tool *tool, const json_t *before, const json_t *up
             const json_t *node = json_array_get(nodes, i);
             const char *text = mu_field_text(node, "text");
 
-            if (mu_field_text(node, "since") && mu_field_is(node, "phase", "done") == (pass == 0) &&
-                !mu_field_is(json_array_get(json_object_get(before, "nodes"), i), "text", text)) {
+            if (mu_field_text(node, "since") &&
+                mu_field_text_equals(node, "phase", "done") == (pass == 0) &&
+                !mu_field_text_equals(json_array_get(json_object_get(before, "nodes"), i), "text",
+                                      text)) {
                 mu_output_format("%s\n", text);
             }
         }
     }
-    if (waiting && !mu_field_is(before, "waiting", waiting)) {
+    if (waiting && !mu_field_text_equals(before, "waiting", waiting)) {
         mu_output_format("  waiting: %s\n", waiting);
     }
     (void)fflush(stdout);
@@ -124,7 +126,7 @@ result_print(struct mu_tool *tool, json_t *update, const char *expected)
     const json_t *nodes = json_object_get(update, "nodes");
     const char *text = mu_field_text(update, "text");
 
-    if (!mu_field_is(update, "state", expected)) {
+    if (!mu_field_text_equals(update, "state", expected)) {
         /* Otherwise the progress has named the cause. */
         for (size_t i = 0; tool->is_quiet && i < json_array_size(nodes); i++) {
             if (mu_field_is_true(json_array_get(nodes, i), "failed")) {
@@ -137,7 +139,7 @@ result_print(struct mu_tool *tool, json_t *update, const char *expected)
     if (!is_printed) {
         mu_output_format("%s\n", text);
     }
-    return mu_field_is(update, "state", "done") && mu_field_find(nodes, "phase", "skipped")
+    return mu_field_text_equals(update, "state", "done") && mu_field_find(nodes, "phase", "skipped")
                ? MU_TOOL_WARNED
                : MU_TOOL_OK;
 }

@@ -7,7 +7,7 @@
 #include "tools/muster/commands.h"
 
 struct mu_acl_lines
-mu_access_lines(struct mu_tool *tool, const struct mu_doc *cib)
+mu_access_summarize_acls(struct mu_tool *tool, const struct mu_doc *cib)
 {
     struct mu_acl_lines lines = mu_acl_summary_make(&tool->arena, cib);
     struct mu_acl_accounts accounts;
@@ -54,7 +54,7 @@ mu_muster_configure_access(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     mu_cib_edit_warn_partial(tool);
-    lines = mu_access_lines(tool, edit.doc);
+    lines = mu_access_summarize_acls(tool, edit.doc);
     is_printed = mu_tool_answer(tool, json_pack("{s:o}", "access", mu_access_json(&lines)));
     if (!is_printed && lines.count > 0) {
         mu_access_print(&lines);

@@ -10,7 +10,7 @@
 #include "tools/common/cli/tool.h"
 
 /* Returns who may do what in 'cib'; for a cluster, with this node's users and groups. */
-struct mu_acl_lines mu_access_lines(struct mu_tool *tool, const struct mu_doc *cib);
+struct mu_acl_lines mu_access_summarize_acls(struct mu_tool *tool, const struct mu_doc *cib);
 
 /* Prints a line for each, indented. */
 void mu_access_print(const struct mu_acl_lines *lines);

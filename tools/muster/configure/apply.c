@@ -350,8 +350,8 @@ mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc != 1) {
-        return argc > 1 ? mu_error_unexpected(tool, argv[1])
-                        : mu_error_missing(tool, "FILE; use - for standard input");
+        return argc > 1 ? mu_error_unexpected_argument(tool, argv[1])
+                        : mu_error_missing_argument(tool, "FILE; use - for standard input");
     }
     code = mu_muster_input_read(tool, argv[0], &apply.input);
     if (code) {

@@ -36,7 +36,7 @@ take_words(struct mu_tool *tool, int argc, char **argv, struct start *ret_start)
         } else if (strcmp(argv[i], "empty") == 0) {
             ret_start->is_empty = true;
         } else if (i > 0) {
-            return mu_error_unexpected(tool, argv[i]);
+            return mu_error_unexpected_argument(tool, argv[i]);
         } else if (strcmp(argv[i], "live") == 0) {
             return mu_tool_usage(tool, "the name \"live\" is reserved for the "
                                        "cluster; choose another name");
@@ -119,7 +119,7 @@ mu_muster_cib_use(struct mu_tool *tool, int argc, char **argv)
     const char *name = argc > 0 ? argv[0] : "live";
 
     if (argc > 1 && strcmp(argv[1], "withstatus") != 0) {
-        return mu_error_unexpected(tool, argv[1]);
+        return mu_error_unexpected_argument(tool, argv[1]);
     }
     if (!tool->session) {
         return mu_tool_fail(tool,
@@ -141,7 +141,7 @@ name_of(struct mu_tool *tool, int argc, char **argv, const char **ret_name)
 {
     *ret_name = argc > 0 ? argv[0] : tool->shadow;
     if (argc > 1) {
-        return mu_error_unexpected(tool, argv[1]);
+        return mu_error_unexpected_argument(tool, argv[1]);
     }
     return *ret_name ? MU_TOOL_OK
                      : mu_tool_usage(tool, "missing argument: NAME (no shadow "
@@ -192,7 +192,7 @@ mu_muster_cib_diff(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    return mu_json_result_diff(tool, mu_tool_span(edit.before, edit.before_size),
+    return mu_json_result_print_diff(tool, mu_tool_span(edit.before, edit.before_size),
                                mu_tool_span(draft.now, draft.now_size));
 }
 

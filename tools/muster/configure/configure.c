@@ -69,7 +69,7 @@ warn_of_nodes(const struct mu_cib_edit *edit)
         const char *name =
             mu_doc_is(one, "node") ? mu_doc_get(one, "uname") : NULL;
 
-        if (name && !mu_doc_has(one, "type", "remote") && mu_index_add(&names, name, 0)) {
+        if (name && !mu_doc_attribute_equals(one, "type", "remote") && mu_index_add(&names, name, 0)) {
             mu_tool_warn(edit->tool,
                          "node \"%s\" is not a member of this cluster; the "
                          "settings for this node name have no effect until "
@@ -91,7 +91,7 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     const char *name =
         mu_kinds_is_options(kind) ? mu_apply_default_id(kind) : typed->name;
     struct mu_validate_options options = {
-        .name = name, .may_lack_agents = true, .roles = mu_validate_roles(tool)};
+        .name = name, .may_lack_agents = true, .roles = mu_validate_role_check_mode(tool)};
     struct mu_report report;
     bool is_wrong;
 
@@ -117,7 +117,7 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     }
     mu_accounts_warn_new(tool, mu_cib_edit_before(edit), edit->doc);
     is_wrong =
-        mu_validate(&rules, edit->doc, &options, &report) != 0 && !tool->is_forced;
+        mu_validate_config(&rules, edit->doc, &options, &report) != 0 && !tool->is_forced;
     for (size_t i = 0; i < report.count; i++) {
         const struct mu_diagnostic *one = &report.items[i];
 
@@ -274,7 +274,7 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
     argc -= is_xml ? 1 : 0;
     argv += is_xml ? 1 : 0;
     if (argc < 1) {
-        return mu_error_missing(tool, "FILE");
+        return mu_error_missing_argument(tool, "FILE");
     }
     code = mu_cib_edit_open(tool, false, &edit);
     if (code) {
@@ -295,7 +295,7 @@ mu_muster_configure_save(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (strcmp(argv[argc - 1], "-") == 0) {
-        return mu_json_result_text(tool, is_xml ? "xml" : "crm", text.data);
+        return mu_json_result_print_text(tool, is_xml ? "xml" : "crm", text.data);
     }
     return mu_tool_save(tool, argv[argc - 1], text.data ? text.data : "", text.length);
 }
@@ -370,7 +370,7 @@ verify_language(struct mu_tool *tool, const struct mu_doc *doc)
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_validate_options options = {.may_lack_agents = has_remote_node(tool, doc)};
     struct mu_report report;
-    int error = mu_validate(&rules, doc, &options, &report);
+    int error = mu_validate_config(&rules, doc, &options, &report);
 
     mu_accounts_check(tool, doc, &report);
     for (size_t i = 0; i < report.count; i++) {
@@ -380,7 +380,7 @@ verify_language(struct mu_tool *tool, const struct mu_doc *doc)
     }
     (void)mu_tool_answer(
         tool, json_pack("{s:o}", "findings",
-                        mu_diagnostic_build_all(report.items, report.count, MU_DIAGNOSTIC_INPUT)));
+                        mu_diagnostic_list_to_json(report.items, report.count, MU_DIAGNOSTIC_INPUT)));
     for (size_t i = 0; i < report.count && !tool->is_json; i++) {
         const struct mu_diagnostic *one = &report.items[i];
 
@@ -403,7 +403,7 @@ mu_muster_configure_verify(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 1) {
-        return mu_error_unexpected(tool, argv[1]);
+        return mu_error_unexpected_argument(tool, argv[1]);
     }
     code = argc == 1 ? file_open(tool, argv[0], &edit)
                      : mu_cib_edit_open(tool, false, &edit);
@@ -486,7 +486,7 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
         mu_cib_edit_keep_nodes(edit);
     }
     if (!code) {
-        code = mu_declare_limit_file(edit, mu_tool_span(text, size), strcmp(mode, "update") != 0);
+        code = mu_declare_preserve_on_load(edit, mu_tool_span(text, size), strcmp(mode, "update") != 0);
     }
     if (!code) {
         mu_muster_configure_warn(edit);
@@ -556,12 +556,12 @@ warn_of_missing_arbiter(const struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
     const struct mu_lease_policy policy = read_policy(&tool->arena, edit->doc);
-    const char *missing = mu_rooms_list_missing(&tool->arena, &policy, true);
+    const char *missing = mu_rooms_list_missing_requirements(&tool->arena, &policy, true);
     struct mu_ringconf conf;
 
     if (policy.is_on && missing && (!tool->file || tool->shadow) &&
         mu_local_settings_read_corosync(tool, &conf) && conf.has_device &&
-        mu_rooms_is_even(conf.nodes_count)) {
+        mu_rooms_can_split_evenly(conf.nodes_count)) {
         mu_tool_warn(tool,
                      "the loss of half of the nodes can reset the other half; missing: %s; see "
                      "TWO ROOMS in muster-setup(7)",

@@ -10,7 +10,7 @@
 enum { KEPT_LINES_MAX = 12 };
 
 static bool
-is_limited(const struct mu_tool *tool)
+must_preserve_others_values(const struct mu_tool *tool)
 {
     return (!tool->file || (tool->shadow && !tool->live)) &&
            !mu_arguments_has(tool, "--replace-all");
@@ -19,7 +19,7 @@ is_limited(const struct mu_tool *tool)
 /* The commit is refused if the configuration has changed since 'edit' was opened, so the table
  * fits. An older daemon has no table, and a shadow copy can be edited without a daemon. */
 static int
-writers_fetch(const struct mu_cib_edit *edit, struct mu_writers *ret_writers)
+last_writers_fetch(const struct mu_cib_edit *edit, struct mu_writers *ret_writers)
 {
     struct mu_tool *tool = edit->tool;
     json_auto_t *result = NULL;
@@ -154,7 +154,7 @@ options_read(struct mu_cib_edit *edit, struct mu_preserve *preserve)
 }
 
 static int
-preserve_run(struct mu_cib_edit *edit, struct mu_preserve *preserve, bool is_forced)
+others_values_preserve(struct mu_cib_edit *edit, struct mu_preserve *preserve, bool is_forced)
 {
     struct mu_tool *tool = edit->tool;
     mu_preserve_findings findings;
@@ -162,39 +162,41 @@ preserve_run(struct mu_cib_edit *edit, struct mu_preserve *preserve, bool is_for
     int code;
 
     options_read(edit, preserve);
-    if (!is_limited(tool)) {
+    if (!must_preserve_others_values(tool)) {
         return preserve->keeps_unknown
                    ? mu_tool_usage(tool, "option \"--keep-unknown\" cannot be used with "
                                          "--replace-all or a CIB file; omit it")
                    : MU_TOOL_OK;
     }
-    code = writers_fetch(edit, &preserve->writers);
+    code = last_writers_fetch(edit, &preserve->writers);
     if (code) {
         return code;
     }
-    findings = mu_preserve_run(&tool->arena, preserve);
+    findings = mu_preserve_merge_into_proposal(&tool->arena, preserve);
     refusal =
         findings_print(edit, &findings, preserve->base || preserve->scope == MU_PRESERVE_EDITED);
     return refusal && !is_forced ? mu_diagnostic_refuse(tool, refusal, true) : MU_TOOL_OK;
 }
 
 int
-mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve preserve)
+mu_declare_preserve_on_replace(struct mu_cib_edit *edit, struct mu_preserve preserve)
 {
     struct mu_errbuf err = {0};
     MU_XML_AUTO struct mu_doc *current = NULL;
 
-    if (is_limited(edit->tool) && mu_doc_parse(mu_cib_edit_before(edit), &current, &err)) {
+    if (must_preserve_others_values(edit->tool) &&
+        mu_doc_parse(mu_cib_edit_before(edit), &current, &err)) {
         return mu_tool_fail_errbuf(edit->tool, "the current configuration", &err);
     }
     preserve.proposed = edit->doc;
     preserve.current = current;
-    return preserve_run(edit, &preserve,
-                        edit->tool->is_forced && mu_cib_edit_restore_mode() != MU_CIB_EDIT_RESTORE);
+    return others_values_preserve(edit, &preserve,
+                                  edit->tool->is_forced &&
+                                      mu_cib_edit_restore_mode() != MU_CIB_EDIT_RESTORE);
 }
 
 int
-mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
+mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
 {
     struct mu_tool *tool = edit->tool;
     struct mu_preserve preserve = {.scope = MU_PRESERVE_DECLARATIONS};
@@ -204,13 +206,14 @@ mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text, bool is_who
         preserve.scope = MU_PRESERVE_TARGET_ROLES;
     } else if (mu_arguments_has(tool, "--edited")) {
         preserve.scope = MU_PRESERVE_EDITED;
-    } else if (is_limited(tool)) {
-        preserve.origin = mu_preserve_classify(&tool->arena, text);
+    } else if (must_preserve_others_values(tool)) {
+        preserve.origin = mu_preserve_classify_origin(&tool->arena, text);
     }
     /* With these options, a later commit must not keep what the file was to replace. */
-    edit->is_whole = is_whole && is_limited(tool) && preserve.scope != MU_PRESERVE_EDITED &&
+    edit->is_whole = is_whole && must_preserve_others_values(tool) &&
+                     preserve.scope != MU_PRESERVE_EDITED &&
                      !mu_arguments_has(tool, "--replace-overrides");
-    return mu_declare_limit(edit, preserve);
+    return mu_declare_preserve_on_replace(edit, preserve);
 }
 
 int
@@ -223,14 +226,15 @@ mu_declare_check_removal(struct mu_cib_edit *edit)
     const char *refusal;
     int code;
 
-    if (!is_limited(tool) || mu_doc_parse(mu_cib_edit_before(edit), &current, NULL)) {
+    if (!must_preserve_others_values(tool) ||
+        mu_doc_parse(mu_cib_edit_before(edit), &current, NULL)) {
         return MU_TOOL_OK;
     }
-    code = writers_fetch(edit, &preserve.writers);
+    code = last_writers_fetch(edit, &preserve.writers);
     if (!code) {
         preserve.current = preserve.base = current;
         preserve.proposed = mu_doc_copy(edit->doc);
-        findings = mu_preserve_run(&tool->arena, &preserve);
+        findings = mu_preserve_merge_into_proposal(&tool->arena, &preserve);
         mu_doc_free(preserve.proposed);
     }
     if (tool->draft || tool->shadow) {
@@ -242,19 +246,19 @@ mu_declare_check_removal(struct mu_cib_edit *edit)
 }
 
 int
-mu_declare_rebase(struct mu_cib_edit *edit, struct mu_doc *before, struct mu_doc *after,
-                  bool is_forced)
+mu_declare_rebase_draft(struct mu_cib_edit *edit, struct mu_doc *before, struct mu_doc *after,
+                        bool is_forced)
 {
     struct mu_preserve preserve = {.proposed = after,
                                    .current = edit->doc,
                                    .base = before,
                                    .scope = edit->is_whole ? MU_PRESERVE_DECLARATIONS
                                                            : MU_PRESERVE_NAMED};
-    int code = preserve_run(edit, &preserve, is_forced);
+    int code = others_values_preserve(edit, &preserve, is_forced);
 
-    if (!code && is_limited(edit->tool)) {
+    if (!code && must_preserve_others_values(edit->tool)) {
         preserve.proposed = before;
-        (void)mu_preserve_run(&edit->tool->arena, &preserve);
+        (void)mu_preserve_merge_into_proposal(&edit->tool->arena, &preserve);
     }
     return code;
 }

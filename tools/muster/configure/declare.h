@@ -12,11 +12,12 @@
 
 /* Call it after 'edit->doc' has been replaced. Of 'preserve', set only 'base', 'scope' and
  * 'origin'. Returns an exit code. */
-MU_NODISCARD int mu_declare_limit(struct mu_cib_edit *edit, struct mu_preserve preserve);
+MU_NODISCARD int mu_declare_preserve_on_replace(struct mu_cib_edit *edit,
+                                                struct mu_preserve preserve);
 
 /* The same after the file 'text' has been loaded; 'is_whole' if it deletes what it omits. */
-MU_NODISCARD int mu_declare_limit_file(struct mu_cib_edit *edit, struct mu_span text,
-                                       bool is_whole);
+MU_NODISCARD int mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text,
+                                             bool is_whole);
 
 /* Call it after objects have been deleted, renamed or erased. Without --force, it refuses a
  * change that discards an agent's value with a resource. Returns an exit code. */
@@ -25,7 +26,7 @@ MU_NODISCARD int mu_declare_check_removal(struct mu_cib_edit *edit);
 /* Brings the overrides and agents' values in both versions of a draft up to date with
  * 'edit->doc', so that a merge neither reverts them nor finds a conflict. If 'edit->is_whole',
  * the draft counts as a file. Returns an exit code. */
-MU_NODISCARD int mu_declare_rebase(struct mu_cib_edit *edit, struct mu_doc *before,
-                                   struct mu_doc *after, bool is_forced);
+MU_NODISCARD int mu_declare_rebase_draft(struct mu_cib_edit *edit, struct mu_doc *before,
+                                         struct mu_doc *after, bool is_forced);
 
 #endif /* MU_TOOLS_MUSTER_DECLARE_H */

@@ -33,7 +33,7 @@ is_active(const json_t *status, const char *id)
     mu_field_foreach(one, status, "resources") {
         const char *its = mu_field_text(one, "id");
 
-        if (its && mu_field_is(one, "kind", "primitive") &&
+        if (its && mu_field_text_equals(one, "kind", "primitive") &&
             mu_text_is_instance(its, id) &&
             json_array_size(json_object_get(one, "nodes")) > 0) {
             return true;
@@ -212,7 +212,7 @@ static bool
 is_service(const struct mu_doc_element *element)
 {
     return mu_doc_is(element, "primitive") && mu_doc_get(element, "id") &&
-           !mu_doc_has(element, "class", "stonith");
+           !mu_doc_attribute_equals(element, "class", "stonith");
 }
 
 /* Returns the next service behind 'element', or null. */

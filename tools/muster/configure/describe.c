@@ -80,12 +80,12 @@ row_print(const json_t *row)
         mu_output_format("%s%s", i > 0 ? "|" : "", json_string_value(json_array_get(choices, i)));
     }
     mu_output_format("%s%s%s): %s\n", value ? ", default " : "", value ? value : "",
-                     mu_field_is(row, "effect", "none") ? ", no effect" : "",
+                     mu_field_text_equals(row, "effect", "none") ? ", no effect" : "",
                      mu_field_text(row, "help"));
 }
 
 int
-mu_muster_describe(struct mu_tool *tool, int argc, char **argv)
+mu_muster_describe_options(struct mu_tool *tool, int argc, char **argv)
 {
     json_auto_t *rows = json_array();
     int code = MU_TOOL_OK;
@@ -99,8 +99,8 @@ mu_muster_describe(struct mu_tool *tool, int argc, char **argv)
         }
     }
     if (json_array_size(rows) == 0) {
-        code = mu_error_invalid(tool, argv[0], "the scope",
-                                "cluster, resource, operation, node or device");
+        code = mu_error_invalid_value(tool, argv[0], "the scope",
+                                      "cluster, resource, operation, node or device");
     } else if (!mu_tool_answer(tool, json_pack("{s:O}", "options", rows))) {
         for (size_t i = 0; i < json_array_size(rows); i++) {
             row_print(json_array_get(rows, i));

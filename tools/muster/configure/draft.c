@@ -36,7 +36,7 @@ mu_muster_draft_commit(struct mu_tool *tool, int argc, char **argv)
         if (strcmp(argv[i], "force") == 0) {
             is_forced = true;
         } else if (strcmp(argv[i], "replace") != 0) {
-            return mu_error_unexpected(tool, argv[i]);
+            return mu_error_unexpected_argument(tool, argv[i]);
         }
     }
     if (!folder || !mu_draft_is_open(tool, folder)) {
@@ -100,7 +100,7 @@ change(struct mu_cib_edit *edit, void *context)
                                   "\"refresh\" to discard them");
     } else {
         edit->is_whole = merge->draft->is_replaced;
-        code = mu_declare_rebase(edit, before, after, merge->is_forced);
+        code = mu_declare_rebase_draft(edit, before, after, merge->is_forced);
     }
     if (!code) {
         work.before = before;
@@ -177,7 +177,7 @@ mu_muster_draft_diff(struct mu_tool *tool, int argc, char **argv)
     }
     return code || !is_open
                ? code
-               : mu_json_result_diff(tool, mu_tool_span(draft.before, draft.before_size),
+               : mu_json_result_print_diff(tool, mu_tool_span(draft.before, draft.before_size),
                                      mu_tool_span(draft.now, draft.now_size));
 }
 

@@ -159,7 +159,7 @@ change(struct mu_cib_edit *edit, void *context)
             : mu_muster_configure_apply(edit, "the edited configuration",
                                         editing->text, editing->size, &options);
     if (!code) {
-        code = mu_declare_limit(
+        code = mu_declare_preserve_on_replace(
             edit, (struct mu_preserve){.base = base,
                                        .scope = editing->count > 0 ? MU_PRESERVE_OVERRIDES
                                                                    : MU_PRESERVE_EDITED});

@@ -171,7 +171,7 @@ mu_muster_graph_run(struct mu_tool *tool, int argc, char **argv)
     mu_text_buffer_init(&text, &tool->arena);
     write_graph(edit.doc, &text);
     if (argc < 2 || strcmp(argv[1], "-") == 0) {
-        return mu_json_result_text(tool, "dot", text.data);
+        return mu_json_result_print_text(tool, "dot", text.data);
     }
     return mu_tool_save(tool, argv[1], text.data, text.length);
 }

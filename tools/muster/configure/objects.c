@@ -172,7 +172,7 @@ mu_muster_objects_schema(struct mu_tool *tool, int argc, char **argv)
     code = mu_cib_edit_open(tool, false, &edit);
     if (!code) {
         name = mu_doc_get(mu_doc_root(edit.doc), "validate-with");
-        mu_json_result_value(tool, NULL, "validate-with",
+        mu_json_result_print_value(tool, NULL, "validate-with",
                              name ? name : SCHEMA_NEWEST);
         mu_cib_edit_close(&edit);
     }
@@ -185,7 +185,7 @@ mu_muster_objects_upgrade(struct mu_tool *tool, int argc, char **argv)
     struct schema schema = {SCHEMA_NEWEST};
 
     if (argc > 1 || (argc == 1 && strcmp(argv[0], "force") != 0)) {
-        return mu_error_unexpected(tool, argv[argc - 1]);
+        return mu_error_unexpected_argument(tool, argv[argc - 1]);
     }
     if (!tool->file) {
         mu_tool_say(tool, "no upgrade is needed: the cluster accepts every "
@@ -290,7 +290,7 @@ is_common(const struct mu_cib_edit *edit, const struct names *names,
             mu_doc_find(mu_doc_root(edit->doc), names->items[i]),
             "instance_attributes", mu_doc_get(pair, "name"));
 
-        if (!value || !mu_doc_has(other, "value", value)) {
+        if (!value || !mu_doc_attribute_equals(other, "value", value)) {
             return false;
         }
     }

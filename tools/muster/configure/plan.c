@@ -48,7 +48,7 @@ write_plan(struct mu_tool *tool, const json_t *plan)
         const char *cause = mu_field_text(one, "cause");
         struct mu_table_row *row;
 
-        if (mu_field_is_true(one, "in_flight") || mu_field_is(one, "kind", "pseudo") ||
+        if (mu_field_is_true(one, "in_flight") || mu_field_text_equals(one, "kind", "pseudo") ||
             (!tool->is_full && task && strcmp(task, "monitor") == 0)) {
             continue;
         }
@@ -127,7 +127,7 @@ simulate_live(struct mu_tool *tool, struct mu_span cib, int argc, char **argv)
     struct mu_simulation simulation = {
         .tool = tool,
         .jobs = tool->past ? json_incref(json_object_get(jobs, "jobs")) : mu_job_query_list_active(tool),
-        .facts = mu_hazard_read(json_object_get(status, "cluster"), &tool->arena)};
+        .facts = mu_hazard_read_audit_facts(json_object_get(status, "cluster"), &tool->arena)};
     int code = tool->past && !(status && jobs)
                    ? MU_TOOL_NO_DAEMON
                    : mu_muster_simulate_live(&simulation, cib, argc, argv);

@@ -41,7 +41,7 @@ writer_of(const json_t *revision)
 static bool
 is_from_conflict(const json_t *revision)
 {
-    return mu_field_is(revision, "program", MU_REVISION_KEPT);
+    return mu_field_text_equals(revision, "program", MU_REVISION_KEPT);
 }
 
 static void
@@ -61,8 +61,8 @@ write_table(struct mu_tool *tool, const json_t *revisions)
 
         row = mu_table_add(&table);
         row->cells[0].text = mu_field_text(one, "revision");
-        row->cells[1].text = mu_precondition_time(tool, one);
-        row->cells[2].text = mu_text_make(&tool->arena, "%s%s", mu_precondition_author(tool, one),
+        row->cells[1].text = mu_precondition_revision_time(tool, one);
+        row->cells[2].text = mu_text_make(&tool->arena, "%s%s", mu_precondition_revision_author(tool, one),
                                           writer_of(one) == MU_WRITER_AGENT ? " (agent)" : "");
         row->cells[3].text =
             is_from_conflict(one)
@@ -118,8 +118,8 @@ static const char *
 title(struct mu_tool *tool, const struct told *told)
 {
     return mu_text_make(&tool->arena, "%s by %s, %s: %s", told->name,
-                        mu_precondition_author(tool, told->json),
-                        mu_precondition_time(tool, told->json),
+                        mu_precondition_revision_author(tool, told->json),
+                        mu_precondition_revision_time(tool, told->json),
                         mu_field_text(told->json, "message"));
 }
 
@@ -248,7 +248,7 @@ restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
         mu_tool_say(edit->tool, "the last change by an operator is %s", title(edit->tool, &newest));
     }
     if (!code) {
-        code = mu_declare_limit(edit, (struct mu_preserve){.base = base, .scope = undone->scope});
+        code = mu_declare_preserve_on_replace(edit, (struct mu_preserve){.base = base, .scope = undone->scope});
     }
     edit->source = MU_SOURCE_ROLLBACK;
     json_decref(newest.json);
@@ -324,14 +324,14 @@ roll_back(struct mu_tool *tool, const struct told *told)
         if (!code) {
             code = mu_text_equal_or_null(newest, undone.newest)
                        ? go_back(tool, told, &undone, &edit)
-                       : mu_precondition_report(tool, first_base);
+                       : mu_precondition_report_conflict(tool, first_base);
         }
         mu_cib_edit_close(&edit);
         if (!edit.was_refused) {
             return code;
         }
     }
-    return mu_precondition_report(tool, first_base);
+    return mu_precondition_report_conflict(tool, first_base);
 }
 
 /* Returns the epoch of "12", "0.12" or "0.12.3"; not positive for "-1" and "current". */

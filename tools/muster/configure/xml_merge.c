@@ -158,7 +158,7 @@ mu_xml_merge(struct mu_cib_edit *edit, const char *thing, const char *text,
     if (mu_doc_parse(mu_tool_span(text, size), &given, &err)) {
         return mu_tool_fail_errbuf(tool, thing, &err);
     }
-    target = mu_doc_edit(edit->doc, mu_cib_request_section(edit->doc, "configuration"));
+    target = mu_doc_edit(edit->doc, mu_cib_request_find_section(edit->doc, "configuration"));
     if (!target) {
         target = mu_doc_add(mu_doc_edit(edit->doc, root), "configuration");
     }

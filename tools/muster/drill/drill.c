@@ -32,7 +32,7 @@ struct drill {
 
 /* A remote node has the name of its connection, so nodes come first. */
 static int
-argument_select(struct drill *drill, const char *name)
+resource_or_node_select(struct drill *drill, const char *name)
 {
     struct mu_drill_collector *run = &drill->collector;
     const struct mu_config *config = drill->snapshot->config;
@@ -55,8 +55,9 @@ argument_select(struct drill *drill, const char *name)
         run->resources = mu_arena_new(arena, bool, config->resources_count);
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (mu_drill_is_covered(config, i) &&
-            (mu_drill_is_within(config, i, outer) || mu_drill_is_within(config, outer, i))) {
+        if (mu_drill_covers_resource(config, i) &&
+            (mu_drill_is_within_resource(config, i, outer) ||
+             mu_drill_is_within_resource(config, outer, i))) {
             run->resources[i] = true;
             is_covered = true;
         }
@@ -69,7 +70,7 @@ argument_select(struct drill *drill, const char *name)
 }
 
 static int
-on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
+on_node_query(void *user, const char *node, const json_t *document, json_t **ret_reply)
 {
     const struct drill *drill = user;
     char *text = json_dumps(document, JSON_COMPACT);
@@ -87,7 +88,7 @@ on_ask(void *user, const char *node, const json_t *document, json_t **ret_reply)
 }
 
 static int
-on_fetch(void *user, const struct mu_snapshot **ret_snapshot)
+on_state_fetch(void *user, const struct mu_snapshot **ret_snapshot)
 {
     struct drill *drill = user;
 
@@ -106,7 +107,7 @@ on_pause(void *user, int ms)
 
 /* 'check_result' is the node's entry of "muster fence check". */
 static json_t *
-fencing_build(struct mu_arena *arena, const char *node, const json_t *check_result)
+fencing_result_build(struct mu_arena *arena, const char *node, const json_t *check_result)
 {
     const json_t *devices = json_object_get(check_result, "devices");
     bool can_be_fenced = mu_field_is_true(check_result, "can_be_fenced");
@@ -118,7 +119,8 @@ fencing_build(struct mu_arena *arena, const char *node, const json_t *check_resu
 
         if (!mu_field_is_true(device, "good")) {
             text = mu_text_make(arena, "%s: %s; for details, run \"muster fence check\"",
-                                mu_drill_text(device, "device"), mu_drill_text(device, "text"));
+                                mu_drill_get_text(device, "device"),
+                                mu_drill_get_text(device, "text"));
         }
     }
     if (can_be_fenced) {
@@ -158,8 +160,8 @@ fencing_test(struct drill *drill)
                                         json_pack("{s:s, s:s, s:s}", "node", name, "result",
                                                   "not tested", "text", obstacle));
         } else if (check_result) {
-            (void)json_array_append_new(fencing,
-                                        fencing_build(&drill->tool->arena, name, check_result));
+            (void)json_array_append_new(
+                fencing, fencing_result_build(&drill->tool->arena, name, check_result));
         }
     }
     json_decref(nodes);
@@ -171,7 +173,7 @@ static void
 results_count(const json_t *results, json_t *counts)
 {
     for (size_t i = 0; i < json_array_size(results); i++) {
-        const char *result = mu_drill_text(json_array_get(results, i), "result");
+        const char *result = mu_drill_get_text(json_array_get(results, i), "result");
 
         mu_field_set(counts, result, json_integer(mu_field_number(counts, result) + 1));
     }
@@ -213,7 +215,7 @@ tests_run(struct drill *drill)
                                                                              : MU_DRILL_TIMEOUT_MS);
     drill->scratch = *tool;
     mu_arena_init(&drill->scratch.arena, (size_t)1 << 32);
-    code = mu_drill_collect(&drill->collector, state);
+    code = mu_drill_collect_results(&drill->collector, state);
     mu_arena_done(&drill->scratch.arena);
     return code ? code : fencing_test(drill);
 }
@@ -221,7 +223,8 @@ tests_run(struct drill *drill)
 int
 mu_muster_drill_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct drill drill = {.tool = tool, .collector.io = {on_ask, on_fetch, on_pause, &drill}};
+    struct drill drill = {.tool = tool,
+                          .collector.io = {on_node_query, on_state_fetch, on_pause, &drill}};
     int code;
 
     if (mu_local_daemon_is_remote()) {
@@ -243,7 +246,7 @@ mu_muster_drill_run(struct mu_tool *tool, int argc, char **argv)
     code = mu_drill_collect_publish(&drill.collector.io, NULL);
     code = code ? code : mu_snapshot_get(tool, &drill.snapshot);
     for (int i = 0; !code && i < argc; i++) {
-        code = argument_select(&drill, argv[i]);
+        code = resource_or_node_select(&drill, argv[i]);
     }
     drill.collector.report =
         json_pack("{s:s, s:o, s:[], s:[], s:[]}", "format", "drill-1", "at",

@@ -9,21 +9,21 @@
 #include "tools/common/status/muster_status.h"
 
 static void
-check_print(struct mu_tool *tool, const json_t *check)
+check_result_print(struct mu_tool *tool, const json_t *check)
 {
-    const char *subject = mu_drill_text(check, "subject");
-    const char *text = mu_drill_text(check, "text");
-    const char *detail = mu_drill_text(check, "detail");
+    const char *subject = mu_drill_get_text(check, "subject");
+    const char *text = mu_drill_get_text(check, "text");
+    const char *detail = mu_drill_get_text(check, "detail");
 
-    if ((!tool->is_full && mu_drill_is(check, "result", "passed")) ||
-        (tool->is_quiet && mu_drill_is(check, "result", "not tested"))) {
+    if ((!tool->is_full && mu_drill_field_equals(check, "result", "passed")) ||
+        (tool->is_quiet && mu_drill_field_equals(check, "result", "not tested"))) {
         return;
     }
-    mu_output_format("  %-11s %s%s%s%s%s\n", mu_drill_text(check, "result"),
-                     mu_drill_text(check, "check"), *subject ? " " : "", subject, *text ? ": " : "",
-                     text);
-    while (*detail && (tool->is_full || mu_drill_is(check, "result", "failed") ||
-                       mu_drill_is(check, "result", "warning"))) {
+    mu_output_format("  %-11s %s%s%s%s%s\n", mu_drill_get_text(check, "result"),
+                     mu_drill_get_text(check, "check"), *subject ? " " : "", subject,
+                     *text ? ": " : "", text);
+    while (*detail && (tool->is_full || mu_drill_field_equals(check, "result", "failed") ||
+                       mu_drill_field_equals(check, "result", "warning"))) {
         size_t length = strcspn(detail, "\n");
 
         mu_output_format("%16s%.*s\n", "", (int)length, detail);
@@ -32,22 +32,22 @@ check_print(struct mu_tool *tool, const json_t *check)
 }
 
 static void
-test_print(struct mu_tool *tool, const char *title, const json_t *test)
+test_result_print(struct mu_tool *tool, const char *title, const json_t *test)
 {
     const json_t *checks = json_object_get(test, "checks");
-    const char *text = mu_drill_text(test, "text");
-    const char *active = mu_drill_text(test, "compared_with");
+    const char *text = mu_drill_get_text(test, "text");
+    const char *active = mu_drill_get_text(test, "compared_with");
 
-    if (tool->is_quiet &&
-        (mu_drill_is(test, "result", "passed") || mu_drill_is(test, "result", "partly tested"))) {
+    if (tool->is_quiet && (mu_drill_field_equals(test, "result", "passed") ||
+                           mu_drill_field_equals(test, "result", "partly tested"))) {
         return;
     }
-    mu_output_format("%s %s: %s%s%s%s\n", title, mu_drill_text(test, "node"),
-                     mu_drill_text(test, "result"), *text ? ": " : "", text,
+    mu_output_format("%s %s: %s%s%s%s\n", title, mu_drill_get_text(test, "node"),
+                     mu_drill_get_text(test, "result"), *text ? ": " : "", text,
                      *active && !*text ? mu_text_make(&tool->arena, " (compared with %s)", active)
                                        : "");
     for (size_t i = 0; i < json_array_size(checks); i++) {
-        check_print(tool, json_array_get(checks, i));
+        check_result_print(tool, json_array_get(checks, i));
     }
 }
 
@@ -61,9 +61,10 @@ mu_drill_text_print(struct mu_tool *tool, const json_t *report)
 
     json_array_foreach(json_object_get(report, "tests"), i, one)
     {
-        test_print(tool, mu_text_make(&tool->arena, "%s on", mu_drill_text(one, "resource")), one);
-        has_findings |=
-            mu_drill_is(one, "result", "failed") || mu_drill_is(one, "result", "warning");
+        test_result_print(
+            tool, mu_text_make(&tool->arena, "%s on", mu_drill_get_text(one, "resource")), one);
+        has_findings |= mu_drill_field_equals(one, "result", "failed") ||
+                        mu_drill_field_equals(one, "result", "warning");
     }
     json_array_foreach(json_object_get(report, "without_standby"), i, one)
     {
@@ -76,7 +77,7 @@ mu_drill_text_print(struct mu_tool *tool, const json_t *report)
     }
     json_array_foreach(json_object_get(report, "fencing"), i, one)
     {
-        test_print(tool, "fencing of", one);
+        test_result_print(tool, "fencing of", one);
     }
     if (!tool->is_quiet) {
         mu_output_format("\nResult: %s\n", mu_muster_status_drill_counts(counts, &tool->arena));

@@ -66,10 +66,10 @@ is_failure(const struct mu_live_drill *drill, const json_t *event)
     const json_t *operation = json_object_get(event, "operation");
 
     return operation && !mu_field_is_true(operation, "ok") &&
-           !(mu_field_is(operation, "task", "monitor") &&
+           !(mu_field_text_equals(operation, "task", "monitor") &&
              mu_field_number(operation, "interval") == 0) &&
            !(drill->record.method == MU_DRILL_FENCE &&
-             mu_field_is(event, "resource", drill->record.origin));
+             mu_field_text_equals(event, "resource", drill->record.origin));
 }
 
 static void
@@ -131,8 +131,8 @@ was_fenced(const struct mu_live_drill *drill)
 
     json_object_foreach(drill->events, id, event)
     {
-        if (mu_field_is(event, "kind", "fencing") &&
-            mu_field_is(event, "node", drill->record.origin) &&
+        if (mu_field_text_equals(event, "kind", "fencing") &&
+            mu_field_text_equals(event, "node", drill->record.origin) &&
             mu_field_is_true(json_object_get(event, "operation"), "ok")) {
             return true;
         }
@@ -155,7 +155,7 @@ is_idle(const struct mu_live_drill *drill)
 
 /* Agents such as pgsql record a failover in permanent node attributes. */
 static struct mu_digest
-digest_make(const struct mu_doc *cib, bool has_attributes)
+config_digest_make(const struct mu_doc *cib, bool has_attributes)
 {
     struct mu_doc *copy = mu_doc_copy(cib);
     const struct mu_doc_element *top = mu_doc_first_named(mu_doc_root(copy), "configuration");
@@ -176,7 +176,7 @@ digest_make(const struct mu_doc *cib, bool has_attributes)
 }
 
 static bool
-is_original(const struct mu_live_drill *drill, bool has_attributes)
+is_config_unchanged(const struct mu_live_drill *drill, bool has_attributes)
 {
     struct mu_cib_edit edit;
     bool is_equal;
@@ -184,8 +184,8 @@ is_original(const struct mu_live_drill *drill, bool has_attributes)
     if (mu_cib_edit_open(drill->tool, false, &edit)) {
         return false;
     }
-    is_equal = mu_digest_is_equal(digest_make(drill->original, has_attributes),
-                                  digest_make(edit.doc, has_attributes));
+    is_equal = mu_digest_is_equal(config_digest_make(drill->original, has_attributes),
+                                  config_digest_make(edit.doc, has_attributes));
     mu_cib_edit_close(&edit);
     return is_equal;
 }
@@ -206,7 +206,8 @@ placement_fetch(const struct mu_live_drill *drill)
     }
     plan = mu_sched_plan(arena, snapshot, MU_SCHED_STATE);
     for (uint32_t i = 0; i < record->services_count; i++) {
-        nodes[i] = mu_drill_step_list_nodes(arena, snapshot, plan, &record->services[i], false);
+        nodes[i] =
+            mu_drill_step_list_service_nodes(arena, snapshot, plan, &record->services[i], false);
     }
     return nodes;
 }
@@ -249,7 +250,7 @@ report_print(const struct mu_live_drill *drill, FILE *file)
 }
 
 static int
-path_choose(struct mu_live_drill *drill)
+report_path_choose(struct mu_live_drill *drill)
 {
     struct mu_tool *tool = drill->tool;
     char now[MU_TIME_SIZE];
@@ -271,9 +272,11 @@ path_choose(struct mu_live_drill *drill)
 /* ---- Following ------------------------------------------------------------------------ */
 
 static void
-effect_set(struct mu_live_drill *drill, int phase, uint32_t service, struct mu_drill_nodes nodes)
+reached_nodes_set(struct mu_live_drill *drill, int phase, uint32_t service,
+                  struct mu_drill_nodes nodes)
 {
-    drill->phases[phase].effects[service].reached = mu_live_drill_join(&drill->tool->arena, nodes);
+    drill->phases[phase].effects[service].reached =
+        mu_live_drill_join_node_names(&drill->tool->arena, nodes);
     drill->phases[phase].effects[service].reached_count = nodes.count;
 }
 
@@ -292,7 +295,7 @@ failover_finish(struct mu_live_drill *drill)
     phase->is_settled = outcome->was_idle;
     /* The state of an unclean node is unknown. */
     for (uint32_t i = 0; !is_fencing_pending(drill) && i < drill->record.services_count; i++) {
-        effect_set(drill, MU_LIVE_DRILL_FAILOVER, i, drill->record.services[i].away);
+        reached_nodes_set(drill, MU_LIVE_DRILL_FAILOVER, i, drill->record.services[i].away);
     }
     (void)report_save(drill);
     if (progress->stage == MU_DRILL_AWAY || progress->outcomes[MU_DRILL_AWAY].ended_ms != 0) {
@@ -303,7 +306,8 @@ failover_finish(struct mu_live_drill *drill)
 
 /* Copies 'next', and reports the stages that have ended. */
 static void
-record_take(struct mu_live_drill *drill, struct mu_drill_record next, struct mu_arena *scratch)
+progress_record_update(struct mu_live_drill *drill, struct mu_drill_record next,
+                       struct mu_arena *scratch)
 {
     const struct mu_span bytes = mu_body_encode(scratch, mu_drill_record_visit, &next);
     enum mu_drill_stage stage = drill->record.progress.stage;
@@ -330,7 +334,8 @@ overrides_apply(struct mu_cib_edit *edit, void *context)
 
     /* Without a stored admission, this lets only one of two simultaneous drills start. */
     if (!drill->has_started && drill->record.progress.stage == MU_DRILL_LEAVING &&
-        !mu_digest_is_equal(digest_make(drill->original, true), digest_make(edit->doc, true))) {
+        !mu_digest_is_equal(config_digest_make(drill->original, true),
+                            config_digest_make(edit->doc, true))) {
         return mu_tool_fail(edit->tool, "%s", CHANGED);
     }
     mu_report_init(&report, &edit->tool->arena);
@@ -344,12 +349,14 @@ overrides_apply(struct mu_cib_edit *edit, void *context)
 /* Makes a step of a drill that the cluster does not direct. Fails only if the drill cannot start.
  */
 static int
-step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_snapshot *snapshot)
+client_side_step_run(struct mu_live_drill *drill, struct mu_tool *scratch,
+                     const struct mu_snapshot *snapshot)
 {
     const json_t *origin = mu_live_node(drill->status, drill->record.origin);
     struct mu_drill_step_input input = {
         .snapshot = snapshot,
-        .facts = mu_hazard_read(json_object_get(drill->status, "cluster"), &scratch->arena),
+        .facts =
+            mu_hazard_read_audit_facts(json_object_get(drill->status, "cluster"), &scratch->arena),
         .is_occupied = json_is_false(json_object_get(origin, "empty")),
         .is_idle = is_idle(drill),
         .is_fenced = was_fenced(drill)};
@@ -371,7 +378,7 @@ step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_s
         step = mu_drill_step(&scratch->arena, &input, &next);
     }
     if (step == MU_DRILL_STEP_STORE) {
-        const char *conflict = mu_admission_request(drill->tool, &drill->admission);
+        const char *conflict = mu_admission_start_procedure(drill->tool, &drill->admission);
 
         if (drill->admission.is_refused && !next.progress.is_aborted &&
             next.progress.stage < MU_DRILL_RELEASING) {
@@ -379,7 +386,7 @@ step_run(struct mu_live_drill *drill, struct mu_tool *scratch, const struct mu_s
             next.progress.is_aborted = true;
         }
         next.progress.serial++;
-        record_take(drill, next, &scratch->arena);
+        progress_record_update(drill, next, &scratch->arena);
     }
     return MU_TOOL_OK;
 }
@@ -400,19 +407,19 @@ drill_poll(struct mu_live_drill *drill)
     mu_arena_init(&scratch.arena, (size_t)1 << 32);
     if (text && *text && mu_procedure_request_decode_drill(text, &scratch.arena, &stored)) {
         if (!drill->is_stored || stored.progress.serial != drill->record.progress.serial) {
-            record_take(drill, stored, &scratch.arena);
+            progress_record_update(drill, stored, &scratch.arena);
         }
         drill->is_stored = true;
         drill->polled_ms = now_ms;
         if (is_interrupted && !stored.progress.is_aborted) {
             struct mu_admission admission = drill->admission;
 
-            mu_admission_release(&scratch, &admission, MU_PROCEDURE_CANCEL);
+            mu_admission_end_procedure(&scratch, &admission, MU_PROCEDURE_CANCEL);
         }
     } else if ((result ? !text || (!*text && !drill->is_stored) : !drill->may_be_stored) &&
                mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
         drill->is_stored = false;
-        code = step_run(drill, &scratch, snapshot);
+        code = client_side_step_run(drill, &scratch, snapshot);
         drill->polled_ms = now_ms;
     }
     mu_arena_done(&scratch.arena);
@@ -505,11 +512,11 @@ drill_submit(struct mu_live_drill *drill)
     admission->drill = drill->may_be_stored
                            ? mu_procedure_request_encode_drill(drill->record, &tool->arena)
                            : NULL;
-    conflict = mu_admission_request(tool, admission);
+    conflict = mu_admission_start_procedure(tool, admission);
     admission->drill = NULL;
     if (conflict && !admission->is_refused) {
         admission->is_started = true; /* The cluster might have stored the drill nevertheless. */
-        mu_admission_release(tool, admission, MU_PROCEDURE_CANCEL);
+        mu_admission_end_procedure(tool, admission, MU_PROCEDURE_CANCEL);
     }
     return conflict
                ? mu_tool_fail(tool, "cannot start the drill: %s; see \"muster status\"", conflict)
@@ -529,7 +536,8 @@ drill_run(struct mu_live_drill *drill)
     (void)close(fd);
     drill->verdict = "incomplete";
     drill->events_ms = drill->phases[MU_LIVE_DRILL_FAILOVER].started_ms = mu_tool_now_ms();
-    code = is_original(drill, true) ? report_save(drill) : mu_tool_fail(drill->tool, "%s", CHANGED);
+    code = is_config_unchanged(drill, true) ? report_save(drill)
+                                            : mu_tool_fail(drill->tool, "%s", CHANGED);
     for (size_t i = 0; i < drill->record.services_count && !code; i++) {
         const struct mu_drill_service *service = &drill->record.services[i];
 
@@ -555,7 +563,7 @@ failback_finish(struct mu_live_drill *drill)
     struct mu_live_drill_phase *phase = &drill->phases[MU_LIVE_DRILL_FAILBACK];
     const struct mu_drill_nodes *nodes;
 
-    while (!(status_poll(drill) && mu_field_is(drill->status, "health", "healthy")) &&
+    while (!(status_poll(drill) && mu_field_text_equals(drill->status, "health", "healthy")) &&
            !is_interrupted && !progress->is_aborted && json_array_size(drill->findings) == 0) {
         if (mu_instant_is_due(deadline, mu_clock_now())) {
             finding_add(drill, "the cluster is not healthy after --timeout; run \"muster status\"");
@@ -567,7 +575,7 @@ failback_finish(struct mu_live_drill *drill)
     phase->is_complete = progress->outcomes[MU_DRILL_RETURNING].cause == MU_DRILL_CAUSE_COMPLETED;
     phase->is_settled = is_idle(drill);
     for (uint32_t i = 0; nodes && i < drill->record.services_count; i++) {
-        effect_set(drill, MU_LIVE_DRILL_FAILBACK, i, nodes[i]);
+        reached_nodes_set(drill, MU_LIVE_DRILL_FAILBACK, i, nodes[i]);
     }
 }
 
@@ -588,7 +596,7 @@ drill_finish(struct mu_live_drill *drill)
                     "the fencing is still pending, and cannot be withdrawn: the node is reset "
                     "as soon as a fence device works; see RECOVERY in muster-drill-live(8)");
     }
-    drill->is_restored = is_original(drill, false);
+    drill->is_restored = is_config_unchanged(drill, false);
     if (!drill->is_restored) {
         finding_add(drill, "the configuration is not confirmed to be as before the drill; run "
                            "\"muster revisions\"");
@@ -645,7 +653,7 @@ drill_confirm(struct mu_live_drill *drill)
     code = mu_live_drill_check_cluster(drill);
     nodes = code ? NULL : placement_fetch(drill);
     for (uint32_t i = 0; !code && i < drill->record.services_count; i++) {
-        if (!nodes || !mu_drill_step_is_home(&drill->record.services[i], nodes[i])) {
+        if (!nodes || !mu_drill_step_is_on_home_nodes(&drill->record.services[i], nodes[i])) {
             code = mu_tool_fail(tool, "cannot start the drill: resources have moved since the "
                                       "preview; run the command again");
         }
@@ -667,7 +675,7 @@ drill_prepare(struct mu_live_drill *drill, const char *name)
     code = mu_live_drill_check_cluster(drill);
     drill->before = json_incref(drill->status);
     code = code ? code : mu_live_drill_plan(drill, name);
-    return code ? code : path_choose(drill);
+    return code ? code : report_path_choose(drill);
 }
 
 static bool
@@ -696,7 +704,7 @@ drill_abort(struct mu_tool *tool, int argc)
         return code;
     }
     procedure = json_object_get(status, "procedure");
-    if (!mu_field_is(procedure, "kind", "drill")) {
+    if (!mu_field_text_equals(procedure, "kind", "drill")) {
         return mu_tool_fail(tool, "the cluster directs no live drill; if a command directs one, "
                                   "interrupt that command");
     }
@@ -738,8 +746,8 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
         mu_tool_warn(tool, "option \"--full\" has no effect with --live");
     }
     if (argc != 1) {
-        return argc == 0 ? mu_error_missing(tool, "RESOURCE|NODE")
-                         : mu_error_unexpected(tool, argv[1]);
+        return argc == 0 ? mu_error_missing_argument(tool, "RESOURCE|NODE")
+                         : mu_error_unexpected_argument(tool, argv[1]);
     }
     if (tool->file || tool->draft) {
         return mu_error_needs_cluster(tool);
@@ -753,7 +761,7 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
         const struct mu_drill_service *service = &drill.record.services[i];
 
         if (service->needs_stop || (service->is_promoted && service->is_tested)) {
-            mu_drain_role_warn_mixed(tool, true);
+            mu_drain_role_warn_old_members(tool, true);
             break;
         }
     }
@@ -762,7 +770,7 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
     } else if (!code) {
         code = drill_confirm(&drill);
         code = code ? code : drill_execute(&drill);
-        mu_admission_release(tool, &drill.admission, MU_PROCEDURE_FINISH);
+        mu_admission_end_procedure(tool, &drill.admission, MU_PROCEDURE_FINISH);
     }
     json_decref(drill.versions);
     json_decref(drill.events);

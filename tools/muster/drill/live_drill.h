@@ -91,7 +91,7 @@ MU_NODISCARD int mu_live_drill_plan(struct mu_live_drill *drill, const char *nam
 /* live_drill_report.c */
 
 /* Returns the names of 'nodes', separated by commas. */
-const char *mu_live_drill_join(struct mu_arena *arena, struct mu_drill_nodes nodes);
+const char *mu_live_drill_join_node_names(struct mu_arena *arena, struct mu_drill_nodes nodes);
 
 /* Returns why 'stage' has not reached its goal, or null. */
 const char *mu_live_drill_describe_outcome(const struct mu_live_drill *drill,

@@ -51,11 +51,11 @@ mu_live_drill_check_cluster(struct mu_live_drill *drill)
                                 mu_field_text(one, "clear"));
         }
     }
-    conflict = mu_admission_request(tool, &drill->admission);
+    conflict = mu_admission_start_procedure(tool, &drill->admission);
     if (conflict) {
         return mu_tool_fail(tool, REFUSED "%s; see \"muster status\"", conflict);
     }
-    if (!mu_field_is(drill->status, "health", "healthy")) {
+    if (!mu_field_text_equals(drill->status, "health", "healthy")) {
         return mu_tool_fail(tool, REFUSED "the cluster is not healthy; fix the problems that "
                                           "\"muster status\" shows");
     }
@@ -67,7 +67,7 @@ mu_live_drill_check_cluster(struct mu_live_drill *drill)
 
 /* Returns what mu_machines_ask() does, or null. */
 static json_t *
-machines_ask(struct mu_tool *tool, const struct mu_node_query *query)
+nodes_query(struct mu_tool *tool, const struct mu_node_query *query)
 {
     struct mu_connection *ipc;
     json_t *machines = NULL;
@@ -82,7 +82,7 @@ machines_ask(struct mu_tool *tool, const struct mu_node_query *query)
 static void
 versions_read(struct mu_live_drill *drill)
 {
-    json_t *machines = machines_ask(drill->tool, NULL);
+    json_t *machines = nodes_query(drill->tool, NULL);
     const json_t *one;
     size_t i;
 
@@ -101,7 +101,7 @@ static const char *
 fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot *snapshot)
 {
     const json_t *cluster = json_object_get(drill->status, "cluster");
-    const struct mu_votes *votes = mu_hazard_read(cluster, &drill->tool->arena).votes;
+    const struct mu_votes *votes = mu_hazard_read_audit_facts(cluster, &drill->tool->arena).votes;
     struct mu_config_options options = {0};
     json_t *machines;
     json_t *nodes;
@@ -109,7 +109,7 @@ fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot 
     bool works;
 
     mu_config_options_at(snapshot->config, snapshot->now_ms, &options, NULL);
-    if (mu_field_is(cluster, "local", drill->record.origin)) {
+    if (mu_field_text_equals(cluster, "local", drill->record.origin)) {
         return "the command runs on that node; run it on another node";
     }
     if (!options.fencing_enabled) {
@@ -122,13 +122,13 @@ fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot 
         return "Corosync's votes are unknown; try again later";
     }
     lost = mu_arena_new(&drill->tool->arena, bool, votes->nodes_count);
-    if (mu_votes_find(votes, drill->record.origin) != MU_CONFIG_NONE) {
-        lost[mu_votes_find(votes, drill->record.origin)] = true;
+    if (mu_votes_find_node(votes, drill->record.origin) != MU_CONFIG_NONE) {
+        lost[mu_votes_find_node(votes, drill->record.origin)] = true;
     }
     if (!mu_votes_keep_quorum(votes, lost)) {
         return "the other nodes would lose quorum; omit --fence";
     }
-    machines = machines_ask(drill->tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING});
+    machines = nodes_query(drill->tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING});
     nodes = machines ? mu_fence_answers_evaluate(machines) : NULL;
     works = mu_field_is_true(mu_field_find(nodes, "node", drill->record.origin), "can_be_fenced");
     json_decref(nodes);
@@ -140,7 +140,7 @@ static void
 fencing_warn(const struct mu_live_drill *drill)
 {
     json_t *jobs = mu_job_query_list_active(drill->tool);
-    json_t *losses = mu_job_loss_of(jobs, drill->record.origin);
+    json_t *losses = mu_job_loss_list_for_node(jobs, drill->record.origin);
 
     mu_tool_warn(drill->tool, "a fencing cannot be withdrawn: if it fails, the node stays unclean "
                               "until you repair the fence device or power the node off");
@@ -155,14 +155,14 @@ fencing_warn(const struct mu_live_drill *drill)
 }
 
 static int
-node_choose(struct mu_live_drill *drill, const json_t *node, const struct mu_forecast *now)
+node_failover_plan(struct mu_live_drill *drill, const json_t *node, const struct mu_forecast *now)
 {
     bool is_fenced = mu_arguments_has(drill->tool, "--fence");
     const char *obstacle;
 
     drill->record.origin = mu_field_text(node, "name");
     drill->record.method = is_fenced ? MU_DRILL_FENCE : MU_DRILL_STANDBY;
-    if (!mu_field_is(node, "state", "online")) {
+    if (!mu_field_text_equals(node, "state", "online")) {
         return mu_tool_fail(drill->tool, REFUSED "the state of node \"%s\" is %s; expected online",
                             drill->record.origin, mu_field_text(node, "state"));
     }
@@ -199,8 +199,8 @@ forecast_make(const struct mu_live_drill *drill, const struct mu_doc *cib, int p
 
 /* The target is the node that the cluster would choose after a real failure. */
 static int
-resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_doc *cib,
-                struct mu_forecast forecast)
+resource_failover_plan(struct mu_live_drill *drill, const char *name, const struct mu_doc *cib,
+                       struct mu_forecast forecast)
 {
     struct mu_tool *tool = drill->tool;
     const struct mu_config *config = forecast.snapshot->config;
@@ -221,7 +221,7 @@ resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_d
         return mu_tool_fail(tool, REFUSED "resource \"%s\" is not %s; run \"muster why %s\"", name,
                             drill->record.is_promotable ? "promoted" : "running", name);
     }
-    if (!drill->record.is_promotable && mu_intent_has_copies(config, index)) {
+    if (!drill->record.is_promotable && mu_intent_is_multi_instance(config, index)) {
         return mu_tool_fail(tool,
                             REFUSED "resource \"%s\" is cloned, and has no role that fails "
                                     "over; specify a node",
@@ -242,11 +242,11 @@ resource_choose(struct mu_live_drill *drill, const char *name, const struct mu_d
 }
 
 static struct mu_drill_nodes
-nodes_list(const struct mu_forecast *forecast, const struct mu_drill_service *service,
-           bool is_after)
+service_nodes_list(const struct mu_forecast *forecast, const struct mu_drill_service *service,
+                   bool is_after)
 {
-    return mu_drill_step_list_nodes(forecast->arena, forecast->snapshot, forecast->plan, service,
-                                    is_after);
+    return mu_drill_step_list_service_nodes(forecast->arena, forecast->snapshot, forecast->plan,
+                                            service, is_after);
 }
 
 static void
@@ -258,9 +258,9 @@ service_add(struct mu_drill_record *record, const struct mu_forecast *now, uint3
         .id = config->resources[index].id,
         .top = config->resources[mu_config_outermost(config, index)].id,
         .is_promoted = is_promoted,
-        .has_copies = !is_promoted && mu_intent_has_copies(config, index)};
+        .has_copies = !is_promoted && mu_intent_is_multi_instance(config, index)};
 
-    service.home = nodes_list(now, &service, false);
+    service.home = service_nodes_list(now, &service, false);
     service.is_tested =
         mu_drill_record_find_host(service.home, record->origin) &&
         (!*record->resource || (!service.has_copies && strcmp(service.top, record->resource) == 0));
@@ -286,7 +286,7 @@ services_list(struct mu_live_drill *drill, const struct mu_forecast *now)
 
         if (!(agent && strncmp(agent, "stonith:", 8) == 0) &&
             !mu_field_text(entry, "remote_node") &&
-            !(mu_field_is_true(entry, "implied") && mu_intent_has_copies(config, i))) {
+            !(mu_field_is_true(entry, "implied") && mu_intent_is_multi_instance(config, i))) {
             service_add(&drill->record, now, i, false);
             service_add(&drill->record, now, i, true);
         }
@@ -302,7 +302,7 @@ replan(struct mu_forecast *forecast, const struct mu_snapshot *snapshot)
 
 /* Marks the promoted roles that the failover moves, unless the configuration has decided. */
 static int
-stops_choose(struct mu_live_drill *drill, const struct mu_doc *cib)
+stop_before_promote_mark(struct mu_live_drill *drill, const struct mu_doc *cib)
 {
     struct mu_forecast away = {0};
     int code = forecast_make(drill, cib, MU_LIVE_DRILL_FAILOVER, &away);
@@ -313,11 +313,12 @@ stops_choose(struct mu_live_drill *drill, const struct mu_doc *cib)
             .config = away.snapshot->config,
             .resource = mu_config_find_resource(away.snapshot->config, service->id),
             .now_ms = away.snapshot->now_ms};
-        const struct mu_drill_nodes nodes = nodes_list(&away, service, true);
+        const struct mu_drill_nodes nodes = service_nodes_list(&away, service, true);
 
-        service->needs_stop = service->is_promoted &&
-                              (service->is_tested || !mu_drill_step_is_home(service, nodes)) &&
-                              !mu_params_meta(&context, MU_OVERRIDE_STOP_FIRST, NULL);
+        service->needs_stop =
+            service->is_promoted &&
+            (service->is_tested || !mu_drill_step_is_on_home_nodes(service, nodes)) &&
+            !mu_params_meta(&context, MU_OVERRIDE_STOP_FIRST, NULL);
     }
     return code;
 }
@@ -327,17 +328,18 @@ static void
 effects_predict(struct mu_live_drill *drill, struct mu_forecast *forecast, int phase)
 {
     struct mu_arena *arena = &drill->tool->arena;
-    const struct mu_downtimes *all = mu_downtime_make(arena, forecast->snapshot, forecast->plan);
+    const struct mu_downtimes *all =
+        mu_downtime_estimate(arena, forecast->snapshot, forecast->plan);
 
     replan(forecast, mu_inject_plan(arena, forecast->snapshot, forecast->plan));
     for (size_t i = 0; i < drill->record.services_count; i++) {
         struct mu_drill_service *service = &drill->record.services[i];
         struct mu_live_drill_effect *effect = mu_live_drill_get_effect(drill, service, phase);
         uint32_t primitive = mu_config_find_resource(forecast->snapshot->config, service->id);
-        const struct mu_drill_nodes nodes = nodes_list(forecast, service, true);
+        const struct mu_drill_nodes nodes = service_nodes_list(forecast, service, true);
         size_t interrupted = 0;
 
-        effect->predicted = mu_live_drill_join(arena, nodes);
+        effect->predicted = mu_live_drill_join_node_names(arena, nodes);
         for (const struct mu_downtime *one = all->items; one != all->items + all->count; one++) {
             if (one->primitive == primitive && one->is_promotion == service->is_promoted &&
                 (one->kind == MU_DOWNTIME_PAUSES || one->kind == MU_DOWNTIME_BEGINS) &&
@@ -349,14 +351,15 @@ effects_predict(struct mu_live_drill *drill, struct mu_forecast *forecast, int p
         effect->predicted_ms = *effect->predicted ? effect->predicted_ms : -1;
         if (phase == MU_LIVE_DRILL_FAILOVER) {
             service->is_stopping = !*effect->predicted;
-            service->is_returning = !service->has_copies && !mu_drill_step_is_home(service, nodes);
+            service->is_returning =
+                !service->has_copies && !mu_drill_step_is_on_home_nodes(service, nodes);
         }
     }
 }
 
 /* Returns a move or ban of the resource 'top' or of a part of it, or null. */
 static const json_t *
-override_find(const json_t *status, const char *top)
+move_or_ban_find(const json_t *status, const char *top)
 {
     const json_t *one;
     size_t i;
@@ -376,7 +379,7 @@ static int
 service_check(const struct mu_live_drill *drill, const struct mu_drill_service *service)
 {
     struct mu_tool *tool = drill->tool;
-    const json_t *override = override_find(drill->status, service->top);
+    const json_t *override = move_or_ban_find(drill->status, service->top);
     bool is_subject = *drill->record.resource && service->is_tested;
 
     if (override && (is_subject || service->is_returning)) {
@@ -512,11 +515,12 @@ mu_live_drill_plan(struct mu_live_drill *drill, const char *name)
     drill->record.listed = mu_drill_override_list_remotes(&tool->arena, edit.doc);
     code = mu_forecast_make(tool, edit.doc, &now);
     if (!code) {
-        code = node ? node_choose(drill, node, &now) : resource_choose(drill, name, edit.doc, now);
+        code = node ? node_failover_plan(drill, node, &now)
+                    : resource_failover_plan(drill, name, edit.doc, now);
     }
     if (!code) {
         services_list(drill, &now);
-        code = stops_choose(drill, edit.doc);
+        code = stop_before_promote_mark(drill, edit.doc);
         code = code ? code : phases_predict(drill, edit.doc);
     }
     if (!code && mu_drill_record_is_draining(&drill->record) &&

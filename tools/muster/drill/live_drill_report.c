@@ -22,7 +22,7 @@ struct edge {
 };
 
 const char *
-mu_live_drill_join(struct mu_arena *arena, struct mu_drill_nodes nodes)
+mu_live_drill_join_node_names(struct mu_arena *arena, struct mu_drill_nodes nodes)
 {
     struct mu_text_buffer text;
 
@@ -80,8 +80,8 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
 
 /* A service is down from the launch of its stop, demotion or fencing, or from a failed monitor. */
 static bool
-edge_read(const struct mu_live_drill *drill, const struct mu_drill_service *service,
-          const json_t *event, struct edge *edge)
+up_down_event_read(const struct mu_live_drill *drill, const struct mu_drill_service *service,
+                   const json_t *event, struct edge *edge)
 {
     const json_t *operation = json_object_get(event, "operation");
     const char *resource = mu_field_text(event, "resource");
@@ -94,24 +94,25 @@ edge_read(const struct mu_live_drill *drill, const struct mu_drill_service *serv
     if (!operation || !edge->node || (resource && !mu_text_is_instance(resource, service->id))) {
         return false;
     }
-    if (mu_field_is(operation, "task", service->is_promoted ? "promote" : "start") ||
-        (!service->is_promoted && mu_field_is(operation, "task", "migrate_from"))) {
+    if (mu_field_text_equals(operation, "task", service->is_promoted ? "promote" : "start") ||
+        (!service->is_promoted && mu_field_text_equals(operation, "task", "migrate_from"))) {
         edge->is_up = true;
         return is_ok;
     }
-    if (mu_field_is(operation, "task", "monitor")) {
+    if (mu_field_text_equals(operation, "task", "monitor")) {
         return !is_ok && mu_field_number(operation, "interval") > 0;
     }
     edge->at_ms -= mu_field_number(operation, "ms");
     edge->at_ms = launched_ms < edge->at_ms ? launched_ms : edge->at_ms;
-    return resource ? mu_field_is(operation, "task", "stop") ||
-                          (service->is_promoted && mu_field_is(operation, "task", "demote"))
-                    : !mu_field_is(operation, "task", "on");
+    return resource
+               ? mu_field_text_equals(operation, "task", "stop") ||
+                     (service->is_promoted && mu_field_text_equals(operation, "task", "demote"))
+               : !mu_field_text_equals(operation, "task", "on");
 }
 
 /* A stop can be launched in the millisecond in which a start has finished. */
 static int
-edge_compare(const void *left, const void *right)
+up_down_event_compare(const void *left, const void *right)
 {
     const struct edge *a = left;
     const struct edge *b = right;
@@ -145,12 +146,12 @@ downtime_measure(const struct mu_live_drill *drill, const struct mu_drill_servic
     }
     json_object_foreach(drill->events, id, event)
     {
-        if (edge_read(drill, service, event, &edge) && edge.at_ms <= end_ms) {
+        if (up_down_event_read(drill, service, event, &edge) && edge.at_ms <= end_ms) {
             *mu_vec_add(arena, &edges) = edge;
         }
     }
     *mu_vec_add(arena, &edges) = (struct edge){.at_ms = end_ms, .node = ""};
-    qsort(edges.items, edges.count, sizeof(edge), edge_compare);
+    qsort(edges.items, edges.count, sizeof(edge), up_down_event_compare);
     for (size_t i = 0; i < edges.count; i++) {
         edge = edges.items[i];
         if (edge.at_ms > at_ms) {
@@ -172,21 +173,23 @@ downtime_measure(const struct mu_live_drill *drill, const struct mu_drill_servic
 }
 
 static json_t *
-duration_build(int64_t ms)
+duration_to_json(int64_t ms)
 {
     return ms < 0 ? json_null() : json_integer(ms);
 }
 
 /* Returns null for a service that the phase does not affect. */
 static json_t *
-service_build(const struct mu_live_drill *drill, const struct mu_drill_service *service, int phase)
+service_to_json(const struct mu_live_drill *drill, const struct mu_drill_service *service,
+                int phase)
 {
     const struct mu_live_drill_effect *away =
         mu_live_drill_get_effect(drill, service, MU_LIVE_DRILL_FAILOVER);
     const struct mu_live_drill_effect *effect = mu_live_drill_get_effect(drill, service, phase);
     const char *between = away->reached ? away->reached : away->predicted;
-    const char *from =
-        effect == away ? mu_live_drill_join(&drill->tool->arena, service->home) : between;
+    const char *from = effect == away
+                           ? mu_live_drill_join_node_names(&drill->tool->arena, service->home)
+                           : between;
     int64_t measured_ms = downtime_measure(drill, service, phase);
 
     if (effect->predicted_ms == 0 && measured_ms <= 0 && mu_text_equal(from, effect->predicted) &&
@@ -196,19 +199,19 @@ service_build(const struct mu_live_drill *drill, const struct mu_drill_service *
     return json_pack("{s:s, s:s, s:s, s:s, s:s?, s:o, s:b, s:o}", "resource", service->id, "role",
                      service->is_promoted ? "Promoted" : "Started", "from", from, "predicted_to",
                      effect->predicted, "to", effect->reached, "predicted_ms",
-                     duration_build(effect->predicted_ms), "predicted_at_most",
-                     effect->is_upper_bound, "measured_ms", duration_build(measured_ms));
+                     duration_to_json(effect->predicted_ms), "predicted_at_most",
+                     effect->is_upper_bound, "measured_ms", duration_to_json(measured_ms));
 }
 
 static json_t *
-phase_build(const struct mu_live_drill *drill, int index)
+phase_to_json(const struct mu_live_drill *drill, int index)
 {
     const struct mu_live_drill_phase *phase = &drill->phases[index];
     json_t *services = json_array();
 
     for (size_t i = 0; i < drill->record.services_count; i++) {
         (void)json_array_append_new(services,
-                                    service_build(drill, &drill->record.services[i], index));
+                                    service_to_json(drill, &drill->record.services[i], index));
     }
     return json_pack("{s:o, s:o, s:b, s:o}", "started", mu_show_time(phase->started_ms), "ended",
                      mu_show_time(phase->ended_ms), "completed", phase->is_complete, "services",
@@ -224,7 +227,8 @@ timeline_build(const struct mu_live_drill *drill)
 
     json_object_foreach(drill->events, id, event)
     {
-        if (!mu_field_is(event, "kind", "plan") && !mu_field_is(event, "kind", "job")) {
+        if (!mu_field_text_equals(event, "kind", "plan") &&
+            !mu_field_text_equals(event, "kind", "job")) {
             (void)json_array_append(timeline, event);
         }
     }
@@ -262,8 +266,8 @@ mu_live_drill_build_report(const struct mu_live_drill *drill)
         "revision", mu_field_text(cluster, "revision"),
         "configuration_restored", drill->is_restored, "versions", drill->versions,
         "file", mu_text_clean(arena, drill->path, MU_TEXT_LINE),
-        "failover", phase_build(drill, MU_LIVE_DRILL_FAILOVER),
-        "failback", phase_build(drill, MU_LIVE_DRILL_FAILBACK),
+        "failover", phase_to_json(drill, MU_LIVE_DRILL_FAILOVER),
+        "failback", phase_to_json(drill, MU_LIVE_DRILL_FAILBACK),
         "timeline_complete", !drill->has_event_gap, "timeline", timeline_build(drill));
     /* clang-format on */
 }

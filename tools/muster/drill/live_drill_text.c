@@ -55,7 +55,7 @@ services_add(struct mu_text_buffer *text, const json_t *services, bool is_previe
         row->indent = 2;
         row->cells[0].text =
             mu_text_make(arena, "%s%s", mu_field_text(one, "resource"),
-                         mu_field_is(one, "role", "Promoted") ? " (promoted)" : "");
+                         mu_field_text_equals(one, "role", "Promoted") ? " (promoted)" : "");
         row->cells[1].text = nodes_format(mu_field_text(one, "from"));
         row->cells[2].text = nodes_format(mu_field_text(one, is_preview ? "predicted_to" : "to"));
         row->cells[3].text = duration_format(arena, json_object_get(one, "predicted_ms"),
@@ -85,7 +85,7 @@ phase_add(struct mu_text_buffer *text, const char *title, const json_t *phase, b
 }
 
 static void
-record_add(struct mu_text_buffer *text, const json_t *report)
+run_details_add(struct mu_text_buffer *text, const json_t *report)
 {
     json_t *versions = json_object_get(report, "versions");
     const char *label = "Versions:";
@@ -94,7 +94,7 @@ record_add(struct mu_text_buffer *text, const json_t *report)
     size_t i;
 
     line_add(text, "Verdict:", mu_field_text(report, "verdict"));
-    if (mu_field_is(report, "verdict", "incomplete")) {
+    if (mu_field_text_equals(report, "verdict", "incomplete")) {
         line_add(text, "", "for the outcome, run \"muster history --kind procedure\"");
     }
     json_array_foreach(json_object_get(report, "findings"), i, one)
@@ -123,7 +123,7 @@ const char *
 mu_live_drill_format_report(struct mu_arena *arena, const json_t *report)
 {
     const char *resource = mu_field_text(report, "resource");
-    bool is_preview = mu_field_is(report, "verdict", "planned");
+    bool is_preview = mu_field_text_equals(report, "verdict", "planned");
     struct mu_text_buffer text;
     const json_t *event;
     size_t i;
@@ -132,10 +132,11 @@ mu_live_drill_format_report(struct mu_arena *arena, const json_t *report)
     mu_text_buffer_add(&text, "Live drill of %s \"%s\"\n", resource ? "resource" : "node",
                        resource ? resource : mu_field_text(report, "node"));
     line_add(&text, "Method:",
-             mu_field_is(report, "method", "fence") ? "fence (resets the node without a shutdown)"
-                                                    : mu_field_text(report, "method"));
+             mu_field_text_equals(report, "method", "fence")
+                 ? "fence (resets the node without a shutdown)"
+                 : mu_field_text(report, "method"));
     if (!is_preview) {
-        record_add(&text, report);
+        run_details_add(&text, report);
     }
     phase_add(&text, "Failover", json_object_get(report, "failover"), is_preview);
     phase_add(&text, "Failback", json_object_get(report, "failback"), is_preview);

@@ -43,7 +43,8 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
     const struct mu_leases_advice advice =
         mu_leases_advise_on_watchdog(mu_guard_parse_timing(mu_field_text(lease, "timing")),
                                      mu_field_number(lease, "wait_ms"), arena);
-    bool is_old = !mu_field_is_true(lease, "online") && !mu_field_is(lease, "state", "unknown");
+    bool is_old =
+        !mu_field_is_true(lease, "online") && !mu_field_text_equals(lease, "state", "unknown");
 
     mu_output_format("  %s (lease%s): ", mu_field_text(way, "device"),
                      is_old ? ", before the node went offline" : "");
@@ -117,7 +118,7 @@ devices_query(struct mu_tool *tool, json_t **ret_nodes)
 
 /* Leaves only the nodes that were asked for. */
 static int
-nodes_pick(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
+nodes_filter_by_arguments(struct mu_tool *tool, int argc, char **argv, json_t **nodes)
 {
     json_t *picked = json_array();
     int code = MU_TOOL_OK;
@@ -177,7 +178,7 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
     int code = devices_query(tool, &nodes);
 
     if (!code && argc > 0) {
-        code = nodes_pick(tool, argc, argv, &nodes);
+        code = nodes_filter_by_arguments(tool, argc, argv, &nodes);
     }
     if (code) {
         return code;
@@ -199,13 +200,14 @@ mu_muster_fence_check(struct mu_tool *tool, int argc, char **argv)
         return devices_check(tool, argc, argv);
     }
     if (argc != 1) {
-        return argc == 0 ? mu_error_missing(tool, "NODE") : mu_error_unexpected(tool, argv[1]);
+        return argc == 0 ? mu_error_missing_argument(tool, "NODE")
+                         : mu_error_unexpected_argument(tool, argv[1]);
     }
-    return mu_muster_fence_watchdog(tool, argc, argv);
+    return mu_muster_fence_watchdog_test(tool, argc, argv);
 }
 
 static void
-print_part(const json_t *row, const char *field, const char *before, const char *after)
+print_field_if_set(const json_t *row, const char *field, const char *before, const char *after)
 {
     const char *text = mu_field_text(row, field);
 
@@ -226,30 +228,30 @@ print_time(const json_t *row, const char *field, const char *before, const char 
 }
 
 static void
-print_fencing(const json_t *row)
+print_history_entry(const json_t *row)
 {
     print_time(row, "asked", "", "  ");
     mu_output_format("%s of %s: %s", mu_field_text(row, "action"),
                      mu_field_text_or(row, "target", "a removed node"),
                      mu_field_text(row, "state"));
     if (mu_field_is_true(row, "by_lease")) {
-        mu_output_format(", by lease%s", mu_self_fencing_text_power(row));
+        mu_output_format(", by lease%s", mu_self_fencing_text_power_note(row));
     } else {
-        print_part(row, "device",
-                   mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", "
-                                                                                  : ", device ",
-                   "");
+        print_field_if_set(
+            row, "device",
+            mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ",
+            "");
     }
-    print_part(row, "by", ", executed by ", "");
+    print_field_if_set(row, "by", ", executed by ", "");
     if (mu_field_number(row, "attempt") > 1) {
         mu_output_format(", attempt %lld", (long long)mu_field_number(row, "attempt"));
     }
     print_time(row, "ended", ", finished ", "");
     mu_output_line("");
-    print_part(row, "cause", "  cause: ", "\n");
-    print_part(row, "waiting_for", "  waiting for: ", "\n");
+    print_field_if_set(row, "cause", "  cause: ", "\n");
+    print_field_if_set(row, "waiting_for", "  waiting for: ", "\n");
     if (!mu_text_equal_or_null(mu_field_text(row, "reason"), mu_field_text(row, "cause"))) {
-        print_part(row, "reason", "  reason: ", "\n");
+        print_field_if_set(row, "reason", "  reason: ", "\n");
     }
 }
 
@@ -271,14 +273,14 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
     rows = json_array();
     json_array_foreach(json_object_get(status, "fencing"), i, row)
     {
-        if (argc == 0 || mu_field_is(row, "target", argv[0])) {
+        if (argc == 0 || mu_field_text_equals(row, "target", argv[0])) {
             (void)json_array_append(rows, row);
         }
     }
     if (!mu_tool_answer(tool, json_pack("{s:O}", "fencing", rows))) {
         json_array_foreach(rows, i, row)
         {
-            print_fencing(row);
+            print_history_entry(row);
         }
         if (json_array_size(rows) == 0) {
             mu_output_line("No fencing operations are recorded.");

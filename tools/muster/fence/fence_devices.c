@@ -11,7 +11,7 @@
 #include "tools/muster/commands.h"
 
 static json_t *
-device_build(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t index)
+device_to_json(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t index)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_params_context device = {
@@ -62,7 +62,7 @@ mu_muster_fence_devices(struct mu_tool *tool, int argc, char **argv)
         const struct mu_config_resource *resource = &snapshot->config->resources[i];
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class == MU_AGENT_FENCE) {
-            (void)json_array_append_new(devices, device_build(&tool->arena, snapshot, i));
+            (void)json_array_append_new(devices, device_to_json(&tool->arena, snapshot, i));
         }
     }
     if (!mu_tool_answer(tool, json_pack("{s:O}", "devices", devices))) {

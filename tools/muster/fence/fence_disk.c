@@ -30,7 +30,7 @@ struct disks {
 };
 
 static void
-cluster_read(struct disks *disks)
+self_fencing_config_read(struct disks *disks)
 {
     struct mu_state *state;
     uint32_t coordinator;
@@ -64,7 +64,7 @@ disks_find(struct disks *disks, int argc, char **argv)
         return mu_tool_usage(tool, "unexpected argument \"%s\": a cluster has at most %d disks",
                              argv[MU_GUARD_DISKS_MAX], MU_GUARD_DISKS_MAX);
     }
-    cluster_read(disks);
+    self_fencing_config_read(disks);
     if (argc > 0 || disks->policy.disks_count > 0) {
         disks->count = argc > 0 ? (uint32_t)argc : disks->policy.disks_count;
         for (uint32_t i = 0; i < disks->count; i++) {
@@ -93,7 +93,7 @@ text_sanitize(struct mu_tool *tool, const char *text)
 }
 
 static const char *
-heartbeat_name(const struct mu_sbd_task_result *result, uint32_t i)
+heartbeat_state_name(const struct mu_sbd_task_result *result, uint32_t i)
 {
     if (result->is_beating[i]) {
         return "active";
@@ -124,7 +124,7 @@ disk_json(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resul
                                         "node", text_sanitize(tool, slot->name), "message",
                                         mu_sbd_pill_name(slot->pill), "sender",
                                         text_sanitize(tool, slot->sender), "heartbeat",
-                                        heartbeat_name(result, i)));
+                                        heartbeat_state_name(result, i)));
     }
     mu_sbd_format_uuid(header, uuid);
     json_object_update_new(disk, json_pack("{s:s, s:i, s:I, s:I, s:o}", "uuid", uuid, "sector_size",
@@ -157,7 +157,7 @@ disk_print(struct mu_tool *tool, const char *path, const struct mu_sbd_task_resu
         row->indent = 2;
         row->cells[0].text = mu_text_make(&tool->arena, "%u", slot->index);
         row->cells[1].text = text_sanitize(tool, slot->name);
-        row->cells[2].text = heartbeat_name(result, i);
+        row->cells[2].text = heartbeat_state_name(result, i);
         row->cells[3].text =
             slot->pill == MU_GUARD_PILL_NONE
                 ? mu_sbd_pill_name(slot->pill)
@@ -200,7 +200,7 @@ problem_find(const struct disks *disks, const struct mu_sbd_task_result *result)
 }
 
 static int
-list(const struct disks *disks)
+disks_list(const struct disks *disks)
 {
     struct mu_tool *tool = disks->tool;
     json_t *all = json_array();
@@ -232,7 +232,8 @@ list(const struct disks *disks)
 /* Returns what a format would destroy, or null. blkid also finds the signatures at the end
  * of a device. */
 static const char *
-content_find(struct mu_tool *tool, const char *path, const struct mu_sbd_task_result *result)
+existing_data_describe(struct mu_tool *tool, const char *path,
+                       const struct mu_sbd_task_result *result)
 {
     const struct mu_capture capture = {.timeout_ms = PROBE_MS, .size_max = 256};
     char *type = NULL;
@@ -266,7 +267,7 @@ is_same_file(const char *path, const char *other_path)
 }
 
 static int
-create_check(const struct disks *disks, uint32_t index)
+format_safety_check(const struct disks *disks, uint32_t index)
 {
     struct mu_tool *tool = disks->tool;
     const char *path = disks->paths[index];
@@ -283,7 +284,7 @@ create_check(const struct disks *disks, uint32_t index)
                                 path, disks->paths[i]);
         }
     }
-    content = content_find(tool, path, result);
+    content = existing_data_describe(tool, path, result);
     if (content && !tool->is_forced) {
         return mu_tool_fail(tool, "cannot format disk \"%s\": it has %s; use --force to erase that",
                             path, content);
@@ -292,7 +293,7 @@ create_check(const struct disks *disks, uint32_t index)
 }
 
 static int64_t
-outage_choose(const struct disks *disks)
+tolerated_outage_ms(const struct disks *disks)
 {
     struct mu_tool *tool = disks->tool;
     struct mu_ringconf conf;
@@ -305,19 +306,19 @@ outage_choose(const struct disks *disks)
     mu_ringconf_read(
         &tool->arena,
         mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size) ? "" : text, &conf);
-    return mu_guard_default_outage_ms(mu_token_profile_lost_ms(&conf.pace, conf.nodes_count));
+    return mu_guard_default_outage_ms(mu_token_profile_detection_ms(&conf.pace, conf.nodes_count));
 }
 
 static int
-create(const struct disks *disks)
+disks_format(const struct disks *disks)
 {
     struct mu_tool *tool = disks->tool;
-    struct mu_sbd_task task = {.kind = MU_SBD_TASK_FORMAT, .outage_ms = outage_choose(disks)};
+    struct mu_sbd_task task = {.kind = MU_SBD_TASK_FORMAT, .outage_ms = tolerated_outage_ms(disks)};
     struct mu_sbd_header header = mu_sbd_make_header(MU_SBD_RECORD_SIZE, task.outage_ms);
     json_t *all;
 
     for (uint32_t i = 0; i < disks->count; i++) {
-        if (create_check(disks, i)) {
+        if (format_safety_check(disks, i)) {
             return MU_TOOL_FAILED;
         }
     }
@@ -346,7 +347,7 @@ create(const struct disks *disks)
 }
 
 static int
-clear(const struct disks *disks, const char *node)
+mailbox_clear(const struct disks *disks, const char *node)
 {
     struct mu_tool *tool = disks->tool;
     struct mu_sbd_task task = {.kind = tool->is_dry_run ? MU_SBD_TASK_READ : MU_SBD_TASK_CLEAR,
@@ -394,7 +395,7 @@ mu_muster_fence_disk(struct mu_tool *tool, int argc, char **argv)
                              argv[0]);
     }
     if (argc == 1 && (is_create || is_clear)) {
-        return mu_error_missing(tool, is_create ? "FILE" : "NODE");
+        return mu_error_missing_argument(tool, is_create ? "FILE" : "NODE");
     }
     if (tool->file) {
         return mu_error_needs_cluster(tool);
@@ -406,5 +407,7 @@ mu_muster_fence_disk(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    return is_create ? create(&disks) : is_clear ? clear(&disks, argv[1]) : list(&disks);
+    return is_create  ? disks_format(&disks)
+           : is_clear ? mailbox_clear(&disks, argv[1])
+                      : disks_list(&disks);
 }

@@ -30,7 +30,7 @@ unreachable_list(const json_t *status)
 }
 
 static const char *
-describe(struct mu_arena *arena, const json_t *nodes)
+unreachable_nodes_describe(struct mu_arena *arena, const json_t *nodes)
 {
     size_t count = json_array_size(nodes);
     const char **names = mu_arena_new(arena, const char *, count + 1);
@@ -43,9 +43,9 @@ describe(struct mu_arena *arena, const json_t *nodes)
 }
 
 static int
-release(struct mu_tool *tool, json_t *nodes)
+paused_fencing_release(struct mu_tool *tool, json_t *nodes)
 {
-    const char *text = describe(&tool->arena, nodes);
+    const char *text = unreachable_nodes_describe(&tool->arena, nodes);
     struct mu_tool_voice voice;
     int code;
 
@@ -83,7 +83,7 @@ mu_muster_fence_release(struct mu_tool *tool, int argc, char **argv)
     }
     nodes = unreachable_list(status);
     if (mu_field_is_true(json_object_get(status, "cluster"), "remote_fencing_paused")) {
-        code = release(tool, nodes);
+        code = paused_fencing_release(tool, nodes);
     } else if (!mu_tool_answer(tool, json_pack("{s:O}", "released", nodes)) && !tool->is_quiet) {
         mu_output_line("fencing is not paused; nothing to change");
     }

@@ -48,7 +48,7 @@ refuse(struct mu_tool *tool, const struct test *test, const char *format, ...)
 
 /* Fence devices do not count: nothing depends on where they run. */
 static int
-resources_check(struct mu_tool *tool, const struct test *test, const json_t *status)
+no_resources_check(struct mu_tool *tool, const struct test *test, const json_t *status)
 {
     mu_field_foreach(resource, status, "resources")
     {
@@ -72,7 +72,7 @@ resources_check(struct mu_tool *tool, const struct test *test, const json_t *sta
 }
 
 static int
-jobs_check(struct mu_tool *tool, const struct test *test)
+no_jobs_check(struct mu_tool *tool, const struct test *test)
 {
     json_auto_t *answer = NULL;
     int code = mu_client_get(tool, "jobs", &answer);
@@ -90,7 +90,7 @@ jobs_check(struct mu_tool *tool, const struct test *test)
 static int
 quorum_check(struct mu_tool *tool, const struct test *test, const struct mu_votes *votes)
 {
-    uint32_t index = votes ? mu_votes_find(votes, test->node) : MU_CONFIG_NONE;
+    uint32_t index = votes ? mu_votes_find_node(votes, test->node) : MU_CONFIG_NONE;
     bool *lost;
 
     if (index == MU_CONFIG_NONE) {
@@ -113,7 +113,7 @@ leases_check(struct mu_tool *tool, const struct test *test, struct mu_leases *le
     nodes[mu_status_find_node(leases->snapshot->status, test->node)].is_member = false;
     leases->nodes = nodes;
     for (uint32_t i = 0; i < status->nodes_count; i++) {
-        if (nodes[i].is_member && nodes[i].is_bound && !mu_leases_is_granted(leases, i)) {
+        if (nodes[i].is_member && nodes[i].is_bound && !mu_leases_would_be_granted(leases, i)) {
             return refuse(tool, test,
                           "node \"%s\" would lose its lease; repair the voters that \"muster "
                           "fence check\" lists as missing",
@@ -128,7 +128,7 @@ node_check(struct mu_tool *tool, struct test *test, const json_t *status,
            const struct mu_snapshot *snapshot)
 {
     const json_t *cluster = json_object_get(status, "cluster");
-    const struct mu_votes *votes = mu_hazard_read(cluster, &tool->arena).votes;
+    const struct mu_votes *votes = mu_hazard_read_audit_facts(cluster, &tool->arena).votes;
     struct mu_leases *leases = mu_leases_make(&tool->arena, snapshot, votes);
     uint32_t index = mu_status_find_node(snapshot->status, test->node);
     struct mu_lease_status lease;
@@ -140,7 +140,7 @@ node_check(struct mu_tool *tool, struct test *test, const json_t *status,
     if (!leases) {
         return refuse(tool, test, "self-fencing is off; set the property self-fencing=true");
     }
-    if (mu_field_is(cluster, "local", test->node)) {
+    if (mu_field_text_equals(cluster, "local", test->node)) {
         return refuse(tool, test, "this command would be reset with it; run it on another node");
     }
     test->is_remote = snapshot->status->nodes[index].is_remote;
@@ -151,8 +151,8 @@ node_check(struct mu_tool *tool, struct test *test, const json_t *status,
     lease = mu_lease_read_status(&snapshot->status->nodes[index]);
     test->watchdog = lease.watchdog;
     mu_text_format(test->result, sizeof(test->result), "%s", lease.last_test);
-    code = resources_check(tool, test, status);
-    code = code ? code : jobs_check(tool, test);
+    code = no_resources_check(tool, test, status);
+    code = code ? code : no_jobs_check(tool, test);
     if (code || test->is_remote) {
         return code;
     }
@@ -174,7 +174,7 @@ cluster_check(struct mu_tool *tool, struct test *test)
 /* 'verb' is "try", which only checks the user's rights, or "start". A node that resets early
  * cannot reply, so silence is no failure. */
 static int
-node_ask(struct mu_tool *tool, const struct test *test, const char *verb)
+test_request_send(struct mu_tool *tool, const struct test *test, const char *verb)
 {
     struct mu_node_query query = {.type = MU_NODE_QUERY_WATCHDOG_TEST, .text = verb};
     json_t *machines = NULL;
@@ -205,7 +205,7 @@ node_ask(struct mu_tool *tool, const struct test *test, const char *verb)
 
 /* Takes the result once the node reports a finished test other than the one before. */
 static bool
-is_finished(const json_t *status, void *context)
+take_result_if_finished(const json_t *status, void *context)
 {
     struct test *test = context;
     const json_t *node = mu_live_node(status, test->node);
@@ -226,7 +226,7 @@ result_wait(struct mu_tool *tool, struct test *test)
     int64_t wait_ms = mu_tool_timeout_ms(tool, RETURN_MS);
     json_auto_t *status = NULL;
     bool is_done = false;
-    int code = mu_live_wait(tool, wait_ms, is_finished, test, &status, &is_done);
+    int code = mu_live_wait(tool, wait_ms, take_result_if_finished, test, &status, &is_done);
 
     if (code || is_done) {
         return code;
@@ -256,13 +256,13 @@ result_print(struct mu_tool *tool, const struct test *test)
 }
 
 int
-mu_muster_fence_watchdog(struct mu_tool *tool, int argc, char **argv)
+mu_muster_fence_watchdog_test(struct mu_tool *tool, int argc, char **argv)
 {
     struct test test = {.node = argv[0], .watchdog = ""};
     const char *effect;
     int code = tool->file ? mu_error_needs_cluster(tool) : cluster_check(tool, &test);
 
-    code = code ? code : node_ask(tool, &test, "try");
+    code = code ? code : test_request_send(tool, &test, "try");
     if (code) {
         return code;
     }
@@ -279,7 +279,7 @@ mu_muster_fence_watchdog(struct mu_tool *tool, int argc, char **argv)
     }
     /* The cluster might have changed while the question was open. */
     code = tool->is_yes ? MU_TOOL_OK : cluster_check(tool, &test);
-    code = code ? code : node_ask(tool, &test, "start");
+    code = code ? code : test_request_send(tool, &test, "start");
     if (!code) {
         mu_tool_say(tool, "waiting for node \"%s\" to reset and return", test.node);
         code = result_wait(tool, &test);

@@ -180,14 +180,14 @@ drop_routine_events(json_t *history)
     for (size_t i = json_array_size(events); i > 0; i--) {
         const json_t *one = json_array_get(events, i - 1);
         const json_t *operation = json_object_get(one, "operation");
-        const bool is_begin = mu_field_is(one, "kind", "begin");
+        const bool is_begin = mu_field_text_equals(one, "kind", "begin");
 
         if (is_begin) { /* A plan of monitors initiates nothing. */
             (void)json_object_set_new(causes, mu_field_text_or(one, "cause", ""), json_true());
         }
         if (is_begin ||
-            (mu_field_is(operation, "task", "monitor") && mu_field_is_true(operation, "ok")) ||
-            (mu_field_is(one, "kind", "plan") &&
+            (mu_field_text_equals(operation, "task", "monitor") && mu_field_is_true(operation, "ok")) ||
+            (mu_field_text_equals(one, "kind", "plan") &&
              !json_object_get(causes, mu_field_text_or(one, "id", ""))) ||
             ++kept > HISTORY_LINES) {
             (void)json_array_remove(events, i - 1);
@@ -231,7 +231,7 @@ show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
             if (has_chains) {
                 write_chained(tool, note);
             } else if (tool->is_full || mu_arguments_has(tool, "--kind") ||
-                       !mu_field_is(note, "kind", "begin")) {
+                       !mu_field_text_equals(note, "kind", "begin")) {
                 write_note(tool, note);
             }
         }
@@ -289,7 +289,7 @@ take_list(struct mu_tool *tool, const char *name)
     const char *list = NULL;
     size_t cursor = 0;
 
-    for (const char *value; (value = mu_arguments_next(tool, name, &cursor));) {
+    for (const char *value; (value = mu_arguments_next_value(tool, name, &cursor));) {
         list = list ? mu_text_make(&tool->arena, "%s,%s", list, value) : value;
     }
     return list;

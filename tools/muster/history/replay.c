@@ -81,7 +81,8 @@ print_log(struct replay *replay, struct mu_player *player, int64_t wall_ms)
 }
 
 static void
-count_digest(struct replay *replay, const struct mu_player *player, const struct mu_entry *entry)
+record_state_digest(struct replay *replay, const struct mu_player *player,
+                    const struct mu_entry *entry)
 {
     char digest[MU_DIGEST_TEXT_SIZE];
 
@@ -119,13 +120,13 @@ play_segment(struct replay *replay, const struct mu_segment *segment, struct mu_
     int rc;
 
     mu_reader_init(&reader, segment->entries);
-    while ((rc = mu_player_next(player, &reader, &entry, err)) > 0) {
+    while ((rc = mu_player_apply_next(player, &reader, &entry, err)) > 0) {
         if (entry.type == MU_ENTRY_MESSAGE) {
             period->events_count++;
             replay->events_count++;
             unverified++;
         } else if (entry.type == MU_ENTRY_DIGEST) {
-            count_digest(replay, player, &entry);
+            record_state_digest(replay, player, &entry);
             replay->verified_count += unverified;
             unverified = 0;
         }

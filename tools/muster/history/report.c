@@ -83,7 +83,7 @@ static int
 read_words(struct mu_report_archive *report, int argc, char **argv)
 {
     if (argc > 0) {
-        return mu_error_unexpected(report->tool, argv[0]);
+        return mu_error_unexpected_argument(report->tool, argv[0]);
     }
     report->output = mu_arguments_text(report->tool, "--output");
     return mu_timespec_before(report->tool, "--from", &report->from_ms);

@@ -56,7 +56,7 @@ timeout_describe(struct fetch *fetch)
 }
 
 static const char *
-local_read(struct fetch *fetch)
+local_logs_read(struct fetch *fetch)
 {
     const char *const argv[] = {MU_LOGS_PROGRAM,
                                 mu_text_make(&fetch->arena, "%lld", (long long)fetch->since_s),
@@ -135,7 +135,7 @@ chunk_append(struct fetch *fetch, const json_t *reply)
 
 /* Each node gets a connection, so that a late reply is not taken for that of the next node. */
 static const char *
-peer_read(struct fetch *fetch)
+peer_logs_fetch(struct fetch *fetch)
 {
     struct mu_connection *ipc;
     struct mu_errbuf err = {0};
@@ -155,7 +155,7 @@ peer_read(struct fetch *fetch)
         is_pending = mu_field_is_true(reply, "pending");
         if (!cause && !is_pending) {
             cause = chunk_append(fetch, reply);
-            is_complete = mu_field_is(reply, "data", "");
+            is_complete = mu_field_text_equals(reply, "data", "");
         }
         json_decref(event);
         (void)poll(NULL, 0, is_pending ? PENDING_PAUSE_MS : CHUNK_PAUSE_MS);
@@ -217,8 +217,8 @@ stream_unpack(struct fetch *fetch)
 
 /* A null 'node' stands for all other nodes. */
 static void
-missing_add(struct mu_report_archive *report, const char *node, const char *cause,
-            const char *remedy)
+missing_logs_report(struct mu_report_archive *report, const char *node, const char *cause,
+                    const char *remedy)
 {
     struct mu_arena *arena = &report->tool->arena;
     const char *subject = node ? mu_text_make(arena, "node \"%s\"", node) : "the other nodes";
@@ -248,14 +248,14 @@ node_collect(struct mu_report_archive *report, const char *node, size_t size_max
     fetch.deadline = mu_instant_after(mu_clock_now(), fetch.timeout_ms);
     fetch.directory = is_local ? "logs" : mu_text_make(&fetch.arena, "nodes/%s", node);
     if (fetch.fd >= 0) {
-        cause = is_local ? local_read(&fetch) : peer_read(&fetch);
+        cause = is_local ? local_logs_read(&fetch) : peer_logs_fetch(&fetch);
         cause = cause ? cause : stream_unpack(&fetch);
         (void)close(fetch.fd);
     }
     if (cause) {
-        missing_add(report, node, cause,
-                    is_local ? "run the command as root, or copy the logs manually"
-                             : "retry, or run \"muster report --local\" on that node");
+        missing_logs_report(report, node, cause,
+                            is_local ? "run the command as root, or copy the logs manually"
+                                     : "retry, or run \"muster report --local\" on that node");
     }
     mu_arena_done(&fetch.arena);
 }
@@ -267,13 +267,13 @@ peer_collect(struct mu_report_archive *report, const json_t *machine, size_t siz
     const char *node = mu_field_text(machine, "node");
 
     if (!json_is_object(facts)) {
-        missing_add(report, node,
-                    mu_field_is_true(machine, "member") ? "the node did not respond"
-                                                        : "the node is offline",
-                    "retry later, or run \"muster report --local\" on that node");
+        missing_logs_report(report, node,
+                            mu_field_is_true(machine, "member") ? "the node did not respond"
+                                                                : "the node is offline",
+                            "retry later, or run \"muster report --local\" on that node");
     } else if (strpbrk(node, "/ ") || node[0] == '.') {
-        missing_add(report, node, "the node's name is not a valid directory name",
-                    "run \"muster report --local\" on that node");
+        missing_logs_report(report, node, "the node's name is not a valid directory name",
+                            "run \"muster report --local\" on that node");
     } else {
         node_collect(report, node, size_max, false);
     }
@@ -285,7 +285,7 @@ is_selected(const struct mu_tool *tool, const char *node)
     const char *name;
     size_t cursor = 0;
 
-    while ((name = mu_arguments_next(tool, "--node", &cursor))) {
+    while ((name = mu_arguments_next_value(tool, "--node", &cursor))) {
         if (mu_text_casecmp(name, node) == 0) {
             return true;
         }
@@ -302,13 +302,13 @@ peers_collect(struct mu_report_archive *report, const char *local)
 
     json_array_foreach(report->machines, i, machine)
     {
-        if (!mu_field_is(machine, "node", local) &&
+        if (!mu_field_text_equals(machine, "node", local) &&
             is_selected(report->tool, mu_field_text(machine, "node"))) {
             *mu_vec_add(&report->tool->arena, &peers) = i;
         }
     }
     if (peers.count > 0 && geteuid() != 0) {
-        missing_add(report, NULL, "permission denied", "run the command as root");
+        missing_logs_report(report, NULL, "permission denied", "run the command as root");
         return;
     }
     for (i = 0; i < peers.count; i++) {
@@ -330,8 +330,8 @@ mu_report_add_logs(struct mu_report_archive *report)
     if (wants_peers && local && report->machines) {
         peers_collect(report, local);
     } else if (wants_peers) {
-        missing_add(report, NULL, "cannot query the cluster from this node",
-                    "run \"muster report\" as root on a cluster node that is online");
+        missing_logs_report(report, NULL, "cannot query the cluster from this node",
+                            "run \"muster report\" as root on a cluster node that is online");
     }
 }
 
@@ -350,12 +350,12 @@ mu_report_check_nodes(struct mu_tool *tool)
         return mu_tool_usage(tool, "--local and --node cannot be combined");
     }
     code = mu_client_get(tool, "nodes", &nodes);
-    while (!code && (name = mu_arguments_next(tool, "--node", &cursor))) {
+    while (!code && (name = mu_arguments_next_value(tool, "--node", &cursor))) {
         const json_t *node = mu_field_find_any_case(json_object_get(nodes, "nodes"), "name", name);
 
         if (!node) {
             code = mu_error_no_node(tool, name);
-        } else if (mu_field_is(node, "kind", "bundle")) {
+        } else if (mu_field_text_equals(node, "kind", "bundle")) {
             code = mu_tool_fail(tool,
                                 "cannot collect the logs of node \"%s\": it is a bundle's "
                                 "container; specify the node that runs the container",

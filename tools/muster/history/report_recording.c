@@ -74,7 +74,7 @@ encode_file(const struct mu_segment_header *header, struct mu_segment_block whol
 
             block.until_ms = has_entry ? entry.wall_ms - 1 : whole.until_ms;
             block.is_last = !has_entry && whole.is_last;
-            bytes = mu_segment_encode(encoder, &block, arena);
+            bytes = mu_segment_encode_block(encoder, &block, arena);
             mu_writer_raw(&file, bytes.data, bytes.size);
             block.entries.data += block.entries.size;
         }
@@ -85,8 +85,8 @@ encode_file(const struct mu_segment_header *header, struct mu_segment_block whol
 
 /* Writes what precedes an error too, since a report might be made because of that error. */
 static int
-write_part(struct mu_report_archive *report, struct mu_masker *masker, const struct part *part,
-           struct mu_arena *arena, struct mu_errbuf *err)
+write_redacted_segment(struct mu_report_archive *report, struct mu_masker *masker,
+                       const struct part *part, struct mu_arena *arena, struct mu_errbuf *err)
 {
     struct mu_segment_block block;
     struct mu_redacted copy = {0};
@@ -127,7 +127,8 @@ mu_report_add_recording(struct mu_report_archive *report)
 
     mu_arena_init(&arena, SIZE_MAX / 2);
     if (report->ipc) { /* Waits until the daemon has written what preceded this command. */
-        (void)!mu_segment_list_find(directory, report->tool->started_ms, &arena, &newest, NULL);
+        (void)!mu_segment_list_read_at_time(directory, report->tool->started_ms, &arena, &newest,
+                                            NULL);
     }
     if (mu_segment_list_open(directory, kept, &files, &err) < 0) {
         report_omission(report, MU_SEGMENT_DIRECTORY, &err);
@@ -137,7 +138,7 @@ mu_report_add_recording(struct mu_report_archive *report)
     for (size_t i = 0; i < files.count; i++) {
         parts[i].path = files.items[i].path;
         parts[i].name = mu_text_make(kept, MU_SEGMENT_DIRECTORY "/%s",
-                                     mu_segment_list_name(kept, files.items[i].number));
+                                     mu_segment_list_file_name(kept, files.items[i].number));
         mu_arena_reset(&arena);
         if (collect_secrets(report, &masker, &parts[i], &arena, &err) < 0) {
             report_omission(report, parts[i].name, &err);
@@ -145,7 +146,8 @@ mu_report_add_recording(struct mu_report_archive *report)
     }
     for (size_t i = 0; i < files.count; i++) {
         mu_arena_reset(&arena);
-        if (parts[i].size > 0 && write_part(report, &masker, &parts[i], &arena, &err) < 0) {
+        if (parts[i].size > 0 &&
+            write_redacted_segment(report, &masker, &parts[i], &arena, &err) < 0) {
             report_omission(report, parts[i].name, &err);
         }
     }

@@ -40,7 +40,7 @@ submission_read(struct mu_tool *tool, int argc, char **argv, json_t *job)
     int code = mu_job_options_read(tool, job, &paths);
 
     for (int i = own_count; i < argc; i++) {
-        (void)json_array_append_new(words, mu_job_request_bytes(argv[i], &tool->arena));
+        (void)json_array_append_new(words, mu_job_request_encode_bytes(argv[i], &tool->arena));
     }
     (void)json_object_set_new(job, "command", words);
     if (code) {
@@ -61,7 +61,7 @@ submission_read(struct mu_tool *tool, int argc, char **argv, json_t *job)
         return mu_error_needs_cluster(tool);
     }
     paths.program = paths.script ? NULL : argv[0];
-    return mu_job_paths_put(tool, &paths, job);
+    return mu_job_paths_read_options(tool, &paths, job);
 }
 
 int
@@ -77,7 +77,7 @@ mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
                                 : submit(tool, json_array_get(requests, 0), &id);
     }
     if (!code) {
-        mu_job_names_warn(tool, job);
+        mu_job_names_warn_unknown(tool, job);
     }
     if (code || tool->is_dry_run) {
         return code;
@@ -98,12 +98,12 @@ control_request_add(struct mu_tool *tool, const char *argument, json_t *requests
     struct mu_job_span *spans;
     uint64_t id;
 
-    if (!mu_job_options_id(argument, length, &id) ||
+    if (!mu_job_options_parse_id(argument, length, &id) ||
         (tasks && (!takes_tasks || mu_job_task_list_read(tasks, &tool->arena, &spans) == 0))) {
-        return mu_error_invalid(tool, argument, "JOB",
-                                takes_tasks ? "a job ID, or tasks such as 7.3 or 7.0-9,20"
-                                            : "a job ID; single tasks can only be cancelled "
-                                              "or retried");
+        return mu_error_invalid_value(tool, argument, "JOB",
+                                      takes_tasks ? "a job ID, or tasks such as 7.3 or 7.0-9,20"
+                                                  : "a job ID; single tasks can only be cancelled "
+                                                    "or retried");
     }
     (void)json_array_append_new(requests,
                                 json_pack("{s:s, s:I, s:s, s:s*}", "request", "job-word", "id",

@@ -48,7 +48,7 @@ suggestion_text(struct mu_tool *tool, const json_t *items, const char *key, cons
 }
 
 static void
-placement_warn(struct mu_tool *tool, const char *node, const char *resource)
+unknown_placement_warn(struct mu_tool *tool, const char *node, const char *resource)
 {
     json_auto_t *status = mu_client_try_status();
     const json_t *nodes = json_object_get(status, "nodes");
@@ -66,7 +66,7 @@ placement_warn(struct mu_tool *tool, const char *node, const char *resource)
 
 /* Returns the capacity 'name' of 'node', as declared or else as measured. Negative: unknown. */
 static int64_t
-capacity_of(const struct mu_config_node *node, const struct mu_loads *loads, const char *name)
+node_capacity_get(const struct mu_config_node *node, const struct mu_loads *loads, const char *name)
 {
     const struct mu_rule_input input = {.now_ms = mu_tool_now_ms()};
     const char *declared = mu_config_lookup(&node->utilization, name, &input, NULL);
@@ -103,15 +103,15 @@ capacity_name_suggest(const char *name)
 
 /* 'only' is the node that the job is bound to, or null. A node of unknown size might do. */
 static void
-need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
-          struct mu_job_need need)
+unsatisfiable_need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
+                        struct mu_job_need need)
 {
     const char *largest = NULL;
     int64_t most = -1;
 
     for (uint32_t i = 0; i < cluster->config->nodes_count; i++) {
         const struct mu_config_node *node = &cluster->config->nodes[i];
-        const int64_t capacity = capacity_of(node, &cluster->loads, need.name);
+        const int64_t capacity = node_capacity_get(node, &cluster->loads, need.name);
 
         if (only && strcmp(only, node->name) != 0) {
             continue;
@@ -144,7 +144,7 @@ need_warn(struct mu_tool *tool, const struct cluster *cluster, const char *only,
 }
 
 static void
-needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
+unsatisfiable_needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
 {
     json_auto_t *cib = mu_client_try("cib");
     const char *xml = mu_field_text(cib, "xml");
@@ -160,8 +160,9 @@ needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
         cluster.loads = mu_show_loads_read(json_object_get(load, "nodes"), &tool->arena);
         json_object_foreach(needs, name, amount)
         {
-            need_warn(tool, &cluster, only,
-                      (struct mu_job_need){name, (int32_t)json_integer_value(amount)});
+            unsatisfiable_need_warn(
+                tool, &cluster, only,
+                (struct mu_job_need){name, (int32_t)json_integer_value(amount)});
         }
         json_decref(load);
     }
@@ -169,7 +170,7 @@ needs_warn(struct mu_tool *tool, json_t *needs, const char *only)
 
 /* An empty page of jobs has the queues, also for users who cannot read the configuration. */
 static void
-queue_warn(struct mu_tool *tool, const char *queue)
+unknown_queue_warn(struct mu_tool *tool, const char *queue)
 {
     json_auto_t *jobs = mu_client_try_request(
         json_pack("{s:s, s:I}", "request", "jobs", "above", (json_int_t)INT64_MAX));
@@ -184,19 +185,19 @@ queue_warn(struct mu_tool *tool, const char *queue)
 }
 
 void
-mu_job_names_warn(struct mu_tool *tool, json_t *job)
+mu_job_names_warn_unknown(struct mu_tool *tool, json_t *job)
 {
     const char *node = mu_field_text(job, "node");
     const char *resource = mu_field_text(job, "resource");
     json_t *needs = json_object_get(job, "needs");
 
     if (node || resource) {
-        placement_warn(tool, node, resource);
+        unknown_placement_warn(tool, node, resource);
     }
     if (mu_field_text(job, "queue")) {
-        queue_warn(tool, mu_field_text(job, "queue"));
+        unknown_queue_warn(tool, mu_field_text(job, "queue"));
     }
     if (json_object_size(needs) > 0) {
-        needs_warn(tool, needs, node);
+        unsatisfiable_needs_warn(tool, needs, node);
     }
 }

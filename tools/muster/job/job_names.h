@@ -12,6 +12,6 @@
 #include "tools/common/cli/tool.h"
 
 /* 'job' is the object of a job-submit request. */
-void mu_job_names_warn(struct mu_tool *tool, json_t *job);
+void mu_job_names_warn_unknown(struct mu_tool *tool, json_t *job);
 
 #endif /* MU_TOOLS_MUSTER_JOB_NAMES_H */

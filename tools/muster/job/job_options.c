@@ -46,7 +46,7 @@ take_value(struct form *form, const char *name, bool is_selecting)
         form->code =
             mu_tool_reject(form->tool, MU_TOOL_USAGE, name, "option \"%s\" needs a value", name);
     }
-    while (value && !form->code && (other = mu_arguments_next(form->tool, name, &cursor))) {
+    while (value && !form->code && (other = mu_arguments_next_value(form->tool, name, &cursor))) {
         if (strcmp(other, value) != 0 && is_selecting) {
             form->code = mu_tool_usage(form->tool,
                                        "option \"%s\" takes one value, not \"%s\" and \"%s\"; "
@@ -67,7 +67,7 @@ take_option(struct form *form, const char *name)
 
 /* Sets 'name' of 'object'; takes the reference to 'value'. Names must be UTF-8. */
 static void
-put_named(struct form *form, json_t *object, const char *name, json_t *value)
+utf8_key_put(struct form *form, json_t *object, const char *name, json_t *value)
 {
     if (json_object_set_new(object, name, value) < 0) {
         form->code = mu_tool_usage(form->tool, "invalid name \"%s\": expected UTF-8", name);
@@ -83,7 +83,7 @@ take_text(struct form *form, const char *option, const char *name, bool is_selec
     if (text) {
         field_put(form, name, text);
     } else if (value) {
-        form->code = mu_error_invalid(form->tool, value, option, "UTF-8");
+        form->code = mu_error_invalid_value(form->tool, value, option, "UTF-8");
     }
 }
 
@@ -94,9 +94,9 @@ take_number(struct form *form, const char *option, const char *name, int min, in
     int64_t number = mu_arguments_number(form->tool, option, 0);
 
     if (value && (number < min || number > max)) {
-        form->code =
-            mu_error_invalid(form->tool, value, option,
-                             mu_text_make(&form->tool->arena, "a number from %d to %d", min, max));
+        form->code = mu_error_invalid_value(
+            form->tool, value, option,
+            mu_text_make(&form->tool->arena, "a number from %d to %d", min, max));
     } else if (value) {
         field_put(form, name, json_integer(number));
     }
@@ -105,7 +105,7 @@ take_number(struct form *form, const char *option, const char *name, int min, in
 /* A recurring expression is not a point in time: "0 2 * * *", "@daily", "weekly", "Mon..Fri
  * 02:30". */
 static bool
-is_repeated(const char *text)
+is_recurring_time(const char *text)
 {
     const char *slash = strchr(text, '/');
     /* Neither a date such as 01/31/2027 nor a time zone. */
@@ -126,7 +126,7 @@ take_time(struct form *form, const char *option, const char *name)
     if (!value || form->code) {
         return;
     }
-    if (is_repeated(value)) {
+    if (is_recurring_time(value)) {
         form->code = mu_tool_reject(form->tool, MU_TOOL_USAGE, option,
                                     "invalid value \"%s\" for %s: a job runs only "
                                     "once; to repeat it, create a schedule: muster "
@@ -136,7 +136,7 @@ take_time(struct form *form, const char *option, const char *name)
     } else if (mu_timespec_parse(form->tool, spec, &wall_ms) != MU_TOOL_OK) {
         form->code = MU_TOOL_USAGE;
     } else if (wall_ms <= mu_tool_now_ms()) {
-        form->code = mu_error_invalid(form->tool, value, option, "a time in the future");
+        form->code = mu_error_invalid_value(form->tool, value, option, "a time in the future");
     } else {
         field_put(form, name, json_integer(wall_ms));
         if (strlen(value) == strlen("HHMM") && !value[strspn(value, "0123456789")]) {
@@ -173,7 +173,7 @@ range_read(struct mu_arena *arena, const char *text, struct mu_job_span *ret_spa
 
 /* --array 500, 0-499, 0-998:2 or 1-500%20: the tasks, and how many of them at once. */
 static void
-take_array(struct form *form)
+take_task_array(struct form *form)
 {
     struct mu_arena *arena = &form->tool->arena;
     const char *value = take_value(form, "--array", true);
@@ -203,16 +203,16 @@ take_array(struct form *form)
 }
 
 static void
-take_need(struct form *form, const char *value, json_t *needs)
+take_capacity_need(struct form *form, const char *value, json_t *needs)
 {
     const char *name = mu_arena_strndup(&form->tool->arena, value, strcspn(value, "="));
     const char *text = value[strlen(name)] ? value + strlen(name) + 1 : "";
     const json_t *earlier = json_object_get(needs, name);
     bool is_memory = strcmp(name, "memory") == 0;
-    int32_t amount = mu_job_need_read(name, text);
+    int32_t amount = mu_job_need_parse_amount(name, text);
 
     if (!name[0] || amount == 0) {
-        form->code = mu_error_invalid(
+        form->code = mu_error_invalid_value(
             form->tool, value, "--need",
             is_memory ? "memory in MiB or with a unit, such as memory=4096 or memory=4G"
                       : "NAME=AMOUNT with a positive integer, such as cpu=2 or memory=4096; "
@@ -226,24 +226,24 @@ take_need(struct form *form, const char *value, json_t *needs)
     if (is_memory) {
         form->memory_mib = mu_job_need_has_unit(text) ? amount : 0;
     }
-    put_named(form, needs, name, json_integer(amount));
+    utf8_key_put(form, needs, name, json_integer(amount));
 }
 
 static void
-take_needs(struct form *form)
+take_capacity_needs(struct form *form)
 {
     json_t *needs = json_object();
     const char *value = NULL;
     size_t cursor = 0;
 
-    while (!form->code && (value = mu_arguments_next(form->tool, "--need", &cursor))) {
-        take_need(form, value, needs);
+    while (!form->code && (value = mu_arguments_next_value(form->tool, "--need", &cursor))) {
+        take_capacity_need(form, value, needs);
     }
     field_put(form, "needs", needs);
 }
 
 bool
-mu_job_options_id(const char *text, size_t length, uint64_t *ret_id)
+mu_job_options_parse_id(const char *text, size_t length, uint64_t *ret_id)
 {
     char digits[24];
     int64_t id = 0;
@@ -265,7 +265,7 @@ ids_read(const char *text, json_t *ids)
         size_t length = strcspn(text, ",");
         uint64_t id;
 
-        if (!mu_job_options_id(text, length, &id)) {
+        if (!mu_job_options_parse_id(text, length, &id)) {
             return false;
         }
         (void)json_array_append_new(ids, json_integer((json_int_t)id));
@@ -275,16 +275,16 @@ ids_read(const char *text, json_t *ids)
 }
 
 static void
-take_after(struct form *form, const char *option, const char *name)
+take_dependencies(struct form *form, const char *option, const char *name)
 {
     json_auto_t *after = json_array();
     const char *value = NULL;
     size_t cursor = 0;
 
-    while (!form->code && (value = mu_arguments_next(form->tool, option, &cursor))) {
+    while (!form->code && (value = mu_arguments_next_value(form->tool, option, &cursor))) {
         if (!ids_read(value, after)) {
-            form->code = mu_error_invalid(form->tool, value, option,
-                                          "a job ID, or several separated by commas");
+            form->code = mu_error_invalid_value(form->tool, value, option,
+                                                "a job ID, or several separated by commas");
         }
     }
     if (json_array_size(after) > 0) {
@@ -310,7 +310,7 @@ take_environment(struct form *form)
     const char *value = NULL;
     size_t cursor = 0;
 
-    while (!form->code && (value = mu_arguments_next(form->tool, "--env", &cursor))) {
+    while (!form->code && (value = mu_arguments_next_value(form->tool, "--env", &cursor))) {
         const char *equals = strchr(value, '=');
         const char *name =
             equals ? mu_arena_strndup(&form->tool->arena, value, (size_t)(equals - value)) : value;
@@ -335,11 +335,12 @@ take_environment(struct form *form)
                          "to set several variables, repeat the option",
                          name);
         }
-        put_named(form, environment, name, mu_job_request_bytes(text, &form->tool->arena));
+        utf8_key_put(form, environment, name,
+                     mu_job_request_encode_bytes(text, &form->tool->arena));
     }
     if (form->memory_mib > 0) {
-        put_named(form, environment, MU_JOB_NEED_MIB_VARIABLE,
-                  json_sprintf("%d", form->memory_mib));
+        utf8_key_put(form, environment, MU_JOB_NEED_MIB_VARIABLE,
+                     json_sprintf("%d", form->memory_mib));
     }
     field_put(form, "environment", environment);
 }
@@ -382,7 +383,8 @@ take_duration(struct form *form, const char *option, const char *name, int64_t m
     int64_t duration_ms = mu_arguments_number(form->tool, option, 0);
 
     if (value && duration_ms < min_ms) {
-        form->code = mu_error_invalid(form->tool, value, option, "a duration such as 90 or 2h");
+        form->code =
+            mu_error_invalid_value(form->tool, value, option, "a duration such as 90 or 2h");
     } else if (value) {
         field_put(form, name, json_integer(duration_ms));
     }
@@ -415,11 +417,11 @@ mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_
     take_time(form, "--begin-by", "begin_by_ms");
     take_flag(form, "--once", "once");
     take_flag(form, "--hold", "held");
-    take_array(form);
-    take_needs(form);
-    take_after(form, "--after", "after");
-    take_after(form, "--after-failure", "after_failure");
-    take_after(form, "--after-any", "after_any");
+    take_task_array(form);
+    take_capacity_needs(form);
+    take_dependencies(form, "--after", "after");
+    take_dependencies(form, "--after-failure", "after_failure");
+    take_dependencies(form, "--after-any", "after_any");
     take_environment(form);
     take_user(form);
     ret_paths->script = take_value(form, "--script", true);

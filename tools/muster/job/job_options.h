@@ -22,6 +22,6 @@ MU_NODISCARD int mu_job_options_read_time(struct mu_tool *tool, const char *opti
                                           const char *name);
 
 /* Reads the first 'length' bytes of 'text' as a job ID. */
-bool mu_job_options_id(const char *text, size_t length, uint64_t *ret_id);
+bool mu_job_options_parse_id(const char *text, size_t length, uint64_t *ret_id);
 
 #endif /* MU_TOOLS_MUSTER_JOB_OPTIONS_H */

@@ -87,7 +87,7 @@ emit(struct reader *reader, const char *digits)
 }
 
 static void
-emit_gap(struct reader *reader, int64_t size)
+emit_omission_notice(struct reader *reader, int64_t size)
 {
     char text[64];
     char digits[2 * sizeof(text)] = "";
@@ -104,7 +104,7 @@ emit_gap(struct reader *reader, int64_t size)
 static int
 job_fetch(struct reader *reader)
 {
-    json_t *request = mu_job_query_request("jobs", reader->task.id);
+    json_t *request = mu_job_query_make_request("jobs", reader->task.id);
     struct mu_client_answer answer = {.takes_refusal = !reader->is_old_daemon};
     int code;
 
@@ -113,7 +113,7 @@ job_fetch(struct reader *reader)
         (void)json_object_set_new(request, reader->task.index < 0 ? "last_task" : "task",
                                   json_integer(reader->task.index < 0 ? 0 : reader->task.index));
     }
-    code = mu_job_wait_ask(reader->tool, &reader->wait_limit, request, &answer);
+    code = mu_job_wait_request_with_retry(reader->tool, &reader->wait_limit, request, &answer);
     json_decref(reader->job);
     reader->job = json_incref(json_array_get(json_object_get(answer.result, "jobs"), 0));
     json_decref(answer.result);
@@ -130,7 +130,7 @@ is_in_state(const struct reader *reader, const char *state)
 {
     const json_t *task = json_object_get(reader->job, "task");
 
-    return mu_field_is(task ? task : reader->job, "state", state);
+    return mu_field_text_equals(task ? task : reader->job, "state", state);
 }
 
 /* Returns the run with the lowest number above 'above', or with 'is_newest' the highest. */
@@ -179,8 +179,8 @@ fail_missing(const struct reader *reader, const char *node)
 {
     const json_t *run = run_find(reader, reader->run - 1, false);
 
-    if (mu_field_is(run, "how", "refused") || mu_field_is(run, "how", "stopped") ||
-        mu_field_is(run, "how", "lost")) {
+    if (mu_field_text_equals(run, "how", "refused") ||
+        mu_field_text_equals(run, "how", "stopped") || mu_field_text_equals(run, "how", "lost")) {
         return mu_tool_fail(reader->tool,
                             "job %s has left no output on node \"%s\"; run \"muster job show %s\"",
                             task_name(reader), node, task_name(reader));
@@ -197,7 +197,7 @@ fail_missing(const struct reader *reader, const char *node)
 static int
 chunk_print(struct reader *reader, int64_t *ret_size)
 {
-    json_t *request = mu_job_query_request("job-output", reader->task.id);
+    json_t *request = mu_job_query_make_request("job-output", reader->task.id);
     struct mu_client_answer answer = {.takes_refusal = true};
     const json_t *facts;
     const char *digits;
@@ -208,7 +208,7 @@ chunk_print(struct reader *reader, int64_t *ret_size)
     if (reader->run > 0) {
         (void)json_object_set_new(request, "run", json_integer(reader->run));
     }
-    code = mu_job_wait_ask(reader->tool, &reader->wait_limit, request, &answer);
+    code = mu_job_wait_request_with_retry(reader->tool, &reader->wait_limit, request, &answer);
     facts = json_object_get(answer.result, "facts");
     digits = mu_field_text(facts, "data");
     *ret_size = digits ? (int64_t)strlen(digits) / 2 : 0;
@@ -223,7 +223,7 @@ chunk_print(struct reader *reader, int64_t *ret_size)
         code = fail_missing(reader, mu_field_text(answer.result, "node"));
     } else if (*ret_size > 0) {
         if (mu_field_number(facts, "offset") > reader->offset) {
-            emit_gap(reader, mu_field_number(facts, "offset") - reader->offset);
+            emit_omission_notice(reader, mu_field_number(facts, "offset") - reader->offset);
             reader->offset = mu_field_number(facts, "offset");
         }
         emit(reader, digits);
@@ -238,7 +238,7 @@ chunk_print(struct reader *reader, int64_t *ret_size)
 
 /* Prints the present run up to its present end. */
 static int
-run_print(struct reader *reader)
+run_output_print(struct reader *reader)
 {
     int64_t total = 0;
     int64_t size;
@@ -253,7 +253,7 @@ run_print(struct reader *reader)
 
 /* Returns false if the program that reads our output has exited. */
 static bool
-pause_while_read(int64_t span_ms)
+sleep_unless_stdout_closed(int64_t span_ms)
 {
     struct pollfd output = {.fd = STDOUT_FILENO};
 
@@ -276,7 +276,7 @@ follow(struct reader *reader)
         const json_t *next = run_find(reader, reader->run, false);
 
         if (reader->run > 0 || reader->is_old_daemon || (has_ended && !next)) {
-            code = run_print(reader);
+            code = run_output_print(reader);
         }
         if (code || (has_ended && !next)) {
             break;
@@ -298,7 +298,7 @@ follow(struct reader *reader)
         pause_ms = reader->has_new_output ? PAUSE_FIRST_MS : 2 * pause_ms;
         pause_ms = pause_ms < PAUSE_LAST_MS ? pause_ms : PAUSE_LAST_MS;
         reader->has_new_output = false;
-        if (!pause_while_read(pause_ms)) {
+        if (!sleep_unless_stdout_closed(pause_ms)) {
             break;
         }
         code = job_fetch(reader);
@@ -308,7 +308,7 @@ follow(struct reader *reader)
 
 /* Returns the name of the job's output file for 'run'. */
 static const char *
-file_name(const struct reader *reader, const json_t *run)
+output_file_name(const struct reader *reader, const json_t *run)
 {
     const struct mu_job_order order = {
         .job = reader->task.id,
@@ -318,7 +318,7 @@ file_name(const struct reader *reader, const json_t *run)
         .spec = {.output = mu_field_text(reader->job, "output"),
                  .is_output_pattern = mu_field_is_true(reader->job, "output_pattern")}};
 
-    return mu_job_order_output(&order, &reader->tool->arena);
+    return mu_job_order_output_path(&order, &reader->tool->arena);
 }
 
 /* Shows where output is that this command does not print. */
@@ -329,13 +329,13 @@ hints_print(const struct reader *reader)
     long long tasks = mu_field_number(json_object_get(job, "parts"), "all");
     const json_t *run = run_find(reader, 0, true);
 
-    if (mu_field_is(run, "how", "refused") && mu_field_text(run, "text") &&
+    if (mu_field_text_equals(run, "how", "refused") && mu_field_text(run, "text") &&
         is_in_state(reader, "ended")) {
         mu_tool_warn(reader->tool, "job %s could not start: %s", task_name(reader),
                      mu_field_text(run, "text"));
     } else if (mu_field_text(job, "output") && mu_field_text(run, "node")) {
         mu_tool_warn(reader->tool, "job %s writes its output to \"%s\" on node \"%s\"",
-                     task_name(reader), file_name(reader, run), mu_field_text(run, "node"));
+                     task_name(reader), output_file_name(reader, run), mu_field_text(run, "node"));
     } else if (mu_field_text(job, "output")) {
         mu_tool_warn(reader->tool, "job %s writes its output to \"%s\" on the node that runs it",
                      task_name(reader), mu_field_text(job, "output"));
@@ -348,7 +348,7 @@ hints_print(const struct reader *reader)
 }
 
 static int
-task_print(struct reader *reader)
+task_output_print(struct reader *reader)
 {
     struct mu_tool *tool = reader->tool;
     int code = job_fetch(reader);
@@ -367,7 +367,7 @@ task_print(struct reader *reader)
                             "add --follow",
                             task_name(reader));
     }
-    code = run_print(reader);
+    code = run_output_print(reader);
     if (!code && tool->is_json) {
         write_bytes(tool, reader->collected.data);
     }
@@ -382,7 +382,7 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     int code = mu_job_query_parse_argument(tool, argc, argv, &reader.task);
 
     mu_text_buffer_init(&reader.collected, &tool->arena);
-    code = code ? code : task_print(&reader);
+    code = code ? code : task_output_print(&reader);
     json_decref(reader.job);
     return code;
 }

@@ -14,9 +14,9 @@
 #include "tools/common/cli/error.h"
 
 static void
-bytes_put(struct mu_tool *tool, json_t *job, const char *name, const char *bytes)
+bytes_field_set(struct mu_tool *tool, json_t *job, const char *name, const char *bytes)
 {
-    (void)json_object_set_new(job, name, mu_job_request_bytes(bytes, &tool->arena));
+    (void)json_object_set_new(job, name, mu_job_request_encode_bytes(bytes, &tool->arena));
 }
 
 /* Null, with errno, if it has been removed. */
@@ -53,37 +53,38 @@ directory_resolve(struct mu_tool *tool, const char **path)
 static int
 tilde_refuse(struct mu_tool *tool, const char *option, const char *path)
 {
-    return mu_error_invalid(tool, path, option,
-                            "a path without \"~\", which the shell has not expanded; use $HOME");
+    return mu_error_invalid_value(
+        tool, path, option, "a path without \"~\", which the shell has not expanded; use $HOME");
 }
 
 static int
-directory_put(struct mu_tool *tool, const char *path, json_t *job)
+working_directory_set(struct mu_tool *tool, const char *path, json_t *job)
 {
     int code =
         path[0] == '~' ? tilde_refuse(tool, "--directory", path) : directory_resolve(tool, &path);
 
     if (!code) {
-        bytes_put(tool, job, "folder", path);
+        bytes_field_set(tool, job, "folder", path);
     }
     return code;
 }
 
 /* A name without any placeholder is literal, as in release 0.2. */
 static int
-output_put(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
+output_path_set(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
 {
     const char *path = paths->output;
     const char *unknown;
-    bool is_pattern = mu_job_output_placeholders(path, &unknown) > 0;
+    bool is_pattern = mu_job_count_placeholders(path, &unknown) > 0;
 
     if (path[0] == '~') {
         return tilde_refuse(tool, "--output", path);
     }
     if (strcmp(path, "-") == 0 || strcmp(path, ".") == 0 || strcmp(path, "..") == 0) {
-        return mu_error_invalid(tool, path, "--output",
-                                "a file; without this option, \"muster job output\" prints the "
-                                "output");
+        return mu_error_invalid_value(
+            tool, path, "--output",
+            "a file; without this option, \"muster job output\" prints the "
+            "output");
     }
     if (unknown && !is_pattern) {
         mu_tool_warn(tool,
@@ -98,7 +99,7 @@ output_put(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
                     "current directory, add \"--directory .\".",
                     path);
     }
-    bytes_put(tool, job, "output", path);
+    bytes_field_set(tool, job, "output", path);
     if (is_pattern) {
         (void)json_object_set_new(job, "output_pattern", json_true());
     }
@@ -127,7 +128,7 @@ script_read(struct mu_tool *tool, const char *path, char **ret_text, size_t *ret
 }
 
 static int
-script_put(struct mu_tool *tool, const char *path, json_t *job)
+script_attach(struct mu_tool *tool, const char *path, json_t *job)
 {
     const char *slash = strrchr(path, '/');
     const char *name = strcmp(path, "-") == 0 ? "script" : path;
@@ -148,15 +149,16 @@ script_put(struct mu_tool *tool, const char *path, json_t *job)
         mu_tool_warn(tool, "the #SBATCH lines of the script have no effect; specify these "
                            "settings as options of \"muster job submit\"");
     }
-    bytes_put(tool, job, "script", text);
-    (void)json_array_insert_new(json_object_get(job, "command"), 0,
-                                mu_job_request_bytes(slash ? slash + 1 : name, &tool->arena));
+    bytes_field_set(tool, job, "script", text);
+    (void)json_array_insert_new(
+        json_object_get(job, "command"), 0,
+        mu_job_request_encode_bytes(slash ? slash + 1 : name, &tool->arena));
     return MU_TOOL_OK;
 }
 
 /* The program is looked up on the job's node, so these are only likely mistakes. */
 static void
-program_warn(struct mu_tool *tool, const struct mu_job_paths *paths)
+suspicious_command_warn(struct mu_tool *tool, const struct mu_job_paths *paths)
 {
     const char *program = paths->program;
     const char *here;
@@ -182,18 +184,18 @@ program_warn(struct mu_tool *tool, const struct mu_job_paths *paths)
 }
 
 int
-mu_job_paths_put(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
+mu_job_paths_read_options(struct mu_tool *tool, const struct mu_job_paths *paths, json_t *job)
 {
-    int code = paths->directory ? directory_put(tool, paths->directory, job) : MU_TOOL_OK;
+    int code = paths->directory ? working_directory_set(tool, paths->directory, job) : MU_TOOL_OK;
 
     if (!code && paths->output) {
-        code = output_put(tool, paths, job);
+        code = output_path_set(tool, paths, job);
     }
     if (!code && paths->script) {
-        code = script_put(tool, paths->script, job);
+        code = script_attach(tool, paths->script, job);
     }
     if (!code && paths->program) {
-        program_warn(tool, paths);
+        suspicious_command_warn(tool, paths);
     }
     return code;
 }

@@ -21,7 +21,7 @@ struct mu_job_paths {
 
 /* Sets the fields folder, output, output_pattern and script of 'job', and puts the name of a
  * script in front of its array "command". Returns an exit code. */
-MU_NODISCARD int mu_job_paths_put(struct mu_tool *tool, const struct mu_job_paths *paths,
-                                  json_t *job);
+MU_NODISCARD int mu_job_paths_read_options(struct mu_tool *tool, const struct mu_job_paths *paths,
+                                           json_t *job);
 
 #endif /* MU_TOOLS_MUSTER_JOB_PATHS_H */

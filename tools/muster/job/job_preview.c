@@ -31,7 +31,7 @@ own_credentials(void)
 
 /* Ends the runs of job 'id' that were ordered to stop, as their nodes would. */
 static void
-runs_end(struct mu_tool *tool, struct mu_state *state, uint64_t id)
+run_stops_simulate(struct mu_tool *tool, struct mu_state *state, uint64_t id)
 {
     uint32_t count = state->jobs.runs_count;
     const struct mu_job_run *runs =
@@ -52,7 +52,8 @@ runs_end(struct mu_tool *tool, struct mu_state *state, uint64_t id)
 
 /* Returns an exit code; '*ret_id' is the job that it is about. */
 static int
-request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request, uint64_t *ret_id)
+request_simulate(struct mu_tool *tool, struct mu_state *state, const json_t *request,
+                 uint64_t *ret_id)
 {
     const struct mu_api_credentials own = own_credentials();
     struct mu_errbuf err = {.text = ""};
@@ -71,7 +72,7 @@ request_try(struct mu_tool *tool, struct mu_state *state, const json_t *request,
     if (answer.error < 0) {
         return mu_tool_fail(tool, "%s", answer.text);
     }
-    runs_end(tool, state, *ret_id);
+    run_stops_simulate(tool, state, *ret_id);
     return MU_TOOL_OK;
 }
 
@@ -87,7 +88,7 @@ loads_fetch(struct mu_tool *tool)
 
 /* Returns all jobs after every task that fits has started; a new reference. */
 static json_t *
-jobs_settle(struct mu_tool *tool, struct mu_state *state, const struct mu_loads *loads)
+job_starts_simulate(struct mu_tool *tool, struct mu_state *state, const struct mu_loads *loads)
 {
     const struct mu_show_jobs_call all = {.is_all = true, .loads = loads};
     json_auto_t *answer = NULL;
@@ -188,15 +189,15 @@ effect_show(struct mu_tool *tool, const json_t *requests)
         return worst;
     }
     loads = loads_fetch(tool);
-    before = jobs_settle(tool, state, &loads);
+    before = job_starts_simulate(tool, state, &loads);
     mu_field_foreach_in(request, requests)
     {
-        int code = request_try(tool, state, request, &asked[asked_count]);
+        int code = request_simulate(tool, state, request, &asked[asked_count]);
 
         asked_count += code == MU_TOOL_OK;
         worst = code ? code : worst;
     }
-    after = jobs_settle(tool, state, &loads);
+    after = job_starts_simulate(tool, state, &loads);
     changes = changed_jobs_list(before, after, asked, asked_count);
     if (asked_count > 0 && !mu_tool_answer(tool, json_pack("{s:O}", "jobs", changes))) {
         mu_job_query_print_table(tool, changes, "New state");

@@ -47,16 +47,18 @@ mu_job_query_parse_argument(struct mu_tool *tool, int argc, char **argv,
                             struct mu_job_task *ret_task)
 {
     if (argc != 1) {
-        return argc == 0 ? mu_error_missing(tool, "JOB") : mu_error_unexpected(tool, argv[1]);
+        return argc == 0 ? mu_error_missing_argument(tool, "JOB")
+                         : mu_error_unexpected_argument(tool, argv[1]);
     }
     if (!mu_job_query_parse_id(argv[0], &ret_task->id, &ret_task->index)) {
-        return mu_error_invalid(tool, argv[0], "JOB", "a job or task, such as 4711 or 4711.17");
+        return mu_error_invalid_value(tool, argv[0], "JOB",
+                                      "a job or task, such as 4711 or 4711.17");
     }
     return tool->file ? mu_error_needs_cluster(tool) : MU_TOOL_OK;
 }
 
 json_t *
-mu_job_query_request(const char *name, uint64_t id)
+mu_job_query_make_request(const char *name, uint64_t id)
 {
     return json_pack("{s:s, s:I}", "request", name, "id", (json_int_t)id);
 }
@@ -280,8 +282,8 @@ jobs_select(struct mu_tool *tool, json_t *jobs)
         bool has_failed = mu_field_number(parts, "failed") + mu_field_number(parts, "lost") > 0 ||
                           mu_field_is_true(job, "expired");
 
-        if ((!user || mu_field_is(job, "user", user)) &&
-            (!name || mu_field_is(job, "name", name)) && (!needs_failure || has_failed)) {
+        if ((!user || mu_field_text_equals(job, "user", user)) &&
+            (!name || mu_field_text_equals(job, "name", name)) && (!needs_failure || has_failed)) {
             (void)json_array_append(selected, job);
         }
     }
@@ -332,7 +334,7 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0) {
-        return mu_error_unexpected(tool, argv[0]);
+        return mu_error_unexpected_argument(tool, argv[0]);
     }
     code = tool->file ? mu_error_needs_cluster(tool) : page_fetch(tool, INT64_MAX, false, &answer);
     if (code) {

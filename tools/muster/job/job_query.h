@@ -24,7 +24,7 @@ MU_NODISCARD int mu_job_query_parse_argument(struct mu_tool *tool, int argc, cha
                                              struct mu_job_task *ret_task);
 
 /* Returns a new request 'name' about job 'id'. */
-json_t *mu_job_query_request(const char *name, uint64_t id);
+json_t *mu_job_query_make_request(const char *name, uint64_t id);
 
 /* Prints a table of 'jobs', an array of muster-api(7); 'heading' is above their states. */
 void mu_job_query_print_table(struct mu_tool *tool, const json_t *jobs, const char *heading);

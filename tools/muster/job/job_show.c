@@ -47,7 +47,7 @@ strings_join(struct mu_tool *tool, const json_t *texts)
 
 /* As a shell would read it, so that the limits of each argument are visible. */
 static const char *
-command_of(struct mu_tool *tool, const json_t *words)
+quoted_command_text(struct mu_tool *tool, const json_t *words)
 {
     struct mu_text_buffer text;
     const json_t *word;
@@ -65,7 +65,7 @@ command_of(struct mu_tool *tool, const json_t *words)
 }
 
 static const char *
-needs_of(struct mu_tool *tool, json_t *needs)
+needs_text(struct mu_tool *tool, json_t *needs)
 {
     struct mu_text_buffer text;
     const char *name;
@@ -83,7 +83,7 @@ needs_of(struct mu_tool *tool, json_t *needs)
 
 /* "2h 30m", where mu_time_span() would round to "2h". Null for 0. */
 static const char *
-span_text(struct mu_tool *tool, int64_t span_ms)
+duration_text(struct mu_tool *tool, int64_t span_ms)
 {
     static const struct {
         int64_t ms;
@@ -108,7 +108,7 @@ span_text(struct mu_tool *tool, int64_t span_ms)
 
 /* Empty for 0. */
 static const char *
-number_of(struct mu_tool *tool, const json_t *job, const char *name)
+nonzero_field_text(struct mu_tool *tool, const json_t *job, const char *name)
 {
     long long number = mu_field_number(job, name);
 
@@ -116,7 +116,7 @@ number_of(struct mu_tool *tool, const json_t *job, const char *name)
 }
 
 static int64_t
-last_index(const json_t *job)
+last_task_index(const json_t *job)
 {
     return mu_field_number(job, "first_index") +
            (mu_field_number(json_object_get(job, "parts"), "all") - 1) *
@@ -125,7 +125,7 @@ last_index(const json_t *job)
 
 /* As "muster job submit --array" takes it. */
 static void
-range_add(struct mu_text_buffer *text, int64_t first, int64_t last, const json_t *job)
+task_range_append(struct mu_text_buffer *text, int64_t first, int64_t last, const json_t *job)
 {
     mu_text_buffer_add(text, "%s%lld", text->data ? "," : "", (long long)first);
     if (last > first) {
@@ -137,7 +137,7 @@ range_add(struct mu_text_buffer *text, int64_t first, int64_t last, const json_t
 }
 
 static void
-write_array(struct mu_tool *tool, const json_t *job)
+write_task_array(struct mu_tool *tool, const json_t *job)
 {
     const json_t *ranges = json_object_get(job, "unsuccessful");
     struct mu_text_buffer text;
@@ -147,17 +147,17 @@ write_array(struct mu_tool *tool, const json_t *job)
         return;
     }
     mu_text_buffer_init(&text, &tool->arena);
-    range_add(&text, mu_field_number(job, "first_index"), last_index(job), job);
+    task_range_append(&text, mu_field_number(job, "first_index"), last_task_index(job), job);
     if (mu_field_number(job, "at_once") > 0) {
-        mu_text_buffer_add(&text, "%%%s", number_of(tool, job, "at_once"));
+        mu_text_buffer_add(&text, "%%%s", nonzero_field_text(tool, job, "at_once"));
     }
     write_field("array", text.data);
     mu_text_buffer_init(&text, &tool->arena);
     for (i = 0; i < json_array_size(ranges) && (tool->is_full || i < ENDS_SHOWN_MAX); i++) {
         const json_t *range = json_array_get(ranges, i);
 
-        range_add(&text, json_integer_value(json_array_get(range, 0)),
-                  json_integer_value(json_array_get(range, 1)), job);
+        task_range_append(&text, json_integer_value(json_array_get(range, 0)),
+                          json_integer_value(json_array_get(range, 1)), job);
     }
     if (i < json_array_size(ranges) || mu_field_is_true(job, "unsuccessful_truncated")) {
         mu_text_buffer_add(&text, ",...");
@@ -166,19 +166,20 @@ write_array(struct mu_tool *tool, const json_t *job)
 }
 
 static const char *
-containment_of(const json_t *usage)
+containment_text(const json_t *usage)
 {
-    if (mu_field_is(usage, "containment", "none")) {
+    if (mu_field_text_equals(usage, "containment", "none")) {
         return "no cgroup, so its needs are not enforced";
     }
-    if (mu_field_is(usage, "containment", "scope")) {
+    if (mu_field_text_equals(usage, "containment", "scope")) {
         return "in a systemd scope";
     }
-    return mu_field_is(usage, "containment", "cgroup") ? "in a cgroup" : "containment unknown";
+    return mu_field_text_equals(usage, "containment", "cgroup") ? "in a cgroup"
+                                                                : "containment unknown";
 }
 
 static void
-write_usage(struct mu_tool *tool, const json_t *job)
+write_cpu_memory_usage(struct mu_tool *tool, const json_t *job)
 {
     const json_t *usage;
     size_t i;
@@ -203,23 +204,23 @@ write_usage(struct mu_tool *tool, const json_t *job)
         }
         write_field(i == 0 ? "usage" : "",
                     mu_text_make(&tool->arena, "%s: %s, %s; %s", mu_field_text(usage, "node"), cpu,
-                                 memory, containment_of(usage)));
+                                 memory, containment_text(usage)));
     }
 }
 
 static void
-write_end(struct mu_tool *tool, const json_t *job, const json_t *end)
+write_run_result(struct mu_tool *tool, const json_t *job, const json_t *end)
 {
     mu_output_format("  task %lld on %s at %s: %s\n", (long long)mu_field_number(end, "part"),
                      mu_field_text_or(end, "node", "a removed node"), mu_field_text(end, "ended"),
-                     mu_job_text_end(tool, job, end));
+                     mu_job_text_run_result(tool, job, end));
 }
 
 static bool
 is_unsuccessful(const json_t *end)
 {
     return mu_field_is_true(end, "final") &&
-           (!mu_field_is(end, "how", "exited") || mu_field_number(end, "code") != 0);
+           (!mu_field_text_equals(end, "how", "exited") || mu_field_number(end, "code") != 0);
 }
 
 /* Without --full: the first failures, however long ago, and the newest results. */
@@ -253,7 +254,7 @@ write_runs(struct mu_tool *tool, const json_t *job)
     }
     for (i = 0; i < first && failures < ENDS_SHOWN_MAX; i++) {
         if (is_unsuccessful(json_array_get(ends, i))) {
-            write_end(tool, job, json_array_get(ends, i));
+            write_run_result(tool, job, json_array_get(ends, i));
             failures++;
         }
     }
@@ -262,14 +263,14 @@ write_runs(struct mu_tool *tool, const json_t *job)
                          tool->is_full ? "" : "; use --full to show them");
     }
     for (i = first; i < count; i++) {
-        write_end(tool, job, json_array_get(ends, i));
+        write_run_result(tool, job, json_array_get(ends, i));
     }
 }
 
 static const char *
-reason_of(struct mu_tool *tool, const json_t *job)
+state_reason_text(struct mu_tool *tool, const json_t *job)
 {
-    if (mu_field_is(job, "outcome", "failed") &&
+    if (mu_field_text_equals(job, "outcome", "failed") &&
         json_is_null(json_object_get(job, "exit_status"))) {
         return "unknown: the result of the task that failed is not available";
     }
@@ -278,7 +279,7 @@ reason_of(struct mu_tool *tool, const json_t *job)
 
 /* Of the last run, if the answer is about one task. The table's clock ticks once a second. */
 static const char *
-run_time_of(struct mu_tool *tool, const json_t *job)
+run_time_text(struct mu_tool *tool, const json_t *job)
 {
     const json_t *ends = json_object_get(job, "ends");
     const json_t *end = json_array_get(ends, json_array_size(ends) - 1);
@@ -289,14 +290,15 @@ run_time_of(struct mu_tool *tool, const json_t *job)
 
     if ((!json_object_get(job, "task") &&
          mu_field_number(json_object_get(job, "parts"), "all") > 1) ||
-        !mu_field_is_true(end, "final") || mu_field_is(end, "how", "refused") ||
-        mu_field_is(end, "how", "lost") || json_array_size(json_object_get(job, "runs")) > 0 ||
-        !since || !ended || mu_time_parse(since, &since_ms) < 0 ||
-        mu_time_parse(ended, &ended_ms) < 0) {
+        !mu_field_is_true(end, "final") || mu_field_text_equals(end, "how", "refused") ||
+        mu_field_text_equals(end, "how", "lost") ||
+        json_array_size(json_object_get(job, "runs")) > 0 || !since || !ended ||
+        mu_time_parse(since, &since_ms) < 0 || mu_time_parse(ended, &ended_ms) < 0) {
         return NULL;
     }
-    return ended_ms - since_ms < 1500 ? "about 1s or less"
-                                      : span_text(tool, (ended_ms - since_ms + 500) / 1000 * 1000);
+    return ended_ms - since_ms < 1500
+               ? "about 1s or less"
+               : duration_text(tool, (ended_ms - since_ms + 500) / 1000 * 1000);
 }
 
 static void
@@ -308,29 +310,29 @@ write_job(struct mu_tool *tool, const json_t *job)
     mu_output_format("Job %lld (%s), user %s: %s\n", (long long)mu_field_number(job, "id"),
                      mu_field_text(job, "name"), mu_field_text(job, "user"),
                      mu_job_text_state(job, &color));
-    write_field("reason", reason_of(tool, job));
+    write_field("reason", state_reason_text(tool, job));
     write_field("tasks", mu_job_text_progress(tool, job));
-    write_array(tool, job);
-    write_field("command", command_of(tool, json_object_get(job, "command")));
+    write_task_array(tool, job);
+    write_field("command", quoted_command_text(tool, json_object_get(job, "command")));
     if (mu_field_number(job, "script_size") > 0) {
-        write_field("script",
-                    mu_text_make(&tool->arena, "%s bytes", number_of(tool, job, "script_size")));
+        write_field("script", mu_text_make(&tool->arena, "%s bytes",
+                                           nonzero_field_text(tool, job, "script_size")));
     }
     write_field("directory", mu_field_text(job, "folder"));
     write_field("output", mu_field_text(job, "output"));
     write_field("environment", strings_join(tool, json_object_get(job, "environment")));
-    write_field("needs", needs_of(tool, json_object_get(job, "needs")));
-    write_usage(tool, job);
-    write_field("priority", number_of(tool, job, "priority"));
+    write_field("needs", needs_text(tool, json_object_get(job, "needs")));
+    write_cpu_memory_usage(tool, job);
+    write_field("priority", nonzero_field_text(tool, job, "priority"));
     write_field("queue", mu_field_text(job, "queue"));
     write_field("only on", mu_field_text(job, "node"));
     write_field("with", mu_field_text(job, "resource"));
     write_field("after", strings_join(tool, json_object_get(job, "after")));
     write_field("on failure", strings_join(tool, json_object_get(job, "after_failure")));
     write_field("after any", strings_join(tool, json_object_get(job, "after_any")));
-    write_field("time limit", span_text(tool, mu_field_number(job, "limit_ms")));
-    write_field("retries", number_of(tool, job, "retries"));
-    write_field("retry delay", span_text(tool, mu_field_number(job, "retry_delay_ms")));
+    write_field("time limit", duration_text(tool, mu_field_number(job, "limit_ms")));
+    write_field("retries", nonzero_field_text(tool, job, "retries"));
+    write_field("retry delay", duration_text(tool, mu_field_number(job, "retry_delay_ms")));
     write_field("not before", mu_field_text(job, "not_before"));
     write_field("start by", mu_field_text(job, "begin_by"));
     write_field("schedule", mu_field_text(job, "schedule"));
@@ -338,11 +340,11 @@ write_job(struct mu_tool *tool, const json_t *job)
                 mu_field_is_true(job, "manual") ? "run manually" : mu_field_text(job, "due"));
     write_field("submitted", mu_field_text(job, "submitted"));
     write_field("finished", mu_field_text(job, "ended"));
-    write_field("run time", run_time_of(tool, job));
+    write_field("run time", run_time_text(tool, job));
     write_runs(tool, job);
-    if (mu_field_is(task, "state", "waiting")) {
+    if (mu_field_text_equals(task, "state", "waiting")) {
         mu_output_format("  task %lld waiting\n", (long long)mu_field_number(task, "index"));
-    } else if (mu_field_is(task, "state", "ended") &&
+    } else if (mu_field_text_equals(task, "state", "ended") &&
                json_array_size(json_object_get(job, "ends")) == 0) {
         mu_output_format("  task %lld has no result: it never ran, or its result is not "
                          "available\n",
@@ -355,13 +357,13 @@ static int
 all_results_fetch(struct mu_tool *tool, json_t *job)
 {
     int64_t stride = TASKS_PER_REQUEST * mu_field_number(job, "index_step");
-    int64_t last = last_index(job);
+    int64_t last = last_task_index(job);
     json_t *ends = json_array();
     int64_t omitted = 0;
     int code = MU_TOOL_OK;
 
     for (int64_t at = mu_field_number(job, "first_index"); !code && at <= last; at += stride) {
-        json_t *request = mu_job_query_request("jobs", (uint64_t)mu_field_number(job, "id"));
+        json_t *request = mu_job_query_make_request("jobs", (uint64_t)mu_field_number(job, "id"));
         json_t *answer = NULL;
         const json_t *page;
 
@@ -391,7 +393,7 @@ mu_muster_job_show(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    request = mu_job_query_request("jobs", task.id);
+    request = mu_job_query_make_request("jobs", task.id);
     if (task.index >= 0) {
         (void)json_object_set_new(request, "task", json_integer(task.index));
     }

@@ -6,7 +6,7 @@
 
 /* Counts the runs that have finished, although the cluster cannot store their results. */
 static int64_t
-finished_count(const json_t *job)
+uncommitted_results_count(const json_t *job)
 {
     int64_t count = 0;
 
@@ -23,14 +23,16 @@ mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
     const json_t *parts = json_object_get(job, "parts");
 
     *ret_color = MU_TABLE_PLAIN;
-    if (!mu_field_is(job, "state", "ended")) {
+    if (!mu_field_text_equals(job, "state", "ended")) {
         const char *state = mu_field_text(job, "state");
 
-        if (finished_count(job) > 0 && finished_count(job) == mu_field_number(parts, "running")) {
+        if (uncommitted_results_count(job) > 0 &&
+            uncommitted_results_count(job) == mu_field_number(parts, "running")) {
             return mu_field_number(parts, "waiting") > 0 ? "waiting" : "finishing";
         }
-        return mu_field_is_true(job, "held") && mu_field_is(job, "state", "waiting") ? "held"
-                                                                                     : state;
+        return mu_field_is_true(job, "held") && mu_field_text_equals(job, "state", "waiting")
+                   ? "held"
+                   : state;
     }
     *ret_color = MU_TABLE_RED;
     if (mu_field_number(parts, "failed") > 0) {
@@ -59,7 +61,9 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         int64_t count = mu_field_number(parts, names[i]);
 
-        count += i == 0 ? -finished_count(job) : i == 1 ? finished_count(job) : 0;
+        count += i == 0   ? -uncommitted_results_count(job)
+                 : i == 1 ? uncommitted_results_count(job)
+                          : 0;
         if (count > 0) {
             mu_text_buffer_add(&text, "%s%lld %s", between, (long long)count, names[i]);
             between = ", ";
@@ -85,7 +89,7 @@ has_later_run(const json_t *runs, const json_t *end)
 static const char *
 next_step_text(const json_t *job, const json_t *end)
 {
-    bool is_refused = mu_field_is(end, "how", "refused");
+    bool is_refused = mu_field_text_equals(end, "how", "refused");
 
     if (has_later_run(json_object_get(job, "runs"), end) ||
         has_later_run(json_object_get(job, "ends"), end)) {
@@ -101,21 +105,21 @@ next_step_text(const json_t *job, const json_t *end)
 }
 
 const char *
-mu_job_text_end(struct mu_tool *tool, const json_t *job, const json_t *end)
+mu_job_text_run_result(struct mu_tool *tool, const json_t *job, const json_t *end)
 {
     const char *text = mu_field_text(end, "text");
     long long code = mu_field_number(end, "code");
     const char *how = "lost when its node failed";
 
-    if (mu_field_is(end, "how", "exited")) {
+    if (mu_field_text_equals(end, "how", "exited")) {
         how = code == 0 ? "done" : mu_text_make(&tool->arena, "failed with exit status %lld", code);
-    } else if (mu_field_is(end, "how", "signalled")) {
+    } else if (mu_field_text_equals(end, "how", "signalled")) {
         how = mu_text_make(&tool->arena, "killed by signal %lld", code);
-    } else if (mu_field_is(end, "how", "late")) {
+    } else if (mu_field_text_equals(end, "how", "late")) {
         how = "killed at its time limit";
-    } else if (mu_field_is(end, "how", "refused")) {
+    } else if (mu_field_text_equals(end, "how", "refused")) {
         how = "could not start";
-    } else if (mu_field_is(end, "how", "stopped")) {
+    } else if (mu_field_text_equals(end, "how", "stopped")) {
         how = "stopped";
     }
     return mu_text_make(&tool->arena, "%s%s%s%s", how, text ? ": " : "", text ? text : "",
@@ -135,12 +139,12 @@ mu_job_text_reason(struct mu_tool *tool, const json_t *job)
     if (!failure && mu_field_is_true(job, "expired")) {
         return "cancelled because it had not started by its deadline";
     }
-    if (!failure || !mu_field_is(job, "state", "ended")) {
+    if (!failure || !mu_field_text_equals(job, "state", "ended")) {
         return mu_field_text(job, "reason");
     }
     if (mu_field_number(json_object_get(job, "parts"), "all") == 1) {
-        return mu_job_text_end(tool, job, failure);
+        return mu_job_text_run_result(tool, job, failure);
     }
     return mu_text_make(&tool->arena, "task %lld %s", (long long)mu_field_number(failure, "part"),
-                        mu_job_text_end(tool, job, failure));
+                        mu_job_text_run_result(tool, job, failure));
 }

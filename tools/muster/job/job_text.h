@@ -16,7 +16,7 @@ const char *mu_job_text_state(const json_t *job, enum mu_table_color *ret_color)
 const char *mu_job_text_progress(struct mu_tool *tool, const json_t *job);
 
 /* How a run of 'job' finished, such as "failed with exit status 7". */
-const char *mu_job_text_end(struct mu_tool *tool, const json_t *job, const json_t *end);
+const char *mu_job_text_run_result(struct mu_tool *tool, const json_t *job, const json_t *end);
 
 /* Why a job waits, has failed or was cancelled; null if there is no reason. */
 const char *mu_job_text_reason(struct mu_tool *tool, const json_t *job);

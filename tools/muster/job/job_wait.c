@@ -39,7 +39,7 @@ request_quietly(const json_t *request, int64_t timeout_ms, json_t **ret_result)
     int error = mu_connection_open(NULL, timeout_ms, &ipc, &err);
 
     error = error == -ENOENT ? -ECONNREFUSED : error;
-    error = error ? error : mu_connection_ask(ipc, request, timeout_ms, &answer, &err);
+    error = error ? error : mu_connection_request_json(ipc, request, timeout_ms, &answer, &err);
     *ret_result = error ? NULL : json_incref(json_object_get(answer, "result"));
     if (!error && !*ret_result) {
         error = (int)mu_field_number(json_object_get(answer, "error"), "code");
@@ -63,7 +63,7 @@ minimum(int64_t a, int64_t b)
 
 /* The time for one request: not much more than is left, but enough for a healthy daemon. */
 static int64_t
-answer_ms(const struct mu_job_wait_limit *wait_limit)
+request_timeout_ms(const struct mu_job_wait_limit *wait_limit)
 {
     int64_t left_ms = wait_limit->until_ms - mu_tool_now_ms();
 
@@ -73,8 +73,8 @@ answer_ms(const struct mu_job_wait_limit *wait_limit)
 /* A daemon that starts has no socket at first, which may last RESTART_MS, and then is not ready.
  * Any other failure is repeated once, to report it as all commands do. */
 int
-mu_job_wait_ask(struct mu_tool *tool, struct mu_job_wait_limit *wait_limit, json_t *request,
-                struct mu_client_answer *answer)
+mu_job_wait_request_with_retry(struct mu_tool *tool, struct mu_job_wait_limit *wait_limit,
+                               json_t *request, struct mu_client_answer *answer)
 {
     bool is_newly_away = wait_limit->has_answered; /* The request may have waited long before. */
     int64_t give_up_ms = 0;
@@ -82,7 +82,7 @@ mu_job_wait_ask(struct mu_tool *tool, struct mu_job_wait_limit *wait_limit, json
     int code;
 
     while (is_daemon_unavailable(
-        error = request_quietly(request, answer_ms(wait_limit), &answer->result))) {
+        error = request_quietly(request, request_timeout_ms(wait_limit), &answer->result))) {
         give_up_ms = is_newly_away || error == -EAGAIN ? mu_tool_now_ms() + RESTART_MS : give_up_ms;
         is_newly_away = false;
         if (mu_tool_now_ms() >= minimum(give_up_ms, wait_limit->until_ms)) {
@@ -97,15 +97,16 @@ mu_job_wait_ask(struct mu_tool *tool, struct mu_job_wait_limit *wait_limit, json
         answer->text = "timed out waiting for an answer from the cluster; run \"muster status\"";
         return MU_TOOL_FAILED;
     }
-    code = error ? mu_client_call(tool, json_incref(request), answer_ms(wait_limit), answer)
-                 : MU_TOOL_OK;
+    code = error
+               ? mu_client_call(tool, json_incref(request), request_timeout_ms(wait_limit), answer)
+               : MU_TOOL_OK;
     json_decref(request);
     return code;
 }
 
 /* Returns the exit status of a finished job; see job_query.h. Warns unless it is 0. */
 static int
-status_report(struct mu_tool *tool, const json_t *job)
+exit_status_report(struct mu_tool *tool, const json_t *job)
 {
     const json_t *parts = json_object_get(job, "parts");
     const char *reason = mu_job_text_reason(tool, job);
@@ -126,7 +127,7 @@ status_report(struct mu_tool *tool, const json_t *job)
 
 /* A daemon of release 0.2 sends only the runs. */
 static void
-status_derive(json_t *job)
+exit_status_from_runs(json_t *job)
 {
     int32_t status = MU_JOB_STATUS_NO_OUTCOME;
     json_t *end;
@@ -134,11 +135,12 @@ status_derive(json_t *job)
 
     json_array_foreach(json_object_get(job, "ends"), i, end)
     {
-        enum mu_job_end_cause how = mu_field_is(end, "how", "exited")      ? MU_JOB_EXITED
-                                    : mu_field_is(end, "how", "signalled") ? MU_JOB_SIGNALLED
-                                    : mu_field_is(end, "how", "late")      ? MU_JOB_LATE
-                                                                           : MU_JOB_LOST;
-        int32_t own = mu_job_end_status(how, (int32_t)mu_field_number(end, "code"));
+        enum mu_job_end_cause how = mu_field_text_equals(end, "how", "exited") ? MU_JOB_EXITED
+                                    : mu_field_text_equals(end, "how", "signalled")
+                                        ? MU_JOB_SIGNALLED
+                                    : mu_field_text_equals(end, "how", "late") ? MU_JOB_LATE
+                                                                               : MU_JOB_LOST;
+        int32_t own = mu_job_run_exit_status(how, (int32_t)mu_field_number(end, "code"));
 
         if (mu_field_is_true(end, "final") && own != 0) {
             (void)json_object_set(job, "failure", end);
@@ -154,7 +156,7 @@ status_derive(json_t *job)
 static bool
 await_success(uint64_t id, struct mu_job_wait_limit *wait_limit)
 {
-    json_auto_t *request = mu_job_query_request("job-wait", id);
+    json_auto_t *request = mu_job_query_make_request("job-wait", id);
     int64_t poll_ms = POLL_FIRST_MS;
     json_auto_t *result = NULL;
 
@@ -169,7 +171,7 @@ await_success(uint64_t id, struct mu_job_wait_limit *wait_limit)
             break;
         }
     }
-    return mu_field_is(result, "outcome", mu_job_outcome_name(MU_JOB_OUTCOME_OK));
+    return mu_field_text_equals(result, "outcome", mu_job_outcome_name(MU_JOB_OUTCOME_OK));
 }
 
 /* Waits for one job; '*ret_status' is its exit status. */
@@ -179,14 +181,15 @@ wait_for(struct mu_tool *tool, uint64_t id, struct mu_job_wait_limit *wait_limit
     for (int64_t poll_ms = POLL_FIRST_MS; !await_success(id, wait_limit);
          poll_ms = minimum(2 * poll_ms, POLL_LAST_MS)) {
         struct mu_client_answer answer = {0};
-        int code = mu_job_wait_ask(tool, wait_limit, mu_job_query_request("jobs", id), &answer);
+        int code = mu_job_wait_request_with_retry(tool, wait_limit,
+                                                  mu_job_query_make_request("jobs", id), &answer);
         json_t *job = json_array_get(json_object_get(answer.result, "jobs"), 0);
-        bool has_ended = mu_field_is(job, "state", "ended");
+        bool has_ended = mu_field_text_equals(job, "state", "ended");
 
         if (has_ended && !json_object_get(job, "exit_status")) {
-            status_derive(job);
+            exit_status_from_runs(job);
         }
-        *ret_status = has_ended ? status_report(tool, job) : MU_TOOL_OK;
+        *ret_status = has_ended ? exit_status_report(tool, job) : MU_TOOL_OK;
         json_decref(answer.result);
         if (code || has_ended) {
             return code;
@@ -228,11 +231,11 @@ mu_muster_job_wait(struct mu_tool *tool, int argc, char **argv)
     uint64_t *ids = mu_arena_new(&tool->arena, uint64_t, (size_t)argc + 1);
 
     if (argc == 0) {
-        return mu_error_missing(tool, "JOB");
+        return mu_error_missing_argument(tool, "JOB");
     }
     for (int i = 0; i < argc; i++) {
         if (!mu_job_query_parse_id(argv[i], &ids[i], NULL)) {
-            return mu_error_invalid(tool, argv[i], "JOB", "a job ID");
+            return mu_error_invalid_value(tool, argv[i], "JOB", "a job ID");
         }
     }
     return tool->file ? mu_error_needs_cluster(tool) : mu_job_query_wait(tool, ids, (size_t)argc);

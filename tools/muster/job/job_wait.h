@@ -17,7 +17,8 @@ struct mu_job_wait_limit {
 
 /* Sends 'request', whose reference is taken, and repeats it while the daemon restarts.
  * Otherwise as mu_client_ask_on(). */
-MU_NODISCARD int mu_job_wait_ask(struct mu_tool *tool, struct mu_job_wait_limit *wait_limit,
-                                 json_t *request, struct mu_client_answer *answer);
+MU_NODISCARD int mu_job_wait_request_with_retry(struct mu_tool *tool,
+                                                struct mu_job_wait_limit *wait_limit,
+                                                json_t *request, struct mu_client_answer *answer);
 
 #endif /* MU_TOOLS_MUSTER_JOB_WAIT_H */

@@ -92,7 +92,7 @@ is_on(const json_t *entry, const char *node)
 static bool
 is_at_work(const json_t *entry, const char *node)
 {
-    return mu_field_is(entry, "kind", "primitive") && is_on(entry, node);
+    return mu_field_text_equals(entry, "kind", "primitive") && is_on(entry, node);
 }
 
 /* Tells whether all that was on the node is where it is to be, whatever else
@@ -108,7 +108,7 @@ has_settled(const struct drain *drain, const json_t *status)
         const json_t *now = mu_live_resource(status, mu_field_text(one, "id"));
 
         /* Its role goes to another instance, which only an idle cluster is sure to show. */
-        if (is_at_work(one, drain->node) && mu_field_is(one, "role", "Promoted")) {
+        if (is_at_work(one, drain->node) && mu_field_text_equals(one, "role", "Promoted")) {
             return false;
         }
         if (now && is_at_work(one, drain->node) &&
@@ -128,7 +128,7 @@ review_start(struct drain *drain)
     drain->is_removal = getenv(MU_ADMISSION_REMOVAL_VARIABLE) != NULL;
     drain->tolerance = (struct mu_tolerance_watch){.vacated = drain->admission.node,
                                                    .is_required = drain->is_removal};
-    (void)mu_admission_review(drain->tool, &drain->admission);
+    (void)mu_admission_find_new_incident(drain->tool, &drain->admission);
     mu_tolerance_watch_start(drain->tool, &drain->tolerance, drain->before,
                              mu_snapshot_try(drain->tool, STATE_WAIT_MS, &state, &coordinator));
 }
@@ -160,7 +160,7 @@ is_enough(const json_t *status, void *context)
     drain->tasks_count = tasks_count;
     drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
     if (!drain->incident) {
-        drain->incident = mu_admission_review(drain->tool, &drain->admission);
+        drain->incident = mu_admission_find_new_incident(drain->tool, &drain->admission);
         if (!drain->incident) {
             drain->incident = mu_tolerance_watch_find_loss(drain->tool, &drain->tolerance, status);
         }
@@ -188,7 +188,7 @@ is_admitted(const json_t *status, void *context)
     drain->admission.node = mu_arena_strdup(&drain->tool->arena, mu_field_text(node, "name"));
     drain->conflict = mu_field_is_true(node, "online") &&
                               mu_field_is_true(json_object_get(status, "cluster"), "quorate")
-                          ? mu_admission_request(drain->tool, &drain->admission)
+                          ? mu_admission_start_procedure(drain->tool, &drain->admission)
                           : NULL;
     if (drain->conflict && !was_waiting) {
         mu_tool_say(drain->tool, "waiting: %s", drain->conflict);
@@ -209,7 +209,7 @@ report_role(struct mu_tool *tool, const char *id, const json_t *after)
     {
         const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
 
-        if (node && mu_field_is(one, "role", "Promoted") &&
+        if (node && mu_field_text_equals(one, "role", "Promoted") &&
             mu_text_is_instance(mu_field_text(one, "id"), primitive)) {
             mu_output_format("  %s is promoted on %s\n", primitive, node);
             is_found = true;
@@ -246,7 +246,7 @@ report_one(struct mu_tool *tool, const struct drain *drain,
     if (is_left) {
         mu_output_format("  %s is still on the node%s%s\n", id,
                          reason ? ": " : "", reason ? reason : "");
-    } else if (id && mu_field_is(entry, "role", "Promoted")) {
+    } else if (id && mu_field_text_equals(entry, "role", "Promoted")) {
         report_role(tool, id, after);
     } else if (*places) {
         mu_output_format("  %s is running on %s\n", id, places);
@@ -310,7 +310,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 1 || (argc == 1 && argv[0][0] == '-')) {
-        return mu_error_unexpected(tool, argv[argc > 1 ? 1 : 0]);
+        return mu_error_unexpected_argument(tool, argv[argc > 1 ? 1 : 0]);
     }
     if (mu_arguments_has(tool, "--undo")) {
         if (mu_arguments_has(tool, "--for") || mu_arguments_has(tool, "--deadline")) {
@@ -346,7 +346,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);
     }
-    mu_admission_release(tool, &drain.admission, MU_PROCEDURE_FINISH);
+    mu_admission_end_procedure(tool, &drain.admission, MU_PROCEDURE_FINISH);
     if (!code && drain.is_cancelled) {
         code = mu_tool_fail(tool, "cannot drain node \"%s\": its standby has ended; see \"muster "
                                   "revisions\"", drain.node);

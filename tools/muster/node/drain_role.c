@@ -14,7 +14,7 @@
 #include "tools/common/preview/forecast.h"
 
 void
-mu_drain_role_warn_mixed(struct mu_tool *tool, bool is_displaced)
+mu_drain_role_warn_old_members(struct mu_tool *tool, bool is_displaced)
 {
     enum { WAIT_MS = 2000 };
     struct mu_state *state;
@@ -112,8 +112,9 @@ mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t *sta
         const char *home = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
         const char *id = mu_field_text(one, "id");
 
-        if (!home || !id || !mu_field_is(one, "kind", "primitive") ||
-            (!mu_field_is(one, "role", "Promoted") && !mu_field_is(one, "pending", "promote"))) {
+        if (!home || !id || !mu_field_text_equals(one, "kind", "primitive") ||
+            (!mu_field_text_equals(one, "role", "Promoted") &&
+             !mu_field_text_equals(one, "pending", "promote"))) {
             continue;
         }
         /* Constraints and utilization can also displace a role on another node. */
@@ -128,6 +129,6 @@ mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t *sta
         }
     }
     if (is_displaced) {
-        mu_drain_role_warn_mixed(tool, true);
+        mu_drain_role_warn_old_members(tool, true);
     }
 }

@@ -16,6 +16,6 @@ void mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t
 
 /* Warns of each promotable primitive whose stop-before-promote an older member would ignore.
  * 'is_displaced' is as for mu_drain_mark_needs_stop(). */
-void mu_drain_role_warn_mixed(struct mu_tool *tool, bool is_displaced);
+void mu_drain_role_warn_old_members(struct mu_tool *tool, bool is_displaced);
 
 #endif /* MU_TOOLS_MUSTER_DRAIN_ROLE_H */

@@ -89,7 +89,7 @@ mu_muster_node_show(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 1) {
-        return mu_error_unexpected(tool, argv[1]);
+        return mu_error_unexpected_argument(tool, argv[1]);
     }
     if (tool->file) {
         return show_configured(tool, argc > 0 ? argv[0] : NULL);
@@ -97,7 +97,7 @@ mu_muster_node_show(struct mu_tool *tool, int argc, char **argv)
     code = mu_live_status(tool, &status);
     json_array_foreach(json_object_get(status, "nodes"), i, node)
     {
-        if (argc == 0 || mu_field_is(node, "name", argv[0])) {
+        if (argc == 0 || mu_field_text_equals(node, "name", argv[0])) {
             (void)json_array_append(shown, node);
         }
     }
@@ -194,7 +194,7 @@ node_names(struct mu_tool *tool, int argc, char **argv, const char **ret_names,
     }
     for (int i = 0; i < argc; i++) {
         if (argv[i][0] == '-') {
-            return mu_error_invalid(tool, argv[i], "NODE", "a node name");
+            return mu_error_invalid_value(tool, argv[i], "NODE", "a node name");
         }
         ret_names[(*ret_count)++] = argv[i];
     }
@@ -323,10 +323,10 @@ end_procedure(struct mu_tool *tool, const char *const *nodes, size_t count)
 {
     json_auto_t *update = mu_client_try("update");
     const json_t *procedure = json_object_get(update, "procedure");
-    const bool is_removal = mu_field_is(procedure, "kind", "removal");
+    const bool is_removal = mu_field_text_equals(procedure, "kind", "removal");
 
     for (size_t i = 0; i < count; i++) {
-        if ((is_removal || mu_field_is(procedure, "kind", "drain")) && !tool->draft &&
+        if ((is_removal || mu_field_text_equals(procedure, "kind", "drain")) && !tool->draft &&
             mu_text_casecmp(mu_field_text(procedure, "node"), nodes[i]) == 0) {
             const char *refusal = mu_admission_cancel_current(tool, update);
 
@@ -457,9 +457,9 @@ get_fencing_key(struct mu_tool *tool, const char *name, const char *action, cons
     *ret_key = "";
     json_array_foreach(json_object_get(status, "fencing"), i, row)
     {
-        if (mu_field_is(row, "target", name) && !mu_field_is(row, "action", "on")) {
-            bool is_done = mu_field_is(row, "state", "done") && mu_field_text(row, "ended") &&
-                           (!action || mu_field_is(row, "action", action));
+        if (mu_field_text_equals(row, "target", name) && !mu_field_text_equals(row, "action", "on")) {
+            bool is_done = mu_field_text_equals(row, "state", "done") && mu_field_text(row, "ended") &&
+                           (!action || mu_field_text_equals(row, "action", action));
 
             *ret_key =
                 is_done ? mu_text_make(&tool->arena, "%s %zu", mu_field_text(row, "ended"), i) : "";
@@ -584,7 +584,7 @@ show_attribute(struct mu_tool *tool, const char *node, const char *name,
     }
     value = mu_edit_get_of_node(edit.doc, node, set, name);
     if (value) {
-        mu_json_result_value(tool, "nodes", name, value);
+        mu_json_result_print_value(tool, "nodes", name, value);
     } else {
         code = mu_tool_fail(tool,
                             "attribute \"%s\" not found on node \"%s\"; run "
@@ -627,7 +627,7 @@ show_transient(struct mu_tool *tool, const char *node, const char *name)
     value = mu_field_text(
         json_object_get(mu_live_node(status, node), "attributes"), name);
     if (value) {
-        mu_json_result_value(tool, "status", name, value);
+        mu_json_result_print_value(tool, "status", name, value);
     } else if (!code) {
         code = mu_tool_fail(tool,
                             "transient attribute \"%s\" not found on node "

@@ -268,7 +268,7 @@ mu_muster_maintenance_check_end(struct mu_tool *tool)
     for (size_t i = 0; i < json_array_size(problems) && !code; i++) {
         const json_t *one = json_array_get(problems, i);
 
-        if (mu_field_is(one, "remedy", "upgrade") && mu_field_is(one, "severity", "error")) {
+        if (mu_field_text_equals(one, "remedy", "upgrade") && mu_field_text_equals(one, "severity", "error")) {
             code = mu_diagnostic_refuse(
                 tool,
                 mu_text_make(&tool->arena,
@@ -339,7 +339,7 @@ mu_muster_maintenance_show(struct mu_tool *tool, int argc, char **argv)
         code = mu_cib_edit_open(tool, true, &edit);
     }
     mu_field_foreach(one, status, "overrides") {
-        if (!code && mu_field_is(one, "kind", "maintenance")) {
+        if (!code && mu_field_text_equals(one, "kind", "maintenance")) {
             code = show_one(tool, edit.doc, one, now_ms, shown);
         }
     }

@@ -95,11 +95,11 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct place *place)
         argc -= place->until ? 1 : 0;
     }
     if (argc < 1 || argc > 3) {
-        return argc < 1 ? mu_error_missing(tool, "RESOURCE")
-                        : mu_error_unexpected(tool, argv[3]);
+        return argc < 1 ? mu_error_missing_argument(tool, "RESOURCE")
+                        : mu_error_unexpected_argument(tool, argv[3]);
     }
     if (argc == 3) {
-        return mu_error_invalid(tool, argv[2], "LIFETIME",
+        return mu_error_invalid_value(tool, argv[2], "LIFETIME",
                                 "a date, or a duration such as PT5M");
     }
     place->resource = argv[0];
@@ -151,7 +151,7 @@ source_find(struct mu_cib_edit *edit, const struct place *place, const char **re
     if (count == 1) {
         *ret_node = mu_forecast_place(&now, place->resource, false);
     } else if (!place->named && count == 0 && (edit->tool->file || edit->tool->draft)) {
-        return mu_error_missing(edit->tool, "NODE");
+        return mu_error_missing_argument(edit->tool, "NODE");
     } else if (!place->named && count == 0) {
         return mu_tool_fail(edit->tool, "resource \"%s\" is not running on any node; specify a node",
                             place->resource);
@@ -448,7 +448,7 @@ change(struct mu_cib_edit *edit, void *context)
         }
     }
     if (!code && place->is_promoted && !place->from && !place->is_there) {
-        mu_drain_role_warn_mixed(tool, false);
+        mu_drain_role_warn_old_members(tool, false);
     }
     if (!code && place->is_once && place->is_there) {
         mu_doc_free(edit->doc); /* There is nothing to be done. */
@@ -474,18 +474,18 @@ promotion_find(const json_t *status, const struct place *place)
 
     mu_field_foreach(one, status, "resources") {
         const enum promotion own = mu_field_is_true(one, "failed")          ? PROMOTION_FAILED
-                                   : mu_field_is(one, "pending", "promote") ? PROMOTION_PENDING
+                                   : mu_field_text_equals(one, "pending", "promote") ? PROMOTION_PENDING
                                                                             : PROMOTION_DONE;
         const json_t *parent;
 
-        if (!mu_field_is(one, "kind", "primitive") ||
-            !mu_field_is(one, "role", "Promoted") ||
+        if (!mu_field_text_equals(one, "kind", "primitive") ||
+            !mu_field_text_equals(one, "role", "Promoted") ||
             !mu_live_is_below(status, one, place->resource)) {
             continue;
         }
         /* In a bundle the role moves between hosts. */
         parent = mu_live_resource(status, mu_field_text(one, "parent"));
-        parent = mu_field_is(parent, "kind", "replica") ? parent : one;
+        parent = mu_field_text_equals(parent, "kind", "replica") ? parent : one;
         if (own > found && mu_field_contains(json_object_get(parent, "nodes"), place->node)) {
             found = own;
         }
@@ -500,8 +500,8 @@ is_all_there(const json_t *status, const struct place *place)
     mu_field_foreach(one, status, "resources") {
         const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
 
-        if (mu_field_is(one, "kind", "primitive") && mu_live_is_below(status, one, place->resource) &&
-            (!mu_text_equal_or_null(node, place->node) || !mu_field_is(one, "state", "started") ||
+        if (mu_field_text_equals(one, "kind", "primitive") && mu_live_is_below(status, one, place->resource) &&
+            (!mu_text_equal_or_null(node, place->node) || !mu_field_text_equals(one, "state", "started") ||
              mu_field_text(one, "pending"))) {
             return false;
         }
@@ -676,7 +676,7 @@ mu_muster_move_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (!is_live) {
         if (!place->node && place->kind == PLACE_MOVE && !tool->is_forced) {
-            return mu_error_missing(tool, "NODE");
+            return mu_error_missing_argument(tool, "NODE");
         }
         /* Nobody would take it back. */
         place->until = place->is_once ? NULL : place->until;

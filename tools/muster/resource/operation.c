@@ -46,7 +46,7 @@ result_text(struct mu_arena *arena, const struct mu_doc_element *op)
     int64_t rc = mu_value_number(mu_doc_get(op, "rc-code"), -1);
     bool has_reason = reason && *reason;
 
-    if (mu_doc_has(op, "op-status", "-1") || rc < 0) {
+    if (mu_doc_attribute_equals(op, "op-status", "-1") || rc < 0) {
         return "pending";
     }
     return mu_text_make(arena, "%d (%s)%s%s", (int)rc,

@@ -123,7 +123,7 @@ one_line(struct mu_tool *tool, const struct mu_doc_element *parent,
 static bool
 is_set(const struct mu_doc_element *parameter, const char *flag)
 {
-    return mu_doc_has(parameter, flag, "1");
+    return mu_doc_attribute_equals(parameter, flag, "1");
 }
 
 /* The cluster passes the action and the target to a fence agent. */
@@ -296,7 +296,7 @@ mu_muster_ra_info(struct mu_tool *tool, int argc, char **argv)
     char *xml;
 
     if (!mu_agents_parse(&tool->arena, argv[0], &name)) {
-        return mu_error_invalid(tool, argv[0], "AGENT",
+        return mu_error_invalid_value(tool, argv[0], "AGENT",
                                 "[CLASS:[PROVIDER:]]TYPE");
     }
     if (mu_agents_metadata(&tool->arena, &name, &xml, &size, &err)) {
@@ -337,8 +337,8 @@ mu_muster_ra_validate(struct mu_tool *tool, int argc, char **argv)
     int status;
 
     if (argc == 0 || !mu_agents_parse(&tool->arena, argv[0], &name)) {
-        return argc == 0 ? mu_error_missing(tool, "AGENT")
-                         : mu_error_invalid(tool, argv[0], "AGENT",
+        return argc == 0 ? mu_error_missing_argument(tool, "AGENT")
+                         : mu_error_invalid_value(tool, argv[0], "AGENT",
                                             "[CLASS:[PROVIDER:]]TYPE");
     }
     if (strcmp(name.class_name, "ocf") != 0) {

@@ -290,7 +290,7 @@ group_find(const json_t *status, const char *id)
                                    ? mu_live_resource(status, mu_field_text(one, "parent"))
                                    : NULL;
 
-        if (mu_field_is(parent, "kind", "group")) {
+        if (mu_field_text_equals(parent, "kind", "group")) {
             return mu_field_text(parent, mu_field_text(parent, "parent") ? "parent" : "id");
         }
     }
@@ -325,7 +325,7 @@ mu_muster_resource_forget(struct mu_tool *tool, int argc, char **argv)
 
     argc -= has_force ? 1 : 0;
     if (argc > 2) {
-        return mu_error_unexpected(tool, argv[2]);
+        return mu_error_unexpected_argument(tool, argv[2]);
     }
     code = forget(tool, tool->datum, argc > 0 ? argv[0] : NULL, argc > 1 ? argv[1] : NULL, has_force);
     return code ? code : mu_client_settle(tool);
@@ -369,7 +369,7 @@ locations_build(const json_t *status, const char *id)
             continue;
         }
         locations = locations ? locations : json_array();
-        if (!mu_field_is(one, "kind", kind)) {
+        if (!mu_field_text_equals(one, "kind", kind)) {
             continue; /* The members tell it. */
         }
         mu_field_foreach(node, one, "nodes") {
@@ -389,7 +389,7 @@ locations_print(const char *id, const json_t *locations)
     mu_field_foreach_in(one, locations) {
         mu_output_format("resource %s is running on: %s%s\n", id,
                          mu_field_text(one, "node"),
-                         mu_field_is(one, "role", "Promoted") ? " Promoted"
+                         mu_field_text_equals(one, "role", "Promoted") ? " Promoted"
                                                               : "");
     }
     if (json_array_size(locations) == 0) {
@@ -494,7 +494,7 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         change.value = argc == 4 ? argv[3] : NULL;
         code = mu_cib_edit_run(tool, change_resources, &change);
         if (!code && set == MU_EDIT_META && strcmp(change.name, "stop-before-promote") == 0) {
-            mu_drain_role_warn_mixed(tool, false);
+            mu_drain_role_warn_old_members(tool, false);
         }
         return code;
     }
@@ -511,7 +511,7 @@ mu_muster_resource_attribute(struct mu_tool *tool, int argc, char **argv)
         edit.doc, set == MU_EDIT_META ? mu_edit_meta_holder(edit.doc, argv[0], argv[2]) : argv[0],
         set, argv[2]);
     if (value) {
-        mu_json_result_value(tool, NULL, argv[2], value);
+        mu_json_result_print_value(tool, NULL, argv[2], value);
     } else {
         code = mu_tool_fail(tool,
                             "\"%s\" is not set for resource \"%s\"; run "
@@ -532,7 +532,7 @@ fail_count_set(struct mu_tool *tool, const struct fail_count *count,
     int32_t number;
 
     if (value && (mu_text_parse_score(value, &number) || number < 0)) {
-        return mu_error_invalid(tool, value, "the fail count",
+        return mu_error_invalid_value(tool, value, "the fail count",
                                 "a non-negative number or INFINITY");
     }
     return mu_request_send(tool, "attribute",
@@ -557,8 +557,8 @@ fail_counts_set(struct mu_tool *tool, const struct fail_count *count, const char
         struct fail_count one = *count;
         struct mu_failcount_key key;
 
-        if (!code && mu_failcount_read(name, &key) && !key.is_time && key.op &&
-            mu_failcount_is_of(&key, &op)) {
+        if (!code && mu_failcount_parse_name(name, &key) && !key.is_time && key.op &&
+            mu_failcount_matches_op(&key, &op)) {
             one.op = mu_arena_strndup(&tool->arena, key.op, key.op_length);
             one.interval_ms = key.interval_ms;
             code = fail_count_set(tool, &one, is_set ? "0" : value);
@@ -591,14 +591,14 @@ fail_count_show(struct mu_tool *tool, const struct fail_count *count)
         struct mu_failcount_key about;
         int32_t number;
 
-        if (mu_failcount_read(key, &about) && !about.is_time &&
-            mu_failcount_is_of(&about, &op) &&
+        if (mu_failcount_parse_name(key, &about) && !about.is_time &&
+            mu_failcount_matches_op(&about, &op) &&
             json_is_string(attribute) &&
             mu_text_parse_score(json_string_value(attribute), &number) == 0) {
             sum += number;
         }
     }
-    mu_json_result_value(
+    mu_json_result_print_value(
         tool, "status",
         mu_text_make(&tool->arena, "fail-count-%s", count->resource),
         mu_text_make(&tool->arena, "%lld", (long long)sum));
@@ -626,7 +626,7 @@ mu_muster_resource_failcount(struct mu_tool *tool, int argc, char **argv)
     count.op = count.has_op ? argv[own] : count.op;
     if (argc > own + 1 &&
         mu_text_parse_user_duration(argv[own + 1], &count.interval_ms)) {
-        return mu_error_invalid(tool, argv[own + 1], "INTERVAL",
+        return mu_error_invalid_value(tool, argv[own + 1], "INTERVAL",
                                 "a duration such as 10s");
     }
     if (is_set) {

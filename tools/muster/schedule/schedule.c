@@ -54,8 +54,8 @@ mu_schedule_find(struct mu_tool *tool, const struct mu_config *config, const cha
 }
 
 const char *
-mu_schedule_get(struct mu_tool *tool, const struct mu_schedule_place *place,
-                struct mu_schedule *ret_schedule)
+mu_schedule_read_parameters(struct mu_tool *tool, const struct mu_schedule_place *place,
+                            struct mu_schedule *ret_schedule)
 {
     struct mu_errbuf err = {.text = ""};
     const struct mu_schedule_reader reader = {
@@ -93,13 +93,13 @@ bool
 mu_schedule_is_started(const json_t *instance)
 {
     /* The daemon of release 0.2 reports no state. */
-    return mu_field_text(instance, "state")
-               ? mu_field_is(instance, "state", "started")
-               : mu_field_is(instance, "role", "Started") && !mu_field_is_true(instance, "failed");
+    return mu_field_text(instance, "state") ? mu_field_text_equals(instance, "state", "started")
+                                            : mu_field_text_equals(instance, "role", "Started") &&
+                                                  !mu_field_is_true(instance, "failed");
 }
 
 const char *
-mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node)
+mu_schedule_cleanup_command(const json_t *status, const char *id, const char *node)
 {
     mu_field_foreach(problem, status, "problems")
     {
@@ -107,9 +107,9 @@ mu_schedule_find_cleanup(const json_t *status, const char *id, const char *node)
         const char *command = mu_field_text(problem, "clear");
 
         if (what && command && mu_text_is_instance(what, id) &&
-            (!node || mu_field_is(problem, "node", node)) &&
-            (mu_field_is(problem, "remedy", "cleanup") ||
-             mu_field_is(problem, "code", "resource"))) {
+            (!node || mu_field_text_equals(problem, "node", node)) &&
+            (mu_field_text_equals(problem, "remedy", "cleanup") ||
+             mu_field_text_equals(problem, "code", "resource"))) {
             return command;
         }
     }
@@ -130,7 +130,7 @@ mu_schedule_time_text(struct mu_tool *tool, int64_t at_s, int32_t offset_s)
 }
 
 const char *
-mu_schedule_span_text(struct mu_tool *tool, int64_t wall_ms)
+mu_schedule_relative_time_text(struct mu_tool *tool, int64_t wall_ms)
 {
     int64_t span_ms = wall_ms - mu_tool_now_ms();
     char span[MU_TIME_SIZE];

@@ -34,7 +34,7 @@ field_take(struct mu_arena *arena, const char **at)
 }
 
 static const char *
-when_take(struct mu_arena *arena, const char **at)
+time_fields_take(struct mu_arena *arena, const char **at)
 {
     const char *when = field_take(arena, at);
 
@@ -84,36 +84,39 @@ variable_read(struct crontab *crontab, const struct mu_import_line *line, char *
         name = quotes_strip(mu_import_trim(text));
     }
     if (!equals || !name[0] || name[mu_shell_words_variable_length(name)]) {
-        mu_import_omit(import, line, "not imported: expected NAME=VALUE, or a time and a command");
+        mu_import_warn_omitted(import, line,
+                               "not imported: expected NAME=VALUE, or a time and a command");
         return;
     }
     value = quotes_strip(mu_import_trim(equals + 1));
     if (is_mail_variable(name)) {
         if (value[0]) {
-            mu_import_omit(import, line,
-                           "%s=%s is not imported: output is kept for \"muster job output\", "
-                           "and an alert can report failed jobs",
-                           name, value);
+            mu_import_warn_omitted(
+                import, line,
+                "%s=%s is not imported: output is kept for \"muster job output\", "
+                "and an alert can report failed jobs",
+                name, value);
         }
     } else if (strcmp(name, "CRON_TZ") == 0) {
-        mu_import_set(import, params, "timezone", value);
+        mu_import_set_pair(import, params, "timezone", value);
     } else if (strcmp(name, "RANDOM_DELAY") == 0) {
-        mu_import_set(import, params, "random_delay",
-                      value[0] ? mu_text_make(crontab->arena, "%smin", value) : NULL);
+        mu_import_set_pair(import, params, "random_delay",
+                           value[0] ? mu_text_make(crontab->arena, "%smin", value) : NULL);
     } else if (strcmp(name, "LOGNAME") == 0) {
-        mu_import_omit(import, line, "LOGNAME is not imported: it is always the name of the user");
+        mu_import_warn_omitted(import, line,
+                               "LOGNAME is not imported: it is always the name of the user");
     } else if (strcmp(name, "SHELL") == 0 || strcmp(name, "HOME") == 0) {
-        mu_import_set(import, params, name[0] == 'S' ? "shell" : "directory", value);
-        mu_import_set(import, &crontab->common.environment, name, value);
+        mu_import_set_pair(import, params, name[0] == 'S' ? "shell" : "directory", value);
+        mu_import_set_pair(import, &crontab->common.environment, name, value);
     } else {
-        mu_import_set(import, &crontab->common.environment, name, value);
+        mu_import_set_pair(import, &crontab->common.environment, name, value);
     }
 }
 
 /* Returns the text up to the next "%" that has no backslash. '*at' is then behind that "%",
  * or null. */
 static const char *
-percent_take(struct mu_arena *arena, const char **at)
+split_at_percent(struct mu_arena *arena, const char **at)
 {
     char *piece = mu_arena_strdup(arena, *at);
     const char *text = *at;
@@ -138,7 +141,7 @@ command_convert(const struct crontab *crontab, const char *text)
 {
     const mu_import_pairs *params = &crontab->common.params;
     const char *shell = mu_pair_find(params->items, (uint32_t)params->count, "shell");
-    const char *command = percent_take(crontab->arena, &text);
+    const char *command = split_at_percent(crontab->arena, &text);
     struct mu_text_buffer piped;
 
     if (!text || !text[0]) {
@@ -149,7 +152,7 @@ command_convert(const struct crontab *crontab, const char *text)
     while (text && text[0]) {
         mu_text_buffer_add(
             &piped, " %s",
-            mu_shell_words_quote(crontab->arena, percent_take(crontab->arena, &text)));
+            mu_shell_words_quote(crontab->arena, split_at_percent(crontab->arena, &text)));
     }
     mu_text_buffer_add(&piped, " | %s -c %s",
                        mu_shell_words_quote(crontab->arena, shell && shell[0] ? shell : "/bin/sh"),
@@ -167,7 +170,7 @@ basename_of(const char *path)
 
 /* A schedule is named after its program, so that names survive a new line in the crontab. */
 static const char *
-name_make(const struct crontab *crontab, const char *command)
+schedule_name_make(const struct crontab *crontab, const char *command)
 {
     const char *word;
 
@@ -183,7 +186,7 @@ name_make(const struct crontab *crontab, const char *command)
 
 /* Returns why the entry 'text' with the command 'command' would be misread, or null. */
 static const char *
-misreading_find(const struct crontab *crontab, const char *text, const char *command)
+entry_problem_find(const struct crontab *crontab, const char *text, const char *command)
 {
     const char *space = strstr(text, NO_BREAK_SPACE);
     size_t length = strcspn(command, SPACES);
@@ -210,34 +213,35 @@ entry_read(struct crontab *crontab, const struct mu_import_line *line, const cha
     struct mu_import *import = crontab->import;
     struct mu_import_entry entry = crontab->common;
     const char *at = text[0] == '-' ? text + 1 : text;
-    const char *when = when_take(crontab->arena, &at);
+    const char *when = time_fields_take(crontab->arena, &at);
     const char *user = crontab->user ? crontab->user : field_take(crontab->arena, &at);
-    const char *misreading = misreading_find(crontab, text, at);
+    const char *misreading = entry_problem_find(crontab, text, at);
 
     if (misreading) {
-        mu_import_omit(import, line, "not imported: %s", misreading);
+        mu_import_warn_omitted(import, line, "not imported: %s", misreading);
         return;
     }
     if (!at[0] || at[0] == '-') {
-        mu_import_omit(import, line, "not imported: expected a time, %sa command%s",
-                       crontab->user ? "then " : "a user and ",
-                       at[0] ? "; options in front of the command are not supported" : "");
+        mu_import_warn_omitted(import, line, "not imported: expected a time, %sa command%s",
+                               crontab->user ? "then " : "a user and ",
+                               at[0] ? "; options in front of the command are not supported" : "");
         return;
     }
     if (at != text && text[0] == '-') {
-        mu_import_omit(import, line, "the leading \"-\" is not imported: every run is recorded");
+        mu_import_warn_omitted(import, line,
+                               "the leading \"-\" is not imported: every run is recorded");
     }
     if (strstr(at, "\\\\")) {
-        mu_import_omit(import, line,
-                       "check the command: two backslashes are kept, although "
-                       "some versions of cron reduce them to one");
+        mu_import_warn_omitted(import, line,
+                               "check the command: two backslashes are kept, although "
+                               "some versions of cron reduce them to one");
     }
-    entry.name = name_make(crontab, at);
-    mu_import_set(import, &entry.params, "when", when);
-    mu_import_set(import, &entry.params, "user", user);
-    mu_import_set(import, &entry.params, "command", command_convert(crontab, at));
-    mu_import_set(import, &entry.params, "missed", "skip"); /* cron does not catch up. */
-    mu_import_add(import, line, &entry);
+    entry.name = schedule_name_make(crontab, at);
+    mu_import_set_pair(import, &entry.params, "when", when);
+    mu_import_set_pair(import, &entry.params, "user", user);
+    mu_import_set_pair(import, &entry.params, "command", command_convert(crontab, at));
+    mu_import_set_pair(import, &entry.params, "missed", "skip"); /* cron does not catch up. */
+    mu_import_add_schedule(import, line, &entry);
 }
 
 /* Returns "root" if a command starts with that, else another user that starts one, or null. */
@@ -254,7 +258,7 @@ user_field_find(struct mu_arena *arena, const mu_import_lines *lines)
         if (!is_entry(at)) {
             continue;
         }
-        (void)when_take(arena, &at);
+        (void)time_fields_take(arena, &at);
         word = field_take(arena, &at);
         if (at[0] && strcmp(word, "root") == 0) {
             return word;
@@ -306,7 +310,7 @@ owner_find(struct crontab *crontab, const char *path, const mu_import_lines *lin
 
 /* Refuses the files that are most often taken for a crontab. Returns an exit code. */
 static int
-kind_check(struct mu_tool *tool, const char *path, const mu_import_lines *lines)
+non_crontab_refuse(struct mu_tool *tool, const char *path, const mu_import_lines *lines)
 {
     bool has_entry = false;
 
@@ -335,9 +339,9 @@ mu_import_crontab(struct mu_import *import, const char *path)
 {
     struct crontab crontab = {.import = import, .arena = &import->tool->arena};
     mu_import_lines lines = {0};
-    int code = mu_import_read(import, path, &lines);
+    int code = mu_import_read_lines(import, path, &lines);
 
-    code = code ? code : kind_check(import->tool, path, &lines);
+    code = code ? code : non_crontab_refuse(import->tool, path, &lines);
     code = code ? code : owner_find(&crontab, path, &lines);
     crontab.stem = crontab.user ? crontab.user : strcmp(path, "-") ? basename_of(path) : "cron";
     for (size_t i = 0; !code && i < lines.count; i++) {

@@ -20,7 +20,7 @@ static const char preface[] =
     "# A run is skipped while the previous run has not finished; see muster-schedule(8).\n";
 
 int
-mu_import_read(struct mu_import *import, const char *path, mu_import_lines *lines)
+mu_import_read_lines(struct mu_import *import, const char *path, mu_import_lines *lines)
 {
     static const char byte_order_mark[] = "\xef\xbb\xbf";
     struct mu_tool *tool = import->tool;
@@ -69,7 +69,8 @@ mu_import_trim(char *text)
 }
 
 void
-mu_import_set(struct mu_import *import, mu_import_pairs *pairs, const char *name, const char *value)
+mu_import_set_pair(struct mu_import *import, mu_import_pairs *pairs, const char *name,
+                   const char *value)
 {
     mu_import_pairs changed = {0}; /* A new array: copies of 'pairs' stay as they are. */
 
@@ -96,7 +97,8 @@ source_position(struct mu_arena *arena, const struct mu_import_line *line)
 }
 
 void
-mu_import_omit(struct mu_import *import, const struct mu_import_line *line, const char *format, ...)
+mu_import_warn_omitted(struct mu_import *import, const struct mu_import_line *line,
+                       const char *format, ...)
 {
     struct mu_arena *arena = &import->tool->arena;
     const char *place = source_position(arena, line);
@@ -205,7 +207,7 @@ params_complete(struct mu_import *import, const struct mu_import_entry *entry)
         mu_text_buffer_add(&text, "%s%s=%s", i > 0 ? " " : "", pair->name,
                            mu_shell_words_quote(arena, pair->value));
     }
-    mu_import_set(import, &given, "environment", text.data);
+    mu_import_set_pair(import, &given, "environment", text.data);
     for (const struct mu_schedule_parameter *one = mu_schedule_parameters; one->name; one++) {
         const char *value = mu_pair_find(given.items, (uint32_t)given.count, one->name);
 
@@ -217,8 +219,8 @@ params_complete(struct mu_import *import, const struct mu_import_entry *entry)
 }
 
 void
-mu_import_add(struct mu_import *import, const struct mu_import_line *line,
-              const struct mu_import_entry *entry)
+mu_import_add_schedule(struct mu_import *import, const struct mu_import_line *line,
+                       const struct mu_import_entry *entry)
 {
     struct mu_arena *arena = &import->tool->arena;
     struct mu_errbuf err = {.text = ""};
@@ -232,15 +234,16 @@ mu_import_add(struct mu_import *import, const struct mu_import_line *line,
     for (size_t i = 0; i < params.count; i++) {
         if (!mu_doc_can_hold(params.items[i].value) ||
             params.items[i].value[mu_text_shown(params.items[i].value, MU_TEXT_LINES)]) {
-            mu_import_omit(import, line,
-                           "not imported: the parameter %s would contain control characters or "
-                           "bytes that are not UTF-8; move them to a script",
-                           params.items[i].name);
+            mu_import_warn_omitted(
+                import, line,
+                "not imported: the parameter %s would contain control characters or "
+                "bytes that are not UTF-8; move them to a script",
+                params.items[i].name);
             return;
         }
     }
     if (mu_schedule_read(&reader, params.items, (uint32_t)params.count, &schedule) < 0) {
-        mu_import_omit(import, line, "not imported: %s", err.text);
+        mu_import_warn_omitted(import, line, "not imported: %s", err.text);
         return;
     }
     if (mu_calendar_has_long_step(&schedule.due.calendar)) {

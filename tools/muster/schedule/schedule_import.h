@@ -41,23 +41,24 @@ struct mu_import_entry {
 };
 
 /* Appends the lines of a file, "-" for standard input. Returns an exit code. */
-MU_NODISCARD int mu_import_read(struct mu_import *import, const char *path, mu_import_lines *lines);
+MU_NODISCARD int mu_import_read_lines(struct mu_import *import, const char *path,
+                                      mu_import_lines *lines);
 
 /* Returns 'text' without the whitespace around it; it is cut in place. */
 char *mu_import_trim(char *text);
 
 /* Sets 'name' in 'pairs', or removes it if 'value' is null. */
-void mu_import_set(struct mu_import *import, mu_import_pairs *pairs, const char *name,
-                   const char *value);
+void mu_import_set_pair(struct mu_import *import, mu_import_pairs *pairs, const char *name,
+                        const char *value);
 
 /* Reports something that is not carried over. */
 MU_PRINTF(3, 4)
-void mu_import_omit(struct mu_import *import, const struct mu_import_line *line, const char *format,
-                    ...);
+void mu_import_warn_omitted(struct mu_import *import, const struct mu_import_line *line,
+                            const char *format, ...);
 
 /* Adds the schedule that comes from 'line', or reports why it is invalid. */
-void mu_import_add(struct mu_import *import, const struct mu_import_line *line,
-                   const struct mu_import_entry *entry);
+void mu_import_add_schedule(struct mu_import *import, const struct mu_import_line *line,
+                            const struct mu_import_entry *entry);
 
 /* The two formats. Both return an exit code. */
 MU_NODISCARD int mu_import_crontab(struct mu_import *import, const char *path);

@@ -40,9 +40,9 @@ struct entry {
 };
 
 static const char *
-state_of(const struct listing *listing, const struct entry *entry)
+schedule_state_name(const struct listing *listing, const struct entry *entry)
 {
-    if (!listing->status || mu_field_is(entry->instance, "state", "unknown")) {
+    if (!listing->status || mu_field_text_equals(entry->instance, "state", "unknown")) {
         return "unknown";
     }
     if (entry->overdue) {
@@ -53,14 +53,14 @@ state_of(const struct listing *listing, const struct entry *entry)
                                                                                  : "stopped";
     }
     if (entry->job) {
-        return mu_field_is(entry->job, "state", "running") ? "running" : "waiting";
+        return mu_field_text_equals(entry->job, "state", "running") ? "running" : "waiting";
     }
     return entry->next_ms > 0 || entry->invalid ? "active" : "finished";
 }
 
 /* What the agent has announced comes first: it knows the time zone of its node. */
 static int64_t
-next_find_ms(const struct listing *listing, const struct entry *entry)
+next_due_ms_find(const struct listing *listing, const struct entry *entry)
 {
     int64_t next_s;
 
@@ -76,7 +76,7 @@ next_find_ms(const struct listing *listing, const struct entry *entry)
 }
 
 static const char *
-reason_of(struct mu_arena *arena, const struct entry *entry)
+state_reason_text(struct mu_arena *arena, const struct entry *entry)
 {
     const char *cause = mu_field_text(entry->job, "reason");
 
@@ -91,7 +91,7 @@ reason_of(struct mu_arena *arena, const struct entry *entry)
 }
 
 static json_t *
-last_json(const json_t *series)
+last_run_json(const json_t *series)
 {
     if (mu_field_number(series, "last_job") == 0) {
         return json_null();
@@ -108,17 +108,17 @@ entry_json(const struct listing *listing, const struct entry *entry)
     const struct mu_params_context context = {.config = listing->config,
                                               .resource = entry->place.resource,
                                               .now_ms = entry->place.now_ms};
-    const char *reason = reason_of(&listing->tool->arena, entry);
+    const char *reason = state_reason_text(&listing->tool->arena, entry);
 
     return json_pack("{s:s, s:s, s:s?, s:s?, s:s?, s:s?, s:s, s:s?, s:o, s:O?, s:o, s:o}", "name",
                      entry->name, "resource", listing->config->resources[entry->place.resource].id,
                      "when", mu_params_lookup_param(&context, "when"), "timezone",
                      mu_params_lookup_param(&context, "timezone"), "user",
                      entry->invalid ? NULL : entry->schedule.user, "node", entry->node, "state",
-                     state_of(listing, entry), "reason",
+                     schedule_state_name(listing, entry), "reason",
                      reason ? mu_text_clean(&listing->tool->arena, reason, MU_TEXT_LINE) : NULL,
                      "next", mu_show_time(entry->next_ms), "job", json_object_get(entry->job, "id"),
-                     "last", last_json(entry->series), "last_success",
+                     "last", last_run_json(entry->series), "last_success",
                      mu_show_time(mu_field_number(entry->series, "last_success_ms")));
 }
 
@@ -139,19 +139,19 @@ entry_add(const struct listing *listing, uint32_t resource, const char *clone_no
             mu_field_find(json_object_get(listing->status, "schedules"), "name", name), "overdue"),
     };
 
-    entry.has_failure = !mu_field_is(entry.instance, "target_role", "Stopped") &&
-                        mu_schedule_find_cleanup(listing->status, id, clone_node);
+    entry.has_failure = !mu_field_text_equals(entry.instance, "target_role", "Stopped") &&
+                        mu_schedule_cleanup_command(listing->status, id, clone_node);
     if (clone_node && !entry.instance && !entry.series && !entry.has_failure) {
         return;
     }
     entry.node = json_string_value(json_array_get(json_object_get(entry.instance, "nodes"), 0));
-    entry.invalid = mu_schedule_get(tool, &entry.place, &entry.schedule);
-    entry.next_ms = next_find_ms(listing, &entry);
+    entry.invalid = mu_schedule_read_parameters(tool, &entry.place, &entry.schedule);
+    entry.next_ms = next_due_ms_find(listing, &entry);
     (void)json_array_append_new(listing->rows, entry_json(listing, &entry));
 }
 
 static void
-schedule_add(const struct listing *listing, uint32_t resource)
+schedule_rows_add(const struct listing *listing, uint32_t resource)
 {
     size_t count = json_array_size(listing->rows);
 
@@ -181,7 +181,7 @@ time_text(struct mu_tool *tool, const json_t *object, const char *name, bool is_
         return mu_text_make(&tool->arena, "%.19sZ", text);
     }
     if (is_age) {
-        return mu_schedule_span_text(tool, wall_ms);
+        return mu_schedule_relative_time_text(tool, wall_ms);
     }
     mu_zone_read_local(wall_ms, &zone);
     text = mu_schedule_time_text(tool, wall_ms / 1000, mu_zone_offset_s(&zone, wall_ms / 1000));
@@ -221,7 +221,8 @@ rows_print(struct mu_tool *tool, const json_t *rows)
     mu_field_foreach_in(row, rows)
     {
         const json_t *last = json_object_get(row, "last");
-        bool is_bad = mu_field_is(row, "state", "overdue") || mu_field_is(row, "state", "failed");
+        bool is_bad = mu_field_text_equals(row, "state", "overdue") ||
+                      mu_field_text_equals(row, "state", "failed");
 
         *mu_table_add(&table) =
             (struct mu_table_row){.cells = {{.text = mu_field_text(row, "name")},
@@ -247,7 +248,7 @@ rows_print(struct mu_tool *tool, const json_t *rows)
 
 /* Adds the rows for an argument NAME or NAME@NODE. Returns an exit code. */
 static int
-argument_add(const struct listing *listing, const char *argument)
+named_schedule_rows_add(const struct listing *listing, const char *argument)
 {
     struct mu_tool *tool = listing->tool;
     const struct mu_series_name name = mu_series_name_split(argument);
@@ -263,7 +264,7 @@ argument_add(const struct listing *listing, const char *argument)
                                               name.node)
                      : NULL;
     if (!name.node) {
-        schedule_add(listing, resource);
+        schedule_rows_add(listing, resource);
     } else if (node && mu_schedule_is_cloned(listing->config, resource)) {
         entry_add(listing, resource, mu_field_text(node, "name"));
     }
@@ -286,11 +287,11 @@ rows_make(struct listing *listing, int argc, char **argv)
         code = mu_client_get(tool, "jobs", &listing->jobs);
     }
     for (int i = 0; !code && i < argc; i++) {
-        code = argument_add(listing, argv[i]);
+        code = named_schedule_rows_add(listing, argv[i]);
     }
     for (uint32_t i = 0; !code && argc == 0 && i < listing->config->resources_count; i++) {
         if (mu_schedule_config_is_schedule(&listing->config->resources[i])) {
-            schedule_add(listing, i);
+            schedule_rows_add(listing, i);
         }
     }
     return code;

@@ -39,7 +39,7 @@ is_configured(struct mu_tool *tool, const char *name)
 }
 
 static int
-configured_read(struct mu_tool *tool, const char *name, struct mu_schedule *schedule)
+configured_schedule_read(struct mu_tool *tool, const char *name, struct mu_schedule *schedule)
 {
     struct mu_schedule_place place = {.now_ms = mu_tool_now_ms()};
     const char *invalid;
@@ -56,26 +56,27 @@ configured_read(struct mu_tool *tool, const char *name, struct mu_schedule *sche
     if (code) {
         return code;
     }
-    invalid = mu_schedule_get(tool, &place, schedule);
+    invalid = mu_schedule_read_parameters(tool, &place, schedule);
     return invalid ? mu_tool_fail(tool, "schedule \"%s\": %s", name, invalid) : MU_TOOL_OK;
 }
 
 /* Fills in at least 'when', 'due' and the delay of 'schedule'. */
 static int
-subject_read(struct mu_tool *tool, const char *text, struct mu_schedule *schedule)
+schedule_or_calendar_read(struct mu_tool *tool, const char *text, struct mu_schedule *schedule)
 {
     const char *timezone = mu_arguments_text(tool, "--timezone");
     struct mu_errbuf err = {.text = ""};
     int rc;
 
     *schedule = (struct mu_schedule){.when = text};
-    rc = mu_due_read(text, timezone ? timezone : "", &mu_zone_database, &schedule->due, &err);
+    rc = mu_due_parse_calendar(text, timezone ? timezone : "", &mu_zone_database, &schedule->due,
+                               &err);
     if (!mu_text_is_id(text) || rc == -ENOENT) {
         return rc < 0 ? mu_tool_fail(tool, "%s", err.text) : MU_TOOL_OK;
     }
     /* A schedule called "daily" comes before the expression. */
     if (has_configuration(tool) && (rc < 0 || is_configured(tool, text))) {
-        return configured_read(tool, text, schedule);
+        return configured_schedule_read(tool, text, schedule);
     }
     return rc < 0 ? mu_tool_fail(tool,
                                  "\"%s\" is not a calendar expression, and musterd cannot be "
@@ -86,7 +87,7 @@ subject_read(struct mu_tool *tool, const char *text, struct mu_schedule *schedul
 
 /* Reads --from: a duration, or a date and time, by default on the schedule's clock. */
 static int
-from_read(struct mu_tool *tool, const struct mu_due *due, int64_t *ret_from_s)
+from_option_read(struct mu_tool *tool, const struct mu_due *due, int64_t *ret_from_s)
 {
     const char *text = mu_arguments_text(tool, "--from");
     const struct mu_timespec spec = {"--from", text, MU_USER_TIME_DATED, .is_local = true,
@@ -96,7 +97,8 @@ from_read(struct mu_tool *tool, const struct mu_due *due, int64_t *ret_from_s)
 
     /* Four digits are rather meant as a year or a time of day than as seconds. */
     if (text && strlen(text) == strlen("YYYY") && !text[strspn(text, "0123456789")]) {
-        return mu_error_invalid(tool, text, "--from", "a complete date, or a duration with a unit");
+        return mu_error_invalid_value(tool, text, "--from",
+                                      "a complete date, or a duration with a unit");
     }
     code = text ? mu_timespec_parse(tool, spec, &wall_ms) : MU_TOOL_OK;
     *ret_from_s = wall_ms / 1000;
@@ -114,11 +116,11 @@ times_print(struct mu_tool *tool, const struct mu_schedule *schedule, int64_t at
     while (count-- > 0 && (at_s = mu_due_next_s(due, at_s)) != MU_CALENDAR_NEVER) {
         (void)json_array_append_new(times, mu_show_time(at_s * 1000));
         if (!tool->is_json) {
-            mu_output_format(
-                "%s%s%s\n",
-                mu_schedule_time_text(tool, at_s, tool->is_utc ? 0 : mu_due_offset_s(due, at_s)),
-                is_from_now ? "  " : "",
-                is_from_now ? mu_schedule_span_text(tool, at_s * 1000) : "");
+            mu_output_format("%s%s%s\n",
+                             mu_schedule_time_text(
+                                 tool, at_s, tool->is_utc ? 0 : mu_due_utc_offset_s(due, at_s)),
+                             is_from_now ? "  " : "",
+                             is_from_now ? mu_schedule_relative_time_text(tool, at_s * 1000) : "");
         }
     }
     if (json_array_size(times) == 0 && !tool->is_json) {
@@ -145,14 +147,14 @@ mu_muster_schedule_preview(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (count < 1 || count > COUNT_MAX) {
-        return mu_error_invalid(tool, mu_arguments_text(tool, "--count"), "--count",
-                                "a number from 1 to 10000");
+        return mu_error_invalid_value(tool, mu_arguments_text(tool, "--count"), "--count",
+                                      "a number from 1 to 10000");
     }
     for (int i = 1; i < argc; i++) {
         text = mu_text_make(&tool->arena, "%s %s", text, argv[i]);
     }
-    code = subject_read(tool, text, &schedule);
-    code = code ? code : from_read(tool, &schedule.due, &from_s);
+    code = schedule_or_calendar_read(tool, text, &schedule);
+    code = code ? code : from_option_read(tool, &schedule.due, &from_s);
     if (code) {
         return code;
     }

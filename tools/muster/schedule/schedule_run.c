@@ -57,15 +57,15 @@ not_started_fail(const struct run *run)
 {
     const json_t *instance = mu_schedule_find_instance(run->status, run->id, NULL);
     const char *node = json_string_value(json_array_get(json_object_get(instance, "nodes"), 0));
-    const char *cleanup = mu_schedule_find_cleanup(run->status, run->id, NULL);
+    const char *cleanup = mu_schedule_cleanup_command(run->status, run->id, NULL);
     struct mu_arena *arena = &run->tool->arena;
     const char *cause = "it is not started on any node";
     const char *remedy = mu_text_make(arena, "run \"muster why %s\"", run->id);
 
-    if (node && mu_field_is(instance, "state", "unknown")) {
+    if (node && mu_field_text_equals(instance, "state", "unknown")) {
         cause = mu_text_make(arena, "its state on node \"%s\" is unknown", node);
         remedy = "see \"muster status\" and wait until that node is back or fenced";
-    } else if (mu_field_is(instance, "target_role", "Stopped")) {
+    } else if (mu_field_text_equals(instance, "target_role", "Stopped")) {
         remedy = mu_text_make(arena, "run \"muster resource start %s\"", run->id);
     } else if (cleanup) {
         cause = "it has failed";
@@ -90,7 +90,7 @@ request_add(struct run *run, const struct mu_status_node *node)
     struct mu_schedule_origin origin;
     struct mu_schedule schedule;
     struct mu_nss_user user;
-    const char *invalid = mu_schedule_get(tool, &place, &schedule);
+    const char *invalid = mu_schedule_read_parameters(tool, &place, &schedule);
     json_t *request;
 
     if (invalid) {

@@ -37,30 +37,31 @@ is_key(const struct mu_unit_setting *setting, const char *section, const char *k
 }
 
 static void
-refuse(struct timer *timer, const struct mu_unit_setting *setting, const char *cause)
+unit_refuse(struct timer *timer, const struct mu_unit_setting *setting, const char *cause)
 {
-    mu_import_omit(timer->import, &setting->line, "%s is not imported: %s= %s", timer->timer.name,
-                   setting->key, cause);
+    mu_import_warn_omitted(timer->import, &setting->line, "%s is not imported: %s= %s",
+                           timer->timer.name, setting->key, cause);
     timer->is_refused = true;
 }
 
 static void
-omit(const struct timer *timer, const struct mu_unit_setting *setting, const char *hint)
+ignored_setting_warn(const struct timer *timer, const struct mu_unit_setting *setting,
+                     const char *hint)
 {
-    mu_import_omit(timer->import, &setting->line, "%s=%s is not imported: %s", setting->key,
-                   setting->value, hint);
+    mu_import_warn_omitted(timer->import, &setting->line, "%s=%s is not imported: %s", setting->key,
+                           setting->value, hint);
 }
 
 /* Returns 'text', a part of a setting of the service, with its specifiers expanded. */
 static const char *
-expand(struct timer *timer, const struct mu_unit_setting *setting, const char *text)
+specifiers_expand(struct timer *timer, const struct mu_unit_setting *setting, const char *text)
 {
     const char *expanded = mu_unit_expand(timer->arena, &timer->service, text);
 
     if (!expanded) {
-        refuse(timer, setting,
-               "has a % specifier that is not supported; replace it by its value, "
-               "or specify an instance of the template");
+        unit_refuse(timer, setting,
+                    "has a % specifier that is not supported; replace it by its value, "
+                    "or specify an instance of the template");
     }
     return expanded ? expanded : "";
 }
@@ -93,21 +94,23 @@ duration_set(struct timer *timer, const struct mu_unit_setting *setting, const c
     /* For systemd, "M" is a month. */
     if (text[0] && strcmp(text, "infinity") != 0 &&
         (strchr(text, 'M') || mu_text_parse_user_duration(text, &span_ms) < 0)) {
-        omit(timer, setting, mu_text_make(timer->arena, "set the parameter %s instead", name));
+        ignored_setting_warn(timer, setting,
+                             mu_text_make(timer->arena, "set the parameter %s instead", name));
         return;
     }
-    mu_import_set(timer->import, &timer->entry.params, name, span_ms > 0 ? text : NULL);
+    mu_import_set_pair(timer->import, &timer->entry.params, name, span_ms > 0 ? text : NULL);
 }
 
 /* A setting that means the same in both units. */
 static void
-common_read(struct timer *timer, const struct mu_unit *unit, const struct mu_unit_setting *setting)
+common_setting_read(struct timer *timer, const struct mu_unit *unit,
+                    const struct mu_unit_setting *setting)
 {
     if (is_key(setting, "Unit", "Description")) {
         timer->entry.description = mu_unit_expand(timer->arena, unit, setting->value);
     } else if (strcmp(setting->section, "Install") != 0 && setting->value[0] &&
                !is_key(setting, "Unit", "Documentation")) {
-        omit(timer, setting, "a schedule has no such setting");
+        ignored_setting_warn(timer, setting, "a schedule has no such setting");
     }
 }
 
@@ -118,21 +121,21 @@ timer_setting_read(struct timer *timer, const struct mu_unit_setting *setting)
         list_add(timer, &timer->calendars, setting);
     } else if (strncmp(setting->key, "On", 2) == 0 && strstr(setting->key, "Sec")) {
         if (setting->value[0]) {
-            omit(timer, setting, "a schedule runs only at the times of a calendar");
+            ignored_setting_warn(timer, setting, "a schedule runs only at the times of a calendar");
         } else {
             timer->calendars.count = 0; /* It resets all times. */
         }
     } else if (is_key(setting, "Timer", "Persistent")) {
-        mu_import_set(timer->import, &timer->entry.params, "missed",
-                      mu_value_bool(setting->value, false) ? "once" : "skip");
+        mu_import_set_pair(timer->import, &timer->entry.params, "missed",
+                           mu_value_bool(setting->value, false) ? "once" : "skip");
     } else if (is_key(setting, "Timer", "RandomizedDelaySec")) {
         duration_set(timer, setting, "random_delay");
     } else if (is_key(setting, "Timer", "AccuracySec")) {
-        omit(timer, setting, "a schedule is accurate to the second");
+        ignored_setting_warn(timer, setting, "a schedule is accurate to the second");
     } else if (is_key(setting, "Timer", "Unit")) {
         timer->service.name = mu_unit_expand(timer->arena, &timer->timer, setting->value);
     } else {
-        common_read(timer, &timer->timer, setting);
+        common_setting_read(timer, &timer->timer, setting);
     }
 }
 
@@ -150,16 +153,16 @@ environment_read(struct timer *timer, const struct mu_unit_setting *setting)
         size_t length = mu_shell_words_variable_length(word);
 
         if (length == 0 || word[length] != '=') {
-            mu_import_omit(timer->import, &setting->line,
-                           "a part of Environment= is not imported: expected NAME=VALUE");
+            mu_import_warn_omitted(timer->import, &setting->line,
+                                   "a part of Environment= is not imported: expected NAME=VALUE");
             continue;
         }
-        mu_import_set(timer->import, &timer->entry.environment,
-                      mu_arena_strndup(timer->arena, word, length),
-                      expand(timer, setting, word + length + 1));
+        mu_import_set_pair(timer->import, &timer->entry.environment,
+                           mu_arena_strndup(timer->arena, word, length),
+                           specifiers_expand(timer, setting, word + length + 1));
     }
     if (rc < 0) {
-        refuse(timer, setting, "has an open quote, or an escape that is not supported");
+        unit_refuse(timer, setting, "has an open quote, or an escape that is not supported");
     }
 }
 
@@ -178,16 +181,16 @@ service_setting_read(struct timer *timer, const struct mu_unit_setting *setting)
     if (is_key(setting, "Service", "Environment")) {
         environment_read(timer, setting);
     } else if (is_key(setting, "Service", "User")) {
-        mu_import_set(timer->import, params, "user", expand(timer, setting, value));
+        mu_import_set_pair(timer->import, params, "user", specifiers_expand(timer, setting, value));
     } else if (is_key(setting, "Service", "DynamicUser") && mu_value_bool(value, false) &&
                !timer->import->user) {
-        refuse(timer, setting, "is not supported; choose a user with --user");
+        unit_refuse(timer, setting, "is not supported; choose a user with --user");
     } else if (is_key(setting, "Service", "WorkingDirectory")) {
-        value = expand(timer, setting, value[0] == '-' ? value + 1 : value);
-        mu_import_set(timer->import, params, "directory",
-                      !value[0]                 ? "/"
-                      : strcmp(value, "~") == 0 ? NULL
-                                                : value);
+        value = specifiers_expand(timer, setting, value[0] == '-' ? value + 1 : value);
+        mu_import_set_pair(timer->import, params, "directory",
+                           !value[0]                 ? "/"
+                           : strcmp(value, "~") == 0 ? NULL
+                                                     : value);
     } else if (timer->is_oneshot ? is_key(setting, "Service", "TimeoutStartSec") ||
                                        is_key(setting, "Service", "TimeoutSec")
                                  : is_key(setting, "Service", "RuntimeMaxSec")) {
@@ -195,14 +198,14 @@ service_setting_read(struct timer *timer, const struct mu_unit_setting *setting)
     } else if (is_key(setting, "Service", "Type")) {
         if (strcmp(value, "oneshot") != 0 && strcmp(value, "simple") != 0 &&
             strcmp(value, "exec") != 0) {
-            omit(timer, setting, "a job ends when its command exits");
+            ignored_setting_warn(timer, setting, "a job ends when its command exits");
         }
     } else if (is_key(setting, "Service", "MemoryMax") || is_key(setting, "Service", "CPUQuota")) {
-        omit(timer, setting, "set the parameter needs instead");
+        ignored_setting_warn(timer, setting, "set the parameter needs instead");
     } else if (is_key(setting, "Service", "Restart") && strcmp(value, "no") != 0) {
-        omit(timer, setting, "set the parameters retries and retry_delay instead");
+        ignored_setting_warn(timer, setting, "set the parameters retries and retry_delay instead");
     } else {
-        common_read(timer, &timer->service, setting);
+        common_setting_read(timer, &timer->service, setting);
     }
 }
 
@@ -253,17 +256,17 @@ exec_append(struct timer *timer, const struct mu_unit_setting *setting, struct m
     int rc;
 
     if (strchr(prefixes, '@')) {
-        refuse(timer, setting, "has the prefix @, which is not supported");
+        unit_refuse(timer, setting, "has the prefix @, which is not supported");
     } else if (strpbrk(prefixes, "+!")) {
-        mu_import_omit(timer->import, &setting->line,
-                       "the prefix of %s= is not imported: all commands run as one user",
-                       setting->key);
+        mu_import_warn_omitted(timer->import, &setting->line,
+                               "the prefix of %s= is not imported: all commands run as one user",
+                               setting->key);
     }
     while ((rc = mu_unit_next_word(timer->arena, &at, &word)) > 0) {
         if (strcmp(word, ";") == 0 && at[-1] == ';' && at[-2] != '\\') {
-            refuse(timer, setting, "has several commands; write one on each line");
+            unit_refuse(timer, setting, "has several commands; write one on each line");
         }
-        word = expand(timer, setting, word);
+        word = specifiers_expand(timer, setting, word);
         mu_text_buffer_add(text, "%s", between);
         between = " ";
         if (strchr(prefixes, ':')) {
@@ -274,7 +277,7 @@ exec_append(struct timer *timer, const struct mu_unit_setting *setting, struct m
     }
     mu_text_buffer_add(text, "%s", strchr(prefixes, '-') ? " || true; }" : "");
     if (rc < 0) {
-        refuse(timer, setting, "has an open quote, or an escape that is not supported");
+        unit_refuse(timer, setting, "has an open quote, or an escape that is not supported");
     }
 }
 
@@ -284,17 +287,18 @@ environment_file_append(struct timer *timer, const struct mu_unit_setting *setti
 {
     bool is_optional = setting->value[0] == '-';
     const char *path = mu_shell_words_quote(
-        timer->arena, expand(timer, setting, setting->value + (is_optional ? 1 : 0)));
+        timer->arena, specifiers_expand(timer, setting, setting->value + (is_optional ? 1 : 0)));
 
     if (is_optional) {
         mu_text_buffer_add(text, "set -a && { test ! -e %s || . %s; }", path, path);
     } else {
         mu_text_buffer_add(text, "set -a && . %s", path);
     }
-    mu_import_omit(timer->import, &setting->line,
-                   "check EnvironmentFile=%s: it is now read by the shell as the job's user, so "
-                   "it must be readable and in shell syntax on every node",
-                   setting->value);
+    mu_import_warn_omitted(
+        timer->import, &setting->line,
+        "check EnvironmentFile=%s: it is now read by the shell as the job's user, so "
+        "it must be readable and in shell syntax on every node",
+        setting->value);
 }
 
 static const char *
@@ -330,10 +334,10 @@ service_read(struct timer *timer, const struct mu_import_line *whole)
         service_setting_read(timer, &service->settings.items[i]);
     }
     if (!code && timer->commands[EXEC_START].count == 0) {
-        mu_import_omit(timer->import, whole, "not imported: unit \"%s\" %s",
-                       service->name ? service->name : "Unit=",
-                       service->path ? "has no ExecStart="
-                                     : "not found; put it in the directory of the timer");
+        mu_import_warn_omitted(timer->import, whole, "not imported: unit \"%s\" %s",
+                               service->name ? service->name : "Unit=",
+                               service->path ? "has no ExecStart="
+                                             : "not found; put it in the directory of the timer");
         timer->is_refused = true;
     }
     return code;
@@ -345,21 +349,21 @@ schedules_add(struct timer *timer, const struct mu_import_line *whole)
     struct mu_import *import = timer->import;
 
     if (timer->calendars.count == 0) {
-        mu_import_omit(import, whole, "not imported: the timer has no OnCalendar=");
+        mu_import_warn_omitted(import, whole, "not imported: the timer has no OnCalendar=");
         return;
     }
-    mu_import_set(import, &timer->entry.params, "command", command_make(timer));
+    mu_import_set_pair(import, &timer->entry.params, "command", command_make(timer));
     if (timer->calendars.count > 1 && !timer->is_refused) {
-        mu_import_omit(import, whole,
-                       "check the times: each OnCalendar= becomes a schedule of "
-                       "its own, and their runs can overlap");
+        mu_import_warn_omitted(import, whole,
+                               "check the times: each OnCalendar= becomes a schedule of "
+                               "its own, and their runs can overlap");
     }
     for (size_t i = 0; i < timer->calendars.count && !timer->is_refused; i++) {
         const struct mu_unit_setting *calendar = &timer->calendars.items[i];
         const char *when = mu_unit_expand(timer->arena, &timer->timer, calendar->value);
 
-        mu_import_set(import, &timer->entry.params, "when", when ? when : calendar->value);
-        mu_import_add(import, &calendar->line, &timer->entry);
+        mu_import_set_pair(import, &timer->entry.params, "when", when ? when : calendar->value);
+        mu_import_add_schedule(import, &calendar->line, &timer->entry);
     }
 }
 
@@ -392,9 +396,9 @@ mu_import_timer(struct mu_import *import, const char *path)
         return code;
     }
     whole.path = timer.timer.path;
-    mu_import_set(import, &timer.entry.params, "missed", "skip");
-    mu_import_set(import, &timer.entry.params, "user", import->user);
-    mu_import_set(import, &timer.entry.params, "directory", is_of_user ? NULL : "/");
+    mu_import_set_pair(import, &timer.entry.params, "missed", "skip");
+    mu_import_set_pair(import, &timer.entry.params, "user", import->user);
+    mu_import_set_pair(import, &timer.entry.params, "directory", is_of_user ? NULL : "/");
     for (size_t i = 0; i < timer.timer.settings.count; i++) {
         timer_setting_read(&timer, &timer.timer.settings.items[i]);
     }

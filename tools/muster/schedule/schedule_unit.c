@@ -53,7 +53,7 @@ file_read(struct mu_import *import, const char *path, struct mu_unit *unit)
     struct mu_arena *arena = &import->tool->arena;
     mu_import_lines lines = {0};
     const char *section = NULL;
-    int code = mu_import_read(import, path, &lines);
+    int code = mu_import_read_lines(import, path, &lines);
 
     for (size_t i = 0; !code && i < lines.count; i++) {
         const struct mu_import_line line = lines.items[i];
@@ -73,7 +73,7 @@ file_read(struct mu_import *import, const char *path, struct mu_unit *unit)
                                          .key = mu_import_trim(text),
                                          .value = mu_import_trim(equals + 1)};
         } else {
-            mu_import_omit(import, &line, "not imported: expected KEY=VALUE in a section");
+            mu_import_warn_omitted(import, &line, "not imported: expected KEY=VALUE in a section");
         }
     }
     return code;

@@ -106,7 +106,7 @@ mu_muster_cibstatus_origin(struct mu_tool *tool, int argc, char **argv)
     const char *source = source_of(tool);
 
     source = source ? source : tool->file;
-    mu_json_result_value(tool, NULL, "origin", source ? source : "live");
+    mu_json_result_print_value(tool, NULL, "origin", source ? source : "live");
     return MU_TOOL_OK;
 }
 
@@ -118,10 +118,10 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0 && strcmp(argv[0], "changed") == 0) {
-        return mu_json_result_text(tool, "events", events);
+        return mu_json_result_print_text(tool, "events", events);
     }
     if (argc > 0) {
-        return mu_error_unexpected(tool, argv[0]);
+        return mu_error_unexpected_argument(tool, argv[0]);
     }
     if (source_of(tool)) {
         tool->file = source_of(tool);
@@ -137,7 +137,7 @@ mu_muster_cibstatus_show(struct mu_tool *tool, int argc, char **argv)
         if (status) {
             mu_doc_write_pretty(status, 0, &text);
         }
-        code = mu_json_result_text(tool, "xml", text.data);
+        code = mu_json_result_print_text(tool, "xml", text.data);
         mu_output_print(events ? "simulated events:\n" : NULL);
         mu_output_print(events);
         mu_cib_edit_close(&edit);

@@ -38,7 +38,7 @@ snapshot_read(struct mu_tool *tool, const char *path, struct mu_span cib,
         mu_validate_warn(tool, path, doc, (*ret_snapshot)->config);
         mu_doc_free(doc);
     } else {
-        mu_validate_warn_read(tool, path, (*ret_snapshot)->config);
+        mu_validate_print_parse_warnings(tool, path, (*ret_snapshot)->config);
     }
     return MU_TOOL_OK;
 }
@@ -87,7 +87,7 @@ jobs_tell(struct mu_simulation *simulation, int length, char **argv, json_t *ste
     if (length != 2 || strcmp(argv[0], "node-down") != 0) {
         return;
     }
-    losses = mu_job_loss_of(simulation->jobs, argv[1]);
+    losses = mu_job_loss_list_for_node(simulation->jobs, argv[1]);
     if (steps) {
         (void)json_object_set(json_array_get(steps, json_array_size(steps) - 1), "jobs",
                               losses);

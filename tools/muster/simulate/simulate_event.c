@@ -232,7 +232,7 @@ quorum_count_votes(struct mu_simulation *simulation, bool was_quorate)
 
     memcpy(nodes, votes->nodes, votes->nodes_count * sizeof(*nodes));
     for (uint32_t i = 0; i < status->nodes_count; i++) {
-        uint32_t voter = mu_votes_find(votes, status->nodes[i].name);
+        uint32_t voter = mu_votes_find_node(votes, status->nodes[i].name);
 
         if (voter == MU_CONFIG_NONE) {
             continue;
@@ -258,7 +258,7 @@ node_lose(struct mu_simulation *simulation, uint32_t node)
     if (!leases) {
         return next;
     }
-    resets = mu_resets_follow(arena, leases, next, mu_sched_plan(arena, before, MU_SCHED_AHEAD),
+    resets = mu_resets_predict_after_loss(arena, leases, next, mu_sched_plan(arena, before, MU_SCHED_AHEAD),
                               MU_CONFIG_NONE);
     simulation->resets = resets.text;
     for (uint32_t i = 0; i < resets.count; i++) {
@@ -287,7 +287,7 @@ load_happen(struct mu_simulation *simulation, char **words, int count)
     if (node_find(simulation, words[1], &node)) {
         return MU_TOOL_FAILED;
     }
-    mu_load_level_take(&level, (int32_t)percent, (struct mu_instant){0}, 0);
+    mu_load_level_update(&level, (int32_t)percent, (struct mu_instant){0}, 0);
     simulation->snapshot = mu_inject_attribute(&tool->arena, simulation->snapshot, node, name,
                                                mu_text_make(&tool->arena, "%d", (int)level.value));
     return MU_TOOL_OK;

@@ -36,8 +36,8 @@ instances_match(const struct mu_plan_instance *one, const struct mu_plan_instanc
 
 /* Returns the first free instance of 'last' that is like 'one', or MU_PLAN_NONE. */
 static uint32_t
-match_take(const struct mu_plan_instance *one, const struct mu_plan *last, enum likeness likeness,
-           bool *is_taken)
+matching_instance_claim(const struct mu_plan_instance *one, const struct mu_plan *last,
+                        enum likeness likeness, bool *is_taken)
 {
     for (uint32_t i = 0; i < last->instances_count; i++) {
         if (!is_taken[i] && instances_match(one, &last->instances[i], likeness)) {
@@ -49,8 +49,8 @@ match_take(const struct mu_plan_instance *one, const struct mu_plan *last, enum 
 }
 
 const uint32_t *
-mu_simulate_match(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                  const struct mu_plan *first, const struct mu_plan *last)
+mu_simulate_match_instances(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                            const struct mu_plan *first, const struct mu_plan *last)
 {
     uint32_t *matches = mu_arena_new(arena, uint32_t, first->instances_count + 1);
     bool *is_taken = mu_arena_new(arena, bool, last->instances_count + 1);
@@ -64,7 +64,8 @@ mu_simulate_match(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     for (enum likeness likeness = LIKENESS_NODE; likeness < LIKENESS_COUNT; likeness++) {
         for (uint32_t i = 0; i < first->instances_count; i++) {
             if (matches[i] == MU_PLAN_NONE) {
-                matches[i] = match_take(&first->instances[i], last, likeness, is_taken);
+                matches[i] =
+                    matching_instance_claim(&first->instances[i], last, likeness, is_taken);
             }
         }
     }

@@ -13,7 +13,9 @@
 #include "sched/plan.h"
 
 /* Returns, for each instance of 'first', the index of its match in 'last', or MU_PLAN_NONE. */
-const uint32_t *mu_simulate_match(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                                  const struct mu_plan *first, const struct mu_plan *last);
+const uint32_t *mu_simulate_match_instances(struct mu_arena *arena,
+                                            const struct mu_snapshot *snapshot,
+                                            const struct mu_plan *first,
+                                            const struct mu_plan *last);
 
 #endif /* MU_TOOLS_MUSTER_SIMULATE_MATCH_H */

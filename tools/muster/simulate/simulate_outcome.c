@@ -91,7 +91,7 @@ is_on_lost_node(const struct mu_plan *plan, const struct mu_plan_instance *insta
 }
 
 static bool
-is_working(const struct mu_plan *plan, const struct mu_plan_instance *instance)
+is_running_healthy(const struct mu_plan *plan, const struct mu_plan_instance *instance)
 {
     return instance->current != MU_PLAN_NONE && !instance->is_failed &&
            !is_on_lost_node(plan, instance);
@@ -102,10 +102,10 @@ static const char *
 outcome_classify(const struct build *build, uint32_t index, const struct mu_plan_instance *now)
 {
     const struct mu_plan_instance *was = &build->course->before->instances[index];
-    bool was_working = is_working(build->course->before, was);
+    bool was_working = is_running_healthy(build->course->before, was);
     bool is_promoted = now->role_before == MU_ROLE_PROMOTED;
 
-    if (!is_working(build->course->last, now)) {
+    if (!is_running_healthy(build->course->last, now)) {
         return !was_working ? NULL : now->current == MU_PLAN_NONE ? "stops" : "blocked";
     }
     if (was->current != now->current) {
@@ -148,7 +148,7 @@ reason_find(const struct build *build, uint32_t index)
 /* Each replica of a bundle has a container, an address and a connection of its own. The parts of
  * one kind count as instances of each other. */
 static struct tally *
-tally_find(const struct build *build, uint32_t resource)
+instance_counts_find(const struct build *build, uint32_t resource)
 {
     const struct mu_config *config = build->course->snapshot->config;
     const struct mu_config_resource *own = &config->resources[resource];
@@ -188,7 +188,7 @@ outcome_build(const struct build *build, uint32_t index)
     const struct mu_plan_instance *was = &course->before->instances[index];
     const struct mu_plan_instance *now = &course->last->instances[build->in_last[index]];
     const char *name = outcome_classify(build, index, now);
-    bool is_up = is_working(course->last, now);
+    bool is_up = is_running_healthy(course->last, now);
     bool is_promoted = is_up && now->role_before == MU_ROLE_PROMOTED;
     json_t *outcome;
 
@@ -204,8 +204,8 @@ outcome_build(const struct build *build, uint32_t index)
         downtime_set(outcome, downtime_find(build, index, is_promoted));
     }
     if (was->config != MU_PLAN_NONE &&
-        mu_intent_has_copies(course->snapshot->config, was->config)) {
-        const struct tally *tally = tally_find(build, was->config);
+        mu_intent_is_multi_instance(course->snapshot->config, was->config)) {
+        const struct tally *tally = instance_counts_find(build, was->config);
 
         (void)json_object_set_new(outcome, "instances_left", json_integer(tally->active));
         (void)json_object_set_new(outcome, "promoted_left", json_integer(tally->promoted));
@@ -214,7 +214,7 @@ outcome_build(const struct build *build, uint32_t index)
 }
 
 static void
-last_index(struct build *build)
+final_instances_count(struct build *build)
 {
     const struct mu_plan *last = build->course->last;
 
@@ -227,8 +227,8 @@ last_index(struct build *build)
     for (uint32_t i = 0; i < last->instances_count; i++) {
         const struct mu_plan_instance *one = &last->instances[i];
 
-        if (one->config != MU_PLAN_NONE && is_working(last, one)) {
-            struct tally *tally = tally_find(build, one->config);
+        if (one->config != MU_PLAN_NONE && is_running_healthy(last, one)) {
+            struct tally *tally = instance_counts_find(build, one->config);
 
             tally->active++;
             tally->promoted += one->role_before == MU_ROLE_PROMOTED;
@@ -243,11 +243,11 @@ mu_simulate_outcomes_build(struct mu_arena *arena, const struct mu_simulate_cour
     struct build build = {
         .arena = arena,
         .course = course,
-        .in_first = mu_simulate_match(arena, course->snapshot, before, course->first),
-        .in_last = mu_simulate_match(arena, course->snapshot, before, course->last)};
+        .in_first = mu_simulate_match_instances(arena, course->snapshot, before, course->first),
+        .in_last = mu_simulate_match_instances(arena, course->snapshot, before, course->last)};
     json_t *outcomes = json_array();
 
-    last_index(&build);
+    final_instances_count(&build);
     for (uint32_t i = 0; i < before->before_count; i++) {
         uint32_t index = before->before[i].index;
         json_t *outcome;

@@ -73,7 +73,7 @@ fence_obstacle(const struct mu_simulation *simulation, uint32_t node)
     const char *fault = NULL;
     const char *cause;
 
-    if (!(leases && leases->nodes[node].is_covered) && !mu_fenceable_test(&means, node, arena)) {
+    if (!(leases && leases->nodes[node].is_covered) && !mu_fenceable_can_fence_node(&means, node, arena)) {
         return mu_text_make(arena, "no working device can fence node %s", name);
     }
     for (uint32_t i = 0; i < simulation->facts.faults_count; i++) {
@@ -188,7 +188,7 @@ round_do(struct step *step, const struct mu_plan *plan)
         }
         step->actions_count++;
     }
-    downtimes = mu_downtime_make(arena, before, possible);
+    downtimes = mu_downtime_estimate(arena, before, possible);
     for (uint32_t i = 0; i < downtimes->count; i++) {
         downtime_tell(step, possible, &downtimes->items[i], i == 0);
     }
@@ -377,7 +377,7 @@ waiting_tell(const struct step *step, json_t *waiting)
             place->is_removed || !place->reason || top == MU_PLAN_NONE) {
             continue;
         }
-        if (mu_intent_has_copies(config, top)) {
+        if (mu_intent_is_multi_instance(config, top)) {
             uint32_t origin = origin_find(step, place->index);
 
             if (!is_active(step->first, origin, &node, &role)) {
@@ -479,7 +479,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
                        "this failure");
     }
     mu_text_buffer_init(&text, &simulation->tool->arena);
-    mu_output_divert(&text);
+    mu_output_divert_to_buffer(&text);
     step.first = plan;
     for (unsigned round = 0; round < ROUNDS_MAX && !is_quiet(plan); round++) {
         if (round > 0 && is_quiet(mu_plan_without(&simulation->tool->arena, plan,
@@ -492,7 +492,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     }
     step.last = plan;
     step.matches =
-        mu_simulate_match(&simulation->tool->arena, simulation->snapshot, step.first, plan);
+        mu_simulate_match_instances(&simulation->tool->arena, simulation->snapshot, step.first, plan);
     if (!steps && step.actions_count == 0) {
         mu_output_line(has_member(simulation->snapshot)
                            ? "  no actions required"
@@ -501,7 +501,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
     changes_tell(&step, changes);
     waiting_tell(&step, waiting);
     blocked_tell(&step, waiting);
-    mu_output_divert(NULL);
+    mu_output_divert_to_buffer(NULL);
     mu_line_fold_print(simulation->tool, simulation->snapshot->status, text.data);
     if (steps) {
         (void)json_array_append_new(steps, step_build(&step, event, changes, waiting));

@@ -166,7 +166,7 @@ mu_muster_look_status(struct mu_tool *tool, int argc, char **argv)
         return no_status(tool, code);
     }
     load = tool->past ? NULL : mu_client_try("load");
-    mu_load_text_attach(status, load);
+    mu_load_text_add_to_status(status, load);
     code = show_status(tool, status);
     if (!tool->past && mu_adoption_is_unfinished(status)) {
         mu_tool_warn(tool, MU_ADOPTION_UNFINISHED);

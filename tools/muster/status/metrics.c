@@ -84,7 +84,7 @@ struct metrics {
 
 /* Adds a sample; 'labels' end with one without a name. */
 static void
-add(struct metrics *metrics, enum metric metric, const char *const *labels, int64_t value)
+add_sample(struct metrics *metrics, enum metric metric, const char *const *labels, int64_t value)
 {
     struct mu_text_buffer *text = &metrics->samples[metric];
 
@@ -97,12 +97,12 @@ add(struct metrics *metrics, enum metric metric, const char *const *labels, int6
 
 /* The CIB of a cluster that waits to start has no members, not even those that wait. */
 static bool
-is_starting(const json_t *status, const char *name)
+is_node_waiting_to_start(const json_t *status, const char *name)
 {
     const json_t *nodes = json_object_get(status, "nodes");
 
     return mu_field_text(json_object_get(status, "cluster"), "waiting_for") &&
-           mu_field_is(mu_field_find(nodes, "name", name), "state", "pending");
+           mu_field_text_equals(mu_field_find(nodes, "name", name), "state", "pending");
 }
 
 static void
@@ -110,7 +110,7 @@ add_node(struct metrics *metrics, const struct mu_classic *classic, uint32_t nod
 {
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
     const struct mu_plan_node *is = &classic->plan->nodes_before[node];
-    bool is_waiting = is_starting(metrics->status, one->name);
+    bool is_waiting = is_node_waiting_to_start(metrics->status, one->name);
     bool is_live = one->remote_state != MU_REMOTE_STATE_UNSET;
     const struct {
         const char *status;
@@ -131,7 +131,7 @@ add_node(struct metrics *metrics, const struct mu_classic *classic, uint32_t nod
             MU_METRIC_LABELS("node", one->name, "type", one->is_remote ? "remote" : "member",
                              "status", states[i].status);
 
-        add(metrics, NODES, labels, states[i].holds);
+        add_sample(metrics, NODES, labels, states[i].holds);
     }
 }
 
@@ -243,7 +243,7 @@ add_resource(struct metrics *metrics, const struct mu_classic *classic,
                 "status", states[i].status, "agent", item->agent, "group", group ? group->id : NULL,
                 "clone", clone ? clone->id : NULL);
 
-            add(metrics, RESOURCES, labels, states[i].holds);
+            add_sample(metrics, RESOURCES, labels, states[i].holds);
         }
     }
 }
@@ -289,12 +289,12 @@ add_attributes(struct metrics *metrics, const struct mu_classic *classic, uint32
             mask_attribute(metrics->live.arena, names[i],
                            mu_classic_attribute(classic, node, names[i])));
 
-        add(metrics, NODE_ATTRIBUTES, labels, 1);
+        add_sample(metrics, NODE_ATTRIBUTES, labels, 1);
     }
 }
 
 static void
-add_history(struct metrics *metrics, const struct mu_classic *classic, uint32_t node)
+add_fail_counts(struct metrics *metrics, const struct mu_classic *classic, uint32_t node)
 {
     const struct mu_status_node *one = &classic->snapshot->status->nodes[node];
 
@@ -305,23 +305,24 @@ add_history(struct metrics *metrics, const struct mu_classic *classic, uint32_t 
         int32_t count = mu_classic_fail_count(classic, node, id, &last_ms);
 
         if (mu_classic_history_is_shown(&one->resources[i])) {
-            add(metrics, FAIL_COUNT, labels, count > 0 ? count : 0);
-            add(metrics, MIGRATION_THRESHOLD, labels, mu_classic_threshold(classic, id));
+            add_sample(metrics, FAIL_COUNT, labels, count > 0 ? count : 0);
+            add_sample(metrics, MIGRATION_THRESHOLD, labels, mu_classic_threshold(classic, id));
         }
     }
 }
 
 /* Adds the metrics from the configuration and the status. */
 static void
-add_state(struct metrics *metrics, const struct mu_classic *classic)
+add_cib_metrics(struct metrics *metrics, const struct mu_classic *classic)
 {
     const struct mu_snapshot *snapshot = classic->snapshot;
     const struct mu_config_options *options = &snapshot->config->options;
     uint32_t count = snapshot->status->nodes_count;
 
-    add(metrics, QUORATE, NULL, snapshot->coordinator != MU_CONFIG_NONE && snapshot->is_quorate);
-    add(metrics, STONITH_ENABLED, NULL, options->fencing_enabled);
-    add(metrics, MAINTENANCE, NULL, options->maintenance_mode);
+    add_sample(metrics, QUORATE, NULL,
+               snapshot->coordinator != MU_CONFIG_NONE && snapshot->is_quorate);
+    add_sample(metrics, STONITH_ENABLED, NULL, options->fencing_enabled);
+    add_sample(metrics, MAINTENANCE, NULL, options->maintenance_mode);
     add_resources(metrics, classic);
     for (uint32_t i = 0; i < count; i++) {
         if (mu_classic_has_node(classic, i)) {
@@ -335,13 +336,13 @@ add_state(struct metrics *metrics, const struct mu_classic *classic)
         const struct mu_plan_node *node = &classic->plan->nodes_before[i];
 
         if (mu_classic_has_node(classic, i) && (node->is_online || node->is_unclean)) {
-            add_history(metrics, classic, i);
+            add_fail_counts(metrics, classic, i);
         }
     }
 }
 
 static void
-add_locations(struct metrics *metrics, const struct mu_config *config)
+add_location_constraints(struct metrics *metrics, const struct mu_config *config)
 {
     for (uint32_t i = 0; i < config->locations_count; i++) {
         const struct mu_config_location *one = &config->locations[i];
@@ -353,7 +354,7 @@ add_locations(struct metrics *metrics, const struct mu_config *config)
             has_role ? to_lowercase(mu_names_role(one->role), role, sizeof(role)) : "");
 
         if (one->node) {
-            add(metrics, LOCATION_CONSTRAINTS, labels, one->score);
+            add_sample(metrics, LOCATION_CONSTRAINTS, labels, one->score);
         }
     }
 }
@@ -372,7 +373,7 @@ print(const struct metrics *metrics)
 
 /* Adds the metrics of a running cluster, as far as the user may read them. */
 static int
-add_live(struct mu_tool *tool, struct metrics *metrics)
+add_daemon_metrics(struct mu_tool *tool, struct metrics *metrics)
 {
     struct mu_client_answer counts = {.takes_refusal = true};
     struct mu_client_answer load = {.takes_refusal = true};
@@ -412,7 +413,7 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
     int code;
 
     if (argc > 0) {
-        return mu_error_unexpected(tool, argv[0]);
+        return mu_error_unexpected_argument(tool, argv[0]);
     }
     code = mu_classic_run_read(tool, &classic, &answer);
     if (code) {
@@ -422,10 +423,10 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
         mu_text_buffer_init(&metrics->samples[i], &tool->arena);
     }
     mu_text_buffer_init(&metrics->live, &tool->arena);
-    code = tool->file ? MU_TOOL_OK : add_live(tool, metrics);
+    code = tool->file ? MU_TOOL_OK : add_daemon_metrics(tool, metrics);
     /* Without the status, every resource would be reported as stopped. */
     if (!mu_field_is_true(answer, "status_hidden")) {
-        add_state(metrics, &classic);
+        add_cib_metrics(metrics, &classic);
     }
     if (!tool->file && !tool->is_partial) {
         const struct mu_balance_policy policy =
@@ -434,9 +435,9 @@ mu_muster_metrics_run(struct mu_tool *tool, int argc, char **argv)
         mu_metrics_load_add_pause(policy.mode == MU_BALANCE_AUTO && policy.paused_until_ms != 0,
                                   &metrics->live);
     }
-    add_locations(metrics, classic.snapshot->config);
+    add_location_constraints(metrics, classic.snapshot->config);
     if (classic.origin.changed_ms > 0) {
-        add(metrics, CONFIG_LAST_CHANGE, NULL, classic.origin.changed_ms / 1000);
+        add_sample(metrics, CONFIG_LAST_CHANGE, NULL, classic.origin.changed_ms / 1000);
     }
     print(metrics);
     mu_output_print(metrics->live.data ? metrics->live.data : "");

@@ -162,7 +162,7 @@ fetch(struct top *top)
     status = ask(top, "status");
     plan = ask(top, "plan");
     load = ask(top, "load");
-    mu_load_text_attach(status, load);
+    mu_load_text_add_to_status(status, load);
     json_decref(load);
     if (!status || !plan) {
         json_decref(status);

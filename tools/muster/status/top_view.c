@@ -76,7 +76,7 @@ word_of(const json_t *object, const char *name)
 static const char *
 role_of(const json_t *resource)
 {
-    return mu_field_is(resource, "state", "unknown") ? "unknown"
+    return mu_field_text_equals(resource, "state", "unknown") ? "unknown"
                                                      : word_of(resource, "role");
 }
 
@@ -87,7 +87,7 @@ add_header(struct screen *screen)
     const json_t *cluster = json_object_get(status, "cluster");
     const char *health = mu_field_text(status, "health");
     const char *coordinator = mu_field_text(cluster, "coordinator");
-    const char *armed = mu_self_fencing_text_count(status, screen->arena);
+    const char *armed = mu_self_fencing_text_armed_count(status, screen->arena);
     size_t problems = json_array_size(json_object_get(screen->listed, "problems"));
     struct mu_text_buffer text;
 
@@ -262,7 +262,7 @@ cell_of(const struct screen *screen, const json_t *resource, const char *node)
     if (!node || !mu_field_contains(nodes, node)) {
         return "";
     }
-    if (mu_field_is(resource, "state", "unknown") ||
+    if (mu_field_text_equals(resource, "state", "unknown") ||
         mu_field_is_true(
             mu_field_find(json_object_get(screen->input->status, "nodes"), "name", node),
             "unclean")) {
@@ -274,7 +274,7 @@ cell_of(const struct screen *screen, const json_t *resource, const char *node)
     if (mu_field_text(resource, "pending")) {
         return screen->view->is_ascii ? "~" : "◌";
     }
-    if (mu_field_is(resource, "role", "Promoted")) {
+    if (mu_field_text_equals(resource, "role", "Promoted")) {
         return screen->view->is_ascii ? "P" : "◆";
     }
     return screen->view->is_ascii ? "*" : "●";
@@ -542,7 +542,7 @@ add_usage(struct screen *screen, const json_t *resource)
         const char *name = word_of(node, "name");
         const char *usage = mu_load_text_resource(node, word_of(resource, "id"), screen->arena);
 
-        if (usage && mu_field_is(resource, "kind", "primitive") &&
+        if (usage && mu_field_text_equals(resource, "kind", "primitive") &&
             *cell_of(screen, resource, name)) {
             row_add(screen, MU_TABLE_PLAIN,
                     mu_text_make(screen->arena, "  on %s: %s", name, usage));
@@ -634,7 +634,7 @@ build_node(struct screen *screen)
     mu_field_foreach(one, status, "resources") {
         const char *cell = cell_of(screen, one, item);
 
-        if (*cell && mu_field_is(one, "kind", "primitive")) {
+        if (*cell && mu_field_text_equals(one, "kind", "primitive")) {
             const char *usage = mu_load_text_resource(node, word_of(one, "id"), screen->arena);
 
             row_add(screen, MU_TABLE_PLAIN,
@@ -656,7 +656,7 @@ build_node(struct screen *screen)
     row_add(screen, MU_TABLE_PLAIN, "");
     row_add(screen, MU_TABLE_BOLD, "HISTORY");
     mu_field_foreach_in(one, screen->input->events) {
-        if (mu_field_is(one, "node", item)) {
+        if (mu_field_text_equals(one, "node", item)) {
             add_event(screen, one, true);
         }
     }

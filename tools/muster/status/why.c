@@ -283,7 +283,7 @@ write_nodes(struct answer *answer, uint32_t instance, json_t *object)
     /* What is about all nodes comes first. */
     write_node(answer, instance, MU_PLAN_NONE, &table, nodes);
     for (uint32_t node = 0; node < nodes_count; node++) {
-        if (answer->node == MU_PLAN_NONE ? !mu_why_bundle_obstacle(&answer->why, instance, node)
+        if (answer->node == MU_PLAN_NONE ? !mu_why_bundle_explain_exclusion(&answer->why, instance, node)
                                          : answer->node == node) {
             bool is_folded = nodes_count > NODES_SHOWN_MAX &&
                              !answer->tool->is_full &&
@@ -337,7 +337,7 @@ write_cost(struct answer *answer, const char *id, json_t *object)
 {
     struct mu_arena *arena = &answer->tool->arena;
     const struct mu_rebalances now =
-        mu_rebalance_list(arena, answer->snapshot, answer->plan);
+        mu_rebalance_list_moves(arena, answer->snapshot, answer->plan);
     const struct mu_audit *audit;
 
     if (!answer->is_about_one ||
@@ -440,8 +440,8 @@ static const char *
 pending_cause(struct answer *answer, const char *node)
 {
     mu_field_foreach_in(one, fencing_get(answer)) {
-        if (mu_field_is(one, "target", node) && !mu_field_text(one, "ended") &&
-            !mu_field_is(one, "action", "on")) {
+        if (mu_field_text_equals(one, "target", node) && !mu_field_text(one, "ended") &&
+            !mu_field_text_equals(one, "action", "on")) {
             return mu_field_text(one, "cause");
         }
     }
@@ -465,13 +465,13 @@ write_fencings(struct answer *answer, const char *node, const char *id)
 
         if (!target || !action || strcmp(action, "on") == 0 ||
             !((node && strcmp(target, node) == 0) ||
-              (id && mu_field_is(one, "cause_resource", id)))) {
+              (id && mu_field_text_equals(one, "cause_resource", id)))) {
             continue;
         }
         mu_text_buffer_add(&answer->text, "  fencing of %s (%s) at %s: %s%s%s\n    cause: %s\n",
                            target, action, mu_field_text(one, "asked"), mu_field_text(one, "state"),
                            mu_field_is_true(one, "by_lease") ? " (by lease)" : "",
-                           mu_self_fencing_text_power(one),
+                           mu_self_fencing_text_power_note(one),
                            mu_field_text_or(one, "cause", "not recorded"));
         if (mu_field_text(one, "waiting_for")) {
             mu_text_buffer_add(&answer->text, "    waiting for: %s\n",
@@ -558,9 +558,9 @@ write_balance(struct answer *answer, const struct mu_plan_instance *about, json_
     }
     if (!answer->has_moves) {
         answer->has_moves = true;
-        (void)!mu_muster_balance_history(answer->tool, &answer->moves);
+        (void)!mu_muster_balance_fetch_history(answer->tool, &answer->moves);
     }
-    text = mu_muster_balance_explain(
+    text = mu_muster_balance_explain_last_move(
         answer->tool, &answer->moves,
         answer->config->resources[mu_config_outermost(answer->config, about->config)].id,
         node_name(answer, about->node));
@@ -581,7 +581,7 @@ write_failed_drills(struct answer *answer, const char *id)
         const char *resource = mu_field_text(one, "resource");
         const char *node = mu_field_text(one, "node");
 
-        if (resource && node && mu_field_is(one, "result", "failed") &&
+        if (resource && node && mu_field_text_equals(one, "result", "failed") &&
             mu_text_is_instance(id, resource) && (!asked || strcmp(asked, node) == 0)) {
             mu_text_buffer_add(&answer->text,
                                "  failed the drill on %s; for details, run: muster drill %s %s\n",
