@@ -72,10 +72,10 @@ START_TEST(damage_never_makes_another_cluster)
 {
     static const struct mu_identity own = {"", "web", "", "0123", "4567"};
     static const char old[] = "uuid=\nname=web\nkey=0123\nnodes=4567\n";
+    static char path[PATH_MAX];
     static struct mu_stage stage;
     struct mu_identity found;
     unsigned char bytes[256];
-    char path[PATH_MAX];
     ssize_t size;
 
     mu_stage_open(&stage, "identity");

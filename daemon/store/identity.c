@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -143,12 +142,16 @@ mu_identity_load(const char *directory, struct mu_identity *ret_identity)
 static bool
 is_stored(const char *directory, const char *text)
 {
-    char path[PATH_MAX];
     char stored[FILE_SIZE] = "";
+    char *path;
+    ssize_t size;
 
-    return mu_text_format(path, sizeof(path), "%s/%s", directory, file_name) &&
-           mu_file_read(path, O_NONBLOCK, stored, sizeof(stored) - 1) > 0 &&
-           strcmp(stored, text) == 0;
+    if (asprintf(&path, "%s/%s", directory, file_name) < 0) {
+        return false;
+    }
+    size = mu_file_read(path, O_NONBLOCK, stored, sizeof(stored) - 1);
+    free(path);
+    return size > 0 && strcmp(stored, text) == 0;
 }
 
 void
