@@ -18,7 +18,7 @@ restrict() {
     fi
 }
 
-restrict '\<mu_(update_step_compute|update_review\w*|balance_step|balance_step_compute)\(' \
+restrict '\<mu_(update_step_compute|update_review_before_batch|balance_step|balance_step_compute)\(' \
     'lib/procedure/|lib/whatif/balance_auto|tools/common/preview/load_preview' 'call mu_procedure_step()'
 restrict '\<mu_procedure_step\(' 'lib/procedure/|daemon/services/procedure_runner' \
     'one adapter drives all procedures'
