@@ -390,8 +390,8 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
         mu_output_line("  recovery is still in progress");
     }
     if (mu_field_text(one, "forced_start")) {
-        mu_output_format("A later outage ended with a forced start at %s.\n"
-                         "It has no timeline; run: muster history\n",
+        mu_output_format("The cluster was forced to start later, at %s.\n"
+                         "That has no timeline; run: muster history\n",
                          mu_timespec_localize(mu_field_text(one, "forced_start"), time));
     }
 }
