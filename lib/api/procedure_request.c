@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "api/drill_field.h"
 #include "base/field.h"
 #include "model/acl_override.h"
 #include "procedure/drill_override.h"
@@ -14,44 +15,6 @@
 #include "show/balance.h"
 
 enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10 };
-enum { DRILL_SIZE_MAX = 256 << 10 };
-
-static const char DIGITS[] = "0123456789abcdef";
-
-static const char *
-drill_encode(struct mu_drill_record drill, struct mu_arena *arena)
-{
-    const struct mu_span bytes = mu_body_encode(arena, mu_drill_record_visit, &drill);
-    char *text = mu_arena_new(arena, char, 2 * bytes.size + 1);
-
-    for (size_t i = 0; i < bytes.size; i++) {
-        text[2 * i] = DIGITS[bytes.data[i] >> 4];
-        text[2 * i + 1] = DIGITS[bytes.data[i] & 15];
-    }
-    return text;
-}
-
-const char *
-mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena *arena)
-{
-    const char *text = drill_encode(drill, arena);
-
-    return strlen(text) / 2 <= DRILL_SIZE_MAX ? text : NULL;
-}
-
-bool
-mu_procedure_request_decode_drill(const char *text, struct mu_arena *arena,
-                                  struct mu_drill_record *ret_drill)
-{
-    const size_t size = strspn(text, DIGITS) / 2;
-    unsigned char *bytes = mu_arena_new(arena, unsigned char, size + 1);
-
-    for (size_t i = 0; i < 2 * size; i++) {
-        bytes[i / 2] = (unsigned char)(bytes[i / 2] << 4 | (strchr(DIGITS, text[i]) - DIGITS));
-    }
-    return !text[2 * size] &&
-           mu_body_decode(arena, ((struct mu_span){bytes, size}), mu_drill_record_visit, ret_drill);
-}
 
 static bool
 owns_drill(const struct mu_authorize_client *client, uint64_t owner)
@@ -78,7 +41,7 @@ mu_procedure_request_find_drill(const json_t *json, const struct mu_authorize_cl
         drill.progress.stage = MU_DRILL_DONE;
         drill.progress.serial++;
     }
-    return drill_encode(drill, arena);
+    return mu_drill_field_encode(drill, arena);
 }
 
 /* The client supplies only the plan. Returns whether it is valid. */
@@ -88,10 +51,9 @@ drill_read(const char *text, const struct mu_acl_view *view, struct mu_arena *ar
 {
     struct mu_drill_record *drill = &request->drill;
 
-    if (strlen(text) / 2 > DRILL_SIZE_MAX || request->kind != MU_PROCEDURE_DRILL ||
-        request->action != MU_PROCEDURE_START ||
-        !mu_procedure_request_decode_drill(text, arena, drill) || drill->owner != request->owner ||
-        drill->timeout_ms < 0) {
+    if (strlen(text) / 2 > MU_DRILL_FIELD_PLAN_SIZE_MAX || request->kind != MU_PROCEDURE_DRILL ||
+        request->action != MU_PROCEDURE_START || !mu_drill_field_decode(text, arena, drill) ||
+        drill->owner != request->owner || drill->timeout_ms < 0) {
         return false;
     }
     drill->is_restricted = view != NULL;

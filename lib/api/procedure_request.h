@@ -17,13 +17,6 @@ MU_NODISCARD int mu_procedure_request_read(const json_t *json,
                                            struct mu_arena *arena, struct mu_job_entry *ret_entry,
                                            struct mu_errbuf *err);
 
-/* Returns the field "drill" of the request, on 'arena'; null if the plan is too large to store. */
-const char *mu_procedure_request_encode_drill(struct mu_drill_record drill, struct mu_arena *arena);
-
-/* Returns whether 'text' is such a field. */
-bool mu_procedure_request_decode_drill(const char *text, struct mu_arena *arena,
-                                       struct mu_drill_record *ret_drill);
-
 /* Returns the field "drill" of the response: the client's own stored drill, which has no secret. It
  * is empty if there is none, and null if the members cannot store any. */
 const char *mu_procedure_request_find_drill(const json_t *json,

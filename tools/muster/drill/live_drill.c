@@ -11,7 +11,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "api/procedure_request.h"
+#include "api/drill_field.h"
 #include "base/time.h"
 #include "procedure/drill_override.h"
 #include "replica/body.h"
@@ -405,7 +405,7 @@ drill_poll(struct mu_live_drill *drill)
     int code = MU_TOOL_OK;
 
     mu_arena_init(&scratch.arena, (size_t)1 << 32);
-    if (text && *text && mu_procedure_request_decode_drill(text, &scratch.arena, &stored)) {
+    if (text && *text && mu_drill_field_decode(text, &scratch.arena, &stored)) {
         if (!drill->is_stored || stored.progress.serial != drill->record.progress.serial) {
             progress_record_update(drill, stored, &scratch.arena);
         }
@@ -509,9 +509,8 @@ drill_submit(struct mu_live_drill *drill)
     drill->record.message = tool->message ? tool->message : tool->line;
     admission->node = drill->record.origin;
     admission->duration_ms = MU_DRILL_LIFETIME_MS * 3 / 4; /* It must not outlast the overrides. */
-    admission->drill = drill->may_be_stored
-                           ? mu_procedure_request_encode_drill(drill->record, &tool->arena)
-                           : NULL;
+    admission->drill =
+        drill->may_be_stored ? mu_drill_field_encode_plan(drill->record, &tool->arena) : NULL;
     conflict = mu_admission_start_procedure(tool, admission);
     admission->drill = NULL;
     if (conflict && !admission->is_refused) {

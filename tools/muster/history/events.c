@@ -35,8 +35,7 @@ write_chained(const struct mu_tool *tool, const json_t *note)
         return;
     }
     depth = depth > DEPTH_MAX ? DEPTH_MAX : depth;
-    mu_output_format("%-24s  %*s%s%s   [%s%s%s%s%s]\n", at,
-                     (int)depth * 2, "",
+    mu_output_format("%-24s  %*s%s%s   [%s%s%s%s%s]\n", at, (int)depth * 2, "",
                      depth == 0       ? ""
                      : tool->is_ascii ? "`- "
                                       : "└ ",
@@ -62,8 +61,7 @@ write_note(const struct mu_tool *tool, const json_t *note)
     const char *kind = mu_field_text(note, "kind");
 
     (void)tool;
-    mu_output_format("%-24s  %-13s %s\n", at, kind ? kind : "",
-                     mu_field_text_or(note, "text", ""));
+    mu_output_format("%-24s  %-13s %s\n", at, kind ? kind : "", mu_field_text_or(note, "text", ""));
 }
 
 static void
@@ -95,7 +93,8 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
 
     mu_output_format("FAILOVERS (times since the failure was detected; for "
                      "details, run: muster history ID)\n");
-    mu_field_foreach_in(one, list) {
+    mu_field_foreach_in(one, list)
+    {
         char time[MU_TIME_SIZE];
         const char *resource = mu_field_text(one, "resource");
 
@@ -107,8 +106,7 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
             const json_t *ms = json_object_get(one, steps[j].name);
 
             if (json_is_integer(ms)) {
-                mu_output_format("%s %s %lld ms", tool->is_ascii ? " ->" : " →",
-                                 steps[j].words,
+                mu_output_format("%s %s %lld ms", tool->is_ascii ? " ->" : " →", steps[j].words,
                                  (long long)json_integer_value(ms));
             }
         }
@@ -186,7 +184,8 @@ drop_routine_events(json_t *history)
             (void)json_object_set_new(causes, mu_field_text_or(one, "cause", ""), json_true());
         }
         if (is_begin ||
-            (mu_field_text_equals(operation, "task", "monitor") && mu_field_is_true(operation, "ok")) ||
+            (mu_field_text_equals(operation, "task", "monitor") &&
+             mu_field_is_true(operation, "ok")) ||
             (mu_field_text_equals(one, "kind", "plan") &&
              !json_object_get(causes, mu_field_text_or(one, "id", ""))) ||
             ++kept > HISTORY_LINES) {
@@ -223,11 +222,13 @@ show_notes(struct mu_tool *tool, json_t *request, bool has_chains)
         drop_routine_events(history);
     }
     if (tool->is_json && has_chains) {
-        mu_field_foreach(note, history, "notes") {
+        mu_field_foreach(note, history, "notes")
+        {
             write_chained(tool, note);
         }
     } else if (!mu_tool_answer(tool, json_incref(history))) {
-        mu_field_foreach(note, history, "notes") {
+        mu_field_foreach(note, history, "notes")
+        {
             if (has_chains) {
                 write_chained(tool, note);
             } else if (tool->is_full || mu_arguments_has(tool, "--kind") ||
@@ -312,12 +313,12 @@ filters_read(struct mu_tool *tool, json_t **ret_request)
         mu_tool_warn(tool, "--since is later than --until, so no event can match");
     }
     /* Absent filters are left out, because an older daemon refuses their fields. */
-    request = json_pack("{s:s*, s:s*, s:s*, s:s*, s:o*, s:o*}", "text",
-                        mu_arguments_text(tool, "--text"), "kinds", take_list(tool, "--kind"),
-                        "node", take_list(tool, "--node"), "resource",
-                        take_list(tool, "--resource"), "since",
-                        time_filter(since_ms, mu_arguments_has(tool, "--since")), "until",
-                        time_filter(until_ms, mu_arguments_has(tool, "--until")));
+    request =
+        json_pack("{s:s*, s:s*, s:s*, s:s*, s:o*, s:o*}", "text", mu_arguments_text(tool, "--text"),
+                  "kinds", take_list(tool, "--kind"), "node", take_list(tool, "--node"), "resource",
+                  take_list(tool, "--resource"), "since",
+                  time_filter(since_ms, mu_arguments_has(tool, "--since")), "until",
+                  time_filter(until_ms, mu_arguments_has(tool, "--until")));
     *ret_request = request;
     return request ? MU_TOOL_OK : mu_tool_usage(tool, "invalid filter: expected text in UTF-8");
 }
@@ -334,8 +335,10 @@ mu_muster_events_history(struct mu_tool *tool, int argc, char **argv)
     }
     json_decref(request);
     if (has_filters || (strcmp(argv[0], "last") != 0 && !strpbrk(argv[0], "0123456789"))) {
-        return mu_tool_usage(tool, "unexpected argument \"%s\"; specify either filters, or a "
-                                   "failover ID or \"last\"", argv[0]);
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\"; specify either filters, or a "
+                             "failover ID or \"last\"",
+                             argv[0]);
     }
     return mu_muster_events_timeline(tool, argc, argv);
 }
@@ -369,23 +372,20 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
     char time[MU_TIME_SIZE];
 
     (void)tool;
-    mu_output_format("%s: %s%s%s %s at %s\n", mu_field_text(one, "id"),
-                     resource ? resource : "", resource ? " on " : "",
-                     mu_field_text_or(one, "node", "?"), beginning_of(one),
+    mu_output_format("%s: %s%s%s %s at %s\n", mu_field_text(one, "id"), resource ? resource : "",
+                     resource ? " on " : "", mu_field_text_or(one, "node", "?"), beginning_of(one),
                      mu_timespec_localize(mu_field_text(one, "lost"), time));
     write_fence_cause(one);
     if (!resource && !mu_field_is_true(one, "was_online")) {
         mu_output_line("    not included: the timeouts that passed before the loss was detected");
     }
-    mu_field_foreach(step, one, "steps") {
-        mu_output_format("  %8lld ms  %-13s %s\n",
-                         (long long)mu_field_number(step, "after_ms"),
-                         mu_field_text(step, "kind"),
-                         mu_field_text_or(step, "text", ""));
+    mu_field_foreach(step, one, "steps")
+    {
+        mu_output_format("  %8lld ms  %-13s %s\n", (long long)mu_field_number(step, "after_ms"),
+                         mu_field_text(step, "kind"), mu_field_text_or(step, "text", ""));
     }
     if (json_is_integer(settled)) {
-        mu_output_format("  %8lld ms  cluster idle\n",
-                         (long long)json_integer_value(settled));
+        mu_output_format("  %8lld ms  cluster idle\n", (long long)json_integer_value(settled));
     } else {
         mu_output_line("  recovery is still in progress");
     }
