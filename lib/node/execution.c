@@ -402,6 +402,24 @@ is_device_busy(const struct mu_core *core, const struct mu_state_fence *fence,
     return count >= mu_fence_limit(&core->state, device);
 }
 
+/* No guard answers for a remote node, so without a lease the attempt could only time out. Until
+ * then it would hold up the next device, and keep the node from reconnecting. */
+static void
+fail_if_unarmed_remote(struct mu_core *core, const struct mu_state_fence *fence)
+{
+    const struct mu_state_node *target = mu_state_find_node(&core->state, fence->target_id);
+    const struct mu_fence_lease request = {.op_id = fence->op_id, .attempt = fence->attempt};
+    const struct mu_failure_reason reason = {.code = MU_FAILURE_UNARMED};
+    struct mu_body_result body;
+
+    if (!target || !target->is_remote || mu_fence_lease_status(target).state != MU_LEASE_UNARMED) {
+        return;
+    }
+    body = mu_fence_lease_make_result(&request, mu_reason_describe(&core->scratch, reason));
+    body.result.wall_ms = core->wall_ms;
+    mu_execution_report(core, &body);
+}
+
 void
 mu_execution_fence(struct mu_core *core, uint64_t op_id)
 {
@@ -420,6 +438,7 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
         return;
     }
     if (attempt.is_lease && !(attempt.is_sbd && mu_revocation_is_left_to_sbd(core))) {
+        fail_if_unarmed_remote(core, fence);
         return; /* See revocation.h. */
     }
     is_busy = is_device_busy(core, fence, attempt.device, &is_begun);
