@@ -19,7 +19,7 @@ from on_file import DUMMY, OnFile, run_tests  # noqa: E402
 
 TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 HEADER = struct.Struct("<4sII")
-READ = (r"(?:mu_arguments_(?:has|text|number|next_value)|mu_timespec_before|take\w*)"
+READ = (r"(?:mu_arguments_(?:has|text|number|next_value)|mu_timespec_before|number_option_pack|take\w*)"
         r'\([\w>.-]+, "(-[a-z-]+)"')
 
 # Valid arguments, where a command needs some.
