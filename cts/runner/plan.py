@@ -158,7 +158,8 @@ class Plan:
         steps += [install, tarball, packages, clang]
         steps += self.labs((install, build), packages, omits_scenarios)
         steps += [self.scenario("sanitize", "clang", title, (clang,)) for title in SANITIZED_SCENARIOS]
-        steps += [self.shell("lint", "cts/lint", "src/cts/lint", install)]
+        # Without its cache, lint runs beside the other steps for most of the run.
+        steps += [replace(self.shell("lint", "cts/lint", "src/cts/lint", install), deadline_s=3000)]
         steps += self.tests("slow", "gcc", [path for path in every if path in slow], (install, build))
         steps += [replace(step, command=[*step.command, "--calls", "5000"])
                   for step in self.tests("slow", "gcc", ["cts/pcmk/differential.py"], (install, build))]
