@@ -15,6 +15,7 @@
 #include "daemon/recorder/segment_store.h"
 #include "job/user_time.h"
 #include "node/core_private.h"
+#include "recording/observation.h"
 #include "recording/player.h"
 #include "recording/redact.h"
 #include "sys/segment_list.h"
@@ -438,6 +439,21 @@ START_TEST(a_wrong_path_and_an_empty_directory_have_their_own_causes)
 }
 END_TEST
 
+START_TEST(the_cause_of_a_reset_is_recorded)
+{
+    const struct mu_status_context context = {.last_reset = "no lease"};
+    const struct mu_digest without = mu_observation_digest_daemon(&(struct mu_status_context){0});
+    json_t *fields = mu_observation_make_daemon_json(&context);
+    struct mu_arena memory;
+
+    mu_arena_init(&memory, 1 << 20);
+    ck_assert(!mu_digest_is_equal(mu_observation_digest_daemon(&context), without));
+    ck_assert_pstr_eq(mu_observation_to_status_context(fields, &memory).last_reset, "no lease");
+    mu_arena_done(&memory);
+    json_decref(fields);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -465,6 +481,7 @@ main(void)
     tcase_add_loop_test(tcase, a_change_is_synced_once_while_the_cluster_is_busy, 0, 2);
     tcase_add_test(tcase, a_file_that_a_power_loss_has_zeroed_is_damaged);
     tcase_add_test(tcase, a_wrong_path_and_an_empty_directory_have_their_own_causes);
+    tcase_add_test(tcase, the_cause_of_a_reset_is_recorded);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -72,13 +72,14 @@ mu_observation_make_daemon_json(const struct mu_status_context *context)
                               (json_int_t)split->wall_ms, "needs_review", split->needs_review));
     }
     return json_pack(
-        "{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o}", "lease_expired",
+        "{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o, s:o}", "lease_expired",
         context->is_lease_expired, "trouble", text_json(context->trouble), "outdated_id",
         (json_int_t)context->outdated_id, "unsupported", text_json(context->unsupported), "awaited",
         text_json(context->awaited), "cluster", text_json(context->cluster_name), "splits", splits,
         "takeover", "node_id", (json_int_t)context->takeover.remote_id, "view",
         (json_int_t)context->takeover.view, "wall_ms", (json_int_t)context->takeover.wall_ms,
-        "tolerance", tolerance_json(context->outlook));
+        "tolerance", tolerance_json(context->outlook), "last_reset",
+        text_json(context->last_reset));
 }
 
 struct mu_digest
@@ -87,7 +88,8 @@ mu_observation_digest_daemon(const struct mu_status_context *context)
     static const struct mu_resilience_answer none;
     const struct mu_resilience_answer *answer = context->outlook ? context->outlook : &none;
     const char *const texts[] = {context->trouble,      context->unsupported, context->awaited,
-                                 context->cluster_name, answer->text,         answer->figure};
+                                 context->cluster_name, answer->text,         answer->figure,
+                                 context->last_reset};
     const uint64_t numbers[] = {context->is_lease_expired,
                                 context->outdated_id,
                                 context->takeover.view,
@@ -182,6 +184,7 @@ mu_observation_to_status_context(const json_t *fields, struct mu_arena *arena)
         .outdated_id = (uint32_t)mu_field_number(fields, "outdated_id"),
         .unsupported = mu_field_text(fields, "unsupported"),
         .awaited = mu_field_text(fields, "awaited"),
+        .last_reset = mu_field_text(fields, "last_reset"),
         .cluster_name = mu_field_text(fields, "cluster"),
         .splits = read_splits(json_object_get(fields, "splits"), arena),
         .takeover = {(uint32_t)mu_field_number(takeover, "node_id"),
