@@ -60,7 +60,8 @@ entries_move(int state, int retired, struct dirent **entries, int count)
         for (int n = 1; fstatat(target, other, &about, AT_SYMLINK_NOFOLLOW) == 0; n++) {
             (void)snprintf(other, sizeof(other), "%s.%d", name, n);
         }
-        rc = renameat(state, name, target, other) < 0 ? -errno : 0;
+        /* A running daemon can have renamed its temporary file since the listing. */
+        rc = renameat(state, name, target, other) < 0 && errno != ENOENT ? -errno : 0;
     }
     if (rc == 0 && (fsync(target) < 0 || fsync(state) < 0)) {
         rc = -errno;
@@ -154,7 +155,7 @@ mu_retire_archive_state_dir(const char *directory, char ret_path[static PATH_MAX
     if (rc < 0) {
         mu_errbuf_set(err,
                       "cannot move the state from \"%s\" to "
-                      "\"%s/{RETIRED}\": %s",
+                      "\"%s/" RETIRED "\": %s",
                       directory, directory, strerror(-rc));
     }
     return rc;
