@@ -28,7 +28,8 @@ enum {
     MU_FEATURE_FALLBACK = 9,
     /* The numbers of job runs stay below 2^53 after a forced start. */
     MU_FEATURE_RUN_NUMBERS = 9,
-    /* A removed resource that is only presumed active stays so after a cleanup. */
+    /* A removed resource that is only presumed active stays so after a cleanup. Its stop replaces
+     * no probe if it is configured again. */
     MU_FEATURE_KEEP_PRESUMED = 9,
     /* A remote node that only a conflicting configuration names is unclean. */
     MU_FEATURE_STRAY_REMOTE = 9,

@@ -333,6 +333,15 @@ is_stopping(const struct mu_state *state, const struct mu_state_history *row)
                       strcmp(flight->op.resource, row->op.resource) == 0);
 }
 
+/* The stop of a removed resource also succeeds on a node that lacks the agent. */
+static bool
+was_stopped_while_removed(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return row->agent_class == MU_AGENT_OTHER && row->slot == MU_SLOT_LAST &&
+           strcmp(row->op.name, "stop") == 0 && row->status == MU_OP_STATUS_DONE &&
+           row->rc == MU_RC_OK && mu_state_level(state) >= MU_FEATURE_KEEP_PRESUMED;
+}
+
 /* A resource that is configured again is probed, which is better than a presumption. */
 static void
 presumed_history_clear(struct mu_state *state)
@@ -341,7 +350,8 @@ presumed_history_clear(struct mu_state *state)
     const struct mu_state_history *row;
 
     while ((row = mu_state_next_history(state, &cursor))) {
-        if (mu_evidence_is_presumed(state, row) && row->status != MU_OP_STATUS_PENDING &&
+        if ((mu_evidence_is_presumed(state, row) || was_stopped_while_removed(state, row)) &&
+            row->status != MU_OP_STATUS_PENDING &&
             mu_state_find_primitive(state->config, row->op.resource) != MU_CONFIG_NONE &&
             !mu_evidence_has_former_agent(state, row) && !is_stopping(state, row)) {
             (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = row->node_id,
