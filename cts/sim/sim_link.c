@@ -78,13 +78,25 @@ is_isolated(const struct mu_sim *sim, uint32_t member)
 }
 
 static bool
+is_quorate_alone(const struct mu_sim *sim, uint32_t member)
+{
+    for (uint32_t other = 1; other <= sim->options.nodes_count; other++) {
+        if (other != member && mu_sim_ring_has(sim, member, other)) {
+            return false;
+        }
+    }
+    return mu_sim_ring_is_quorate(sim, member);
+}
+
+static bool
 is_passable(struct mu_sim *sim, const struct mu_sim_link *link, enum side side)
 {
     const struct mu_sim_machine *remote = &sim->remotes.machines[link->ends[TO_REMOTE]];
     uint32_t member = link->ends[TO_MEMBER];
 
-    /* Only in a cluster of two can such a member have quorum, and fence what it misses. */
-    if (is_isolated(sim, member) && sim->options.nodes_count == 2) {
+    /* An isolated member that keeps quorum must fence the nodes that it cannot reach. */
+    if (is_isolated(sim, member) &&
+        (sim->options.nodes_count == 2 || is_quorate_alone(sim, member))) {
         mu_sim_remote_trouble(sim, link->ends[TO_REMOTE], 0);
     }
     return sim->nodes[member].is_powered && remote->is_powered && !is_isolated(sim, member) &&
