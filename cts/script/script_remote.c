@@ -30,6 +30,8 @@ machine_act(struct mu_sim *sim, uint32_t machine, const char *what)
         return mu_sim_client_ask(sim, 1, &event) != NULL;
     } else if (strcmp(what, "slow") == 0) {
         sim->remotes.machines[machine].stop_us = SLOW_US;
+    } else if (strcmp(what, "stuck") == 0 || strcmp(what, "ok") == 0) {
+        sim->remotes.machines[machine].is_stuck = strcmp(what, "stuck") == 0;
     } else {
         return false;
     }

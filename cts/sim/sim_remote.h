@@ -83,6 +83,7 @@ struct mu_sim_machine {
     /* Each fault lasts until then. */
     int64_t frozen_us, cut_us, repeat_us, slow_us, fail_us;
     int64_t stop_us;     /* For scripts: how long a stop takes; 0: as any operation. */
+    bool is_stuck;       /* For scripts: every stop fails. */
     uint32_t cut_mask;   /* The members that it cannot reach. */
     int64_t troubled_us; /* Until when there was a reason to fence it; 0: never. */
 

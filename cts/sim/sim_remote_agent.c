@@ -243,6 +243,7 @@ static int32_t
 exit_code(struct mu_sim *sim, const struct mu_sim_work *work)
 {
     if (work->result.end != MU_OP_END_EXITED ||
+        (sim->remotes.machines[work->machine].is_stuck && is_named(work, "stop")) ||
         (sim->remotes.machines[work->machine].fail_us > sim->world.now_us &&
          work->service != UINT32_MAX && mu_sim_world_chance(&sim->remotes.prng, 500))) {
         return RC_ERROR;

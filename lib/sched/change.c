@@ -14,6 +14,7 @@
 #include "sched/node_state.h"
 #include "sched/order.h"
 #include "sched/recurring.h"
+#include "sched/remote.h"
 
 static bool
 should_check_node(const struct mu_sched_node *node)
@@ -316,6 +317,12 @@ removed_history_delete(struct mu_sched *sched, struct mu_sched_resource *resourc
             mu_history_find(node->status, resource->name)) {
             mu_recurring_delete_history(sched, resource, i, true);
         }
+    }
+    /* A resource on its node can block the stop of a connection. Without the history, no later plan
+     * would stop the connection. */
+    if (mu_remote_has_reported_state(sched, resource)) {
+        mu_order_ends(sched, mu_order_end(resource, MU_VERB_STOP),
+                      mu_order_end(resource, MU_VERB_DELETE), MU_ORDER_UNRUNNABLE_BLOCKS);
     }
 }
 
