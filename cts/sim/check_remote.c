@@ -35,6 +35,7 @@ mu_check_remote_frame(struct mu_sim *sim, uint32_t machine, struct mu_span bytes
     const struct mu_op *op = &frame.run.request.op;
     uint64_t key;
 
+    self->is_cut_off = false;
     mu_arena_reset(&sim->checks.scratch);
     if (!mu_link_frame_decode(&sim->checks.scratch, bytes, &frame)) {
         mu_sim_fail(sim, "%s gets a frame that cannot be decoded", self->name);
@@ -126,6 +127,11 @@ mu_check_remote_fenced(struct mu_sim *sim, uint32_t machine, const char *how)
     bool is_healthy = self->daemon &&
                       (self->troubled_us == 0 || sim->world.now_us - self->troubled_us > GRUDGE_US);
 
+    /* Its connection was disabled during an outage, so it has not learned that it is empty. The
+     * lease can outlast the stage of the faults. */
+    if (!how && self->is_cut_off && was_ever_unconfigured(sim, machine)) {
+        return;
+    }
     if (sim->remotes.stage != MU_SIM_REMOTE_STAGE_FAULTS && !self->is_dead) {
         mu_sim_fail(sim, "R4: the loss of another node has %s %s", how ? "fenced" : "reset",
                     self->name);

@@ -359,6 +359,7 @@ void
 mu_sim_remote_cut(struct mu_sim *sim, uint32_t machine, uint32_t mask, int64_t duration_us)
 {
     sim->remotes.machines[machine].cut_mask = mask;
+    sim->remotes.machines[machine].is_cut_off |= mask != 0;
     sim->remotes.machines[machine].cut_us = sim->world.now_us + duration_us;
     mu_sim_remote_trouble(sim, machine, duration_us);
 }

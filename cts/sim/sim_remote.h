@@ -85,6 +85,7 @@ struct mu_sim_machine {
     int64_t stop_us;     /* For scripts: how long a stop takes; 0: as any operation. */
     bool is_stuck;       /* For scripts: every stop fails. */
     uint32_t cut_mask;   /* The members that it cannot reach. */
+    bool is_cut_off;     /* It has received no frame since its network was cut. */
     int64_t troubled_us; /* Until when there was a reason to fence it; 0: never. */
 
     struct mu_sim_work *works; /* Operations, oldest first. */
