@@ -8,6 +8,7 @@
 #include "model/config_bundle.h"
 #include "model/remote_salt.h"
 #include "node/core_private.h"
+#include "node/work.h"
 #include "replica/evidence.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
@@ -225,14 +226,16 @@ mu_connection_on_established(struct mu_core *core, const struct mu_core_link *li
                   &params);
 }
 
-/* A node with an operation in progress cannot be notified that it is empty, and would reset itself
- * when its lease ends. The stop must not time out over that. */
+/* A node with an operation in progress or a probe to come cannot be notified that it is empty, and
+ * would reset itself when its lease ends. The stop must not time out over that. */
 static bool
 is_result_awaited(const struct mu_state *state, const struct mu_pending_op *stop)
 {
     const struct mu_state_node *node = mu_state_find_node(state, stop->remote_id);
 
-    return node && node->remote.lease_ms > 0 && mu_state_next_pending_op(state, node, NULL) &&
+    return node && node->remote.lease_ms > 0 &&
+           (mu_state_next_pending_op(state, node, NULL) ||
+            mu_work_awaits_remote_probe(state, node)) &&
            mu_runner_age_ms(state, stop) < stop->timeout_ms / 2;
 }
 

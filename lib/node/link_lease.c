@@ -76,18 +76,19 @@ mu_link_lease_send_heartbeat(struct mu_core *core, struct mu_core_link *link)
 
     /* All links beat in the same step. */
     link->beat_due.ms = core->now.ms - core->now.ms % MU_LINK_BEAT_MS + MU_LINK_BEAT_MS;
-    heartbeat_send(core, link, node && is_remote_node_idle(core, link, node));
+    heartbeat_send(core, link,
+                   node && !node->remote.is_unprobed && is_remote_node_idle(core, link, node));
 }
 
 void
 mu_link_lease_notify_before_stop(struct mu_core *core, struct mu_core_link *link)
 {
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+    bool is_empty = node && is_remote_node_idle(core, link, node) &&
+                    mu_work_is_remote_probed(&core->scratch, &core->state, node);
 
     /* Unmanaged resources go on running, and are not recovered elsewhere. */
-    heartbeat_send(core, link,
-                   node && (is_remote_node_idle(core, link, node) ||
-                            mu_safety_is_left_alone(&core->state, node)));
+    heartbeat_send(core, link, is_empty || (node && mu_safety_is_left_alone(&core->state, node)));
     core->links.engaged = NULL;
 }
 

@@ -191,7 +191,34 @@ mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node 
             return false;
         }
     }
-    return !node->remote.is_unprobed && !mu_state_next_pending_op(state, node, NULL);
+    return !mu_state_next_pending_op(state, node, NULL);
+}
+
+bool
+mu_work_awaits_remote_probe(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->remote.is_unprobed && may_probe_follow(state, node->id);
+}
+
+bool
+mu_work_is_remote_probed(struct mu_arena *scratch, const struct mu_state *state,
+                         const struct mu_state_node *node)
+{
+    bool *is_probed;
+
+    if (!node->remote.is_unprobed) {
+        return true;
+    }
+    /* A plan has no probes for a node that it fences. */
+    if (may_probe_follow(state, node->id) ||
+        MU_ANY(action, state->actions, state->actions_count,
+               action->node_id == node->id && action->kind == MU_ACTION_FENCE)) {
+        return false;
+    }
+    is_probed = mu_arena_new(scratch, bool, state->nodes_count);
+    is_probed[node - state->nodes] = true;
+    mu_safety_keep_probed(state, is_probed);
+    return is_probed[node - state->nodes];
 }
 
 const struct mu_map *
