@@ -206,6 +206,10 @@ mu_sim_partial_has(const struct mu_sim *sim, const char *resource)
 const char *
 mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes)
 {
+    /* Release 0.3 loses track of a former agent, and a forced start can lose whole revisions. */
+    const bool is_tracked =
+        !mu_sim_has(&sim->options, MU_SIM_UPGRADE) && !mu_sim_has(&sim->options, MU_SIM_FORCE);
+
     for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
         const struct mu_sim_partial *self = &wishes->partials[i];
         uint32_t resource = mu_sim_agent_resource(sim, names[i]);
@@ -213,14 +217,14 @@ mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes
         bool is_wanted = false;
         uint32_t active = 0;
 
-        /* No probe finds what a former agent runs where the present one is
-         * missing. */
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
             is_wanted |= self->exists && !self->is_stopped && installed_mask >> node & 1 &&
                          node != wishes->standby && !sim->nodes[node].is_dead;
-            active += sim->agents.instances[node][resource].is_active && installed_mask >> node & 1;
+            active += sim->agents.instances[node][resource].is_active &&
+                      (is_tracked || installed_mask >> node & 1);
         }
-        if (active != is_wanted && (self->exists || !sim->partials.sites[i].changes_agent)) {
+        if (active != is_wanted &&
+            (self->exists || is_tracked || !sim->partials.sites[i].changes_agent)) {
             return names[i];
         }
     }

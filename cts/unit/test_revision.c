@@ -519,8 +519,8 @@ START_TEST(a_resource_of_a_kept_revision_is_not_presumed_active)
     mu_removed_load(&state, &arena);
     ck_assert_uint_eq(state.removed_count, 1);
     ck_assert_str_eq(state.removed[0].resource, "r7");
-    ck_assert_ptr_nonnull(mu_removed_read_config(&arena, &state, "r7"));
-    ck_assert_ptr_null(mu_removed_read_config(&arena, &state, "r8"));
+    ck_assert_ptr_nonnull(mu_removed_read_config(&arena, &state, "r7", NULL));
+    ck_assert_ptr_null(mu_removed_read_config(&arena, &state, "r8", NULL));
 }
 END_TEST
 

@@ -8,6 +8,7 @@
 #include "model/exposure.h"
 #include "model/names.h"
 #include "node/core_private.h"
+#include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
@@ -205,12 +206,17 @@ static void
 removed_params_recover(struct mu_core *core, const struct mu_agents *agents,
                        struct mu_core_exec *exec, struct mu_exec_request *request)
 {
-    const struct mu_config *config =
-        mu_removed_read_config(&core->scratch, &core->state, request->op.resource);
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(&core->state, agents->node_id, request->op.resource);
+    const struct mu_config *config = mu_removed_read_config(
+        &core->scratch, &core->state, request->op.resource, last ? &last->agent : NULL);
     struct mu_state *former = mu_arena_new(&core->scratch, struct mu_state, 1);
     struct mu_params_context context;
     struct mu_params params;
 
+    if (!config && last) {
+        config = mu_removed_read_config(&core->scratch, &core->state, request->op.resource, NULL);
+    }
     if (!config) {
         return;
     }
@@ -300,7 +306,7 @@ mu_agents_prepare_request(struct mu_core *core, struct mu_agents *agents, struct
             params_context_make(core, agents->node_id, primitive);
 
         secrets_mask(core, &context, exec, request);
-    } else {
+    } else if (!mu_evidence_runs_former_agent(&core->state, core->node_id, key.resource)) {
         mu_param_cache_put(core, key, request->params, request->params_count);
         removal_timeouts_save(core, primitive, request->op.resource);
     }

@@ -118,7 +118,7 @@ static const struct mu_config *
 config_find(struct mu_core *core, const struct mu_state_node *node)
 {
     return mu_remotes_is_orphaned(&core->state, node)
-               ? mu_removed_read_config(&core->scratch, &core->state, node->name)
+               ? mu_removed_read_config(&core->scratch, &core->state, node->name, NULL)
                : core->state.config;
 }
 

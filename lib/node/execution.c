@@ -132,7 +132,7 @@ probe_substitute(const struct mu_core *core, const struct mu_pending_op *flight,
     int64_t timeout_ms =
         flight->timeout_ms < PROBE_FOR_STOP_MS ? flight->timeout_ms : PROBE_FOR_STOP_MS;
 
-    if (flight->task != MU_TASK_STOP || !last || !mu_evidence_is_presumed(&core->state, last)) {
+    if (flight->task != MU_TASK_STOP || !last || !mu_evidence_needs_probe(&core->state, last)) {
         return;
     }
     if (flight->node_id != core->node_id) {
@@ -499,6 +499,7 @@ probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
     struct mu_exec_result stopped = *event;
 
     if (mu_link_probe_found_inactive(event)) {
+        stopped.end = MU_OP_END_EXITED;
         stopped.rc = MU_RC_OK;
         stopped.exit_reason = NULL;
         local_result(core, exec, &stopped);

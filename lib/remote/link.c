@@ -271,8 +271,9 @@ mu_link_frame_name(enum mu_link_frame_type type)
 bool
 mu_link_probe_found_inactive(const struct mu_exec_result *probe)
 {
-    return probe->end == MU_OP_END_EXITED &&
-           (probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED);
+    return probe->end == MU_OP_END_NOT_INSTALLED ||
+           (probe->end == MU_OP_END_EXITED &&
+            (probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED));
 }
 
 bool

@@ -390,6 +390,7 @@ record_finish(struct mu_remote *remote, struct mu_remote_record *record,
     struct mu_exec_result *result = &done->done.result;
 
     if (run->is_probe_for_stop && mu_link_probe_found_inactive(result)) {
+        result->end = MU_OP_END_EXITED;
         result->rc = MU_RC_OK;
         result->exit_reason = NULL;
     } else if (run->is_probe_for_stop && !run->is_killed) {

@@ -54,9 +54,9 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
 
         if (!resource || strcmp(resource, row->op.resource) != 0) {
             resource = row->op.resource;
-            is_left = mu_state_find_primitive(state->config, resource) ==
-                          MU_CONFIG_NONE &&
-                      mu_safety_hold(state, node, resource) == MU_HOLD_YES;
+            is_left = (mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
+                       mu_safety_hold(state, node, resource) == MU_HOLD_YES) ||
+                      mu_evidence_runs_former_agent(state, node->id, resource);
         }
         if (is_left && row->slot != MU_SLOT_RECURRING) {
             history->rows[kept++] = *row;

@@ -460,7 +460,7 @@ removed_nodes_restore(struct mu_apply *apply)
         }
         if (mu_state_find_primitive(config, name) == MU_CONFIG_NONE) {
             mu_arena_reset(&arena);
-            config = mu_removed_read_config(&arena, state, name);
+            config = mu_removed_read_config(&arena, state, name, NULL);
         }
         entry = config ? mu_config_find_node(config, name) : NULL;
         node = mu_state_add_remote(state, name, MU_REMOTE_KIND_REMOTE);

@@ -106,11 +106,25 @@ cannot_probe(const struct mu_state *state, const struct mu_state_node *node)
             mu_state_level(state) >= MU_FEATURE_RULES_0_3);
 }
 
+/* A refresh that names an unmanaged resource lets the new agent adopt it. Without fencing, a
+ * cleanup is the only way out of a stop that the former agent cannot complete. */
+static bool
+awaits_former_agent(const struct mu_state *state, const struct mu_state_node *node,
+                    const char *resource, bool is_named)
+{
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
+
+    return mu_evidence_runs_former_agent(state, node->id, resource) &&
+           (!is_named || (mu_safety_is_managed(state, resource) &&
+                          !mu_safety_is_said_of(state, node, "maintenance"))) &&
+           (state->config->options.fencing_enabled || strcmp(last->op.name, "stop") != 0);
+}
+
 /* Forgets one resource on one node, so that it is looked at again; only its failure
  * while it is being changed or looked at. */
 static bool
 cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
-            const char *resource, bool is_all)
+            const char *resource, bool is_all, bool is_named)
 {
     struct mu_state *state = apply->state;
     struct mu_state_filter filter = {
@@ -133,8 +147,9 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         filter.failures_only = true;
         return mu_state_forget(state, &filter) > 0;
     }
-    if (mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
-        mu_safety_hold(state, node, resource) == MU_HOLD_YES) {
+    if ((mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
+         mu_safety_hold(state, node, resource) == MU_HOLD_YES) ||
+        awaits_former_agent(state, node, resource, is_named)) {
         return has_failed(state, node, resource) &&
                mu_removed_retry_stop(state, node->id, filter.resource);
     }
@@ -202,7 +217,7 @@ cleanup_node(struct mu_apply *apply, struct mu_state_node *node, const char *res
         bool is_move = *row->migrate_target != '\0';
 
         if (is_covered(state->config, row->op.resource, resource) &&
-            cleanup_one(apply, node, row->op.resource, is_all)) {
+            cleanup_one(apply, node, row->op.resource, is_all, *resource != '\0')) {
             /* Its rows were those from 'i' on. After a move all replicas start over. */
             i = is_move ? 0 : i;
             is_changed = true;

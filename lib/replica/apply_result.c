@@ -309,6 +309,16 @@ replaces_presumption(const struct mu_state *state, const struct mu_pending_op *f
     return last && flight->task == MU_TASK_MONITOR && mu_evidence_is_presumed(state, last);
 }
 
+/* That a former agent runs nothing does not show what the configured one runs. */
+static bool
+stops_former_agent(const struct mu_state *state, const struct mu_pending_op *flight)
+{
+    return flight->task == MU_TASK_STOP && flight->remote_id == 0 &&
+           mu_evidence_is_other_agent(state->config, flight->op.resource, &flight->agent) &&
+           strcmp(flight->agent.class_name, "stonith") != 0 &&
+           mu_state_level(state) >= MU_FEATURE_FORMER_AGENT;
+}
+
 static void
 success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t exec_ms)
 {
@@ -325,6 +335,12 @@ success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t
         mu_apply_remote_container_stopped(apply, flight->op.resource);
     } else if (flight->task == MU_TASK_MONITOR) {
         mu_apply_remote_replan_after_probe(apply, flight->op.resource);
+    }
+    if (stops_former_agent(apply->state, flight)) {
+        (void)mu_state_forget(apply->state,
+                              &(struct mu_state_filter){.node_id = flight->node_id,
+                                                        .resource = flight->op.resource});
+        mu_apply_touch(apply);
     }
 }
 

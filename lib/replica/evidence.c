@@ -157,19 +157,48 @@ mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_hist
             mu_state_level(state) >= MU_FEATURE_RULES_0_3);
 }
 
+/* A real probe expects "not running". A row that was made from the stop of a removed resource has
+ * no agent class, and one from any other operation has a digest. */
+bool
+mu_evidence_needs_probe(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return mu_evidence_is_presumed(state, row) ||
+           (is_op(row, "monitor") && row->expected_rc == MU_RC_OK && !*row->params_digest &&
+            row->agent_class != MU_AGENT_OTHER);
+}
+
+bool
+mu_evidence_is_other_agent(const struct mu_config *config, const char *id,
+                           const struct mu_agent_spec *agent)
+{
+    uint32_t primitive = mu_state_find_primitive(config, id);
+    const struct mu_config_resource *resource;
+
+    if (primitive == MU_CONFIG_NONE) {
+        return false;
+    }
+    resource = &config->resources[primitive];
+    return strcmp(agent->class_name, resource->class_name) != 0 ||
+           strcmp(agent->provider, resource->provider ? resource->provider : "") != 0 ||
+           strcmp(agent->type, resource->type) != 0;
+}
+
 bool
 mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state_history *row)
 {
-    uint32_t primitive = mu_state_find_primitive(state->config, row->op.resource);
-    const struct mu_config_resource *resource;
+    return mu_evidence_is_other_agent(state->config, row->op.resource, &row->agent) &&
+           mu_state_level(state) >= MU_FEATURE_RULES_0_3;
+}
 
-    if (primitive == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_RULES_0_3) {
-        return false;
-    }
-    resource = &state->config->resources[primitive];
-    return strcmp(row->agent.class_name, resource->class_name) != 0 ||
-           strcmp(row->agent.provider, resource->provider ? resource->provider : "") != 0 ||
-           strcmp(row->agent.type, resource->type) != 0;
+bool
+mu_evidence_runs_former_agent(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node_id, resource);
+
+    return last && mu_evidence_has_former_agent(state, last) &&
+           strcmp(last->agent.class_name, "stonith") != 0 &&
+           mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
+           mu_state_level(state) >= MU_FEATURE_FORMER_AGENT;
 }
 
 const struct mu_state_history *

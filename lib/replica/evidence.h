@@ -42,8 +42,21 @@ bool mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state
  * probe or start found no agent. A stop that finds no agent either has succeeded. */
 bool mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_history *row);
 
+/* Returns whether the row stands in for a probe that has not run. Unlike the mark of a presumption,
+ * this survives a cleanup under the rules of release 0.3. */
+bool mu_evidence_needs_probe(const struct mu_state *state, const struct mu_state_history *row);
+
+/* Returns whether 'config' has the primitive 'id', but not with 'agent'. */
+bool mu_evidence_is_other_agent(const struct mu_config *config, const char *id,
+                                const struct mu_agent_spec *agent);
+
 /* Returns whether the resource is configured with another agent than the row names. */
 bool mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state_history *row);
+
+/* Returns whether a former agent might still run the resource on the node. A probe with the
+ * configured agent would not find that instance, so its history must stay. */
+bool mu_evidence_runs_former_agent(const struct mu_state *state, uint32_t node_id,
+                                   const char *resource);
 
 /* Returns the row of a resource on a node, or null. */
 const struct mu_state_history *mu_evidence_find_last_op(const struct mu_state *state,

@@ -62,6 +62,13 @@ node_may_run_resources(const struct mu_state_node *node)
     return node->state != MU_NODE_STATE_DOWN && node->has_run;
 }
 
+static struct mu_agent_spec
+agent_spec_make(const struct mu_state_removed *removed)
+{
+    return (struct mu_agent_spec){
+        .class_name = removed->class_name, .provider = removed->provider, .type = removed->type};
+}
+
 static struct mu_state_history
 history_key_make(const struct mu_state_removed *removed, const struct mu_state_node *node)
 {
@@ -90,7 +97,7 @@ was_in_force(const struct mu_revision *revision)
 
 static const struct mu_config *
 last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
-                          const char *resource, size_t *budget)
+                          const char *resource, const struct mu_agent_spec *agent, size_t *budget)
 {
     const struct mu_revisions *log = &state->revisions;
 
@@ -101,7 +108,8 @@ last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
             continue;
         }
         config = mu_earlier_read(arena, state, &log->items[i - 2], budget);
-        if (!config || mu_state_find_primitive(config, resource) != MU_CONFIG_NONE) {
+        if (!config || (mu_state_find_primitive(config, resource) != MU_CONFIG_NONE &&
+                        !(agent && mu_evidence_is_other_agent(config, resource, agent)))) {
             return config;
         }
     }
@@ -109,11 +117,12 @@ last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
 }
 
 const struct mu_config *
-mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state, const char *resource)
+mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state, const char *resource,
+                       const struct mu_agent_spec *agent)
 {
     size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
 
-    return last_config_with_resource(arena, state, resource, &budget);
+    return last_config_with_resource(arena, state, resource, agent, &budget);
 }
 
 /* The last configuration that had a removed resource. It is read only on demand, and
@@ -144,7 +153,7 @@ former_config_find_resource(struct origin *origin, const struct mu_state *state,
         mu_arena_reset(&origin->arena);
         origin->probes = NULL;
         origin->config =
-            last_config_with_resource(&origin->arena, state, resource, &origin->budget);
+            last_config_with_resource(&origin->arena, state, resource, NULL, &origin->budget);
     }
     return mu_state_find_primitive(origin->config, resource);
 }
@@ -211,6 +220,9 @@ presume_active(struct origin *origin, struct mu_state *state, const struct mu_st
     const struct mu_state_history key = history_key_make(removed, node);
     bool is_held = last && mu_evidence_get_activity(state, last) == MU_HOLD_YES;
     bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
+    const struct mu_agent_spec agent =
+        has_evidence && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT ? last->agent
+                                                                         : agent_spec_make(removed);
     struct mu_state_history *put;
 
     if (mu_state_level(state) >= MU_FEATURE_RULES_0_3 && !is_held &&
@@ -226,9 +238,9 @@ presume_active(struct origin *origin, struct mu_state *state, const struct mu_st
     put->rc = put->expected_rc = 0;
     put->status = MU_OP_STATUS_DONE;
     put->agent_class = removed->agent_class;
-    put->agent.class_name = mu_state_text(state, removed->class_name);
-    put->agent.provider = mu_state_text(state, removed->provider);
-    put->agent.type = mu_state_text(state, removed->type);
+    put->agent.class_name = mu_state_text(state, agent.class_name);
+    put->agent.provider = mu_state_text(state, agent.provider);
+    put->agent.type = mu_state_text(state, agent.type);
     put->call_id = state->next_call_id++;
     put->changed_ms = state->wall_ms;
 }
@@ -272,6 +284,43 @@ mu_removed_is_connection(const struct mu_state *state, const struct mu_state_rem
         state, &(struct mu_agent_spec){.provider = removed->provider, .type = removed->type});
 }
 
+static bool
+has_new_agent(const struct mu_state *state, const struct mu_state_removed *removed)
+{
+    const struct mu_agent_spec agent = agent_spec_make(removed);
+
+    return mu_evidence_is_other_agent(state->config, removed->resource, &agent) &&
+           !mu_removed_is_connection(state, removed) &&
+           mu_state_level(state) >= MU_FEATURE_FORMER_AGENT;
+}
+
+static bool
+is_configured(const struct mu_state *state, const struct mu_state_removed *removed)
+{
+    return state->config &&
+           mu_config_find_resource(state->config, removed->resource) != MU_CONFIG_NONE &&
+           !has_new_agent(state, removed);
+}
+
+static bool
+is_agent_in_use(const struct mu_state *state, const struct mu_state_removed *removed)
+{
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (row->slot == MU_SLOT_LAST && mu_text_is_instance(row->op.resource, removed->resource) &&
+            strcmp(row->agent.type, removed->type) == 0 &&
+            mu_evidence_runs_former_agent(state, row->node_id, row->op.resource)) {
+            return true;
+        }
+    }
+    return MU_ANY(
+        pending, state->pending_ops, state->pending_ops_count,
+        mu_text_is_instance(pending->op.resource, removed->resource) &&
+            mu_evidence_is_other_agent(state->config, removed->resource, &pending->agent));
+}
+
 /* What is recorded of it goes when it is stopped. A connection stands for its node. */
 static bool
 is_unstopped(const struct mu_state *state, const struct mu_state_removed *removed)
@@ -282,6 +331,9 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
 
         return node && node->is_remote && node->state != MU_NODE_STATE_DOWN;
     }
+    if (has_new_agent(state, removed)) {
+        return is_agent_in_use(state, removed);
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_history row = history_key_make(removed, &state->nodes[i]);
 
@@ -290,13 +342,6 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
         }
     }
     return false;
-}
-
-static bool
-is_configured(const struct mu_state *state, const struct mu_state_removed *removed)
-{
-    return state->config &&
-           mu_config_find_resource(state->config, removed->resource) != MU_CONFIG_NONE;
 }
 
 static bool

@@ -12,6 +12,8 @@
  * should that have come too late. A connection stays in the list until its node is down, so that a
  * cold start still knows the node (apply_remote.c).
  *
+ * If a primitive gets another agent, its former agent counts as removed in the same way.
+ *
  * The scheduler plans the stops. */
 
 #include "replica/state.h"
@@ -68,9 +70,11 @@ void mu_removed_presume_at_cold_start(struct mu_state *state);
 void mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *node,
                                const struct mu_state_history *like);
 
-/* Reads on 'arena' the last configuration that had 'resource', or returns null. */
+/* Reads on 'arena' the last configuration that had 'resource' with 'agent' (null: with any),
+ * or returns null. */
 const struct mu_config *mu_removed_read_config(struct mu_arena *arena, const struct mu_state *state,
-                                               const char *resource);
+                                               const char *resource,
+                                               const struct mu_agent_spec *agent);
 
 /* Clears the failures of a removed resource on a node. It would not be probed again, so it counts
  * as active and is stopped. Returns false if it has no history. */
