@@ -498,7 +498,8 @@ class BrokenAgent(UpdateTest):
         return Lab(3)
 
     def test_a_probe_that_fails_during_the_command_harms_nothing(self):
-        self.lab.install_agent("Half", '#!/bin/sh\necho "$1" >>/run/calls\n[ ! -e /run/half ] || exit 1\n'
+        self.lab.install_agent("Half", '#!/bin/sh\necho "$1" >>/run/calls\n[ ! -e /run/half ] || {\n'
+                                       'while [ -e /run/slow ]; do sleep 0.1; done; exit 1; }\n'
                                        'exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1"\n')
         self.good("configure", "load", "update", "-", "--wait", text="""\
 primitive power stonith:fence_lab
@@ -516,9 +517,15 @@ location app-home app 100: node1
         self.settle()
         for node in "node1", "node3":
             self.assertNotIn("stop", self.lab.shell(node, "cat /run/calls"))
+        # This probe outlasts the command.
+        self.lab.shell("node3", "touch /run/slow; : >/run/calls")
+        self.good("resource", "refresh", "app")
+        self.lab.wait(lambda: "monitor" in self.lab.shell("node3", "cat /run/calls"), "the probe runs")
         self.lab.run("node3", "touch", "/run/go")
         self.succeeds("--status", "--follow")
         self.assertIn("monitor", self.lab.shell("node3", "cat /run/calls"))
+        for node in "node1", "node3":
+            self.assertNotIn("stop", self.lab.shell(node, "cat /run/calls"))
 
 
 class SelfFencing(UpdateTest):

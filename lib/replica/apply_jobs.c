@@ -377,6 +377,30 @@ late_command_find_node(struct mu_state *state, const struct mu_job_entry *entry)
                : NULL;
 }
 
+/* A probe that outlasts the command of an update might have run a half-installed agent. It is
+ * cancelled, and the next plan repeats it. */
+static void
+overlapping_probes_cancel(struct mu_apply *apply, const struct mu_job_entry *entry)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_job_run *run =
+        entry->type == MU_JOB_ENTRY_END ? mu_job_table_find_run(&state->jobs, entry->number) : NULL;
+
+    if (!run || !mu_update_is_command_job(&state->jobs.update, run->job) ||
+        mu_state_level(state) < MU_FEATURE_PROCEDURE) {
+        return;
+    }
+    for (uint32_t i = state->pending_ops_count; i-- > 0;) {
+        const struct mu_pending_op *pending = &state->pending_ops[i];
+
+        if (pending->node_id == run->node_id && pending->task == MU_TASK_MONITOR &&
+            pending->op.interval_ms == 0) {
+            mu_apply_cut_short(apply, pending->op_id);
+            mu_apply_touch(apply);
+        }
+    }
+}
+
 /* The command of an update can start a clustered service, as a package's script does. A node that
  * has rebooted is probed anyway. */
 static void
@@ -444,9 +468,10 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         const struct mu_job_entry *entry = &batch.body.entries[i];
         struct mu_state_node *unprobed = late_command_find_node(state, entry);
-        struct mu_job_answer answer =
-            mu_job_table_apply(&state->jobs, state->arena, apply->scratch, batch.epoch, entry);
+        struct mu_job_answer answer;
 
+        overlapping_probes_cancel(apply, entry);
+        answer = mu_job_table_apply(&state->jobs, state->arena, apply->scratch, batch.epoch, entry);
         if (unprobed && unprobed->state == MU_NODE_STATE_ACTIVE && answer.error == 0) {
             mu_apply_node_refresh(apply, unprobed);
         }
