@@ -17,7 +17,7 @@
         <nvpair id="fence-hosts" name="pcmk_host_list" value="n1 n2 n3"/>
       </instance_attributes>
     </primitive>
-    <primitive id="database" class="ocf" provider="sim" type="Other">
+    <primitive id="database" class="ocf" provider="sim" type="Foreign">
       <operations>
         <op id="database-start" name="start" interval="0" timeout="60s"/>
         <op id="database-stop" name="stop" interval="0" timeout="60s"/>

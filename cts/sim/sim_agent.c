@@ -32,6 +32,7 @@ struct mu_sim_op {
     uint64_t arrival_boots; /* Its connection does not outlast a reset of that. */
     bool is_fence_device;
     bool is_tunable; /* Its agent takes new parameters while it runs. */
+    bool is_foreign; /* Of the agent "Foreign", which shares no instance with other agents. */
     bool is_beside; /* It has no predecessor to wait for. */
     bool is_running;
     bool is_orphan; /* Nobody will be told. */
@@ -226,6 +227,7 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
     op->is_beside = effect->is_beside;
     op->is_tunable = effect->type && strcmp(effect->type, "Tunable") == 0;
     op->presence = mu_sim_partial_exec(sim, node, effect);
+    op->is_foreign = effect->type && strcmp(effect->type, "Foreign") == 0;
     sim->agents.is_device[op->resource] = op->is_fence_device;
     if (effect->target) {
         op->target = find_node(sim, effect->target);
@@ -299,6 +301,9 @@ draw_fate(struct mu_sim *sim, struct mu_sim_op *op)
     }
     if (op->target) {
         duration_us = mu_sim_world_draw_wide(prng, 20000, 2000000);
+    }
+    if (is_named(op, "start")) {
+        instance_of(sim, op)->is_foreign = op->is_foreign;
     }
     if (op->presence != MU_SIM_AGENT_PRESENT) {
         op->will_work = false;
@@ -498,6 +503,9 @@ result_code(struct mu_sim *sim, const struct mu_sim_op *op)
 
     if (op->presence != MU_SIM_AGENT_PRESENT) {
         return MU_RC_NOT_INSTALLED;
+    }
+    if (is_named(op, "monitor") && instance->is_active && instance->is_foreign != op->is_foreign) {
+        return MU_RC_NOT_RUNNING;
     }
     if (!op->will_work) {
         /* Nothing can be promised of an agent that denies what runs. */

@@ -36,6 +36,7 @@ struct mu_sim_instance {
     int64_t undone_us; /* When this node was told of the undoing; -1: power. */
     int64_t watched_us; /* When a run of a recurring monitor has ended last. */
     uint64_t crashes_count; /* Died by itself so often. */
+    bool is_foreign; /* The agent "Foreign" has started it. */
     bool has_lost_move; /* The daemon that moved it away from here is gone. */
     struct mu_sim_op *ops;  /* First is the one running. */
     int64_t told_ms;        /* Interval of the recurring operation that the

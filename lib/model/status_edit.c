@@ -178,3 +178,10 @@ mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb, int64
     }
     return true;
 }
+
+bool
+mu_status_rc_is_running(int32_t rc)
+{
+    return rc == MU_RC_OK || rc == MU_RC_PROMOTED || rc == MU_RC_FAILED_PROMOTED ||
+           rc == MU_RC_DEGRADED || rc == MU_RC_DEGRADED_PROMOTED;
+}

@@ -51,4 +51,7 @@ struct mu_status_ticket *mu_status_ensure_ticket(struct mu_arena *arena,
 /* Applies 'verb': grant, revoke, standby or activate. Returns false for any other value. */
 bool mu_status_change_ticket(struct mu_status_ticket *ticket, const char *verb, int64_t now_ms);
 
+/* Returns whether the exit code of a monitor shows that the resource runs. */
+bool mu_status_rc_is_running(int32_t rc);
+
 #endif /* MU_MODEL_STATUS_EDIT_H */

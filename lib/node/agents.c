@@ -10,6 +10,7 @@
 #include "node/core_private.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/former_agent.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 
@@ -206,15 +207,14 @@ static void
 removed_params_recover(struct mu_core *core, const struct mu_agents *agents,
                        struct mu_core_exec *exec, struct mu_exec_request *request)
 {
-    const struct mu_state_history *last =
-        mu_evidence_find_last_op(&core->state, agents->node_id, request->op.resource);
+    const struct mu_pending_op *pending = mu_state_find_pending_op(&core->state, exec->op_id);
     const struct mu_config *config = mu_removed_read_config(
-        &core->scratch, &core->state, request->op.resource, last ? &last->agent : NULL);
+        &core->scratch, &core->state, request->op.resource, pending ? &pending->agent : NULL);
     struct mu_state *former = mu_arena_new(&core->scratch, struct mu_state, 1);
     struct mu_params_context context;
     struct mu_params params;
 
-    if (!config && last) {
+    if (!config && pending) {
         config = mu_removed_read_config(&core->scratch, &core->state, request->op.resource, NULL);
     }
     if (!config) {
@@ -267,11 +267,17 @@ static void
 request_fill_for_removed(struct mu_core *core, const struct mu_agents *agents,
                          struct mu_core_exec *exec, struct mu_exec_request *request)
 {
+    const struct mu_pending_op *pending = mu_state_find_pending_op(&core->state, exec->op_id);
+    const struct mu_op key = mu_param_cache_key(request->op.resource);
     const struct mu_pair *timeout;
     uint32_t count;
 
-    if (agents->link || !mu_param_cache_get(core, mu_param_cache_key(request->op.resource),
-                                            &request->params, &request->params_count)) {
+    if (!agents->link && pending && mu_former_agent_is_probe(&core->state, pending)) {
+        /* The cache has the parameters of the new agent, and a stop might follow. */
+        removed_params_recover(core, agents, exec, request);
+        mu_param_cache_put(core, key, request->params, request->params_count);
+    } else if (agents->link ||
+               !mu_param_cache_get(core, key, &request->params, &request->params_count)) {
         removed_params_recover(core, agents, exec, request);
     } else if (request->op.interval_ms > 0 ||
                !mu_param_cache_get(core, request->op, &timeout, &count) ||

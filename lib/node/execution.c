@@ -9,6 +9,7 @@
 #include "node/work.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
+#include "replica/former_agent.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -99,8 +100,9 @@ is_by_former_agent(const struct mu_core *core, const struct mu_pending_op *fligh
     const struct mu_state_history *last =
         mu_evidence_find_last_op(&core->state, flight->node_id, flight->op.resource);
 
-    return (flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE) && last &&
-           mu_evidence_has_former_agent(&core->state, last);
+    return mu_former_agent_is_probe(&core->state, flight) ||
+           ((flight->task == MU_TASK_STOP || flight->task == MU_TASK_DEMOTE) && last &&
+            mu_evidence_has_former_agent(&core->state, last));
 }
 
 void

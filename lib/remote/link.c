@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "remote/link.h"
 
-#include "model/status.h"
+#include "model/status_edit.h"
 #include "wire/archive.h"
 
 /* Longer than any operation; sums of times stay far from overflow. */
@@ -279,10 +279,7 @@ mu_link_probe_found_inactive(const struct mu_exec_result *probe)
 bool
 mu_link_is_running(const struct mu_exec_result *probe)
 {
-    return probe->end == MU_OP_END_EXITED &&
-           (probe->rc == MU_RC_OK || probe->rc == MU_RC_PROMOTED ||
-            probe->rc == MU_RC_FAILED_PROMOTED || probe->rc == MU_RC_DEGRADED ||
-            probe->rc == MU_RC_DEGRADED_PROMOTED);
+    return probe->end == MU_OP_END_EXITED && mu_status_rc_is_running(probe->rc);
 }
 
 struct mu_exec_result

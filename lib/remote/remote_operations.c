@@ -208,7 +208,9 @@ params_restore(struct mu_remote *remote, struct mu_exec_request *request)
         const struct mu_remote_record *record = &remote->operations.records.items[i];
 
         if (strcmp(record->op.resource, request->op.resource) == 0 &&
-            (!last || record->sequence > last->sequence)) {
+            (!last || record->sequence > last->sequence) &&
+            strcmp(stored_frame_decode(remote, record->order).run.request.type, request->type) ==
+                0) {
             last = record;
         }
     }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "replica/apply_link.h"
 #include "replica/fence.h"
+#include "replica/former_agent.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
@@ -353,6 +354,7 @@ mu_apply_node_lost(struct mu_apply *apply, struct mu_state_node *node)
             continue;
         }
         mu_state_remove_pending_op(state, flight.op_id);
+        mu_former_agent_abandon_probe(state, &flight);
         if (flight.task == MU_TASK_MONITOR || flight.task == MU_TASK_NOTIFY) {
             continue; /* Neither starts anything. */
         }

@@ -106,17 +106,17 @@ cannot_probe(const struct mu_state *state, const struct mu_state_node *node)
             mu_state_level(state) >= MU_FEATURE_RULES_0_3);
 }
 
-/* A refresh that names an unmanaged resource lets the new agent adopt it. Without fencing, a
+/* A refresh of an unmanaged resource lets the new agent adopt it. Without fencing, a
  * cleanup is the only way out of a stop that the former agent cannot complete. */
 static bool
 awaits_former_agent(const struct mu_state *state, const struct mu_state_node *node,
-                    const char *resource, bool is_named)
+                    const char *resource)
 {
     const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
 
     return mu_evidence_runs_former_agent(state, node->id, resource) &&
-           (!is_named || (mu_safety_is_managed(state, resource) &&
-                          !mu_safety_is_said_of(state, node, "maintenance"))) &&
+           mu_safety_is_managed(state, resource) &&
+           !mu_safety_is_said_of(state, node, "maintenance") &&
            (state->config->options.fencing_enabled || strcmp(last->op.name, "stop") != 0);
 }
 
@@ -124,7 +124,7 @@ awaits_former_agent(const struct mu_state *state, const struct mu_state_node *no
  * while it is being changed or looked at. */
 static bool
 cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
-            const char *resource, bool is_all, bool is_named)
+            const char *resource, bool is_all)
 {
     struct mu_state *state = apply->state;
     struct mu_state_filter filter = {
@@ -149,7 +149,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
     }
     if ((mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
          mu_safety_hold(state, node, resource) == MU_HOLD_YES) ||
-        awaits_former_agent(state, node, resource, is_named)) {
+        awaits_former_agent(state, node, resource)) {
         return has_failed(state, node, resource) &&
                mu_removed_retry_stop(state, node->id, filter.resource);
     }
@@ -217,7 +217,7 @@ cleanup_node(struct mu_apply *apply, struct mu_state_node *node, const char *res
         bool is_move = *row->migrate_target != '\0';
 
         if (is_covered(state->config, row->op.resource, resource) &&
-            cleanup_one(apply, node, row->op.resource, is_all, *resource != '\0')) {
+            cleanup_one(apply, node, row->op.resource, is_all)) {
             /* Its rows were those from 'i' on. After a move all replicas start over. */
             i = is_move ? 0 : i;
             is_changed = true;

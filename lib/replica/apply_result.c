@@ -13,6 +13,7 @@
 #include "replica/drained_role.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
+#include "replica/former_agent.h"
 #include "replica/guest_record.h"
 #include "replica/runner.h"
 
@@ -280,9 +281,8 @@ update_probe_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
     const int32_t rc = body->result.rc;
     const bool is_error =
         body->result.end == MU_OP_END_TIMEOUT || body->result.end == MU_OP_END_ERROR ||
-        (body->result.end == MU_OP_END_EXITED && rc != MU_RC_OK && rc != MU_RC_NOT_RUNNING &&
-         rc != MU_RC_PROMOTED && rc != MU_RC_FAILED_PROMOTED && rc != MU_RC_DEGRADED &&
-         rc != MU_RC_DEGRADED_PROMOTED);
+        (body->result.end == MU_OP_END_EXITED && rc != MU_RC_NOT_RUNNING &&
+         !mu_status_rc_is_running(rc));
     struct mu_body_result *stopped;
 
     if (!is_error || !node || flight->task != MU_TASK_MONITOR || flight->op.interval_ms > 0 ||
@@ -309,16 +309,6 @@ replaces_presumption(const struct mu_state *state, const struct mu_pending_op *f
     return last && flight->task == MU_TASK_MONITOR && mu_evidence_is_presumed(state, last);
 }
 
-/* That a former agent runs nothing does not show what the configured one runs. */
-static bool
-stops_former_agent(const struct mu_state *state, const struct mu_pending_op *flight)
-{
-    return flight->task == MU_TASK_STOP && flight->remote_id == 0 &&
-           mu_evidence_is_other_agent(state->config, flight->op.resource, &flight->agent) &&
-           strcmp(flight->agent.class_name, "stonith") != 0 &&
-           mu_state_level(state) >= MU_FEATURE_FORMER_AGENT;
-}
-
 static void
 success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t exec_ms)
 {
@@ -336,12 +326,6 @@ success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t
     } else if (flight->task == MU_TASK_MONITOR) {
         mu_apply_remote_replan_after_probe(apply, flight->op.resource);
     }
-    if (stops_former_agent(apply->state, flight)) {
-        (void)mu_state_forget(apply->state,
-                              &(struct mu_state_filter){.node_id = flight->node_id,
-                                                        .resource = flight->op.resource});
-        mu_apply_touch(apply);
-    }
 }
 
 void
@@ -352,6 +336,24 @@ mu_apply_count_crash(struct mu_apply *apply, uint32_t node_id, const char *resou
     if (mu_guest_record_find_crash(apply->state, node_id, resource, &entry)) {
         failure_write(apply, &entry);
     }
+}
+
+/* Ends 'flight' if its result is not to be recorded, and returns whether it has. */
+static bool
+result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
+               const struct mu_op_result *result)
+{
+    if (result->rc == MU_RESULT_NOT_BEGUN) {
+        mu_former_agent_abandon_probe(apply->state, flight);
+    } else if (mu_former_agent_is_probe(apply->state, flight) &&
+               !mu_former_agent_found_running(result)) {
+        mu_former_agent_probe_next(apply, flight, result);
+    } else {
+        return false;
+    }
+    mu_state_remove_pending_op(apply->state, flight->op_id);
+    mu_apply_touch(apply);
+    return true;
 }
 
 void
@@ -370,12 +372,10 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_fence_result(apply, body);
         return;
     }
-    if (body->result.rc == MU_RESULT_NOT_BEGUN) {
-        mu_state_remove_pending_op(state, body->op_id);
-        mu_apply_touch(apply);
+    flight = *found;
+    if (result_discard(apply, &flight, &body->result)) {
         return;
     }
-    flight = *found;
     if (flight.remote_id != 0 && mu_apply_link_result(apply, found, &body->result)) {
         return;
     }
@@ -411,6 +411,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         success_note(apply, &flight, body->result.exec_ms);
     }
     result_trace(apply, &entry, &body->result, flight.task, mark.is_expected);
+    mu_former_agent_probe_next(apply, &flight, &body->result);
     mu_runner_end(apply, flight.action, mark.is_expected);
     if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
         (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {
@@ -470,6 +471,7 @@ mu_apply_cut_short(struct mu_apply *apply, uint64_t op_id)
     mu_assert(found);
     flight = *found;
     mu_state_remove_pending_op(state, op_id);
+    mu_former_agent_abandon_probe(state, &flight);
     if (flight.op.interval_ms > 0) {
         row_write(apply, entry_make(&flight, &nothing), MU_SLOT_RECURRING);
     }

@@ -62,8 +62,8 @@ node_may_run_resources(const struct mu_state_node *node)
     return node->state != MU_NODE_STATE_DOWN && node->has_run;
 }
 
-static struct mu_agent_spec
-agent_spec_make(const struct mu_state_removed *removed)
+struct mu_agent_spec
+mu_removed_get_agent(const struct mu_state_removed *removed)
 {
     return (struct mu_agent_spec){
         .class_name = removed->class_name, .provider = removed->provider, .type = removed->type};
@@ -221,8 +221,9 @@ presume_active(struct origin *origin, struct mu_state *state, const struct mu_st
     bool is_held = last && mu_evidence_get_activity(state, last) == MU_HOLD_YES;
     bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
     const struct mu_agent_spec agent =
-        has_evidence && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT ? last->agent
-                                                                         : agent_spec_make(removed);
+        has_evidence && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT
+            ? last->agent
+            : mu_removed_get_agent(removed);
     struct mu_state_history *put;
 
     if (mu_state_level(state) >= MU_FEATURE_RULES_0_3 && !is_held &&
@@ -266,6 +267,9 @@ static void
 presume_active_where_unknown(struct origin *origin, struct mu_state *state,
                              const struct mu_state_removed *removed)
 {
+    if (mu_removed_is_former_agent(state, removed)) {
+        return; /* Its resource is still probed. */
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         struct mu_state_history row = history_key_make(removed, node);
@@ -284,14 +288,13 @@ mu_removed_is_connection(const struct mu_state *state, const struct mu_state_rem
         state, &(struct mu_agent_spec){.provider = removed->provider, .type = removed->type});
 }
 
-static bool
-has_new_agent(const struct mu_state *state, const struct mu_state_removed *removed)
+bool
+mu_removed_is_former_agent(const struct mu_state *state, const struct mu_state_removed *removed)
 {
-    const struct mu_agent_spec agent = agent_spec_make(removed);
+    const struct mu_agent_spec agent = mu_removed_get_agent(removed);
 
     return mu_evidence_is_other_agent(state->config, removed->resource, &agent) &&
-           !mu_removed_is_connection(state, removed) &&
-           mu_state_level(state) >= MU_FEATURE_FORMER_AGENT;
+           !mu_removed_is_connection(state, removed);
 }
 
 static bool
@@ -299,26 +302,8 @@ is_configured(const struct mu_state *state, const struct mu_state_removed *remov
 {
     return state->config &&
            mu_config_find_resource(state->config, removed->resource) != MU_CONFIG_NONE &&
-           !has_new_agent(state, removed);
-}
-
-static bool
-is_agent_in_use(const struct mu_state *state, const struct mu_state_removed *removed)
-{
-    struct mu_state_history_cursor cursor = {0};
-    const struct mu_state_history *row;
-
-    while ((row = mu_state_next_history(state, &cursor))) {
-        if (row->slot == MU_SLOT_LAST && mu_text_is_instance(row->op.resource, removed->resource) &&
-            strcmp(row->agent.type, removed->type) == 0 &&
-            mu_evidence_runs_former_agent(state, row->node_id, row->op.resource)) {
-            return true;
-        }
-    }
-    return MU_ANY(
-        pending, state->pending_ops, state->pending_ops_count,
-        mu_text_is_instance(pending->op.resource, removed->resource) &&
-            mu_evidence_is_other_agent(state->config, removed->resource, &pending->agent));
+           !(mu_removed_is_former_agent(state, removed) &&
+             mu_state_level(state) >= MU_FEATURE_FORMER_AGENT);
 }
 
 /* What is recorded of it goes when it is stopped. A connection stands for its node. */
@@ -331,8 +316,8 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
 
         return node && node->is_remote && node->state != MU_NODE_STATE_DOWN;
     }
-    if (has_new_agent(state, removed)) {
-        return is_agent_in_use(state, removed);
+    if (mu_removed_is_former_agent(state, removed)) {
+        return true; /* Until mu_former_agent_drop_stopped(). */
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_history row = history_key_make(removed, &state->nodes[i]);

@@ -12,7 +12,7 @@
  * should that have come too late. A connection stays in the list until its node is down, so that a
  * cold start still knows the node (apply_remote.c).
  *
- * If a primitive gets another agent, its former agent counts as removed in the same way.
+ * The list also has the former agents of configured primitives; see former_agent.h.
  *
  * The scheduler plans the stops. */
 
@@ -61,6 +61,12 @@ void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 
 /* Returns whether 'removed' was the connection of a remote, guest or bundle node. */
 bool mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed);
+
+struct mu_agent_spec mu_removed_get_agent(const struct mu_state_removed *removed);
+
+/* Returns whether the resource of 'removed' is configured with another agent. */
+bool mu_removed_is_former_agent(const struct mu_state *state,
+                                const struct mu_state_removed *removed);
 
 /* Call it with the first view: the listed resources are probed on all nodes. */
 void mu_removed_presume_at_cold_start(struct mu_state *state);

@@ -11,6 +11,7 @@
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
+#include "replica/former_agent.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
@@ -411,6 +412,24 @@ flight_begin(struct mu_apply *apply, uint32_t index)
     outcome->node_id = action->node_id;
 }
 
+void
+mu_runner_launch_unplanned(struct mu_apply *apply, const struct mu_pending_op *like)
+{
+    struct mu_state *state = apply->state;
+    const uint64_t op_id = state->next_op_id++;
+    struct mu_pending_op *pending = mu_state_add_pending_op(state, op_id);
+
+    *pending = *like;
+    pending->op_id = op_id;
+    pending->next_op_id = 0;
+    pending->action = MU_PLAN_NONE;
+    pending->deadline_ms = state->time_ms + pending->timeout_ms + slack_ms(state);
+    pending->released_wall_ms = state->wall_ms;
+    mu_apply_link_init_pending_op(state, pending);
+    *mu_apply_add(apply, MU_OUTCOME_LAUNCH) =
+        (struct mu_outcome){.type = MU_OUTCOME_LAUNCH, .op_id = op_id, .node_id = like->node_id};
+}
+
 /* A plan knows nothing of a failure that has expired, and takes what was removed for
  * gone. It may still run: its stop is tried again. */
 static void
@@ -698,6 +717,7 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
                    (unsigned long long)state->plan_number,
                    state->actions_count);
     mu_apply_remote_on_new_plan(apply);
+    mu_former_agent_drop_stopped(state);
     mu_runner_advance(apply);
 }
 

@@ -36,6 +36,9 @@ void mu_runner_advance(struct mu_apply *apply);
 /* A remote node is connected again: its pending operations get their full time anew. */
 void mu_runner_resume(struct mu_state *state, const struct mu_state_node *node);
 
+/* Starts an operation outside the plan. 'like' is a copy of one that has ended. */
+void mu_runner_launch_unplanned(struct mu_apply *apply, const struct mu_pending_op *like);
+
 /* Tells whether the plan has 'task' for 'resource' and has not finished it, or is outdated.
  * MU_TASK_MONITOR stands for a probe. */
 bool mu_runner_may_plan(const struct mu_state *state, const char *resource, enum mu_task task);

@@ -12,6 +12,7 @@
 #include "model/params.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/former_agent.h"
 #include "replica/job_health.h"
 #include "replica/remotes.h"
 
@@ -75,7 +76,8 @@ hold_find(const struct mu_state *state, const struct mu_state_node *node, const 
         return MU_HOLD_YES;
     }
     while ((flight = mu_state_next_pending_op(state, node, flight))) {
-        if (flight->task != MU_TASK_MONITOR && strcmp(flight->op.resource, resource) == 0) {
+        if ((flight->task != MU_TASK_MONITOR || mu_former_agent_is_probe(state, flight)) &&
+            strcmp(flight->op.resource, resource) == 0) {
             return MU_HOLD_YES;
         }
     }
