@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "cts/sim/sim.h"
 #include "replica/state.h"
 
@@ -67,11 +68,20 @@ mu_sim_partial_init(struct mu_sim *sim)
     }
 }
 
+/* The exceptions of doc/limits.md: release 0.3 does not track a former agent, and a forced start
+ * can lose whole revisions. */
+static bool
+can_lose_former_agent(const struct mu_sim *sim)
+{
+    return mu_sim_has(&sim->options, MU_SIM_FORCE) ||
+           MU_ANY(node, sim->nodes + 1, sim->options.nodes_count, node->feature_level != 0);
+}
+
 void
 mu_sim_partial_change(struct mu_sim *sim)
 {
     for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
-        const struct mu_sim_partial_site *site = &sim->partials.sites[i];
+        struct mu_sim_partial_site *site = &sim->partials.sites[i];
         struct mu_sim_partial *self = &sim->configs.wishes.partials[i];
 
         self->exists ^= chance(sim, 400);
@@ -81,6 +91,7 @@ mu_sim_partial_change(struct mu_sim *sim)
         }
         if (site->changes_agent && chance(sim, 500)) {
             self->agent = draw(sim, 0, MU_SIM_PARTIAL_AGENTS - 1);
+            site->is_untracked |= can_lose_former_agent(sim);
         }
     }
 }
@@ -155,6 +166,7 @@ enum mu_sim_presence
 mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
 {
     const struct mu_sim_partial_site *site = find_site(sim, effect->op.resource);
+    uint32_t resource;
 
     if (!site) {
         return MU_SIM_AGENT_PRESENT;
@@ -173,6 +185,10 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_requ
             site->installed_masks[agent] >> node & 1) {
             return MU_SIM_AGENT_PRESENT;
         }
+    }
+    resource = mu_sim_agent_resource(sim, effect->op.resource);
+    if (site->is_untracked && sim->agents.instances[node][resource].is_active) {
+        mu_sim_agent_die(sim, node, resource); /* The operator has to stop it. */
     }
     return site->lacks_program ? MU_SIM_AGENT_NO_PROGRAM : MU_SIM_AGENT_NO_FILE;
 }
@@ -206,14 +222,11 @@ mu_sim_partial_has(const struct mu_sim *sim, const char *resource)
 const char *
 mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes)
 {
-    /* Release 0.3 loses track of a former agent, and a forced start can lose whole revisions. */
-    const bool is_tracked =
-        !mu_sim_has(&sim->options, MU_SIM_UPGRADE) && !mu_sim_has(&sim->options, MU_SIM_FORCE);
-
     for (uint32_t i = 0; sim->partials.is_played && i < MU_SIM_PARTIALS_MAX; i++) {
         const struct mu_sim_partial *self = &wishes->partials[i];
         uint32_t resource = mu_sim_agent_resource(sim, names[i]);
         uint32_t installed_mask = sim->partials.sites[i].installed_masks[self->agent];
+        bool is_tracked = !sim->partials.sites[i].is_untracked;
         bool is_wanted = false;
         uint32_t active = 0;
 
@@ -223,8 +236,7 @@ mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes
             active += sim->agents.instances[node][resource].is_active &&
                       (is_tracked || installed_mask >> node & 1);
         }
-        if (active != is_wanted &&
-            (self->exists || is_tracked || !sim->partials.sites[i].changes_agent)) {
+        if (active != is_wanted && (self->exists || is_tracked)) {
             return names[i];
         }
     }

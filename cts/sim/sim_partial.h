@@ -46,6 +46,7 @@ struct mu_sim_partial_site { /* For the whole run. Masks have a bit for each
     uint32_t installed_masks[MU_SIM_PARTIAL_AGENTS];
     bool is_undiscovered; /* Every version forbids probes outside 'home_mask'. */
     bool changes_agent;
+    bool is_untracked; /* The instance of a former agent can be lost. */
     bool may_migrate;
     bool lacks_program; /* The agent is there, and exits with "not installed". */
 };

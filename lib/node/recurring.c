@@ -217,7 +217,9 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     recurring->due = mu_instant_after(core->now, op.interval_ms);
     if (is_paused_for_role_change(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
         is_monitor_suspended(core, agents, pending) || primitive == MU_CONFIG_NONE ||
-        is_of_former_role(core, agents->node_id, op)) {
+        is_of_former_role(core, agents->node_id, op) ||
+        (core->state.removed_count > 0 &&
+         mu_evidence_runs_former_agent(&core->state, agents->node_id, op.resource))) {
         return;
     }
     is_cached = !agents->link && mu_param_cache_get(core, op, &planned, &planned_count);

@@ -346,8 +346,8 @@ result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
     if (result->rc == MU_RESULT_NOT_BEGUN) {
         mu_former_agent_abandon_probe(apply->state, flight);
     } else if (mu_former_agent_is_probe(apply->state, flight) &&
-               !mu_former_agent_found_running(result)) {
-        mu_former_agent_probe_next(apply, flight, result);
+               mu_former_agent_found_nothing(result)) {
+        mu_former_agent_on_result(apply, flight, result);
     } else {
         return false;
     }
@@ -411,7 +411,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         success_note(apply, &flight, body->result.exec_ms);
     }
     result_trace(apply, &entry, &body->result, flight.task, mark.is_expected);
-    mu_former_agent_probe_next(apply, &flight, &body->result);
+    mu_former_agent_on_result(apply, &flight, &body->result);
     mu_runner_end(apply, flight.action, mark.is_expected);
     if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
         (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/rows.h"
 #include "base/text.h"
 #include "model/status_edit.h"
 #include "replica/evidence.h"
@@ -17,19 +18,60 @@ is_probe(enum mu_task task, struct mu_op op)
     return task == MU_TASK_MONITOR && op.interval_ms == 0;
 }
 
-bool
-mu_former_agent_is_probe(const struct mu_state *state, const struct mu_pending_op *pending)
+static bool
+is_agent_of(const struct mu_state_removed *former, const struct mu_pending_op *pending)
 {
-    return state->removed_count > 0 && is_probe(pending->task, pending->op) &&
-           mu_evidence_is_other_agent(state->config, pending->op.resource, &pending->agent) &&
-           mu_evidence_find_last_op(state, pending->node_id, pending->op.resource) &&
-           mu_state_level(state) >= MU_FEATURE_FORMER_AGENT;
+    return mu_text_is_instance(pending->op.resource, former->resource) &&
+           mu_removed_has_agent(former, &pending->agent);
 }
 
 bool
-mu_former_agent_found_running(const struct mu_op_result *probe)
+mu_former_agent_is_probe(const struct mu_state *state, const struct mu_pending_op *pending)
 {
-    return probe->end == MU_OP_END_EXITED && mu_status_rc_is_running(probe->rc);
+    return is_probe(pending->task, pending->op) &&
+           MU_ANY(former, state->removed, state->removed_count,
+                  is_agent_of(former, pending) && mu_removed_is_former_agent(state, former)) &&
+           mu_state_level(state) >= MU_FEATURE_FORMER_AGENT;
+}
+
+/* An agent that cannot work with its parameters has started nothing with them. */
+bool
+mu_former_agent_found_nothing(const struct mu_op_result *probe)
+{
+    return probe->end == MU_OP_END_NOT_INSTALLED ||
+           (probe->end == MU_OP_END_EXITED &&
+            (probe->rc == MU_RC_NOT_RUNNING || probe->rc == MU_RC_NOT_INSTALLED ||
+             probe->rc == MU_RC_INVALID_PARAM || probe->rc == MU_RC_NOT_CONFIGURED));
+}
+
+static bool
+is_released(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+
+    return !node ||
+           MU_ANY(pair, state->released_nodes, state->released_nodes_count,
+                  strcmp(pair->name, resource) == 0 && strcmp(pair->value, node->name) == 0);
+}
+
+void
+mu_former_agent_release_node(struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    if (mu_state_level(state) >= MU_FEATURE_FORMER_AGENT &&
+        !is_released(state, node_id, resource)) {
+        MU_ROWS_ROOM(state->arena, state->released_nodes, state->released_nodes_count,
+                     state->released_nodes_capacity);
+        state->released_nodes[state->released_nodes_count++] =
+            (struct mu_pair){.name = mu_state_text(state, resource),
+                             .value = mu_state_find_node(state, node_id)->name};
+    }
+}
+
+void
+mu_former_agent_reset_nodes(struct mu_state *state, const char *resource)
+{
+    MU_KEEP_IF(pair, state->released_nodes, state->released_nodes_count,
+               !mu_text_is_instance(pair->name, resource));
 }
 
 /* Returns the former agent that follows the agent of 'ended' in the list, or else the first. */
@@ -41,15 +83,10 @@ next_agent_find(const struct mu_state *state, const struct mu_pending_op *ended)
     for (uint32_t i = 0; i < state->removed_count; i++) {
         const struct mu_state_removed *former = &state->removed[i];
 
-        if (!mu_text_is_instance(ended->op.resource, former->resource) ||
-            !mu_removed_is_former_agent(state, former)) {
-            continue;
-        }
-        if (strcmp(former->type, ended->agent.type) == 0 &&
-            strcmp(former->provider, ended->agent.provider) == 0 &&
-            strcmp(former->class_name, ended->agent.class_name) == 0) {
+        if (is_agent_of(former, ended)) {
             next = NULL;
-        } else if (!next) {
+        } else if (!next && mu_text_is_instance(ended->op.resource, former->resource) &&
+                   mu_removed_is_former_agent(state, former)) {
             next = former;
         }
     }
@@ -57,23 +94,38 @@ next_agent_find(const struct mu_state *state, const struct mu_pending_op *ended)
 }
 
 void
-mu_former_agent_probe_next(struct mu_apply *apply, const struct mu_pending_op *ended,
-                           const struct mu_op_result *result)
+mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *ended,
+                          const struct mu_op_result *result)
 {
-    const struct mu_state *state = apply->state;
-    const struct mu_state_removed *former;
-    struct mu_pending_op probe;
+    struct mu_state *state = apply->state;
+    const char *resource = ended->op.resource;
+    const struct mu_state_removed *next;
+    bool is_former;
 
-    if (!is_probe(ended->task, ended->op) || ended->remote_id != 0 ||
-        mu_former_agent_found_running(result)) {
+    /* Without a history, the agent was replaced during its probe, and the next plan starts over. */
+    if (state->removed_count == 0 || ended->remote_id != 0 ||
+        mu_state_level(state) < MU_FEATURE_FORMER_AGENT ||
+        !mu_evidence_find_last_op(state, ended->node_id, resource)) {
         return;
     }
-    former = next_agent_find(state, ended);
-    if (former && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT) {
-        probe = *ended;
-        probe.agent = mu_removed_get_agent(former);
+    is_former = mu_evidence_is_other_agent(state->config, resource, &ended->agent);
+    if (is_former && ended->task == MU_TASK_STOP) {
+        mu_former_agent_release_node(state, ended->node_id, resource);
+    }
+    if (!is_probe(ended->task, ended->op) || is_released(state, ended->node_id, resource) ||
+        (is_former ? !mu_former_agent_found_nothing(result)
+                   : result->end == MU_OP_END_EXITED && mu_status_rc_is_running(result->rc))) {
+        return;
+    }
+    next = next_agent_find(state, ended);
+    if (next) {
+        struct mu_pending_op probe = *ended;
+
+        probe.agent = mu_removed_get_agent(next);
         mu_apply_touch(apply);
         mu_runner_launch_unplanned(apply, &probe);
+    } else if (is_former) {
+        mu_former_agent_release_node(state, ended->node_id, resource);
     }
 }
 
@@ -82,7 +134,8 @@ mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pending_op
 {
     struct mu_state_node *node = mu_state_get_node(state, pending->node_id);
 
-    if (node && mu_former_agent_is_probe(state, pending)) {
+    if (node && mu_former_agent_is_probe(state, pending) &&
+        !mu_evidence_runs_former_agent(state, node->id, pending->op.resource)) {
         (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = node->id,
                                                                .resource = pending->op.resource});
         node->remote.is_unprobed |= node->is_remote;
@@ -121,4 +174,7 @@ mu_former_agent_drop_stopped(struct mu_state *state)
                    !mu_removed_is_former_agent(state, former) ||
                        may_still_run(state, former->resource));
     }
+    MU_KEEP_IF(pair, state->released_nodes, state->released_nodes_count,
+               MU_ANY(former, state->removed, state->removed_count,
+                      mu_text_is_instance(pair->name, former->resource)));
 }

@@ -8,22 +8,30 @@
  * nodes are known not to run it. Meanwhile, if a probe does not find the resource running, the
  * former agent probes that node too. The scheduler stops what it finds.
  *
- * Invariant: only the result "running" of such a probe is recorded. An agent that was replaced
- * because it is broken therefore causes no stop and no fencing. */
+ * Invariant: a node is released from a former agent once that agent has found nothing there or has
+ * run a stop, whatever the result. A broken agent therefore causes no loop. */
 
 #include "replica/apply.h"
 
-/* Returns whether 'pending' is the second probe of a node, by a former agent. */
+/* Returns whether 'pending' is a probe by a former agent. */
 bool mu_former_agent_is_probe(const struct mu_state *state, const struct mu_pending_op *pending);
 
-bool mu_former_agent_found_running(const struct mu_op_result *probe);
+/* Returns whether such a probe has found nothing. That result is not recorded, because it does not
+ * show what the configured agent runs. */
+bool mu_former_agent_found_nothing(const struct mu_op_result *probe);
 
 /* Call it after the result of 'ended', which is a copy. Starts the probe that must follow. */
-void mu_former_agent_probe_next(struct mu_apply *apply, const struct mu_pending_op *ended,
-                                const struct mu_op_result *result);
+void mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *ended,
+                               const struct mu_op_result *result);
 
 /* Call it if 'pending' gets no result. The first probe alone proves nothing, and is forgotten. */
 void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pending_op *pending);
+
+/* Records that no former agent needs to probe the instance 'resource' on a node. */
+void mu_former_agent_release_node(struct mu_state *state, uint32_t node_id, const char *resource);
+
+/* Undoes that for all nodes and instances of the primitive 'resource'. */
+void mu_former_agent_reset_nodes(struct mu_state *state, const char *resource);
 
 /* Call it with a new plan. Drops the former agents that no node runs. */
 void mu_former_agent_drop_stopped(struct mu_state *state);

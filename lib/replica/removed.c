@@ -8,6 +8,7 @@
 #include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/former_agent.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
 #include "sched/sched.h"
@@ -67,6 +68,14 @@ mu_removed_get_agent(const struct mu_state_removed *removed)
 {
     return (struct mu_agent_spec){
         .class_name = removed->class_name, .provider = removed->provider, .type = removed->type};
+}
+
+bool
+mu_removed_has_agent(const struct mu_state_removed *removed, const struct mu_agent_spec *agent)
+{
+    return strcmp(removed->type, agent->type) == 0 &&
+           strcmp(removed->provider, agent->provider) == 0 &&
+           strcmp(removed->class_name, agent->class_name) == 0;
 }
 
 static struct mu_state_history
@@ -320,9 +329,12 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
         return true; /* Until mu_former_agent_drop_stopped(). */
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        struct mu_state_history row = history_key_make(removed, &state->nodes[i]);
+        const struct mu_state_history *row =
+            mu_evidence_find_last_op(state, state->nodes[i].id, removed->resource);
 
-        if (state->nodes[i].state != MU_NODE_STATE_DOWN && mu_state_find_history(state, &row)) {
+        if (state->nodes[i].state != MU_NODE_STATE_DOWN && row &&
+            (mu_removed_has_agent(removed, &row->agent) ||
+             mu_state_level(state) < MU_FEATURE_FORMER_AGENT)) {
             return true;
         }
     }
@@ -402,6 +414,7 @@ mu_removed_record_primitives(struct mu_state *state, const struct mu_removed *fo
     for (uint32_t i = 0; i < former->count; i++) {
         if (!is_configured(state, &former->items[i])) {
             presume_active_where_unknown(&origin, state, &former->items[i]);
+            mu_former_agent_reset_nodes(state, former->items[i].resource);
             gone.items[gone.count++] = former->items[i];
         }
     }

@@ -63,6 +63,8 @@ void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 bool mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed);
 
 struct mu_agent_spec mu_removed_get_agent(const struct mu_state_removed *removed);
+bool mu_removed_has_agent(const struct mu_state_removed *removed,
+                          const struct mu_agent_spec *agent);
 
 /* Returns whether the resource of 'removed' is configured with another agent. */
 bool mu_removed_is_former_agent(const struct mu_state *state,
