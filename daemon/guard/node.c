@@ -94,7 +94,7 @@ reload_continue(struct mu_guardd_node *node)
     }
 }
 
-/* While "systemctl stop muster-guard" moves the resources away, systemd does not restart it. */
+/* Unlike a restart by systemd, this does not cancel a "systemctl stop muster-guard". */
 static void
 on_crash(int number)
 {
@@ -277,9 +277,9 @@ must_outlast_shutdown(const struct mu_guardd_node *node)
 {
     struct mu_guard_memory memory;
 
-    return (node->process.has_shutdown_signal || is_final_shutdown()) &&
-           atomic_load(&node->memory->trail.is_running) &&
-           mu_guardd_memory_get_lease(node->memory, &memory) && memory.is_holding;
+    return atomic_load(&node->memory->trail.is_running) &&
+           mu_guardd_memory_get_lease(node->memory, &memory) && memory.is_holding &&
+           (node->process.has_shutdown_signal || is_final_shutdown());
 }
 
 static int
