@@ -39,12 +39,15 @@ class Units(unittest.TestCase):
         machine.write("etc/corosync/authkey", authkey)
         machine.write("etc/default/sbd", "SBD_WATCHDOG_DEV=/stand-in\n")
         machine.write("etc/default/muster-witness", 'OPTIONS="--port 5416"\n')
+        machine.write("etc/systemd/system/test-gated.service.d/order.conf",
+                      "[Unit]\nAfter=musterd.service\nPartOf=musterd.service\n")
         machine.write("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")
         os.chmod(machine.path("usr/sbin/policy-rc.d"), 0o755)
         for package in packages:
             shutil.copy(package, machine.path(os.path.basename(package).split("_")[0] + ".deb"))
         device = watchdog.StandIn(self.enterContext(watchdog.listen(machine.path("stand-in"))))
-        threading.Thread(target=device.serve, daemon=True).start()
+        threading.Thread(target=lambda: setattr(device, "cause", device.serve()),
+                         daemon=True).start()
         if not machine.boot():
             self.skipTest(machine.excuse())
         return machine, device
@@ -93,6 +96,32 @@ class Units(unittest.TestCase):
                                    " journalctl -n 60 -u 'muster*'", check=False))
             raise
 
+    def check_kill_during_stop(self, stop, kill):
+        run, wait = self.machine.run, self.machine.wait
+        connection = self.device.client
+        run(f"touch /run/hold-stop && systemctl start test-gated && systemctl --no-block {stop}")
+        wait("systemctl list-jobs musterd.service | grep -w stop", "the stop has begun")
+        for _ in range(2):
+            guard = self.main_pid("muster-guard")
+            run(f"systemctl kill {kill} muster-guard")
+            Lab.wait(lambda old=guard: self.device.cause or
+                     self.main_pid("muster-guard") not in (old, "0"), "a new guard")
+            self.assertIsNone(self.device.cause, (stop, kill))
+            self.assert_fed(f"{stop}, kill {kill}")
+        self.assertIs(self.device.client, connection, "systemd has kept the watchdog open")
+        run(f"{SERVICE} && rm /run/hold-stop")
+        wait("systemctl is-active muster-guard | grep -x inactive", "the stop has finished")
+        self.assertEqual(run(f"{SERVICE}; pgrep 'musterd|muster-guard'", check=False), "")
+        self.assertEqual((self.device.due, self.device.cause), (None, None))
+        run("systemctl start musterd")
+        wait(f"{HOLDING} && {SERVICE}", "the service is back")
+
+    def check_kills_during_stops(self):
+        for kill in ("-s KILL --kill-who=main", "-s KILL", "-s TERM"):
+            self.check_kill_during_stop("stop muster-guard", kill)
+        # As with "systemctl isolate", the stop job of the guard waits for the others.
+        self.check_kill_during_stop("stop musterd muster-guard.target muster-guard", "-s KILL")
+
     def administer(self):
         run, wait = self.machine.run, self.machine.wait
         service, daemon, connection = run(SERVICE), self.main_pid("musterd"), self.device.client
@@ -113,6 +142,7 @@ class Units(unittest.TestCase):
         wait(f"{HOLDING} && {SERVICE}", "the service is back")
         self.assertEqual(self.main_pid("muster-guard"), guard)
 
+        self.check_kills_during_stops()
         for command in ("systemctl stop muster-guard", f"{DPKG} --purge muster"):
             run("systemctl start musterd")
             wait(f"{HOLDING} && {SERVICE}", "the service is back")

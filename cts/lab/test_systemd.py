@@ -590,6 +590,9 @@ class Systemd(unittest.TestCase):
         for unit in ("corosync", "corosync-qdevice", "musterd", "muster-guard"):
             machine.write(f"etc/systemd/system/{unit}.service.d/note.conf",
                           "[Service]\nExecStopPost=" + note % unit + "\n")
+        # The network must also wait for a guard that is killed during its own stop.
+        machine.write("etc/systemd/system/muster-guard.service.d/kill.conf",
+                      "[Service]\nExecStop=-/bin/sh -c 'rm /run/kill && kill -KILL $$MAINPID'\n")
         machine.write("etc/systemd/system/test-gated.service.d/order.conf",
                       "[Unit]\nAfter=musterd.service\n")
         if not machine.boot():
@@ -614,12 +617,11 @@ class Systemd(unittest.TestCase):
         machine.run("systemctl kill -s KILL muster-guard")
         machine.wait(f"test $({pid}) != {first} && systemctl is-active muster-guard",
                      "the guard is restarted during the shutdown")
-        machine.run("rm /var/log/order /run/hold-stop")
+        machine.run("touch /run/kill && rm /var/log/order /run/hold-stop")
         self.assertIsNotNone(machine.process.wait(timeout=300))
         with open(machine.path("var/log/order"), encoding="ascii") as file:
-            self.assertEqual(file.read().split(),
-                             ["unit", "job", "musterd", "corosync-qdevice", "corosync", "muster-guard",
-                              "network"])
+            self.assertRegex(" ".join(file.read().split()), "^unit job musterd corosync-qdevice "
+                             "corosync (muster-guard ){2,}network$")
 
 
 class UnitWithSlowStop(unittest.TestCase):
