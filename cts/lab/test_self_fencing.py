@@ -190,6 +190,25 @@ class TwoRooms(SelfFencing):
         for node in room:
             self.lab.cut(node)
 
+    def test_a_service_in_one_room_is_not_ready(self):
+        def permit(other):
+            self.good("configure", "load", "update", "-", text=(
+                f"location confined a rule -inf: #uname ne node1 and #uname ne {other}\n"))
+            self.settle()
+
+        self.wait_status("node1", "tolerates 2 node failures")
+        permit("node3")
+        self.addCleanup(self.good, "configure", "delete", "confined")
+        self.wait_status("node1", "tolerates 1 node failure")
+        for node, site in zip(self.lab.nodes, ("east", "west") * 2):
+            self.assertRegex(self.tool("check").stdout, r"(?s)failover: unknown.*rooms +unknown")
+            self.good("node", "attribute", node, "set", "site-name", site)
+            self.addCleanup(self.good, "node", "attribute", node, "delete", "site-name")
+        self.assertRegex(self.tool("check").stdout,
+                         r'(?s)failover: at risk.*rooms +failed +cannot tolerate .* site "east"')
+        permit("node2")
+        self.assertRegex(self.tool("check").stdout, r"rooms +ok")
+
     def test_either_room_takes_over(self):
         self.wait_status("node1", "tolerates 2 node failures")
         self.assertNotIn("two rooms", " ".join(self.tool("check").stdout.split()))

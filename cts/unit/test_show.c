@@ -639,10 +639,11 @@ static const struct {
     const char *state;
 } readiness_cases[] = {
 #define ROOMS(arbiters) CHECKED "'self_fencing': {'armed': 4, " arbiters "}, " DRILLED("passed")
-    {ROOMS("'witness': {'granting': true}"), 1, "ready"},
+    {ROOMS("'witness': {'granting': true}"), 2, "ready"},
+    {ROOMS("'witness': {'granting': true}"), 1, "unknown"},
     {ROOMS("'witness': {'granting': false}"), 1, "at risk"},
-    {ROOMS("'witness': {'granting': null}"), 1, "unknown"},
-    {ROOMS("'witness': null, 'disks': [{'granting': true}]"), 1, "ready"},
+    {ROOMS("'witness': {'granting': null}"), 2, "unknown"},
+    {ROOMS("'witness': null, 'disks': [{'granting': true}]"), 2, "ready"},
     {ROOMS("'disks': [{'granting': false}]"), 1, "at risk"},
     {CHECKED DRILLED("passed"), 1, "ready"},
     {CHECKED DRILLED("passed"), 0, "at risk"},
@@ -683,13 +684,14 @@ END_TEST
 
 START_TEST(rooms_are_ok_only_if_either_half_can_take_over)
 {
-    static const char *const states[] = {"ok", "failed", "failed", "warning"};
-    const struct mu_verdict verdict = {.tolerates = _i == 3 ? 1 : 2, .text = ""};
+    static const char *const states[] = {"ok", "failed", "failed", "unknown", "ok", "failed"};
+    const struct mu_verdict verdict = {.tolerates = _i >= 3 ? 1 : 2, .text = ""};
     json_auto_t *parsed = json_pack("{s:{s:{s:i, s:{s:b}}}}", "cluster", "self_fencing", "armed",
                                     _i == 1 ? 3 : 4, "witness", "granting", 1);
     const struct mu_readiness_input input = {
         .findings = &(struct mu_diagnostics){0}, .status = parsed, .verdict = &verdict,
-        .voters_count = 4, .device_votes_count = _i == 2 ? 3 : 4};
+        .voters_count = 4, .device_votes_count = _i == 2 ? 3 : 4,
+        .sites = {.is_known = _i >= 4, .site = _i == 5 ? "east" : NULL, .cause = ""}};
     json_auto_t *answer = mu_readiness_build(&input, &arena);
 
     ck_assert_str_eq(text_of(find(json_object_get(answer, "areas"), "area", "rooms"), "state"),
@@ -1397,7 +1399,7 @@ main(void)
     tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
     tcase_add_test(tcase, an_exit_reason_is_not_repeated);
-    tcase_add_loop_test(tcase, rooms_are_ok_only_if_either_half_can_take_over, 0, 4);
+    tcase_add_loop_test(tcase, rooms_are_ok_only_if_either_half_can_take_over, 0, 6);
     tcase_add_loop_test(tcase, a_failover_is_ready_only_if_every_area_is_known, 0,
                         sizeof(readiness_cases) / sizeof(readiness_cases[0]));
     tcase_add_test(tcase, a_clone_instance_that_stays_stopped_is_not_recovered);

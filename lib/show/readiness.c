@@ -140,7 +140,7 @@ has_arbiter(const json_t *summary, bool is_certain)
            (count > 0 && 2 * count >= json_array_size(disks));
 }
 
-/* Muster does not know where a node stands, so a lack is no fault by itself. */
+/* Most clusters are in one room, so a lack is no fault by itself. */
 static struct result
 site_loss_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
 {
@@ -179,10 +179,19 @@ site_loss_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
     if (is_positive(summary, "unknown")) {
         return (struct result){STATE_UNKNOWN, "not every node has reported its lease"};
     }
+    if (input->sites.site) {
+        return (struct result){STATE_FAILED,
+                               mu_text_make(arena, "cannot tolerate the loss of site \"%s\": %s",
+                                            input->sites.site, input->sites.cause)};
+    }
+    if (input->sites.is_known) {
+        return (struct result){STATE_OK, "tolerates the loss of any one site"};
+    }
     /* A service with one permitted node in each room is safe, but looks the same. */
     if (input->verdict && input->verdict->tolerates < input->voters_count / 2) {
-        return (struct result){STATE_WARNING,
-                               "not every half of the nodes is known to recover all services"};
+        return (struct result){STATE_UNKNOWN,
+                               "a service might be confined to one room; set the attribute "
+                               "\"site-name\" of every node to its room"};
     }
     return (struct result){STATE_OK, "configured for the loss of either half of the nodes"};
 }

@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "base/diagnostic.h"
+#include "whatif/rooms.h"
 #include "whatif/verdict.h"
 
 struct mu_readiness_input {
@@ -23,6 +24,7 @@ struct mu_readiness_input {
     uint32_t voters_count;
     uint32_t device_votes_count; /* The voters that have answered with the quorum device's vote. */
     const char *rooms_missing;   /* As mu_rooms_list_missing_requirements(). */
+    struct mu_site_losses sites; /* Required only if nothing is missing. */
     bool needs_drill;            /* A drill would test at least one resource. */
 };
 

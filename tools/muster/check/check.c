@@ -297,6 +297,11 @@ readiness_build(const struct check *check, const struct mu_finding_view *view)
     input.rooms_missing = mu_rooms_list_missing_requirements(
         &check->tool->arena, view->leases ? &view->leases->policy : &(struct mu_lease_policy){0},
         view->quorum && view->quorum->device);
+    if (!input.rooms_missing && mu_rooms_can_split_evenly(input.voters_count)) {
+        input.sites = mu_rooms_simulate_site_losses(
+            &check->tool->arena,
+            mu_audit_make_with(&check->tool->arena, check->snapshot, &check->facts));
+    }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         input.needs_drill |= mu_drill_covers_resource(config, i);
     }
