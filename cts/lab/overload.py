@@ -31,6 +31,7 @@ meta-data)
 <action name="start" timeout="20s"/><action name="stop" timeout="20s"/>
 <action name="monitor" timeout="20s"/></actions></resource-agent>' ;;
 start)
+    while [ -e /run/hold-start ]; do touch /run/start-held; sleep 0.1; done
     setsid python3 -IS /run/work.py "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_cpus" \\
         </dev/null >/dev/null 2>&1 &
     echo $! >"$pidfile" ;;

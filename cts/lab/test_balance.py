@@ -7,11 +7,12 @@ import json
 import os
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import overload  # noqa: E402
-from lab import LabTest, run_tests  # noqa: E402
+from lab import Lab, LabTest, run_tests  # noqa: E402
 
 RELIEVED = {"db": ["node1"], "search": ["node3"]}
 
@@ -96,6 +97,56 @@ class Balance(LabTest):
         self.wait(lambda: 'node "node1" reports no load and gets no capacity "memory"' in
                   self.done("balance", "needs", "--quiet", node="node3").stderr,
                   "a node that would get no capacity is reported")
+
+
+class InterruptedApply(LabTest):
+    """node1 and node2 each shed a service, and the cluster changes during the first move."""
+
+    shares_lab = False
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--cpus", "0.15,0.15,1")
+
+    def has_two_moves(self):
+        return len(json.loads(self.good("balance", "--format", "json", node="node3"))["moves"]) == 2
+
+    def assert_stops(self, disturbance, cause):
+        overload.start_services(self.lab, "suggest")
+        self.good("configure", "load", "update", "-", node="node3", text=(
+            "property balance-threshold=75%\nop_defaults timeout=600s\n"
+            "primitive mail ocf:lab:Work params cpus=0.14 meta balance=true\n"
+            "location mail-home mail 50: node2\n"))
+        self.lab.wait(self.has_two_moves, "two moves are listed", pause_s=1)
+        self.lab.write("node3", "/run/hold-start", "")
+        with ThreadPoolExecutor() as pool:
+            command = pool.submit(self.tool, "balance", "--apply", "--format", "json", node="node3")
+            try:
+                self.lab.wait(lambda: command.done() or self.lab.run(
+                    "node3", "test", "-e", "/run/start-held", check=False).returncode == 0,
+                    "the first move has begun")
+                self.lab.run("node3", *disturbance.split())
+            finally:
+                self.lab.run("node3", "rm", "/run/hold-start")
+        done = command.result()
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        first, second = json.loads(done.stdout)["moves"]
+        self.assertEqual((first["moved"], second["moved"]), (True, False))
+        self.assertRegex(done.stderr, f'cannot move resource "{second["resource"]}": {cause}')
+        self.settle("node3")
+        for move, end in ((first, "to"), (second, "from")):
+            self.assertEqual(self.resource(move["resource"], node="node3")["nodes"],
+                             [move[end]["node"]])
+        self.assertNotIn("cli-prefer", self.good("configure", "show", node="node3"))
+        self.assertIsNone(self.status("node3").get("procedure"))
+
+    def test_a_failure_stops_the_moves(self):
+        self.assert_stops("/usr/libexec/muster/pcmk/crm_resource --fail --resource db --node node1",
+                          ".*db.* failed")
+
+    def test_a_lower_tolerance_stops_the_moves(self):
+        self.assert_stops("muster configure location pinned db rule -inf: #uname ne node1",
+                          "the cluster tolerated 1 node failure before")
 
 
 if __name__ == "__main__":
