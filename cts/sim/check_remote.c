@@ -239,6 +239,21 @@ mu_check_remote_end(struct mu_sim *sim, const struct mu_state *state,
     return NULL;
 }
 
+/* A member that is shutting down refers the operator to another one. */
+static uint32_t
+staying_member_find(const struct mu_sim *sim, uint32_t member, const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < sim->options.nodes_count; i++) {
+        uint32_t other = (member - 1 + i) % sim->options.nodes_count + 1;
+        const struct mu_state_node *node = mu_state_find_node(state, other);
+
+        if (node && node->state != MU_NODE_STATE_LEAVING && mu_sim_node_is_active(sim, other)) {
+            return other;
+        }
+    }
+    return member;
+}
+
 /* A node that the cluster can neither reach nor fence is switched off and confirmed. */
 static void
 stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *state)
@@ -254,7 +269,7 @@ stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *sta
         if (is_stranded &&
             (node->remote.is_condemned || was_ever_unconfigured(sim, MU_SIM_REMOTE_FIRST + i))) {
             mu_sim_remote_power_off(sim, MU_SIM_REMOTE_FIRST + i);
-            (void)mu_sim_client_ask(sim, member, &event);
+            (void)mu_sim_client_ask(sim, staying_member_find(sim, member, state), &event);
         }
     }
 }
