@@ -110,6 +110,23 @@ reset_unfenceable_member(struct mu_sim *sim)
     return false;
 }
 
+/* muster-recovery(7): before a forced start, the operator powers off each remote node that was
+ * added after the survivor's last change. */
+static void
+power_off_added_remote(struct mu_sim *sim)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
+    uint32_t version = mu_sim_config_recognise(sim, state->config_xml);
+    uint32_t machine = version > 0 ? sim->configs.versions[version - 1].wishes.remote.removed : 0;
+
+    for (uint32_t i = version; machine != 0 && i < sim->survivor.acked_version; i++) {
+        if (sim->configs.versions[i].wishes.remote.removed != machine) {
+            mu_sim_remote_power_off(sim, machine);
+            return;
+        }
+    }
+}
+
 static void
 configure(struct mu_sim *sim, uint32_t version)
 {
@@ -145,6 +162,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
         (is_waiting_for_others(sim) || is_waiting_for_lease(sim))) {
         if (!self->is_forced) {
             mu_sim_survivor_fork(sim);
+            power_off_added_remote(sim);
         }
         (void)mu_sim_client_ask(sim, self->node,
                                 &(struct mu_event){.request.type = MU_REQUEST_FORCE_START});

@@ -17,6 +17,8 @@
  * - Blind majority (G1, S1, S3): a majority that boots without reaching the forced node lacks its
  *   changes, and can start its resources a second time. Only the feature "blind-majority" boots
  *   nodes in that way, and it is never drawn.
+ * - Unknown remote node (R1): a node that only the others know keeps its resources, so the operator
+ *   powers it off first.
  * - Lost history (J2 to J4, P1, T1): jobs, their outcomes and ticket changes are lost if only the
  *   other nodes have stored them. */
 
