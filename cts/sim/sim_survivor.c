@@ -23,6 +23,16 @@ draw_survivor(struct mu_sim *sim)
     return node;
 }
 
+static bool
+has_left_in_maintenance(const struct mu_sim *sim, uint32_t id)
+{
+    const struct mu_core *core = sim->nodes[sim->survivor.node].core;
+    const struct mu_state_node *node =
+        core ? mu_state_find_node(mu_core_get_state(core), id) : NULL;
+
+    return node && mu_state_is_left_alone(node);
+}
+
 void
 mu_sim_survivor_begin(struct mu_sim *sim)
 {
@@ -34,6 +44,7 @@ mu_sim_survivor_begin(struct mu_sim *sim)
     self->asked_us = sim->world.now_us;
     for (uint32_t node = 1; node <= count; node++) {
         if (node != self->node && (node + count - self->node) % count >= room_count) {
+            self->disarmed_mask |= has_left_in_maintenance(sim, node) ? 1U << node : 0;
             mu_sim_node_destroy(sim, node);
         }
     }
@@ -110,6 +121,30 @@ reset_unfenceable_member(struct mu_sim *sim)
     return false;
 }
 
+/* doc/self-fencing.md: a node that leaves resources in maintenance behind is disarmed. If it does
+ * not return, and no device can fence it, the operator confirms that it is off. */
+static void
+confirm_disarmed_nodes(struct mu_sim *sim)
+{
+    struct mu_sim_survivor *self = &sim->survivor;
+    const struct mu_state *state = mu_core_get_state(sim->nodes[self->node].core);
+
+    if (sim->options.device == MU_SIM_LEASE_DEVICE_WORKS) {
+        return;
+    }
+    for (uint32_t id = 1; id <= sim->options.nodes_count; id++) {
+        const struct mu_state_fence *fence = mu_state_find_fence(state, id);
+        struct mu_event event = {
+            .request = {.type = MU_REQUEST_CONFIRM, .node = sim->nodes[id].name}};
+
+        if (sim->nodes[id].is_dead && (self->disarmed_mask >> id & 1) && fence &&
+            fence->rounds > 0) {
+            self->disarmed_mask &= ~(1U << id);
+            (void)mu_sim_client_ask(sim, self->node, &event);
+        }
+    }
+}
+
 /* muster-recovery(7): before a forced start, the operator powers off each remote node that was
  * added after the survivor's last change. */
 static void
@@ -154,6 +189,9 @@ mu_sim_survivor_tend(struct mu_sim *sim)
     const struct mu_core *core = sim->nodes[self->node].core;
     uint32_t version;
 
+    if (core) {
+        confirm_disarmed_nodes(sim);
+    }
     if (!core || sim->world.now_us - self->asked_us < PATIENCE_US) {
         return;
     }

@@ -32,6 +32,7 @@ struct mu_sim_survivor {
     uint32_t acked_version;   /* The newest before the forced start; 0: none. */
     uint32_t running_version; /* In force before the others returned; 0: none has. */
     uint32_t acked_count;     /* The operator's change is done at this count. */
+    uint32_t disarmed_mask;   /* Lost nodes that had left their resources in maintenance. */
     bool has_changed;
     bool is_forced;
     bool has_restart; /* A daemon was upgraded after the loss, which can end a forced start. */
