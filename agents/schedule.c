@@ -147,7 +147,7 @@ timer_process_find(const struct agent *agent)
 /* Release 0.2 took any file or directory of the database for a zone, and used UTC. Such a
  * schedule cannot be configured any more, but an upgrade must not stop it. */
 static bool
-is_startable_timezone(const char *name)
+has_timezone_file(const char *name)
 {
     bool has_file = mu_zone_has_file(name);
 
@@ -285,7 +285,7 @@ stop(const struct agent *agent)
 int
 main(int argc, char **argv)
 {
-    static struct mu_zone_database lenient = {.exists = is_startable_timezone};
+    static struct mu_zone_database lenient = {.exists = has_timezone_file};
     static struct agent agent;
     const char *action = argc == 2 ? argv[1] : "";
     int code;

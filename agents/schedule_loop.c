@@ -166,7 +166,7 @@ next_due_announce(struct loop *loop)
         return true;
     }
     if (!loop->is_old_daemon) {
-        job_submit(loop, mu_schedule_timer_make_announcement(loop->timer));
+        job_submit(loop, mu_schedule_timer_make_next_due_notice(loop->timer));
     }
     return false;
 }
@@ -182,13 +182,13 @@ mu_schedule_loop_run(struct mu_schedule_timer *timer,
     jobs_refresh(&loop);
     mu_schedule_timer_start(timer, loop.has_series ? &loop.series : NULL, started_ms);
     if (!mu_schedule_timer_is_due(timer, started_ms)) {
-        job_submit(&loop, mu_schedule_timer_make_announcement(timer));
+        job_submit(&loop, mu_schedule_timer_make_next_due_notice(timer));
     }
     for (unsigned turn = 1;; turn++) {
         int64_t now_ms = mu_clock_wall_ms();
 
         if (mu_schedule_timer_adjust_to_clock(timer, now_ms)) {
-            job_submit(&loop, mu_schedule_timer_make_announcement(timer));
+            job_submit(&loop, mu_schedule_timer_make_next_due_notice(timer));
         } else if (mu_schedule_timer_is_due(timer, now_ms)) {
             due_run_handle(&loop);
         } else if (!is_confirmed && turn % CONFIRM_TURNS == 0) {

@@ -424,7 +424,7 @@ open_exec(struct mu_driver *driver, struct mu_errbuf *err)
         .user = driver,
         .host.has_watchdog = driver->watchdog.timeout_ms > 0,
     };
-    int error = mu_startup_open_exec(driver->config.settings, &config, &driver->exec, err);
+    int error = mu_startup_open_agent_runner(driver->config.settings, &config, &driver->exec, err);
 
     if (!error) {
         driver->fence_checks = mu_fence_checks_new(driver->exec, node_reply_send, driver);

@@ -115,7 +115,7 @@ nodelist_change_handle(struct mu_driver *driver, const struct mu_ring_map *map)
 
 /* Retires the state; the daemon then starts again with an empty directory. */
 static void
-state_directory_retire(struct mu_driver *driver, const char *why)
+state_directory_archive_and_exit(struct mu_driver *driver, const char *why)
 {
     struct mu_errbuf err = {.text = ""};
     static char path[PATH_MAX]; /* Too large for the stack. */
@@ -159,7 +159,7 @@ on_nodelist(void *context, uint32_t node_id, const struct mu_ring_map *map)
     mu_digest_to_text(nodelist_digest(map), driver->identity.nodes);
     if (mu_identity_bind_state_dir(driver->config.settings->state_folder, &driver->identity,
                                    &why)) {
-        state_directory_retire(driver, why.text);
+        state_directory_archive_and_exit(driver, why.text);
         return;
     }
     mu_keyring_save_secret(&keyring);

@@ -40,7 +40,7 @@ MUTANTS = [
     mutant("disk-still", UNSAFE, "revoker.c",
            "wanted.expired_ms - beat->changed_ms >= binding->wait_ms", "true"),
     mutant("disk-binding", UNSAFE, "revoker.c", "binding->id == wanted.binding_id", "true"),
-    mutant("disk-count", UNSAFE, "revoker.c", "count >= mu_guard_disks_to_prove(terms)",
+    mutant("disk-count", UNSAFE, "revoker.c", "count >= mu_guard_disks_needed_to_prove_expiry(terms)",
            "count >= (terms->disks_count > 0)"),
     mutant("tell-fenced", UNSAFE, "revoker.c", "ANNOUNCE_MS = 500", "ANNOUNCE_MS = 0"),
     mutant("block", STUCK, "voter.c",

@@ -89,8 +89,8 @@ START_TEST(the_disks_that_grant_and_those_that_prove_overlap)
     static const uint32_t expected[][2] = {{0, 0}, {1, 1}, {1, 2}, {2, 2}};
 
     order.terms.disks_count = (uint32_t)_i;
-    ck_assert_uint_eq(mu_guard_disks_to_grant(&order.terms), expected[_i][0]);
-    ck_assert_uint_eq(mu_guard_disks_to_prove(&order.terms), expected[_i][1]);
+    ck_assert_uint_eq(mu_guard_disks_needed_to_grant_lease(&order.terms), expected[_i][0]);
+    ck_assert_uint_eq(mu_guard_disks_needed_to_prove_expiry(&order.terms), expected[_i][1]);
 }
 END_TEST
 

@@ -94,7 +94,7 @@ MUTANTS = [
         Edit("lib/replica/job_context.c", "if (update->nodes[i].job == run->job) {", "if (false) {")],
         "guards,update"),
     Mutant("update-costs-quorum", "P2: .* its quorum", [
-        Edit("lib/whatif/update_plan.c", "if (!mu_votes_keep_quorum(votes, lost)) {",
+        Edit("lib/whatif/update_plan.c", "if (!mu_votes_is_quorate_without(votes, lost)) {",
              "if (false) {")], "update,lost-voter"),
     Mutant("update-costs-lease", "P2: .* its lease", [
         Edit("lib/whatif/update_plan.c", "if (planning->audit->leases) {", "if (false) {")],

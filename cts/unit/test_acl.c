@@ -239,9 +239,9 @@ static const struct {
 
 START_TEST(root_access_is_found)
 {
-    ck_assert_pstr_eq(
-        mu_acl_root_reason(&arena, read_doc(root_cases[_i].cib), &(struct mu_acl_user){"anna", ""}),
-        root_cases[_i].reason);
+    ck_assert_pstr_eq(mu_acl_root_explain_equivalence(&arena, read_doc(root_cases[_i].cib),
+                                                      &(struct mu_acl_user){"anna", ""}),
+                      root_cases[_i].reason);
 }
 END_TEST
 

@@ -550,7 +550,8 @@ START_TEST(most_histories_bypass_the_filter)
     struct mu_span xml = {0};
 
     json_decref(mu_show_cib_apart(mu_api_sight_look(direct), true, &arena, &xml));
-    ck_assert_uint_lt(mu_acl_history_fold(&arena, view, xml).folded.size, xml.size / 4);
+    ck_assert_uint_lt(mu_acl_history_replace_with_placeholders(&arena, view, xml).folded.size,
+                      xml.size / 4);
 }
 END_TEST
 

@@ -329,7 +329,7 @@ static void
 whole_visit(struct mu_archive *archive, struct mu_jobs *table)
 {
     mu_job_table_visit(archive, table);
-    mu_job_table_visit_refused(archive, table);
+    mu_job_table_visit_refusing_nodes(archive, table);
 }
 
 static struct mu_span

@@ -79,7 +79,7 @@ static void
 table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
 {
     mu_job_table_visit(archive, jobs);
-    mu_job_table_visit_refused(archive, jobs);
+    mu_job_table_visit_refusing_nodes(archive, jobs);
 }
 
 static struct mu_digest

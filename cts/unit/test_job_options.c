@@ -146,7 +146,7 @@ static void
 table_visit(struct mu_archive *archive, struct mu_jobs *jobs)
 {
     mu_job_table_visit(archive, jobs);
-    mu_job_table_visit_refused(archive, jobs);
+    mu_job_table_visit_refusing_nodes(archive, jobs);
 }
 
 /* Replaces the table by what a joining node would have. */
@@ -186,8 +186,8 @@ START_TEST(tasks_are_cancelled_and_retried_by_index)
     int64_t first = start(id);
 
     ck_assert_uint_eq(mu_job_task_index(job_of(id), 10), 90);
-    ck_assert_uint_eq(mu_job_task_part_from_index(job_of(id), 0), 1);
-    ck_assert_uint_eq(mu_job_task_part_from_index(job_of(id), 5), 0);
+    ck_assert_uint_eq(mu_job_task_number_from_index(job_of(id), 0), 1);
+    ck_assert_uint_eq(mu_job_task_number_from_index(job_of(id), 5), 0);
     finish(start(id), MU_JOB_EXITED, 1);
     ck_assert_int_eq(control("cancel", id, "5"), -ENOENT);
     ck_assert_int_eq(control("cancel", id, "20-100"), -ENOENT);

@@ -149,9 +149,9 @@ START_TEST(texts_of_release_0_3_are_reworded_but_not_those_of_agents)
     ck_assert_str_eq(mu_old_reason_reword_exit(row), "no pipe: x");
     row->exit_reason = "not done within 20s";
     ck_assert_str_eq(mu_old_reason_reword_exit(row), "");
-    ck_assert_str_eq(mu_old_reason_reword_opening(state.arena, "no pipe: no pipe: x"),
+    ck_assert_str_eq(mu_old_reason_reword_prefix(state.arena, "no pipe: no pipe: x"),
                      "cannot create a pipe: no pipe: x");
-    ck_assert_str_eq(mu_old_reason_reword_opening(state.arena, "a: no pipe: x"), "a: no pipe: x");
+    ck_assert_str_eq(mu_old_reason_reword_prefix(state.arena, "a: no pipe: x"), "a: no pipe: x");
 }
 END_TEST
 

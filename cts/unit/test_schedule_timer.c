@@ -92,7 +92,8 @@ START_TEST(starts_from_what_is_stored)
     ck_assert_int_eq(setenv("TZ", starts[_i].node_zone, 1), 0);
     configure(starts[_i].when, "missed", starts[_i].missed);
     mu_schedule_timer_start(&timer, series_of(starts[_i].stored), at(starts[_i].now));
-    ck_assert_int_eq(mu_schedule_timer_make_announcement(&timer).next_due_ms, at(starts[_i].next));
+    ck_assert_int_eq(mu_schedule_timer_make_next_due_notice(&timer).next_due_ms,
+                     at(starts[_i].next));
     ck_assert(!mu_schedule_timer_adjust_to_clock(&timer, at(starts[_i].now)));
 }
 END_TEST

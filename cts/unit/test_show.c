@@ -1052,7 +1052,7 @@ START_TEST(a_cause_is_not_split_inside_parentheses)
 {
     const char *rest = "too few (witness: wrong key; install it; n2: no answer); wait";
 
-    ck_assert_str_eq(mu_steps_take(&arena, &rest),
+    ck_assert_str_eq(mu_steps_split_next(&arena, &rest),
                      "too few (witness: wrong key; install it; n2: no answer)");
     ck_assert_str_eq(rest, "wait");
 }

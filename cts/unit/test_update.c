@@ -1075,8 +1075,8 @@ START_TEST(test_a_member_of_release_0_3_gets_only_what_it_can_read)
     ck_assert_int_eq(procedure_send("start", "drill", 2), -EBUSY);
     control(MU_UPDATE_RESUME);
     ck_assert_str_eq(summary(), "running done updating pending 2");
-    ck_assert(
-        !mu_update_is_extended(mu_body_encode(&scratch, mu_update_visit, &state.jobs.update)));
+    ck_assert(!mu_update_has_extended_format(
+        mu_body_encode(&scratch, mu_update_visit, &state.jobs.update)));
     state.members[1].feature_level = MU_FEATURE_PROCEDURE;
     finish(0);
     finish(0);

@@ -243,8 +243,8 @@ START_TEST(a_former_primary_is_stopped_where_a_demotion_might_not_suffice)
 
     cluster_start(2, databases[_i]);
     scores_set("10", "5", NULL);
-    snapshot = mu_inject_node_mark(&arena, input.snapshot, input.nodes, input.nodes_count,
-                                   _i == 1 || _i == 2 ? MU_UPDATE_MARK_DONE : NULL);
+    snapshot = mu_inject_update_mark(&arena, input.snapshot, input.nodes, input.nodes_count,
+                                     _i == 1 || _i == 2 ? MU_UPDATE_MARK_DONE : NULL);
     plan = mu_sched_plan(&arena, mu_inject_attribute(&arena, snapshot, 1, "master-db", "99"), 0);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         stops +=

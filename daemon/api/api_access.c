@@ -117,9 +117,10 @@ mu_api_access_precompute_acls(struct mu_api *api, const struct mu_api_credential
 static void
 response_send(struct mu_api *api, const struct mu_api_task *task)
 {
-    api->host.respond(api->host.context, task->client,
-                      (struct mu_mapping_text){task->text, task->text_size,
-                                               mu_api_worker_find_mapping(api, task->text)});
+    api->host.respond(
+        api->host.context, task->client,
+        (struct mu_mapping_text){task->text, task->text_size,
+                                 mu_api_worker_find_results_mapping(api, task->text)});
 }
 
 static void

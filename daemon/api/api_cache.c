@@ -91,7 +91,7 @@ entry_adopt(struct mu_api *api, const struct mu_api_task *task)
     if (entry->cache.changes_count == api->changes_count) {
         text_release(cache);
         *cache = entry->cache;
-        cache->mapping = mu_mapping_ref(mu_api_worker_find_mapping(api, task->text));
+        cache->mapping = mu_mapping_ref(mu_api_worker_find_results_mapping(api, task->text));
         cache->text = cache->mapping->data + (task->text - cache->mapping->data);
     }
 }

@@ -94,8 +94,8 @@ is_job_missing_or_hidden(struct mu_api *api, const struct mu_api_call *call, uin
 
 /* Returns whether the client's roles hide anything, and 'entry' refers to an unknown job. */
 static bool
-names_unknown_job(struct mu_api *api, const struct mu_api_call *call,
-                  const struct mu_job_entry *entry)
+refers_to_missing_or_hidden_job(struct mu_api *api, const struct mu_api_call *call,
+                                const struct mu_job_entry *entry)
 {
     const struct mu_acl_view *view = mu_api_access_get_permissions(api, call->credentials).view;
 
@@ -153,7 +153,7 @@ archived_dependencies_resolve(struct mu_api *api, const struct mu_api_call *call
 
 /* The table would refuse the request as if the job had never existed. */
 static void
-refuse_dropped(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
+refuse_archived_job_change(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
 {
     if (mu_api_job_find(api, call, &(struct mu_api_job){.query.id = id})) {
         mu_api_access_refuse(api, call->client, -ENOENT,
@@ -166,7 +166,7 @@ refuse_dropped(struct mu_api *api, const struct mu_api_call *call, uint64_t id)
 }
 
 static void
-remote_submit(struct mu_api *api, const struct mu_api_call *call)
+remote_scheduled_job_submit(struct mu_api *api, const struct mu_api_call *call)
 {
     static const struct mu_api_credentials root = {.uid = 0, .user = "root"};
     struct mu_errbuf err = {.text = ""};
@@ -197,7 +197,7 @@ mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
         return;
     }
     if (call->credentials->remote_node[0]) {
-        remote_submit(api, call);
+        remote_scheduled_job_submit(api, call);
         return;
     }
     if (!archived_dependencies_resolve(api, call, "after", MU_JOB_AFTER_SUCCESS) ||
@@ -213,8 +213,8 @@ mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else if (entry.type == MU_JOB_ENTRY_CONTROL &&
                was_dropped_from_table(api, (json_int_t)entry.id)) {
-        refuse_dropped(api, call, entry.id);
-    } else if (names_unknown_job(api, call, &entry)) {
+        refuse_archived_job_change(api, call, entry.id);
+    } else if (refers_to_missing_or_hidden_job(api, call, &entry)) {
         mu_api_job_refuse_unknown(api, call);
     } else {
         entry_encode_and_submit(api, call, &entry);

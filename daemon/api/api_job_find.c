@@ -73,7 +73,7 @@ mu_api_job_is_hidden(struct mu_api *api, const struct mu_api_call *call, const s
 {
     const struct mu_acl_view *view = client_acl_view(api, call);
     json_t *row = view ? mu_show_job_row(job, false, &api->scratch) : NULL;
-    bool is_hidden = view && mu_acl_view_hides(view, row);
+    bool is_hidden = view && mu_acl_view_is_item_hidden(view, row);
 
     json_decref(row);
     return is_hidden;
@@ -152,7 +152,7 @@ archived_job_authorize(struct mu_api *api, const struct mu_api_call *call, struc
     const struct mu_acl_view *view = client_acl_view(api, call);
 
     if ((results && who->is_job_only && results->owner != mu_job_results_hash_owner(who->user)) ||
-        (row && view && mu_acl_view_hides(view, row))) {
+        (row && view && mu_acl_view_is_item_hidden(view, row))) {
         mu_api_job_refuse_unknown(api, call);
     } else if (!row) {
         mu_api_job_refuse_expired(api, call, -ENOENT,

@@ -180,7 +180,7 @@ run_find_in_table(const struct mu_jobs *jobs, const struct mu_job_results_query 
                   uint64_t number)
 {
     const struct mu_job *job = mu_job_table_find(jobs, query->id);
-    uint32_t part = job && query->first > 0 ? mu_job_task_part_from_index(job, query->first) : 1;
+    uint32_t part = job && query->first > 0 ? mu_job_task_number_from_index(job, query->first) : 1;
 
     for (uint32_t i = jobs->runs_count; i-- > 0;) {
         const struct mu_job_run *run = &jobs->runs[i];

@@ -122,7 +122,7 @@ results_apply(struct mu_api *api, int fd)
 }
 
 struct mu_mapping *
-mu_api_worker_find_mapping(const struct mu_api *api, const char *text)
+mu_api_worker_find_results_mapping(const struct mu_api *api, const char *text)
 {
     struct mu_mapping *results = api->workers->results;
 

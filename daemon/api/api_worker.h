@@ -56,7 +56,7 @@ void mu_api_worker_run_in_daemon(struct mu_api *api, const struct mu_api_task *t
 bool mu_api_worker_has_output(const struct mu_api *api, uint64_t client);
 
 /* Returns the results that are being applied, if they contain 'text'; otherwise null. */
-struct mu_mapping *mu_api_worker_find_mapping(const struct mu_api *api, const char *text);
+struct mu_mapping *mu_api_worker_find_results_mapping(const struct mu_api *api, const char *text);
 
 /* Returns false if a change of 'client' continues; mu_api_client_gone() is then called again. */
 bool mu_api_worker_cancel_client_tasks(struct mu_api *api, uint64_t client);

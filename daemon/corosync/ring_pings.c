@@ -55,7 +55,7 @@ unanswered_pings_get(cmap_handle_t stats, uint32_t node_id, int link, int64_t *r
 }
 
 static bool
-peer_answers(cmap_handle_t stats, const struct mu_ring_pings_peer *peer, bool is_settled)
+is_peer_answering_pings(cmap_handle_t stats, const struct mu_ring_pings_peer *peer, bool is_settled)
 {
     for (int link = 0; link < MU_RING_LINKS_COUNT_MAX; link++) {
         int64_t unanswered;
@@ -99,7 +99,7 @@ mu_ring_pings_check_missing_peers(struct mu_ring_pings *pings, const struct mu_e
 
     for (uint32_t i = 0; i < pings->peers_count; i++) {
         if (!has_node(ring, pings->peers[i].id) &&
-            peer_answers(pings->stats, &pings->peers[i], is_settled)) {
+            is_peer_answering_pings(pings->stats, &pings->peers[i], is_settled)) {
             pings->peers[answering++].id = pings->peers[i].id;
         }
     }

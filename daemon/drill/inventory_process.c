@@ -94,7 +94,7 @@ unix_socket_paths_list(struct mu_inventory *inventory, json_t *sockets)
 
 /* An IPv6 wildcard also binds IPv4 by default. */
 static bool
-socket_covers(const char *wide, const char *narrow)
+listen_address_includes(const char *wide, const char *narrow)
 {
     return strncmp(wide, narrow, 4) == 0 &&
            mu_text_equal_or_null(strrchr(wide, ':'), strrchr(narrow, ':')) &&
@@ -121,8 +121,8 @@ mu_inventory_add_port(struct mu_inventory *inventory, const char *name)
         if (is_ipv6_only && !strchr(json_string_value(bound), '[')) {
             continue;
         }
-        if (socket_covers(json_string_value(bound), name) ||
-            socket_covers(name, json_string_value(bound))) {
+        if (listen_address_includes(json_string_value(bound), name) ||
+            listen_address_includes(name, json_string_value(bound))) {
             mu_field_set(subject, "exists", json_true());
         }
     }

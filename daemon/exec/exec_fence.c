@@ -201,7 +201,7 @@ is_on_wrong_node(const struct mu_exec_op *op, const struct mu_fence_caps *caps)
 }
 
 static bool
-calls_start(struct mu_exec_op *op, const struct mu_fence_caps *caps)
+agent_calls_start(struct mu_exec_op *op, const struct mu_fence_caps *caps)
 {
     const struct mu_call_request call_request = {.op_name = op->request.op.name,
                                                  .is_return = op->request.is_return,
@@ -253,7 +253,7 @@ mu_exec_fence_choose_first_call(struct mu_exec_op *op)
         call_timeout_assign(op);
         return true;
     }
-    return calls_start(op, agent ? &agent->caps : &unknown);
+    return agent_calls_start(op, agent ? &agent->caps : &unknown);
 }
 
 /* Parses the metadata output. */
@@ -278,7 +278,7 @@ metadata_read(struct mu_exec_op *op)
         return false;
     }
     op->reason[0] = '\0';
-    return calls_start(op, &caps);
+    return agent_calls_start(op, &caps);
 }
 
 /* Parses the "list" output. Returns whether this device might be able to fence the node. */

@@ -40,7 +40,7 @@ mu_guardd_device_set_error(struct mu_guardd_device *device, const char *format, 
 }
 
 static bool
-container_refuse(struct mu_guardd_device *device)
+refuse_in_container(struct mu_guardd_device *device)
 {
     return mu_guardd_device_set_error(
         device,
@@ -75,7 +75,7 @@ mu_guardd_device_select_path(struct mu_guardd_device *device, const char *path)
             path);
     }
     if (mu_machine_is_container()) {
-        return container_refuse(device);
+        return refuse_in_container(device);
     }
     device->driver = &mu_guardd_kernel_driver;
     (void)mu_text_format(number, sizeof(number), "/sys/dev/char/%u:%u", major(status.st_rdev),
@@ -126,7 +126,7 @@ softdog_load(struct mu_guardd_device *device, bool is_probe)
 
     (void)mu_text_format(device->path, sizeof(device->path), DEFAULT_PATH);
     if (mu_machine_is_container()) {
-        return container_refuse(device);
+        return refuse_in_container(device);
     }
     if (mu_spawn_run(&spawn, MODPROBE_TIMEOUT_MS) != 0) {
         return mu_guardd_device_set_error(

@@ -130,7 +130,7 @@ kernel_has_exact_timeout(struct mu_guardd_device *device, int64_t timeout_ms)
 /* ipmi_watchdog reports success for a start or stop that the BMC has refused, so each is sent
  * twice. Only a keepalive reports a refusal. */
 static bool
-running_set(const struct mu_guardd_device *device, bool is_running)
+watchdog_set_running(const struct mu_guardd_device *device, bool is_running)
 {
     if (has_identity(device, IPMI)) {
         (void)mu_watchdog_device_set_running(device->fd, is_running);
@@ -148,7 +148,7 @@ is_bmc_busy(const struct mu_guardd_device *device)
 static bool
 kernel_feed(struct mu_guardd_device *device, bool must_start)
 {
-    if (must_start && !running_set(device, true)) {
+    if (must_start && !watchdog_set_running(device, true)) {
         return errno_error_set(device, "start");
     }
     /* Every driver takes a write as a keepalive. It also cancels an earlier magic character. */
@@ -161,7 +161,7 @@ kernel_stop(struct mu_guardd_device *device)
     if (is_bmc_busy(device)) {
         return errno_error_set(device, "stop");
     }
-    return running_set(device, false) ||
+    return watchdog_set_running(device, false) ||
            (errno == EBUSY ? nowayout_refuse(device) : errno_error_set(device, "stop"));
 }
 
@@ -175,7 +175,7 @@ kernel_release(struct mu_guardd_device *device)
         return false;
     }
     is_marked = write(device->fd, "V", 1) == 1;
-    return running_set(device, false) || errno == ENODEV ||
+    return watchdog_set_running(device, false) || errno == ENODEV ||
            (is_marked && (errno == ENOTTY || errno == EINVAL || errno == EOPNOTSUPP));
 }
 

@@ -153,7 +153,7 @@ watchdog_poll(struct mu_guardd_node *node)
 
     if (mu_guardd_watchdog_poll(&node->watchdog, node->process.now, &event.watchdog)) {
         if (node->watchdog.has_fired) {
-            mu_guardd_notes_set_fired(&node->notes);
+            mu_guardd_notes_set_watchdog_fired(&node->notes);
         }
         mu_guardd_notes_get_tested_timing(&node->notes, node->watchdog.name, &event.watchdog);
         node->has_report = true;

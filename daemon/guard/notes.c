@@ -74,7 +74,7 @@ notes_write(struct mu_guardd_notes *notes)
 /* Returns how long after a keepalive the watchdog may fire: a keepalive can come as late as
  * MU_GUARD_LATE_MS, and the node must be down before the voters' wait is over. */
 static int64_t
-firing_max_ms(int64_t timeout_ms)
+reset_delay_max_ms(int64_t timeout_ms)
 {
     return timeout_ms + mu_guard_fencing_wait_ms(timeout_ms) - mu_guard_lease_ms(timeout_ms) -
            MU_GUARD_LATE_MS;
@@ -82,14 +82,14 @@ firing_max_ms(int64_t timeout_ms)
 
 /* The same for the longer wait of a watchdog that is not exact. */
 static int64_t
-inexact_firing_max_ms(int64_t timeout_ms)
+inexact_reset_delay_max_ms(int64_t timeout_ms)
 {
-    return firing_max_ms(mu_guard_watchdog_firing_ms(timeout_ms, MU_GUARD_TIMING_LATE));
+    return reset_delay_max_ms(mu_guard_watchdog_firing_ms(timeout_ms, MU_GUARD_TIMING_LATE));
 }
 
 /* An earlier reset has another cause, such as a power cut, and proves nothing about the device. */
 static int64_t
-firing_min_ms(int64_t timeout_ms)
+reset_delay_min_ms(int64_t timeout_ms)
 {
     int64_t slack_ms = timeout_ms / 8 > EARLY_MS ? timeout_ms / 8 : EARLY_MS;
 
@@ -116,12 +116,12 @@ test_result_set(struct mu_guardd_notes *notes, enum outcome outcome, int64_t ela
                          "%s time=%s timeout_ms=%lld elapsed_ms=%lld limit_ms=%lld: %s %.2f s %s; "
                          "the timeout of watchdog %s is %lld s, and the test allows %.2f s",
                          words[outcome][0], notes->test_time, (long long)timeout_ms,
-                         (long long)elapsed_ms, (long long)firing_max_ms(timeout_ms),
+                         (long long)elapsed_ms, (long long)reset_delay_max_ms(timeout_ms),
                          words[outcome][1], (double)elapsed_ms / 1000, words[outcome][2],
                          notes->tested, (long long)(timeout_ms / 1000),
-                         (double)firing_max_ms(timeout_ms) / 1000);
+                         (double)reset_delay_max_ms(timeout_ms) / 1000);
     notes->is_dirty = true;
-    if (elapsed_ms > inexact_firing_max_ms(timeout_ms)) {
+    if (elapsed_ms > inexact_reset_delay_max_ms(timeout_ms)) {
         memcpy(notes->refused, notes->tested, sizeof(notes->refused));
     } else if ((outcome == PASSED || outcome == TOLERATED) &&
                strcmp(notes->refused, notes->tested) == 0) {
@@ -149,11 +149,11 @@ test_conclude(struct mu_guardd_notes *notes, bool has_rebooted)
     memcpy(notes->test_time, test.time, MU_TIME_SIZE);
     notes->test_timeout_ms = test.timeout_ms;
     test_result_set(notes,
-                    !has_rebooted                                                ? INTERRUPTED
-                    : elapsed_ms > inexact_firing_max_ms(notes->test_timeout_ms) ? LATE
-                    : elapsed_ms > firing_max_ms(notes->test_timeout_ms)         ? TOLERATED
-                    : elapsed_ms < firing_min_ms(notes->test_timeout_ms)         ? EARLY
-                                                                                 : PASSED,
+                    !has_rebooted                                                     ? INTERRUPTED
+                    : elapsed_ms > inexact_reset_delay_max_ms(notes->test_timeout_ms) ? LATE
+                    : elapsed_ms > reset_delay_max_ms(notes->test_timeout_ms)         ? TOLERATED
+                    : elapsed_ms < reset_delay_min_ms(notes->test_timeout_ms)         ? EARLY
+                                                                                      : PASSED,
                     elapsed_ms);
 }
 
@@ -239,7 +239,7 @@ mu_guardd_notes_set_watchdog_running(struct mu_guardd_notes *notes, bool is_watc
 }
 
 void
-mu_guardd_notes_set_fired(struct mu_guardd_notes *notes)
+mu_guardd_notes_set_watchdog_fired(struct mu_guardd_notes *notes)
 {
     if (notes->was_watched) {
         cause_format(notes->last_reset, "before this time the watchdog fired without warning, "
@@ -291,7 +291,7 @@ mu_guardd_notes_poll_and_save(struct mu_guardd_notes *notes, struct mu_instant n
     }
     if (mu_instant_is_due(notes->test_due, now)) {
         bool is_over = elapsed_ms > 2 * notes->test_timeout_ms + PATIENCE_MS &&
-                       elapsed_ms > inexact_firing_max_ms(notes->test_timeout_ms);
+                       elapsed_ms > inexact_reset_delay_max_ms(notes->test_timeout_ms);
 
         test_result_set(notes, is_over ? NEVER : RUNNING, elapsed_ms);
         notes->test_due = is_over ? MU_INSTANT_NEVER : mu_instant_after(now, PROGRESS_MS);

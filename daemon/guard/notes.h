@@ -53,7 +53,7 @@ void mu_guardd_notes_set_reset_warning(struct mu_guardd_notes *notes, const char
 void mu_guardd_notes_set_watchdog_running(struct mu_guardd_notes *notes, bool is_watched);
 
 /* The driver reports that the watchdog has ended the previous boot. */
-void mu_guardd_notes_set_fired(struct mu_guardd_notes *notes);
+void mu_guardd_notes_set_watchdog_fired(struct mu_guardd_notes *notes);
 
 /* The watchdog 'name' was fed for the last time. */
 void mu_guardd_notes_start_test(struct mu_guardd_notes *notes, const char *name, int64_t timeout_ms,

@@ -140,7 +140,8 @@ cgroups_find(struct mu_job_confinement *confinement, const char *name)
 
 /* Creates the two children of 'place'. */
 static bool
-cgroup_split(const struct mu_job_confine_place *place, char ret_task[PATH_SIZE])
+supervisor_and_task_cgroups_create(const struct mu_job_confine_place *place,
+                                   char ret_task[PATH_SIZE])
 {
     if (place->version == 0 || !child_cgroup_create(place->directory, "supervisor", ret_task) ||
         !cgroup_join(place->version, ret_task)) {
@@ -166,7 +167,7 @@ cpu_limit_set(struct mu_job_confine_place *place, int32_t cpu)
     char task[PATH_SIZE];
     int rc;
 
-    if (!cgroup_split(place, task)) {
+    if (!supervisor_and_task_cgroups_create(place, task)) {
         return false;
     }
     /* The attributes of a scope's own cgroup are systemd's. */
@@ -185,7 +186,7 @@ memory_limit_set(struct mu_job_confine_place *place, int32_t memory_mib, char re
 {
     int64_t bytes = (int64_t)memory_mib << 20;
 
-    if (!cgroup_split(place, ret_task) ||
+    if (!supervisor_and_task_cgroups_create(place, ret_task) ||
         mu_cgroup_write(ret_task, place->version == 2 ? "memory.max" : "memory.limit_in_bytes",
                         "%" PRId64, bytes) < 0) {
         return false;

@@ -173,7 +173,7 @@ limits_describe(enum mu_job_oom oom)
 }
 
 static struct mu_job_result
-refusal_make(const char *text)
+refused_result_make(const char *text)
 {
     return (struct mu_job_result){.how = MU_JOB_REFUSED,
                                   .text = mu_arena_strdup(&self.run_arena, text)};
@@ -189,10 +189,10 @@ command_run(void)
     pid_t pid;
 
     if (!session_and_cgroup_enter(&err)) {
-        return refusal_make(err.text);
+        return refused_result_make(err.text);
     }
     if (pipe2(ends, O_CLOEXEC) < 0) {
-        return refusal_make(
+        return refused_result_make(
             mu_text_make(&self.run_arena, "cannot create a pipe: %s", strerror(errno)));
     }
     (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
@@ -245,9 +245,9 @@ scheduled_command_run(struct mu_span order)
     struct mu_job_result result = {.how = MU_JOB_STOPPED, .text = ""};
 
     if (needs_order && fd < 0) {
-        return refusal_make(mu_text_make(&self.run_arena,
-                                         "cannot write the job directory on %s: %s",
-                                         self.order.node, strerror(-fd)));
+        return refused_result_make(mu_text_make(&self.run_arena,
+                                                "cannot write the job directory on %s: %s",
+                                                self.order.node, strerror(-fd)));
     }
     if (mu_job_record_lock_holder(path) > 0) {
         result = command_run();
@@ -279,7 +279,7 @@ order_execute(size_t size)
     if (!mu_reader_is_done(&reader) || self.order.spec.words_count == 0) {
         return -EBADMSG;
     }
-    if (mu_job_recycle_was_silent(".", self.order.number)) {
+    if (mu_job_recycle_had_no_output(".", self.order.number)) {
         return -EALREADY; /* The order is from a previous musterd, and has been overtaken. */
     }
     *header = (struct mu_job_record_header){.job = self.order.job, .uid = self.order.spec.uid};

@@ -23,7 +23,7 @@ struct mark {
 };
 
 static struct mark
-silent_bitmap_open(const char *jobs, uint64_t number, int flags)
+no_output_bitmap_open(const char *jobs, uint64_t number, int flags)
 {
     struct mark mark = {.position = (off_t)(number % RUNS_PER_FILE / CHAR_BIT),
                         .bit = (unsigned char)(1U << (number % CHAR_BIT))};
@@ -40,9 +40,9 @@ silent_bitmap_open(const char *jobs, uint64_t number, int flags)
 }
 
 static bool
-silent_bit_set(const char *jobs, uint64_t number)
+no_output_bit_set(const char *jobs, uint64_t number)
 {
-    struct mark mark = silent_bitmap_open(jobs, number, O_RDWR | O_CREAT);
+    struct mark mark = no_output_bitmap_open(jobs, number, O_RDWR | O_CREAT);
     bool is_set;
 
     if (mark.fd < 0) {
@@ -55,9 +55,9 @@ silent_bit_set(const char *jobs, uint64_t number)
 }
 
 bool
-mu_job_recycle_was_silent(const char *jobs, uint64_t number)
+mu_job_recycle_had_no_output(const char *jobs, uint64_t number)
 {
-    struct mark mark = silent_bitmap_open(jobs, number, O_RDONLY);
+    struct mark mark = no_output_bitmap_open(jobs, number, O_RDONLY);
 
     if (mark.fd >= 0) {
         (void)close(mark.fd);
@@ -86,7 +86,7 @@ mu_job_recycle_reuse_record(struct mu_job_recycler *recycler, const char *jobs, 
         return;
     }
     silent = recycler->numbers[--recycler->count];
-    if (silent_bit_set(jobs, silent) &&
+    if (no_output_bit_set(jobs, silent) &&
         mu_job_record_clear(mu_job_directory_record_path(jobs, silent, from)) == 0 &&
         renameat2(AT_FDCWD, from, AT_FDCWD, mu_job_directory_record_path(jobs, number, to),
                   RENAME_NOREPLACE) < 0) {

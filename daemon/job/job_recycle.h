@@ -29,6 +29,6 @@ void mu_job_recycle_reuse_record(struct mu_job_recycler *recycler, const char *j
                                  uint64_t number);
 
 /* Returns whether run 'number' was silent, and its record has been reused. */
-bool mu_job_recycle_was_silent(const char *jobs, uint64_t number);
+bool mu_job_recycle_had_no_output(const char *jobs, uint64_t number);
 
 #endif /* MU_DAEMON_JOB_JOB_RECYCLE_H */

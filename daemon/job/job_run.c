@@ -172,7 +172,7 @@ on_run_state_poll(void *user)
         supervisor_adopt(run, holder);
     } else if (holder == -EMFILE || holder == -ENFILE || holder == -ENOMEM) {
         poll_schedule(run, KILL_PAUSE_MS); /* It may well be running. */
-    } else if (holder < 0 && mu_job_recycle_was_silent(run->runner->folder, run->number)) {
+    } else if (holder < 0 && mu_job_recycle_had_no_output(run->runner->folder, run->number)) {
         result_report(run, &(struct mu_job_result){.how = MU_JOB_EXITED, .text = ""});
     } else if (holder < 0) {
         run_start(run);
@@ -364,7 +364,7 @@ void
 mu_job_run_output_path(const struct mu_job_runner *runner, uint64_t number,
                        char path[MU_JOB_RUN_PATH_SIZE])
 {
-    if (mu_job_recycle_was_silent(runner->folder, number)) {
+    if (mu_job_recycle_had_no_output(runner->folder, number)) {
         (void)mu_text_format(path, PATH_SIZE, "/dev/null");
     } else if (access(mu_job_directory_path(runner->folder, number, MU_JOB_RUN_OUTPUT, path),
                       F_OK) < 0) { /* Only a run of 0.2 has this file. */

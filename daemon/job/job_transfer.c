@@ -382,9 +382,9 @@ queued_sender_start(struct mu_job_transfers *transfers)
 }
 
 char *
-mu_job_transfers_offer(struct mu_job_transfers *transfers,
-                       const struct mu_effect_node_query *effect, const struct mu_node_query *query,
-                       uint32_t own_id)
+mu_job_transfers_handle_query(struct mu_job_transfers *transfers,
+                              const struct mu_effect_node_query *effect,
+                              const struct mu_node_query *query, uint32_t own_id)
 {
     struct transfer *transfer = free_slot_find(transfers);
     char path[MU_JOB_RUN_PATH_SIZE];

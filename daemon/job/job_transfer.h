@@ -59,9 +59,9 @@ bool mu_job_transfers_take_reply(struct mu_job_transfers *transfers,
 
 /* Handles the query JOB_TRANSFER on the node 'own_id'. Returns the chunk as JSON text on the
  * heap, or null if the reply is sent later. */
-char *mu_job_transfers_offer(struct mu_job_transfers *transfers,
-                             const struct mu_effect_node_query *effect,
-                             const struct mu_node_query *query, uint32_t own_id);
+char *mu_job_transfers_handle_query(struct mu_job_transfers *transfers,
+                                    const struct mu_effect_node_query *effect,
+                                    const struct mu_node_query *query, uint32_t own_id);
 
 /* Kills the helpers; null is accepted. */
 void mu_job_transfers_free(struct mu_job_transfers *transfers);

@@ -293,7 +293,7 @@ subsystems_open(struct host *host, struct mu_errbuf *err)
         .user = host};
     int error = mu_remoted_listener_new(&listener, &host->listener, err);
 
-    error = error ? error : mu_startup_open_exec(settings, &exec, &host->exec, err);
+    error = error ? error : mu_startup_open_agent_runner(settings, &exec, &host->exec, err);
     error = error ? error : mu_remoted_relay_new(&relay, &host->relay, err);
     if (!error && (mu_loop_signal_add(host->loop, SIGTERM, on_signal, host) < 0 ||
                    mu_loop_signal_add(host->loop, SIGINT, on_signal, host) < 0)) {

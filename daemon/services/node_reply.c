@@ -64,8 +64,8 @@ job_output_reply(const struct call *call)
 static char *
 job_transfer_reply(const struct call *call)
 {
-    return mu_job_transfers_offer(call->context->transfers, call->effect, &call->query,
-                                  call->context->node_id);
+    return mu_job_transfers_handle_query(call->context->transfers, call->effect, &call->query,
+                                         call->context->node_id);
 }
 
 static char *

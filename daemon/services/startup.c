@@ -69,8 +69,8 @@ null_if_empty(const char *setting)
 }
 
 int
-mu_startup_open_exec(const struct mu_settings *settings, const struct mu_exec_config *base,
-                     struct mu_exec **ret_exec, struct mu_errbuf *err)
+mu_startup_open_agent_runner(const struct mu_settings *settings, const struct mu_exec_config *base,
+                             struct mu_exec **ret_exec, struct mu_errbuf *err)
 {
     struct mu_exec_config config = *base;
     int count;

@@ -23,9 +23,9 @@ MU_NODISCARD int mu_startup_make_directories(const struct mu_settings *settings,
 
 /* Makes an executor from 'base' and the places in 'settings', and lets it recover the operations
  * of the former process. */
-MU_NODISCARD int mu_startup_open_exec(const struct mu_settings *settings,
-                                      const struct mu_exec_config *base, struct mu_exec **ret_exec,
-                                      struct mu_errbuf *err);
+MU_NODISCARD int mu_startup_open_agent_runner(const struct mu_settings *settings,
+                                              const struct mu_exec_config *base,
+                                              struct mu_exec **ret_exec, struct mu_errbuf *err);
 
 /* Returns all of mu_exec_get_moved(), in an array that the caller frees. */
 const char **mu_startup_list_moved_resources(const struct mu_exec *exec, uint32_t *ret_count);

@@ -501,7 +501,7 @@ visit_seen_result(struct mu_archive *archive, struct mu_alert_seen_run *run)
 }
 
 void
-mu_alert_visit_seen(struct mu_archive *archive, struct mu_alert_seen *seen)
+mu_alert_visit_seen_state(struct mu_archive *archive, struct mu_alert_seen *seen)
 {
     mu_archive_bool(archive, &seen->has_scanned);
     mu_state_visit_baseline(archive, &seen->baseline);

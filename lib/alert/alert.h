@@ -9,7 +9,8 @@
  * Events therefore do not depend on the coordinator.
  *
  * Invariant: an event is detected once, even if the daemon restarts and finds the same services
- * running, provided that the caller preserves 'struct mu_alert_seen' with mu_alert_visit_seen(). */
+ * running, provided that the caller preserves 'struct mu_alert_seen' with
+ * mu_alert_visit_seen_state(). */
 
 #include "base/diagnostic.h"
 #include "base/instant.h"
@@ -147,7 +148,7 @@ struct mu_instant mu_alert_next_scan_time(const struct mu_alert_seen *seen);
 
 /* Write or read what was seen; see archive.h. The second is for the cluster's health, the third for
  * clones without a promoted instance, the fourth for hazards. */
-void mu_alert_visit_seen(struct mu_archive *archive, struct mu_alert_seen *seen);
+void mu_alert_visit_seen_state(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_health(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_no_primary(struct mu_archive *archive, struct mu_alert_seen *seen);
 void mu_alert_visit_hazards(struct mu_archive *archive, struct mu_alert_seen *seen);

@@ -502,7 +502,7 @@ update_faults(struct update *update)
 /* A daemon that crashes and restarts keeps its incidents. A node that leaves hands them
  * over while it can still record that, so that it does not report them when it returns. */
 static void
-replace_lost_owners(struct update *update)
+reassign_faults_of_lost_owners(struct update *update)
 {
     const struct mu_state *state = update->input->state;
 
@@ -802,7 +802,7 @@ mu_alert_incident_record_losses(struct mu_alert_incidents *incidents,
     if (track_incidents(incidents, input->state)) {
         discard_transient_faults(incidents);
         raise_membership_faults(&update);
-        replace_lost_owners(&update);
+        reassign_faults_of_lost_owners(&update);
     }
 }
 
@@ -823,7 +823,7 @@ mu_alert_incident_update(struct mu_alert_incidents *incidents,
     }
     discard_transient_faults(incidents);
     update_faults(&update);
-    replace_lost_owners(&update);
+    reassign_faults_of_lost_owners(&update);
     if (!health->is_busy) {
         close_resolved_incidents(&update);
     }

@@ -413,7 +413,7 @@ visit_queue(struct mu_archive *archive, struct mu_alert_queue *queue)
 {
     mu_archive_u64(archive, &queue->sequence);
     mu_archive_u64(archive, &queue->next_number);
-    mu_alert_visit_seen(archive, &queue->seen);
+    mu_alert_visit_seen_state(archive, &queue->seen);
     MU_ARCHIVE_ROWS(archive, queue->runs, queue->runs_count, queue->runs_capacity, visit_run);
     if (mu_archive_more(archive, true)) {
         mu_alert_visit_health(archive, &queue->seen);

@@ -56,8 +56,8 @@ mu_authorize_remote_request(const struct mu_authorize_client *client,
 /* With container-attribute-target=host, the agent in a bundle keeps its attributes on the host
  * of its container. Their names contain the name of the resource. */
 static bool
-is_host_attribute(const struct mu_state *state, const char *asker, const struct mu_state_node *host,
-                  const char *name)
+is_container_host_attribute(const struct mu_state *state, const char *asker,
+                            const struct mu_state_node *host, const char *name)
 {
     const struct mu_config *config = state->config;
     uint32_t index = mu_state_find_configured(state, asker);
@@ -142,7 +142,8 @@ mu_authorize_remote_change(const struct mu_authorize_client *client, struct mu_r
     bool is_attribute = change->type == MU_REQUEST_ATTRIBUTE;
 
     if (!node || (strcmp(node->name, asker) != 0 &&
-                  !(is_attribute && is_host_attribute(client->state, asker, node, change->name)))) {
+                  !(is_attribute &&
+                    is_container_host_attribute(client->state, asker, node, change->name)))) {
         mu_errbuf_set(err,
                       "permission denied: remote node \"%s\" can change only its own status; "
                       "specify that node, or run the command on a cluster member",

@@ -57,7 +57,7 @@ lease_json(const struct mu_state *state, const struct mu_lease_status *status,
 
 /* Returns why self-fencing is off, or null. */
 static const char *
-disabled_explain(const struct mu_state *state, struct mu_arena *arena)
+self_fencing_off_explain(const struct mu_state *state, struct mu_arena *arena)
 {
     struct mu_config_options options;
 
@@ -83,7 +83,7 @@ fault_explain(const struct mu_state *state, const struct mu_state_node *node,
               const struct mu_lease_status *status, struct mu_arena *arena)
 {
     const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
-    const char *off = disabled_explain(state, arena);
+    const char *off = self_fencing_off_explain(state, arena);
 
     if (off) {
         return off;

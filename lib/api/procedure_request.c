@@ -184,8 +184,8 @@ may_record_procedure(const struct mu_authorize_client *client,
 /* Directs a cancellation without an owner at the procedure in progress. A move keeps its stored
  * change, which might have been made. Returns 1 or a negative errno. */
 static int
-cancel_resolve(const struct mu_authorize_client *client, struct mu_procedure_request *request,
-               struct mu_errbuf *err)
+cancel_target_resolve(const struct mu_authorize_client *client,
+                      struct mu_procedure_request *request, struct mu_errbuf *err)
 {
     const struct mu_procedure first =
         mu_procedure_find_active(&client->state->jobs, client->state->wall_ms);
@@ -229,7 +229,7 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
         return incident_check(state, request.node, mu_field_number(json, "since_ms"), arena, err);
     }
     if (request.owner == MU_PROCEDURE_OWNER_CLUSTER) {
-        error = cancel_resolve(client, &request, err);
+        error = cancel_target_resolve(client, &request, err);
         *ret_entry = mu_procedure_make_entry(request, arena);
         return error;
     }

@@ -41,7 +41,7 @@ mu_request_cost_has_acl_work(const struct mu_state *state, const struct mu_api_c
 }
 
 static bool
-are_nodes_small(const struct mu_state *state)
+is_node_state_small(const struct mu_state *state)
 {
     size_t size = (size_t)state->nodes_count * NODE_SIZE;
 
@@ -69,7 +69,7 @@ mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_
         rows += state->node_histories[i].count;
     }
     return state->config_xml.size <= CONFIG_SIZE_MAX && rows <= HISTORY_ROWS_MAX &&
-           are_nodes_small(state);
+           is_node_state_small(state);
 }
 
 static bool
@@ -80,7 +80,7 @@ is_cluster_small(const struct mu_state *state)
     /* A clone has an instance for each node. */
     return state->nodes_count * (resources + state->nodes_count) <= PLANNED_PAIRS_MAX &&
            state->config_xml.size <= PLANNED_SIZE_MAX && state->arena->used <= STATE_SIZE_MAX &&
-           are_nodes_small(state);
+           is_node_state_small(state);
 }
 
 bool
@@ -97,7 +97,7 @@ mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_k
     case MU_COST_FIXED:
         return true;
     case MU_COST_NODES:
-        return are_nodes_small(state);
+        return is_node_state_small(state);
     case MU_COST_CONFIG:
         return state->config_xml.size <= CONFIG_SIZE_MAX;
     case MU_COST_CLUSTER:

@@ -4,7 +4,7 @@
 #include "base/text.h"
 
 const char *
-mu_steps_take(struct mu_arena *arena, const char **rest)
+mu_steps_split_next(struct mu_arena *arena, const char **rest)
 {
     const char *text = *rest;
     bool is_quoted = false;

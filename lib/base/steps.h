@@ -10,6 +10,6 @@
 
 /* Returns the first step of the sentence '*rest' and advances '*rest' to the
  * next step, or to null after the last. */
-const char *mu_steps_take(struct mu_arena *arena, const char **rest);
+const char *mu_steps_split_next(struct mu_arena *arena, const char **rest);
 
 #endif /* MU_BASE_STEPS_H */

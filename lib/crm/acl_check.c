@@ -19,7 +19,7 @@ description_mentions_root(const struct mu_doc_element *element)
 }
 
 static bool
-is_root_acknowledged(const struct mu_doc_element *holder)
+is_root_access_acknowledged(const struct mu_doc_element *holder)
 {
     for (const struct mu_doc_element *one = mu_doc_first(holder); one; one = mu_doc_next(one)) {
         const char *id = mu_doc_get(one, "id");
@@ -33,17 +33,17 @@ is_root_acknowledged(const struct mu_doc_element *holder)
 }
 
 static void
-implied_root_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
-                   struct mu_report *report)
+implied_root_access_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
+                          struct mu_report *report)
 {
     const struct mu_doc_element *configuration = mu_doc_parent(mu_doc_parent(holder));
     struct mu_acl_user user;
     const char *reason;
 
-    if (!mu_acl_summary_make_user(holder, &user) || is_root_acknowledged(holder)) {
+    if (!mu_acl_summary_make_user(holder, &user) || is_root_access_acknowledged(holder)) {
         return;
     }
-    reason = mu_acl_root_reason(report->arena, cib, &user);
+    reason = mu_acl_root_explain_equivalence(report->arena, cib, &user);
     if (reason && mu_acl_get_access(mu_acl_evaluate(report->arena, cib, cib, &user), configuration,
                                     NULL) != MU_ACL_WRITE) {
         mu_report_warning(report, NULL, mu_doc_get(holder, "id"),
@@ -124,7 +124,7 @@ mu_acl_check_warn_of_risks(const struct mu_doc *cib, struct mu_report *report)
         if (mu_doc_is(one, "acl_role")) {
             role_check(cib, one, report);
         } else {
-            implied_root_check(cib, one, report);
+            implied_root_access_check(cib, one, report);
         }
     }
 }

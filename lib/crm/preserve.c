@@ -287,7 +287,7 @@ should_keep_override(struct merge *merge, const struct versions *one,
 }
 
 static bool
-should_keep_unattributed(struct merge *merge, const struct versions *one, bool is_new)
+should_keep_unknown_writer_entry(struct merge *merge, const struct versions *one, bool is_new)
 {
     if (!may_affect_promotion(merge, one->current) && !may_affect_promotion(merge, one->proposed)) {
         return false;
@@ -302,7 +302,7 @@ should_keep_unattributed(struct merge *merge, const struct versions *one, bool i
 
 /* A rebuilt cluster has no writers, and a backup names none. */
 static bool
-may_be_saved_record(const struct merge *merge, const struct mu_cib_entry *entry)
+may_be_saved_agent_record(const struct merge *merge, const struct mu_cib_entry *entry)
 {
     return mu_cib_entry_has_agent_name(entry) ||
            (entry->kind == MU_CIB_ENTRY_RECORD && merge->input->origin == MU_PRESERVE_BACKUP &&
@@ -325,8 +325,8 @@ should_keep_entry(struct merge *merge, const struct versions *one, const struct 
     }
     if (!one->current && row->writer != MU_WRITER_AGENT &&
         find_missing_resource(one->proposed, merge->proposed, merge->current)) {
-        return !is_named && may_be_saved_record(merge, one->entry) &&
-               should_keep_unattributed(merge, one, true);
+        return !is_named && may_be_saved_agent_record(merge, one->entry) &&
+               should_keep_unknown_writer_entry(merge, one, true);
     }
     if (mu_cib_entry_is_equal(one->current, one->proposed) ||
         (merge->base && mu_cib_entry_is_equal(base, one->proposed))) {
@@ -339,9 +339,9 @@ should_keep_entry(struct merge *merge, const struct versions *one, const struct 
         return should_keep_override(merge, one, row);
     }
     if (row->writer == MU_WRITER_UNKNOWN) {
-        return should_keep_unattributed(merge, one,
-                                        !one->current && !merge->had_promotable &&
-                                            !mu_map_find(&merge->rows, row->key));
+        return should_keep_unknown_writer_entry(merge, one,
+                                                !one->current && !merge->had_promotable &&
+                                                    !mu_map_find(&merge->rows, row->key));
     }
     finding_add(merge, MU_PRESERVE_KEPT_AGENT, one);
     return true;
@@ -359,7 +359,7 @@ preserved_entries_select(struct merge *merge, const struct mu_cib_entries *side)
         const struct mu_writers_row by_name = {.key = entry->key, .writer = MU_WRITER_UNKNOWN};
 
         if ((!one.proposed || one.proposed == entry) &&
-            (position > 0 || may_be_saved_record(merge, entry)) &&
+            (position > 0 || may_be_saved_agent_record(merge, entry)) &&
             should_keep_entry(merge, &one,
                               position > 0 ? &merge->writers.rows[position - 1] : &by_name)) {
             *mu_vec_add(merge->arena, &merge->kept) = one;

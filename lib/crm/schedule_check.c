@@ -102,7 +102,7 @@ static void
 suspicious_values_check(const struct mu_schedule *schedule, const char *id,
                         const struct mu_verify_options *options, struct mu_report *report)
 {
-    if (mu_calendar_has_long_step(&schedule->due.calendar)) {
+    if (mu_calendar_has_step_beyond_range(&schedule->due.calendar)) {
         mu_report_warning(report, NULL, id, "schedule \"%.80s\": when=\"%.100s\" %s", id,
                           schedule->when, MU_CALENDAR_LONG_STEP);
     }

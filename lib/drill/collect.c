@@ -144,8 +144,8 @@ test_result_build(const struct round *round, const struct probe *probe, const st
 }
 
 static int
-resource_round_run(struct mu_drill_collector *collector, uint32_t resource, const bool *is_tested,
-                   json_t *tests)
+resource_test_on_nodes(struct mu_drill_collector *collector, uint32_t resource,
+                       const bool *is_tested, json_t *tests)
 {
     const struct mu_drill_scope *scope = collector->scope;
     struct round round = {.collector = collector,
@@ -251,7 +251,7 @@ resource_test(struct mu_drill_collector *drill, uint32_t resource, json_t *rows)
             is_tested[i] = true;
         }
     }
-    code = resource_round_run(drill, resource, is_tested, tests);
+    code = resource_test_on_nodes(drill, resource, is_tested, tests);
     for (size_t i = first; i < json_array_size(tests); i++) {
         mu_drill_results_add(rows, json_array_get(tests, i), snapshot, arena);
     }

@@ -28,7 +28,7 @@ mu_why_first_line(struct mu_arena *arena, const char **rest)
     const char *text = *rest;
 
     if (text && strlen(text) > SHORT_LENGTH_MAX) {
-        return mu_steps_take(arena, rest);
+        return mu_steps_split_next(arena, rest);
     }
     *rest = NULL;
     return text;
@@ -1314,7 +1314,7 @@ root_find(const struct mu_why *why, uint32_t instance, bool *is_promotion)
             break;
         }
         /* An instance that runs explains more than one that found no node. */
-        const uint32_t placed = mu_why_bundle_find_placed(why, instance, *is_promotion);
+        const uint32_t placed = mu_why_bundle_find_placed_instance(why, instance, *is_promotion);
 
         if (placed != MU_PLAN_NONE) {
             return placed;

@@ -8,7 +8,7 @@
  * explain.h) or is in the snapshot that was planned for. A sentence begins
  * with a small letter and has no full stop: others put it into theirs. It is
  * one line. A long one is a list of steps separated by "; ", the root cause
- * first; mu_steps_take() splits it for display. */
+ * first; mu_steps_split_next() splits it for display. */
 
 #include "sched/plan.h"
 
@@ -45,7 +45,7 @@ struct mu_why_remedies mu_why_cleanup(const struct mu_why *why, const char *reso
 const char *mu_why_join(const struct mu_why *why, struct mu_why_remedies remedies);
 
 /* Returns the part of '*rest' to show on the first line, and advances '*rest'
- * like mu_steps_take(): all of a short sentence, or the root cause of a long one. */
+ * like mu_steps_split_next(): all of a short sentence, or the root cause of a long one. */
 const char *mu_why_first_line(struct mu_arena *arena, const char **rest);
 
 /* Returns 'text', which is about the resource 'id', with the resource named:

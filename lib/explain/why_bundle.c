@@ -44,7 +44,7 @@ mu_why_bundle_explain_exclusion(const struct mu_why *why, uint32_t instance, uin
 }
 
 uint32_t
-mu_why_bundle_find_placed(const struct mu_why *why, uint32_t instance, bool is_inside)
+mu_why_bundle_find_placed_instance(const struct mu_why *why, uint32_t instance, bool is_inside)
 {
     const struct mu_config *config = why->snapshot->config;
     const struct mu_plan_instance *all = why->plan->instances;

@@ -18,6 +18,7 @@ const char *mu_why_bundle_explain_exclusion(const struct mu_why *why, uint32_t i
 
 /* If 'instance' is a bundle, returns the first of its containers that will run or, with
  * 'is_inside', the first such instance of its primitive. Otherwise returns NONE. */
-uint32_t mu_why_bundle_find_placed(const struct mu_why *why, uint32_t instance, bool is_inside);
+uint32_t mu_why_bundle_find_placed_instance(const struct mu_why *why, uint32_t instance,
+                                            bool is_inside);
 
 #endif /* MU_EXPLAIN_WHY_BUNDLE_H */

@@ -46,7 +46,7 @@ mu_guard_arming_is_wanted(const struct mu_guard *guard)
 }
 
 int64_t
-mu_guard_arming_third_grant_ms(const struct mu_guard *guard)
+mu_guard_arming_third_voter_grant_ms(const struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->arming.terms;
     int witness = mu_guard_find_voter(terms, MU_GUARD_WITNESS_ID);
@@ -146,7 +146,7 @@ may_arm(const struct mu_guard *guard)
            guard->device.test == MU_GUARD_NO_TEST &&
            guard->device.asked_ms == mu_guard_arming_wanted_outage_ms(guard) &&
            mu_guard_watchdog_fires_by(guard, deadline_ms) && mu_guard_holder_can_renew(guard, 0) &&
-           mu_guard_is_timestamp_fresh(guard, mu_guard_arming_third_grant_ms(guard)) &&
+           mu_guard_is_timestamp_fresh(guard, mu_guard_arming_third_voter_grant_ms(guard)) &&
            (terms->disks_count == 0 ||
             mu_guard_is_timestamp_fresh(guard, mu_guard_disks_last_grant_ms(guard)));
 }
@@ -170,7 +170,7 @@ static const char *
 disarm_reason(const struct mu_guard *guard)
 {
     const struct mu_guard_arming *arming = &guard->arming;
-    int64_t third_ms = mu_guard_arming_third_grant_ms(guard);
+    int64_t third_ms = mu_guard_arming_third_voter_grant_ms(guard);
 
     if (!mu_guard_arming_is_wanted(guard)) {
         return "self-fencing is not wanted on this node now";

@@ -43,7 +43,7 @@ mu_guard_disks_last_grant_ms(const struct mu_guard *guard)
         for (uint32_t k = 0; k < terms->disks_count; k++) {
             count += guard->disks[k].granted_ms >= at_ms;
         }
-        if (count >= mu_guard_disks_to_grant(terms) && at_ms > best_ms) {
+        if (count >= mu_guard_disks_needed_to_grant_lease(terms) && at_ms > best_ms) {
             best_ms = at_ms;
         }
     }

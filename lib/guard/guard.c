@@ -138,9 +138,9 @@ policy_apply(struct mu_guard *guard, const struct mu_guard_order *order)
     if (is_on) {
         mu_guard_keys_change(guard, order->terms.key);
         /* Before too: a removed node might have announced its binding once more. */
-        mu_guard_voter_clear_unlisted(guard);
+        mu_guard_voter_clear_nonvoter_bindings(guard);
         mu_guard_copy_terms(&policy->terms, &order->terms);
-        mu_guard_voter_clear_unlisted(guard);
+        mu_guard_voter_clear_nonvoter_bindings(guard);
     } else {
         policy->terms.voters_count = policy->terms.disks_count = 0;
     }

@@ -281,7 +281,7 @@ void mu_guard_voter_answer_revocation(struct mu_guard *guard, uint32_t asker_id,
                                       struct mu_guard_entry *entry);
 void mu_guard_voter_clear_bindings(struct mu_guard *guard);
 /* Discards the bindings of nodes that the policy does not name; another machine can get the id. */
-void mu_guard_voter_clear_unlisted(struct mu_guard *guard);
+void mu_guard_voter_clear_nonvoter_bindings(struct mu_guard *guard);
 /* Returns whether a holder might still depend on this voter. */
 bool mu_guard_voter_is_needed(const struct mu_guard *guard);
 
@@ -315,7 +315,7 @@ int64_t mu_guard_arming_wanted_outage_ms(const struct mu_guard *guard);
 /* Returns whether the node is to be bound, as far as the policy goes. */
 bool mu_guard_arming_is_wanted(const struct mu_guard *guard);
 /* Returns when the witness or the disks of a two-node cluster last granted; else now. */
-int64_t mu_guard_arming_third_grant_ms(const struct mu_guard *guard);
+int64_t mu_guard_arming_third_voter_grant_ms(const struct mu_guard *guard);
 
 /* watchdog.c */
 void mu_guard_watchdog_boot(struct mu_guard *guard);

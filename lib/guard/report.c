@@ -165,7 +165,7 @@ unarmed_explain(const struct mu_guard *guard, struct mu_arena *arena)
         return mu_text_make(arena, "muster-guard cannot store its record: %s", guard->store.fault);
     }
     if (!mu_guard_holder_can_renew(guard, 0) ||
-        !mu_guard_is_timestamp_fresh(guard, mu_guard_arming_third_grant_ms(guard)) ||
+        !mu_guard_is_timestamp_fresh(guard, mu_guard_arming_third_voter_grant_ms(guard)) ||
         (guard->arming.terms.disks_count > 0 &&
          !mu_guard_is_timestamp_fresh(guard, mu_guard_disks_last_grant_ms(guard)))) {
         return missing_grants_append(guard, "too few voters or disks grant its lease", arena);
@@ -214,7 +214,8 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
                                      "node has the tie-breaking vote",
                                      arena);
     }
-    if (!mu_guard_blocks_majority(terms, answers) || disks < mu_guard_disks_to_prove(terms)) {
+    if (!mu_guard_blocks_majority(terms, answers) ||
+        disks < mu_guard_disks_needed_to_prove_expiry(terms)) {
         return missing_grants_append(guard, "too few voters or disks are left to confirm an expiry",
                                      arena);
     }

@@ -33,7 +33,7 @@ op_find(struct mu_guard *guard, uint64_t op_id)
 }
 
 static bool
-is_announcing_proof(const struct mu_guard *guard, const struct mu_guard_op *op)
+is_announcing_lease_expiry(const struct mu_guard *guard, const struct mu_guard_op *op)
 {
     return op->verdict == MU_GUARD_PROVEN && guard->now_ms - op->ended_ms < ANNOUNCE_MS;
 }
@@ -42,7 +42,7 @@ static void
 ops_prune(struct mu_guard *guard)
 {
     for (uint32_t i = guard->ops_count; i-- > 0;) {
-        if (!guard->ops[i].is_ordered && !is_announcing_proof(guard, &guard->ops[i]) &&
+        if (!guard->ops[i].is_ordered && !is_announcing_lease_expiry(guard, &guard->ops[i]) &&
             i != --guard->ops_count) {
             guard->ops[i] = guard->ops[guard->ops_count];
         }
@@ -132,7 +132,7 @@ mu_guard_revoker_request_votes(struct mu_guard *guard, struct mu_guard_packet *r
         const struct mu_guard_op *op = &guard->ops[i];
         struct mu_guard_entry entry = {.target_id = op->request.target_id};
 
-        if (is_announcing_proof(guard, op)) {
+        if (is_announcing_lease_expiry(guard, op)) {
             entry.ask = MU_GUARD_ASK_PROVEN;
         } else if (op->verdict != MU_GUARD_WAITING) {
             continue;
@@ -235,7 +235,7 @@ disks_show_evidence(const struct mu_guard *guard, struct evidence wanted)
             (wanted.expired_ms == 0 || (beat->row.pill != MU_GUARD_PILL_NONE &&
                                         wanted.expired_ms - beat->changed_ms >= binding->wait_ms));
     }
-    return count >= mu_guard_disks_to_prove(terms);
+    return count >= mu_guard_disks_needed_to_prove_expiry(terms);
 }
 
 static const char *
@@ -273,7 +273,7 @@ missing_disk_proof_explain(struct mu_guard *guard, uint32_t target, uint64_t bin
 
     mu_text_buffer_init(&text, &guard->scratch);
     mu_text_buffer_add(&text, "%u of %u disks must show its heartbeat",
-                       mu_guard_disks_to_prove(terms), terms->disks_count);
+                       mu_guard_disks_needed_to_prove_expiry(terms), terms->disks_count);
     for (uint32_t i = 0; i < terms->disks_count; i++) {
         const char *fault = mu_guard_disk_fault(guard, i);
 

@@ -83,15 +83,17 @@ mu_guard_blocks_majority(const struct mu_guard_terms *terms, const bool *marks)
 }
 
 uint32_t
-mu_guard_disks_to_grant(const struct mu_guard_terms *terms)
+mu_guard_disks_needed_to_grant_lease(const struct mu_guard_terms *terms)
 {
     return (terms->disks_count + 1) / 2;
 }
 
 uint32_t
-mu_guard_disks_to_prove(const struct mu_guard_terms *terms)
+mu_guard_disks_needed_to_prove_expiry(const struct mu_guard_terms *terms)
 {
-    return terms->disks_count == 0 ? 0 : terms->disks_count - mu_guard_disks_to_grant(terms) + 1;
+    return terms->disks_count == 0
+               ? 0
+               : terms->disks_count - mu_guard_disks_needed_to_grant_lease(terms) + 1;
 }
 
 bool

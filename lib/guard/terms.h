@@ -91,8 +91,8 @@ bool mu_guard_is_majority(const struct mu_guard_terms *terms, const bool *marks)
 bool mu_guard_blocks_majority(const struct mu_guard_terms *terms, const bool *marks);
 
 /* Returns how many of the disks grant a lease, and how many prove that it has expired. */
-uint32_t mu_guard_disks_to_grant(const struct mu_guard_terms *terms);
-uint32_t mu_guard_disks_to_prove(const struct mu_guard_terms *terms);
+uint32_t mu_guard_disks_needed_to_grant_lease(const struct mu_guard_terms *terms);
+uint32_t mu_guard_disks_needed_to_prove_expiry(const struct mu_guard_terms *terms);
 
 /* Returns whether a lease can survive the loss of any other node. It cannot with one node,
  * nor with two nodes that have neither a witness nor a disk. */

@@ -73,7 +73,7 @@ mu_guard_voter_clear_bindings(struct mu_guard *guard)
 }
 
 void
-mu_guard_voter_clear_unlisted(struct mu_guard *guard)
+mu_guard_voter_clear_nonvoter_bindings(struct mu_guard *guard)
 {
     const struct mu_guard_terms *terms = &guard->policy.terms;
 

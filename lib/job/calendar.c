@@ -465,7 +465,7 @@ mu_calendar_read(const char *text, struct mu_calendar *ret_calendar, struct mu_e
 }
 
 bool
-mu_calendar_has_long_step(const struct mu_calendar *calendar)
+mu_calendar_has_step_beyond_range(const struct mu_calendar *calendar)
 {
     return calendar->seconds.has_long_step || calendar->minutes.has_long_step ||
            calendar->hours.has_long_step || calendar->days.has_long_step ||

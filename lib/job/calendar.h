@@ -56,7 +56,7 @@ MU_NODISCARD int mu_calendar_read(const char *text, struct mu_calendar *ret_cale
 
 /* Returns whether a step exceeds its field, as 90 for the minute does. cron accepts it, but
  * it matches once an hour and not every 90 minutes. */
-bool mu_calendar_has_long_step(const struct mu_calendar *calendar);
+bool mu_calendar_has_step_beyond_range(const struct mu_calendar *calendar);
 
 /* Returns the first second since 1970 after 'after_s' at which 'calendar' is due where
  * clocks show 'zone', or MU_CALENDAR_NEVER. */

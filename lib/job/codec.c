@@ -319,7 +319,7 @@ visit_refusing_nodes(struct mu_archive *archive, struct mu_job *job)
 }
 
 void
-mu_job_table_visit_refused(struct mu_archive *archive, struct mu_jobs *jobs)
+mu_job_table_visit_refusing_nodes(struct mu_archive *archive, struct mu_jobs *jobs)
 {
     for (uint32_t i = 0; i < jobs->jobs_count; i++) {
         visit_refusing_nodes(archive, &jobs->jobs[i]);

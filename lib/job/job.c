@@ -253,7 +253,7 @@ waiting_task_dequeue(const struct mu_job_work *work, struct mu_job *job, uint32_
 }
 
 static struct mu_job_answer
-grant_apply(const struct mu_job_work *work, uint64_t epoch)
+task_grant_apply(const struct mu_job_work *work, uint64_t epoch)
 {
     struct mu_jobs *jobs = work->jobs;
     const struct mu_job_entry *entry = work->entry;
@@ -488,7 +488,7 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
     case MU_JOB_ENTRY_CONTROL:
         return mu_job_control_apply(work);
     case MU_JOB_ENTRY_GRANT:
-        return grant_apply(work, epoch);
+        return task_grant_apply(work, epoch);
     case MU_JOB_ENTRY_STOP:
         return stop_apply(work);
     case MU_JOB_ENTRY_END:

@@ -375,7 +375,7 @@ bool mu_job_has_unstarted(const struct mu_job *job);
 
 /* The index that the user knows a part by, and the part of an index (0: there is none). */
 uint32_t mu_job_task_index(const struct mu_job *job, uint32_t part);
-uint32_t mu_job_task_part_from_index(const struct mu_job *job, uint64_t index);
+uint32_t mu_job_task_number_from_index(const struct mu_job *job, uint64_t index);
 
 /* The amount of 'name' that the user asked for; 0: none, or only the implied cpu=1. */
 int32_t mu_job_declared_need(const struct mu_job *job, const char *name);
@@ -401,7 +401,7 @@ void mu_job_table_recompute_totals(struct mu_jobs *jobs, struct mu_arena *arena)
  * in order. */
 void mu_job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs);
 /* A later extension that follows the table: the nodes that have refused each job. */
-void mu_job_table_visit_refused(struct mu_archive *archive, struct mu_jobs *jobs);
+void mu_job_table_visit_refusing_nodes(struct mu_archive *archive, struct mu_jobs *jobs);
 void mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry);
 
 /* Returns the digest of all that the two visit. Rows remember theirs: only those that

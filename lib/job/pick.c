@@ -33,7 +33,7 @@ is_turn_finished(const struct mu_pick_turn *turn)
 
 /* Whether 'b' can only fit on a node where 'a' fits too. */
 static bool
-needs_at_least(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
+is_no_harder_to_place(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
 {
     const struct mu_job *one = a->job;
     const struct mu_job *other = b->job;
@@ -55,10 +55,10 @@ needs_at_least(const struct mu_pick_turn *a, const struct mu_pick_turn *b)
 
 /* Jobs with equal or larger needs share the reservation, so ten thousand cost little. */
 static bool
-is_refused_already(const struct mu_pick *pick, const struct mu_pick_turn *turn)
+is_known_not_to_fit(const struct mu_pick *pick, const struct mu_pick_turn *turn)
 {
     for (size_t i = pick->refusals.count; i > 0; i--) {
-        if (needs_at_least(pick->refusals.items[i - 1], turn)) {
+        if (is_no_harder_to_place(pick->refusals.items[i - 1], turn)) {
             return true;
         }
     }
@@ -132,7 +132,7 @@ task_try_grant(struct mu_pick *pick, struct mu_pick_turn *turn)
 
     turn->rank = ++pick->verdicts_count;
     turn->verdict = limits_check(pick, turn->flow->user);
-    if (turn->verdict == MU_PICK_OPEN && is_refused_already(pick, turn)) {
+    if (turn->verdict == MU_PICK_OPEN && is_known_not_to_fit(pick, turn)) {
         turn->verdict = MU_PICK_NO_NODE;
     }
     if (turn->verdict != MU_PICK_OPEN) {

@@ -229,8 +229,8 @@ startable_tasks_count(struct mu_pick *pick, const struct mu_job *job)
 /* A job ages while neither it nor an older job of its user gets anything. To wait behind the
  * user's own older jobs is not to starve. */
 static void
-job_turn_enqueue(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *job,
-                 const struct activity *activity, uint32_t ready)
+ready_job_enqueue(struct mu_pick *pick, struct mu_pick_flow *flow, const struct mu_job *job,
+                  const struct activity *activity, uint32_t ready)
 {
     const struct mu_job_context *context = pick->context;
     const struct mu_pick_user *user = flow->user;
@@ -279,7 +279,7 @@ job_add_to_flow(struct reading *reading, const struct mu_job *job)
         reading->pick->users_count++;
     }
     if (ready > 0) {
-        job_turn_enqueue(reading->pick, flow, job, activity, ready);
+        ready_job_enqueue(reading->pick, flow, job, activity, ready);
     }
 }
 

@@ -35,7 +35,7 @@ capacity_available_to_job(const struct mu_pick_turn *turn, const struct mu_pick_
 
 /* A declared capacity is never exceeded, and more tasks must not exhaust the memory. */
 static bool
-has_extra_slot(const struct mu_pick_host *host, const struct mu_pick_turn *turn)
+has_prefetch_slot(const struct mu_pick_host *host, const struct mu_pick_turn *turn)
 {
     const struct mu_load *load = host->node->load;
     const struct mu_pick_pool *cpu = host->cpu;
@@ -61,7 +61,7 @@ may_share_cpu(const struct mu_pick *pick, const struct mu_pick_host *host,
     }
     /* A node keeps no stock of these, and would start them all at once; see prefetch.h. */
     return turn->is_short && !turn->job->is_once && !*turn->job->resource &&
-           has_extra_slot(host, turn);
+           has_prefetch_slot(host, turn);
 }
 
 /* 'ret_share' is the smallest share of anything needed that would remain. */

@@ -234,7 +234,7 @@ never_fits_explain(const struct question *question)
 }
 
 static const char *
-precedence_text(const struct mu_pick_turn *ahead, const struct mu_pick_turn *turn)
+precedence_reason_text(const struct mu_pick_turn *ahead, const struct mu_pick_turn *turn)
 {
     if (!ahead->flow->user && turn->flow->user) {
         return "from a schedule";
@@ -288,9 +288,9 @@ busy_nodes_explain(const struct question *question)
             continue;
         }
         if (has_enough_free(host, question->job)) {
-            return mu_text_make(question->arena,
-                                "the free capacity of %s is reserved for job %" PRIu64 " (%s)",
-                                host->node->name, holder->job->id, precedence_text(holder, turn));
+            return mu_text_make(
+                question->arena, "the free capacity of %s is reserved for job %" PRIu64 " (%s)",
+                host->node->name, holder->job->id, precedence_reason_text(holder, turn));
         }
         ahead = !ahead || holder->rank < ahead->rank ? holder : ahead;
     }
@@ -308,7 +308,7 @@ busy_nodes_explain(const struct question *question)
     shortage = shortage_text(question, &supply);
     if (ahead) {
         return mu_text_make(question->arena, "%s; job %" PRIu64 " is ahead (%s)", shortage,
-                            ahead->job->id, precedence_text(ahead, turn));
+                            ahead->job->id, precedence_reason_text(ahead, turn));
     }
     return turn->host && !mu_pick_has_default_needs(question->job)
                ? mu_text_make(question->arena, "%s; capacity on %s is being reserved for it",

@@ -117,5 +117,5 @@ bool
 mu_procedure_needs_feature_level(const struct mu_job_entry *entry)
 {
     return entry->type == MU_JOB_ENTRY_PROCEDURE ||
-           (entry->type == MU_JOB_ENTRY_UPDATE && mu_update_is_extended(entry->update));
+           (entry->type == MU_JOB_ENTRY_UPDATE && mu_update_has_extended_format(entry->update));
 }

@@ -99,7 +99,7 @@ bool
 mu_job_results_are_in_table(const struct mu_jobs *jobs, const struct mu_job *job,
                             const struct mu_job_results_query *query)
 {
-    uint32_t part = query->last == 0 ? 1 : mu_job_task_part_from_index(job, query->last);
+    uint32_t part = query->last == 0 ? 1 : mu_job_task_number_from_index(job, query->last);
 
     if (job->next == 1 || jobs->ends_count < MU_JOB_ENDS_MAX ||
         jobs->ends[0].ended_ms < job->submitted_ms) {

@@ -88,7 +88,7 @@ mu_schedule_timer_adjust_to_clock(struct mu_schedule_timer *timer, int64_t now_m
 }
 
 struct mu_schedule_submission
-mu_schedule_timer_make_announcement(const struct mu_schedule_timer *timer)
+mu_schedule_timer_make_next_due_notice(const struct mu_schedule_timer *timer)
 {
     return (struct mu_schedule_submission){
         .due_ms = timer->done_ms,
@@ -141,7 +141,7 @@ mu_schedule_timer_fire(struct mu_schedule_timer *timer, int64_t now_ms)
     struct mu_schedule_submission submission;
 
     timer_restart_from(timer, newest_due_s(timer, now_ms) * 1000);
-    submission = mu_schedule_timer_make_announcement(timer);
+    submission = mu_schedule_timer_make_next_due_notice(timer);
     submission.is_left_out = false;
     if (timer->schedule->random_delay_ms > 0) {
         submission.not_before_ms = now_ms + start_jitter_ms(timer, now_ms);

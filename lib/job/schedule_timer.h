@@ -42,7 +42,7 @@ bool mu_schedule_timer_adjust_to_clock(struct mu_schedule_timer *timer, int64_t 
 
 /* Returns the submission that only announces the next due time. */
 struct mu_schedule_submission
-mu_schedule_timer_make_announcement(const struct mu_schedule_timer *timer);
+mu_schedule_timer_make_next_due_notice(const struct mu_schedule_timer *timer);
 
 /* Returns whether a due time has come. */
 bool mu_schedule_timer_is_due(const struct mu_schedule_timer *timer, int64_t now_ms);

@@ -83,7 +83,7 @@ mu_job_task_index(const struct mu_job *job, uint32_t part)
 }
 
 uint32_t
-mu_job_task_part_from_index(const struct mu_job *job, uint64_t index)
+mu_job_task_number_from_index(const struct mu_job *job, uint64_t index)
 {
     uint32_t first = mu_job_task_index(job, 1);
     uint32_t step = job->index_step == 0 ? 1 : job->index_step;

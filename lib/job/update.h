@@ -111,7 +111,7 @@ struct mu_update {
 void mu_update_visit(struct mu_archive *archive, struct mu_update *update);
 
 /* Returns whether an encoded record has extensions. */
-bool mu_update_is_extended(struct mu_span record);
+bool mu_update_has_extended_format(struct mu_span record);
 
 /* Removes the extensions. An update that loses its hold time is paused. */
 void mu_update_downgrade(struct mu_update *update);

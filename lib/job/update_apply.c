@@ -135,7 +135,7 @@ timeouts_replace(const struct mu_job_work *work, struct mu_update_options *optio
 /* A user who continues accepts what has stopped the update, but not what has happened since,
  * or what a node in progress has yet to do. */
 static void
-baseline_accept(const struct mu_job_work *work, struct mu_update *next)
+baseline_reset_on_continue(const struct mu_job_work *work, struct mu_update *next)
 {
     const struct mu_update *old = &work->jobs->update;
     struct mu_update_baseline *baseline = &next->baseline;
@@ -202,7 +202,7 @@ control_apply(const struct mu_job_work *work, struct mu_update *next)
         }
         node->is_failed = false;
     }
-    baseline_accept(work, next);
+    baseline_reset_on_continue(work, next);
     return mu_job_answer_ok();
 }
 
@@ -242,7 +242,7 @@ abandoned_jobs_cancel(const struct mu_job_work *work, const struct mu_update *ne
 
 /* Dates what differs from 'old', for timeouts and events. */
 static void
-changes_timestamp(const struct mu_update *old, struct mu_update *next, int64_t wall_ms)
+change_times_record(const struct mu_update *old, struct mu_update *next, int64_t wall_ms)
 {
     static const struct mu_update_node pending = {0};
 
@@ -283,7 +283,7 @@ mu_job_update_apply(const struct mu_job_work *work, uint64_t epoch)
     }
     if (answer.error == 0) {
         abandoned_jobs_cancel(work, &next);
-        changes_timestamp(&work->jobs->update, &next, work->entry->wall_ms);
+        change_times_record(&work->jobs->update, &next, work->entry->wall_ms);
         work->jobs->update = next;
         answer.text = mu_update_describe(&next, work->scratch);
     }

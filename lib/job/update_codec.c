@@ -144,7 +144,7 @@ mu_update_visit(struct mu_archive *archive, struct mu_update *update)
 }
 
 bool
-mu_update_is_extended(struct mu_span record)
+mu_update_has_extended_format(struct mu_span record)
 {
     const size_t state_offset = 2 * sizeof(uint64_t);
 

@@ -44,7 +44,8 @@ mu_load_smooth(int32_t average, int64_t past_ms, int32_t value, int64_t elapsed_
 
 /* Returns the length of the streak, or 0 if the condition does not hold now. */
 static int64_t
-streak_update(struct mu_load_streak *streak, bool holds, int64_t elapsed_ms, int64_t hold_ms)
+condition_duration_update(struct mu_load_streak *streak, bool holds, int64_t elapsed_ms,
+                          int64_t hold_ms)
 {
     if (holds) {
         streak->held_ms += streak->held_ms > 0 ? elapsed_ms : 1;
@@ -99,11 +100,11 @@ shortage_durations_update(struct mu_load_meter *meter, struct mu_load *load, int
     bool is_calm = mu_load_other_cpu_milli(load) >= 0 && mu_load_other_memory_mib(load) >= 0 &&
                    !shortage.is_cpu_short && !shortage.is_memory_short;
 
-    load->cpu_short_ms =
-        streak_update(&meter->cpu_short, shortage.is_cpu_short, elapsed_ms, policy.hold_ms);
-    load->memory_short_ms =
-        streak_update(&meter->memory_short, shortage.is_memory_short, elapsed_ms, policy.hold_ms);
-    load->calm_ms = streak_update(&meter->calm, is_calm, elapsed_ms, policy.hold_ms);
+    load->cpu_short_ms = condition_duration_update(&meter->cpu_short, shortage.is_cpu_short,
+                                                   elapsed_ms, policy.hold_ms);
+    load->memory_short_ms = condition_duration_update(
+        &meter->memory_short, shortage.is_memory_short, elapsed_ms, policy.hold_ms);
+    load->calm_ms = condition_duration_update(&meter->calm, is_calm, elapsed_ms, policy.hold_ms);
 }
 
 struct mu_load

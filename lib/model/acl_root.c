@@ -152,7 +152,8 @@ privilege_describe(struct mu_arena *arena, enum privilege privilege,
 }
 
 const char *
-mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib, const struct mu_acl_user *user)
+mu_acl_root_explain_equivalence(struct mu_arena *arena, const struct mu_doc *cib,
+                                const struct mu_acl_user *user)
 {
     struct mu_doc *doc = cib_copy_with_placeholders(cib);
     const struct mu_doc_element *root = mu_doc_root(doc);
@@ -205,10 +206,10 @@ mu_acl_root_check_escalation(struct mu_arena *scratch, const struct mu_doc *from
                              const struct mu_doc *to, const struct mu_acl_user *user,
                              struct mu_errbuf *err)
 {
-    if (mu_acl_root_reason(scratch, from, user) ||
+    if (mu_acl_root_explain_equivalence(scratch, from, user) ||
         (mu_text_equal_or_null(privileged_attributes_join(scratch, from),
                                privileged_attributes_join(scratch, to)) &&
-         !mu_acl_root_reason(scratch, to, user))) {
+         !mu_acl_root_explain_equivalence(scratch, to, user))) {
         return 0;
     }
     mu_errbuf_set(err,

@@ -8,14 +8,14 @@
  * root. The same holds for alerts, the ACLs and enable-acl.
  *
  * A permission can also match elements that do not exist yet, such as any element with a certain
- * id. mu_acl_root_check_escalation() closes that gap: a user for whom mu_acl_root_reason() finds
- * nothing cannot make such a change. */
+ * id. mu_acl_root_check_escalation() closes that gap: a user for whom
+ * mu_acl_root_explain_equivalence() finds nothing cannot make such a change. */
 
 #include "model/acl.h"
 
 /* Returns on 'arena' why 'user' is effectively root ("may change the ACLs"), or null. */
-const char *mu_acl_root_reason(struct mu_arena *arena, const struct mu_doc *cib,
-                               const struct mu_acl_user *user);
+const char *mu_acl_root_explain_equivalence(struct mu_arena *arena, const struct mu_doc *cib,
+                                            const struct mu_acl_user *user);
 
 /* Returns -EACCES with a message if 'user' is not effectively root in 'from', but would
  * use or gain such access by the change to 'to'. Otherwise 0. */

@@ -125,7 +125,7 @@ user_line_make(struct mu_arena *arena, const struct mu_doc *cib, const struct mu
 {
     struct mu_acl_line line = {.who = *user->name ? mu_arena_strdup(arena, user->name)
                                                   : mu_text_make(arena, "group %s", user->groups),
-                               .root = mu_acl_root_reason(arena, cib, user)};
+                               .root = mu_acl_root_explain_equivalence(arena, cib, user)};
 
     line.text = user_access_describe(arena, cib, user, &line.can_write);
     if (line.root) {

@@ -303,8 +303,8 @@ mu_cib_entry_is_equal(const struct mu_cib_entry *a, const struct mu_cib_entry *b
 /* Adds 'element' to 'digest', unless nothing of it remains. The parser limits the depth. */
 static void
 /* NOLINTNEXTLINE(misc-no-recursion) */
-unskipped_digest_add(const struct mu_doc_element *element, const struct mu_map *skipped,
-                     bool counts_nodes, struct mu_digest *digest)
+element_digest_add_except(const struct mu_doc_element *element, const struct mu_map *skipped,
+                          bool counts_nodes, struct mu_digest *digest)
 {
     const struct mu_digest none = {0};
     struct mu_digest inner = mu_doc_text(element) ? text_digest(mu_doc_text(element)) : none;
@@ -313,7 +313,7 @@ unskipped_digest_add(const struct mu_doc_element *element, const struct mu_map *
         return;
     }
     for (const struct mu_doc_element *one = mu_doc_first(element); one; one = mu_doc_next(one)) {
-        unskipped_digest_add(one, skipped, counts_nodes, &inner);
+        element_digest_add_except(one, skipped, counts_nodes, &inner);
     }
     if (mu_digest_is_equal(inner, none) &&
         ((is_attribute_set(element) && !mu_doc_get(element, "id-ref")) ||
@@ -340,7 +340,7 @@ config_digest_except(const struct mu_cib_entries *entries, const struct mu_map *
         }
     }
     if (entries->configuration) {
-        unskipped_digest_add(entries->configuration, &skipped, counts_nodes, &digest);
+        element_digest_add_except(entries->configuration, &skipped, counts_nodes, &digest);
     }
     return digest;
 }

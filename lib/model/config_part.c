@@ -51,8 +51,8 @@ is_id_mentioned(struct mu_span text, const char *id)
 /* Returns whether 'text' mentions an id that is in 'doc' and not in 'other', or there are too many
  * to check. */
 static bool
-mentions_unshared_id(struct mu_arena *arena, const struct mu_doc *doc, const struct mu_doc *other,
-                     struct mu_span text)
+mentions_id_missing_from_other(struct mu_arena *arena, const struct mu_doc *doc,
+                               const struct mu_doc *other, struct mu_span text)
 {
     const struct mu_doc_element *top = mu_doc_root(other);
     struct mu_index known;
@@ -179,8 +179,8 @@ mu_config_part_find_changed(struct mu_arena *arena, const struct mu_config *conf
                mu_doc_is(mu_doc_root(doc), "configuration") &&
                objects_count(old_doc) == objects_count(doc) &&
                part_validate(arena, config, doc, &ret_part->first) &&
-               !mentions_unshared_id(arena, doc, old_doc, before) &&
-               !mentions_unshared_id(arena, old_doc, doc, after);
+               !mentions_id_missing_from_other(arena, doc, old_doc, before) &&
+               !mentions_id_missing_from_other(arena, old_doc, doc, after);
     ret_part->xml = part;
     mu_doc_free(old_doc);
     mu_doc_free(doc);

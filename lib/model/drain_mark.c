@@ -5,7 +5,8 @@
 #include "model/names.h"
 
 const char *
-mu_drain_mark_name_demoted(struct mu_arena *arena, const char *primitive, const char *node)
+mu_drain_mark_demoted_attribute_name(struct mu_arena *arena, const char *primitive,
+                                     const char *node)
 {
     return mu_text_make(arena, MU_DRAIN_MARK_DEMOTED "%s#%s", primitive, node);
 }

@@ -16,8 +16,8 @@
 #define MU_DRAIN_MARK_DEMOTED "#demoted-"
 
 /* Returns the full name of that mark. */
-const char *mu_drain_mark_name_demoted(struct mu_arena *arena, const char *primitive,
-                                       const char *node);
+const char *mu_drain_mark_demoted_attribute_name(struct mu_arena *arena, const char *primitive,
+                                                 const char *node);
 
 /* The last operation of an instance is a demotion, but another instance was promoted after it. The
  * name ends with the history ID. This mark is derived, and counts only on the node that has it. */

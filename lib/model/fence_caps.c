@@ -339,7 +339,7 @@ plug_line_parse(struct mu_span *answer, struct mu_span *ret_plug, struct mu_span
 
 /* An agent that has no list, or none yet, prints a notice on a separate line. */
 static bool
-is_no_list_notice(struct mu_span plug)
+is_list_unavailable_notice(struct mu_span plug)
 {
     static const char notice[] = "NOTICE:";
 
@@ -356,7 +356,7 @@ mu_fence_caps_find_plug(struct mu_span answer, const char *node, char *plug, siz
     bool is_list = false;
 
     while (plug_line_parse(&answer, &id, &alias)) {
-        if (id.size == 0 || is_no_list_notice(id)) {
+        if (id.size == 0 || is_list_unavailable_notice(id)) {
             continue;
         }
         is_list = true;

@@ -57,7 +57,7 @@ read_values(const struct mu_status_node *node, const char *fallback, const char 
 
 /* Reads the next number at '*at'; 0 if there is none, or if it is absurd. */
 static int64_t
-number_take(const char **at)
+next_number_read(const char **at)
 {
     const char *text = *at + strspn(*at, " ");
     size_t length = strcspn(text, " ");
@@ -96,8 +96,8 @@ mu_lease_read_status(const struct mu_status_node *node)
         }
     }
     values[STATE] += length;
-    status.outage_ms = number_take(&values[STATE]);
-    status.wait_ms = number_take(&values[STATE]);
+    status.outage_ms = next_number_read(&values[STATE]);
+    status.wait_ms = next_number_read(&values[STATE]);
     return status;
 }
 

@@ -120,7 +120,7 @@ has_tie_breaker(const struct mu_votes *votes, const bool *lost)
 }
 
 bool
-mu_votes_keep_quorum(const struct mu_votes *votes, const bool *lost)
+mu_votes_is_quorate_without(const struct mu_votes *votes, const bool *lost)
 {
     uint32_t total = mu_votes_total(votes, lost);
     uint32_t quorum = mu_votes_quorum_threshold(votes);

@@ -70,7 +70,7 @@ uint32_t mu_votes_quorum_threshold(const struct mu_votes *votes);
 uint32_t mu_votes_total(const struct mu_votes *votes, const bool *lost);
 
 /* Returns whether these members are quorate. */
-bool mu_votes_keep_quorum(const struct mu_votes *votes, const bool *lost);
+bool mu_votes_is_quorate_without(const struct mu_votes *votes, const bool *lost);
 
 enum { MU_VOTES_WITNESS_WEIGHT = 1 }; /* So the witness only breaks ties. */
 

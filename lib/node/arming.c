@@ -211,7 +211,7 @@ is_quorum_forced(const struct mu_core *core)
 }
 
 static bool
-has_left_unmanaged(const struct mu_core *core)
+has_exited_while_unmanaged(const struct mu_core *core)
 {
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
 
@@ -221,7 +221,7 @@ has_left_unmanaged(const struct mu_core *core)
 const char *
 mu_arming_find_exemption(const struct mu_core *core)
 {
-    if (has_left_unmanaged(core)) {
+    if (has_exited_while_unmanaged(core)) {
         return "musterd has stopped, and has left resources running";
     }
     if (mu_state_count_voters(&core->state) == 2 && other_live_voters_count(core, true) == 0) {
@@ -461,7 +461,7 @@ guard_order_update(struct mu_core *core)
 {
     struct mu_core_arming *arming = &core->arming;
     struct mu_guard_order *order = guard_order_get(core);
-    bool has_policy = (mu_core_is_quorate(core) || has_left_unmanaged(core)) &&
+    bool has_policy = (mu_core_is_quorate(core) || has_exited_while_unmanaged(core)) &&
                       (arming->site || !arming->policy.is_on);
     bool is_wanted = has_policy && arming->policy.is_covered && order->terms.voters_count > 0 &&
                      !mu_arming_find_exemption(core);
@@ -522,7 +522,8 @@ void
 mu_arming_send_final_order(struct mu_core *core)
 {
     if (core->arming.is_connected) {
-        core->arming.work = has_left_unmanaged(core) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
+        core->arming.work =
+            has_exited_while_unmanaged(core) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
         guard_order_send(core);
     }
 }

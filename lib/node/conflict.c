@@ -150,7 +150,7 @@ lost_jobs_report(struct mu_core *core)
 }
 
 static void
-stray_remotes_warn(struct mu_core *core)
+unfenced_remotes_warn(struct mu_core *core)
 {
     struct mu_core_force *force = &core->force;
     const char *names = mu_apply_remote_find_unfenced(&core->scratch, &core->state,
@@ -204,7 +204,7 @@ mu_conflict_propose_revision(struct mu_core *core)
     if (state->is_complete && (!state->proposal.is_present || state->proposal.is_jobs) &&
         mu_instant_is_due(conflict->due, core->now)) {
         conflict->due = mu_instant_after(core->now, RETRY_MS);
-        stray_remotes_warn(core);
+        unfenced_remotes_warn(core);
         config.kept_index = mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE ? conflict->index : 0;
         (void)mu_outbox_send(core, MU_MSG_CONFIG, MU_LANE_CONFIG,
                              mu_body_encode(&core->scratch, mu_body_config, &config));

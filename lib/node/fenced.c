@@ -207,7 +207,7 @@ mu_fenced_consider(struct mu_core *core)
                          "and no other node can fence it");
         return;
     }
-    /* See mu_fence_request_outlasts_join(). */
+    /* See mu_fence_request_continues_after_rejoin(). */
     if (core->phase == MU_CORE_ACTIVE && is_unfenceable(core) && is_power_off_pending(core) &&
         self && strcmp(self->boot_id, core->boot_id) != 0) {
         mu_view_rejoin(core, "this node has rebooted, and no device could power it off");

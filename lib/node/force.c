@@ -268,7 +268,7 @@ mu_force_request_before_change(struct mu_core *core, struct mu_span xml)
 }
 
 static bool
-has_lapsed_member(const struct mu_state *state)
+has_member_with_lapsed_lease(const struct mu_state *state)
 {
     return MU_ANY(node, state->nodes, state->nodes_count,
                   mu_state_find_member(state, node->id) &&
@@ -279,7 +279,7 @@ bool
 mu_force_is_disarming(const struct mu_core *core)
 {
     return core->force.is_applied && !mu_instant_is_due(core->force.disarm_due, core->now) &&
-           has_lapsed_member(&core->state);
+           has_member_with_lapsed_lease(&core->state);
 }
 
 /* An armed node that joins the forced nodes can lack the voters for a lease. Repeating the forced
@@ -291,7 +291,7 @@ must_repeat_forced_start(struct mu_core *core)
 
     return core->force.is_applied && core->force.applied_view != state->view &&
            mu_core_is_quorate(core) && mu_apply_are_others_down(state) &&
-           has_lapsed_member(state) && !refusal_reason_find(core);
+           has_member_with_lapsed_lease(state) && !refusal_reason_find(core);
 }
 
 void

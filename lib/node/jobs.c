@@ -171,7 +171,7 @@ local_runs_reconcile(struct mu_core *core)
 
 /* Whether what the coordinator wanted last is still on its way into the table. */
 static bool
-is_pick_uncommitted(const struct mu_core *core)
+has_uncommitted_scheduling(const struct mu_core *core)
 {
     if (core->jobs.pick_sequence != 0 &&
         core->now.ms - core->jobs.pick_sent.ms < MU_RUNS_RESEND_MS) {
@@ -303,7 +303,7 @@ tasks_schedule_if_due(struct mu_core *core)
     uint32_t count;
     uint32_t picked_count;
 
-    if (!is_scheduling_jobs(core) || is_pick_uncommitted(core) ||
+    if (!is_scheduling_jobs(core) || has_uncommitted_scheduling(core) ||
         !mu_instant_is_due(next_scheduling_time(core), core->now)) {
         return;
     }
@@ -347,8 +347,8 @@ mu_jobs_deadline(const struct mu_core *core)
     struct mu_instant deadline = MU_INSTANT_NEVER;
 
     if (is_scheduling_jobs(core)) {
-        deadline = is_pick_uncommitted(core) ? mu_instant_after(core->now, PICK_MS_MAX)
-                                             : next_scheduling_time(core);
+        deadline = has_uncommitted_scheduling(core) ? mu_instant_after(core->now, PICK_MS_MAX)
+                                                    : next_scheduling_time(core);
     }
     return mu_instant_min(deadline, mu_runs_deadline(core, &core->jobs.runs));
 }

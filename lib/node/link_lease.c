@@ -38,7 +38,7 @@ is_remote_node_idle(struct mu_core *core, struct mu_core_link *link,
 }
 
 static void
-grant_advance(const struct mu_core *core, struct mu_link_lease *lease)
+lease_grant_if_confirmed(const struct mu_core *core, struct mu_link_lease *lease)
 {
     if (lease->waiting_number != 0 && lease->waiting_round < core->links.confirmed_round) {
         lease->number = lease->waiting_number;
@@ -52,7 +52,7 @@ heartbeat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_em
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
     struct mu_link_frame frame = {.type = MU_LINK_BEAT, .beat.is_empty = has_sent_empty};
 
-    grant_advance(core, &link->lease);
+    lease_grant_if_confirmed(core, &link->lease);
     if (node && node->executor_id == core->node_id && core->state.is_quorate) {
         frame.beat.number = link->lease.number;
         frame.beat.terms = (struct mu_link_terms){
@@ -155,7 +155,7 @@ mu_link_lease_on_heartbeat(struct mu_core *core, struct mu_core_link *link,
     if (beat->has_watchdog) {
         watchdog_publish(core, link, node, &beat->watchdog);
     }
-    grant_advance(core, lease);
+    lease_grant_if_confirmed(core, lease);
     if (lease->waiting_number == 0 || lease->waiting_round == core->links.round) {
         lease->waiting_number = beat->number;
         lease->waiting_round = core->links.round;

@@ -77,7 +77,7 @@ failure_deadline(const struct mu_core *core, const struct mu_core_revocation *re
 }
 
 static struct mu_guard_proof
-proof_find(const struct mu_core *core, const struct mu_core_revocation *revocation)
+lease_expiry_proof_find(const struct mu_core *core, const struct mu_core_revocation *revocation)
 {
     const struct mu_core_arming *arming = &core->arming;
     const struct mu_guard_report *report = arming->report;
@@ -119,7 +119,7 @@ mu_revocation_sync_and_report(struct mu_core *core)
     requests_sync_with_state(core);
     for (size_t i = 0; i < core->revocations.all.count; i++) {
         struct mu_core_revocation *revocation = &core->revocations.all.items[i];
-        struct mu_guard_proof proof = proof_find(core, revocation);
+        struct mu_guard_proof proof = lease_expiry_proof_find(core, revocation);
 
         if (!revocation->is_answered && proof.verdict != MU_GUARD_WAITING) {
             result_send(core, revocation, proof.verdict == MU_GUARD_PROVEN ? NULL : proof.reason);

@@ -168,7 +168,7 @@ job_table_visit(struct mu_archive *archive, struct mu_jobs *jobs, bool is_follow
 {
     mu_job_table_visit(archive, jobs);
     if (mu_archive_more(archive, true)) {
-        mu_job_table_visit_refused(archive, jobs);
+        mu_job_table_visit_refusing_nodes(archive, jobs);
     }
     if (mu_archive_more(archive, mu_procedure_has_record(jobs) || is_followed)) {
         mu_procedure_visit(archive, jobs);

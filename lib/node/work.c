@@ -111,7 +111,7 @@ has_history(const struct mu_state *state, uint32_t node_id, const char *id)
 
 /* Only the scheduler knows where resource-discovery allows a probe. */
 static bool
-may_probe_follow(const struct mu_state *state, uint32_t node_id)
+might_probe_be_pending(const struct mu_state *state, uint32_t node_id)
 {
     if (state->is_plan_dropped || state->plan_version != state->version) {
         return true;
@@ -124,7 +124,7 @@ may_probe_follow(const struct mu_state *state, uint32_t node_id)
 /* Returns whether the scheduler probes the primitive on every member; see sched/probe.c. To wait
  * for a probe that never comes would keep an empty node from being armed, or have it reset. */
 static bool
-is_probe_certain(const struct mu_state *state, uint32_t primitive)
+is_probed_on_every_member(const struct mu_state *state, uint32_t primitive)
 {
     const struct mu_config *config = state->config;
     const char *clone_max = mu_lookup_meta(config, primitive, state->wall_ms, "clone-max");
@@ -140,7 +140,7 @@ static bool
 are_all_resources_probed(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_config *config = state->config;
-    bool is_probe_due = may_probe_follow(state, node_id);
+    bool is_probe_due = might_probe_be_pending(state, node_id);
 
     for (uint32_t i = 0; config && i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
@@ -150,7 +150,7 @@ are_all_resources_probed(const struct mu_state *state, uint32_t node_id)
             has_history(state, node_id, resource->id)) {
             continue;
         }
-        if (is_probe_due || is_probe_certain(state, i)) {
+        if (is_probe_due || is_probed_on_every_member(state, i)) {
             return false;
         }
     }
@@ -197,7 +197,7 @@ mu_work_is_remote_idle(const struct mu_state *state, const struct mu_state_node 
 bool
 mu_work_awaits_remote_probe(const struct mu_state *state, const struct mu_state_node *node)
 {
-    return node->remote.is_unprobed && may_probe_follow(state, node->id);
+    return node->remote.is_unprobed && might_probe_be_pending(state, node->id);
 }
 
 bool
@@ -210,7 +210,7 @@ mu_work_is_remote_probed(struct mu_arena *scratch, const struct mu_state *state,
         return true;
     }
     /* A plan has no probes for a node that it fences. */
-    if (may_probe_follow(state, node->id) ||
+    if (might_probe_be_pending(state, node->id) ||
         MU_ANY(action, state->actions, state->actions_count,
                action->node_id == node->id && action->kind == MU_ACTION_FENCE)) {
         return false;

@@ -34,7 +34,7 @@ final_step_make(struct mu_arena *arena, const struct mu_procedure_input *input,
 }
 
 static bool
-is_client_late(const struct mu_state *state)
+has_client_grace_expired(const struct mu_state *state)
 {
     return state->wall_ms - state->jobs.procedures.current.started_ms > CLIENT_GRACE_MS;
 }
@@ -58,9 +58,10 @@ drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const struct mu_state *state = input->state;
     const struct mu_state_node *node =
         mu_state_find_node_by_name(state, state->jobs.procedures.current.node);
-    const bool is_over = !node || node->state != MU_NODE_STATE_ACTIVE ||
-                         (mu_safety_is_said_of(state, node, "standby") ? !is_node_busy(input, node)
-                                                                       : is_client_late(state));
+    const bool is_over =
+        !node || node->state != MU_NODE_STATE_ACTIVE ||
+        (mu_safety_is_said_of(state, node, "standby") ? !is_node_busy(input, node)
+                                                      : has_client_grace_expired(state));
 
     return is_over ? final_step_make(arena, input, MU_PROCEDURE_FINISH)
                    : (struct mu_procedure_step){0};
@@ -105,7 +106,8 @@ move_step(struct mu_arena *arena, const struct mu_procedure_input *input)
         return final_step_make(arena, input, MU_PROCEDURE_FINISH);
     }
     if (state->jobs.procedures.current.owner != MU_PROCEDURE_OWNER_CLUSTER) {
-        return is_client_late(state) ? final_step_make(arena, input, MU_PROCEDURE_CANCEL) : step;
+        return has_client_grace_expired(state) ? final_step_make(arena, input, MU_PROCEDURE_CANCEL)
+                                               : step;
     }
     step = mu_balance_step_compute(arena, input);
     if (step.entry.update.size + step.request.xml.size == 0) {

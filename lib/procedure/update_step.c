@@ -452,7 +452,7 @@ node_obstacle_find(struct stepping *work, const char *name)
 /* Returns whether any of 'names' has an obstacle. Only such a node can time out, so that --skip
  * does not drop the rest of its batch. */
 static bool
-obstacles_await(struct stepping *work, const char *const *names, uint32_t count)
+blocked_nodes_wait_or_time_out(struct stepping *work, const char *const *names, uint32_t count)
 {
     bool is_blocked = false;
 
@@ -502,7 +502,7 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
     }
     /* A service that is down must not wait for an obstacle to pass. */
     if (check.state != MU_UPDATE_PLAN_FAILED &&
-        obstacles_await(work, list.nodes, list.nodes_count)) {
+        blocked_nodes_wait_or_time_out(work, list.nodes, list.nodes_count)) {
         return;
     }
     if (phase == MU_UPDATE_NODE_DRAINING && check.state == MU_UPDATE_PLAN_READY &&
@@ -704,7 +704,7 @@ batch_start(struct stepping *work)
     const struct mu_update_plan_input list = nodes_in_phase_list(work, MU_UPDATE_NODE_PENDING);
     const struct mu_update_plan_step step = mu_update_plan_next_batch(work->arena, &list);
     const char *obstacle = work->input->is_idle ? step.obstacle : BUSY;
-    const bool is_blocked = obstacles_await(work, step.nodes, step.nodes_count);
+    const bool is_blocked = blocked_nodes_wait_or_time_out(work, step.nodes, step.nodes_count);
     uint32_t batch = 0;
 
     obstacle = obstacle ? obstacle : mu_update_review_find_departure(work->arena, work->state);

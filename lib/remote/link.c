@@ -8,7 +8,7 @@
 static const int64_t DURATION_MS_MAX = (int64_t)1 << 48;
 
 static void
-decode_require(struct mu_archive *archive, bool is_valid)
+decode_fail_unless(struct mu_archive *archive, bool is_valid)
 {
     if (archive->reader && !is_valid) {
         archive->reader->has_failed = true;
@@ -22,7 +22,7 @@ text_visit(struct mu_archive *archive, const char **text, size_t size_max)
         *text = "";
     }
     mu_archive_text(archive, text);
-    decode_require(archive, strlen(*text) < size_max);
+    decode_fail_unless(archive, strlen(*text) < size_max);
 }
 
 static void
@@ -38,7 +38,7 @@ static void
 duration_visit(struct mu_archive *archive, int64_t *ms)
 {
     mu_archive_i64(archive, ms);
-    decode_require(archive, *ms >= 0 && *ms <= DURATION_MS_MAX);
+    decode_fail_unless(archive, *ms >= 0 && *ms <= DURATION_MS_MAX);
 }
 
 static void
@@ -65,7 +65,7 @@ terms_visit(struct mu_archive *archive, struct mu_link_terms *terms)
 {
     duration_visit(archive, &terms->lease_ms);
     duration_visit(archive, &terms->watchdog_ms);
-    decode_require(archive, (terms->lease_ms == 0) == (terms->watchdog_ms == 0));
+    decode_fail_unless(archive, (terms->lease_ms == 0) == (terms->watchdog_ms == 0));
 }
 
 static struct mu_span
@@ -80,7 +80,7 @@ remainder_read(struct mu_archive *archive)
 }
 
 static void
-take_frame_visit(struct mu_archive *archive, struct mu_link_take *take)
+takeover_frame_visit(struct mu_archive *archive, struct mu_link_take *take)
 {
     mu_archive_u32(archive, &take->version_min);
     mu_archive_u32(archive, &take->version_max);
@@ -111,8 +111,8 @@ welcome_visit(struct mu_archive *archive, struct mu_link_welcome *welcome)
     mu_archive_u64(archive, &welcome->sequence);
     mu_archive_u32(archive, &welcome->processors);
     terms_visit(archive, &welcome->terms);
-    decode_require(archive, welcome->incarnation != 0 && *welcome->boot_id &&
-                                welcome->sequence < UINT64_MAX / 2);
+    decode_fail_unless(archive, welcome->incarnation != 0 && *welcome->boot_id &&
+                                    welcome->sequence < UINT64_MAX / 2);
 }
 
 static void
@@ -162,11 +162,11 @@ op_request_visit(struct mu_archive *archive, struct mu_link_do *run)
     pairs_visit(archive, &request->params, &request->params_count);
     pairs_visit(archive, &request->meta, &request->meta_count);
     mu_archive_u32(archive, &run->planned_count);
-    decode_require(archive, run->planned_count <= request->meta_count);
+    decode_fail_unless(archive, run->planned_count <= request->meta_count);
     flags_visit(archive, request);
     optional_text_visit(archive, &request->replica_node, MU_NAME_SIZE_MAX);
-    decode_require(archive,
-                   *request->op.resource && *request->op.name && run->sequence < UINT64_MAX / 2);
+    decode_fail_unless(archive, *request->op.resource && *request->op.name &&
+                                    run->sequence < UINT64_MAX / 2);
     if (archive->reader) {
         request->replica_key = remainder_read(archive);
     } else if (request->replica_key.size > 0) {
@@ -204,7 +204,7 @@ frame_visit(struct mu_archive *archive, struct mu_link_frame *frame)
     mu_archive_u64(archive, &frame->number);
     switch (frame->type) {
     case MU_LINK_TAKE:
-        take_frame_visit(archive, &frame->take);
+        takeover_frame_visit(archive, &frame->take);
         break;
     case MU_LINK_WELCOME:
         welcome_visit(archive, &frame->welcome);

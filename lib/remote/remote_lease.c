@@ -101,7 +101,7 @@ mu_remote_lease_send_heartbeat(struct mu_remote *remote)
 }
 
 static void
-has_work_set(struct mu_remote *remote, bool is_holding)
+busy_flag_set(struct mu_remote *remote, bool is_holding)
 {
     if (remote->lease.memory.is_holding != is_holding) {
         remote->lease.memory.is_holding = is_holding;
@@ -115,7 +115,7 @@ has_work_set(struct mu_remote *remote, bool is_holding)
 void
 mu_remote_lease_mark_busy(struct mu_remote *remote)
 {
-    has_work_set(remote, true);
+    busy_flag_set(remote, true);
     mu_remote_lease_update_watchdog(remote);
 }
 
@@ -157,7 +157,7 @@ mu_remote_lease_on_heartbeat(struct mu_remote *remote, const struct mu_link_beat
     if (!beat->is_empty) {
         mu_remote_lease_mark_busy(remote);
     } else if (!lease->is_jobs_busy && !mu_remote_operations_are_busy(remote)) {
-        has_work_set(remote, false);
+        busy_flag_set(remote, false);
     }
     if (beat->number == 0 || beat->number > lease->beats_count ||
         lease->beats_count - beat->number >= MU_REMOTE_BEATS_MAX) {

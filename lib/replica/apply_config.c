@@ -230,7 +230,7 @@ mu_apply_config(struct mu_apply *apply, struct mu_body_config *body)
     mu_apply_writers_propose(apply, body->source, doc);
     mu_doc_free(doc);
     if (body->kept_index != 0) {
-        mu_apply_remote_mark_strays_unclean(apply, kept, body->kept_index);
+        mu_apply_remote_mark_untracked_unclean(apply, kept, body->kept_index);
     }
     state->is_config_waiting = false;
     mu_apply_ask_members(state, false);

@@ -358,7 +358,7 @@ has_skipped_reprobe(const struct mu_update *old, const struct mu_jobs *jobs, uin
 
 /* Returns the node on which 'entry' ends a command that no step of an update waits for, or null. */
 static struct mu_state_node *
-late_command_find_node(struct mu_state *state, const struct mu_job_entry *entry)
+late_update_command_node_find(struct mu_state *state, const struct mu_job_entry *entry)
 {
     const struct mu_update *update = &state->jobs.update;
     const struct mu_job_run *run =
@@ -467,7 +467,7 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     }
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         const struct mu_job_entry *entry = &batch.body.entries[i];
-        struct mu_state_node *unprobed = late_command_find_node(state, entry);
+        struct mu_state_node *unprobed = late_update_command_node_find(state, entry);
         struct mu_job_answer answer;
 
         overlapping_probes_cancel(apply, entry);

@@ -136,7 +136,7 @@ mu_apply_link_disconnect(struct mu_apply *apply, struct mu_state_node *node)
         return;
     }
     if (is_connection_stopping(state, node)) {
-        mu_apply_remote_distrust_lease(apply, node);
+        mu_apply_remote_clear_unreliable_lease(apply, node);
     }
     ops_cancel(apply, node->executor_id, node->id);
     migration_convert_to_start(state, node);
@@ -210,7 +210,7 @@ mu_apply_link_loss(struct mu_apply *apply, struct mu_state_node *node,
     /* Another partition might have taken the node. */
     node->is_unheard = loss->is_unheard || !mu_remotes_has_sole_quorum(state);
     if (node->is_unheard) {
-        mu_apply_remote_distrust_lease(apply, node);
+        mu_apply_remote_clear_unreliable_lease(apply, node);
     }
     node_state_set_after_loss(
         apply, node, mu_text_make(apply->scratch, "its connection was lost: %s", loss->reason));
@@ -251,7 +251,7 @@ retry_time_ms(const struct mu_state *state, const struct mu_state_node *node)
 }
 
 static void
-node_give_up(struct mu_apply *apply, struct mu_state_node *node, const char *why)
+node_mark_down_or_unclean(struct mu_apply *apply, struct mu_state_node *node, const char *why)
 {
     const struct mu_config *config = apply->state->config;
     /* Without fencing an unclean remote node holds nothing up, and is shown as what it is. */
@@ -334,14 +334,14 @@ failed_attempt_handle(struct mu_apply *apply, struct mu_state_node *node,
     remote->cause = loss->cause != MU_LINK_CAUSE_NONE ? loss->cause : MU_LINK_CAUSE_EXECUTOR;
     remote->attempts++;
     if (mu_remotes_was_down(node) && loss->cause != MU_LINK_CAUSE_NONE) {
-        node_give_up(apply, node, "it is still unreachable");
+        node_mark_down_or_unclean(apply, node, "it is still unreachable");
     }
     if (is_connection_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE &&
         mu_remotes_has_sole_quorum(state)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
         if (are_attempts_exhausted(state, node)) {
-            node_give_up(apply, node,
-                         mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));
+            node_mark_down_or_unclean(
+                apply, node, mu_text_make(apply->scratch, "it is unreachable: %s", loss->reason));
         }
     }
     remote->retry_ms = retry_time_ms(state, node);
@@ -354,7 +354,7 @@ admission_check(struct mu_apply *apply, struct mu_state_node *node, bool is_new_
     struct mu_state *state = apply->state;
     const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
 
-    if (mu_fence_request_outlasts_join(state, node, apply->scratch) ||
+    if (mu_fence_request_continues_after_rejoin(state, node, apply->scratch) ||
         (fence && !is_new_boot &&
          (node->remote.is_condemned || !mu_fence_is_cancellable(state, fence, apply->scratch)))) {
         return "the node is being fenced";
@@ -753,7 +753,7 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
                 mu_apply_remote_down(apply, node, "its connection is not started");
                 is_retry_due = true;
             } else if (is_decisive && is_connection_abandoned(state, node)) {
-                node_give_up(apply, node, "no member can run its connection");
+                node_mark_down_or_unclean(apply, node, "no member can run its connection");
             } else if (is_decisive && has_become_overdue(state, node, elapsed_ms - skipped_ms)) {
                 is_retry_due = true;
             }

@@ -64,7 +64,7 @@ void mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_vi
 
 /* An executor might have instructed 'node', unknown to the state, not to reset itself: if it had a
  * reason to, the lease of the node is no proof any more. */
-void mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *node);
+void mu_apply_remote_clear_unreliable_lease(struct mu_apply *apply, struct mu_state_node *node);
 
 /* A probe has found 'resource' stopped: if that is a container, its guest can be down. */
 void mu_apply_remote_replan_after_probe(struct mu_apply *apply, const char *resource);
@@ -92,8 +92,8 @@ void mu_apply_remote_watchdog_report(struct mu_apply *apply, struct mu_state_nod
 
 /* A node has rejoined with the configuration 'xml', whose history forked after revision 'index'. A
  * remote node that this cluster has not known since becomes unclean: it might run any resource. */
-void mu_apply_remote_mark_strays_unclean(struct mu_apply *apply, struct mu_span xml,
-                                         uint64_t index);
+void mu_apply_remote_mark_untracked_unclean(struct mu_apply *apply, struct mu_span xml,
+                                            uint64_t index);
 
 /* Returns the remote nodes that such a conflict leaves unfenced, for lack of proof or at a lower
  * feature level, separated by spaces. Null if there are none. */

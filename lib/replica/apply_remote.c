@@ -217,7 +217,7 @@ mu_apply_remote_watchdog_report(struct mu_apply *apply, struct mu_state_node *no
 }
 
 void
-mu_apply_remote_distrust_lease(struct mu_apply *apply, struct mu_state_node *node)
+mu_apply_remote_clear_unreliable_lease(struct mu_apply *apply, struct mu_state_node *node)
 {
     struct mu_lease_policy policy;
 
@@ -367,7 +367,7 @@ mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
     nodes_sync_with_config(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
     for (uint32_t i = 0; was_interrupted && i < state->nodes_count; i++) {
         if (state->nodes[i].executor_id == 0) {
-            mu_apply_remote_distrust_lease(apply, &state->nodes[i]);
+            mu_apply_remote_clear_unreliable_lease(apply, &state->nodes[i]);
         }
     }
 }
@@ -406,7 +406,7 @@ mu_apply_remote_find_unfenced(struct mu_arena *arena, const struct mu_state *sta
     struct mu_removed strays = untracked_remotes_list(arena, state, xml);
     struct mu_text_buffer names;
 
-    if (mu_removed_drop_known(state, &strays, index) &&
+    if (mu_removed_drop_configured_since(state, &strays, index) &&
         mu_state_level(state) >= MU_FEATURE_STRAY_REMOTE) {
         return NULL;
     }
@@ -418,12 +418,12 @@ mu_apply_remote_find_unfenced(struct mu_arena *arena, const struct mu_state *sta
 }
 
 void
-mu_apply_remote_mark_strays_unclean(struct mu_apply *apply, struct mu_span xml, uint64_t index)
+mu_apply_remote_mark_untracked_unclean(struct mu_apply *apply, struct mu_span xml, uint64_t index)
 {
     struct mu_state *state = apply->state;
     struct mu_removed strays = untracked_remotes_list(apply->scratch, state, xml);
 
-    if (!mu_removed_drop_known(state, &strays, index)) {
+    if (!mu_removed_drop_configured_since(state, &strays, index)) {
         return; /* They might have been removed on purpose. The sender reports them. */
     }
     mu_removed_merge_list(state, &strays);
@@ -522,7 +522,7 @@ mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *v
             node_set_unknown(state, node);
             node->has_run = has_missed || !is_decisive; /* See mu_remotes_was_down(). */
         }
-        mu_apply_remote_distrust_lease(apply, node);
+        mu_apply_remote_clear_unreliable_lease(apply, node);
         node->is_unheard |= node->state != MU_NODE_STATE_DOWN;
         node->remote.lost_position = state->position;
         node->remote.lease_end_ms = 0;

@@ -239,7 +239,7 @@ is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         return false;
     }
-    if (last && mu_evidence_is_unproven(state, last)) {
+    if (last && mu_evidence_is_activity_unproven(state, last)) {
         return true;
     }
     if (!last || mu_evidence_get_activity(state, last) == MU_HOLD_NO) {
@@ -346,7 +346,7 @@ result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
     if (result->rc == MU_RESULT_NOT_BEGUN) {
         mu_former_agent_abandon_probe(apply->state, flight);
     } else if (mu_former_agent_is_probe(apply->state, flight) &&
-               mu_former_agent_found_nothing(result)) {
+               mu_former_agent_probe_found_inactive(result)) {
         mu_former_agent_on_result(apply, flight, result);
     } else {
         return false;

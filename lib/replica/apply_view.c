@@ -142,7 +142,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         node->incarnation == member->incarnation) {
         return; /* Still on its way; it gets the state once more. */
     }
-    if (mu_fence_request_outlasts_join(state, node, apply->scratch)) {
+    if (mu_fence_request_continues_after_rejoin(state, node, apply->scratch)) {
         /* The former boot id stays, so that a later join still proves the reboot. */
         node->incarnation = member->incarnation;
         node->was_fenced = false;

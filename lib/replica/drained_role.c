@@ -70,7 +70,7 @@ instance_find(struct mu_apply *apply, const struct mu_pending_op *operation, str
         .config = state->config, .resource = primitive, .now_ms = state->wall_ms};
     ret->node = mu_apply_node_name(apply, operation->node_id);
     ret->drained = mu_text_make(apply->scratch, MU_DRAIN_MARK "%s", id);
-    ret->demoted = mu_drain_mark_name_demoted(apply->scratch, id, ret->node);
+    ret->demoted = mu_drain_mark_demoted_attribute_name(apply->scratch, id, ret->node);
     return true;
 }
 

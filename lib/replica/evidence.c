@@ -150,7 +150,7 @@ mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_hist
 }
 
 bool
-mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_history *row)
+mu_evidence_is_activity_unproven(const struct mu_state *state, const struct mu_state_history *row)
 {
     return mu_evidence_is_presumed(state, row) ||
            (row->rc == MU_RC_NOT_INSTALLED && (is_op(row, "start") || is_op(row, "monitor")) &&
@@ -231,7 +231,8 @@ mu_evidence_put_history(struct mu_state *state, const struct mu_state_history *k
 
         was_promoted = before && mu_evidence_may_be_promoted(state, before) &&
                        is_promotable(state, key->op.resource);
-        is_unproven = before && is_op(key, "stop") && mu_evidence_is_unproven(state, before);
+        is_unproven =
+            before && is_op(key, "stop") && mu_evidence_is_activity_unproven(state, before);
     }
     row = mu_state_put_history(state, key);
     if (is_unproven) {

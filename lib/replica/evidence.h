@@ -40,7 +40,8 @@ bool mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state
 
 /* Returns whether nothing shows that the resource ever ran: it is only presumed to, or its
  * probe or start found no agent. A stop that finds no agent either has succeeded. */
-bool mu_evidence_is_unproven(const struct mu_state *state, const struct mu_state_history *row);
+bool mu_evidence_is_activity_unproven(const struct mu_state *state,
+                                      const struct mu_state_history *row);
 
 /* Returns whether the row stands in for a probe that has not run. Unlike the mark of a presumption,
  * this survives a cleanup under the rules of release 0.3. */

@@ -884,7 +884,8 @@ mu_fence_lease_result(struct mu_apply *apply, const struct mu_body_result *body)
     struct mu_fence_lease_role role;
 
     if (!fence ||
-        !mu_fence_lease_is_answer(apply->state, fence, body, apply->sender_id, apply->scratch)) {
+        !mu_fence_lease_is_expected_result(apply->state, fence, body, apply->sender_id,
+                                           apply->scratch)) {
         return;
     }
     role = mu_fence_find_lease_role(apply->state, fence, apply->scratch);

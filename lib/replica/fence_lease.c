@@ -176,9 +176,9 @@ executor_find(const struct mu_state *state, const struct mu_state_fence *fence,
 }
 
 bool
-mu_fence_lease_is_answer(const struct mu_state *state, const struct mu_state_fence *fence,
-                         const struct mu_body_result *body, uint32_t sender_id,
-                         struct mu_arena *arena)
+mu_fence_lease_is_expected_result(const struct mu_state *state, const struct mu_state_fence *fence,
+                                  const struct mu_body_result *body, uint32_t sender_id,
+                                  struct mu_arena *arena)
 {
     struct mu_fence_lease_role role;
 

@@ -51,9 +51,10 @@ bool mu_fence_lease_find_obstacle(const struct mu_state *state, uint32_t target_
 bool mu_fence_lease_is_armed(const struct mu_state *state, uint32_t target_id);
 
 /* Returns whether 'body' answers the standing request of 'fence', and comes from its executor. */
-bool mu_fence_lease_is_answer(const struct mu_state *state, const struct mu_state_fence *fence,
-                              const struct mu_body_result *body, uint32_t sender_id,
-                              struct mu_arena *arena);
+bool mu_fence_lease_is_expected_result(const struct mu_state *state,
+                                       const struct mu_state_fence *fence,
+                                       const struct mu_body_result *body, uint32_t sender_id,
+                                       struct mu_arena *arena);
 
 /* Ends the standing request; the next one follows after a short pause. */
 void mu_fence_lease_cancel_request(const struct mu_state *state, struct mu_state_fence *fence);

@@ -76,8 +76,8 @@ mu_fence_request_is_off_pending(const struct mu_state *state, const struct mu_st
 }
 
 bool
-mu_fence_request_outlasts_join(const struct mu_state *state, const struct mu_state_node *node,
-                               struct mu_arena *arena)
+mu_fence_request_continues_after_rejoin(const struct mu_state *state,
+                                        const struct mu_state_node *node, struct mu_arena *arena)
 {
     const struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
 

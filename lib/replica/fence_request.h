@@ -32,8 +32,9 @@ bool mu_fence_request_is_off_pending(const struct mu_state *state,
 
 /* Returns whether the fencing of 'node' continues although the node returns: a user wants it off,
  * and a device is at work. After a failure it does not, so that a reboot still ends the outage. */
-bool mu_fence_request_outlasts_join(const struct mu_state *state, const struct mu_state_node *node,
-                                    struct mu_arena *arena);
+bool mu_fence_request_continues_after_rejoin(const struct mu_state *state,
+                                             const struct mu_state_node *node,
+                                             struct mu_arena *arena);
 
 /* Returns whether 'node' was lost while joining, just after an "off": the join can be older. */
 bool mu_fence_request_is_off_recent(const struct mu_state *state, const struct mu_state_node *node);

@@ -36,7 +36,7 @@ mu_former_agent_is_probe(const struct mu_state *state, const struct mu_pending_o
 
 /* An agent that cannot work with its parameters has started nothing with them. */
 bool
-mu_former_agent_found_nothing(const struct mu_op_result *probe)
+mu_former_agent_probe_found_inactive(const struct mu_op_result *probe)
 {
     return probe->end == MU_OP_END_NOT_INSTALLED ||
            (probe->end == MU_OP_END_EXITED &&
@@ -45,7 +45,7 @@ mu_former_agent_found_nothing(const struct mu_op_result *probe)
 }
 
 static bool
-is_released(const struct mu_state *state, uint32_t node_id, const char *resource)
+is_exempt_from_probe(const struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
@@ -55,10 +55,10 @@ is_released(const struct mu_state *state, uint32_t node_id, const char *resource
 }
 
 void
-mu_former_agent_release_node(struct mu_state *state, uint32_t node_id, const char *resource)
+mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id, const char *resource)
 {
     if (mu_state_level(state) >= MU_FEATURE_FORMER_AGENT &&
-        !is_released(state, node_id, resource)) {
+        !is_exempt_from_probe(state, node_id, resource)) {
         MU_ROWS_ROOM(state->arena, state->released_nodes, state->released_nodes_count,
                      state->released_nodes_capacity);
         state->released_nodes[state->released_nodes_count++] =
@@ -110,10 +110,11 @@ mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *en
     }
     is_former = mu_evidence_is_other_agent(state->config, resource, &ended->agent);
     if (is_former && ended->task == MU_TASK_STOP) {
-        mu_former_agent_release_node(state, ended->node_id, resource);
+        mu_former_agent_exempt_from_probe(state, ended->node_id, resource);
     }
-    if (!is_probe(ended->task, ended->op) || is_released(state, ended->node_id, resource) ||
-        (is_former ? !mu_former_agent_found_nothing(result)
+    if (!is_probe(ended->task, ended->op) ||
+        is_exempt_from_probe(state, ended->node_id, resource) ||
+        (is_former ? !mu_former_agent_probe_found_inactive(result)
                    : result->end == MU_OP_END_EXITED && mu_status_rc_is_running(result->rc))) {
         return;
     }
@@ -125,7 +126,7 @@ mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *en
         mu_apply_touch(apply);
         mu_runner_launch_unplanned(apply, &probe);
     } else if (is_former) {
-        mu_former_agent_release_node(state, ended->node_id, resource);
+        mu_former_agent_exempt_from_probe(state, ended->node_id, resource);
     }
 }
 

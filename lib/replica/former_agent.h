@@ -18,7 +18,7 @@ bool mu_former_agent_is_probe(const struct mu_state *state, const struct mu_pend
 
 /* Returns whether such a probe has found nothing. That result is not recorded, because it does not
  * show what the configured agent runs. */
-bool mu_former_agent_found_nothing(const struct mu_op_result *probe);
+bool mu_former_agent_probe_found_inactive(const struct mu_op_result *probe);
 
 /* Call it after the result of 'ended', which is a copy. Starts the probe that must follow. */
 void mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *ended,
@@ -28,7 +28,8 @@ void mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_o
 void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pending_op *pending);
 
 /* Records that no former agent needs to probe the instance 'resource' on a node. */
-void mu_former_agent_release_node(struct mu_state *state, uint32_t node_id, const char *resource);
+void mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id,
+                                       const char *resource);
 
 /* Undoes that for all nodes and instances of the primitive 'resource'. */
 void mu_former_agent_reset_nodes(struct mu_state *state, const char *resource);

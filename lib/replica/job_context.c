@@ -320,8 +320,8 @@ active_resource_names_add(const struct builder *builder, uint32_t primitive, str
 
 /* Services that run there, and those that the plan is about to start. */
 static void
-node_services_account(const struct builder *builder, const struct mu_state_node *node,
-                      struct mu_job_node *to)
+node_active_resources_record(const struct builder *builder, const struct mu_state_node *node,
+                             struct mu_job_node *to)
 {
     const struct mu_state *state = builder->state;
     struct names names = {0};
@@ -455,7 +455,7 @@ has_resource_left(const struct builder *builder, const struct mu_job_run *run, c
  * reset. No other node waits to run it, so only a new boot proves its loss, even after a
  * cancellation. Release 0.3 would fence a remote node for an abandoned run. */
 static bool
-is_run_over(const struct mu_state *state, const struct mu_job_run *run)
+is_run_lost(const struct mu_state *state, const struct mu_job_run *run)
 {
     const struct mu_state_node *node = mu_state_find_node(state, run->node_id);
     const struct mu_update *update = &state->jobs.update;
@@ -491,7 +491,7 @@ mu_job_context_find_stale_runs(const struct mu_state *state, struct mu_arena *ar
         const struct mu_job *job = mu_job_table_find(&state->jobs, run->job);
         bool is_declared = false;
 
-        if (!is_run_over(state, run)) {
+        if (!is_run_lost(state, run)) {
             if (run->stop == MU_JOB_STOP_NONE && job &&
                 has_resource_left(&builder, run, job->resource)) {
                 entries[count++] = (struct mu_job_entry){
@@ -654,7 +654,7 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
                            mu_update_is_node_drained(&state->jobs.update, node->name)));
         capacities_make(&builder, node, to);
         if (has_services) {
-            node_services_account(&builder, node, to);
+            node_active_resources_record(&builder, node, to);
         }
     }
     abandoned_command_nodes_block(state, &context);

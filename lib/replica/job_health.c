@@ -253,7 +253,7 @@ append_failure_cause(struct mu_text_buffer *text, const struct mu_job_end *end, 
         mu_text_buffer_add(text, " %" PRId32, end->rc);
     }
     mu_text_buffer_add(text, " on %s%s%s", node ? node : "?", *end->text ? ": " : "",
-                       mu_old_reason_reword_opening(text->arena, end->text));
+                       mu_old_reason_reword_prefix(text->arena, end->text));
 }
 
 struct mu_job_failure

@@ -60,7 +60,7 @@ static const struct mu_pair EXIT_REASONS[] = {
 static const char TIMEOUT[] = "not done within ";
 
 const char *
-mu_old_reason_reword_opening(struct mu_arena *arena, const char *text)
+mu_old_reason_reword_prefix(struct mu_arena *arena, const char *text)
 {
     const struct mu_pair *found = MU_FIND(one, OPENINGS, MU_COUNT(OPENINGS),
                                           strncmp(text, one->name, strlen(one->name)) == 0);
@@ -164,7 +164,8 @@ mu_old_reason_downgrade(struct mu_state *state)
 }
 
 static void
-visit_sentence(struct mu_archive *archive, struct mu_failure_reason *reason, const char **message)
+visit_reason_as_text(struct mu_archive *archive, struct mu_failure_reason *reason,
+                     const char **message)
 {
     const char *sentence = SENTENCES[reason->code] ? SENTENCES[reason->code] : reason->text;
 
@@ -180,14 +181,14 @@ mu_old_reason_visit_exit(struct mu_archive *archive, struct mu_state_history *ro
 {
     struct mu_failure_reason reason = {.code = row->reason_code, .text = row->exit_reason};
 
-    visit_sentence(archive, &reason, &row->exit_reason);
+    visit_reason_as_text(archive, &reason, &row->exit_reason);
     row->reason_code = reason.code;
 }
 
 void
 mu_old_reason_visit_fence(struct mu_archive *archive, struct mu_state_fence *fence)
 {
-    visit_sentence(archive, &fence->failure, &fence->reason);
+    visit_reason_as_text(archive, &fence->failure, &fence->reason);
     if (archive->reader) {
         fence->obstacle.text = fence->cause_resource = "";
     }

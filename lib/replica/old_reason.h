@@ -34,7 +34,7 @@ void mu_old_reason_visit_fence(struct mu_archive *archive, struct mu_state_fence
 
 /* Return the present wording, for display only: of the cause of a fencing or the text of a job's
  * result, and of an exit reason. The text of an agent is never changed. */
-const char *mu_old_reason_reword_opening(struct mu_arena *arena, const char *text);
+const char *mu_old_reason_reword_prefix(struct mu_arena *arena, const char *text);
 const char *mu_old_reason_reword_exit(const struct mu_state_history *row);
 
 /* Returns the present wording of a revision message that an earlier musterd wrote. */

@@ -67,7 +67,7 @@ mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *
         if (node && node->is_remote) {
             node->remote.lease_wait_ms = kept->lease_wait_ms;
             node->remote.lost_position = state->position;
-            mu_apply_remote_distrust_lease(apply, node);
+            mu_apply_remote_clear_unreliable_lease(apply, node);
         }
     }
 }

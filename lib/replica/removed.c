@@ -99,7 +99,7 @@ is_history_reliable(const struct mu_state *state, const struct mu_state_node *no
 }
 
 static bool
-was_in_force(const struct mu_revision *revision)
+was_revision_applied(const struct mu_revision *revision)
 {
     return strcmp(revision->author.program, MU_REVISION_KEPT) != 0;
 }
@@ -113,7 +113,7 @@ last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
     for (uint32_t i = log->count; i > 1; i--) {
         const struct mu_config *config;
 
-        if (!was_in_force(&log->items[i - 2])) {
+        if (!was_revision_applied(&log->items[i - 2])) {
             continue;
         }
         config = mu_earlier_read(arena, state, &log->items[i - 2], budget);
@@ -228,7 +228,7 @@ presume_active(struct origin *origin, struct mu_state *state, const struct mu_st
 {
     const struct mu_state_history key = history_key_make(removed, node);
     bool is_held = last && mu_evidence_get_activity(state, last) == MU_HOLD_YES;
-    bool has_evidence = is_held && !mu_evidence_is_unproven(state, last);
+    bool has_evidence = is_held && !mu_evidence_is_activity_unproven(state, last);
     const struct mu_agent_spec agent =
         has_evidence && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT
             ? last->agent
@@ -471,7 +471,8 @@ configured_resources_drop(struct mu_arena *arena, struct mu_span xml, struct mu_
 
 /* An earlier conflict counts as known, so that a second node with it changes nothing. */
 bool
-mu_removed_drop_known(const struct mu_state *state, struct mu_removed *foreign, uint64_t index)
+mu_removed_drop_configured_since(const struct mu_state *state, struct mu_removed *foreign,
+                                 uint64_t index)
 {
     const struct mu_revisions *log = &state->revisions;
     size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
@@ -622,7 +623,7 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
         if (newer->index <= state->removed_index) {
             break;
         }
-        if (!was_in_force(newer - 1)) {
+        if (!was_revision_applied(newer - 1)) {
             continue;
         }
         config = mu_earlier_read(scratch, state, newer - 1, &budget);
@@ -681,7 +682,7 @@ mu_removed_retry_stop(struct mu_state *state, uint32_t node_id, const char *reso
     row->status = MU_OP_STATUS_DONE;
     mu_reason_set_exit(state, row, MU_FAILURE_TEXT, "");
     if (mu_state_level(state) >= MU_FEATURE_KEEP_PRESUMED &&
-        mu_evidence_is_unproven(state, &last)) {
+        mu_evidence_is_activity_unproven(state, &last)) {
         mu_evidence_mark_presumed(state, row);
     }
     return true;

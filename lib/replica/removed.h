@@ -33,8 +33,8 @@ void mu_removed_record_primitives(struct mu_state *state, const struct mu_remove
 
 /* 'foreign' are primitives of a history that forked after revision 'index'. Drops those that were
  * configured here then or later. Returns true if the log proves that the others were not. */
-bool mu_removed_drop_known(const struct mu_state *state, struct mu_removed *foreign,
-                           uint64_t index);
+bool mu_removed_drop_configured_since(const struct mu_state *state, struct mu_removed *foreign,
+                                      uint64_t index);
 
 /* Adds 'foreign' to the list of 'state'. */
 void mu_removed_merge_list(struct mu_state *state, const struct mu_removed *foreign);

@@ -448,7 +448,7 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
     }
     if (last && mu_evidence_has_former_agent(state, last)) {
         mu_apply_touch(apply); /* The next plan probes: the new agent may be missing. */
-        mu_former_agent_release_node(state, action->node_id, action->op.resource);
+        mu_former_agent_exempt_from_probe(state, action->node_id, action->op.resource);
     }
     (void)mu_state_forget(state,
                           &(struct mu_state_filter){.node_id = action->node_id,

@@ -556,7 +556,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     MU_ARCHIVE_LIST(archive, state->requests, state->requests_count, visit_request);
     MU_ARCHIVE_LIST(archive, state->actions, state->actions_count, mu_body_action);
     visit_appendix(archive, state);
-    mu_job_table_visit_refused(archive, &state->jobs);
+    mu_job_table_visit_refusing_nodes(archive, &state->jobs);
     visit_removed(archive, state);
     visit_histories_promoted(archive, state);
     for (uint32_t i = 0; i < state->nodes_count; i++) {

@@ -546,7 +546,8 @@ cycle_break(const struct deferral *deferral, struct sccs *sccs, uint32_t at)
 
 /* Makes all stops in the SCC of 'at' wait for the predecessors of 'at' outside the SCC. */
 static void
-cycle_share_waits(const struct deferral *deferral, const struct sccs *sccs, uint32_t at)
+scc_stops_order_after_predecessors(const struct deferral *deferral, const struct sccs *sccs,
+                                   uint32_t at)
 {
     uint32_t scc = sccs->scc[at];
 
@@ -573,7 +574,7 @@ cycles_break(const struct deferral *deferral)
         cycle_break(deferral, &sccs, i);
     }
     for (uint32_t i = 0; i < deferral->count; i++) {
-        cycle_share_waits(deferral, &sccs, i);
+        scc_stops_order_after_predecessors(deferral, &sccs, i);
     }
 }
 

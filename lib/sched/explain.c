@@ -221,8 +221,8 @@ mu_explain_record_blocker(struct mu_sched *sched, struct mu_sched_action *then,
 }
 
 void
-mu_explain_record_unpaired(struct mu_sched *sched, struct mu_sched_resource *resource,
-                           const struct mu_sched_resource *first, const char *source)
+mu_explain_record_unpaired_instance(struct mu_sched *sched, struct mu_sched_resource *resource,
+                                    const struct mu_sched_resource *first, const char *source)
 {
     if (!is_explain_enabled(sched)) {
         return;

@@ -66,8 +66,8 @@ void mu_explain_record_blocker(struct mu_sched *sched, struct mu_sched_action *t
 
 /* Notes that an instance of a clone lost its place: by the ordering 'source' it
  * would have to wait for an instance of 'first' there, and there is none. */
-void mu_explain_record_unpaired(struct mu_sched *sched, struct mu_sched_resource *resource,
-                                const struct mu_sched_resource *first, const char *source);
+void mu_explain_record_unpaired_instance(struct mu_sched *sched, struct mu_sched_resource *resource,
+                                         const struct mu_sched_resource *first, const char *source);
 
 /* Adds a sentence to the plan's warnings; 'text' is kept, not copied. */
 void mu_explain_warn(struct mu_sched *sched, const char *text);

@@ -211,7 +211,7 @@ primitive_changes_add(struct outline *outline, const struct mu_sched_resource *r
 
 /* Numbers the actions at one place of 'newest', the newest first. */
 static void
-actions_number(struct outline *outline, size_t place)
+action_numbers_assign(struct outline *outline, size_t place)
 {
     for (const struct mu_sched_action *action = outline->newest[place]; action;
          action = outline->older[action->plan_id]) {
@@ -231,7 +231,7 @@ resource_changes_add(struct outline *outline, const struct mu_sched_resource *re
     for (uint32_t i = 0; is_clone && i < resource->children_count; i++) {
         resource_changes_add(outline, resource->children[i]);
     }
-    actions_number(outline, resource->index);
+    action_numbers_assign(outline, resource->index);
     for (uint32_t i = 0; !is_clone && i < resource->children_count; i++) {
         resource_changes_add(outline, resource->children[i]);
     }
@@ -295,7 +295,7 @@ mu_outline_list_changes(struct mu_sched *sched, struct mu_action *actions, struc
     for (size_t i = 0; i < sched->top.count; i++) {
         resource_changes_add(&outline, sched->top.items[i]);
     }
-    actions_number(&outline, last);
+    action_numbers_assign(&outline, last);
     plan->changes = outline.changes.items;
     plan->changes_count = (uint32_t)outline.changes.count;
 }

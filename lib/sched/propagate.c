@@ -554,7 +554,7 @@ pull_interleaved(struct mu_sched *sched, const struct mu_pull *pull)
                 (pull->type &
                  (MU_ORDER_UNRUNNABLE_BLOCKS | MU_ORDER_FIRST_IMPLIES_THEN)) &&
                 mu_assign_node(sched, instance, MU_STATE_NONE, true, true)) {
-                mu_explain_record_unpaired(sched, instance, pull->first->resource,
+                mu_explain_record_unpaired_instance(sched, instance, pull->first->resource,
                                     pull->source);
                 changed |= CHANGED_THEN;
             }

@@ -124,7 +124,7 @@ remote_node_action_order(struct mu_sched *sched, struct mu_sched_action *action)
 
 /* Returns whether a guest can be asked now, whatever becomes of its container. */
 static bool
-is_live_and_up(const struct mu_sched_node *guest)
+is_guest_reachable(const struct mu_sched_node *guest)
 {
     return guest->is_live && guest->was_online && !guest->needs_reset;
 }
@@ -145,10 +145,10 @@ guest_action_order(struct mu_sched *sched, struct mu_sched_action *action)
             mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
         }
         /* A connection whose start is still pending has no stop that would order the two. */
-        if (!container->is_failed && is_live_and_up(node)) {
+        if (!container->is_failed && is_guest_reachable(node)) {
             mu_order_before(sched, action, container, MU_VERB_STOP, MU_ORDER_ORDERED);
         }
-    } else if (action->key == mu_key(MU_VERB_MONITOR) && is_live_and_up(node)) {
+    } else if (action->key == mu_key(MU_VERB_MONITOR) && is_guest_reachable(node)) {
         mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_NEEDED);
     } else if (mu_key_interval_ms(action->key) == 0) {
         order_after_start(sched, connection, action, 0);
@@ -259,7 +259,7 @@ mu_remote_order_may_migrate(const struct mu_sched *sched, uint32_t source, uint3
     if (from->is_live && from->needs_reset) {
         return false;
     }
-    return !to->is_live || !to->is_guest || (is_live_and_up(to) && !guest_will_stop(to));
+    return !to->is_live || !to->is_guest || (is_guest_reachable(to) && !guest_will_stop(to));
 }
 
 bool
@@ -278,12 +278,12 @@ mu_remote_order_should_probe(struct mu_sched *sched, struct mu_sched_resource *r
     }
     /* The container of a replica can be placed on a guest, so a live cluster looks there. */
     if (resource->guest_node != MU_STATE_NONE) {
-        return resource->bundle && is_live_and_up(remote);
+        return resource->bundle && is_guest_reachable(remote);
     }
     container = remote->connection->container;
     /* What shares a group with the container never runs inside. If the guest shares the network
      * of its host, it would report the group's address as active, after every restart. */
-    if (is_live_and_up(remote)) {
+    if (is_guest_reachable(remote)) {
         return !container->parent || container->parent->kind != MU_RESOURCE_GROUP ||
                container->parent != resource->parent;
     }

@@ -79,7 +79,8 @@ was_demoted(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     return (last && (last->task == MU_OP_TASK_DEMOTE ||
                      (last->task == MU_OP_TASK_STOP && last->rc != MU_RC_OK))) ||
-           any_node_has_attribute(snapshot, mu_drain_mark_name_demoted(arena, id, node->name));
+           any_node_has_attribute(snapshot,
+                                  mu_drain_mark_demoted_attribute_name(arena, id, node->name));
 }
 
 /* Returns whether the instance at 'place' has at least 'role' before the plan. */

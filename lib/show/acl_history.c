@@ -134,7 +134,8 @@ status_section_find(struct mu_span text)
 }
 
 struct mu_acl_history
-mu_acl_history_fold(struct mu_arena *arena, const struct mu_acl_view *view, struct mu_span cib)
+mu_acl_history_replace_with_placeholders(struct mu_arena *arena, const struct mu_acl_view *view,
+                                         struct mu_span cib)
 {
     struct effects effects = {.arena = arena, .view = view};
     struct mu_acl_history history = {.folded = cib};
@@ -181,8 +182,8 @@ bytes_put(unsigned char *to, const void *data, size_t size)
 }
 
 struct mu_span
-mu_acl_history_unfold(struct mu_arena *arena, const struct mu_acl_history *history,
-                      struct mu_span filtered)
+mu_acl_history_expand_placeholders(struct mu_arena *arena, const struct mu_acl_history *history,
+                                   struct mu_span filtered)
 {
     const char *copied = (const char *)filtered.data;
     const char *at = status_section_find(filtered);

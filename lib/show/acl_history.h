@@ -18,11 +18,13 @@ struct mu_acl_history {
 };
 
 /* 'cib' is from mu_show_cib_apart(), for the state of 'view'. */
-struct mu_acl_history mu_acl_history_fold(struct mu_arena *arena, const struct mu_acl_view *view,
-                                          struct mu_span cib);
+struct mu_acl_history mu_acl_history_replace_with_placeholders(struct mu_arena *arena,
+                                                               const struct mu_acl_view *view,
+                                                               struct mu_span cib);
 
 /* 'filtered' is from mu_doc_write_pretty(). */
-struct mu_span mu_acl_history_unfold(struct mu_arena *arena, const struct mu_acl_history *history,
-                                     struct mu_span filtered);
+struct mu_span mu_acl_history_expand_placeholders(struct mu_arena *arena,
+                                                  const struct mu_acl_history *history,
+                                                  struct mu_span filtered);
 
 #endif /* MU_SHOW_ACL_HISTORY_H */

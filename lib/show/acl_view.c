@@ -150,7 +150,7 @@ is_agent_input(const struct mu_doc_element *element)
 }
 
 static void
-collect_literals(struct mu_acl_view *view)
+visible_values_collect(struct mu_acl_view *view)
 {
     const struct mu_doc_element *top = mu_doc_first_named(mu_doc_root(view->cib), "configuration");
 
@@ -264,7 +264,7 @@ view_evaluate_acls(struct mu_acl_view *view, const char *resource)
     view->is_open = mu_acl_can_read_all(view->acl);
     hidden_names_collect(view);
     secrets_collect(view);
-    collect_literals(view);
+    visible_values_collect(view);
 }
 
 void

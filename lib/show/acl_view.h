@@ -67,7 +67,7 @@ void mu_acl_view_add_resource_history(struct mu_acl_view *view, const char *reso
 bool mu_acl_view_is_all_visible(const struct mu_acl_view *view, const char *text, size_t size);
 
 /* Returns whether mu_acl_view_filter() removes 'item' from a list. */
-bool mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item);
+bool mu_acl_view_is_item_hidden(const struct mu_acl_view *view, const json_t *item);
 
 /* Returns the text of a visible event as mu_acl_view_filter() leaves it, a new reference. 'view' is
  * null for a client without restrictions. */

@@ -98,7 +98,7 @@ mu_acl_view_is_all_visible(const struct mu_acl_view *view, const char *text, siz
 /* Whether 'text' is more than one word: a password may well be the name of
  * something, too. */
 static bool
-is_sentence(const char *key, const char *text)
+is_free_text(const char *key, const char *text)
 {
     return strpbrk(text, " /") ||
            (key && mu_names_is_among(key, "text reason exit_reason exit-reason message"));
@@ -161,7 +161,7 @@ text_redact(const struct mu_acl_view *view, const char *key, const char *text, e
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     mu_text_buffer_init(&clean, &arena);
-    if (origin != ORIGIN_RESTRICTED && is_sentence(key, text)) {
+    if (origin != ORIGIN_RESTRICTED && is_free_text(key, text)) {
         text = mu_secret_values_mask(&arena, &view->secrets,
                                      origin == ORIGIN_PRIVILEGED ? NULL : &view->literals, text);
     }
@@ -219,7 +219,7 @@ refers_to_hidden(const struct mu_acl_view *view, const json_t *part)
 }
 
 bool
-mu_acl_view_hides(const struct mu_acl_view *view, const json_t *item)
+mu_acl_view_is_item_hidden(const struct mu_acl_view *view, const json_t *item)
 {
     return !view->is_open && (!view->cib || refers_to_hidden(view, item));
 }
@@ -246,7 +246,7 @@ status_redact(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_aren
         json_decref(clean);
         if (name && is_hidden_attribute(view, name, strlen(name))) {
             mu_doc_remove(one);
-        } else if (value && is_sentence(NULL, value)) {
+        } else if (value && is_free_text(NULL, value)) {
             const char *masked =
                 mu_secret_values_mask(arena, &view->secrets, &view->literals, value);
 
@@ -470,9 +470,9 @@ mu_acl_view_filter_cib(struct mu_acl_view *view, struct mu_arena *arena, struct 
     (void)json_object_set_new(rest, "xml", json_string("")); /* For the flags that describe it. */
     json_tree_redact(view, (struct part){rest, ORIGIN_MIXED}, arena);
     (void)json_object_del(rest, "xml");
-    history = mu_acl_history_fold(arena, view, xml);
+    history = mu_acl_history_replace_with_placeholders(arena, view, xml);
     xml = xml_filter(view, arena, history.folded);
-    return history.runs.count > 0 ? mu_acl_history_unfold(arena, &history, xml) : xml;
+    return history.runs.count > 0 ? mu_acl_history_expand_placeholders(arena, &history, xml) : xml;
 }
 
 char *

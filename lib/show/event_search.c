@@ -159,7 +159,7 @@ contains_search_terms(const json_t *event, const char *terms, const struct mu_ac
 static bool
 is_visible(const json_t *event, const struct mu_acl_view *view)
 {
-    return !view || !mu_acl_view_hides(view, event);
+    return !view || !mu_acl_view_is_item_hidden(view, event);
 }
 
 static bool

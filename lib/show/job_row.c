@@ -225,7 +225,7 @@ mu_show_job_finished_run(const struct mu_state *state, const struct mu_job_end *
         "{s:I, s:I, s:s?, s:s, s:i, s:o, s:I, s:b, s:o, s:o}", "part", (json_int_t)end->part, "run",
         (json_int_t)end->number, "node", mu_show_node(state, end->node_id), "how", hows[end->how],
         "code", (int)end->rc, "text",
-        mu_show_job_sanitize_text(mu_old_reason_reword_opening(scratch, end->text), scratch),
+        mu_show_job_sanitize_text(mu_old_reason_reword_prefix(scratch, end->text), scratch),
         "tries", (json_int_t)end->tries, "final", end->is_final, "since",
         mu_show_time(end->granted_ms), "ended", mu_show_time(end->ended_ms));
 }

@@ -252,7 +252,7 @@ usage_json(const struct view *view, const struct mu_job *job)
 static json_t *
 task_json(const struct mu_job *job, const json_t *row, uint32_t index)
 {
-    uint32_t part = job ? mu_job_task_part_from_index(job, index) : 0;
+    uint32_t part = job ? mu_job_task_number_from_index(job, index) : 0;
     const char *state = "ended";
 
     if (json_array_size(json_object_get(row, "runs")) > 0) {

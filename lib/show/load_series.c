@@ -213,7 +213,8 @@ is_visible(const struct mu_acl_view *view, const char *node)
         return true;
     }
     name = json_string(node);
-    is_hidden = mu_acl_view_hides(view, name) || !mu_state_find_node_by_name(view->state, node);
+    is_hidden =
+        mu_acl_view_is_item_hidden(view, name) || !mu_state_find_node_by_name(view->state, node);
     json_decref(name);
     return !is_hidden;
 }

@@ -537,7 +537,7 @@ note_fences(struct pass *pass)
         cause = find_cause(history, one->target_id, is_first ? 0 : one->op_id);
         link = link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", one->op_id,
                          one->attempt, (int)one->state);
-        shown.cause = mu_old_reason_reword_opening(pass->arena, one->cause);
+        shown.cause = mu_old_reason_reword_prefix(pass->arena, one->cause);
         fence_describe(&shown, target, is_first, text, sizeof(text));
         if (one->state == MU_FENCE_DONE) {
             operation =

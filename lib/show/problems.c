@@ -314,7 +314,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
             fence = &state->fences[i];
         }
     }
-    cause = fence ? mu_old_reason_reword_opening(report->arena, fence->cause) : "";
+    cause = fence ? mu_old_reason_reword_prefix(report->arena, fence->cause) : "";
     add(report,
         &(struct mu_diagnostic){
             .severity = MU_SEVERITY_ERROR,

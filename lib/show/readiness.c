@@ -62,7 +62,7 @@ is_positive(const json_t *object, const char *name)
 
 /* Problems of resources are left to the verdict. */
 static void
-problem_escalate_area(const json_t *problem, struct result *results, struct mu_arena *arena)
+area_escalate_for_problem(const json_t *problem, struct result *results, struct mu_arena *arena)
 {
     const char *severity = mu_field_text(problem, "severity");
     const char *node = mu_field_text(problem, "node");
@@ -226,7 +226,7 @@ cluster_assess(const struct mu_readiness_input *input, struct result *results,
                        "not every node has reported its lease");
     }
     for (size_t i = 0; i < json_array_size(problems); i++) {
-        problem_escalate_area(json_array_get(problems, i), results, arena);
+        area_escalate_for_problem(json_array_get(problems, i), results, arena);
     }
 }
 

@@ -560,7 +560,7 @@ mu_show_fencing(const struct mu_status_context *sight,
                 "cause",
                 *one->cause
                     ? mu_show_clean(mu_arena_strdup(
-                          scratch, mu_old_reason_reword_opening(scratch, one->cause)))
+                          scratch, mu_old_reason_reword_prefix(scratch, one->cause)))
                     : NULL,
                 "reason",
                 *one->reason && one->state <= MU_FENCE_PAUSING

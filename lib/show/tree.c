@@ -74,7 +74,8 @@ action_chains_make(const struct build *build)
 
 /* Returns the plan's next action towards the target state of 'item', or null. */
 static const char *
-next_task(const struct build *build, const struct steps *steps, const struct mu_tree_item *item)
+next_planned_action_name(const struct build *build, const struct steps *steps,
+                         const struct mu_tree_item *item)
 {
     const struct mu_action *actions = build->plan->actions;
     uint32_t i = steps->first ? *primitive_action_chain(build, steps, item->index) : MU_PLAN_NONE;
@@ -266,9 +267,10 @@ instances_make(struct build *build)
         struct mu_tree_item *item = tree->instances[i];
 
         item->reason = item->after ? instance_state_reason(build, item) : NULL;
-        item->next = item->pending                       ? item->pending
-                     : item->reason && !item->is_unknown ? next_task(build, &steps, item)
-                                                         : NULL;
+        item->next = item->pending ? item->pending
+                     : item->reason && !item->is_unknown
+                         ? next_planned_action_name(build, &steps, item)
+                         : NULL;
     }
 }
 
@@ -480,7 +482,7 @@ replicas_add(const struct build *build, struct mu_tree_item *bundle)
 
 /* Aggregates a member's state into its group or clone. */
 static void
-child_aggregate(struct mu_tree_item *item)
+children_state_aggregate(struct mu_tree_item *item)
 {
     for (size_t i = 0; i < item->children.count; i++) {
         const struct mu_tree_item *child = item->children.items[i];
@@ -538,7 +540,7 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
         }
     }
     item->rows_count = (uint32_t)(tree->rows.count - row - 1);
-    child_aggregate(item);
+    children_state_aggregate(item);
 }
 
 static void

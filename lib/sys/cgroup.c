@@ -211,7 +211,7 @@ process_cgroup_path_read(const char *proc, const struct mu_cgroup_hierarchy *hie
 }
 
 static bool
-contains_caller(const char *directory, const char *path)
+contains_own_process(const char *directory, const char *path)
 {
     char own[PATH_SIZE];
     char line[24];
@@ -241,7 +241,7 @@ namespace_root_search(char directory[PATH_SIZE], size_t depth, const char *own_p
     DIR *entries;
 
     if (depth == 0) {
-        return contains_caller(directory, own_path);
+        return contains_own_process(directory, own_path);
     }
     entries = opendir(directory);
     while (entries && !is_found && (entry = readdir(entries))) {

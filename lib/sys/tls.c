@@ -186,7 +186,7 @@ mu_tls_new(const struct mu_tls_config *config)
 }
 
 static enum mu_tls_fault
-handshake_fault(const struct mu_tls *tls, int result)
+handshake_error_to_fault(const struct mu_tls *tls, int result)
 {
     bool is_alert = result == GNUTLS_E_FATAL_ALERT_RECEIVED;
 
@@ -211,7 +211,8 @@ mu_tls_handshake(struct mu_tls *tls, enum mu_tls_fault *ret_fault)
 {
     int result = gnutls_handshake(tls->session);
 
-    *ret_fault = gnutls_error_is_fatal(result) ? handshake_fault(tls, result) : MU_TLS_FAULT_NONE;
+    *ret_fault =
+        gnutls_error_is_fatal(result) ? handshake_error_to_fault(tls, result) : MU_TLS_FAULT_NONE;
     if (result == 0 || *ret_fault) {
         return 0;
     }

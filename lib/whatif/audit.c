@@ -185,7 +185,7 @@ votes_assume(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
     struct mu_votes *votes = mu_votes_make_default(arena, snapshot->status);
 
-    if (snapshot->is_quorate && !mu_votes_keep_quorum(votes, NULL)) {
+    if (snapshot->is_quorate && !mu_votes_is_quorate_without(votes, NULL)) {
         votes->expected = mu_votes_total(votes, NULL);
     }
     return votes;
@@ -320,7 +320,7 @@ nodes_lose(struct trial *trial)
     }
     mu_assert(next);
     trial->votes_left = mu_votes_total(votes, lost);
-    next->is_quorate = before->is_quorate && mu_votes_keep_quorum(votes, lost);
+    next->is_quorate = before->is_quorate && mu_votes_is_quorate_without(votes, lost);
     return next;
 }
 
@@ -343,7 +343,7 @@ nodes_crash(struct trial *trial)
     memcpy(lost + trial->lost_count, resets->nodes, resets->count * sizeof(*lost));
     trial->lost = lost;
     trial->lost_count += resets->count;
-    return mu_resets_inject_lapses(trial->arena, resets,
+    return mu_resets_inject_lapsed_leases(trial->arena, resets,
                                    resets->count > 0 ? nodes_lose(trial) : next);
 }
 

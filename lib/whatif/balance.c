@@ -337,7 +337,7 @@ move_estimate(const struct search *search, const struct unit *unit, uint32_t to)
 }
 
 static struct mu_diagnostic *
-unmeasured_refuse(const struct search *search, const struct unit *unit)
+unknown_usage_obstacle_make(const struct search *search, const struct unit *unit)
 {
     return mu_balance_make_obstacle(search->cluster.arena, MU_CODE_UNKNOWN_LOAD,
                                     "wait a minute; see MEASUREMENT in muster-balance(8)",
@@ -352,7 +352,7 @@ move_estimate_check(const struct search *search, const struct unit *unit, uint32
     const int32_t gain_min = unit->is_live ? GAIN_LIVE_MIN : GAIN_STOP_MIN;
 
     if (unit->unmeasured) {
-        return unmeasured_refuse(search, unit);
+        return unknown_usage_obstacle_make(search, unit);
     }
     for (enum mu_balance_metric metric = 0; metric < MU_BALANCE_METRICS_COUNT; metric++) {
         const int32_t after = projected_load_percent(&search->hosts[to], metric,
@@ -399,7 +399,7 @@ candidate_moves_add(struct search *search, const struct unit *unit)
     struct mu_diagnostic **refusal = &search->refusals[unit->lead];
 
     if (unit->unmeasured) {
-        *refusal = unmeasured_refuse(search, unit);
+        *refusal = unknown_usage_obstacle_make(search, unit);
         return true;
     }
     if (unit->use[unit->metric] * 100 < source->capacity[unit->metric] * GAIN_LIVE_MIN) {
@@ -539,7 +539,7 @@ move_find_for_metric(struct search *search, uint32_t from, enum mu_balance_metri
 }
 
 static struct mu_diagnostic *
-any_target_check(const struct search *search, uint32_t from)
+no_target_obstacle_find(const struct search *search, uint32_t from)
 {
     const char *remedy = NULL;
     struct mu_text_buffer text;
@@ -592,7 +592,7 @@ source_node_obstacle_find(const struct search *search, uint32_t from)
                                         "the overload has not lasted for %s yet",
                                         mu_balance_format_duration(arena, policy->hold_ms));
     }
-    return any_target_check(search, from);
+    return no_target_obstacle_find(search, from);
 }
 
 /* Memory comes first: a shortage of it kills processes. Returns whether a move was found. */

@@ -162,8 +162,8 @@ move_gain_verify(struct mu_arena *arena, const struct mu_balance_input *input,
 }
 
 static void
-notice_overload(struct mu_arena *arena, const struct mu_balance *balance,
-                struct mu_balance_step *step)
+overload_notice_set(struct mu_arena *arena, const struct mu_balance *balance,
+                    struct mu_balance_step *step)
 {
     if (balance->moves_count > 0) {
         const struct mu_balance_move *move = &balance->moves[0];
@@ -197,7 +197,7 @@ mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input, in
 
     first.moves_max = 1;
     balance = mu_balance_choose_moves(arena, &first);
-    notice_overload(arena, balance, &step);
+    overload_notice_set(arena, balance, &step);
     if (balance->policy.mode != MU_BALANCE_AUTO) {
         return step;
     }

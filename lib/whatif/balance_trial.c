@@ -79,7 +79,7 @@ starts_on_target(const struct run *run, uint32_t primitive)
 
 /* Returns the obstacle if a running primitive of 'top' does not arrive on the target. */
 static struct mu_diagnostic *
-arrival_check(const struct run *run, uint32_t top)
+start_on_target_check(const struct run *run, uint32_t top)
 {
     const struct mu_balance_context *cluster = run->cluster;
 
@@ -125,7 +125,7 @@ stickiness_remedy(const struct run *run, const struct mu_rebalances *rebalances)
 
 /* The plan does something unwanted. 'when' is the start of a sentence. */
 static struct mu_diagnostic *
-disturbance_explain(const struct run *run, const char *when, const struct mu_action *action)
+unwanted_action_explain(const struct run *run, const char *when, const struct mu_action *action)
 {
     struct mu_arena *scratch = run->why.arena;
     const struct mu_rebalances rebalances =
@@ -159,7 +159,7 @@ action_check(const struct run *run, const struct mu_action *action)
 
     if (cluster->kin[top] != cluster->kin[run->trial->lead] ||
         !starts_on_target(run, action->primitive)) {
-        return disturbance_explain(
+        return unwanted_action_explain(
             run, mu_text_make(run->why.arena, "with a move to %s", run->target), action);
     }
     run->trial->is_member[top] = true;
@@ -187,7 +187,7 @@ move_check(const struct run *run)
 
     for (uint32_t i = 0; i < config->resources_count && !obstacle; i++) {
         if (cluster->lead[i] == run->trial->lead) {
-            obstacle = arrival_check(run, i);
+            obstacle = start_on_target_check(run, i);
         }
     }
     for (uint32_t i = 0; i < run->why.plan->actions_count && !obstacle; i++) {
@@ -220,7 +220,7 @@ run_until_idle(struct run *run, const struct mu_config *config)
         run->why.plan = mu_annotate_plan(scratch, next, MU_SCHED_AHEAD);
         for (uint32_t i = 0; i < run->why.plan->actions_count; i++) {
             if (is_disruptive_action(config, &run->why.plan->actions[i])) {
-                return disturbance_explain(run, when, &run->why.plan->actions[i]);
+                return unwanted_action_explain(run, when, &run->why.plan->actions[i]);
             }
         }
         if (mu_plan_is_empty(run->why.plan)) {

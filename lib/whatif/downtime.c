@@ -313,7 +313,7 @@ collect_placements(struct estimate *estimate)
 
 /* Groups and clones have starts and stops too: points of order. */
 static bool
-is_of_primitive(const struct estimate *estimate, const struct mu_action *action)
+is_primitive_action(const struct estimate *estimate, const struct mu_action *action)
 {
     const struct mu_config *config = estimate->snapshot->config;
 
@@ -332,7 +332,7 @@ collect_actions(struct estimate *estimate)
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
 
-        for (unsigned k = 0; is_of_primitive(estimate, action) && k < 2; k++) {
+        for (unsigned k = 0; is_primitive_action(estimate, action) && k < 2; k++) {
             bool is_down = action->task == (k ? MU_TASK_DEMOTE : MU_TASK_STOP);
             bool is_up = action->task == (k ? MU_TASK_PROMOTE : MU_TASK_START);
             bool is_move = !k && action->task == MU_TASK_MIGRATE_FROM;

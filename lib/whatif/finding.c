@@ -897,7 +897,7 @@ judge_links(const struct mu_leases *leases, const struct mu_machine *machines, u
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_machine *machine = &machines[i];
 
-        if (machine->links_count == 1 && !mu_finding_lease_reports_link(leases, machine)) {
+        if (machine->links_count == 1 && !mu_finding_lease_is_single_link_risk(leases, machine)) {
             mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
                            "add a second link: ring1_addr in corosync.conf",
                            "Corosync has only one link: one cable or switch "

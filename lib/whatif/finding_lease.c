@@ -252,7 +252,8 @@ mu_finding_lease_check_machines(const struct mu_leases *leases, const struct mu_
 }
 
 bool
-mu_finding_lease_reports_link(const struct mu_leases *leases, const struct mu_machine *machine)
+mu_finding_lease_is_single_link_risk(const struct mu_leases *leases,
+                                     const struct mu_machine *machine)
 {
     return leases && machine->guard && should_node_be_armed(leases, machine->node) &&
            needs_network(leases);

@@ -38,7 +38,7 @@ void mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quoru
                                   struct mu_diagnostics *findings);
 
 /* Returns whether a single link of 'machine' is a finding of self-fencing. 'leases' may be null. */
-bool mu_finding_lease_reports_link(const struct mu_leases *leases,
-                                   const struct mu_machine *machine);
+bool mu_finding_lease_is_single_link_risk(const struct mu_leases *leases,
+                                          const struct mu_machine *machine);
 
 #endif /* MU_WHATIF_FINDING_LEASE_H */

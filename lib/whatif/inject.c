@@ -209,8 +209,8 @@ mu_inject_attribute(struct mu_arena *arena, const struct mu_snapshot *snapshot, 
 }
 
 const struct mu_snapshot *
-mu_inject_node_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                    const char *const *nodes, uint32_t count, const char *mark)
+mu_inject_update_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                      const char *const *nodes, uint32_t count, const char *mark)
 {
     const struct mu_snapshot *next = snapshot_copy_nodes(arena, snapshot);
     const struct mu_status *status = next->status;

@@ -38,10 +38,10 @@ struct mu_snapshot *mu_inject_node_down(struct mu_arena *arena, const struct mu_
                                         uint32_t node);
 
 /* Returns a copy of 'snapshot' in which 'nodes' have the MU_UPDATE_MARK 'mark', or none. */
-const struct mu_snapshot *mu_inject_node_mark(struct mu_arena *arena,
-                                              const struct mu_snapshot *snapshot,
-                                              const char *const *nodes, uint32_t count,
-                                              const char *mark);
+const struct mu_snapshot *mu_inject_update_mark(struct mu_arena *arena,
+                                                const struct mu_snapshot *snapshot,
+                                                const char *const *nodes, uint32_t count,
+                                                const char *mark);
 
 /* The histories with failures (all of them if 'is_all') and the fail counts of the resource at
  * index 'resource' (MU_CONFIG_NONE: of all) were cleared on 'node'. */

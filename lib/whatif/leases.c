@@ -248,7 +248,8 @@ static bool
 can_grant_lease(const struct mu_guard_terms *terms, const struct reach *reach)
 {
     return mu_guard_is_majority(terms, reach->voters) ||
-           (terms->disks_count > 0 && reach->disks_count >= mu_guard_disks_to_grant(terms));
+           (terms->disks_count > 0 &&
+            reach->disks_count >= mu_guard_disks_needed_to_grant_lease(terms));
 }
 
 bool
@@ -272,7 +273,7 @@ unprovable_expiry_explain(const struct mu_leases *leases, uint32_t prover, uint3
         !mu_guard_blocks_majority(leases->terms, shared.voters)) {
         return "too few voters are left to confirm that its lease has expired";
     }
-    if (shared.disks_count < mu_guard_disks_to_prove(leases->terms)) {
+    if (shared.disks_count < mu_guard_disks_needed_to_prove_expiry(leases->terms)) {
         return "too few SBD disks are left to confirm that its lease has expired";
     }
     if (leases->nodes[prover].status.state == MU_LEASE_LAPSED ||

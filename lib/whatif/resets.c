@@ -109,8 +109,8 @@ mu_resets_describe_lease_loss(struct mu_arena *arena, const struct mu_resets *re
 }
 
 struct mu_snapshot *
-mu_resets_inject_lapses(struct mu_arena *arena, const struct mu_resets *resets,
-                        struct mu_snapshot *snapshot)
+mu_resets_inject_lapsed_leases(struct mu_arena *arena, const struct mu_resets *resets,
+                               struct mu_snapshot *snapshot)
 {
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const struct mu_leases_node *node = &resets->leases->nodes[i];

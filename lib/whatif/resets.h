@@ -35,7 +35,8 @@ const char *mu_resets_describe_lease_loss(struct mu_arena *arena, const struct m
                                           const struct mu_leases *before);
 
 /* Returns 'snapshot' with the reports of the members that are left without a lease. */
-struct mu_snapshot *mu_resets_inject_lapses(struct mu_arena *arena, const struct mu_resets *resets,
-                                            struct mu_snapshot *snapshot);
+struct mu_snapshot *mu_resets_inject_lapsed_leases(struct mu_arena *arena,
+                                                   const struct mu_resets *resets,
+                                                   struct mu_snapshot *snapshot);
 
 #endif /* MU_WHATIF_RESETS_H */

@@ -63,7 +63,7 @@ mu_update_failback_inject_marks(struct mu_arena *arena, const struct mu_update_p
         if (returns[i].list.count == 0 || node == MU_PLAN_NONE) {
             continue;
         }
-        snapshot = mu_inject_node_mark(arena, snapshot, &input->nodes[i], 1, MU_UPDATE_MARK_DONE);
+        snapshot = mu_inject_update_mark(arena, snapshot, &input->nodes[i], 1, MU_UPDATE_MARK_DONE);
         for (size_t k = 0; k < returns[i].list.count; k++) {
             mu_inject_set_attribute(
                 arena, &snapshot->status->nodes[node],
@@ -98,7 +98,7 @@ demotions_predict(struct mu_arena *arena, const struct mu_snapshot *snapshot)
         names[i] = snapshot->status->nodes[i].name;
     }
     snapshot =
-        mu_inject_node_mark(arena, mu_inject_plan(arena, snapshot, plan), names, count, NULL);
+        mu_inject_update_mark(arena, mu_inject_plan(arena, snapshot, plan), names, count, NULL);
     return demotions_count(plan) + demotions_count(mu_sched_plan(arena, snapshot, MU_SCHED_AHEAD));
 }
 

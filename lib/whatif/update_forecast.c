@@ -272,7 +272,7 @@ scratch_compact(struct simulation *simulation)
     struct mu_arena *arena = &simulation->scratch;
 
     mu_arena_init(arena, old.size_max);
-    simulation->snapshot = mu_inject_node_mark(arena, simulation->snapshot, NULL, 0, NULL);
+    simulation->snapshot = mu_inject_update_mark(arena, simulation->snapshot, NULL, 0, NULL);
     for (uint32_t i = 0; i < simulation->snapshot->status->nodes_count; i++) {
         struct mu_status_node *node = &simulation->snapshot->status->nodes[i];
         struct mu_pair *pairs = mu_arena_new(arena, struct mu_pair, node->attributes_count + 1);
@@ -323,8 +323,8 @@ step_simulate(struct simulation *simulation, struct mu_update_forecast_step *ste
     batch.nodes = step->plan.nodes;
     batch.nodes_count = step->plan.nodes_count;
     simulation->snapshot = mu_update_replica_inject_drain(
-        &now, mu_inject_node_mark(scratch, now.snapshot, batch.nodes, batch.nodes_count,
-                                  MU_UPDATE_MARK_DRAINED));
+        &now, mu_inject_update_mark(scratch, now.snapshot, batch.nodes, batch.nodes_count,
+                                    MU_UPDATE_MARK_DRAINED));
     run_until_idle(simulation, step, false);
     for (uint32_t i = 0; i < batch.nodes_count; i++) {
         const uint32_t node = mu_status_find_node(now.snapshot->status, batch.nodes[i]);
@@ -332,8 +332,8 @@ step_simulate(struct simulation *simulation, struct mu_update_forecast_step *ste
         simulation->snapshot =
             mu_inject_cleanup(scratch, simulation->snapshot, node, MU_CONFIG_NONE, false);
     }
-    simulation->snapshot = mu_inject_node_mark(scratch, simulation->snapshot, batch.nodes,
-                                               batch.nodes_count, MU_UPDATE_MARK_DONE);
+    simulation->snapshot = mu_inject_update_mark(scratch, simulation->snapshot, batch.nodes,
+                                                 batch.nodes_count, MU_UPDATE_MARK_DONE);
     run_until_idle(simulation, step, true);
     failback_simulate(simulation, step, batch);
     scratch_compact(simulation);
@@ -401,12 +401,12 @@ mu_update_forecast_make(struct mu_arena *arena, const struct mu_update_plan_inpu
     run_until_idle(&simulation, NULL, false);
     services_list(&simulation);
     simulation.snapshot =
-        mu_inject_node_mark(&simulation.scratch, simulation.snapshot, input->nodes,
-                            input->nodes_count, MU_UPDATE_MARK_WAITING);
+        mu_inject_update_mark(&simulation.scratch, simulation.snapshot, input->nodes,
+                              input->nodes_count, MU_UPDATE_MARK_WAITING);
     all_steps_simulate(&simulation, *input);
     if (!forecast->obstacle) {
-        simulation.snapshot = mu_inject_node_mark(&simulation.scratch, simulation.snapshot,
-                                                  input->nodes, input->nodes_count, NULL);
+        simulation.snapshot = mu_inject_update_mark(&simulation.scratch, simulation.snapshot,
+                                                    input->nodes, input->nodes_count, NULL);
         run_until_idle(&simulation, &forecast->end, true);
         failbacks_warn(arena, forecast);
     }

@@ -144,9 +144,9 @@ static const struct mu_snapshot *
 drain_inject(const struct planning *planning, const struct candidate *candidates, uint32_t count)
 {
     return mu_update_replica_inject_drain(
-        &planning->now, mu_inject_node_mark(planning->arena, planning->now.snapshot,
-                                            candidate_names(planning->arena, candidates, count),
-                                            count, MU_UPDATE_MARK_DRAINED));
+        &planning->now, mu_inject_update_mark(planning->arena, planning->now.snapshot,
+                                              candidate_names(planning->arena, candidates, count),
+                                              count, MU_UPDATE_MARK_DRAINED));
 }
 
 /* Returns the weight of what would move from 'candidate' to a node that it must leave again. */
@@ -294,7 +294,7 @@ quorum_obstacle_find(const struct planning *planning, const struct mu_snapshot *
         return NULL;
     }
     lost[voter] = true;
-    if (!mu_votes_keep_quorum(votes, lost)) {
+    if (!mu_votes_is_quorate_without(votes, lost)) {
         return mu_text_make(arena,
                             "the cluster would lose quorum without node \"%s\" (%u of %u votes "
                             "left); bring back or add a node or a quorum device",
@@ -522,9 +522,9 @@ mu_update_plan_next_batch(struct mu_arena *arena, const struct mu_update_plan_in
     if (input->nodes_count == 0) {
         return (struct mu_update_plan_step){0};
     }
-    obstacle =
-        planning_start(&planning, mu_inject_node_mark(arena, input->snapshot, input->nodes,
-                                                      input->nodes_count, MU_UPDATE_MARK_WAITING));
+    obstacle = planning_start(&planning,
+                              mu_inject_update_mark(arena, input->snapshot, input->nodes,
+                                                    input->nodes_count, MU_UPDATE_MARK_WAITING));
     if (obstacle) {
         return (struct mu_update_plan_step){
             .nodes = &input->nodes[planning.culprit], .nodes_count = 1, .obstacle = obstacle};
@@ -631,7 +631,7 @@ outage_check(const struct planning *planning, const char *obstacle)
 {
     const struct mu_update_plan_input *input = planning->input;
     const struct mu_plan *drained = planning->audit->plan;
-    const struct mu_snapshot *released = mu_inject_node_mark(
+    const struct mu_snapshot *released = mu_inject_update_mark(
         planning->arena, input->snapshot, input->nodes, input->nodes_count, MU_UPDATE_MARK_WAITING);
     const struct mu_plan *plan = mu_audit_make(planning->arena, released)->plan;
 

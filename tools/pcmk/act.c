@@ -74,7 +74,7 @@ mu_pcmk_act_wait_idle(struct mu_pcmk_context *ctx)
 }
 
 static int
-running_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
+instance_restarted_check(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone)
 {
     struct mu_pcmk_context now = *ctx;
     const struct mu_tree_item *item;
@@ -111,7 +111,7 @@ instance_restart(struct mu_pcmk_context *ctx, const struct mu_tree_item *clone, 
     code = mu_pcmk_move_set_temporary_ban(ctx, clone->name, 0);
     code = stopped ? stopped : code;
     code = code ? code : idle_await(ctx, end_ms);
-    return code ? code : running_check(ctx, clone);
+    return code ? code : instance_restarted_check(ctx, clone);
 }
 
 int
@@ -125,9 +125,10 @@ mu_pcmk_act_restart(struct mu_pcmk_context *ctx)
     int code;
 
     if (!mu_pcmk_is_active_on(is_cloned ? top : ctx->item, ctx->node)) {
-        mu_pcmk_result_complain(ctx->tool, "%s is not running %s%s and so cannot be restarted",
-                                ctx->item->name, has_node ? "on " : "anywhere",
-                                has_node ? mu_pcmk_context_node_name(ctx, ctx->node) : "");
+        mu_pcmk_result_error_unprefixed(ctx->tool,
+                                        "%s is not running %s%s and so cannot be restarted",
+                                        ctx->item->name, has_node ? "on " : "anywhere",
+                                        has_node ? mu_pcmk_context_node_name(ctx, ctx->node) : "");
         return MU_PCMK_NOT_THERE;
     }
     if (ctx->tool->file) {

@@ -252,8 +252,8 @@ mu_pcmk_admin_run(struct mu_tool *tool, int argc, char **argv)
     case 'S':
         return print_controller_state(tool, &call);
     default:
-        mu_pcmk_result_complain(tool, "error: Must specify a command option; "
-                                      "see: crmadmin --help");
+        mu_pcmk_result_error_unprefixed(tool, "error: Must specify a command option; "
+                                              "see: crmadmin --help");
         return MU_PCMK_USAGE;
     }
 }

@@ -88,7 +88,7 @@ struct work {
 static int
 fail(const struct call *call, int code, const char *message)
 {
-    mu_pcmk_result_complain(call->tool, "crm_attribute: %s", message);
+    mu_pcmk_result_error_unprefixed(call->tool, "crm_attribute: %s", message);
     return code;
 }
 
@@ -199,10 +199,11 @@ change_fail(const struct work *work, int code)
         return mu_pcmk_exit_of(code);
     }
     if (call->command == 'v') {
-        mu_pcmk_result_complain(call->tool, "Error setting %s=%s (section=%s, set=%s): %s",
-                                work->pairs.name ? work->pairs.name : work->pairs.id, call->value,
-                                mu_pcmk_pairs_section_name(work->pairs.section),
-                                work->set ? work->set : "<null>", text);
+        mu_pcmk_result_error_unprefixed(call->tool, "Error setting %s=%s (section=%s, set=%s): %s",
+                                        work->pairs.name ? work->pairs.name : work->pairs.id,
+                                        call->value,
+                                        mu_pcmk_pairs_section_name(work->pairs.section),
+                                        work->set ? work->set : "<null>", text);
     }
     return fail(call, mu_pcmk_exit_of(code), mu_text_make(&call->tool->arena, FAILED "%s", text));
 }
@@ -573,7 +574,7 @@ mu_pcmk_crm_master_run(struct mu_tool *tool, int argc, char **argv)
         call.pairs.name = promotion_score_name(tool, call.resource);
     }
     if (!call.pairs.name) {
-        mu_pcmk_result_complain(tool, "error: No resource specified");
+        mu_pcmk_result_error_unprefixed(tool, "error: No resource specified");
         (void)puts("\nUsage: crm_master <command> [<options>]\n\n"
                    "This command is deprecated. Use crm_attribute with the "
                    "--promotion option\ninstead.");

@@ -450,7 +450,7 @@ struct running {
 };
 
 static int
-running_cmp(const void *a, const void *b)
+running_resource_cmp(const void *a, const void *b)
 {
     const struct running *x = a;
     const struct running *y = b;
@@ -485,7 +485,7 @@ mu_classic_resources_write_node(const struct mu_classic_writer *writer, uint32_t
         }
         count++;
     }
-    qsort(running, count, sizeof(*running), running_cmp);
+    qsort(running, count, sizeof(*running), running_resource_cmp);
     inner.view.is_placeless = true;
     for (size_t i = 0; i < count; i++) {
         items[i] = running[i].item;

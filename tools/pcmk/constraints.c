@@ -48,7 +48,7 @@ priority_of(const struct mu_pcmk_context *ctx, uint32_t index)
 }
 
 static bool
-comes_before(const struct mu_pcmk_context *ctx, uint32_t a, uint32_t b)
+resource_sorts_before(const struct mu_pcmk_context *ctx, uint32_t a, uint32_t b)
 {
     const struct mu_config_resource *resources = ctx->config->resources;
     int64_t now_ms = ctx->classic.snapshot->now_ms;
@@ -87,8 +87,9 @@ colocation_add(struct collector *collector, struct mu_pcmk_colocation pair)
     }
     (void)mu_vec_add(ctx->arena, &collector->found.all);
     items = collector->found.all.items;
-    for (; at > 0 && comes_before(ctx, colocation_other_resource(&pair, of_dependents),
-                                  colocation_other_resource(&items[at - 1], of_dependents));
+    for (;
+         at > 0 && resource_sorts_before(ctx, colocation_other_resource(&pair, of_dependents),
+                                         colocation_other_resource(&items[at - 1], of_dependents));
          at--) {
         items[at] = items[at - 1];
     }

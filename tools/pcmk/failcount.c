@@ -67,14 +67,14 @@ options_read(struct mu_tool *tool, int argc, char **argv, struct mu_pcmk_resourc
                 "cannot set a fail count other than 0; run \"muster resource "
                 "failcount RESOURCE set NODE COUNT\"");
         } else if (option == 'i' || option == 'l') {
-            mu_pcmk_result_complain(tool, "warning: ignoring deprecated option '%s'",
-                                    option_text(tool, argv));
+            mu_pcmk_result_error_unprefixed(tool, "warning: ignoring deprecated option '%s'",
+                                            option_text(tool, argv));
         } else {
             call->is_quiet = true;
         }
     }
     if (!call->resource) {
-        mu_pcmk_result_complain(tool, "error: resource name required");
+        mu_pcmk_result_error_unprefixed(tool, "error: resource name required");
         mu_output_line("\nUsage: crm_failcount <command> [<options>]");
         return MU_PCMK_USAGE;
     }
@@ -135,7 +135,7 @@ mu_pcmk_crm_failcount_run(struct mu_tool *tool, int argc, char **argv)
     json_auto_t *nodes = NULL;
 
     if (!code && call.interval && mu_text_parse_user_duration(call.interval, &interval_ms)) {
-        mu_pcmk_result_complain(tool, "warning: Unrecognized interval, using 0");
+        mu_pcmk_result_error_unprefixed(tool, "warning: Unrecognized interval, using 0");
         call.interval = "0";
         interval_ms = 0;
     }

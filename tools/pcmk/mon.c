@@ -194,7 +194,7 @@ mu_pcmk_mon_run(struct mu_tool *tool, int argc, char **argv)
         return disconnected_report(tool, &call);
     }
     if (mu_cib_file_strerror(code)) {
-        mu_pcmk_result_complain(tool, "Could not connect to the CIB: %s",
+        mu_pcmk_result_error_unprefixed(tool, "Could not connect to the CIB: %s",
                                 mu_cib_file_strerror(code));
     }
     return call.is_line && code == MU_TOOL_FAILED ? MU_PCMK_ERROR

@@ -32,7 +32,7 @@ mu_pcmk_query(struct mu_tool *tool, const char *prefix,
     if (!mu_cib_file_strerror(code)) {
         return mu_pcmk_exit_of(code);
     }
-    mu_pcmk_result_complain(tool, "%s: %s", prefix,
+    mu_pcmk_result_error_unprefixed(tool, "%s: %s", prefix,
                             mu_pcmk_exit_words(MU_PCMK_NO_INPUT));
     return MU_PCMK_NO_INPUT;
 }

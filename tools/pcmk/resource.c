@@ -249,7 +249,7 @@ options_read(struct mu_tool *tool, int argc, char **argv,
                                            mu_pcmk_resource_options)) != -1) {
         if (option == '?') {
             if (!mu_names_is_among(mu_pcmk_result_get_format(), "text xml none")) {
-                mu_pcmk_result_complain(tool, "Error performing operation: %s",
+                mu_pcmk_result_error_unprefixed(tool, "Error performing operation: %s",
                                         mu_pcmk_exit_words(MU_PCMK_ERROR));
             }
             return MU_PCMK_USAGE;
@@ -390,12 +390,12 @@ mu_pcmk_resource_perform(struct mu_tool *tool,
 
     code = code ? code : command->run(&look);
     if (code && code != MU_PCMK_USAGE) {
-        mu_pcmk_result_complain(
+        mu_pcmk_result_error_unprefixed(
             tool, "crm_resource: %s%sError performing operation: %s",
             look.problem ? look.problem : "", look.problem ? "\n" : "",
             mu_pcmk_exit_words(code));
     } else if (look.problem) {
-        mu_pcmk_result_complain(tool, "crm_resource: %s", look.problem);
+        mu_pcmk_result_error_unprefixed(tool, "crm_resource: %s", look.problem);
     }
     mu_doc_free(look.doc);
     json_decref(answer);

@@ -72,7 +72,7 @@ cleanup_nodes_list(const struct mu_pcmk_context *ctx, const struct mu_tree_item 
 }
 
 static void
-cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
+cleanup_result_print(const struct mu_pcmk_context *ctx, const struct mu_tree_item *item)
 {
     const struct mu_pcmk_pairs nodes = cleanup_nodes_list(ctx, item);
 
@@ -80,9 +80,9 @@ cleaned_report(const struct mu_pcmk_context *ctx, const struct mu_tree_item *ite
         const char *node = ctx->call->node ? ctx->call->node : nodes.all.items[i].value;
 
         if (ctx->tool->file) {
-            mu_pcmk_result_complain(ctx->tool,
-                                    "Dry run: skipping clean-up of %s on %s due to CIB_file",
-                                    item->name, node);
+            mu_pcmk_result_error_unprefixed(
+                ctx->tool, "Dry run: skipping clean-up of %s on %s due to CIB_file", item->name,
+                node);
         } else {
             mu_pcmk_context_print_info(ctx, "Cleaned up %s on %s", item->name, node);
         }
@@ -180,7 +180,7 @@ mu_pcmk_cleanup_run(struct mu_pcmk_context *ctx)
         for (const struct mu_tree_item *one = item; one;
              one = mu_pcmk_context_next_in_subtree(one, item)) {
             if (one->kind == MU_RESOURCE_PRIMITIVE) {
-                cleaned_report(ctx, one);
+                cleanup_result_print(ctx, one);
             }
         }
         if (!call->is_quiet) {

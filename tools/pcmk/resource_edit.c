@@ -200,13 +200,13 @@ meta_clash_check(struct mu_pcmk_change *change, const struct selector *selector)
         return MU_PCMK_OK;
     }
     if (!ctx->call->is_quiet) {
-        mu_pcmk_result_complain(ctx->tool,
-                                "WARNING: There is already a meta attribute for "
-                                "'%s' called '%s' (id=%s)",
-                                top->name, ctx->call->argument, mu_doc_get(pair, "id"));
-        mu_pcmk_result_complain(ctx->tool,
-                                "         Delete '%s' first or use the force option to override",
-                                mu_doc_get(pair, "id"));
+        mu_pcmk_result_error_unprefixed(ctx->tool,
+                                        "WARNING: There is already a meta attribute for "
+                                        "'%s' called '%s' (id=%s)",
+                                        top->name, ctx->call->argument, mu_doc_get(pair, "id"));
+        mu_pcmk_result_error_unprefixed(
+            ctx->tool, "         Delete '%s' first or use the force option to override",
+            mu_doc_get(pair, "id"));
     }
     return MU_PCMK_MULTIPLE;
 }

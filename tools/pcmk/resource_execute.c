@@ -204,8 +204,8 @@ result_print(const struct mu_pcmk_context *ctx, const struct work *work,
         mu_pcmk_context_print_info(ctx, "%s returned %d (%s%s)", operation, work->rc,
                                    mu_pcmk_names_rc(work->rc), reason);
     } else {
-        mu_pcmk_result_complain(ctx->tool, "%s could not be executed (%s%s)", operation,
-                                mu_pcmk_names_status(work->status), reason);
+        mu_pcmk_result_error_unprefixed(ctx->tool, "%s could not be executed (%s%s)", operation,
+                                        mu_pcmk_names_status(work->status), reason);
     }
     if (work->output) {
         mu_output_line(work->output);
@@ -272,20 +272,21 @@ primitive_find(const struct mu_pcmk_context *ctx, const struct work *work,
 
     if (is_active && !ctx->call->is_forced &&
         mu_names_is_among(work->request.op.name, "start promote demote")) {
-        mu_pcmk_result_complain(ctx->tool,
-                                "It is not safe to %s %s here: the cluster "
-                                "claims it is already active",
-                                work->name, item->name);
-        mu_pcmk_result_complain(ctx->tool, "Try setting target-role=Stopped first "
-                                           "or specifying the force option");
+        mu_pcmk_result_error_unprefixed(ctx->tool,
+                                        "It is not safe to %s %s here: the cluster "
+                                        "claims it is already active",
+                                        work->name, item->name);
+        mu_pcmk_result_error_unprefixed(ctx->tool, "Try setting target-role=Stopped first "
+                                                   "or specifying the force option");
         return MU_PCMK_UNSAFE;
     }
     if (item->kind == MU_RESOURCE_CLONE && item->children.count > 0) {
         item = item->children.items[0];
     }
     if (item->kind != MU_RESOURCE_PRIMITIVE || top->parent) {
-        mu_pcmk_result_complain(ctx->tool, "Sorry, the %s option doesn't support %s resources",
-                                work->name, item->kind == MU_RESOURCE_GROUP ? "group" : "bundled");
+        mu_pcmk_result_error_unprefixed(
+            ctx->tool, "Sorry, the %s option doesn't support %s resources", work->name,
+            item->kind == MU_RESOURCE_GROUP ? "group" : "bundled");
         return MU_PCMK_UNIMPLEMENTED;
     }
     *ret_item = item;

@@ -229,11 +229,12 @@ move_or_ban_run(struct mu_pcmk_context *ctx, struct placement *placement)
         placement->until = date_text(ctx->tool, mu_pcmk_date_add(mu_pcmk_date_now(), &duration));
     } else if (lifetime &&
                (mu_timespec_read(ctx->tool, lifetime, &placement->until) || !placement->until)) {
-        mu_pcmk_result_complain(ctx->tool,
-                                "Invalid duration specified: %s\nPlease refer to "
-                                "https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of "
-                                "valid durations",
-                                lifetime);
+        mu_pcmk_result_error_unprefixed(
+            ctx->tool,
+            "Invalid duration specified: %s\nPlease refer to "
+            "https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of "
+            "valid durations",
+            lifetime);
         return MU_PCMK_USAGE;
     }
     return mu_pcmk_change_run(ctx, move_or_ban_create, placement);

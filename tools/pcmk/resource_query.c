@@ -83,7 +83,7 @@ mu_pcmk_query_names(struct mu_pcmk_context *ctx)
         }
     }
     if (list.items.count == 0) {
-        mu_pcmk_result_complain(ctx->tool, "NO resources configured\n");
+        mu_pcmk_result_error_unprefixed(ctx->tool, "NO resources configured\n");
         return MU_PCMK_NOT_THERE;
     }
     mu_pcmk_list_print(ctx->tool, &list);
@@ -133,7 +133,7 @@ mu_pcmk_query_locate(struct mu_pcmk_context *ctx)
     } else if (list.items.count > 0) {
         mu_pcmk_list_print(ctx->tool, &list);
     } else if (!ctx->call->is_quiet) {
-        mu_pcmk_result_complain(ctx->tool, "resource %s is NOT running", id);
+        mu_pcmk_result_error_unprefixed(ctx->tool, "resource %s is NOT running", id);
     }
     return MU_PCMK_OK;
 }
@@ -345,10 +345,10 @@ mu_pcmk_query_parameter(struct mu_pcmk_context *ctx)
     const char *value = NULL;
 
     if (nodes.all.count > 1) {
-        mu_pcmk_result_complain(ctx->tool,
-                                "%s is active on more than one node, returning "
-                                "the default value for %s",
-                                ctx->item->name, name);
+        mu_pcmk_result_error_unprefixed(ctx->tool,
+                                        "%s is active on more than one node, returning "
+                                        "the default value for %s",
+                                        ctx->item->name, name);
     }
     if (ctx->item->index != MU_CONFIG_NONE) {
         value = value_get(ctx, nodes.all.count == 1 ? nodes.all.items[0] : MU_CONFIG_NONE);
@@ -356,8 +356,8 @@ mu_pcmk_query_parameter(struct mu_pcmk_context *ctx)
     if (value) {
         value_print(ctx, "Attributes", value);
     } else {
-        mu_pcmk_result_complain(ctx->tool, "Attribute '%s' not found for '%s'", name,
-                                ctx->item->name);
+        mu_pcmk_result_error_unprefixed(ctx->tool, "Attribute '%s' not found for '%s'", name,
+                                        ctx->item->name);
     }
     return MU_PCMK_OK;
 }

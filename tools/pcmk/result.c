@@ -196,7 +196,7 @@ mu_pcmk_result_error(struct mu_tool *tool, int code, const char *format, ...)
 }
 
 void
-mu_pcmk_result_complain(struct mu_tool *tool, const char *format, ...)
+mu_pcmk_result_error_unprefixed(struct mu_tool *tool, const char *format, ...)
 {
     va_list args;
 

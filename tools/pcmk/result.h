@@ -67,7 +67,7 @@ int mu_pcmk_result_error(struct mu_tool *tool, int code, const char *format, ...
 
 /* The same without the program's name. */
 MU_PRINTF(2, 3)
-void mu_pcmk_result_complain(struct mu_tool *tool, const char *format, ...);
+void mu_pcmk_result_error_unprefixed(struct mu_tool *tool, const char *format, ...);
 
 /* Prints a line in text output only. */
 MU_PRINTF(2, 3)

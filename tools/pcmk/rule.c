@@ -165,8 +165,8 @@ verdict_print(struct mu_tool *tool, const char *id, struct verdict verdict)
         verdict.code == MU_PCMK_NOT_YET) {
         mu_pcmk_result_info(tool, "Rule %s %s", id, verdict.text);
     } else {
-        mu_pcmk_result_complain(tool, "Could not determine whether rule %s is in effect: %s", id,
-                                verdict.text);
+        mu_pcmk_result_error_unprefixed(
+            tool, "Could not determine whether rule %s is in effect: %s", id, verdict.text);
     }
 }
 

@@ -233,8 +233,8 @@ op_spec_parse(struct run *run, const char *spec, struct mu_pcmk_operation *ret_o
     if (mu_pcmk_inject_parse_op_spec(&run->tool->arena, spec, ret_operation)) {
         return MU_PCMK_OK;
     }
-    mu_pcmk_result_complain(run->tool,
-                            "Invalid operation spec: %s. Use RESOURCE_TASK_INTERVAL@NODE=RC", spec);
+    mu_pcmk_result_error_unprefixed(
+        run->tool, "Invalid operation spec: %s. Use RESOURCE_TASK_INTERVAL@NODE=RC", spec);
     return MU_PCMK_NOT_THERE;
 }
 
@@ -265,7 +265,7 @@ operation_inject(struct run *run, const struct mu_config *config, const char *sp
         config, mu_arena_strndup(arena, operation.resource, strcspn(operation.resource, ":")));
     if (index == MU_CONFIG_NONE || config->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
         (!strchr(operation.resource, ':') && is_in_unique_clone(config, index))) {
-        mu_pcmk_result_complain(run->tool, "Invalid resource name: %s", operation.resource);
+        mu_pcmk_result_error_unprefixed(run->tool, "Invalid resource name: %s", operation.resource);
         return MU_PCMK_NOT_THERE;
     }
     operation.class_name = config->resources[index].class_name;

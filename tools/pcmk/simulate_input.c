@@ -28,17 +28,18 @@ mu_pcmk_simulate_input_check(struct mu_tool *tool, struct mu_doc *doc)
     struct mu_errbuf err = {0};
 
     if (version == MU_CIB_SCHEMA_UNKNOWN) {
-        mu_pcmk_result_complain(tool,
-                                "Cannot upgrade configuration (claiming schema %s) to at least "
-                                "pacemaker-3.0 because it does not validate with any schema from "
-                                "unknown to " MU_CIB_SCHEMA_LATEST_NAME,
-                                mu_doc_get(mu_doc_root(doc), "validate-with"));
+        mu_pcmk_result_error_unprefixed(
+            tool,
+            "Cannot upgrade configuration (claiming schema %s) to at least "
+            "pacemaker-3.0 because it does not validate with any schema from "
+            "unknown to " MU_CIB_SCHEMA_LATEST_NAME,
+            mu_doc_get(mu_doc_root(doc), "validate-with"));
         return MU_PCMK_INVALID;
     }
     if (version < MU_CIB_SCHEMA_SUPPORTED) {
         schema_upgrade(&tool->arena, doc, version);
     }
-    if (!mu_cib_file_conforms(tool, doc, &err)) {
+    if (!mu_cib_file_is_acceptable(tool, doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
         return MU_PCMK_INVALID;
     }

@@ -509,7 +509,7 @@ metadata_show(struct mu_tool *tool, const char *agent)
         tool, mu_text_make(&tool->arena, "stonith:%s", agent), &problem);
 
     if (code == MU_PCMK_NOT_THERE) {
-        mu_pcmk_result_complain(tool,
+        mu_pcmk_result_error_unprefixed(tool,
                                 "Can't get fence agent meta-data: No such device");
     }
     return code;

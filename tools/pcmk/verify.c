@@ -111,7 +111,7 @@ check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *finding
         (void)mu_cib_upgrade(&tool->arena, doc);
     }
     is_refused = mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, &err) != 0;
-    if (!mu_cib_file_conforms(tool, doc, is_refused ? NULL : &err)) {
+    if (!mu_cib_file_is_acceptable(tool, doc, is_refused ? NULL : &err)) {
         if (schema != MU_CIB_SCHEMA_UNKNOWN) {
             (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
         }

@@ -294,7 +294,7 @@ join_request_serve(struct admit *admit, struct mu_setup_channel *channel, const 
 
 /* Takes the next connection. Returns whether it has proven the code and sent hello. */
 static bool
-candidate_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_one)
+joining_node_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_one)
 {
     int fd = accept4(admit->socket, NULL, NULL, SOCK_CLOEXEC);
     int error;
@@ -347,7 +347,7 @@ connections_serve(struct admit *admit)
     size_t count = 0;
 
     do {
-        count += candidate_accept(admit, &batch[count]);
+        count += joining_node_accept(admit, &batch[count]);
     } while ((int64_t)count < admit->left && count < MU_SETUP_REMOTE_BATCH_MAX &&
              admit->attempts < ATTEMPTS_MAX && mu_clock_now().ms < end_ms &&
              poll(&ready, 1, GATHER_MS) > 0);

@@ -38,9 +38,9 @@ cluster_manager_switch(struct mu_adopt *adopt, const struct mu_doc *before, cons
         code = mu_handover_save_cib(tool, cib, adopt->to.saved_cib);
     }
     code = code ? code : mu_adopt_sbd_save_marker(adopt, cib);
-    if (code || mu_adopt_save_enabled(adopt, &adopt->from) ||
-        mu_adopt_save_enabled(adopt, &adopt->to) ||
-        mu_setup_state_retire_in(tool, adopt->to.manager.state, &adopt->retired)) {
+    if (code || mu_adopt_save_unit_enabled(adopt, &adopt->from) ||
+        mu_adopt_save_unit_enabled(adopt, &adopt->to) ||
+        mu_setup_state_archive_in(tool, adopt->to.manager.state, &adopt->retired)) {
         return MU_TOOL_FAILED;
     }
     adopt->is_retired = true;
@@ -51,7 +51,7 @@ cluster_manager_switch(struct mu_adopt *adopt, const struct mu_doc *before, cons
     if (!code && mu_setup_manager_has_config(tool, &adopt->to.manager)) {
         const char *copy;
 
-        code = mu_setup_state_retire_in(tool, adopt->to.manager.state, &copy);
+        code = mu_setup_state_archive_in(tool, adopt->to.manager.state, &copy);
     }
     return code ? code : mu_adopt_change_unit(adopt, &adopt->to, "enable");
 }
@@ -159,7 +159,7 @@ handover_resume(struct mu_adopt *adopt)
     const struct mu_setup_manager *to = &adopt->to.manager;
     bool is_active = mu_setup_manager_is_active(to);
     bool is_saved = access(adopt->to.saved_cib, F_OK) == 0;
-    struct mu_doc *cib = is_active ? mu_setup_manager_try_cib(adopt->tool, to) : NULL;
+    struct mu_doc *cib = is_active ? mu_setup_manager_try_query_cib(adopt->tool, to) : NULL;
     bool is_marked = cib && mu_handover_is_in_progress(cib);
     bool is_silent = is_active && !cib;
     const char *absent;
@@ -199,7 +199,8 @@ run(struct mu_adopt *adopt)
 {
     const struct mu_setup_manager *from = &adopt->from.manager;
     bool is_active = mu_setup_manager_is_active(from);
-    MU_XML_AUTO struct mu_doc *cib = is_active ? mu_setup_manager_try_cib(adopt->tool, from) : NULL;
+    MU_XML_AUTO struct mu_doc *cib =
+        is_active ? mu_setup_manager_try_query_cib(adopt->tool, from) : NULL;
     int code = MU_TOOL_OK;
 
     if (access(adopt->from.saved_cib, F_OK) == 0 &&
@@ -242,7 +243,7 @@ mu_setup_adopt_run(struct mu_tool *tool, int argc, char **argv)
                                                 "is not a cluster node; to create a cluster, "
                                                 "run \"muster cluster init\"");
     }
-    code = mu_setup_machine_check_listed(&adopt.machine, &adopt.machine.conf);
+    code = mu_setup_machine_check_in_nodelist(&adopt.machine, &adopt.machine.conf);
     if (code) {
         return code;
     }

@@ -77,7 +77,7 @@ int mu_adopt_change_unit(const struct mu_adopt *adopt, const struct mu_adopt_sid
                          const char *verb);
 
 /* Records whether the unit is enabled, for mu_adopt_restore_unit(). */
-int mu_adopt_save_enabled(const struct mu_adopt *adopt, const struct mu_adopt_side *side);
+int mu_adopt_save_unit_enabled(const struct mu_adopt *adopt, const struct mu_adopt_side *side);
 
 /* Starts or stops a unit, and enables it only if it was enabled before. */
 int mu_adopt_restore_unit(const struct mu_adopt *adopt, const struct mu_adopt_side *side,

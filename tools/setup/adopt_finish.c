@@ -28,7 +28,7 @@ enum progress {
 static enum progress
 progress_get(const struct mu_adopt *adopt, const char **ret_absent)
 {
-    struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, &adopt->to.manager);
+    struct mu_doc *cib = mu_setup_manager_try_query_cib(adopt->tool, &adopt->to.manager);
     enum progress progress;
 
     if (!cib) {

@@ -60,7 +60,7 @@ first_output_line(struct mu_tool *tool, const char *const *argv)
 }
 
 static struct facts
-facts_read(const struct mu_adopt *adopt, const struct mu_doc *cib)
+sbd_setup_read(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     struct mu_arena *arena = &adopt->tool->arena;
     struct facts facts = {.policy.disk_device = MU_CONFIG_NONE,
@@ -220,7 +220,7 @@ int
 mu_adopt_sbd_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
     struct mu_tool *tool = adopt->tool;
-    struct facts facts = facts_read(adopt, cib);
+    struct facts facts = sbd_setup_read(adopt, cib);
     const char *obstacle = adopt->to.manager.is_ours ? reset_risk_find(tool, &facts) : NULL;
 
     if (obstacle) {
@@ -244,7 +244,7 @@ mu_adopt_sbd_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
 void
 mu_adopt_sbd_print_plan(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    struct facts facts = facts_read(adopt, cib);
+    struct facts facts = sbd_setup_read(adopt, cib);
     const struct mu_sbd_settings *settings = facts.settings;
 
     if (facts.is_starting) {
@@ -293,7 +293,7 @@ marker_file_set(struct mu_tool *tool, const char *path)
 int
 mu_adopt_sbd_save_marker(const struct mu_adopt *adopt, const struct mu_doc *cib)
 {
-    struct facts facts = facts_read(adopt, cib);
+    struct facts facts = sbd_setup_read(adopt, cib);
 
     if (facts.is_stopping || facts.is_starting) {
         return marker_file_set(adopt->tool, facts.is_stopping ? enabled_file : disabled_file);

@@ -70,7 +70,7 @@ undo(const struct mu_adopt *adopt, bool is_whole)
         code = mu_adopt_restore_unit(adopt, &adopt->to, false);
     }
     if (!code && adopt->is_retired) {
-        mu_setup_state_reinstate_in(adopt->tool, adopt->to.manager.state, adopt->retired);
+        mu_setup_state_unarchive_in(adopt->tool, adopt->to.manager.state, adopt->retired);
     }
     if (!code && adopt->is_switching) {
         code = mu_adopt_restore_unit(adopt, &adopt->from, true);
@@ -109,7 +109,7 @@ static bool
 can_stop_manager_safely(const struct mu_adopt *adopt)
 {
     const struct mu_setup_manager *to = &adopt->to.manager;
-    MU_XML_AUTO struct mu_doc *cib = mu_setup_manager_try_cib(adopt->tool, to);
+    MU_XML_AUTO struct mu_doc *cib = mu_setup_manager_try_query_cib(adopt->tool, to);
 
     return cib ? mu_handover_is_unconfigured(cib) || mu_handover_is_in_maintenance(cib)
                : !mu_setup_manager_is_active(to) || !mu_setup_manager_has_config(adopt->tool, to);

@@ -58,7 +58,7 @@ enabled_marker_path(const struct mu_adopt *adopt, const struct mu_adopt_side *si
 }
 
 int
-mu_adopt_save_enabled(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
+mu_adopt_save_unit_enabled(const struct mu_adopt *adopt, const struct mu_adopt_side *side)
 {
     const char *path = enabled_marker_path(adopt, side);
     int error = 0;

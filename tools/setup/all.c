@@ -72,7 +72,7 @@ is_in_list(struct mu_tool *tool, const char *list, const char *name)
 static int
 incomplete_stop_report(struct mu_tool *tool, const struct mu_ringconf *conf, bool is_accepted)
 {
-    const char *running = mu_setup_peers_running(tool, conf, true);
+    const char *running = mu_setup_peers_list_running(tool, conf, true);
     struct mu_text_buffer others;
 
     if (!running) {
@@ -133,7 +133,7 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    running = mu_setup_peers_running(tool, &machine.conf, true);
+    running = mu_setup_peers_list_running(tool, &machine.conf, true);
     if (running && !*running) {
         mu_output_line("musterd is not running on any node that Corosync can "
                        "reach.");
@@ -172,7 +172,7 @@ run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf, const c
                    bool *has_failed)
 {
     const struct mu_ringconf_node *local = mu_setup_peers_find_local_node(conf);
-    const char *running = mu_setup_peers_running(tool, conf, false);
+    const char *running = mu_setup_peers_list_running(tool, conf, false);
     bool is_good = true;
 
     for (uint32_t i = 0; i < conf->nodes_count; i++) {

@@ -103,10 +103,10 @@ corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
             (const char *[]){"systemctl", "disable", "--now", services[i], NULL}, true);
     }
     /* It may have been started without systemd. */
-    if (mu_setup_peers_running(tool, conf, true) &&
+    if (mu_setup_peers_list_running(tool, conf, true) &&
         mu_setup_machine_run_program((const char *[]){"corosync-cfgtool", "-H", "--force", NULL},
                                      true) &&
-        mu_setup_peers_running(tool, conf, true)) {
+        mu_setup_peers_list_running(tool, conf, true)) {
         return mu_tool_fail(tool, "cannot stop Corosync; stop it, and run the "
                                   "command again");
     }
@@ -168,7 +168,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
         code = corosync_stop(tool, &machine->conf);
     }
     if (!code) {
-        code = mu_setup_state_retire(tool, &retired);
+        code = mu_setup_state_archive(tool, &retired);
     }
     if (!code) {
         mu_pcmk_disk_remove_cibs(MU_PCMK_DISK_TOP);
@@ -250,7 +250,7 @@ has_nothing_to_destroy(struct mu_tool *tool, const struct destroy *destroy)
     }
     return !machine->files[0].before && !machine->files[1].before &&
            !mu_setup_state_has_config(tool) && !destroy->status &&
-           !mu_setup_peers_running(tool, &machine->conf, true);
+           !mu_setup_peers_list_running(tool, &machine->conf, true);
 }
 
 static int
@@ -318,7 +318,7 @@ mu_setup_destroy_run(struct mu_tool *tool, int argc, char **argv)
     }
     destroy.status = mu_setup_machine_daemon_status(tool);
     destroy.local = mu_field_text(json_object_get(destroy.status, "cluster"), "local");
-    destroy.others = mu_setup_peers_running(tool, &destroy.machine.conf, false);
+    destroy.others = mu_setup_peers_list_running(tool, &destroy.machine.conf, false);
     destroy.others = destroy.others ? destroy.others : "";
     destroy.keeps_corosync =
         access(MU_NODELIST_PROXMOX, F_OK) == 0 ||

@@ -24,7 +24,7 @@ struct group {
 };
 
 static struct group *
-cpg_handle_group(cpg_handle_t handle)
+group_from_cpg_handle(cpg_handle_t handle)
 {
     void *group = NULL;
 
@@ -41,7 +41,7 @@ on_message(cpg_handle_t handle, const struct cpg_name *name, uint32_t node_id, u
 
     (void)name, (void)node_id, (void)pid;
     if (order == MU_FOLLOWERS_RETURN || order == MU_FOLLOWERS_EXIT) {
-        cpg_handle_group(handle)->order = order;
+        group_from_cpg_handle(handle)->order = order;
     }
 }
 
@@ -51,7 +51,7 @@ on_membership_change(cpg_handle_t handle, const struct cpg_name *name,
                      const struct cpg_address *left, size_t left_count,
                      const struct cpg_address *joined, size_t joined_count)
 {
-    struct group *group = cpg_handle_group(handle);
+    struct group *group = group_from_cpg_handle(handle);
 
     (void)name, (void)left, (void)left_count, (void)joined, (void)joined_count;
     group->is_joined = true;

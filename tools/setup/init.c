@@ -71,14 +71,14 @@ existing_config_check(struct mu_tool *tool, struct init *init)
     int code;
 
     if (!text) {
-        return mu_setup_peers_check_none(tool);
+        return mu_setup_peers_check_none_running(tool);
     }
     mu_ringconf_read(&tool->arena, text, &found);
     if (mu_ringconf_is_example(&found)) {
         init->is_example = true;
         return MU_TOOL_OK;
     }
-    code = mu_setup_machine_check_listed(&init->machine, &found);
+    code = mu_setup_machine_check_in_nodelist(&init->machine, &found);
     if (code) {
         return code;
     }

@@ -41,7 +41,7 @@ existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done
 
     *ret_is_done = false;
     if (!text) {
-        return mu_setup_peers_check_none(tool);
+        return mu_setup_peers_check_none_running(tool);
     }
     mu_ringconf_read(&tool->arena, text, &conf);
     if (mu_ringconf_is_example(&conf)) {
@@ -53,7 +53,7 @@ existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done
                                         "--force")
                    : MU_TOOL_OK;
     }
-    code = mu_setup_machine_check_listed(&join->machine, &conf);
+    code = mu_setup_machine_check_in_nodelist(&join->machine, &conf);
     if (code) {
         return code;
     }

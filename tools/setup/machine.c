@@ -166,8 +166,8 @@ mu_setup_machine_corosync_conf(const struct mu_setup_machine *machine)
 }
 
 int
-mu_setup_machine_check_listed(const struct mu_setup_machine *machine,
-                              const struct mu_ringconf *conf)
+mu_setup_machine_check_in_nodelist(const struct mu_setup_machine *machine,
+                                   const struct mu_ringconf *conf)
 {
     return mu_ringconf_find_node(conf, machine->name)
                ? MU_TOOL_OK
@@ -371,14 +371,14 @@ services_start(bool is_with_device)
 }
 
 static int
-state_retire(struct mu_setup_machine *machine)
+previous_state_archive(struct mu_setup_machine *machine)
 {
     struct mu_tool *tool = machine->tool;
     bool has_config = mu_setup_state_has_config(tool);
 
     mu_setup_admit_stop();
     machine->is_retired =
-        !mu_setup_state_stop_daemon(tool) && !mu_setup_state_retire(tool, &machine->retired);
+        !mu_setup_state_stop_daemon(tool) && !mu_setup_state_archive(tool, &machine->retired);
     if (machine->retired && has_config) {
         mu_output_format("Moved the state of a previous cluster to %s\n", machine->retired);
     }
@@ -423,7 +423,7 @@ mu_setup_machine_start_services(struct mu_setup_machine *machine, const char *na
         return MU_TOOL_FAILED;
     }
     machine->is_started = true;
-    if (machine->retires_state && state_retire(machine)) {
+    if (machine->retires_state && previous_state_archive(machine)) {
         return MU_TOOL_FAILED;
     }
     if (!services_start(is_with_device)) {
@@ -458,7 +458,7 @@ mu_setup_machine_undo(struct mu_setup_machine *machine)
         (void)mu_setup_machine_systemctl("stop", machine->services[i].name);
     }
     if (machine->is_retired) {
-        mu_setup_state_reinstate(machine->tool, machine->retired);
+        mu_setup_state_unarchive(machine->tool, machine->retired);
     }
     for (size_t i = 0; i < MU_SETUP_FILES_COUNT; i++) {
         const struct mu_setup_file *file = &machine->files[i];

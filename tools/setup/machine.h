@@ -63,8 +63,8 @@ MU_NODISCARD int mu_setup_machine_read_authkey(struct mu_setup_machine *machine,
 const char *mu_setup_machine_corosync_conf(const struct mu_setup_machine *machine);
 
 /* Fails with a message unless this machine is a node in 'conf'. Returns an exit code. */
-MU_NODISCARD int mu_setup_machine_check_listed(const struct mu_setup_machine *machine,
-                                               const struct mu_ringconf *conf);
+MU_NODISCARD int mu_setup_machine_check_in_nodelist(const struct mu_setup_machine *machine,
+                                                    const struct mu_ringconf *conf);
 
 /* The address by which others reach this machine, or null. */
 const char *mu_setup_machine_address(struct mu_tool *tool);

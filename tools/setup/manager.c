@@ -95,7 +95,7 @@ mu_setup_manager_run_tool(struct mu_tool *tool, const struct mu_setup_manager *m
 }
 
 struct mu_doc *
-mu_setup_manager_try_cib(struct mu_tool *tool, const struct mu_setup_manager *manager)
+mu_setup_manager_try_query_cib(struct mu_tool *tool, const struct mu_setup_manager *manager)
 {
     struct mu_errbuf err = {0};
     struct mu_doc *cib = NULL;
@@ -114,7 +114,7 @@ int
 mu_setup_manager_query_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
                            struct mu_doc **ret_cib)
 {
-    *ret_cib = mu_setup_manager_try_cib(tool, manager);
+    *ret_cib = mu_setup_manager_try_query_cib(tool, manager);
     return *ret_cib ? MU_TOOL_OK
                     : mu_tool_fail(tool,
                                    "cannot read the CIB of %s; run \"%s/cibadmin "

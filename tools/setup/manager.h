@@ -40,8 +40,8 @@ MU_NODISCARD int mu_setup_manager_query_cib(struct mu_tool *tool,
                                             struct mu_doc **ret_cib);
 
 /* The same without a message: null if it does not answer. */
-struct mu_doc *mu_setup_manager_try_cib(struct mu_tool *tool,
-                                        const struct mu_setup_manager *manager);
+struct mu_doc *mu_setup_manager_try_query_cib(struct mu_tool *tool,
+                                              const struct mu_setup_manager *manager);
 
 /* Returns whether it has stored a configuration on this node. */
 bool mu_setup_manager_has_config(struct mu_tool *tool, const struct mu_setup_manager *manager);

@@ -33,7 +33,7 @@ node_name_by_id(struct mu_tool *tool, const struct mu_ringconf *conf, uint32_t i
 }
 
 const char *
-mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf, bool with_local)
+mu_setup_peers_list_running(struct mu_tool *tool, const struct mu_ringconf *conf, bool with_local)
 {
     struct cpg_name group = {.length = 6, .value = "muster"};
     struct cpg_address members[CPG_MEMBERS_MAX];
@@ -69,9 +69,9 @@ mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf, boo
 }
 
 int
-mu_setup_peers_check_none(struct mu_tool *tool)
+mu_setup_peers_check_none_running(struct mu_tool *tool)
 {
-    const char *others = mu_setup_peers_running(tool, &(struct mu_ringconf){0}, false);
+    const char *others = mu_setup_peers_list_running(tool, &(struct mu_ringconf){0}, false);
 
     return others && *others ? mu_tool_fail(tool,
                                             "this machine is still in a running cluster with "
@@ -89,7 +89,7 @@ mu_setup_peers_wait_stopped(struct mu_tool *tool, const struct mu_ringconf *conf
     int64_t end_ms = mu_tool_now_ms() + wait_ms;
     const char *running;
 
-    while ((running = mu_setup_peers_running(tool, conf, true)) && *running) {
+    while ((running = mu_setup_peers_list_running(tool, conf, true)) && *running) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return false;
         }

@@ -16,12 +16,12 @@
 /* Returns the nodes whose musterd is connected to Corosync, with commas between
  * them; "" for none, null if Corosync does not answer. This node is left out
  * unless 'with_local'. */
-const char *mu_setup_peers_running(struct mu_tool *tool, const struct mu_ringconf *conf,
-                                   bool with_local);
+const char *mu_setup_peers_list_running(struct mu_tool *tool, const struct mu_ringconf *conf,
+                                        bool with_local);
 
 /* For a machine whose corosync.conf is gone: fails if its Corosync still is in
  * a cluster with other nodes. Returns an exit code. */
-MU_NODISCARD int mu_setup_peers_check_none(struct mu_tool *tool);
+MU_NODISCARD int mu_setup_peers_check_none_running(struct mu_tool *tool);
 
 /* Waits until musterd runs on no node: at most for --timeout, by default as
  * long as systemd waits for the daemon. False after a timeout or a signal, or

@@ -59,7 +59,7 @@ local_destroy(struct mu_tool *tool)
     (void)mu_setup_machine_run_program(
         (const char *[]){"systemctl", "disable", "--now", MU_SETUP_REMOTE_UNIT, NULL}, true);
     code = mu_setup_state_stop_daemon(tool);
-    code = code ? code : mu_setup_state_retire_in(tool, mu_setup_state_directory(tool), &retired);
+    code = code ? code : mu_setup_state_archive_in(tool, mu_setup_state_directory(tool), &retired);
     if (code) {
         return code;
     }

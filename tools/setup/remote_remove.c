@@ -89,7 +89,7 @@ mu_setup_remote_destroy_all(struct mu_tool *tool)
 }
 
 static bool
-is_unlisted(const json_t *status, void *context)
+is_absent_from_status(const json_t *status, void *context)
 {
     const struct removal *removal = context;
 
@@ -98,12 +98,13 @@ is_unlisted(const json_t *status, void *context)
 
 /* The cluster lists the node until its connection has stopped. */
 static void
-wait_unlisted(struct mu_tool *tool, struct removal *removal)
+wait_absent_from_status(struct mu_tool *tool, struct removal *removal)
 {
     json_t *status = NULL;
     bool is_gone = false;
 
-    if (mu_live_wait(tool, UNLISTED_MS, is_unlisted, removal, &status, &is_gone) || !is_gone) {
+    if (mu_live_wait(tool, UNLISTED_MS, is_absent_from_status, removal, &status, &is_gone) ||
+        !is_gone) {
         mu_tool_warn(tool,
                      "the status lists node \"%s\" until its connection has stopped; to see what "
                      "that waits for, run \"muster plan\"",
@@ -145,7 +146,7 @@ mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, struct mu_adm
     is_retired = !code && is_online && self_destroy_request(tool, name);
     code = code ? code : mu_cib_edit_run(tool, entry_delete, &removal);
     if (!code) {
-        wait_unlisted(tool, &removal);
+        wait_absent_from_status(tool, &removal);
         mu_output_format("Node \"%s\" was removed from the cluster.\n", name);
         mu_output_line(is_retired ? "The removed node is stopping muster-remoted and deleting "
                                     "its key."

@@ -91,7 +91,7 @@ is_cleanly_offline(const json_t *status, void *context)
 }
 
 static bool
-is_unlisted(const json_t *status, void *context)
+is_absent_from_nodelist(const json_t *status, void *context)
 {
     return mu_field_number(mu_live_node(status, context), "id") == 0;
 }
@@ -307,7 +307,7 @@ node_remove(struct mu_tool *tool, struct removal *removal)
         return mu_tool_fail(tool, "%s", err.text);
     }
     /* The cluster would add a node again that is deleted too early. */
-    if (!wait_until(tool, RELOAD_MS, is_unlisted, name) ||
+    if (!wait_until(tool, RELOAD_MS, is_absent_from_nodelist, name) ||
         mu_setup_machine_run_program(
             (const char *[]){"muster", message, "node", "delete", name, NULL}, true)) {
         mu_tool_warn(tool,

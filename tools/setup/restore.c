@@ -126,7 +126,7 @@ machine_check(struct mu_tool *tool, struct restore *restore)
                             "\"muster configure load\"",
                             machine->name);
     }
-    return mu_setup_remote_fail_if_set_up(tool) || mu_setup_peers_check_none(tool)
+    return mu_setup_remote_fail_if_set_up(tool) || mu_setup_peers_check_none_running(tool)
                ? MU_TOOL_FAILED
                : mu_setup_machine_read_authkey(machine, saved);
 }

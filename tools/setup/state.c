@@ -155,7 +155,7 @@ state_directory_swap(struct mu_tool *tool, const char *directory, const char *ba
 }
 
 int
-mu_setup_state_retire(struct mu_tool *tool, const char **ret_path)
+mu_setup_state_archive(struct mu_tool *tool, const char **ret_path)
 {
     int code = mu_setup_guard_stop(tool);
 
@@ -164,21 +164,21 @@ mu_setup_state_retire(struct mu_tool *tool, const char **ret_path)
 }
 
 int
-mu_setup_state_retire_in(struct mu_tool *tool, const char *directory, const char **ret_path)
+mu_setup_state_archive_in(struct mu_tool *tool, const char *directory, const char **ret_path)
 {
     return state_directory_swap(tool, directory, NULL, ret_path);
 }
 
 void
-mu_setup_state_reinstate(struct mu_tool *tool, const char *path)
+mu_setup_state_unarchive(struct mu_tool *tool, const char *path)
 {
     if (!mu_setup_guard_stop(tool)) {
-        mu_setup_state_reinstate_in(tool, mu_setup_state_directory(tool), path);
+        mu_setup_state_unarchive_in(tool, mu_setup_state_directory(tool), path);
     }
 }
 
 void
-mu_setup_state_reinstate_in(struct mu_tool *tool, const char *directory, const char *path)
+mu_setup_state_unarchive_in(struct mu_tool *tool, const char *directory, const char *path)
 {
     const char *ignored;
 

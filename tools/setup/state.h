@@ -32,14 +32,14 @@ MU_NODISCARD int mu_setup_state_stop_daemon(struct mu_tool *tool);
 /* Disarms and stops the guard, whose record is part of the state, and retires
  * the state. '*ret_path' is where it is now, or null if there was none. Returns
  * an exit code. */
-MU_NODISCARD int mu_setup_state_retire(struct mu_tool *tool, const char **ret_path);
+MU_NODISCARD int mu_setup_state_archive(struct mu_tool *tool, const char **ret_path);
 
 /* Retires the present state, and puts back that in 'path' (may be null). */
-void mu_setup_state_reinstate(struct mu_tool *tool, const char *path);
+void mu_setup_state_unarchive(struct mu_tool *tool, const char *path);
 
 /* The same two for the state in 'directory', which can be Pacemaker's. */
-MU_NODISCARD int mu_setup_state_retire_in(struct mu_tool *tool, const char *directory,
-                                          const char **ret_path);
-void mu_setup_state_reinstate_in(struct mu_tool *tool, const char *directory, const char *path);
+MU_NODISCARD int mu_setup_state_archive_in(struct mu_tool *tool, const char *directory,
+                                           const char **ret_path);
+void mu_setup_state_unarchive_in(struct mu_tool *tool, const char *directory, const char *path);
 
 #endif /* MU_TOOLS_SETUP_STATE_H */

@@ -76,7 +76,7 @@ mu_admission_start_procedure(struct mu_tool *tool, struct mu_admission *admissio
 }
 
 json_t *
-mu_admission_send_check(const struct mu_admission *admission)
+mu_admission_query_incidents(const struct mu_admission *admission)
 {
     return mu_client_exchange(
         json_pack("{s:s, s:s, s:s, s:s*, s:I, s:I}", "request", "procedure-control", "action",
@@ -93,7 +93,7 @@ mu_admission_find_new_incident(struct mu_tool *tool, struct mu_admission *admiss
     if (admission->owner == 0 || tool->is_dry_run) {
         return NULL;
     }
-    answer = mu_admission_send_check(admission);
+    answer = mu_admission_query_incidents(admission);
     if (admission->since_ms == 0) {
         admission->since_ms = mu_field_number(json_object_get(answer, "result"), "now_ms");
     }

@@ -31,7 +31,7 @@ struct mu_admission {
 const char *mu_admission_start_procedure(struct mu_tool *tool, struct mu_admission *admission);
 
 /* Returns the response to a check for incidents, a new reference; or null. */
-json_t *mu_admission_send_check(const struct mu_admission *admission);
+json_t *mu_admission_query_incidents(const struct mu_admission *admission);
 
 /* Returns what has happened since the first call that must stop the procedure, or null. Make that
  * call after the admission. */

@@ -111,7 +111,7 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
 }
 
 bool
-mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
+mu_cib_file_is_acceptable(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
 {
     return is_valid(tool, doc, err) || is_accepted_by_cluster(tool, doc);
 }
@@ -152,7 +152,7 @@ mu_cib_file_load(struct mu_tool *tool, struct mu_doc **ret_doc)
     if (mu_doc_is(root, "cib") && !mu_doc_first_named(root, "status")) {
         (void)mu_doc_add(root, "status");
     }
-    if (!mu_cib_file_conforms(tool, *ret_doc, NULL)) {
+    if (!mu_cib_file_is_acceptable(tool, *ret_doc, NULL)) {
         mu_doc_free(*ret_doc);
         *ret_doc = NULL;
         return MU_CIB_FILE_INVALID;

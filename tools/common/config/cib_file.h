@@ -42,7 +42,7 @@ struct mu_cib_access *mu_cib_file_get_permissions(struct mu_tool *tool, const st
 
 /* Returns whether 'doc' conforms to its schema, or is of the latest schema and
  * acceptable to a cluster. A missing validate-with becomes "none". */
-bool mu_cib_file_conforms(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err);
+bool mu_cib_file_is_acceptable(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err);
 
 /* Prints Pacemaker's warning if 'doc' has validate-with="none", at most once in
  * a process. */

@@ -107,8 +107,8 @@ mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_
 }
 
 static void
-warn_new(struct mu_tool *tool, struct mu_validate_options options, const struct mu_doc *before,
-         const struct mu_doc *after)
+new_diagnostics_warn(struct mu_tool *tool, struct mu_validate_options options,
+                     const struct mu_doc *before, const struct mu_doc *after)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_report old = {0};
@@ -166,17 +166,19 @@ void
 mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct mu_doc *before,
                      const struct mu_doc *after)
 {
-    warn_new(tool,
-             (struct mu_validate_options){
-                 .name = name, .may_lack_agents = true, .roles = mu_validate_role_check_mode(tool)},
-             before, after);
+    new_diagnostics_warn(tool,
+                         (struct mu_validate_options){.name = name,
+                                                      .may_lack_agents = true,
+                                                      .roles = mu_validate_role_check_mode(tool)},
+                         before, after);
 }
 
 void
 mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
                        const struct mu_doc *after)
 {
-    warn_new(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before, after);
+    new_diagnostics_warn(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before,
+                         after);
 }
 
 struct mu_diagnostic

@@ -429,7 +429,7 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
                      action->in_flight ? " (running)" : "");
     row->cells[2].text = mu_why_first_line(table->arena, &cause);
     while (cause) {
-        mu_table_add(table)->cells[2].text = mu_steps_take(table->arena, &cause);
+        mu_table_add(table)->cells[2].text = mu_steps_split_next(table->arena, &cause);
     }
     if (until) {
         mu_table_add(table)->cells[2].text = mu_text_make(table->arena, "after %s", until);
@@ -518,7 +518,7 @@ write_outcome(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
                                one->instance ? one->instance : one->resource,
                                mu_why_first_line(text->arena, &reason));
             while (reason) {
-                mu_text_buffer_add(text, "  %s\n", mu_steps_take(text->arena, &reason));
+                mu_text_buffer_add(text, "  %s\n", mu_steps_split_next(text->arena, &reason));
             }
         }
     }

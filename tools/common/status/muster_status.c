@@ -299,7 +299,8 @@ write_steps(const struct page *page, const char *steps, unsigned column, unsigne
     struct mu_arena *arena = page->text->arena;
 
     for (; steps; column = indent) {
-        write_step(page, mu_arena_strdup(arena, mu_steps_take(arena, &steps)), column, indent + 2);
+        write_step(page, mu_arena_strdup(arena, mu_steps_split_next(arena, &steps)), column,
+                   indent + 2);
         mu_text_buffer_add(page->text, "\n%*s", steps ? (int)indent : 0, "");
     }
 }

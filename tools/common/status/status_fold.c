@@ -68,8 +68,8 @@ set_number(json_t *object, const char *name, size_t number)
 
 /* Returns the class that 'member' has joined. */
 static uint32_t
-add_to_class_by_key(struct mu_arena *arena, struct classes *classes, const char *key,
-                    uint32_t member)
+add_to_equivalence_class(struct mu_arena *arena, struct classes *classes, const char *key,
+                         uint32_t member)
 {
     uint32_t at;
 
@@ -156,8 +156,8 @@ format_connection_hosts(const struct fold *fold, const index_vec *members)
         const json_t *node = json_array_get(fold->nodes, members->items[i]);
 
         if (mu_field_text(node, "connection_host")) {
-            (void)add_to_class_by_key(fold->arena, &hosts,
-                                      mu_field_text_or(node, "connection_host", ""), 0);
+            (void)add_to_equivalence_class(fold->arena, &hosts,
+                                           mu_field_text_or(node, "connection_host", ""), 0);
         }
     }
     if (hosts.members.count > HOSTS_NAMED_MAX) {
@@ -217,13 +217,13 @@ fold_nodes(const struct fold *fold)
             (void)json_array_append(folded, node);
             continue;
         }
-        (void)add_to_class_by_key(fold->arena, &classes,
-                                  mu_text_make(fold->arena, "%s %s %d %s",
-                                               mu_field_text_or(node, "kind", ""),
-                                               mu_field_text_or(node, "state", ""),
-                                               mu_load_text_overload(node, fold->arena) != NULL,
-                                               mu_field_text_or(node, "reason", "")),
-                                  (uint32_t)i);
+        (void)add_to_equivalence_class(
+            fold->arena, &classes,
+            mu_text_make(fold->arena, "%s %s %d %s", mu_field_text_or(node, "kind", ""),
+                         mu_field_text_or(node, "state", ""),
+                         mu_load_text_overload(node, fold->arena) != NULL,
+                         mu_field_text_or(node, "reason", "")),
+            (uint32_t)i);
     }
     for (i = 0; i < classes.members.count; i++) {
         const index_vec *members = &classes.members.items[i];
@@ -388,9 +388,9 @@ fold_siblings(const struct fold *fold, const index_vec *siblings, json_t *folded
 
     mu_index_init(&classes.index, fold->arena);
     for (size_t i = 0; i < siblings->count; i++) {
-        class_of[i] = add_to_class_by_key(fold->arena, &classes,
-                                          resource_grouping_key(fold, siblings->items[i]),
-                                          siblings->items[i]);
+        class_of[i] = add_to_equivalence_class(fold->arena, &classes,
+                                               resource_grouping_key(fold, siblings->items[i]),
+                                               siblings->items[i]);
     }
     for (size_t i = 0; i < siblings->count; i++) {
         const index_vec *members = &classes.members.items[class_of[i]];
@@ -452,7 +452,7 @@ fold_problems(const struct fold *fold, const json_t *problems)
         append_without_names(fold, mu_field_text_or(one, "what", ""), &key);
         append_without_names(fold, mu_field_text_or(one, "text", ""), &key);
         append_without_names(fold, mu_field_text_or(one, "next", ""), &key);
-        (void)add_to_class_by_key(fold->arena, &classes, key.data, (uint32_t)i);
+        (void)add_to_equivalence_class(fold->arena, &classes, key.data, (uint32_t)i);
     }
     for (i = 0; i < classes.members.count; i++) {
         const index_vec *members = &classes.members.items[i];

@@ -204,7 +204,7 @@ write_losses(struct report *report, const json_t *losses)
         mu_text_buffer_add(&report->text, "\n");
         while (reason) {
             mu_text_buffer_add(&report->text, "%*s", INDENT + 2, "");
-            mu_table_wrap(mu_steps_take(line.arena, &reason), INDENT + 2, INDENT + 4,
+            mu_table_wrap(mu_steps_split_next(line.arena, &reason), INDENT + 2, INDENT + 4,
                           report->tool->width, &report->text);
             mu_text_buffer_add(&report->text, "\n");
         }

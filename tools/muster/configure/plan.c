@@ -59,7 +59,7 @@ write_plan(struct mu_tool *tool, const json_t *plan)
         row->cells[2].text = mu_field_text(one, "node");
         row->cells[3].text = mu_why_first_line(&tool->arena, &cause);
         while (cause) {
-            mu_table_add(&table)->cells[3].text = mu_steps_take(&tool->arena, &cause);
+            mu_table_add(&table)->cells[3].text = mu_steps_split_next(&tool->arena, &cause);
         }
         if (wait) {
             mu_table_add(&table)->cells[3].text = mu_text_make(&tool->arena, "after %s", wait);

@@ -398,7 +398,8 @@ drill_poll(struct mu_live_drill *drill)
     const int64_t now_ms = mu_tool_now_ms();
     struct mu_tool scratch = *drill->tool;
     const struct mu_snapshot *snapshot;
-    json_auto_t *answer = drill->may_be_stored ? mu_admission_send_check(&drill->admission) : NULL;
+    json_auto_t *answer =
+        drill->may_be_stored ? mu_admission_query_incidents(&drill->admission) : NULL;
     const json_t *result = json_object_get(answer, "result");
     const char *text = mu_field_text(result, "drill");
     struct mu_drill_record stored = {0};
@@ -502,7 +503,7 @@ drill_submit(struct mu_live_drill *drill)
     struct mu_tool *tool = drill->tool;
     struct mu_admission *admission = &drill->admission;
     const char *conflict;
-    json_auto_t *answer = mu_admission_send_check(admission);
+    json_auto_t *answer = mu_admission_query_incidents(admission);
 
     drill->may_be_stored = mu_field_text(json_object_get(answer, "result"), "drill") != NULL;
     drill->record.owner = (uint64_t)admission->owner;
@@ -542,8 +543,8 @@ drill_run(struct mu_live_drill *drill)
 
         /* After an abort, the role can return when the overrides are gone. */
         if (service->needs_stop) {
-            mu_drain_role_mark(drill->tool, drill->record.origin, service->id,
-                               service->home.items[0].name);
+            mu_drain_role_mark_displaced(drill->tool, drill->record.origin, service->id,
+                                         service->home.items[0].name);
         }
     }
     code = code ? code : drill_submit(drill);
@@ -619,7 +620,7 @@ drill_finish(struct mu_live_drill *drill)
 /* The drill continues without its terminal. A repeated signal, as from timeout(1), must not
  * cut the cleanup short. */
 static int
-drill_execute(struct mu_live_drill *drill)
+drill_run_and_finish(struct mu_live_drill *drill)
 {
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
     int code;
@@ -768,7 +769,7 @@ mu_live_drill_run(struct mu_tool *tool, int argc, char **argv)
         report_print(&drill, stdout);
     } else if (!code) {
         code = drill_confirm(&drill);
-        code = code ? code : drill_execute(&drill);
+        code = code ? code : drill_run_and_finish(&drill);
         mu_admission_end_procedure(tool, &drill.admission, MU_PROCEDURE_FINISH);
     }
     json_decref(drill.versions);

@@ -125,7 +125,7 @@ fence_obstacle_find(const struct mu_live_drill *drill, const struct mu_snapshot 
     if (mu_votes_find_node(votes, drill->record.origin) != MU_CONFIG_NONE) {
         lost[mu_votes_find_node(votes, drill->record.origin)] = true;
     }
-    if (!mu_votes_keep_quorum(votes, lost)) {
+    if (!mu_votes_is_quorate_without(votes, lost)) {
         return "the other nodes would lose quorum; omit --fence";
     }
     machines = nodes_query(drill->tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING});

@@ -98,7 +98,7 @@ quorum_check(struct mu_tool *tool, const struct test *test, const struct mu_vote
     }
     lost = mu_arena_new(&tool->arena, bool, votes->nodes_count);
     lost[index] = true;
-    return mu_votes_keep_quorum(votes, lost)
+    return mu_votes_is_quorate_without(votes, lost)
                ? MU_TOOL_OK
                : refuse(tool, test, "the other nodes would lose quorum; start all nodes first");
 }

@@ -94,7 +94,7 @@ record_state_digest(struct replay *replay, const struct mu_player *player,
 }
 
 static struct period *
-extend_period(struct replay *replay, const struct mu_segment *segment)
+add_segment_to_periods(struct replay *replay, const struct mu_segment *segment)
 {
     size_t count = replay->periods.count;
     struct period *period = count > 0 ? &replay->periods.items[count - 1] : NULL;
@@ -112,7 +112,7 @@ static int
 play_segment(struct replay *replay, const struct mu_segment *segment, struct mu_player *player,
              struct mu_errbuf *err)
 {
-    struct period *period = extend_period(replay, segment);
+    struct period *period = add_segment_to_periods(replay, segment);
     int64_t unverified = 0;
     struct mu_reader reader;
     struct mu_entry entry;

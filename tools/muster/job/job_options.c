@@ -294,7 +294,7 @@ take_dependencies(struct form *form, const char *option, const char *name)
 
 /* Whether 'text' looks like the rest of Slurm's "--export A=1,B=2". */
 static bool
-has_second_variable(const char *text)
+is_slurm_export_list(const char *text)
 {
     const char *comma = text + strcspn(text, ",=");
     size_t length = *comma == ',' ? mu_shell_words_variable_length(comma + 1) : 0;
@@ -329,7 +329,7 @@ take_environment(struct form *form)
                          "and the job's own variables take precedence; use another name",
                          name);
         }
-        if (equals && has_second_variable(text)) {
+        if (equals && is_slurm_export_list(text)) {
             mu_tool_warn(form->tool,
                          "--env %s: the comma and what follows are part of the value; "
                          "to set several variables, repeat the option",

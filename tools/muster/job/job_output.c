@@ -76,7 +76,7 @@ write_bytes(const struct mu_tool *tool, const char *digits)
 }
 
 static void
-emit(struct reader *reader, const char *digits)
+emit_output(struct reader *reader, const char *digits)
 {
     if (reader->tool->is_json && !reader->tool->is_following) {
         mu_text_buffer_append(&reader->collected, digits, strlen(digits));
@@ -96,7 +96,7 @@ emit_omission_notice(struct reader *reader, int64_t size)
     for (size_t i = 0; text[i]; i++) {
         mu_text_format(digits + 2 * i, 3, "%02x", (unsigned char)text[i]);
     }
-    emit(reader, digits);
+    emit_output(reader, digits);
 }
 
 /* ---- The task and its runs ------------------------------------------------------------ */
@@ -175,7 +175,7 @@ may_lack_output(const struct reader *reader)
 }
 
 static int
-fail_missing(const struct reader *reader, const char *node)
+fail_output_missing(const struct reader *reader, const char *node)
 {
     const json_t *run = run_find(reader, reader->run - 1, false);
 
@@ -220,13 +220,13 @@ chunk_print(struct reader *reader, int64_t *ret_size)
                    ? MU_TOOL_OK
                    : mu_tool_fail(reader->tool, "%s", answer.text);
     } else if (mu_field_number(facts, "size") < 0 && !may_lack_output(reader)) {
-        code = fail_missing(reader, mu_field_text(answer.result, "node"));
+        code = fail_output_missing(reader, mu_field_text(answer.result, "node"));
     } else if (*ret_size > 0) {
         if (mu_field_number(facts, "offset") > reader->offset) {
             emit_omission_notice(reader, mu_field_number(facts, "offset") - reader->offset);
             reader->offset = mu_field_number(facts, "offset");
         }
-        emit(reader, digits);
+        emit_output(reader, digits);
         reader->offset += *ret_size;
     }
     json_decref(answer.result);

@@ -143,7 +143,7 @@ changed_jobs_list(const json_t *before, const json_t *after, const uint64_t *ask
 
 /* Whether an ACL role lets the user change jobs, but withholds the state that a preview needs. */
 static bool
-is_state_withheld(void)
+is_preview_denied_by_acl(void)
 {
     json_auto_t *granted = mu_client_try("permissions");
 
@@ -208,5 +208,6 @@ effect_show(struct mu_tool *tool, const json_t *requests)
 int
 mu_job_preview_show(struct mu_tool *tool, const json_t *requests)
 {
-    return is_state_withheld() ? requests_validate(tool, requests) : effect_show(tool, requests);
+    return is_preview_denied_by_acl() ? requests_validate(tool, requests)
+                                      : effect_show(tool, requests);
 }

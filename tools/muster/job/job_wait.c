@@ -176,7 +176,8 @@ await_success(uint64_t id, struct mu_job_wait_limit *wait_limit)
 
 /* Waits for one job; '*ret_status' is its exit status. */
 static int
-wait_for(struct mu_tool *tool, uint64_t id, struct mu_job_wait_limit *wait_limit, int *ret_status)
+wait_for_job(struct mu_tool *tool, uint64_t id, struct mu_job_wait_limit *wait_limit,
+             int *ret_status)
 {
     for (int64_t poll_ms = POLL_FIRST_MS; !await_success(id, wait_limit);
          poll_ms = minimum(2 * poll_ms, POLL_LAST_MS)) {
@@ -215,7 +216,7 @@ mu_job_query_wait(struct mu_tool *tool, const uint64_t *ids, size_t ids_count)
     (void)fflush(stdout); /* An ID that was printed must survive an interrupt. */
     for (size_t i = 0; i < ids_count; i++) {
         int status = MU_TOOL_OK;
-        int code = wait_for(tool, ids[i], &wait_limit, &status);
+        int code = wait_for_job(tool, ids[i], &wait_limit, &status);
 
         if (code) {
             return code;

@@ -339,7 +339,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     began_ms = mu_tool_now_ms();
     if (!code) {
         review_start(&drain);
-        mu_drain_role_mark_all(tool, drain.node, before);
+        mu_drain_role_mark_all_displaced(tool, drain.node, before);
         code = set_standby(tool, drain.node);
         drain.visible_ms = mu_tool_now_ms() + STATE_WAIT_MS;
     }

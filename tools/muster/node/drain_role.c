@@ -43,7 +43,8 @@ mu_drain_role_warn_old_members(struct mu_tool *tool, bool is_displaced)
 }
 
 void
-mu_drain_role_mark(struct mu_tool *tool, const char *node, const char *primitive, const char *home)
+mu_drain_role_mark_displaced(struct mu_tool *tool, const char *node, const char *primitive,
+                             const char *home)
 {
     json_t *request = json_pack("{s:s, s:s, s:s+, s:s}", "request", "attribute", "node", node,
                                 "name", MU_DRAIN_MARK, primitive, "value", home);
@@ -99,7 +100,7 @@ may_demote(const struct mu_forecast *forecast, const char *id)
 }
 
 void
-mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t *status)
+mu_drain_role_mark_all_displaced(struct mu_tool *tool, const char *node, const json_t *status)
 {
     struct mu_forecast forecast = {0};
     bool is_predicted = false;
@@ -124,7 +125,7 @@ mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t *sta
         }
         id = mu_arena_strndup(&tool->arena, id, strcspn(id, ":"));
         if (mu_text_casecmp(home, node) == 0 || may_demote(&forecast, id)) {
-            mu_drain_role_mark(tool, node, id, home);
+            mu_drain_role_mark_displaced(tool, node, id, home);
             is_displaced = true;
         }
     }

@@ -8,11 +8,11 @@
 #include "tools/common/cli/tool.h"
 
 /* Marks the role of 'primitive' on 'home'. That requires the right to put 'node' in standby. */
-void mu_drain_role_mark(struct mu_tool *tool, const char *node, const char *primitive,
-                        const char *home);
+void mu_drain_role_mark_displaced(struct mu_tool *tool, const char *node, const char *primitive,
+                                  const char *home);
 
 /* Marks each promoted role in 'status' that a standby of 'node' might displace. */
-void mu_drain_role_mark_all(struct mu_tool *tool, const char *node, const json_t *status);
+void mu_drain_role_mark_all_displaced(struct mu_tool *tool, const char *node, const json_t *status);
 
 /* Warns of each promotable primitive whose stop-before-promote an older member would ignore.
  * 'is_displaced' is as for mu_drain_mark_needs_stop(). */

@@ -246,7 +246,7 @@ mu_import_add_schedule(struct mu_import *import, const struct mu_import_line *li
         mu_import_warn_omitted(import, line, "not imported: %s", err.text);
         return;
     }
-    if (mu_calendar_has_long_step(&schedule.due.calendar)) {
+    if (mu_calendar_has_step_beyond_range(&schedule.due.calendar)) {
         mu_tool_warn(import->tool, "%s: \"%s\" %s", source_position(arena, line), schedule.when,
                      MU_CALENDAR_LONG_STEP);
     }

@@ -158,7 +158,7 @@ mu_muster_schedule_preview(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    if (mu_calendar_has_long_step(&schedule.due.calendar)) {
+    if (mu_calendar_has_step_beyond_range(&schedule.due.calendar)) {
         mu_tool_warn(tool, "\"%s\" %s", schedule.when, MU_CALENDAR_LONG_STEP);
     }
     times_print(tool, &schedule, from_s, count);

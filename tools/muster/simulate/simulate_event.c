@@ -242,7 +242,7 @@ quorum_count_votes(struct mu_simulation *simulation, bool was_quorate)
         nodes[voter].is_member = status->nodes[i].is_member;
     }
     left.nodes = nodes;
-    simulation->snapshot->is_quorate = was_quorate && mu_votes_keep_quorum(&left, NULL);
+    simulation->snapshot->is_quorate = was_quorate && mu_votes_is_quorate_without(&left, NULL);
 }
 
 /* Other nodes can lose their leases with the voter. */
@@ -264,7 +264,7 @@ node_lose(struct mu_simulation *simulation, uint32_t node)
     for (uint32_t i = 0; i < resets.count; i++) {
         next = mu_inject_node_lost(arena, next, resets.nodes[i]);
     }
-    return mu_resets_inject_lapses(arena, &resets, next);
+    return mu_resets_inject_lapsed_leases(arena, &resets, next);
 }
 
 static int

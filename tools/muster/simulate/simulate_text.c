@@ -59,7 +59,7 @@ mu_muster_simulate_print_cause(const char *text, const char *end, int indent)
     }
     mu_output_format("%s\n", end);
     while (text) {
-        mu_output_format("%*s%s\n", indent, "", mu_steps_take(&arena, &text));
+        mu_output_format("%*s%s\n", indent, "", mu_steps_split_next(&arena, &text));
     }
     mu_arena_done(&arena);
 }

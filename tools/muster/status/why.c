@@ -368,7 +368,7 @@ write_steps(struct answer *answer, const char *rest)
 {
     while (rest) {
         mu_text_buffer_add(&answer->text, "    ");
-        mu_table_wrap(mu_steps_take(&answer->tool->arena, &rest), 4, 6, answer->tool->width,
+        mu_table_wrap(mu_steps_split_next(&answer->tool->arena, &rest), 4, 6, answer->tool->width,
                       &answer->text);
         mu_text_buffer_add(&answer->text, "\n");
     }
@@ -605,7 +605,8 @@ answer_instance(struct answer *answer, uint32_t instance)
 
     write_heading(answer, instance, object);
     mu_text_buffer_add(&answer->text, "  %s ", about->id);
-    mu_table_wrap(mu_steps_take(&answer->tool->arena, &rest), 3 + mu_table_length(about->id), 6,
+    mu_table_wrap(mu_steps_split_next(&answer->tool->arena, &rest),
+                  3 + mu_table_length(about->id), 6,
                   answer->tool->width, &answer->text);
     mu_text_buffer_add(&answer->text, "\n");
     write_steps(answer, rest);
