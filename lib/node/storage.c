@@ -501,15 +501,41 @@ is_last_membership_here(const struct mu_core *core)
     return is_all || state->members_count >= mu_state_majority(state);
 }
 
+const struct mu_config *
+mu_storage_load_superseded(struct mu_core *core)
+{
+    const struct mu_body_hello *newest = NULL;
+
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_body_hello *hello = &core->membership.hellos[i].body;
+
+        /* The indexes of another generation belong to another history. */
+        if (hello->is_hot && hello->is_outvoted && (hello->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+            mu_state_epoch_generation(hello->state_epoch) ==
+                mu_state_epoch_generation(core->state.config_view_epoch) &&
+            (!newest || hello->state_epoch > newest->state_epoch)) {
+            newest = hello;
+        }
+    }
+    if (!newest) {
+        return NULL;
+    }
+    return mu_removed_load_superseded(&core->state, &core->scratch,
+                                      (newest->state_index & MU_HELLO_PROPOSED) != 0
+                                          ? (newest->state_index & ~MU_HELLO_PROPOSED) - 1
+                                          : newest->state_index);
+}
+
 void
-mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply)
+mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
+                        const struct mu_config *superseded)
 {
     const struct kept *kept = kept_read(core, &core->scratch);
 
     if (kept && is_promise_newest(core)) {
         voters_restore(core, apply, *kept);
         if (is_last_membership_here(core)) {
-            mu_remotes_saved_restore(apply, &kept->remotes);
+            mu_remotes_saved_restore(apply, &kept->remotes, superseded);
         }
     }
 }

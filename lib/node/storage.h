@@ -96,7 +96,11 @@ struct mu_span mu_storage_encode_state(const struct mu_core *core, struct mu_are
 struct mu_span mu_storage_encode_tickets(struct mu_core *core, struct mu_arena *arena);
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says
  * so of all of them and they are in the ring; and the remote nodes that were down. */
-void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply);
+void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
+                             const struct mu_config *superseded);
+/* A cold start can replace the state of a minority that has regained quorum, and has started
+ * resources by an older configuration. Calls mu_removed_load_superseded() for that state, if any. */
+const struct mu_config *mu_storage_load_superseded(struct mu_core *core);
 /* Compares the disk with a state that was just received. */
 void mu_storage_compare(struct mu_core *core);
 /* Discards the result of that comparison: the state is replaced. */

@@ -615,11 +615,13 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
         mu_core_make_apply(core, view->source_id, core->incarnation);
     bool has_joiners = false;
     const struct mu_state_node *own;
+    const struct mu_config *superseded = NULL;
 
     if (view->is_cold) {
         state_give_up(core);
         mu_storage_load(core, mu_state_epoch_generation(view->epoch) >
                                   mu_state_epoch_generation(core->storage.record.place.epoch));
+        superseded = mu_storage_load_superseded(core);
     }
     core->phase = MU_CORE_ACTIVE;
     core->membership.is_hot = true;
@@ -629,7 +631,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     mu_execution_invalidate(core);
     mu_apply_view(&apply, view);
     if (view->is_cold) {
-        mu_storage_restore_down(core, &apply);
+        mu_storage_restore_down(core, &apply, superseded);
     }
     mu_core_settle_outcomes(core, &apply);
     for (uint32_t i = 0; i < view->members_count; i++) {

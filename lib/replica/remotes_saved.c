@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/remotes_saved.h"
 
+#include "model/lookup.h"
 #include "replica/apply_link.h"
 #include "replica/safety.h"
 
@@ -49,15 +50,27 @@ mu_remotes_saved_visit(struct mu_archive *archive, struct mu_remotes_saved *kept
     (void)ignored;
 }
 
+static bool
+is_enabled(const struct mu_state *state, const struct mu_config *config, const char *name)
+{
+    const struct mu_config_node *entry = config ? mu_config_find_node(config, name) : NULL;
+
+    return entry && entry->connection != MU_CONFIG_NONE &&
+           !mu_lookup_is_disabled(config, entry->connection, state->wall_ms);
+}
+
 void
-mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *kept)
+mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *kept,
+                         const struct mu_config *superseded)
 {
     struct mu_state *state = apply->state;
 
     for (uint32_t i = 0; i < kept->down_count; i++) {
         struct mu_state_node *node = mu_state_get_node(state, kept->down_ids[i]);
 
-        if (node && node->is_remote && !mu_safety_has_runs(state, node->id)) {
+        if (node && node->is_remote && !mu_safety_has_runs(state, node->id) &&
+            (!is_enabled(state, superseded, node->name) ||
+             is_enabled(state, state->config, node->name))) {
             node->has_run = false; /* See mu_remotes_was_down(). */
         }
     }

@@ -28,7 +28,9 @@ size_t mu_remotes_saved_size(const struct mu_remotes_saved *kept);
 
 void mu_remotes_saved_visit(struct mu_archive *archive, struct mu_remotes_saved *kept);
 
-/* Applies 'kept' to the rows of a cold start. */
-void mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *kept);
+/* Applies 'kept' to the rows of a cold start. 'superseded' is from mu_removed_load_superseded(): a
+ * node that only it enables might have been used, and would not be tried, so it is not down. */
+void mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *kept,
+                              const struct mu_config *superseded);
 
 #endif /* MU_REPLICA_REMOTES_SAVED_H */

@@ -646,6 +646,26 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
     state->removed_index = state->config_index;
 }
 
+const struct mu_config *
+mu_removed_load_superseded(struct mu_state *state, struct mu_arena *scratch, uint64_t index)
+{
+    const struct mu_revisions *log = &state->revisions;
+    size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
+    const struct mu_config *config = NULL;
+    struct mu_removed former;
+
+    for (uint32_t i = log->count; index < state->config_index && i-- > 0;) {
+        if (log->items[i].index <= index && was_revision_applied(&log->items[i])) {
+            config = mu_earlier_read(scratch, state, &log->items[i], &budget);
+            break;
+        }
+    }
+    former = mu_removed_list_primitives(scratch, config, true);
+    MU_KEEP_IF(item, former.items, former.count, !is_configured(state, item));
+    mu_removed_merge_list(state, &former);
+    return config;
+}
+
 void
 mu_removed_presume_at_cold_start(struct mu_state *state)
 {

@@ -59,6 +59,12 @@ bool mu_removed_check_size_limit(const struct mu_state *state, const struct mu_c
 /* At a cold start, completes the list in the stored 'state' from the revision log. */
 void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 
+/* At a cold start, lists again what was removed after 'index', because a partition has run on with
+ * the configuration of that time. Returns that configuration on 'scratch', or null if it is the
+ * current one or the log lacks it. */
+const struct mu_config *mu_removed_load_superseded(struct mu_state *state, struct mu_arena *scratch,
+                                                   uint64_t index);
+
 /* Returns whether 'removed' was the connection of a remote, guest or bundle node. */
 bool mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed);
 
