@@ -299,7 +299,7 @@ is_nodelist_applied(const struct mu_driver *driver)
         const struct mu_state_node *node = &state->nodes[i];
 
         if (mu_state_is_voter(node)) {
-            nodes[map.nodes_count++] = (struct mu_node_id_name){node->id, node->name};
+            nodes[map.nodes_count++] = (struct mu_node_id_name){.id = node->id, .name = node->name};
         }
     }
     return mu_digest_is_equal(nodelist_digest(&map), driver->map_digest);

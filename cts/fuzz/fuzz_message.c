@@ -54,7 +54,7 @@ struct mad {
     uint32_t numbers_count;
 };
 
-static const struct mu_node_id_name nodelist[] = {{1, "one"}, {2, "two"}};
+static const struct mu_node_id_name nodelist[] = {{1, 1, "one"}, {2, 1, "two"}};
 static const uint32_t ring_nodes[] = {1, 2};
 static const struct mu_group_member members[] = {{1, 100}, {2, 200}};
 

@@ -225,6 +225,7 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     for (uint32_t i = 0; i < sim->options.nodes_count; i++) {
         nodelist[i].id = i + 1;
         nodelist[i].name = sim->nodes[i + 1].name;
+        nodelist[i].votes = 1 + sim->options.ring.votes.extra[i + 1];
     }
     event.boot.node_id = node;
     event.boot.boot_id = self->boot_id;

@@ -185,7 +185,7 @@ attribute(const char *name)
 static void
 setup(void)
 {
-    static const struct mu_node_id_name nodelist[] = {{1, "n1"}};
+    static const struct mu_node_id_name nodelist[] = {{1, 1, "n1"}};
     static const struct mu_group_member members[] = {{1, 100}};
     static const uint32_t ring_nodes[] = {1};
     static const struct mu_site site = {

@@ -97,7 +97,7 @@ published(void)
 static void
 setup(void)
 {
-    static const struct mu_node_id_name node = {1, "n1"};
+    static const struct mu_node_id_name node = {1, 1, "n1"};
     static const struct mu_group_member member = {1, 100};
 
     mu_arena_init(&arena, 1 << 28);

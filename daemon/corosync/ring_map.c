@@ -52,9 +52,19 @@ node_name(cmap_handle_t handle, unsigned position, uint32_t id)
     return strdup(key);
 }
 
+static uint32_t
+node_votes(cmap_handle_t handle, unsigned position)
+{
+    char key[CMAP_KEYNAME_MAXLEN + 1];
+    uint32_t votes;
+
+    mu_text_format(key, sizeof(key), "nodelist.node.%u.quorum_votes", position);
+    return cmap_get_uint32(handle, key, &votes) == CS_OK ? votes : 1;
+}
+
 /* Takes over 'name'. */
 static void
-map_add(struct mu_ring_map *map, uint32_t id, char *name)
+map_add(struct mu_ring_map *map, uint32_t id, char *name, uint32_t votes)
 {
     for (uint32_t i = 0; i < map->nodes_count; i++) {
         if (map->nodes[i].id == id || strcmp(map->nodes[i].name, name) == 0) {
@@ -62,7 +72,7 @@ map_add(struct mu_ring_map *map, uint32_t id, char *name)
             return;
         }
     }
-    map->nodes[map->nodes_count++] = (struct mu_node_id_name){id, name};
+    map->nodes[map->nodes_count++] = (struct mu_node_id_name){id, votes, name};
 }
 
 static int
@@ -97,7 +107,7 @@ map_read_nodes(cmap_handle_t handle, struct mu_ring_map *map)
             (void)cmap_iter_finalize(handle, iter);
             return -ENOMEM;
         }
-        map_add(map, id, name);
+        map_add(map, id, name, node_votes(handle, position));
     }
     (void)cmap_iter_finalize(handle, iter);
     qsort(map->nodes, map->nodes_count, sizeof(map->nodes[0]), node_cmp);
@@ -155,7 +165,7 @@ mu_ring_map_is_equal(const struct mu_ring_map *a, const struct mu_ring_map *b)
         return false;
     }
     for (uint32_t i = 0; i < a->nodes_count; i++) {
-        if (a->nodes[i].id != b->nodes[i].id ||
+        if (a->nodes[i].id != b->nodes[i].id || a->nodes[i].votes != b->nodes[i].votes ||
             strcmp(a->nodes[i].name, b->nodes[i].name) != 0) {
             return false;
         }

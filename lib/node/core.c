@@ -103,9 +103,11 @@ nodelist_set(struct mu_core *core, const struct mu_node_id_name *nodes,
     mu_arena_reset(&core->nodelist_arena);
     core->nodelist =
         mu_arena_new(&core->nodelist_arena, struct mu_body_node, count + 1);
+    core->nodelist_votes = mu_arena_new(&core->nodelist_arena, uint32_t, count + 1);
     core->nodelist_count = count;
     for (uint32_t i = 0; i < count; i++) {
         core->nodelist[i].id = nodes[i].id;
+        core->nodelist_votes[i] = nodes[i].votes;
         core->nodelist[i].name =
             mu_arena_strdup(&core->nodelist_arena, nodes[i].name);
     }

@@ -58,6 +58,7 @@ struct mu_core {
     bool has_watchdog;
     struct mu_arena nodelist_arena;
     struct mu_body_node *nodelist;
+    uint32_t *nodelist_votes; /* Indexed like 'nodelist'. */
     uint32_t nodelist_count;
     bool allows_minority; /* As in struct mu_event_boot. */
     bool is_damaged;

@@ -53,6 +53,7 @@ enum mu_event_type {
 
 struct mu_node_id_name {
     uint32_t id;      /* Corosync node id. */
+    uint32_t votes;   /* Its quorum_votes. */
     const char *name; /* From the nodelist. */
 };
 

@@ -276,6 +276,25 @@ is_anybody_damaged(const struct mu_core *core)
                   hello->body.is_damaged);
 }
 
+/* Returns whether the nodes without a sound disk here can have had quorum on their own, although
+ * they are a minority. Half of the votes are enough with a tie breaker. */
+static bool
+may_minority_be_quorate(const struct mu_core *core)
+{
+    uint64_t present = 0;
+    uint64_t absent = 0;
+
+    for (uint32_t i = 0; i < core->nodelist_count; i++) {
+        if (MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                   hello->node_id == core->nodelist[i].id && !hello->body.is_damaged)) {
+            present += core->nodelist_votes[i];
+        } else {
+            absent += core->nodelist_votes[i];
+        }
+    }
+    return core->allows_minority || (absent > 0 && absent >= present);
+}
+
 /* Without a living state that had quorum to the last, the newest acknowledged
  * configuration must be known to one of those who are here: surely so when a
  * majority has lost nothing, or when everybody is here with whom the newest
@@ -301,7 +320,7 @@ is_newest_here(const struct mu_core *core)
         return false;
     }
     has_majority = sound >= core->nodelist_count / 2 + 1;
-    if ((has_majority && (!core->allows_minority || promise->body.promised_epoch == 0)) ||
+    if ((has_majority && (!may_minority_be_quorate(core) || promise->body.promised_epoch == 0)) ||
         (sound > 0 && core->membership.hellos_count >= core->nodelist_count)) {
         return true;
     }
