@@ -377,6 +377,14 @@ delays_set(struct mu_sched *sched)
     }
 }
 
+/* A guest whose connection is gone rarely has a fence device. Its fencing ends when its container
+ * is known to be stopped, which can take the fencing of a host: that must not wait for it. */
+static bool
+is_former_guest(struct mu_sched *sched, uint32_t node)
+{
+    return sched->nodes[node].is_live && mu_node_state_attribute(sched, node, "#container");
+}
+
 void
 mu_fence_run(struct mu_sched *sched)
 {
@@ -398,6 +406,9 @@ mu_fence_run(struct mu_sched *sched)
             resources_order(sched, action);
             if (i == sched->coordinator) {
                 coordinator_down = action;
+                continue;
+            }
+            if (is_former_guest(sched, i)) {
                 continue;
             }
             if (!sched->options->concurrent_fencing &&
