@@ -418,8 +418,15 @@ progress_record(const struct stepping *work)
     } else if (progress->down_ms == 0 && work->input->is_idle) {
         progress->down_ms = work->snapshot->now_ms;
     }
+    /* A clock that is set back must not postpone the timeouts by as much. */
+    if (progress->since_ms > work->snapshot->now_ms) {
+        progress->since_ms = work->snapshot->now_ms;
+    }
+    if (progress->down_ms > work->snapshot->now_ms) {
+        progress->down_ms = work->snapshot->now_ms;
+    }
     return progress->is_fenced != old.is_fenced || progress->has_failure != old.has_failure ||
-           progress->down_ms != old.down_ms;
+           progress->down_ms != old.down_ms || progress->since_ms != old.since_ms;
 }
 
 static enum mu_drill_step
