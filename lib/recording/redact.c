@@ -24,7 +24,7 @@ mask_config(struct mu_redaction *redaction, struct mu_body_config *body)
 }
 
 static void
-mask_decide_message(struct mu_redaction *redaction, struct mu_body_decide *body)
+mask_decide(struct mu_redaction *redaction, struct mu_body_decide *body)
 {
     for (uint32_t i = 0; i < body->actions_count; i++) {
         mu_redact_action(redaction, &body->actions[i]);
