@@ -272,9 +272,28 @@ mu_view_is_of_member(const struct mu_core *core, const struct mu_core_hello *hel
     return member && member->incarnation == hello->incarnation && !hello->is_outside;
 }
 
+/* Returns whether a joiner has booted, and has been in a membership that this state has missed.
+ * It might have started resources there, so its new boot ID does not prove that it is empty. */
+static bool
+has_joiner_of_missed_epoch(struct mu_core *core, const struct mu_body_view *view)
+{
+    for (uint32_t i = 0; !view->is_cold && i < view->members_count; i++) {
+        const struct mu_body_view_member *member = &view->members[i];
+        const struct mu_core_hello *hello = mu_view_find_hello(core, member->node_id);
+        const struct mu_state_node *node = mu_state_find_node(&core->state, member->node_id);
+
+        if (member->is_joiner && hello && hello->body.promised_epoch > core->state.epoch && node &&
+            strcmp(node->boot_id, member->boot_id) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 view_send(struct mu_core *core, struct mu_body_view *view)
 {
+    view->was_away |= has_joiner_of_missed_epoch(core, view);
     view->source_id = core->node_id;
     view->wall_ms = mu_coordination_wall_ms(core);
     view->nodelist = core->nodelist;
