@@ -31,6 +31,8 @@ enum {
     /* A removed resource that is only presumed active stays so after a cleanup. Its stop replaces
      * no probe if it is configured again. */
     MU_FEATURE_KEEP_PRESUMED = 9,
+    /* The target of a live migration keeps the stop of a removed resource on record. */
+    MU_FEATURE_KEEP_TARGET = 9,
     /* The former agent of a resource is tracked until it has stopped; see former_agent.h. */
     MU_FEATURE_FORMER_AGENT = 9,
     /* A remote node that only a conflicting configuration names is unclean. */
