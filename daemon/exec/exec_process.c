@@ -104,7 +104,7 @@ on_pidfd(void *user, int fd, int events)
 
 /* The process runs already, so this must not fail: it falls back to polling. */
 static void
-supervise(struct mu_exec_process *process, const struct mu_exec_tree *tree, int pidfd)
+exit_watch_start(struct mu_exec_process *process, const struct mu_exec_tree *tree, int pidfd)
 {
     mu_assert(process->pidfd < 0);
     process->state = MU_EXEC_PROCESS_RUNNING;
@@ -149,8 +149,9 @@ mu_exec_process_start(struct mu_exec_process *process, const struct mu_exec_chil
     if (rc < 0) {
         return rc;
     }
-    supervise(process, &(struct mu_exec_tree){.leader = child.pid, .marker = plan->record->marker},
-              child.pidfd);
+    exit_watch_start(process,
+                     &(struct mu_exec_tree){.leader = child.pid, .marker = plan->record->marker},
+                     child.pidfd);
     rc = capture_output(process, &child);
     if (rc < 0) {
         (void)kill(-child.pid, SIGKILL);
@@ -170,7 +171,7 @@ mu_exec_process_spawn(struct mu_exec_process *process, const struct mu_spawn *sp
     if (pid < 0) {
         return (int)pid;
     }
-    supervise(process, &(struct mu_exec_tree){.leader = pid}, pidfd);
+    exit_watch_start(process, &(struct mu_exec_tree){.leader = pid}, pidfd);
     return 0;
 }
 
@@ -183,7 +184,7 @@ mu_exec_process_adopt(struct mu_exec_process *process, const struct mu_exec_tree
         return pidfd;
     }
     process->is_adopted = true;
-    supervise(process, tree, pidfd);
+    exit_watch_start(process, tree, pidfd);
     return 0;
 }
 

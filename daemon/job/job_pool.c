@@ -123,7 +123,7 @@ on_process_exit(void *user, const struct mu_exec_exit *exit)
 }
 
 static int
-process_spawn(struct mu_job_supervisor *supervisor)
+supervisor_spawn(struct mu_job_supervisor *supervisor)
 {
     const struct mu_job_pool *pool = supervisor->pool;
     int ends[2];
@@ -164,7 +164,7 @@ supervisor_new(struct mu_job_pool *pool, uint64_t job, struct mu_job_supervisor 
     pool->first = supervisor;
     mu_exec_process_init(&supervisor->process, pool->loop, on_process_exit, supervisor);
     mu_loop_timer_init(&supervisor->idle_timer, pool->loop, on_idle_timeout, supervisor);
-    rc = process_spawn(supervisor);
+    rc = supervisor_spawn(supervisor);
     if (rc < 0) {
         supervisor_free(supervisor);
         return rc;

@@ -44,7 +44,7 @@ mu_agents_has_op_id(const mu_agents_op_ids *list, uint64_t op_id)
 }
 
 void
-mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id)
+mu_agents_add_op_id(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id)
 {
     if (!mu_agents_has_op_id(list, op_id)) {
         *mu_vec_add(&core->execution.arena, list) = op_id;

@@ -79,7 +79,7 @@ struct mu_agents *mu_agents_find_for_node(struct mu_core *core, uint32_t node_id
 void mu_agents_clear(struct mu_agents *agents);
 bool mu_agents_has_op_id(const mu_agents_op_ids *list, uint64_t op_id);
 /* Adds 'op_id' to one of the vectors, unless it is there. */
-void mu_agents_list(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id);
+void mu_agents_add_op_id(struct mu_core *core, mu_agents_op_ids *list, uint64_t op_id);
 /* Returns a pending operation of 'resource' on the node, or null. */
 const struct mu_pending_op *mu_agents_find_pending(const struct mu_core *core,
                                                    const struct mu_agents *agents,

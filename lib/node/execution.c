@@ -203,7 +203,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
 
     if (!is_admitted(core, agents, flight) || !is_lease_fresh(core) ||
         !way_clear(core, agents, flight)) {
-        mu_agents_list(core, &agents->deferred, flight->op_id);
+        mu_agents_add_op_id(core, &agents->deferred, flight->op_id);
         return;
     }
     if (!mu_execution_is_inherited(agents, flight) && !mu_safety_may_begin(&core->state, flight)) {
@@ -375,7 +375,7 @@ mu_execution_launch(struct mu_core *core, uint64_t op_id)
         return;
     }
     if (flight->task == MU_TASK_MIGRATE_TO && flight->remote_id == 0) {
-        mu_agents_list(core, &agents->unheard, op_id);
+        mu_agents_add_op_id(core, &agents->unheard, op_id);
     } else {
         launch(core, agents, flight, NULL);
     }
@@ -448,7 +448,7 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
         return; /* It was said again while it waited. */
     }
     if (is_busy || !is_lease_fresh(core)) {
-        mu_agents_list(core, &agents->deferred, op_id);
+        mu_agents_add_op_id(core, &agents->deferred, op_id);
         return;
     }
     target = mu_state_find_node(&core->state, fence->target_id);

@@ -23,7 +23,7 @@ mu_migration_acknowledge(struct mu_core *core, const struct mu_pending_op *pendi
     }
     if (agents->link ? !mu_link_lease_admit_migration(core, agents->link)
                      : !mu_arming_admit_work(core)) {
-        mu_agents_list(core, &agents->arrivals, pending->op_id);
+        mu_agents_add_op_id(core, &agents->arrivals, pending->op_id);
         return;
     }
     (void)mu_outbox_enqueue(core, MU_MSG_SYNCED, MU_LANE_RESULT,

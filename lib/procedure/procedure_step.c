@@ -34,7 +34,7 @@ final_step_make(struct mu_arena *arena, const struct mu_procedure_input *input,
 }
 
 static bool
-has_client_grace_expired(const struct mu_state *state)
+is_first_change_overdue(const struct mu_state *state)
 {
     return state->wall_ms - state->jobs.procedures.current.started_ms > CLIENT_GRACE_MS;
 }
@@ -61,7 +61,7 @@ drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     const bool is_over =
         !node || node->state != MU_NODE_STATE_ACTIVE ||
         (mu_safety_is_said_of(state, node, "standby") ? !is_node_busy(input, node)
-                                                      : has_client_grace_expired(state));
+                                                      : is_first_change_overdue(state));
 
     return is_over ? final_step_make(arena, input, MU_PROCEDURE_FINISH)
                    : (struct mu_procedure_step){0};
@@ -106,8 +106,8 @@ move_step(struct mu_arena *arena, const struct mu_procedure_input *input)
         return final_step_make(arena, input, MU_PROCEDURE_FINISH);
     }
     if (state->jobs.procedures.current.owner != MU_PROCEDURE_OWNER_CLUSTER) {
-        return has_client_grace_expired(state) ? final_step_make(arena, input, MU_PROCEDURE_CANCEL)
-                                               : step;
+        return is_first_change_overdue(state) ? final_step_make(arena, input, MU_PROCEDURE_CANCEL)
+                                              : step;
     }
     step = mu_balance_step_compute(arena, input);
     if (step.entry.update.size + step.request.xml.size == 0) {

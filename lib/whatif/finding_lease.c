@@ -128,8 +128,8 @@ needs_network(const struct mu_leases *leases)
 }
 
 void
-mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
-                            struct mu_diagnostics *findings)
+mu_finding_lease_check_environment(const struct mu_leases *leases, struct mu_finding_site site,
+                                   struct mu_diagnostics *findings)
 {
     const char *storage = shared_storage_find(leases->snapshot->config);
     int64_t outage_ms = mu_leases_get_times(leases, MU_CONFIG_NONE).outage_ms;
@@ -244,10 +244,11 @@ mu_finding_lease_check_machines(const struct mu_leases *leases, const struct mu_
         first = first ? first : machine;
         host_check(machine, findings);
         sbd_check(machine, first, findings);
-        mu_finding_lease_check_site(leases,
-                                    (struct mu_finding_site){machine->node, machine->links_count,
-                                                             machine->guard->is_virtual},
-                                    findings);
+        mu_finding_lease_check_environment(leases,
+                                           (struct mu_finding_site){machine->node,
+                                                                    machine->links_count,
+                                                                    machine->guard->is_virtual},
+                                           findings);
     }
 }
 

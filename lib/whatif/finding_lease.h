@@ -30,8 +30,8 @@ struct mu_finding_site {
 };
 
 /* Adds the risks that self-fencing has at this site even when it works. */
-void mu_finding_lease_check_site(const struct mu_leases *leases, struct mu_finding_site site,
-                                 struct mu_diagnostics *findings);
+void mu_finding_lease_check_environment(const struct mu_leases *leases, struct mu_finding_site site,
+                                        struct mu_diagnostics *findings);
 
 /* Reports a third site that votes only on quorum or only on leases. */
 void mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quorum_device,

@@ -384,7 +384,7 @@ mu_muster_audit_run(struct mu_tool *tool, int argc, char **argv)
         guards_check(&report);
     }
     if (run.audit->leases && !tool->file) {
-        mu_finding_lease_check_site(
+        mu_finding_lease_check_environment(
             run.audit->leases,
             (struct mu_finding_site){"cluster", facts.links_count, mu_hypervisor_is_present()},
             &report.warnings);
