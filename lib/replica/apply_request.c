@@ -14,6 +14,7 @@
 #include "replica/drained_role.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
+#include "replica/former_agent.h"
 #include "replica/guest_record.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
@@ -152,6 +153,11 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         awaits_former_agent(state, node, resource)) {
         return has_failed(state, node, resource) &&
                mu_removed_retry_stop(state, node->id, filter.resource);
+    }
+    /* The operator vouches for an instance whose former agent fails. */
+    if (mu_evidence_runs_former_agent(state, node->id, resource) &&
+        mu_evidence_is_failure(mu_evidence_find_last_op(state, node->id, resource))) {
+        mu_former_agent_exempt_from_probe(state, node->id, resource);
     }
     node->remote.is_unprobed |=
         node->is_remote && mu_safety_hold(state, node, resource) == MU_HOLD_YES;

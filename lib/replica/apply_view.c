@@ -240,7 +240,7 @@ level_settle(struct mu_state *state)
         }
     }
     if (mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
-        state->released_nodes_count = 0;
+        state->exempt_nodes_count = 0;
     }
     if (mu_state_level(state) < MU_FEATURE_USER_VALUES) {
         state->user_values_count = 0;

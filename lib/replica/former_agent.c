@@ -11,6 +11,7 @@
 #include "replica/feature.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
+#include "replica/safety.h"
 
 static bool
 is_probe(enum mu_task task, struct mu_op op)
@@ -50,7 +51,7 @@ is_exempt_from_probe(const struct mu_state *state, uint32_t node_id, const char 
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
     return !node ||
-           MU_ANY(pair, state->released_nodes, state->released_nodes_count,
+           MU_ANY(pair, state->exempt_nodes, state->exempt_nodes_count,
                   strcmp(pair->name, resource) == 0 && strcmp(pair->value, node->name) == 0);
 }
 
@@ -59,9 +60,9 @@ mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id, cons
 {
     if (mu_state_level(state) >= MU_FEATURE_FORMER_AGENT &&
         !is_exempt_from_probe(state, node_id, resource)) {
-        MU_ROWS_ROOM(state->arena, state->released_nodes, state->released_nodes_count,
-                     state->released_nodes_capacity);
-        state->released_nodes[state->released_nodes_count++] =
+        MU_ROWS_ROOM(state->arena, state->exempt_nodes, state->exempt_nodes_count,
+                     state->exempt_nodes_capacity);
+        state->exempt_nodes[state->exempt_nodes_count++] =
             (struct mu_pair){.name = mu_state_text(state, resource),
                              .value = mu_state_find_node(state, node_id)->name};
     }
@@ -70,8 +71,19 @@ mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id, cons
 void
 mu_former_agent_reset_nodes(struct mu_state *state, const char *resource)
 {
-    MU_KEEP_IF(pair, state->released_nodes, state->released_nodes_count,
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
                !mu_text_is_instance(pair->name, resource));
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (row->slot == MU_SLOT_LAST && mu_text_is_instance(row->op.resource, resource) &&
+            mu_state_is_reachable(state, row->node_id) &&
+            mu_safety_hold(state, mu_state_find_node(state, row->node_id), row->op.resource) ==
+                MU_HOLD_NO) {
+            mu_former_agent_exempt_from_probe(state, row->node_id, row->op.resource);
+        }
+    }
 }
 
 /* Returns the former agent that follows the agent of 'ended' in the list, or else the first. */
@@ -175,7 +187,7 @@ mu_former_agent_drop_stopped(struct mu_state *state)
                    !mu_removed_is_former_agent(state, former) ||
                        may_still_run(state, former->resource));
     }
-    MU_KEEP_IF(pair, state->released_nodes, state->released_nodes_count,
+    MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
                MU_ANY(former, state->removed, state->removed_count,
                       mu_text_is_instance(pair->name, former->resource)));
 }

@@ -8,7 +8,7 @@
  * nodes are known not to run it. Meanwhile, if a probe does not find the resource running, the
  * former agent probes that node too. The scheduler stops what it finds.
  *
- * Invariant: a node is released from a former agent once that agent has found nothing there or has
+ * Invariant: a node is exempt from a former agent once that agent has found nothing there or has
  * run a stop, whatever the result. A broken agent therefore causes no loop. */
 
 #include "replica/apply.h"
@@ -31,7 +31,7 @@ void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pendi
 void mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id,
                                        const char *resource);
 
-/* Undoes that for all nodes and instances of the primitive 'resource'. */
+/* Call it when 'resource' gets another agent. Only nodes known not to run it stay exempt. */
 void mu_former_agent_reset_nodes(struct mu_state *state, const char *resource);
 
 /* Call it with a new plan. Drops the former agents that no node runs. */

@@ -414,7 +414,9 @@ mu_removed_record_primitives(struct mu_state *state, const struct mu_removed *fo
     for (uint32_t i = 0; i < former->count; i++) {
         if (!is_configured(state, &former->items[i])) {
             presume_active_where_unknown(&origin, state, &former->items[i]);
-            mu_former_agent_reset_nodes(state, former->items[i].resource);
+            if (mu_removed_is_former_agent(state, &former->items[i])) {
+                mu_former_agent_reset_nodes(state, former->items[i].resource);
+            }
             gone.items[gone.count++] = former->items[i];
         }
     }

@@ -433,9 +433,9 @@ struct mu_state {
     struct mu_state_removed *removed; /* See removed.h. */
     uint32_t removed_count;
     uint64_t removed_index; /* The newest configuration that has removed any. */
-    struct mu_pair *released_nodes; /* Resource and node name; see former_agent.h. */
-    uint32_t released_nodes_count;
-    uint32_t released_nodes_capacity;
+    struct mu_pair *exempt_nodes; /* Resource and node name; see former_agent.h. */
+    uint32_t exempt_nodes_count;
+    uint32_t exempt_nodes_capacity;
     struct mu_state_duration *durations;
     uint32_t durations_count;
     uint32_t durations_capacity;

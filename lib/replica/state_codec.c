@@ -589,9 +589,9 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     }
     visit_shutdowns(archive, state, is_own);
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT)) {
-        mu_archive_pairs(archive, &state->released_nodes, &state->released_nodes_count);
+        mu_archive_pairs(archive, &state->exempt_nodes, &state->exempt_nodes_count);
         if (archive->reader) {
-            state->released_nodes_capacity = state->released_nodes_count;
+            state->exempt_nodes_capacity = state->exempt_nodes_count;
         }
     }
     if (is_own) {
