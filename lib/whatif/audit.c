@@ -414,6 +414,22 @@ needs_fencing(const struct trial *trial, uint32_t node)
     return is_busy;
 }
 
+/* Returns the first 'count' lost nodes: "n1, n2 and n3". */
+static const char *
+lost_names_format(const struct trial *trial, uint32_t count)
+{
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, trial->arena);
+    for (uint32_t i = 0; i < count; i++) {
+        const char *separator = i + 1 < count ? ", " : " and ";
+
+        mu_text_buffer_add(&text, "%s%s", i > 0 ? separator : "",
+                           trial->snapshot->status->nodes[trial->lost[i]].name);
+    }
+    return text.data;
+}
+
 /* Returns what stands in the way of any recovery, or null. */
 static const char *
 recovery_fault(const struct trial *trial)
@@ -422,9 +438,10 @@ recovery_fault(const struct trial *trial)
     const struct mu_votes *votes = trial->audit->facts.votes;
 
     if (trial->outcome->resets.count > 0) {
-        return mu_text_make(trial->arena, "if %s fails, then %s",
-                            snapshot->status->nodes[trial->lost[0]].name,
-                            trial->outcome->resets.text);
+        const uint32_t count = trial->lost_count - trial->outcome->resets.count;
+
+        return mu_text_make(trial->arena, "if %s %s, then %s", lost_names_format(trial, count),
+                            count == 1 ? "fails" : "fail", trial->outcome->resets.text);
     }
     if (has_no_member_left(trial)) {
         return "no other node is online";
@@ -432,7 +449,7 @@ recovery_fault(const struct trial *trial)
     if (!snapshot->is_quorate) {
         return mu_text_make(
             trial->arena, "quorum is lost without %s (%u of %u votes left)",
-            snapshot->status->nodes[trial->lost[0]].name, trial->votes_left,
+            lost_names_format(trial, trial->lost_count), trial->votes_left,
             votes->expected);
     }
     for (uint32_t i = 0;
@@ -1018,8 +1035,8 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
     losses_seal(&trial);
     if (count > 0 && !outcome->cause && outcome->level == MU_AUDIT_LOST) {
         outcome->cause = mu_text_make(
-            arena, "%s is not recovered if %s fails", outcome->losses[0].part,
-            audit->snapshot->status->nodes[lost[0]].name);
+            arena, "%s is not recovered if %s %s", outcome->losses[0].part,
+            lost_names_format(&trial, count), count == 1 ? "fails" : "fail");
         for (uint32_t i = 0; i < outcome->losses_count; i++) {
             const char *node = failed_drill_node(&trial, outcome->losses[i].part);
 
