@@ -206,8 +206,13 @@ class TwoRooms(SelfFencing):
             self.addCleanup(self.good, "node", "attribute", node, "delete", "site-name")
         self.assertRegex(self.tool("check").stdout,
                          r'(?s)failover: at risk.*rooms +failed +cannot tolerate .* site "east"')
+        self.assertIn("a is not recovered if node1 and node3 fail",
+                      " ".join(self.tool("check").stdout.split()))
         permit("node2")
         self.assertRegex(self.tool("check").stdout, r"rooms +ok")
+        for node in ("node2", "node4"):
+            self.good("node", "attribute", node, "set", "site-name", "east")
+        self.assertRegex(self.tool("check").stdout, r"rooms +off +all members have the same")
 
     def test_either_room_takes_over(self):
         self.wait_status("node1", "tolerates 2 node failures")

@@ -157,6 +157,9 @@ site_loss_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
                                                        "of the nodes, add %s",
                                                        input->rooms_missing)};
     }
+    if (input->sites.is_single) {
+        return (struct result){STATE_OFF, "all members have the same \"site-name\""};
+    }
     if (input->device_votes_count < input->voters_count) {
         return (struct result){
             STATE_FAILED,

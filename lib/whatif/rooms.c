@@ -37,8 +37,6 @@ static const char **
 sites_read(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
     const char **sites = mu_arena_new(arena, const char *, snapshot->status->nodes_count + 1);
-    const char *first = NULL;
-    bool has_several = false;
 
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const struct mu_params_context context = {.config = snapshot->config,
@@ -52,12 +50,24 @@ sites_read(struct mu_arena *arena, const struct mu_snapshot *snapshot)
         if (!sites[i]) {
             return NULL;
         }
-        if (!context.node->is_remote) {
+    }
+    return sites;
+}
+
+static bool
+has_single_site(const struct mu_status *status, const char *const *sites)
+{
+    const char *first = NULL;
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        if (sites[i] && !status->nodes[i].is_remote) {
             first = first ? first : sites[i];
-            has_several = has_several || mu_text_casecmp(first, sites[i]) != 0;
+            if (mu_text_casecmp(first, sites[i]) != 0) {
+                return false;
+            }
         }
     }
-    return has_several ? sites : NULL;
+    return true;
 }
 
 struct mu_site_losses
@@ -69,6 +79,10 @@ mu_rooms_simulate_site_losses(struct mu_arena *arena, const struct mu_audit *aud
     struct mu_site_losses result = {.is_known = sites != NULL};
     struct mu_arena scratch;
 
+    if (sites && has_single_site(audit->snapshot->status, sites)) {
+        result.is_single = true;
+        return result;
+    }
     mu_arena_init(&scratch, (size_t)1 << 32);
     for (uint32_t i = 0; sites && i < nodes_count && !result.site; i++) {
         const char *site = sites[i];

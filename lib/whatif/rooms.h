@@ -14,7 +14,8 @@
 #include "whatif/audit.h"
 
 struct mu_site_losses {
-    bool is_known;     /* Every machine has a "site-name", and the voters are at several sites. */
+    bool is_known;     /* Every machine has a "site-name". */
+    bool is_single;    /* All voters are at one site, so no loss was simulated. */
     const char *site;  /* The first site whose loss is not tolerated, or null. */
     const char *cause; /* Why the loss of 'site' is not tolerated. */
 };
