@@ -12,6 +12,7 @@ import sys
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -19,11 +20,16 @@ sys.path[:0] = [HERE, f"{HERE}/../../tools/lab"]
 from lab import Lab, run_tests  # noqa: E402
 from muster_lab import watchdog  # noqa: E402
 from test_package import first_cluster, packages_get  # noqa: E402
-from test_systemd import Machine  # noqa: E402
+from test_systemd import UNITS, Machine  # noqa: E402
 
 DPKG = "dpkg --force-confold --force-unsafe-io --no-triggers"
 SERVICE = "pgrep -fx '/bin/sleep 54322'"
 HOLDING = "muster-guard --status | tr '\\n' ' ' | grep -q 'wait: .*holding: yes'"
+KILL = "systemctl kill -s KILL --kill-who=main muster-guard"
+AWAITS_RESTART = "systemctl show -p SubState muster-guard | grep -q auto-restart"
+DELAY_RESTART = ("mkdir /run/systemd/system/muster-guard.service.d && cd /run/systemd/system &&"
+                 " printf '[Service]\\nRestartSec=1\\n' >muster-guard.service.d/delay.conf &&"
+                 " systemctl daemon-reload")
 COROSYNC = first_cluster().replace("127.0.0.1", "192.0.2.1").replace(
     "quorum {\n", "quorum {\n    two_node: 1\n").replace(
     "nodelist {\n", "nodelist {\n    node {\n        name: beta\n        nodeid: 2\n"
@@ -109,6 +115,19 @@ class Units(unittest.TestCase):
             self.assertIsNone(self.device.cause, (stop, kill))
             self.assert_fed(f"{stop}, kill {kill}")
         self.assertIs(self.device.client, connection, "systemd has kept the watchdog open")
+        self.finish_stop()
+
+    def check_stop_before_restart(self, units):
+        run = self.machine.run
+        run(f"touch /run/hold-stop && systemctl start test-gated && {DELAY_RESTART}")
+        run(f"{KILL}; until {AWAITS_RESTART}; do :; done; systemctl stop --no-block {units}")
+        self.machine.wait("systemctl list-jobs musterd.service | grep -w stop", "musterd stops")
+        self.assert_fed(f"stop {units} before the restart")
+        run("rm -r /run/systemd/system/muster-guard.service.d && systemctl daemon-reload")
+        self.finish_stop()
+
+    def finish_stop(self):
+        run, wait = self.machine.run, self.machine.wait
         run(f"{SERVICE} && rm /run/hold-stop")
         wait("systemctl is-active muster-guard | grep -x inactive", "the stop has finished")
         self.assertEqual(run(f"{SERVICE}; pgrep 'musterd|muster-guard'", check=False), "")
@@ -121,6 +140,8 @@ class Units(unittest.TestCase):
             self.check_kill_during_stop("stop muster-guard", kill)
         # As with "systemctl isolate", the stop job of the guard waits for the others.
         self.check_kill_during_stop("stop musterd muster-guard.target muster-guard", "-s KILL")
+        for units in ("muster-guard", "musterd muster-guard.target muster-guard"):
+            self.check_stop_before_restart(units)
 
     def administer(self):
         run, wait = self.machine.run, self.machine.wait
@@ -154,6 +175,49 @@ class Units(unittest.TestCase):
         self.assertEqual(
             self.other.run("pgrep muster; ls -d /etc/muster /var/lib/muster*", check=False), "")
         self.assertEqual((self.other_device.due, self.other_device.cause), (None, None))
+
+
+class Jobs(unittest.TestCase):
+    """A restart of the guard cancels no job of the administrator. The daemons are stand-ins."""
+
+    def setUp(self):
+        self.machine = machine = Machine()
+        self.addCleanup(machine.end)
+        machine.make()
+        for path in Path(HERE, "../../daemon/guard").glob("muster-guard*"):
+            machine.write(f"etc/systemd/system/{path.name.removesuffix('.in')}",
+                          path.read_text("utf-8").replace("@sbindir@", "/bin/sh "))
+        machine.write("muster-guard", "trap '' HUP; while [ -e /run/hold-guard ]; do sleep 0.1;"
+                      " done; systemd-notify --ready; exec sleep 100000")
+        machine.write("etc/systemd/system/muster-guard.service.d/notify.conf",
+                      "[Service]\nNotifyAccess=all\n")
+        machine.write("etc/systemd/system/musterd.service", UNITS["test-gated"] + "[Unit]\nWants="
+                      "muster-guard.service muster-guard.target muster-guard-shutdown.service\n")
+        if not machine.boot():
+            self.skipTest(machine.excuse())
+        machine.run("systemctl start musterd && touch /run/hold-stop")
+
+    def kill_during(self, command):
+        run, wait = self.machine.run, self.machine.wait
+        run(f"touch /run/hold-guard && systemctl --no-block {command}")
+        wait("systemctl is-active musterd | grep -x deactivating", "musterd stops")
+        run(KILL)
+        wait("systemctl show -p SubState muster-guard | grep =start$", "a new guard")
+
+    def test_a_shutdown_continues(self):
+        self.kill_during("isolate poweroff.target")
+        self.machine.wait("rm -f /run/hold-guard; systemctl is-active muster-guard", "the restart")
+        self.machine.run("systemctl list-jobs | grep poweroff.target")
+        self.machine.run("rm /run/hold-stop", check=False)
+        Lab.wait(lambda: self.machine.process.poll() is not None, "the machine is off")
+
+    def test_a_start_prevails_over_the_repeated_stop(self):
+        run, wait = self.machine.run, self.machine.wait
+        self.kill_during("stop muster-guard")
+        run("systemctl start --no-block musterd && rm /run/hold-guard")
+        wait("! systemctl list-units | grep 'Repeated stop'", "the repeated stop is refused")
+        run("rm /run/hold-stop")
+        wait("systemctl is-active musterd && systemctl is-active muster-guard", "both run")
 
 
 if __name__ == "__main__":
