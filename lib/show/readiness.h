@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "base/diagnostic.h"
-#include "whatif/rooms.h"
+#include "whatif/site_loss.h"
 #include "whatif/verdict.h"
 
 struct mu_readiness_input {

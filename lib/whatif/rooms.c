@@ -2,7 +2,6 @@
 #include "whatif/rooms.h"
 
 #include "base/text.h"
-#include "model/params.h"
 
 bool
 mu_rooms_can_split_evenly(uint32_t nodes_count)
@@ -29,80 +28,4 @@ mu_rooms_list_missing_requirements(struct mu_arena *arena, const struct mu_lease
         }
     }
     return text.data;
-}
-
-/* Returns the site of each node, or null if the layout is unknown. A guest or a bundle node has no
- * site: it is lost with its host. */
-static const char **
-sites_read(struct mu_arena *arena, const struct mu_snapshot *snapshot)
-{
-    const char **sites = mu_arena_new(arena, const char *, snapshot->status->nodes_count + 1);
-
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        const struct mu_params_context context = {.config = snapshot->config,
-                                                  .node = &snapshot->status->nodes[i],
-                                                  .now_ms = snapshot->now_ms};
-
-        if (mu_text_equal_or_null(mu_params_node_attribute(&context, "#kind", NULL), "container")) {
-            continue;
-        }
-        sites[i] = mu_params_node_attribute(&context, "site-name", NULL);
-        if (!sites[i]) {
-            return NULL;
-        }
-    }
-    return sites;
-}
-
-static bool
-has_single_site(const struct mu_status *status, const char *const *sites)
-{
-    const char *first = NULL;
-
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        if (sites[i] && !status->nodes[i].is_remote) {
-            first = first ? first : sites[i];
-            if (mu_text_casecmp(first, sites[i]) != 0) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-struct mu_site_losses
-mu_rooms_simulate_site_losses(struct mu_arena *arena, const struct mu_audit *audit)
-{
-    const uint32_t nodes_count = audit->snapshot->status->nodes_count;
-    const char **sites = sites_read(arena, audit->snapshot);
-    uint32_t *lost = mu_arena_new(arena, uint32_t, nodes_count + 1);
-    struct mu_site_losses result = {.is_known = sites != NULL};
-    struct mu_arena scratch;
-
-    if (sites && has_single_site(audit->snapshot->status, sites)) {
-        result.is_single = true;
-        return result;
-    }
-    mu_arena_init(&scratch, (size_t)1 << 32);
-    for (uint32_t i = 0; sites && i < nodes_count && !result.site; i++) {
-        const char *site = sites[i];
-        const char *cause;
-        uint32_t count = 0;
-
-        for (uint32_t k = i; site && k < nodes_count; k++) {
-            if (sites[k] && mu_text_casecmp(sites[k], site) == 0 &&
-                audit->plan->nodes_before[k].is_online) {
-                sites[k] = NULL;
-                lost[count++] = k;
-            }
-        }
-        mu_arena_reset(&scratch);
-        cause = count > 0 ? mu_audit_lose(&scratch, audit, lost, count)->cause : NULL;
-        if (cause) {
-            result.site = site;
-            result.cause = mu_arena_strdup(arena, cause);
-        }
-    }
-    mu_arena_done(&scratch);
-    return result;
 }

@@ -11,14 +11,6 @@
  * Invariant: nothing is missing only if it does not matter which half is lost. */
 
 #include "model/lease.h"
-#include "whatif/audit.h"
-
-struct mu_site_losses {
-    bool is_known;     /* Every machine has a "site-name". */
-    bool is_single;    /* All voters are at one site, so no loss was simulated. */
-    const char *site;  /* The first site whose loss is not tolerated, or null. */
-    const char *cause; /* Why the loss of 'site' is not tolerated. */
-};
 
 /* Returns whether the nodes can form two equal halves. Two nodes have rules of their own. */
 bool mu_rooms_can_split_evenly(uint32_t nodes_count);
@@ -27,10 +19,5 @@ bool mu_rooms_can_split_evenly(uint32_t nodes_count);
 const char *mu_rooms_list_missing_requirements(struct mu_arena *arena,
                                                const struct mu_lease_policy *policy,
                                                bool has_quorum_device);
-
-/* Simulates the crash of all nodes of each site. The strings last as long as 'arena' and 'audit'.
- */
-struct mu_site_losses mu_rooms_simulate_site_losses(struct mu_arena *arena,
-                                                    const struct mu_audit *audit);
 
 #endif /* MU_WHATIF_ROOMS_H */

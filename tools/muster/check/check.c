@@ -298,7 +298,7 @@ readiness_build(const struct check *check, const struct mu_finding_view *view)
         &check->tool->arena, view->leases ? &view->leases->policy : &(struct mu_lease_policy){0},
         view->quorum && view->quorum->device);
     if (!input.rooms_missing && mu_rooms_can_split_evenly(input.voters_count)) {
-        input.sites = mu_rooms_simulate_site_losses(
+        input.sites = mu_site_loss_simulate(
             &check->tool->arena,
             mu_audit_make_with(&check->tool->arena, check->snapshot, &check->facts));
     }
