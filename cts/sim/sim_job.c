@@ -399,6 +399,16 @@ mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number)
         run->is_stopping = true;
         end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 1000, KILL_US), MU_JOB_STOPPED);
     }
+    /* As in daemon/job, the stop of a run from an earlier boot finds no process, and ends. */
+    if (run && node >= MU_SIM_REMOTE_FIRST && run->boot != mu_sim_job_boot(sim, node)) {
+        if (!run->has_ended) {
+            run->has_ended = true;
+            run->how = MU_JOB_STOPPED;
+        }
+        mu_sim_remote_job_end(
+            sim, node,
+            &(struct mu_event_job_end){.number = number, .how = run->how, .rc = run->rc});
+    }
 }
 
 void
