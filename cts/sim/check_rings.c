@@ -68,6 +68,11 @@ is_quorate(const struct mu_sim *sim, uint32_t node)
 static bool
 is_choosing(const struct mu_sim *sim, uint32_t node)
 {
+    /* W12: Corosync has not accepted its HELLO yet. */
+    if (sim->ring.nodes[node].refuses_until_us > sim->world.now_us &&
+        sim->nodes[node].lanes[MU_LANE_VIEW]) {
+        return false;
+    }
     return is_quorate(sim, node) && !mu_sim_node_is_active(sim, node) &&
            sim->checks.spoken_rings[node] == sim->nodes[node].ring_number;
 }
