@@ -179,15 +179,21 @@ may_still_run(const struct mu_state *state, const char *resource)
                        mu_text_is_instance(action->op.resource, resource)));
 }
 
+static bool
+is_listed(const struct mu_state *state, const char *resource)
+{
+    return MU_ANY(former, state->removed, state->removed_count,
+                  mu_text_is_instance(resource, former->resource));
+}
+
 void
 mu_former_agent_drop_stopped(struct mu_state *state)
 {
-    if (state->removed_count > 0 && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT) {
-        MU_KEEP_IF(former, state->removed, state->removed_count,
-                   !mu_removed_is_former_agent(state, former) ||
-                       may_still_run(state, former->resource));
+    if (mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
+        return;
     }
-    MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
-               MU_ANY(former, state->removed, state->removed_count,
-                      mu_text_is_instance(pair->name, former->resource)));
+    MU_KEEP_IF(former, state->removed, state->removed_count,
+               !mu_removed_is_former_agent(state, former) ||
+                   may_still_run(state, former->resource));
+    MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count, is_listed(state, pair->name));
 }
