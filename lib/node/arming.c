@@ -145,7 +145,7 @@ policy_update(struct mu_core *core)
     if (policy.is_on && arming->site) {
         lease_terms_update(core, &policy);
     } else if (arming->order && arming->order->terms.voters_count > 0) {
-        arming->order->terms = (struct mu_guard_terms){0};
+        memset(&arming->order->terms, 0, sizeof(arming->order->terms));
         arming->is_order_changed = true;
     }
 }

@@ -188,10 +188,11 @@ mu_site_make_lease_terms(struct mu_arena *arena, const struct mu_site *site,
 {
     const char *fault = arming_obstacle_find(site, policy);
 
-    *ret_terms = (struct mu_guard_terms){.self_id = self_id,
-                                         .cluster = site->cluster,
-                                         .key = site->key,
-                                         .outage_ms = tolerated_outage_ms(site, policy)};
+    memset(ret_terms, 0, sizeof(*ret_terms));
+    ret_terms->self_id = self_id;
+    ret_terms->cluster = site->cluster;
+    ret_terms->key = site->key;
+    ret_terms->outage_ms = tolerated_outage_ms(site, policy);
     if (!fault) {
         fault = disks_add(arena, site, policy, ret_terms);
     }
@@ -205,7 +206,7 @@ mu_site_make_lease_terms(struct mu_arena *arena, const struct mu_site *site,
         fault = "this node is not in the nodelist of corosync.conf; add it";
     }
     if (fault) {
-        *ret_terms = (struct mu_guard_terms){0};
+        memset(ret_terms, 0, sizeof(*ret_terms));
     }
     return fault;
 }

@@ -31,7 +31,9 @@ mu_state_init(struct mu_state *state, struct mu_arena *arena,
 {
     mu_arena_reset(arena);
     mu_arena_reset(config_arena);
-    *state = (struct mu_state){.arena = arena, .config_arena = config_arena};
+    memset(state, 0, sizeof(*state));
+    state->arena = arena;
+    state->config_arena = config_arena;
     state->next_op_id = 1;
     state->next_call_id = 1;
     state->proposal = mu_state_no_proposal();
