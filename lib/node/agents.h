@@ -67,9 +67,11 @@ struct mu_agents {
     uint64_t serial;           /* Of the execution when 'recurring' was last refreshed. */
     MU_VEC(struct mu_core_exec) execs;
     MU_VEC(struct mu_core_recurring) recurring;
-    mu_agents_op_ids deferred; /* Operations and fencings that are to start later. */
-    mu_agents_op_ids unheard;  /* Live migrations that their target has not acknowledged. */
-    mu_agents_op_ids arrivals; /* Live migrations to the node that wait for its lease. */
+    mu_agents_op_ids deferred;      /* Operations and fencings that are to start later. */
+    mu_agents_op_ids probed;        /* Local stops whose probe has ended. */
+    mu_agents_op_ids found_running; /* Those whose probe has found the resource running. */
+    mu_agents_op_ids unheard;       /* Live migrations that their target has not acknowledged. */
+    mu_agents_op_ids arrivals;      /* Live migrations to the node that wait for its lease. */
 };
 
 /* agents.c: the running agents, and the requests for them. */

@@ -194,8 +194,7 @@ timeout_set(struct mu_core *core, const struct mu_agents *agents,
 }
 
 static void
-launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight,
-       const struct mu_exec_result *probe)
+launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight)
 {
     struct mu_core_exec *exec;
     struct mu_link_do run;
@@ -227,8 +226,8 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     run.request.type = flight->agent.type;
     timeout_set(core, agents, flight, exec, &run);
     mu_agents_add_meta(core, &run, flight->meta, flight->meta_count);
-    exec->was_found_running = probe && mu_link_is_running(probe);
-    if (!probe) {
+    exec->was_found_running = mu_agents_has_op_id(&agents->found_running, flight->op_id);
+    if (!mu_agents_has_op_id(&agents->probed, flight->op_id)) {
         probe_substitute(core, flight, exec, &run);
     }
     mu_agents_start_operation(core, agents, &run);
@@ -244,7 +243,7 @@ void
 mu_execution_start(struct mu_core *core, struct mu_agents *agents,
                    const struct mu_pending_op *pending)
 {
-    launch(core, agents, pending, NULL);
+    launch(core, agents, pending);
     mu_links_wake(core, agents->link);
 }
 
@@ -377,7 +376,7 @@ mu_execution_launch(struct mu_core *core, uint64_t op_id)
     if (flight->task == MU_TASK_MIGRATE_TO && flight->remote_id == 0) {
         mu_agents_add_op_id(core, &agents->unheard, op_id);
     } else {
-        launch(core, agents, flight, NULL);
+        launch(core, agents, flight);
     }
     mu_links_wake(core, agents->link);
 }
@@ -506,7 +505,17 @@ probe_for_stop_result(struct mu_core *core, const struct mu_core_exec *exec,
         stopped.exit_reason = NULL;
         local_result(core, exec, &stopped);
     } else if (flight && flight->node_id == core->node_id) {
-        launch(core, &core->execution.local, flight, event);
+        struct mu_agents *agents = &core->execution.local;
+
+        /* The stop can be deferred, and must not begin with another probe then. */
+        if (agents->deferred.count == 0) {
+            agents->probed.count = agents->found_running.count = 0;
+        }
+        mu_agents_add_op_id(core, &agents->probed, flight->op_id);
+        if (mu_link_is_running(event)) {
+            mu_agents_add_op_id(core, &agents->found_running, flight->op_id);
+        }
+        launch(core, agents, flight);
     }
 }
 
@@ -601,6 +610,8 @@ mu_execution_disown(struct mu_core *core)
         core->execution.moved.items[i].is_told = false;
     }
     core->execution.local.deferred.count = 0;
+    core->execution.local.probed.count = 0;
+    core->execution.local.found_running.count = 0;
     core->execution.local.unheard.count = 0;
     core->execution.local.arrivals.count = 0;
     core->execution.serial++;
@@ -658,7 +669,7 @@ deferred_retry(struct mu_core *core, struct mu_agents *agents)
 
         if (flight && flight->node_id == agents->node_id &&
             !(agents->link && is_running(agents, op_ids[i]))) {
-            launch(core, agents, flight, NULL);
+            launch(core, agents, flight);
         }
         if (!agents->link) {
             mu_execution_fence(core, op_ids[i]);
