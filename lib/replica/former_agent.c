@@ -45,8 +45,8 @@ mu_former_agent_probe_found_inactive(const struct mu_op_result *probe)
              probe->rc == MU_RC_INVALID_PARAM || probe->rc == MU_RC_NOT_CONFIGURED));
 }
 
-static bool
-is_exempt_from_probe(const struct mu_state *state, uint32_t node_id, const char *resource)
+bool
+mu_former_agent_is_exempt(const struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
@@ -59,7 +59,7 @@ void
 mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id, const char *resource)
 {
     if (mu_state_level(state) >= MU_FEATURE_FORMER_AGENT &&
-        !is_exempt_from_probe(state, node_id, resource)) {
+        !mu_former_agent_is_exempt(state, node_id, resource)) {
         MU_ROWS_ROOM(state->arena, state->exempt_nodes, state->exempt_nodes_count,
                      state->exempt_nodes_capacity);
         state->exempt_nodes[state->exempt_nodes_count++] =
@@ -125,7 +125,7 @@ mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *en
         mu_former_agent_exempt_from_probe(state, ended->node_id, resource);
     }
     if (!is_probe(ended->task, ended->op) ||
-        is_exempt_from_probe(state, ended->node_id, resource) ||
+        mu_former_agent_is_exempt(state, ended->node_id, resource) ||
         (is_former ? !mu_former_agent_probe_found_inactive(result)
                    : result->end == MU_OP_END_EXITED && mu_status_rc_is_running(result->rc))) {
         return;

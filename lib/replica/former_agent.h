@@ -31,6 +31,10 @@ void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pendi
 void mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id,
                                        const char *resource);
 
+/* Returns whether that is recorded. */
+bool mu_former_agent_is_exempt(const struct mu_state *state, uint32_t node_id,
+                               const char *resource);
+
 /* Call it when 'resource' gets another agent. Only nodes known not to run it stay exempt. */
 void mu_former_agent_reset_nodes(struct mu_state *state, const char *resource);
 

@@ -271,6 +271,57 @@ mu_removed_presume_active(struct mu_state *state, const struct mu_state_node *no
     mu_arena_done(&origin.arena);
 }
 
+/* A node has one record of a resource, so its agents take turns, in the order of the list. */
+static const struct mu_state_removed *
+first_agent_find(const struct mu_state *state, uint32_t node_id,
+                 const struct mu_state_removed *removed)
+{
+    const struct mu_state_removed *first = MU_FIND(item, state->removed, state->removed_count,
+                                                   strcmp(item->resource, removed->resource) == 0 &&
+                                                       !mu_removed_is_connection(state, item));
+
+    return first && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT &&
+                   !mu_removed_is_connection(state, removed) &&
+                   !mu_former_agent_is_exempt(state, node_id, removed->resource)
+               ? first
+               : removed;
+}
+
+bool
+mu_removed_presume_next_agent(struct mu_state *state, const struct mu_state_history *stop)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, stop->node_id);
+    const struct mu_state_removed *next = NULL;
+
+    if (!node || !node_may_run_resources(node) || strcmp(stop->op.name, "stop") != 0 ||
+        mu_state_level(state) < MU_FEATURE_FORMER_AGENT ||
+        mu_state_find_primitive(state->config, stop->op.resource) != MU_CONFIG_NONE) {
+        return false;
+    }
+    for (uint32_t i = state->removed_count; i-- > 0;) {
+        const struct mu_state_removed *item = &state->removed[i];
+        struct origin origin;
+
+        if (strcmp(item->resource, stop->op.resource) != 0 ||
+            mu_removed_is_connection(state, item)) {
+            continue;
+        }
+        if (!mu_removed_has_agent(item, &stop->agent)) {
+            next = item;
+            continue;
+        }
+        if (next) {
+            (void)mu_state_forget(
+                state, &(struct mu_state_filter){.node_id = node->id, .resource = next->resource});
+            former_config_init(&origin, state);
+            presume_active(&origin, state, node, next, NULL);
+            mu_arena_done(&origin.arena);
+        }
+        return next != NULL;
+    }
+    return false;
+}
+
 /* The resource counts as active wherever its state is unknown, so that it is stopped. */
 static void
 presume_active_where_unknown(struct origin *origin, struct mu_state *state,
@@ -285,7 +336,7 @@ presume_active_where_unknown(struct origin *origin, struct mu_state *state,
         const struct mu_state_history *last = mu_state_find_history(state, &row);
 
         if (node_may_run_resources(node) && !is_history_reliable(state, node, last)) {
-            presume_active(origin, state, node, removed, last);
+            presume_active(origin, state, node, first_agent_find(state, node->id, removed), last);
         }
     }
 }
@@ -333,7 +384,7 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
             mu_evidence_find_last_op(state, state->nodes[i].id, removed->resource);
 
         if (state->nodes[i].state != MU_NODE_STATE_DOWN && row &&
-            (mu_removed_has_agent(removed, &row->agent) ||
+            (mu_removed_has_agent(removed, &row->agent) || mu_evidence_is_presumed(state, row) ||
              mu_state_level(state) < MU_FEATURE_FORMER_AGENT)) {
             return true;
         }

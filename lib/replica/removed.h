@@ -65,6 +65,10 @@ void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 const struct mu_config *mu_removed_load_superseded(struct mu_state *state, struct mu_arena *scratch,
                                                    uint64_t index);
 
+/* Call it before 'stop', the last operation of a resource on a node, is deleted. If the resource is
+ * removed and has had a later agent, presumes that one active instead, and returns true. */
+bool mu_removed_presume_next_agent(struct mu_state *state, const struct mu_state_history *stop);
+
 /* Returns whether 'removed' was the connection of a remote, guest or bundle node. */
 bool mu_removed_is_connection(const struct mu_state *state, const struct mu_state_removed *removed);
 

@@ -470,6 +470,10 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
         is_migration_target(state, action->node_id, action->op.resource)) {
         return;
     }
+    if (last && mu_removed_presume_next_agent(state, last)) {
+        mu_apply_touch(apply);
+        return;
+    }
     if (last && mu_evidence_has_former_agent(state, last)) {
         mu_apply_touch(apply); /* The next plan probes: the new agent may be missing. */
         mu_former_agent_exempt_from_probe(state, action->node_id, action->op.resource);
