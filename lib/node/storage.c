@@ -66,6 +66,7 @@ struct kept {
     struct mu_ring_id ring; /* In which that was known. */
     const char *boot_id;    /* Ring ids can repeat after a power loss. */
     struct mu_remotes_saved remotes;
+    uint64_t superseded_index; /* See superseded_index(). */
 };
 
 static struct mu_core_record
@@ -149,6 +150,9 @@ kept_visit(struct mu_archive *archive, struct kept *kept)
     }
     if (mu_archive_more(archive, kept->remotes.is_present)) {
         mu_remotes_saved_visit(archive, &kept->remotes);
+    }
+    if (mu_archive_more(archive, kept->superseded_index != 0)) {
+        mu_archive_u64(archive, &kept->superseded_index);
     }
 }
 
@@ -257,6 +261,8 @@ mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot)
                 (struct mu_core_place){.epoch = record.epoch,
                                                .index = record.index + record.jobs.decided});
             core->storage.record.has_jobs = record.jobs.decided > 0;
+            core->storage.common_index =
+                kept && kept->superseded_index != 0 ? kept->superseded_index : record.index;
             steps_boot(core, boot);
         } else {
             core->is_damaged = true;
@@ -504,8 +510,14 @@ is_last_membership_here(const struct mu_core *core)
 const struct mu_config *
 mu_storage_load_superseded(struct mu_core *core)
 {
+    const struct kept *kept = kept_read(core, &core->scratch);
     const struct mu_body_hello *newest = NULL;
+    const struct mu_config *stored = NULL;
+    const struct mu_config *reported;
 
+    if (kept && kept->superseded_index != 0) {
+        stored = mu_removed_load_superseded(&core->state, &core->scratch, kept->superseded_index);
+    }
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
         const struct mu_body_hello *hello = &core->membership.hellos[i].body;
 
@@ -518,12 +530,13 @@ mu_storage_load_superseded(struct mu_core *core)
         }
     }
     if (!newest) {
-        return NULL;
+        return stored;
     }
-    return mu_removed_load_superseded(&core->state, &core->scratch,
-                                      (newest->state_index & MU_HELLO_PROPOSED) != 0
-                                          ? (newest->state_index & ~MU_HELLO_PROPOSED) - 1
-                                          : newest->state_index);
+    reported = mu_removed_load_superseded(&core->state, &core->scratch,
+                                          (newest->state_index & MU_HELLO_PROPOSED) != 0
+                                              ? (newest->state_index & ~MU_HELLO_PROPOSED) - 1
+                                              : newest->state_index);
+    return reported ? reported : stored;
 }
 
 void
@@ -556,12 +569,44 @@ down_list(const struct mu_state *state, uint32_t *ids)
 }
 
 static bool
-is_kept_empty(const struct mu_state *state)
+has_unfenced_voter(const struct mu_state *state)
 {
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_state_is_voter(node) && node->state != MU_NODE_STATE_DOWN &&
+                      !mu_state_find_member(state, node->id));
+}
+
+static void
+common_index_update(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    uint64_t *index = &core->storage.common_index;
+
+    if (*index != state->config_index &&
+        (*index == 0 || *index > state->config_index || !has_unfenced_voter(state))) {
+        *index = state->config_index;
+    }
+}
+
+/* Returns the older configuration with which a missing voter can regain quorum, or 0. A minority
+ * stores no promise, so after its reboot only this record shows what it might have started. */
+static uint64_t
+superseded_index(const struct mu_core *core)
+{
+    return core->allows_minority && core->storage.common_index < core->state.config_index &&
+                   mu_state_level(&core->state) >= MU_FEATURE_SUPERSEDED_INDEX
+               ? core->storage.common_index
+               : 0;
+}
+
+static bool
+is_kept_empty(const struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
     uint32_t ids[MU_MEMBERS_COUNT_MAX];
 
     return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
-           state->remotes_count == 0 && down_list(state, ids) == 0;
+           state->remotes_count == 0 && down_list(state, ids) == 0 && superseded_index(core) == 0;
 }
 
 /* Tickets come first: without one a site stays down until somebody grants it
@@ -578,6 +623,8 @@ kept_encode(struct mu_core *core)
     uint32_t locks = 0;
 
     kept->remotes = mu_remotes_saved_make(&state, &core->scratch);
+    kept->superseded_index = superseded_index(core);
+    kept->remotes.is_present |= kept->superseded_index != 0; /* It precedes the index. */
     reserved = mu_removed_reserved_disk_size(&state);
     size = mu_remotes_saved_size(&kept->remotes) + reserved;
     while (tickets < state.tickets_count) {
@@ -619,7 +666,7 @@ is_kept_due(struct mu_core *core)
 
     if (core->storage.promised_epoch != core->state.epoch ||
         core->storage.promised_epoch == 0 ||
-        (core->storage.is_kept_stored && is_kept_empty(&core->state) &&
+        (core->storage.is_kept_stored && is_kept_empty(core) &&
          core->state.removed_index == core->storage.kept_removed_index &&
          core->storage.is_kept_empty)) {
         return false;
@@ -660,7 +707,7 @@ promise_persist(struct mu_core *core, struct promise *promise, struct mu_span ke
     core->storage.kept = (struct mu_span){
         mu_arena_copy(&core->storage.kept_arena, kept.data, kept.size), kept.size};
     core->storage.is_kept_stored = true;
-    core->storage.is_kept_empty = is_kept_empty(&core->state);
+    core->storage.is_kept_empty = is_kept_empty(core);
     core->storage.kept_removed_index = core->state.removed_index;
     core->storage.kept_serial = core->state.kept_serial;
     promise->kept = kept;
@@ -1147,6 +1194,7 @@ mu_storage_consider(struct mu_core *core)
     struct promise promise;
 
     if (core->phase == MU_CORE_ACTIVE) {
+        common_index_update(core);
         mu_backlog_record_proposal(&core->storage.backlog, &core->state, core->storage.record.place.index);
     } else {
         mu_backlog_clear(&core->storage.backlog);

@@ -56,6 +56,8 @@ enum {
     MU_FEATURE_CONFIRMED_OFF = 9,
     /* A ticket change is committed to disk, and a ticket ends with its lease. */
     MU_FEATURE_TICKET_COMMIT = 9,
+    /* The disk records the configuration with which a missing voter can regain quorum. */
+    MU_FEATURE_SUPERSEDED_INDEX = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
