@@ -126,13 +126,15 @@ ring_has(const struct mu_body_view *view, uint32_t node_id)
  * nothing: what is recorded stays until the node has reported. */
 static void
 node_join(struct mu_apply *apply, struct mu_state_node *node,
-          const struct mu_body_view_member *member)
+          const struct mu_body_view_member *member, bool was_away)
 {
     struct mu_state *state = apply->state;
     bool is_new_boot = strcmp(node->boot_id, member->boot_id) != 0;
     /* All that is recorded of it is what was removed before it came. */
     bool is_unseen = node->boot_id[0] == '\0' &&
                      node->state != MU_NODE_STATE_DOWN;
+    bool is_unheard =
+        (node->is_unheard || was_away) && mu_state_level(state) >= MU_FEATURE_MISSED_BOOT;
 
     if (node->was_fenced && node->state == MU_NODE_STATE_DOWN && !is_new_boot &&
         node->incarnation == member->incarnation) {
@@ -151,6 +153,9 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         return;
     }
     if (is_new_boot) {
+        if (is_unheard) {
+            mu_apply_touch(apply); /* The end of its fencing must release no start. */
+        }
         if (is_unseen) {
             mu_fence_end(apply, node->id, false, "the node has joined for the first time");
         } else {
@@ -160,7 +165,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         node->attributes_count = 0;
         /* Of a node that this state has never seen it says nothing: its
          * daemon may only have been started again, as all of them were. */
-        node->has_run = node->boot_id[0] == '\0';
+        node->has_run = node->boot_id[0] == '\0' || is_unheard;
     } else {
         mu_fence_end(apply, node->id, false,
                      "the node rejoined before it was fenced");
@@ -218,6 +223,22 @@ others_doubt(struct mu_state *state)
         }
         node->is_unheard = node->state == MU_NODE_STATE_LOST_GRACE;
         node->has_run |= node->is_unheard || node->state == MU_NODE_STATE_PENDING;
+    }
+}
+
+/* A node can have booted and started resources in a membership that this state has missed. If it
+ * joins in a later view, its new boot ID does not prove that it is empty. */
+static void
+unclean_voters_doubt(struct mu_state *state, const struct mu_body_view *view, uint64_t epoch_before)
+{
+    if (view->is_cold || mu_state_level(state) < MU_FEATURE_MISSED_BOOT ||
+        (!view->was_away && view->epoch <= mu_state_epoch_after(epoch_before))) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        node->is_unheard |= mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNCLEAN;
     }
 }
 
@@ -313,7 +334,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         struct mu_state_node *node = mu_state_get_node(state, member->node_id);
 
         if (node && member->is_joiner) {
-            node_join(apply, node, member);
+            node_join(apply, node, member, view->was_away);
         } else if (node && view->is_cold) {
             /* The source itself: it begins with nothing known. */
             node->incarnation = member->incarnation;
@@ -336,6 +357,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     if (view->was_away) {
         others_doubt(state);
     }
+    unclean_voters_doubt(state, view, epoch_before);
     level_settle(state);
     mu_apply_procedures_downgrade(apply);
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {

@@ -58,6 +58,8 @@ enum {
     MU_FEATURE_TICKET_COMMIT = 9,
     /* The disk records the configuration with which a missing voter can regain quorum. */
     MU_FEATURE_SUPERSEDED_INDEX = 9,
+    /* A state that has missed a membership awaits the probes of nodes that have rebooted. */
+    MU_FEATURE_MISSED_BOOT = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -101,7 +101,7 @@ struct mu_state_node {
                                was last known to run nothing. */
     bool was_fenced;        /* DOWN because of a fencing. */
     bool is_confirmed_off;  /* By a user, and it has not joined since. */
-    bool is_unheard;        /* LOST_GRACE: it may have done more than is recorded. */
+    bool is_unheard;        /* LOST_GRACE, UNCLEAN: it may have done more than is recorded. */
     bool is_remote;         /* It is no voter; see mu_state_is_voter(). */
     uint32_t executor_id;   /* Remote: see mu_state_find_executor(). Else 0. */
     struct mu_pair *attributes; /* Transient, sorted by name. */
