@@ -210,6 +210,22 @@ mu_evidence_find_last_op(const struct mu_state *state, uint32_t node_id, const c
     return mu_state_find_history(state, &key);
 }
 
+bool
+mu_evidence_is_migration_target(const struct mu_state *state, const struct mu_state_node *node,
+                                const char *resource, const struct mu_state_history *own)
+{
+    for (uint32_t i = 0; node && i < state->nodes_count; i++) {
+        const struct mu_state_history *row =
+            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
+
+        if (row && strcmp(row->op.name, "migrate_to") == 0 &&
+            strcmp(row->migrate_target, node->name) == 0 && (!own || own->call_id < row->call_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 is_promotable(const struct mu_state *state, const char *resource)
 {

@@ -69,4 +69,9 @@ const struct mu_state_history *mu_evidence_find_last_op(const struct mu_state *s
 struct mu_state_history *mu_evidence_put_history(struct mu_state *state,
                                                  const struct mu_state_history *key);
 
+/* Returns whether a live migration to 'node' is on record that is newer than 'own', the last
+ * operation there. The resource then counts as active on 'node'. Both can be null. */
+bool mu_evidence_is_migration_target(const struct mu_state *state, const struct mu_state_node *node,
+                                     const char *resource, const struct mu_state_history *own);
+
 #endif /* MU_REPLICA_EVIDENCE_H */

@@ -430,25 +430,6 @@ mu_runner_launch_unplanned(struct mu_apply *apply, const struct mu_pending_op *l
         (struct mu_outcome){.type = MU_OUTCOME_LAUNCH, .op_id = op_id, .node_id = like->node_id};
 }
 
-/* Without its own history, the target of a live migration counts as active for as long as the
- * source has that migration on record. */
-static bool
-is_migration_target(const struct mu_state *state, uint32_t node_id, const char *resource)
-{
-    const struct mu_state_node *target = mu_state_find_node(state, node_id);
-
-    for (uint32_t i = 0; target && i < state->nodes_count; i++) {
-        const struct mu_state_history *row =
-            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
-
-        if (row && strcmp(row->op.name, "migrate_to") == 0 &&
-            strcmp(row->migrate_target, target->name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A plan knows nothing of a failure that has expired, and takes what was removed for
  * gone. It may still run: its stop is tried again. */
 static void
@@ -467,7 +448,8 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
     }
     if (mu_state_find_primitive(state->config, action->op.resource) == MU_CONFIG_NONE &&
         mu_state_level(state) >= MU_FEATURE_KEEP_TARGET &&
-        is_migration_target(state, action->node_id, action->op.resource)) {
+        mu_evidence_is_migration_target(state, mu_state_find_node(state, action->node_id),
+                                        action->op.resource, NULL)) {
         return;
     }
     if (last && mu_removed_presume_next_agent(state, last)) {

@@ -52,17 +52,7 @@ is_arriving(const struct mu_state *state, const struct mu_state_node *node,
             return true;
         }
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_history *row =
-            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
-
-        if (row && strcmp(row->op.name, "migrate_to") == 0 &&
-            strcmp(row->migrate_target, node->name) == 0 &&
-            (!own || own->call_id < row->call_id)) {
-            return true;
-        }
-    }
-    return false;
+    return mu_evidence_is_migration_target(state, node, resource, own);
 }
 
 static enum mu_hold
