@@ -65,6 +65,19 @@ entry_make(const struct mu_pending_op *pending, const struct mu_body_result *bod
     return entry;
 }
 
+/* As for a probe, nothing runs where the agent is missing. A failure would count as a second
+ * instance, and restart the healthy one each time that the monitor is set up again. */
+static void
+stopped_monitor_resolve(const struct mu_state *state, struct mu_state_history *entry)
+{
+    if (entry->rc == MU_RC_NOT_INSTALLED && entry->op.interval_ms > 0 &&
+        entry->expected_rc == MU_RC_NOT_RUNNING &&
+        mu_state_level(state) >= MU_FEATURE_STOPPED_MONITOR) {
+        entry->rc = MU_RC_NOT_RUNNING;
+        entry->status = MU_OP_STATUS_DONE;
+    }
+}
+
 static struct mu_status_mark
 entry_classify(const struct mu_state_history *entry)
 {
@@ -385,6 +398,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     is_news = replaces_presumption(state, &flight);
     body = update_probe_resolve(apply, &flight, presumption_resolve(apply, &flight, body));
     entry = entry_make(&flight, body);
+    stopped_monitor_resolve(state, &entry);
     mark = entry_classify(&entry);
     node = mu_state_get_node(state, flight.node_id);
     mu_state_remove_pending_op(state, body->op_id);
@@ -497,6 +511,7 @@ mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,
     }
     entry = *row;
     entry_set_result(&entry, &body->result);
+    stopped_monitor_resolve(apply->state, &entry);
     mark = entry_classify(&entry);
     row_write(apply, entry, MU_SLOT_RECURRING);
     if (mark.is_failure) {

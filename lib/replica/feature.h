@@ -60,6 +60,8 @@ enum {
     MU_FEATURE_SUPERSEDED_INDEX = 9,
     /* A state that has missed a membership awaits the probes of nodes that have rebooted. */
     MU_FEATURE_MISSED_BOOT = 9,
+    /* A monitor of the Stopped role takes a missing agent for "not running". */
+    MU_FEATURE_STOPPED_MONITOR = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
