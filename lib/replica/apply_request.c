@@ -154,10 +154,8 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         return has_failed(state, node, resource) &&
                mu_removed_retry_stop(state, node->id, filter.resource);
     }
-    /* The operator vouches for an instance whose former agent fails. */
-    if (mu_evidence_runs_former_agent(state, node->id, resource) &&
-        mu_evidence_is_failure(mu_evidence_find_last_op(state, node->id, resource))) {
-        mu_former_agent_exempt_from_probe(state, node->id, resource);
+    if (is_all) {
+        mu_former_agent_on_refresh(state, node->id, resource);
     }
     node->remote.is_unprobed |=
         node->is_remote && mu_safety_hold(state, node, resource) == MU_HOLD_YES;

@@ -262,6 +262,7 @@ level_settle(struct mu_state *state)
     }
     if (mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
         state->exempt_nodes_count = 0;
+        state->agent_change_call_id = 0;
     }
     if (mu_state_level(state) < MU_FEATURE_USER_VALUES) {
         state->user_values_count = 0;

@@ -69,13 +69,34 @@ mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id, cons
 }
 
 void
+mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node_id, resource);
+
+    if (last && last->call_id >= state->agent_change_call_id && mu_evidence_is_failure(last) &&
+        mu_evidence_runs_former_agent(state, node_id, resource)) {
+        mu_former_agent_exempt_from_probe(state, node_id, resource);
+    }
+}
+
+void
 mu_former_agent_reset_nodes(struct mu_state *state, const char *resource)
 {
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
 
+    if (mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
+        return;
+    }
+    state->agent_change_call_id = state->next_call_id;
     MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
                !mu_text_is_instance(pair->name, resource));
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].state == MU_NODE_STATE_DOWN &&
+            mu_safety_hold(state, &state->nodes[i], resource) != MU_HOLD_YES) {
+            mu_former_agent_exempt_from_probe(state, state->nodes[i].id, resource);
+        }
+    }
     while ((row = mu_state_next_history(state, &cursor))) {
         if (row->slot == MU_SLOT_LAST && mu_text_is_instance(row->op.resource, resource) &&
             mu_state_is_reachable(state, row->node_id) &&

@@ -27,6 +27,10 @@ void mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_o
 /* Call it if 'pending' gets no result. The first probe alone proves nothing, and is forgotten. */
 void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pending_op *pending);
 
+/* Call it before a refresh forgets a history. If the former agent has failed there since it was
+ * replaced, the operator vouches that the instance is stopped. */
+void mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char *resource);
+
 /* Records that no former agent needs to probe the instance 'resource' on a node. */
 void mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id,
                                        const char *resource);

@@ -436,6 +436,7 @@ struct mu_state {
     struct mu_pair *exempt_nodes; /* Resource and node name; see former_agent.h. */
     uint32_t exempt_nodes_count;
     uint32_t exempt_nodes_capacity;
+    int32_t agent_change_call_id; /* The first result after the latest change of an agent. */
     struct mu_state_duration *durations;
     uint32_t durations_count;
     uint32_t durations_capacity;
