@@ -188,7 +188,7 @@ class Jobs(unittest.TestCase):
             machine.write(f"etc/systemd/system/{path.name.removesuffix('.in')}",
                           path.read_text("utf-8").replace("@sbindir@", "/bin/sh "))
         machine.write("muster-guard", "trap '' HUP; while [ -e /run/hold-guard ]; do sleep 0.1;"
-                      " done; systemd-notify --ready; exec sleep 100000")
+                      " done; rm /run/fail-guard && exit 1; systemd-notify --ready; exec sleep 100000")
         machine.write("etc/systemd/system/muster-guard.service.d/notify.conf",
                       "[Service]\nNotifyAccess=all\n")
         machine.write("etc/systemd/system/musterd.service", UNITS["test-gated"] + "[Unit]\nWants="
@@ -210,6 +210,15 @@ class Jobs(unittest.TestCase):
         self.machine.run("systemctl list-jobs | grep poweroff.target")
         self.machine.run("rm /run/hold-stop", check=False)
         Lab.wait(lambda: self.machine.process.poll() is not None, "the machine is off")
+
+    def test_a_failed_start_after_a_canceled_restart_is_repeated(self):
+        run, wait = self.machine.run, self.machine.wait
+        run(f"touch /run/fail-guard && {DELAY_RESTART.replace('Sec=1', 'Sec=5')}")
+        run(f"{KILL}; until {AWAITS_RESTART}; do :; done; systemctl stop --no-block muster-guard")
+        wait("systemctl is-active musterd | grep -x deactivating", "musterd stops")
+        run("! test -e /run/fail-guard && systemctl show -p MainPID muster-guard | grep '=[1-9]'")
+        run("rm /run/hold-stop")
+        wait("systemctl is-active muster-guard | grep -x inactive", "the stop has finished")
 
     def test_a_start_prevails_over_the_repeated_stop(self):
         run, wait = self.machine.run, self.machine.wait
