@@ -36,6 +36,7 @@ mu_check_remote_frame(struct mu_sim *sim, uint32_t machine, struct mu_span bytes
     uint64_t key;
 
     self->is_cut_off = false;
+    self->heard_version = sim->configs.versions_count - 1;
     mu_arena_reset(&sim->checks.scratch);
     if (!mu_link_frame_decode(&sim->checks.scratch, bytes, &frame)) {
         mu_sim_fail(sim, "%s gets a frame that cannot be decoded", self->name);
@@ -107,9 +108,9 @@ mu_check_remote_truth(struct mu_sim *sim, uint32_t service)
 
 /* Without its connection, a node that has work cannot be reached by any means. */
 static bool
-was_ever_unconfigured(const struct mu_sim *sim, uint32_t machine)
+was_unconfigured_since(const struct mu_sim *sim, uint32_t machine, uint32_t version)
 {
-    for (uint32_t i = 0; i < sim->configs.versions_count; i++) {
+    for (uint32_t i = version; i < sim->configs.versions_count; i++) {
         const struct mu_sim_remote_wishes *wishes = &sim->configs.versions[i].wishes.remote;
 
         if (wishes->removed == machine || wishes->disabled == machine) {
@@ -129,13 +130,13 @@ mu_check_remote_fenced(struct mu_sim *sim, uint32_t machine, const char *how)
 
     /* Its connection was disabled during an outage, so it has not learned that it is empty. The
      * lease can outlast the stage of the faults. */
-    if (!how && self->is_cut_off && was_ever_unconfigured(sim, machine)) {
+    if (!how && self->is_cut_off && was_unconfigured_since(sim, machine, self->heard_version)) {
         return;
     }
     if (sim->remotes.stage != MU_SIM_REMOTE_STAGE_FAULTS && !self->is_dead) {
         mu_sim_fail(sim, "R4: the loss of another node has %s %s", how ? "fenced" : "reset",
                     self->name);
-    } else if (how && is_healthy && !was_ever_unconfigured(sim, machine)) {
+    } else if (how && is_healthy && !was_unconfigured_since(sim, machine, 0)) {
         mu_sim_fail(sim, "R5: %s fences %s, which is healthy and reachable", how, self->name);
     } else if (how && !is_healthy && sim->options.device == MU_SIM_LEASE_DEVICE_HANGS &&
                self->troubled_us < sim->world.now_us) {
@@ -266,8 +267,8 @@ stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *sta
                            node->remote.lease_wait_ms == 0 &&
                            (sim->options.device != MU_SIM_LEASE_DEVICE_WORKS || !has_fencing(sim));
 
-        if (is_stranded &&
-            (node->remote.is_condemned || was_ever_unconfigured(sim, MU_SIM_REMOTE_FIRST + i))) {
+        if (is_stranded && (node->remote.is_condemned ||
+                            was_unconfigured_since(sim, MU_SIM_REMOTE_FIRST + i, 0))) {
             mu_sim_remote_power_off(sim, MU_SIM_REMOTE_FIRST + i);
             (void)mu_sim_client_ask(sim, staying_member_find(sim, member, state), &event);
         }

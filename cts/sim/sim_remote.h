@@ -88,6 +88,8 @@ struct mu_sim_machine {
     bool is_cut_off;     /* It has received no frame since its network was cut. */
     int64_t troubled_us; /* Until when there was a reason to fence it; 0: never. */
 
+    uint32_t heard_version; /* The index of the newest configuration at its last frame. */
+
     struct mu_sim_work *works; /* Operations, oldest first. */
     struct mu_sim_copy *services;
     MU_VEC(uint64_t) asked; /* The operations that were sent to it, but monitors. */
