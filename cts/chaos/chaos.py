@@ -170,6 +170,7 @@ class Chaos:
         self.tell(f"round {self.count}: {tale} for {hold_s:g}")
         kinds = [kind for kind, _ in broken]
         before = self.cluster.active()
+        losses = self.cluster.count_quorum_losses()
         self.oracle.begin_round()
         if self.options.combined:
             self.tell("  " + self.workload.start(self.count, rng, not NO_UPDATE & set(kinds)))
@@ -197,6 +198,8 @@ class Chaos:
         if is_settled:
             if self.may_stop_all(kinds, (touched | self.workload.rebooted) & set(self.cluster.nodes)):
                 touched = set(self.cluster.nodes + self.cluster.remotes)
+            if self.options.quorum_device and touched:
+                touched |= self.find_outvoted(losses, touched)
             self.check_needless(before, touched | self.workload.updated)
             self.check_configuration()
             self.check_status()
@@ -218,6 +221,14 @@ class Chaos:
         if len(self.cluster.nodes) > 2:
             return 2 * len(touched) >= len(self.cluster.nodes)
         return bool(CONTESTED & set(kinds) or (touched and len(kinds) > 1))
+
+    def find_outvoted(self, losses: dict[str, int], touched: set[str]) -> set[str]:
+        """Survivors to which the quorum device has denied its vote; they must stop their services."""
+        names = {name for name, count in self.cluster.count_quorum_losses().items()
+                 if count > losses[name]} - touched
+        for name in sorted(names):
+            self.tell(f"  Corosync has lost quorum on {name}")
+        return names
 
     def may_end_all_daemons(self, kinds: list[str]) -> bool:
         """The faults can leave no daemon with the state of the running cluster."""
@@ -255,6 +266,8 @@ class Chaos:
                     node["name"] for node in status["nodes"]
                     if not node.get("armed") and (node.get("lease") or {}).get("state") != "armed"]):
                 return f"{name} says that {unarmed} are not armed"
+        if self.options.quorum_device and not self.cluster.is_device_connected():
+            return "the quorum server does not vote for all nodes"
         active = self.cluster.active()
         wanted = self.cluster.wanted()
         for lock, node in wanted.items():

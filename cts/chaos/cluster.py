@@ -8,6 +8,7 @@ Lock): the kernel knows at any moment who is active, and a second start fails at
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -173,6 +174,17 @@ class Cluster(Lab):
         """Corosync on the node counts the vote of the quorum device for all nodes."""
         done = self.run(name, "corosync-quorumtool", "-s", check=False)
         return bool(done.stdout.count(" A,V,") == len(self.nodes))
+
+    def is_device_connected(self) -> bool:
+        """Corosync shows a vote for some seconds after the server has lost the connection."""
+        if not self.is_up("qnetd"):
+            return False
+        done = self.run("qnetd", "corosync-qnetd-tool", "-l", check=False)
+        return len(re.findall(r"Vote:.*\(ACK\)", done.stdout)) == len(self.nodes)
+
+    def count_quorum_losses(self) -> dict[str, int]:
+        return {name: self.log(name, "corosync/corosync.log").count("within the non-primary component")
+                for name in self.nodes}
 
     def start_qdevice(self, name: str) -> None:
         """Start corosync-qdevice if the node has Corosync without it."""
