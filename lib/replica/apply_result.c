@@ -65,13 +65,14 @@ entry_make(const struct mu_pending_op *pending, const struct mu_body_result *bod
     return entry;
 }
 
-/* As for a probe, nothing runs where the agent is missing. A failure would count as a second
- * instance, and restart the healthy one each time that the monitor is set up again. */
+/* As for a probe, nothing runs where the agent is missing or refuses its parameters. A failure would
+ * count as a second instance, and restart the healthy one each time that the monitor is set up. */
 static void
 stopped_monitor_resolve(const struct mu_state *state, struct mu_state_history *entry)
 {
-    if (entry->rc == MU_RC_NOT_INSTALLED && entry->op.interval_ms > 0 &&
-        entry->expected_rc == MU_RC_NOT_RUNNING &&
+    if ((entry->rc == MU_RC_NOT_INSTALLED ||
+         (entry->rc == MU_RC_INVALID_PARAM && entry->status == MU_OP_STATUS_DONE)) &&
+        entry->op.interval_ms > 0 && entry->expected_rc == MU_RC_NOT_RUNNING &&
         mu_state_level(state) >= MU_FEATURE_STOPPED_MONITOR) {
         entry->rc = MU_RC_NOT_RUNNING;
         entry->status = MU_OP_STATUS_DONE;
