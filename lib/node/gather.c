@@ -77,6 +77,9 @@ mu_gather_hello(struct mu_core *core)
     };
 
     mu_storage_hello(core, &hello);
+    if (!hello.is_hot && core->feature_level >= MU_FEATURE_MISSED_BOOT) {
+        mu_storage_list_live_nodes(core, &hello);
+    }
     if (core->membership.is_hot) {
         struct mu_digest digest =
             mu_state_digest(&core->state, &core->scratch);

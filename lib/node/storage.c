@@ -261,8 +261,6 @@ mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot)
                 (struct mu_core_place){.epoch = record.epoch,
                                                .index = record.index + record.jobs.decided});
             core->storage.record.has_jobs = record.jobs.decided > 0;
-            core->storage.common_index =
-                kept && kept->superseded_index != 0 ? kept->superseded_index : record.index;
             steps_boot(core, boot);
         } else {
             core->is_damaged = true;
@@ -291,6 +289,18 @@ mu_storage_hello(const struct mu_core *core, struct mu_body_hello *hello)
            sizeof(hello->promised_ids));
     hello->durable_index = core->storage.record.place.index;
     hello->durable_epoch = rank_epoch(core);
+}
+
+void
+mu_storage_list_live_nodes(struct mu_core *core, struct mu_body_hello *hello)
+{
+    const struct kept *kept = kept_read(core, &core->scratch);
+
+    for (uint32_t i = 0; kept && i < hello->nodelist_count && i < MU_MEMBERS_COUNT_MAX; i++) {
+        if (!MU_ANY(id, kept->down_ids, kept->down_count, *id == hello->nodelist[i].id)) {
+            hello->live_nodes[i / 64] |= UINT64_C(1) << i % 64;
+        }
+    }
 }
 
 /* While the site was down, booth might have moved a ticket even within its lease; if not, booth
@@ -516,6 +526,7 @@ mu_storage_load_superseded(struct mu_core *core)
     const struct mu_config *reported;
 
     if (kept && kept->superseded_index != 0) {
+        core->state.superseded_index = kept->superseded_index;
         stored = mu_removed_load_superseded(&core->state, &core->scratch, kept->superseded_index);
     }
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
@@ -568,35 +579,12 @@ down_list(const struct mu_state *state, uint32_t *ids)
     return count;
 }
 
-static bool
-has_unfenced_voter(const struct mu_state *state)
-{
-    return MU_ANY(node, state->nodes, state->nodes_count,
-                  mu_state_is_voter(node) && node->state != MU_NODE_STATE_DOWN &&
-                      !mu_state_find_member(state, node->id));
-}
-
-static void
-common_index_update(struct mu_core *core)
-{
-    const struct mu_state *state = &core->state;
-    uint64_t *index = &core->storage.common_index;
-
-    if (*index != state->config_index &&
-        (*index == 0 || *index > state->config_index || !has_unfenced_voter(state))) {
-        *index = state->config_index;
-    }
-}
-
 /* Returns the older configuration with which a missing voter can regain quorum, or 0. A minority
  * stores no promise, so after its reboot only this record shows what it might have started. */
 static uint64_t
 superseded_index(const struct mu_core *core)
 {
-    return core->allows_minority && core->storage.common_index < core->state.config_index &&
-                   mu_state_level(&core->state) >= MU_FEATURE_SUPERSEDED_INDEX
-               ? core->storage.common_index
-               : 0;
+    return core->allows_minority ? core->state.superseded_index : 0;
 }
 
 static bool
@@ -1194,7 +1182,6 @@ mu_storage_consider(struct mu_core *core)
     struct promise promise;
 
     if (core->phase == MU_CORE_ACTIVE) {
-        common_index_update(core);
         mu_backlog_record_proposal(&core->storage.backlog, &core->state, core->storage.record.place.index);
     } else {
         mu_backlog_clear(&core->storage.backlog);

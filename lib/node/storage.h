@@ -76,7 +76,6 @@ struct mu_core_storage {
     bool is_kept_stored;           /* It is known to be on disk, or will be. */
     bool is_kept_empty;            /* Nothing is in it but: */
     uint64_t kept_removed_index;   /* See removed.h. */
-    uint64_t common_index;         /* The configuration when all voters were last members or down. */
     uint64_t kept_serial;          /* Of the state from which 'kept' was made. */
     uint64_t kept_stamp;           /* Changes with the state that was compared with it last. */
     uint32_t kept_locks_count;     /* Of that state. */
@@ -103,6 +102,8 @@ void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
  * resources by an older configuration. Calls mu_removed_load_superseded() for that state, as
  * its HELLO reports it and as this disk has recorded it. */
 const struct mu_config *mu_storage_load_superseded(struct mu_core *core);
+/* Sets hello->live_nodes from the record beside the promise. */
+void mu_storage_list_live_nodes(struct mu_core *core, struct mu_body_hello *hello);
 /* Compares the disk with a state that was just received. */
 void mu_storage_compare(struct mu_core *core);
 /* Discards the result of that comparison: the state is replaced. */

@@ -290,10 +290,51 @@ has_joiner_of_missed_epoch(struct mu_core *core, const struct mu_body_view *view
     return false;
 }
 
+/* Returns the HELLO of the joiner with the newest promise that this node has missed, or null. An
+ * incomplete state counts epochs that it does not promise, so its own number shows nothing. */
+static const struct mu_body_hello *
+missed_promise_find(struct mu_core *core, const struct mu_body_view *view)
+{
+    uint64_t epoch = core->state.is_complete ? core->state.epoch : core->storage.promised_epoch;
+    const struct mu_body_hello *newest = NULL;
+
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        const struct mu_core_hello *hello = mu_view_find_hello(core, view->members[i].node_id);
+
+        if (view->members[i].is_joiner && hello && hello->body.promised_epoch > epoch) {
+            newest = &hello->body;
+            epoch = newest->promised_epoch;
+        }
+    }
+    return newest;
+}
+
+/* A node that this state shows as down can have joined the others meanwhile, and run resources. */
+static void
+doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
+{
+    const struct mu_body_hello *hello = view->is_cold ? NULL : missed_promise_find(core, view);
+
+    if (!hello || MU_ANY(member, view->members, view->members_count,
+                         member->feature_level < MU_FEATURE_MISSED_BOOT)) {
+        return;
+    }
+    view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX);
+    for (uint32_t i = 0; i < hello->nodelist_count && i < MU_MEMBERS_COUNT_MAX; i++) {
+        const struct mu_state_node *node = mu_state_find_node(&core->state, hello->nodelist[i].id);
+
+        if ((hello->live_nodes[i / 64] >> i % 64 & 1) != 0 && node &&
+            node->state == MU_NODE_STATE_DOWN && !mu_state_find_member(&core->state, node->id)) {
+            view->doubted_nodes[view->doubted_nodes_count++] = node->id;
+        }
+    }
+}
+
 static void
 view_send(struct mu_core *core, struct mu_body_view *view)
 {
-    view->was_away |= has_joiner_of_missed_epoch(core, view);
+    doubted_nodes_list(core, view);
+    view->was_away |= view->doubted_nodes_count > 0 || has_joiner_of_missed_epoch(core, view);
     view->source_id = core->node_id;
     view->wall_ms = mu_coordination_wall_ms(core);
     view->nodelist = core->nodelist;

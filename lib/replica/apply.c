@@ -421,6 +421,14 @@ mu_apply_epoch_begin(struct mu_state *state, uint64_t epoch)
     }
 }
 
+bool
+mu_apply_has_unfenced_voter(const struct mu_state *state)
+{
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_state_is_voter(node) && node->state != MU_NODE_STATE_DOWN &&
+                      !mu_state_find_member(state, node->id));
+}
+
 void
 mu_apply_completeness(struct mu_apply *apply)
 {
@@ -430,6 +438,9 @@ mu_apply_completeness(struct mu_apply *apply)
 
     for (uint32_t i = 0; i < state->members_count; i++) {
         promised += state->members[i].has_promised ? 1 : 0;
+    }
+    if (state->superseded_index != 0 && !mu_apply_has_unfenced_voter(state)) {
+        state->superseded_index = 0;
     }
     is_majority = promised >= mu_state_majority(state);
     state->is_complete =

@@ -143,6 +143,8 @@ void mu_apply_roles_moved(struct mu_apply *apply);
 
 /* Recounts promises; called whenever members or node states change. */
 void mu_apply_completeness(struct mu_apply *apply);
+/* Returns whether a voter is neither a member nor known to be down. */
+bool mu_apply_has_unfenced_voter(const struct mu_state *state);
 /* Tells whether the members could confirm this membership: they are a majority
  * of all nodes; or half of them, and the others are known to be down. Fewer
  * cannot, unless they are forced: a majority without any of them could start from

@@ -442,6 +442,10 @@ proposal_commit(struct mu_apply *apply)
     state->revisions = mu_revision_after(state->arena, state, &proposal);
     state->writers = proposal.writers;
     state->config_epoch += mu_revision_steps(&proposal);
+    if (state->superseded_index == 0 && mu_apply_has_unfenced_voter(state) &&
+        mu_state_level(state) >= MU_FEATURE_SUPERSEDED_INDEX) {
+        state->superseded_index = state->config_index;
+    }
     state->config_index += mu_revision_steps(&proposal);
     if (mu_apply_is_fencing_only(state)) {
         mu_fence_retry(state);

@@ -242,6 +242,23 @@ unclean_voters_doubt(struct mu_state *state, const struct mu_body_view *view, ui
     }
 }
 
+/* They count as at a cold start: nothing is known of them, not even their boot ID. */
+static void
+down_voters_doubt(struct mu_apply *apply, const struct mu_body_view *view)
+{
+    for (uint32_t i = 0; i < view->doubted_nodes_count; i++) {
+        struct mu_state_node *node = mu_state_get_node(apply->state, view->doubted_nodes[i]);
+
+        if (node && mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN) {
+            node->boot_id = "";
+            node->incarnation = 0;
+            node->was_fenced = node->is_confirmed_off = false;
+            mu_apply_node_state(apply, node, MU_NODE_STATE_UNKNOWN,
+                                "it was not down in a membership that this node has missed");
+        }
+    }
+}
+
 /* Clears what the level of the members does not encode: a joiner has not received it, so
  * the replicas would differ once the level rises. */
 static void
@@ -262,7 +279,11 @@ level_settle(struct mu_state *state)
     }
     if (mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
         state->exempt_nodes_count = 0;
+        state->agent_change_op_id = 0;
         state->agent_change_call_id = 0;
+    }
+    if (mu_state_level(state) < MU_FEATURE_SUPERSEDED_INDEX) {
+        state->superseded_index = 0;
     }
     if (mu_state_level(state) < MU_FEATURE_USER_VALUES) {
         state->user_values_count = 0;
@@ -322,6 +343,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     state->had_quorum |= view->is_quorate;
     state->is_forced = false;
     state->wall_ms = view->wall_ms;
+    down_voters_doubt(apply, view);
     nodelist_merge(apply, view);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];

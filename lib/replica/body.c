@@ -50,8 +50,10 @@ mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
     mu_archive_u64(archive, &body->state_epoch);
     mu_archive_u64(archive, &body->state_view);
     mu_archive_u64(archive, &body->position);
-    mu_archive_u64(archive, &body->digest_high);
-    mu_archive_u64(archive, &body->digest_low);
+    /* Release 0.3 rejects a longer HELLO, but ignores the digest of a node without a state. */
+    _Static_assert(MU_MEMBERS_COUNT_MAX <= 8 * sizeof(body->live_nodes), "a bit for each voter");
+    mu_archive_u64(archive, body->is_hot ? &body->digest_high : &body->live_nodes[1]);
+    mu_archive_u64(archive, body->is_hot ? &body->digest_low : &body->live_nodes[0]);
     mu_archive_u64(archive, &body->state_index);
     mu_archive_u64(archive, &body->promised_epoch);
     mu_body_ids(archive, body->promised_ids, &body->promised_count);
@@ -96,6 +98,9 @@ mu_body_view(struct mu_archive *archive, struct mu_body_view *body)
     MU_ARCHIVE_LIST(archive, body->ring_nodes, body->ring_nodes_count, mu_archive_u32);
     if (mu_archive_more(archive, body->was_away)) {
         mu_archive_bool(archive, &body->was_away);
+    }
+    if (mu_archive_more(archive, body->doubted_nodes_count > 0)) {
+        MU_ARCHIVE_LIST(archive, body->doubted_nodes, body->doubted_nodes_count, mu_archive_u32);
     }
 }
 

@@ -38,6 +38,8 @@ struct mu_body_hello {
     uint64_t position;
     uint64_t digest_high;   /* Of the state; 0 when not hot. */
     uint64_t digest_low;
+    uint64_t live_nodes[2]; /* When not hot: a bit for each entry of 'nodelist' that was not
+                               down in 'promised_epoch'. Release 0.3 sets none. */
     uint64_t state_index;   /* Newest configuration in the state; with
                                MU_HELLO_PROPOSED it is being decided. Without a state:
                                the index of the fallback, or 0. */
@@ -80,6 +82,8 @@ struct mu_body_view {
     uint32_t *ring_nodes; /* Nodes in the ring, with or without a daemon. */
     uint32_t ring_nodes_count;
     bool was_away; /* The source, from the group: others may have gone on without it. */
+    uint32_t *doubted_nodes; /* Down in the state, but not in a later epoch. Only with 'was_away'. */
+    uint32_t doubted_nodes_count;
 };
 
 struct mu_body_exclude {

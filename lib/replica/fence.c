@@ -17,6 +17,7 @@
 #include "replica/evidence.h"
 #include "replica/fence_private.h"
 #include "replica/fence_request.h"
+#include "replica/former_agent.h"
 #include "replica/old_reason.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -726,6 +727,7 @@ target_set_down(struct mu_apply *apply, struct mu_state_node *target)
     target->since_ms = state->wall_ms;
     target->was_fenced = true;
     target->has_run = false;
+    mu_former_agent_on_fenced(state, target->id);
     mu_apply_completeness(apply);
 }
 

@@ -80,6 +80,16 @@ mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char 
 }
 
 void
+mu_former_agent_on_fenced(struct mu_state *state, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        if (mu_removed_is_former_agent(state, &state->removed[i])) {
+            mu_former_agent_exempt_from_probe(state, node_id, state->removed[i].resource);
+        }
+    }
+}
+
+void
 mu_former_agent_reset_nodes(struct mu_state *state, const char *resource)
 {
     struct mu_state_history_cursor cursor = {0};
@@ -88,6 +98,7 @@ mu_former_agent_reset_nodes(struct mu_state *state, const char *resource)
     if (mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
         return;
     }
+    state->agent_change_op_id = state->next_op_id;
     state->agent_change_call_id = state->next_call_id;
     MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
                !mu_text_is_instance(pair->name, resource));
@@ -142,6 +153,9 @@ mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *en
         return;
     }
     is_former = mu_evidence_is_other_agent(state->config, resource, &ended->agent);
+    if (is_former && ended->op_id < state->agent_change_op_id) {
+        state->agent_change_call_id = state->next_call_id;
+    }
     if (is_former && ended->task == MU_TASK_STOP) {
         mu_former_agent_exempt_from_probe(state, ended->node_id, resource);
     }

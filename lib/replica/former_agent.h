@@ -31,6 +31,9 @@ void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pendi
  * replaced, the operator vouches that the instance is stopped. */
 void mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char *resource);
 
+/* Call it when a node has been fenced. No former agent needs to probe it. */
+void mu_former_agent_on_fenced(struct mu_state *state, uint32_t node_id);
+
 /* Records that no former agent needs to probe the instance 'resource' on a node. */
 void mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id,
                                        const char *resource);

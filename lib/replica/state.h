@@ -436,7 +436,9 @@ struct mu_state {
     struct mu_pair *exempt_nodes; /* Resource and node name; see former_agent.h. */
     uint32_t exempt_nodes_count;
     uint32_t exempt_nodes_capacity;
-    int32_t agent_change_call_id; /* The first result after the latest change of an agent. */
+    uint64_t agent_change_op_id;  /* The first operation after the latest change of an agent. */
+    int32_t agent_change_call_id; /* From here on, results of former agents are of later operations. */
+    uint64_t superseded_index;    /* The configuration of a missing, unfenced voter, if older; or 0. */
     struct mu_state_duration *durations;
     uint32_t durations_count;
     uint32_t durations_capacity;

@@ -590,10 +590,15 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     visit_shutdowns(archive, state, is_own);
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT)) {
         mu_archive_pairs(archive, &state->exempt_nodes, &state->exempt_nodes_count);
+        mu_archive_u64(archive, &state->agent_change_op_id);
         mu_archive_i32(archive, &state->agent_change_call_id);
         if (archive->reader) {
             state->exempt_nodes_capacity = state->exempt_nodes_count;
         }
+    }
+    if (is_own ||
+        (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_SUPERSEDED_INDEX)) {
+        mu_archive_u64(archive, &state->superseded_index);
     }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
