@@ -290,12 +290,14 @@ has_joiner_of_missed_epoch(struct mu_core *core, const struct mu_body_view *view
     return false;
 }
 
-/* Returns the HELLO of the joiner with the newest promise that this node has missed, or null. An
- * incomplete state counts epochs that it does not promise, so its own number shows nothing. */
+/* Returns the HELLO of the joiner with the newest promise that this state has missed, or null.
+ * An incomplete state counts epochs that it does not promise, so their numbers show nothing. */
 static const struct mu_body_hello *
 missed_promise_find(struct mu_core *core, const struct mu_body_view *view)
 {
-    uint64_t epoch = core->state.is_complete ? core->state.epoch : core->storage.promised_epoch;
+    uint64_t epoch = core->state.complete_epoch > core->storage.promised_epoch
+                         ? core->state.complete_epoch
+                         : core->storage.promised_epoch;
     const struct mu_body_hello *newest = NULL;
 
     for (uint32_t i = 0; i < view->members_count; i++) {
@@ -315,8 +317,12 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
 {
     const struct mu_body_hello *hello = view->is_cold ? NULL : missed_promise_find(core, view);
 
-    if (!hello || MU_ANY(member, view->members, view->members_count,
-                         member->feature_level < MU_FEATURE_MISSED_BOOT)) {
+    /* The epochs of a forced start belong to another history, and cannot be ordered with these. */
+    if (!hello || core->state.complete_epoch == 0 ||
+        mu_state_epoch_generation(hello->promised_epoch) !=
+            mu_state_epoch_generation(core->state.complete_epoch) ||
+        MU_ANY(member, view->members, view->members_count,
+               member->feature_level < MU_FEATURE_MISSED_BOOT)) {
         return;
     }
     view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX);
@@ -324,7 +330,8 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
         const struct mu_state_node *node = mu_state_find_node(&core->state, hello->nodelist[i].id);
 
         if ((hello->live_nodes[i / 64] >> i % 64 & 1) != 0 && node &&
-            node->state == MU_NODE_STATE_DOWN && !mu_state_find_member(&core->state, node->id)) {
+            node->state == MU_NODE_STATE_DOWN && !node->is_newly_down &&
+            !mu_state_find_member(&core->state, node->id)) {
             view->doubted_nodes[view->doubted_nodes_count++] = node->id;
         }
     }

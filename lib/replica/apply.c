@@ -321,6 +321,8 @@ mu_apply_node_state(struct mu_apply *apply, struct mu_state_node *node,
         links_end(apply, node);
     }
     node->state = to;
+    node->is_newly_down = to == MU_NODE_STATE_DOWN && !apply->state->is_complete &&
+                          mu_state_level(apply->state) >= MU_FEATURE_MISSED_BOOT;
     node->is_unheard &= node->is_remote && is_bad;
     node->since_ms = apply->state->wall_ms;
     if (to == MU_NODE_STATE_UNCLEAN) {
@@ -429,6 +431,21 @@ mu_apply_has_unfenced_voter(const struct mu_state *state)
                       !mu_state_find_member(state, node->id));
 }
 
+/* What a complete state knows is on disks, so the record of any later epoch includes it. */
+static void
+complete_epoch_update(struct mu_state *state)
+{
+    const bool is_encoded = mu_state_level(state) >= MU_FEATURE_MISSED_BOOT;
+
+    if (is_encoded && !state->is_complete) {
+        return;
+    }
+    state->complete_epoch = is_encoded ? state->epoch : 0;
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        state->nodes[i].is_newly_down = false;
+    }
+}
+
 void
 mu_apply_completeness(struct mu_apply *apply)
 {
@@ -447,6 +464,7 @@ mu_apply_completeness(struct mu_apply *apply)
         state->is_quorate && state->members_count > 0 &&
         (is_majority || (promised == state->members_count &&
                          mu_apply_may_complete(state)));
+    complete_epoch_update(state);
     mu_apply_ask_members(state, false);
     mu_apply_settle_proposal(apply);
     mu_apply_jobs_propose(apply);

@@ -65,8 +65,8 @@ entry_make(const struct mu_pending_op *pending, const struct mu_body_result *bod
     return entry;
 }
 
-/* As for a probe, nothing runs where the agent is missing or refuses its parameters. A failure would
- * count as a second instance, and restart the healthy one each time that the monitor is set up. */
+/* As for a probe, nothing runs where the agent is missing or refuses its parameters. A failure
+ * would count as a second instance, and restart the healthy one whenever the monitor is set up. */
 static void
 stopped_monitor_resolve(const struct mu_state *state, struct mu_state_history *entry)
 {

@@ -82,7 +82,7 @@ struct mu_body_view {
     uint32_t *ring_nodes; /* Nodes in the ring, with or without a daemon. */
     uint32_t ring_nodes_count;
     bool was_away; /* The source, from the group: others may have gone on without it. */
-    uint32_t *doubted_nodes; /* Down in the state, but not in a later epoch. Only with 'was_away'. */
+    uint32_t *doubted_nodes; /* Down in the state, but not in a later epoch. Needs 'was_away'. */
     uint32_t doubted_nodes_count;
 };
 

@@ -725,7 +725,7 @@ target_set_down(struct mu_apply *apply, struct mu_state_node *target)
     target->attributes_count = 0;
     target->state = MU_NODE_STATE_DOWN;
     target->since_ms = state->wall_ms;
-    target->was_fenced = true;
+    target->was_fenced = target->is_newly_down = true;
     target->has_run = false;
     mu_former_agent_on_fenced(state, target->id);
     mu_apply_completeness(apply);

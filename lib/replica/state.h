@@ -101,6 +101,7 @@ struct mu_state_node {
                                was last known to run nothing. */
     bool was_fenced;        /* DOWN because of a fencing. */
     bool is_confirmed_off;  /* By a user, and it has not joined since. */
+    bool is_newly_down;     /* Since the state was last complete. */
     bool is_unheard;        /* LOST_GRACE, UNCLEAN: it may have done more than is recorded. */
     bool is_remote;         /* It is no voter; see mu_state_is_voter(). */
     uint32_t executor_id;   /* Remote: see mu_state_find_executor(). Else 0. */
@@ -437,8 +438,9 @@ struct mu_state {
     uint32_t exempt_nodes_count;
     uint32_t exempt_nodes_capacity;
     uint64_t agent_change_op_id;  /* The first operation after the latest change of an agent. */
-    int32_t agent_change_call_id; /* From here on, results of former agents are of later operations. */
-    uint64_t superseded_index;    /* The configuration of a missing, unfenced voter, if older; or 0. */
+    int32_t agent_change_call_id; /* Later results of former agents are of such operations. */
+    uint64_t superseded_index;    /* The older configuration of an unfenced voter, or 0. */
+    uint64_t complete_epoch;      /* The newest in which this state was complete. */
     struct mu_state_duration *durations;
     uint32_t durations_count;
     uint32_t durations_capacity;

@@ -600,6 +600,14 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_SUPERSEDED_INDEX)) {
         mu_archive_u64(archive, &state->superseded_index);
     }
+    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_MISSED_BOOT)) {
+        mu_archive_u64(archive, &state->complete_epoch);
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            if (mu_state_is_voter(&state->nodes[i])) {
+                mu_archive_bool(archive, &state->nodes[i].is_newly_down);
+            }
+        }
+    }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }
