@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The summary of cts/check. Every step that did not run to its end is reported."""
 
+import re
 import textwrap
 from dataclasses import replace
 
@@ -10,6 +11,7 @@ from pool import Pool, Step, clock
 
 COSTLIEST_SHOWN = 8
 TAILS_SHOWN = 5
+CAUSES_SHOWN = 4
 
 
 def judge(step: Step, outcome: Outcome, is_strict: bool) -> Outcome:
@@ -36,6 +38,13 @@ def print_wrapped(text: str) -> None:
     print(textwrap.fill(text, 100, subsequent_indent="    ", break_long_words=False, break_on_hyphens=False))
 
 
+def print_causes(pool: Pool, step: Step) -> None:
+    """The failed cases of a Python test and their exceptions, for a reader who has only the last lines."""
+    log = pool.log(step).read_text(encoding="utf-8", errors="replace")
+    for line in re.findall(r"(?m)^(?:FAIL|ERROR|[\w.]*Error): .*", log)[:CAUSES_SHOWN]:
+        print(f"    {line[:200]}")
+
+
 def print_summary(pool: Pool, steps: list[Step], is_strict: bool) -> tuple[int, int]:
     """Returns the numbers of passed and failed cases."""
     ran = [step for step in steps if step.name in pool.outcomes]
@@ -60,6 +69,7 @@ def print_summary(pool: Pool, steps: list[Step], is_strict: bool) -> tuple[int, 
     for step in ran:
         if judged[step.name].failed:
             print(f"FAIL {step.name}" + (" (unexpected skip)" if pool.succeeded(step) else ""))
+            print_causes(pool, step)
     if len(ran) < len(steps):
         cause = "the run was stopped" if pool.is_stopping else "they need a step that failed"
         print(f"FAIL the run is incomplete; {len(steps) - len(ran)} steps are not in the table: {cause}")

@@ -68,6 +68,7 @@ class Summary(InDirectory):
 
     def test_a_failed_fixture_does_not_lower_the_passed_cases(self):
         self.assertEqual(self.counts(self.cases("Fixture")), (0, 1))
+        self.assertIn("FAIL tests: Fixture\n    ERROR: setUpClass", self.output)
         self.assertEqual(self.counts(self.cases("Fixture", "Good")), (1, 1))
 
     def test_cases_of_another_step_are_omitted(self):
