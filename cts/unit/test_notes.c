@@ -287,6 +287,27 @@ START_TEST(a_timeline_tells_each_step_in_milliseconds)
 }
 END_TEST
 
+/* In the second run, the clock of the coordinator is an hour ahead. */
+START_TEST(a_node_that_joins_during_a_failover_dates_it_from_the_loss)
+{
+    const int64_t skew_ms = _i * INT64_C(3600000);
+    json_auto_t *one = NULL;
+
+    state.wall_ms = 60000 + skew_ms;
+    nodes[1].state = MU_NODE_STATE_UNCLEAN;
+    nodes[1].since_ms = 2000 + skew_ms;
+    fencing_is(MU_FENCE_RUNNING);
+    fence.asked_wall_ms += skew_ms;
+    (void)look(60000, false);
+    fence.state = MU_FENCE_DONE;
+    (void)look(66000, false);
+    one = mu_notes_timeline(history, NULL, NULL);
+    ck_assert_int_eq(json_integer_value(json_object_get(one, "lost_ms")), 2000);
+    ck_assert_int_eq(json_integer_value(json_object_get(one, "fence_asked_after_ms")), 100);
+    ck_assert_int_eq(json_integer_value(json_object_get(one, "fence_done_after_ms")), 64000);
+}
+END_TEST
+
 START_TEST(another_start_is_no_recovery)
 {
     json_t *timeline;
@@ -797,6 +818,7 @@ main(void)
     tcase_add_test(all, a_procedure_has_a_start_and_an_end);
     tcase_add_test(all, a_start_leads_back_to_the_loss_of_a_node);
     tcase_add_test(all, a_timeline_tells_each_step_in_milliseconds);
+    tcase_add_loop_test(all, a_node_that_joins_during_a_failover_dates_it_from_the_loss, 0, 2);
     tcase_add_loop_test(all, a_result_has_the_same_id_whenever_a_node_looks, 0, 4);
     tcase_add_test(all, a_start_between_two_looks_is_told);
     tcase_add_loop_test(all, initiated_event_has_the_same_id_on_all_nodes, 0, 2);

@@ -432,6 +432,16 @@ is_declared_down(const struct pass *pass, const struct mu_state_node *node)
            node->since_ms + SAME_TIME_MS >= pass->history->looked_wall_ms;
 }
 
+/* Returns the local time of a change that the state dates 'changed_ms'. A node that joins learns
+ * of it late. Only its age is taken from the state, because the clocks of the nodes can differ. */
+static int64_t
+local_time_ms(const struct pass *pass, int64_t changed_ms)
+{
+    const int64_t age_ms = changed_ms > 0 ? pass->state->wall_ms - changed_ms : 0;
+
+    return pass->sight->wall_ms - (age_ms > SAME_TIME_MS ? age_ms : 0);
+}
+
 static void
 note_nodes(struct pass *pass)
 {
@@ -460,7 +470,7 @@ note_nodes(struct pass *pass)
         }
         if (node->state == MU_NODE_STATE_UNCLEAN) {
             mu_timeline_begin(history->timeline, link.id, node->name, NULL,
-                              pass->sight->wall_ms);
+                              local_time_ms(pass, node->since_ms));
             if (mu_state_find_member(pass->state, node->id)) {
                 mu_timeline_flag(history->timeline, link.id, "was_online");
             }
@@ -552,6 +562,7 @@ note_fences(struct pass *pass)
                              .cause = cause,
                              .operation = operation},
              &link, text);
+        shown.asked_wall_ms = local_time_ms(pass, one->asked_wall_ms);
         mu_timeline_fence(history->timeline, target, &shown,
                           pass->sight->wall_ms);
         record_cause(history, (struct cause){one->target_id, one->op_id, link});

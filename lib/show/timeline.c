@@ -169,7 +169,8 @@ mu_timeline_fence(struct mu_timeline *timeline, const char *target,
         if (json_is_string(json_object_get(one, "resource"))) {
             continue;
         }
-        set(one, "fence_asked_after_ms", wall_ms);
+        set(one, "fence_asked_after_ms",
+            fence->asked_wall_ms > begun_ms(one) ? fence->asked_wall_ms : begun_ms(one));
         if (fence->state == MU_FENCE_DONE) {
             set(one, "fence_done_after_ms", wall_ms);
         }
