@@ -1343,9 +1343,33 @@ START_TEST(a_failover_completes_after_a_forced_start)
 }
 END_TEST
 
+START_TEST(a_start_that_waits_for_a_lost_node_needs_no_cleanup)
+{
+    struct mu_state_action start = {.kind = MU_ACTION_RESOURCE, .task = MU_TASK_START,
+                                    .run = MU_RUN_HELD, .node_id = 2,
+                                    .op = {.resource = "web", .name = "start"},
+                                    .agent = {"ocf", "heartbeat", "nginx"}};
+    struct mu_config config = *state.config;
+    json_auto_t *answer = NULL;
+    const json_t *problem;
+
+    config.options.fencing_enabled = true;
+    state.config = &config;
+    state.is_quorate = true;
+    state.actions = &start;
+    state.actions_count = 1;
+    nodes[0].state = _i ? MU_NODE_STATE_UNCLEAN : MU_NODE_STATE_ACTIVE;
+    answer = mu_show_status(&sight, &arena);
+    problem = find(json_object_get(answer, "problems"), "what", "web");
+    ck_assert_ptr_nonnull(strstr(text_of(problem, "text"), "node1"));
+    ck_assert_str_eq(text_of(problem, "clear"), _i ? "(none)" : "muster resource cleanup web");
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, a_start_that_waits_for_a_lost_node_needs_no_cleanup, 0, 2);
     tcase_add_loop_test(tcase, a_pending_start_or_promotion_is_no_recovery, 0, 3);
     tcase_add_loop_test(tcase, a_retry_is_advised_only_if_the_lost_job_may_run_again, 0, 2);
     tcase_add_test(tcase, a_failover_completes_after_a_forced_start);

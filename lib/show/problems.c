@@ -1120,6 +1120,25 @@ add_vacant(struct report *report)
     }
 }
 
+/* Returns whether 'text' names a node that must return or be fenced. No cleanup reaches it. */
+static bool
+names_lost_node(const struct report *report, const char *text)
+{
+    const struct mu_state *state = report->sight->state;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const char *at = strchr(text, '"');
+        const size_t length = strlen(node->name);
+
+        if (at && strncmp(at + 1, node->name, length) == 0 && at[1 + length] == '"') {
+            return node->state == MU_NODE_STATE_UNCLEAN || node->state == MU_NODE_STATE_UNKNOWN ||
+                   node->state == MU_NODE_STATE_LOST_GRACE;
+        }
+    }
+    return false;
+}
+
 /* What every plan wants, and the kernel refuses. While operations are in flight, that
  * is the usual wait for them. */
 static void
@@ -1130,11 +1149,13 @@ add_held(struct report *report)
     for (uint32_t i = 0; state->pending_ops_count == 0 && i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
         struct mu_errbuf why;
+        bool is_lost;
 
         if ((action->task != MU_TASK_START && action->task != MU_TASK_PROMOTE) ||
             !mu_safety_holds_back(state, action, &why)) {
             continue;
         }
+        is_lost = names_lost_node(report, why.text);
         add(report,
             &(struct mu_diagnostic){
                 .severity = MU_SEVERITY_ERROR,
@@ -1144,13 +1165,15 @@ add_held(struct report *report)
                                         "%s is blocked by a safety check: "
                                         "%s",
                                         mu_plan_task_name(action->task), why.text),
-                .detail = "the action waits until the node named in this problem "
-                          "reports the resource's state or is fenced; if the "
-                          "resource failed on that node, stop the resource "
-                          "manually and clean up the failure",
-                .remedies.command =
-                    mu_text_make(report->arena, "muster resource cleanup %s",
-                                 action->op.resource)});
+                .detail = is_lost ? "the action waits until that node returns or is fenced"
+                                  : "the action waits until the node named in this problem "
+                                    "reports the resource's state or is fenced; if the "
+                                    "resource failed on that node, stop the resource "
+                                    "manually and clean up the failure",
+                .remedies.command = is_lost ? NULL
+                                            : mu_text_make(report->arena,
+                                                           "muster resource cleanup %s",
+                                                           action->op.resource)});
     }
 }
 
