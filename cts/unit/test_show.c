@@ -1366,9 +1366,33 @@ START_TEST(a_start_that_waits_for_a_lost_node_needs_no_cleanup)
 }
 END_TEST
 
+START_TEST(a_fail_count_without_its_failure_has_a_cleanup)
+{
+    struct mu_pair count = {"fail-count-web#start_0", "INFINITY"};
+    json_auto_t *answer = NULL;
+
+    state.nodes_count = state.members_count = 1;
+    nodes[0].attributes = &count;
+    nodes[0].attributes_count = 1;
+    histories[0] = (struct mu_state_history){
+        .node_id = 1, .op = {.resource = "web", .name = "stop"}, .slot = MU_SLOT_LAST,
+        .agent = {"ocf", "heartbeat", "nginx"}, .call_id = 1, .status = MU_OP_STATUS_DONE,
+        .exit_reason = "", .params_digest = "", .migrate_source = "", .migrate_target = "",
+        .parts = {"", "", "", ""}};
+    node_history.count = 1;
+    state.is_quorate = true;
+    sight.snapshot = mu_state_make_snapshot(&state, 1, sight.wall_ms, &arena);
+    sight.plan = mu_annotate_plan(&arena, sight.snapshot, 0);
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "web"), "clear"),
+                     "muster resource cleanup web");
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_test(tcase, a_fail_count_without_its_failure_has_a_cleanup);
     tcase_add_loop_test(tcase, a_start_that_waits_for_a_lost_node_needs_no_cleanup, 0, 2);
     tcase_add_loop_test(tcase, a_pending_start_or_promotion_is_no_recovery, 0, 3);
     tcase_add_loop_test(tcase, a_retry_is_advised_only_if_the_lost_job_may_run_again, 0, 2);

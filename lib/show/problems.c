@@ -970,6 +970,30 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
                         instance->resource);
 }
 
+/* A fail count can outlive the record of its failure, as after a change of the agent. */
+static bool
+is_banned_by_fail_count(const struct report *report, const struct mu_tree_item *instance)
+{
+    const struct mu_plan *plan = report->sight->plan;
+    const struct mu_plan_placement *after = instance->after;
+
+    if (!after || after->role > MU_ROLE_STOPPED || after->index >= plan->instances_count ||
+        instance->is_unknown) {
+        return false;
+    }
+    /* The ban of an anonymous instance is recorded for its clone. */
+    for (uint32_t from = after->index; from != MU_PLAN_NONE; from = plan->instances[from].parent) {
+        for (uint32_t at = plan->instances[from].reason_first; at < plan->reasons_count;
+             at = plan->reasons[at].next) {
+            if (plan->reasons[at].kind == MU_REASON_THRESHOLD &&
+                plan->instances[plan->reasons[at].other].config == after->primitive) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Instances that should be somewhere and are not going to be, and those that
  * the cluster will not touch any more. Failures have been named already. */
 static void
@@ -978,11 +1002,13 @@ add_unplaced(struct report *report)
     remedies_prepare(report);
     for (uint32_t i = 0; i < report->tree->instances_count; i++) {
         const struct mu_tree_item *one = report->tree->instances[i];
+        bool needs_cleanup;
 
         if ((!one->is_blocked && is_excused(one)) ||
             mu_history_index_find(&report->histories, one->resource).has_failed) {
             continue;
         }
+        needs_cleanup = one->is_blocked || is_banned_by_fail_count(report, one);
         add(report,
             &(struct mu_diagnostic){
                 .severity = MU_SEVERITY_ERROR,
@@ -997,10 +1023,10 @@ add_unplaced(struct report *report)
                     one->reason ? one->reason
                                 : "the cluster takes no further action on the resource"),
                 .detail = remedy_of(report, one),
-                .remedies.action = one->is_blocked         ? "cleanup"
+                .remedies.action = needs_cleanup           ? "cleanup"
                           : report->lacks_fencing ? "add-fence-device"
                                                   : NULL,
-                .remedies.command = one->is_blocked
+                .remedies.command = needs_cleanup
                                         ? mu_text_make(report->arena, "muster resource cleanup %s",
                                                        one->resource)
                                         : NULL});
