@@ -54,5 +54,22 @@ class Pause(LabTest):
         self.assertNotIn("FENCING PAUSED", self.tool("status").stdout)
 
 
+class Leftover(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, remote=1)
+
+    def test_the_remedies_for_a_deleted_remote_node_work(self):
+        self.lab.wait_remotes()
+        self.good("node", "standby", "remote1", "--wait")
+        self.good("--force", "configure", "delete", "remote1")
+        self.lab.wait(lambda: len(self.status()["nodes"]) == 1, "the remote node is gone")
+        self.good(*self.status()["overrides"][0]["clear"].split()[1:])
+        self.assertEqual(self.status()["overrides"], [])
+        self.assertIn("muster node delete remote1", self.tool("cluster", "remove", "remote1").stderr)
+        self.good("node", "delete", "remote1")
+        self.assertNotIn("remote1:remote", self.good("configure", "show"))
+
+
 if __name__ == "__main__":
     run_tests()

@@ -43,8 +43,9 @@ node_check(struct mu_tool *tool, const json_t *status, const char *name, bool is
     if (!node) {
         return mu_tool_fail(tool,
                             "node \"%s\" not found; run \"muster node show\" "
-                            "to list the nodes",
-                            name);
+                            "to list the nodes, or \"muster node delete %s\" if only its entry "
+                            "in the configuration is left",
+                            name, name);
     }
     if (mu_field_text_equals(json_object_get(status, "cluster"), "local", name)) {
         return mu_tool_fail(tool,

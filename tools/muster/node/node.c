@@ -256,6 +256,15 @@ change_nodes(struct mu_cib_edit *edit, void *context)
     return error ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
 
+/* The entry of a remote node, with its standby, outlives the connection resource. */
+static bool
+has_override(const char *name)
+{
+    json_auto_t *status = mu_client_try("status");
+
+    return mu_field_find(json_object_get(status, "overrides"), "node", name) != NULL;
+}
+
 /* Ends transient standby, and tells whether all 'nodes' had it. A user who may end that might
  * not be allowed to write the configuration. Remote nodes without it cost no request. */
 static int
@@ -271,6 +280,9 @@ end_transient_standby(struct mu_tool *tool, const char *const *nodes, size_t cou
         bool has = mu_field_text(json_object_get(node, "attributes"), "standby") != NULL;
 
         *ret_had_all &= has;
+        if (answer && !node && count == 1 && has_override(nodes[i])) {
+            continue;
+        }
         if (has || (!tool->is_dry_run && (node ? !mu_status_fold_is_remote(node) : count == 1))) {
             code = set_transient(tool, &nodes[i], 1, "standby", NULL);
         }
