@@ -403,7 +403,7 @@ property enable-acl=true
         self.lab.shell("node1", "kill -INT -$(cat /run/removal.pid)")
         self.lab.wait(lambda: "procedure" not in self.status(), "the removal ends")
         self.assertRegex(self.lab.shell("node1", "cat /run/removal"),
-                         "(?s)runs job tasks.*was not removed.*muster node online remote1")
+                         "(?s)restartable tasks at once.*was not removed.*muster node online remote1")
         self.lab.run("remote1", "touch", "/run/go")
         self.good("node", "drain", "remote1")
         self.good("node", "online", "remote1", "--wait")

@@ -353,7 +353,9 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (!code && !tool->is_dry_run && removal.is_online &&
         mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0) {
-        mu_tool_say(tool, "node \"%s\" runs job tasks; the removal waits up to 10 min for them",
+        mu_tool_say(tool,
+                    "node \"%s\" runs job tasks; the removal moves restartable tasks at once, and "
+                    "waits up to 10 min for the others",
                     argv[0]);
     }
     if (!code && (mu_field_text_equals(mu_live_node(status, argv[0]), "kind", "remote") ||
