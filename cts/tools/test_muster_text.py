@@ -107,6 +107,17 @@ class TextTest(OnFile):
                                  "interval=10s\n", "replace")
                 self.assertIn(agent.replace("::", ":") + " is not installed on this node", said)
 
+    def test_an_audit_shows_the_loss_of_a_site(self):
+        self.load(f"{WEB}\nlocation confined web -inf: beta\nproperty fencing-enabled=false\n")
+        self.write("cib.xml", self.content().replace("<status/>", "<status>" + "".join(
+            f'<node_state id="{number}" uname="{name}" in_ccm="true" crmd="online" join="member"'
+            ' expected="member"/>' for number, name in ((1, "alpha"), (2, "beta"))) + "</status>")
+            .replace("<cib ", '<cib have-quorum="1" '))
+        for node, site in ("alpha", "east"), ("beta", "west"):
+            self.assertNotIn("loss of site", self.good("audit"))
+            self.good("node", "attribute", node, "set", "site-name", site)
+        self.assertRegex(self.good("audit"), r'(?s)loss of site "east" \(alpha\).*web: .*confined')
+
     def test_a_finding_is_told_once(self):
         self.load("primitive far ocf:pacemaker:remote\nclone fars far\n"
                   "property dc-deadtime=2min\n")

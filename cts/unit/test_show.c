@@ -665,7 +665,7 @@ START_TEST(a_failover_is_ready_only_if_every_area_is_known)
     struct mu_readiness_input input = {.findings = &(struct mu_diagnostics){0}, .verdict = &verdict,
                                        .has_fencing = true, .has_self_fencing = true,
                                        .voters_count = strstr(text, "granting") ? 4 : 3,
-                                       .device_votes_count = 4,
+                                       .device_votes_count = 4, .sites.nodes = "",
                                        .needs_drill = true};
     json_t *parsed;
     json_t *answer;
@@ -691,11 +691,15 @@ START_TEST(rooms_are_ok_only_if_either_half_can_take_over)
     const struct mu_readiness_input input = {
         .findings = &(struct mu_diagnostics){0}, .status = parsed, .verdict = &verdict,
         .voters_count = 4, .device_votes_count = _i == 2 ? 3 : 4,
-        .sites = {.is_known = _i >= 4, .site = _i == 5 ? "east" : NULL, .cause = ""}};
+        .sites = {.is_known = _i >= 4, .site = _i == 5 ? "east" : NULL, .cause = "",
+                  .nodes = "remote2"}};
     json_auto_t *answer = mu_readiness_build(&input, &arena);
 
     ck_assert_str_eq(text_of(find(json_object_get(answer, "areas"), "area", "rooms"), "state"),
                      states[_i]);
+    ck_assert(_i != 3 ||
+              strstr(text_of(find(json_object_get(answer, "areas"), "area", "rooms"), "text"),
+                     "remote2"));
 }
 END_TEST
 

@@ -193,8 +193,10 @@ site_loss_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
     /* A service with one permitted node in each room is safe, but looks the same. */
     if (input->verdict && input->verdict->tolerates < input->voters_count / 2) {
         return (struct result){STATE_UNKNOWN,
-                               "a service might be confined to one room; set the attribute "
-                               "\"site-name\" of every node to its room"};
+                               mu_text_make(arena,
+                                            "a service might be confined to one room; set the "
+                                            "attribute \"site-name\" to the node's room on %s",
+                                            input->sites.nodes)};
     }
     return (struct result){STATE_OK, "configured for the loss of either half of the nodes"};
 }

@@ -13,6 +13,8 @@ struct mu_site_losses {
     bool is_single;    /* All voters are at one site, so no loss was simulated. */
     const char *site;  /* The first site whose loss is not tolerated, or null. */
     const char *cause; /* Why the loss of 'site' is not tolerated. */
+    const char *nodes; /* The nodes of 'site'; or, unless 'is_known', those without a site. */
+    const struct mu_audit_outcome *outcome; /* Of the loss of 'site'. */
 };
 
 /* The strings last as long as 'arena' and 'audit'. */

@@ -22,6 +22,7 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/job/job_query.h"
 #include "whatif/finding_lease.h"
+#include "whatif/site_loss.h"
 
 enum { NAMES_MAX = 4, INDENT = 4, REMOTES_LISTED_MAX = 8 };
 
@@ -292,6 +293,30 @@ write_warnings(struct report *report)
     }
 }
 
+/* A site can have more nodes than any event, and "muster check" refers to this command. */
+static void
+write_site_loss(struct report *report)
+{
+    const struct mu_site_losses sites =
+        mu_site_loss_simulate(&report->tool->arena, report->run->audit);
+    json_auto_t *losses = json_array();
+
+    if (!sites.site) {
+        return;
+    }
+    mu_text_buffer_add(&report->text, "\nThe loss of site \"%s\" (%s) is not tolerated\n  ",
+                       sites.site, sites.nodes);
+    mu_table_wrap(sites.cause, 2, INDENT, report->tool->width, &report->text);
+    mu_text_buffer_add(&report->text, "\n");
+    for (uint32_t i = 0; i < sites.outcome->losses_count; i++) {
+        const struct mu_audit_loss *one = &sites.outcome->losses[i];
+
+        (void)json_array_append_new(losses,
+                                    json_pack("{s:s, s:s}", "part", one->part, "reason", one->text));
+    }
+    write_losses(report, losses);
+}
+
 static void
 write_text(struct report *report)
 {
@@ -327,6 +352,7 @@ write_text(struct report *report)
             write_event(report, index);
         }
     }
+    write_site_loss(report);
     write_warnings(report);
     if (report->folded > 0) {
         mu_text_buffer_add(&report->text,
