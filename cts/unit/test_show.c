@@ -1393,9 +1393,25 @@ START_TEST(a_fail_count_without_its_failure_has_a_cleanup)
 }
 END_TEST
 
+START_TEST(readiness_shows_that_an_update_is_paused)
+{
+    struct mu_readiness_input input = {.findings = &(struct mu_diagnostics){0}};
+    json_auto_t *shown = NULL;
+    json_auto_t *answer = NULL;
+
+    state.jobs.update =
+        (struct mu_update){.id = 1, .state = MU_UPDATE_PAUSED, .started_ms = 1, .waiting = ""};
+    input.status = shown = mu_show_status(&sight, &arena);
+    answer = mu_readiness_build(&input, &arena);
+    ck_assert_ptr_nonnull(strstr(
+        text_of(find(json_object_get(answer, "areas"), "area", "procedure"), "text"), "is paused"));
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_test(tcase, readiness_shows_that_an_update_is_paused);
     tcase_add_test(tcase, a_fail_count_without_its_failure_has_a_cleanup);
     tcase_add_loop_test(tcase, a_start_that_waits_for_a_lost_node_needs_no_cleanup, 0, 2);
     tcase_add_loop_test(tcase, a_pending_start_or_promotion_is_no_recovery, 0, 3);

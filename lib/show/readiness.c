@@ -209,6 +209,15 @@ cluster_assess(const struct mu_readiness_input *input, struct result *results,
     const json_t *problems = json_object_get(input->status, "problems");
     const char *procedure = mu_field_text(json_object_get(input->status, "procedure"), "text");
 
+    /* Only the problem of an update shows whether it is paused. */
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *one = json_array_get(problems, i);
+
+        if (mu_field_text_equals(one, "code", mu_diagnostic_code_name(MU_CODE_UPDATE)) &&
+            mu_field_text_equals(json_object_get(input->status, "procedure"), "kind", "update")) {
+            procedure = mu_field_text(one, "text");
+        }
+    }
     results[PROCEDURE] = procedure ? (struct result){STATE_WARNING, procedure}
                                    : (struct result){STATE_OK, "no planned work is in progress"};
     results[ROOMS] = site_loss_assess(input, arena);
