@@ -118,6 +118,12 @@ class TextTest(OnFile):
             self.good("node", "attribute", node, "set", "site-name", site)
         self.assertRegex(self.good("audit"), r'(?s)loss of site "east" \(alpha\).*web: .*confined')
 
+    def test_a_broken_agent_is_not_called_missing(self):
+        os.makedirs(f"{self.folder}/broken/resource.d/own")
+        os.chmod(self.write("broken/resource.d/own/Bad", "#!/bin/sh\nif then\n"), 0o755)
+        self.environment["OCF_ROOT"] = f"{self.folder}/broken"
+        self.assertIn("ocf:own:Bad returns no valid metadata", self.load("primitive one ocf:own:Bad\n"))
+
     def test_a_finding_is_told_once(self):
         self.load("primitive far ocf:pacemaker:remote\nclone fars far\n"
                   "property dc-deadtime=2min\n")

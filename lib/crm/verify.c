@@ -902,25 +902,22 @@ missing_report(struct verify *verify, const char *id,
     const char *class = mu_doc_get(source, "class");
     const char *provider = mu_doc_get(source, "provider");
     const char *type = mu_doc_get(source, "type");
-    const char *hint = mu_report_hint(
-        verify->report, verify->options->nearest
-                            ? verify->options->nearest(&verify->arena, class, provider, type)
-                            : NULL);
+    const char *nearest = verify->options->nearest
+                              ? verify->options->nearest(&verify->arena, class, provider, type)
+                              : NULL;
+    const bool is_installed = mu_text_equal_or_null(nearest, type);
+    const char *text = mu_text_make(
+        &verify->arena, "resource \"%.80s\": agent %s:%s%s%s %s%s", id, class,
+        provider ? provider : "", provider ? ":" : "", type,
+        is_installed ? "returns no valid metadata on this node; run its metadata action manually"
+                     : "is not installed on this node",
+        is_installed ? "" : mu_report_hint(verify->report, nearest));
 
     if (verify->options->may_lack_agents) {
-        mu_report_warning(verify->report, NULL, id,
-                          "resource \"%.80s\": agent %s:%s%s%s is not "
-                          "installed on this node%s",
-                          id, class, provider ? provider : "",
-                          provider ? ":" : "", type, hint);
+        mu_report_warning(verify->report, NULL, id, "%s", text);
         return;
     }
-    verify->is_wrong |=
-        mu_report_error(verify->report, MU_CODE_AGENT, NULL,
-                        "resource \"%.80s\": agent %s:%s%s%s is not installed "
-                        "on this node%s",
-                        id, class, provider ? provider : "",
-                        provider ? ":" : "", type, hint) < 0;
+    verify->is_wrong |= mu_report_error(verify->report, MU_CODE_AGENT, NULL, "%s", text) < 0;
 }
 
 static void

@@ -55,7 +55,8 @@ typedef const char *mu_verify_program_fn(struct mu_arena *arena, const char *pat
  * mu_params_check_unit_stop() takes it. */
 typedef int64_t mu_verify_unit_stop_fn(struct mu_arena *arena, const char *type);
 
-/* Returns the installed agent whose name is most like 'type', on 'arena', or null. */
+/* Returns the installed agent whose name is most like 'type', on 'arena', or null. That is
+ * 'type' itself if the agent is installed but provides no metadata. */
 typedef const char *mu_verify_nearest_fn(struct mu_arena *arena, const char *class,
                                          const char *provider, const char *type);
 

@@ -20,13 +20,16 @@ similar_agent_find(struct mu_arena *arena, const char *class, const char *provid
                    const char *type)
 {
     struct mu_agents_add_op_id types = {0};
-    const char *nearest;
 
     if (strcmp(class, "ocf") == 0 || strcmp(class, "stonith") == 0) {
         types = mu_agents_types(arena, class, provider);
     }
-    nearest = mu_report_nearest(type, types.names, types.count);
-    return nearest && strcmp(nearest, type) != 0 ? nearest : NULL;
+    for (size_t i = 0; i < types.count; i++) {
+        if (strcmp(types.names[i], type) == 0) {
+            return provider || strcmp(class, "stonith") == 0 ? type : NULL;
+        }
+    }
+    return mu_report_nearest(type, types.names, types.count);
 }
 
 static bool
