@@ -284,9 +284,7 @@ offline_node_command_await(struct stepping *work, struct mu_update_node *node)
     const struct mu_state_node *machine = mu_state_find_node_by_name(work->state, node->name);
 
     if (machine->state == MU_NODE_STATE_DOWN && machine->was_fenced) {
-        node_fail(work, node,
-                  "the node was fenced during the command, whose result is unknown "
-                  "until the node returns");
+        node_fail(work, node, "the node was fenced during the command, whose result is unknown");
         return;
     }
     for (uint32_t i = 0; i < jobs->runs_count; i++) {
