@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
@@ -1146,23 +1147,16 @@ add_vacant(struct report *report)
     }
 }
 
-/* Returns whether 'text' names a node that must return or be fenced. No cleanup reaches it. */
+/* A cleanup acts only on failures, and reaches no node that must return or be fenced. */
 static bool
-names_lost_node(const struct report *report, const char *text)
+awaits_lost_node(const struct report *report, const char *resource)
 {
     const struct mu_state *state = report->sight->state;
 
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-        const char *at = strchr(text, '"');
-        const size_t length = strlen(node->name);
-
-        if (at && strncmp(at + 1, node->name, length) == 0 && at[1 + length] == '"') {
-            return node->state == MU_NODE_STATE_UNCLEAN || node->state == MU_NODE_STATE_UNKNOWN ||
-                   node->state == MU_NODE_STATE_LOST_GRACE;
-        }
-    }
-    return false;
+    return !mu_history_index_find(&report->histories, resource).has_failed &&
+           MU_ANY(node, state->nodes, state->nodes_count,
+                  node->state == MU_NODE_STATE_UNCLEAN || node->state == MU_NODE_STATE_UNKNOWN ||
+                      node->state == MU_NODE_STATE_LOST_GRACE);
 }
 
 /* What every plan wants, and the kernel refuses. While operations are in flight, that
@@ -1181,7 +1175,7 @@ add_held(struct report *report)
             !mu_safety_holds_back(state, action, &why)) {
             continue;
         }
-        is_lost = names_lost_node(report, why.text);
+        is_lost = awaits_lost_node(report, action->op.resource);
         add(report,
             &(struct mu_diagnostic){
                 .severity = MU_SEVERITY_ERROR,
