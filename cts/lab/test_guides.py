@@ -127,6 +127,7 @@ class Guides(guide.Runner):
 
     def watchdog_serve(self, name, server):
         """The thread must last, because a machine dies with the thread that booted it."""
+        watchdog.become_punctual()  # A late reset fails "muster fence check --watchdog".
         with contextlib.suppress(OSError, ValueError):  # The test has closed the socket.
             while True:
                 stand_in = watchdog.StandIn(server)
