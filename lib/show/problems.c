@@ -1149,7 +1149,7 @@ add_vacant(struct report *report)
 
 /* A cleanup acts only on failures, and reaches no node that must return or be fenced. */
 static bool
-awaits_lost_node(const struct report *report, const char *resource)
+awaits_lost_node(struct report *report, const char *resource)
 {
     const struct mu_state *state = report->sight->state;
 
