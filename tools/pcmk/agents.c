@@ -32,7 +32,7 @@ has_systemd(void)
 /* Prints 'names' as the list 'title'; in XML, as children of 'tags[0]' that are
  * called 'tags[1]'. */
 static void
-names_print(struct mu_tool *tool, const struct mu_agents_add_op_id *names, const char *title,
+names_print(struct mu_tool *tool, const struct mu_agents_list *names, const char *title,
             const char *const *tags, const char *const *pairs)
 {
     struct mu_pcmk_list list = {.title = title};
@@ -66,20 +66,20 @@ mu_pcmk_agents_standards(struct mu_tool *tool)
 }
 
 /* The OCF agents of one provider after those of the other. */
-static struct mu_agents_add_op_id
+static struct mu_agents_list
 ocf_list(struct mu_arena *arena)
 {
-    const struct mu_agents_add_op_id providers = mu_agents_providers(arena);
+    const struct mu_agents_list providers = mu_agents_providers(arena);
     MU_VEC(const char *) names = {0};
 
     for (size_t i = 0; i < providers.count; i++) {
-        const struct mu_agents_add_op_id types = mu_agents_types(arena, "ocf", providers.names[i]);
+        const struct mu_agents_list types = mu_agents_types(arena, "ocf", providers.names[i]);
 
         for (size_t j = 0; j < types.count; j++) {
             *mu_vec_add(arena, &names) = types.names[j];
         }
     }
-    return (struct mu_agents_add_op_id){names.items, names.count};
+    return (struct mu_agents_list){names.items, names.count};
 }
 
 int
@@ -88,9 +88,9 @@ mu_pcmk_agents_list(struct mu_tool *tool, const char *standard, const char **ret
     const char *colon = strchr(standard, ':');
     const char *name = mu_arena_strndup(&tool->arena, standard, strcspn(standard, ":"));
     const char *provider = colon && colon[1] ? colon + 1 : NULL;
-    struct mu_agents_add_op_id list = strcmp(name, "ocf") == 0 && !provider
-                                          ? ocf_list(&tool->arena)
-                                          : mu_agents_types(&tool->arena, name, provider);
+    struct mu_agents_list list = strcmp(name, "ocf") == 0 && !provider
+                                     ? ocf_list(&tool->arena)
+                                     : mu_agents_types(&tool->arena, name, provider);
 
     if (list.count == 0 || (strcmp(name, "systemd") == 0 && !has_systemd())) {
         *ret_problem = mu_text_make(&tool->arena, "No agents found for standard '%s%s%s'", name,
@@ -106,7 +106,7 @@ mu_pcmk_agents_list(struct mu_tool *tool, const char *standard, const char **ret
 int
 mu_pcmk_agents_providers(struct mu_tool *tool, const char *type, const char **ret_problem)
 {
-    struct mu_agents_add_op_id list =
+    struct mu_agents_list list =
         type ? mu_agents_providers_of(&tool->arena, type) : mu_agents_providers(&tool->arena);
 
     if (list.count == 0) {
@@ -123,7 +123,7 @@ mu_pcmk_agents_providers(struct mu_tool *tool, const char *type, const char **re
 static const char *
 generic_metadata_make(struct mu_tool *tool, const struct mu_agents_name *name)
 {
-    struct mu_agents_add_op_id list = mu_agents_types(&tool->arena, name->class_name, NULL);
+    struct mu_agents_list list = mu_agents_types(&tool->arena, name->class_name, NULL);
     struct mu_text_buffer text;
     size_t i = 0;
 

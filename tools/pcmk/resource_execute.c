@@ -218,7 +218,7 @@ result_print(const struct mu_pcmk_context *ctx, const struct work *work,
 static bool
 is_installed(struct mu_arena *arena, const struct mu_pcmk_resource *call)
 {
-    struct mu_agents_add_op_id types = {0};
+    struct mu_agents_list types = {0};
 
     if (call->class_name && call->type &&
         (strcmp(call->class_name, "ocf") == 0) == (call->provider != NULL)) {

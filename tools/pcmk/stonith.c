@@ -490,7 +490,7 @@ history(struct mu_tool *tool, const struct call *call)
 static int
 agents_list(struct mu_tool *tool)
 {
-    struct mu_agents_add_op_id types = mu_agents_types(&tool->arena, "stonith", NULL);
+    struct mu_agents_list types = mu_agents_types(&tool->arena, "stonith", NULL);
     struct mu_pcmk_list list = {.title = "Installed fence devices",
                                 .label = "device"};
 

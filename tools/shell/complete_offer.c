@@ -152,7 +152,7 @@ offer_objects(const struct mu_complete *complete)
 
 static void
 offer_list(const struct mu_complete *complete,
-           const struct mu_agents_add_op_id *list, const char *before)
+           const struct mu_agents_list *list, const char *before)
 {
     for (size_t i = 0; i < list->count; i++) {
         mu_complete_offer(complete,
@@ -167,8 +167,8 @@ offer_agents(const struct mu_complete *complete)
 {
     static const char *const classes[] = {"stonith", "systemd", "lsb"};
     struct mu_arena *arena = &complete->tool->arena;
-    struct mu_agents_add_op_id providers = mu_agents_providers(arena);
-    struct mu_agents_add_op_id types;
+    struct mu_agents_list providers = mu_agents_providers(arena);
+    struct mu_agents_list types;
 
     for (size_t i = 0; i < providers.count; i++) {
         types = mu_agents_types(arena, "ocf", providers.names[i]);
@@ -190,7 +190,7 @@ offer_agents(const struct mu_complete *complete)
 bool
 mu_complete_offer_kind(const struct mu_complete *complete, const char *kind)
 {
-    struct mu_agents_add_op_id list;
+    struct mu_agents_list list;
 
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         if (strcmp(kinds[i].name, kind) == 0) {

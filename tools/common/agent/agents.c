@@ -96,10 +96,10 @@ compare(const void *a, const void *b)
     return strcmp(*x, *y);
 }
 
-static struct mu_agents_add_op_id
+static struct mu_agents_list
 finish(struct names *names)
 {
-    struct mu_agents_add_op_id list = {names->items.items, 0};
+    struct mu_agents_list list = {names->items.items, 0};
 
     if (names->items.count > 0) {
         qsort(names->items.items, names->items.count, sizeof(const char *),
@@ -114,7 +114,7 @@ finish(struct names *names)
     return list;
 }
 
-struct mu_agents_add_op_id
+struct mu_agents_list
 mu_agents_providers(struct mu_arena *arena)
 {
     struct names names = {0};
@@ -152,14 +152,14 @@ take_unit(const char *folder, const char *name)
     return end && end[8] == '\0' && end > name && end[-1] != '@';
 }
 
-struct mu_agents_add_op_id
+struct mu_agents_list
 mu_agents_types(struct mu_arena *arena, const char *class_name,
                 const char *provider)
 {
     struct names names = {0};
 
     if (strcmp(class_name, "ocf") == 0) {
-        struct mu_agents_add_op_id all = mu_agents_providers(arena);
+        struct mu_agents_list all = mu_agents_providers(arena);
 
         for (size_t i = 0; i < all.count; i++) {
             if (!provider || strcmp(provider, all.names[i]) == 0) {
@@ -269,10 +269,10 @@ mu_agents_unit_stop_ms(struct mu_arena *arena, const char *type)
     return timespan_parse_ms(text);
 }
 
-struct mu_agents_add_op_id
+struct mu_agents_list
 mu_agents_providers_of(struct mu_arena *arena, const char *type)
 {
-    struct mu_agents_add_op_id all = mu_agents_providers(arena);
+    struct mu_agents_list all = mu_agents_providers(arena);
     struct names names = {0};
 
     for (size_t i = 0; i < all.count && is_plain(type); i++) {
@@ -291,7 +291,7 @@ mu_agents_parse(struct mu_arena *arena, const char *text,
     char *copy = mu_arena_strdup(arena, text);
     char *first = strchr(copy, ':');
     char *second = first ? strchr(first + 1, ':') : NULL;
-    struct mu_agents_add_op_id providers;
+    struct mu_agents_list providers;
 
     if (!first) {
         providers = mu_agents_providers_of(arena, copy);
@@ -406,7 +406,7 @@ size_t
 mu_agents_find_providers(void *context, const char *type, const char **names,
                          size_t names_max)
 {
-    struct mu_agents_add_op_id list = mu_agents_providers_of(context, type);
+    struct mu_agents_list list = mu_agents_providers_of(context, type);
     size_t count = list.count < names_max ? list.count : names_max;
 
     for (size_t i = 0; i < count; i++) {

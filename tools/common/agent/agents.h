@@ -13,7 +13,7 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 
-struct mu_agents_add_op_id {
+struct mu_agents_list {
     const char **names; /* Sorted. */
     size_t count;
 };
@@ -29,11 +29,11 @@ struct mu_agents_name {
 const char *mu_agents_ocf_root(void);
 
 /* Returns the OCF providers of this machine. */
-struct mu_agents_add_op_id mu_agents_providers(struct mu_arena *arena);
+struct mu_agents_list mu_agents_providers(struct mu_arena *arena);
 
 /* Returns the agents of a class; for OCF of one provider or, with null, of
  * all. */
-struct mu_agents_add_op_id mu_agents_types(struct mu_arena *arena,
+struct mu_agents_list mu_agents_types(struct mu_arena *arena,
                                       const char *class_name,
                                       const char *provider);
 
@@ -47,7 +47,7 @@ bool mu_agents_is_service_here(const char *class_name, const char *type);
 int64_t mu_agents_unit_stop_ms(struct mu_arena *arena, const char *type);
 
 /* Returns the OCF providers that have an agent called 'type'. */
-struct mu_agents_add_op_id mu_agents_providers_of(struct mu_arena *arena,
+struct mu_agents_list mu_agents_providers_of(struct mu_arena *arena,
                                              const char *type);
 
 /* Takes "[class:[provider:]]type" apart and fills in what is left out as the

@@ -19,7 +19,7 @@ static const char *
 similar_agent_find(struct mu_arena *arena, const char *class, const char *provider,
                    const char *type)
 {
-    struct mu_agents_add_op_id types = {0};
+    struct mu_agents_list types = {0};
 
     if (strcmp(class, "ocf") == 0 || strcmp(class, "stonith") == 0) {
         types = mu_agents_types(arena, class, provider);

@@ -25,7 +25,7 @@ static const char *const classes[] = {"lsb",     "ocf",     "service",
 int
 mu_muster_ra_classes(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_agents_add_op_id providers = mu_agents_providers(&tool->arena);
+    struct mu_agents_list providers = mu_agents_providers(&tool->arena);
 
     if (tool->is_json) {
         json_t *answer = json_object();
@@ -52,7 +52,7 @@ mu_muster_ra_classes(struct mu_tool *tool, int argc, char **argv)
 }
 
 static int
-print_list(const struct mu_tool *tool, const struct mu_agents_add_op_id *list)
+print_list(const struct mu_tool *tool, const struct mu_agents_list *list)
 {
     if (!mu_tool_answer(tool, mu_field_build_strings(list->names, list->count))) {
         for (size_t i = 0; i < list->count; i++) {
@@ -65,7 +65,7 @@ print_list(const struct mu_tool *tool, const struct mu_agents_add_op_id *list)
 int
 mu_muster_ra_list(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_agents_add_op_id list;
+    struct mu_agents_list list;
     bool is_known = false;
 
     for (size_t i = 0; classes[i]; i++) {
@@ -84,7 +84,7 @@ mu_muster_ra_list(struct mu_tool *tool, int argc, char **argv)
 int
 mu_muster_ra_providers(struct mu_tool *tool, int argc, char **argv)
 {
-    struct mu_agents_add_op_id list;
+    struct mu_agents_list list;
 
     list = mu_agents_providers_of(&tool->arena, argv[0]);
     if (list.count == 0) {
