@@ -32,6 +32,7 @@
 #include "show/show.h"
 #include "show/ticket_loss.h"
 #include "show/update.h"
+#include "show/vacancy.h"
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4, CHANGE_SLOW_MS = 5000 };
 enum { SPLIT_SHOWN_MS = 24 * 3600 * 1000, RESET_SHOWN_MS = SPLIT_SHOWN_MS };
@@ -1034,102 +1035,16 @@ add_unplaced(struct report *report)
     }
 }
 
-static bool
-has_copies(const struct mu_tree_item *item)
-{
-    return item->kind == MU_RESOURCE_CLONE || item->kind == MU_RESOURCE_BUNDLE;
-}
-
-static bool
-is_within(const struct mu_tree_item *item, const struct mu_tree_item *clone)
-{
-    if (clone->kind == MU_RESOURCE_BUNDLE && item->part != MU_TREE_PART_PRIMITIVE) {
-        return false;
-    }
-    while (item && item != clone) {
-        item = item->parent;
-    }
-    return item != NULL;
-}
-
-/* Tells whether copies of the clone run, one of them should be promoted, and none is:
- * all seems to run, and none does the work. */
-static bool
-is_vacant(const struct report *report, const struct mu_tree_item *clone)
-{
-    const char *wanted;
-    bool has_copy = false;
-
-    /* What is no longer configured has no options. */
-    if (clone->index == MU_CONFIG_NONE || !has_copies(clone) ||
-        !clone->is_promotable || !clone->is_managed || clone->target == MU_ROLE_STOPPED ||
-        clone->target == MU_ROLE_UNPROMOTED) {
-        return false;
-    }
-    wanted = mu_lookup_meta(report->sight->state->config, clone->index, report->sight->wall_ms,
-                            "promoted-max");
-    if (wanted && strcmp(wanted, "0") == 0) {
-        return false;
-    }
-    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
-        const struct mu_tree_item *one = report->tree->instances[i];
-
-        if (!is_within(one, clone)) {
-            continue;
-        }
-        if (one->role == MU_ROLE_PROMOTED || !one->is_managed || one->is_disabled) {
-            return false;
-        }
-        has_copy = has_copy || (one->nodes_count > 0 && !one->is_unknown);
-    }
-    return has_copy;
-}
-
-static bool
-is_filled_soon(const struct report *report, const struct mu_tree_item *clone)
-{
-    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
-        const struct mu_tree_item *one = report->tree->instances[i];
-
-        if (one->after && one->after->role == MU_ROLE_PROMOTED &&
-            is_within(one, clone)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* "node1: its score for promotion, master-db, is -1000000; node2: ..." */
-static const char *
-vacancy_reasons(const struct report *report, const struct mu_tree_item *clone)
-{
-    const struct mu_status_context *sight = report->sight;
-    const struct mu_why why = {report->arena, sight->snapshot, sight->plan};
-    struct mu_text_buffer text;
-
-    mu_text_buffer_init(&text, report->arena);
-    for (uint32_t i = 0, told = 0; i < report->tree->instances_count; i++) {
-        const struct mu_tree_item *one = report->tree->instances[i];
-
-        if (one->nodes_count == 0 || !one->after || !is_within(one, clone) ||
-            one->after->index >= sight->plan->instances_count) {
-            continue;
-        }
-        mu_text_buffer_add(&text, "%s%s: %s", told++ == 0 ? "" : "; ",
-                           sight->snapshot->status->nodes[one->nodes[0]].name,
-                           mu_why_promotion(&why, one->after->index));
-    }
-    return text.data ? text.data : "";
-}
-
 static void
 add_vacant(struct report *report)
 {
     for (size_t i = 0; i < report->tree->rows.count; i++) {
         const struct mu_tree_item *one = report->tree->rows.items[i];
 
-        if (is_vacant(report, one) && !is_filled_soon(report, one)) {
-            const char *reasons = vacancy_reasons(report, one);
+        if (mu_vacancy_exists(report->sight, report->tree, one) &&
+            !mu_vacancy_has_planned_promotion(report->tree, one)) {
+            const char *reasons =
+                mu_vacancy_explain(report->arena, report->sight, report->tree, one);
 
             add(report,
                 &(struct mu_diagnostic){
@@ -1362,36 +1277,13 @@ stand_vacant(const struct report *report, struct mu_alert_health *stand)
     for (size_t i = 0; i < report->tree->rows.count; i++) {
         const struct mu_tree_item *one = report->tree->rows.items[i];
 
-        if (is_vacant(report, one)) {
-            *mu_vec_add(report->arena, &vacant) =
-                (struct mu_alert_down){one->id, vacancy_reasons(report, one)};
+        if (mu_vacancy_exists(report->sight, report->tree, one)) {
+            *mu_vec_add(report->arena, &vacant) = (struct mu_alert_down){
+                one->id, mu_vacancy_explain(report->arena, report->sight, report->tree, one)};
         }
     }
     stand->vacant = vacant.items;
     stand->no_primary_count = (uint32_t)vacant.count;
-}
-
-/* Whether 'clone' has no promoted instance, and gets none because it is unmanaged. */
-static bool
-is_left_unpromoted(const struct report *report, const struct mu_tree_item *clone)
-{
-    bool is_managed = clone->is_managed;
-
-    if (!has_copies(clone) || !clone->is_promotable ||
-        clone->target == MU_ROLE_STOPPED || clone->target == MU_ROLE_UNPROMOTED) {
-        return false;
-    }
-    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
-        const struct mu_tree_item *one = report->tree->instances[i];
-
-        if (is_within(one, clone)) {
-            if (one->role == MU_ROLE_PROMOTED) {
-                return false;
-            }
-            is_managed = is_managed && one->is_managed;
-        }
-    }
-    return !is_managed;
 }
 
 static void
@@ -1410,7 +1302,7 @@ stand_unresolved(const struct report *report, struct mu_alert_health *stand)
         }
     }
     for (size_t i = 0; i < tree->rows.count; i++) {
-        if (is_left_unpromoted(report, tree->rows.items[i])) {
+        if (mu_vacancy_is_unmanaged(tree, tree->rows.items[i])) {
             *mu_vec_add(report->arena, &ids) = tree->rows.items[i]->id;
         }
     }
