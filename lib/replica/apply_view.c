@@ -293,6 +293,21 @@ level_settle(struct mu_state *state)
     }
 }
 
+static void
+downgrade_to_level(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    level_settle(state);
+    mu_apply_procedures_downgrade(apply);
+    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
+        mu_apply_jobs_downgrade(apply);
+    }
+    if (mu_state_level(state) < MU_FEATURE_WRITERS) {
+        mu_apply_writers_downgrade(state);
+    }
+}
+
 /* A node that was asked to store the proposal and has left may have decided it. */
 static void
 proposal_interrupt(struct mu_state *state, const struct mu_body_view *view,
@@ -381,14 +396,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         others_doubt(state);
     }
     unclean_voters_doubt(state, view, epoch_before);
-    level_settle(state);
-    mu_apply_procedures_downgrade(apply);
-    if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
-        mu_apply_jobs_downgrade(apply);
-    }
-    if (mu_state_level(state) < MU_FEATURE_WRITERS) {
-        mu_apply_writers_downgrade(state);
-    }
+    downgrade_to_level(apply);
     proposal_interrupt(state, view, level_before);
     mu_apply_ask_members(state, is_new_epoch);
     mu_fence_reassign(apply);

@@ -529,6 +529,45 @@ visit_writers(struct mu_archive *archive, struct mu_state *state)
     mu_revision_visit_writer(archive, &state->proposal.author);
 }
 
+static void
+visit_additions_0_4(struct mu_archive *archive, struct mu_state *state, bool is_own)
+{
+    /* A state without members has no level, and can be a recording of release 0.3. */
+    const uint32_t level = state->members_count > 0 ? mu_state_level(state) : 0;
+
+    if (is_own || level >= MU_FEATURE_WRITERS) {
+        visit_writers(archive, state);
+    }
+    if (is_own || level >= MU_FEATURE_USER_VALUES) {
+        mu_archive_pairs(archive, &state->user_values, &state->user_values_count);
+    }
+    if (is_own || level >= MU_FEATURE_CONFIRMED_OFF) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            mu_archive_bool(archive, &state->nodes[i].is_confirmed_off);
+        }
+    }
+    visit_shutdowns(archive, state, is_own);
+    if (is_own || level >= MU_FEATURE_FORMER_AGENT) {
+        mu_archive_pairs(archive, &state->exempt_nodes, &state->exempt_nodes_count);
+        mu_archive_u64(archive, &state->agent_change_op_id);
+        mu_archive_i32(archive, &state->agent_change_call_id);
+        if (archive->reader) {
+            state->exempt_nodes_capacity = state->exempt_nodes_count;
+        }
+    }
+    if (is_own || level >= MU_FEATURE_SUPERSEDED_INDEX) {
+        mu_archive_u64(archive, &state->superseded_index);
+    }
+    if (is_own || level >= MU_FEATURE_MISSED_BOOT) {
+        mu_archive_u64(archive, &state->complete_epoch);
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            if (mu_state_is_voter(&state->nodes[i])) {
+                mu_archive_bool(archive, &state->nodes[i].is_newly_down);
+            }
+        }
+    }
+}
+
 /* Others get what all members speak; 'is_own' is all there is. */
 static void
 visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
@@ -575,39 +614,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         visit_remotes(archive, state);
         mu_procedure_visit(archive, &state->jobs);
     }
-    /* A state without members has no level, and can be a recording of release 0.3. */
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_WRITERS)) {
-        visit_writers(archive, state);
-    }
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_USER_VALUES)) {
-        mu_archive_pairs(archive, &state->user_values, &state->user_values_count);
-    }
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_CONFIRMED_OFF)) {
-        for (uint32_t i = 0; i < state->nodes_count; i++) {
-            mu_archive_bool(archive, &state->nodes[i].is_confirmed_off);
-        }
-    }
-    visit_shutdowns(archive, state, is_own);
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_FORMER_AGENT)) {
-        mu_archive_pairs(archive, &state->exempt_nodes, &state->exempt_nodes_count);
-        mu_archive_u64(archive, &state->agent_change_op_id);
-        mu_archive_i32(archive, &state->agent_change_call_id);
-        if (archive->reader) {
-            state->exempt_nodes_capacity = state->exempt_nodes_count;
-        }
-    }
-    if (is_own ||
-        (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_SUPERSEDED_INDEX)) {
-        mu_archive_u64(archive, &state->superseded_index);
-    }
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_MISSED_BOOT)) {
-        mu_archive_u64(archive, &state->complete_epoch);
-        for (uint32_t i = 0; i < state->nodes_count; i++) {
-            if (mu_state_is_voter(&state->nodes[i])) {
-                mu_archive_bool(archive, &state->nodes[i].is_newly_down);
-            }
-        }
-    }
+    visit_additions_0_4(archive, state, is_own);
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }
