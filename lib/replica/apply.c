@@ -321,8 +321,9 @@ mu_apply_node_state(struct mu_apply *apply, struct mu_state_node *node,
         links_end(apply, node);
     }
     node->state = to;
-    node->is_newly_down = to == MU_NODE_STATE_DOWN && !apply->state->is_complete &&
-                          mu_state_level(apply->state) >= MU_FEATURE_MISSED_BOOT;
+    /* A node that has left a minority in order can have joined the majority since. */
+    node->is_newly_down = to == MU_NODE_STATE_DOWN && node->is_confirmed_off &&
+                          !apply->state->is_complete;
     node->is_unheard &= node->is_remote && is_bad;
     node->since_ms = apply->state->wall_ms;
     if (to == MU_NODE_STATE_UNCLEAN) {
