@@ -114,7 +114,6 @@ class Lab:
         self.count = count
         self.has_daemon = daemon
         self.token_ms = token_ms
-        self.aborts = {}
         self.nodes = place.node_names(count)
         self.command = [PROGRAM, "up", str(count), "--name", self.name,
                         "--owner", str(os.getpid()), "--token", str(token_ms),
@@ -442,24 +441,10 @@ class Lab:
     def wait_online(self, nodes=None, when=""):
         """Until each of the members 'nodes' (else of all) tells that just they are."""
         nodes = list(nodes or self.nodes)
-
-        def sees_all(name):
-            self.reboot_after_votequorum_abort(nodes)
-            return [one for one in self.online(name) if one in nodes or one not in self.remotes] == nodes
-
         for name in nodes:
-            self.wait(lambda n=name: sees_all(n), f"{name} sees {nodes} online {when}")
-
-    def reboot_after_votequorum_abort(self, nodes):
-        """Corosync can abort when it first meets a node that is registering its quorum device; see
-        doc/limits.md. Nothing resets a node that runs no resource."""
-        for name in nodes:
-            count = self.log(name, "corosync.err").count("sender_node != NULL")
-            if count > self.aborts.get(name, 0):
-                self.aborts[name] = count
-                print(f"Corosync has aborted on {name}, which is rebooted", file=sys.stderr)
-                self.cut(name)
-                self.boot(name)
+            self.wait(lambda n=name: [one for one in self.online(n) if one in nodes
+                                      or one not in self.remotes] == nodes,
+                      f"{name} sees {nodes} online {when}")
 
     def wait_remotes(self, names=None, by="node1"):
         """Until the daemon of 'by' tells that these remote nodes (else all) are online."""

@@ -132,6 +132,20 @@ class ThreeNodes(Minority):
         self.lab.wait(lambda: not self.lab.files("node1", fallback), "the disk has caught up")
 
 
+class VotequorumAbort(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--quorum-device=lms")
+
+    def test_the_lab_restarts_corosync(self):
+        self.lab.shell("node3", "echo 'sender_node != NULL' >>/var/log/corosync.err; pkill -ABRT -x corosync")
+        self.lab.wait(lambda: self.lab.log("node3", "corosync/corosync.log").count("starting up") == 2,
+                      "Corosync has started again")
+        self.lab.wait(lambda: self.lab.run("node3", "corosync-quorumtool", "-s", check=False)
+                      .stdout.count(" A,V,") == 3, "the device votes for all nodes")
+        self.lab.wait_online()
+
+
 class LastManStanding(Minority):
     @classmethod
     def make_lab(cls):

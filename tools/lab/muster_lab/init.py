@@ -41,6 +41,9 @@ for _ in $(seq 1200); do
     sleep 0.1
 done
 exec corosync-qdevice -f"""
+# Corosync can abort when it first meets a node that is registering its quorum device. The nodes
+# of a lab boot within milliseconds of each other, which makes that likely.
+VOTEQUORUM_ABORT = "sender_node != NULL"
 
 
 class NodeInit:
@@ -309,8 +312,11 @@ class NodeInit:
         self.corosync_pid = self.start(["corosync", "-f"], "corosync.err",
                                        CLOSE_TO_REAL_TIME)
         if self.options["quorum_device"]:
-            self.qdevice_pid = self.start(["sh", "-c", QDEVICE], "qdevice.log",
-                                          CLOSE_TO_REAL_TIME)
+            self.start_qdevice()
+
+    def start_qdevice(self, pause_s: float = 0) -> None:
+        script = f"sleep {pause_s}; {QDEVICE}" if pause_s else QDEVICE
+        self.qdevice_pid = self.start(["sh", "-c", script], "qdevice.log", CLOSE_TO_REAL_TIME)
 
     def start_guard(self):
         options = ["--witness"] if self.node == WITNESS else []
@@ -387,10 +393,16 @@ class NodeInit:
             if self.wants_musterd and (status != 0 or self.is_stopping):
                 self.restart_at = time.monotonic() + RESTART_S
             self.is_stopping = False
+        is_running = not self.is_halting and not self.is_restarting
         if pid == self.qdevice_pid:
             self.qdevice_pid = None
+            if is_running and self.corosync_pid and os.waitstatus_to_exitcode(status) > 0:
+                self.start_qdevice(1)
         if pid == self.corosync_pid:
             self.corosync_pid = None
+            if is_running and os.waitstatus_to_exitcode(status) == -signal.SIGABRT and \
+                    VOTEQUORUM_ABORT in read_text("/var/log/corosync.err")[-1000:]:
+                self.is_restarting = True
         if pid == self.guard.pid:
             self.guard.on_exit(status)
         if self.is_halting or self.is_restarting:

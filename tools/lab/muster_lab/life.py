@@ -211,8 +211,12 @@ def wait_quorate(lab, count, quorum_device):
     for name in node_names(count):
         # Each call makes Corosync set up megabytes of buffers.
         if not wait_until(lambda n=name: is_quorate(n), QUORUM_S, pause_s=0.2):
+            logs = "".join(subprocess.run(
+                exec_command(ready_node(lab, each), [
+                    "sh", "-c", "hostname; tail -qn 2 /var/log/corosync.err /var/log/qdevice.log"]),
+                capture_output=True, text=True, check=False).stdout for each in node_names(count))
             raise LabError(f"timed out after {QUORUM_S} s waiting for quorum"
-                           f' on node "{name}"; run "muster-lab logs {name}"')
+                           f' on node "{name}"; the logs of Corosync end with:\n{logs}')
 
 
 def wait_answered(lab, count):
