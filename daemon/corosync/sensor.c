@@ -192,6 +192,7 @@ votes_read(struct connection *connection)
     }
     nodes = nodes_read(connection);
     if (!nodes) {
+        connection_close(connection); /* The cmap connection can break alone, and stays broken. */
         return NULL;
     }
     return json_pack(
