@@ -229,7 +229,8 @@ class Machine:
         raise AssertionError(f"{text}: not within {seconds} s")
 
     def end(self):
-        if self.init:
+        # After a crash, the PID can belong to another process.
+        if self.init and self.process.poll() is None:
             try:
                 os.kill(self.init, signal.SIGKILL)
             except ProcessLookupError:
