@@ -5,6 +5,7 @@
 The service runs on the first. The second also has the witness, with its own address and port.
 """
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -52,8 +53,12 @@ class Units(unittest.TestCase):
         for package in packages:
             shutil.copy(package, machine.path(os.path.basename(package).split("_")[0] + ".deb"))
         device = watchdog.StandIn(self.enterContext(watchdog.listen(machine.path("stand-in"))))
-        threading.Thread(target=lambda: setattr(device, "cause", device.serve()),
-                         daemon=True).start()
+
+        def serve():
+            with contextlib.suppress(OSError, ValueError):  # The test has closed the socket.
+                device.cause = device.serve()
+
+        threading.Thread(target=serve, daemon=True).start()
         if not machine.boot():
             self.skipTest(machine.excuse())
         return machine, device

@@ -59,7 +59,11 @@ class StandIn:
         """Return when the power must be cut, with the cause: "timeout" or an action."""
         while not self.cause:
             sockets = [self.control, self.client, *self.refused, self.server]
-            ready, _, _ = select.select([one for one in sockets if one], [], [], self.left_s())
+            left_s = self.left_s()
+            # Bounded: if another thread closes a socket, a select() that the kernel restarts holds
+            # whatever file has its number by then, such as a pipe that subprocess reads to its end.
+            ready, _, _ = select.select([one for one in sockets if one], [], [],
+                                        1 if left_s is None else min(left_s, 1))
             if self.left_s() == 0:
                 return "timeout"
             # One at a time, so that a client's hangup counts before the next connection.
