@@ -5,7 +5,9 @@ failover, and says what to do about it."""
 
 import json
 import os
+import subprocess
 import sys
+import tempfile
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -125,6 +127,34 @@ class Entrances(CheckTest):
         self.assertEqual(self.history(failover["id"])["node"], "node3")
         self.assertEqual(self.good("history", "last"), self.good("timeline", "last"))
         self.assertEqual(self.history("--kind", "configuration")["failovers"], [])
+
+
+class InvalidCmapHandle(LabTest):
+    """Until /run/repaired exists, the threads of musterd get handles that are already closed."""
+
+    SHIM = """
+        #include <corosync/cmap.h>
+        #include <unistd.h>
+        cs_error_t cmap_initialize(cmap_handle_t *handle) {
+            cs_error_t error = cmap_initialize_map(handle, CMAP_MAP_DEFAULT);
+            if (error == CS_OK && gettid() != getpid() && access("/run/repaired", F_OK) < 0)
+                cmap_finalize(*handle);
+            return error;
+        }"""
+
+    @classmethod
+    def make_lab(cls):
+        share = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-shim."))
+        subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", f"{share}/shim.so", "-xc", "-"],
+                       input=cls.SHIM, text=True, check=True)
+        return Lab(3, "--share", share, "--env", f"LD_PRELOAD={share}/shim.so")
+
+    def test_the_verdict_returns(self):
+        self.define("web")
+        self.settle()
+        self.assertNotIn("tolerate", self.tool("status").stdout)
+        self.lab.shell("node1", "touch /run/repaired")
+        self.lab.wait(lambda: "tolerate" in self.tool("status").stdout, "node1 has a verdict")
 
 
 class QuorumDevice(CheckTest):

@@ -183,16 +183,22 @@ static json_t *
 votes_read(struct connection *connection)
 {
     struct votequorum_info own;
+    cs_error_t error;
     json_t *nodes;
 
-    /* For getinfo, node 0 is the local node. */
-    if (!connection_open(connection) || votequorum_getinfo(connection->quorum, 0, &own) != CS_OK) {
-        connection_close(connection);
+    if (!connection_open(connection)) {
         return NULL;
     }
-    nodes = nodes_read(connection);
+    /* For getinfo, node 0 is the local node. */
+    error = votequorum_getinfo(connection->quorum, 0, &own);
+    /* The membership is changing, so other threads connect now. libqb allocates handles without a
+     * lock, and a connection that is opened at the same moment can be invalid. */
+    if (error == CS_ERR_TRY_AGAIN) {
+        return NULL;
+    }
+    nodes = error == CS_OK ? nodes_read(connection) : NULL;
     if (!nodes) {
-        connection_close(connection); /* The cmap connection can break alone, and stays broken. */
+        connection_close(connection);
         return NULL;
     }
     return json_pack(
