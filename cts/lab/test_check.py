@@ -134,9 +134,11 @@ class InvalidCmapHandle(LabTest):
 
     SHIM = """
         #include <corosync/cmap.h>
+        #include <dlfcn.h>
         #include <unistd.h>
         cs_error_t cmap_initialize(cmap_handle_t *handle) {
-            cs_error_t error = cmap_initialize_map(handle, CMAP_MAP_DEFAULT);
+            cs_error_t (*real)(cmap_handle_t *) = dlsym(RTLD_NEXT, "cmap_initialize");
+            cs_error_t error = real(handle);
             if (error == CS_OK && gettid() != getpid() && access("/run/repaired", F_OK) < 0)
                 cmap_finalize(*handle);
             return error;
