@@ -113,6 +113,10 @@ PKG_CHECK_MODULES([JANSSON], [jansson >= 2.12])
 PKG_CHECK_MODULES([ZLIB], [zlib >= 1.2.9])
 dnl The connection by which a machine joins: PBKDF2 and TLS 1.3 with shared keys.
 PKG_CHECK_MODULES([GNUTLS], [gnutls >= 3.6.13])
+dnl Addresses and links.
+PKG_CHECK_MODULES([MNL], [libmnl >= 1.0.4])
+dnl Health checks by HTTP and HTTPS.
+PKG_CHECK_MODULES([CURL], [libcurl >= 7.68])
 dnl The full screen of muster top.
 PKG_CHECK_MODULES([NCURSES], [ncursesw >= 6.0])
 dnl The shell of the operator's command.

@@ -62,6 +62,14 @@ enum {
     MU_FEATURE_MISSED_BOOT = 9,
     /* A monitor of the Stopped role takes a missing agent for "not running". */
     MU_FEATURE_STOPPED_MONITOR = 9,
+    /* Nodes report the links of their addresses, and the scheduler obeys them. */
+    MU_FEATURE_LINKS = 9,
+    /* Resources can have health checks. */
+    MU_FEATURE_HEALTH_CHECK = 9,
+    /* Repeated failures are recorded, and retried with a back-off. */
+    MU_FEATURE_CRASH_LOOP = 9,
+    /* A stateless resource needs neither quorum nor fencing. */
+    MU_FEATURE_STATELESS = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
