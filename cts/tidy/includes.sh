@@ -69,6 +69,10 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
                     [ "$layer" = recording ] || [ "$file" = lib/base/field.h ] ||
                     complain "$file: lib/$layer may not include <$name>"
                 ;;
+            \<arpa/inet.h)
+                [ "$file" = lib/base/ip.c ] ||
+                    complain "$file: lib/$layer may not include <$name>"
+                ;;
             \<regex.h)
                 [ "$layer" = model ] ||
                     complain "$file: lib/$layer may not include <$name>"

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SYS_NEIGHBOR_H
+#define MU_SYS_NEIGHBOR_H
+
+/* Neighbor: asks which host on an Ethernet has an address, and announces an address. It uses ARP
+ * for IPv4 (RFC 826, RFC 5227) and neighbor discovery for IPv6 (RFC 4861), and needs CAP_NET_RAW.
+ *
+ * Nothing waits for the network: poll 'fd'. But the kernel takes some 10 ms to close the last
+ * descriptor of a packet socket, so an event loop keeps it open between probes. Functions that
+ * return int return 0 or a negative errno. */
+
+#include "sys/netlink.h"
+
+struct mu_neighbor {
+    int fd; /* -1 if closed. */
+    uint32_t link;
+    uint8_t mac[MU_NETLINK_MAC_SIZE]; /* Of the local interface. */
+    struct mu_ip ip;
+};
+
+/* -EOPNOTSUPP: 'link' is no Ethernet, or does not use ARP. */
+MU_NODISCARD int mu_neighbor_open(struct mu_neighbor *neighbor, const struct mu_netlink_link *link,
+                                  const struct mu_ip *ip);
+void mu_neighbor_close(struct mu_neighbor *neighbor);
+
+/* Sends one request. A null 'source' makes it a probe for duplicates, which changes no cache. Not
+ * every router answers that; for a gateway, pass mu_netlink_find_source(). */
+int mu_neighbor_probe(const struct mu_neighbor *neighbor, const struct mu_ip *source);
+
+/* Sends one gratuitous ARP request or unsolicited neighbor advertisement. IPv6 hosts delete their
+ * routes through the address unless 'is_router' is set. */
+int mu_neighbor_announce(const struct mu_neighbor *neighbor, bool is_router);
+
+/* Reads the next packet in which another interface claims the address. Returns false if none is
+ * pending. 'ret_mac' is optional, and has MU_NETLINK_MAC_SIZE bytes. */
+bool mu_neighbor_receive(const struct mu_neighbor *neighbor, uint8_t *ret_mac);
+
+#endif /* MU_SYS_NEIGHBOR_H */

@@ -1,0 +1,485 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sys/netlink.h"
+
+#include <errno.h>
+#include <libmnl/libmnl.h>
+#include <linux/if.h>
+#include <linux/if_arp.h>
+#include <linux/ip.h>
+#include <linux/rtnetlink.h>
+#include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "base/array.h"
+
+enum {
+    REQUEST_SIZE = 256,
+    DUMP_SIZE = 32768, /* The largest datagram of a dump. */
+    ITEMS_MAX = 131072,
+    DUMP_TRIES_MAX = 100,
+    DRAIN_MAX = 1024,
+    TIMEOUT_S = 5,
+    LOOPBACK_INDEX = 1, /* In every network namespace. */
+};
+
+struct request {
+    alignas(struct nlmsghdr) char bytes[REQUEST_SIZE];
+};
+
+struct reader {
+    struct mu_arena *arena;
+    struct mu_netlink_state *state;
+    void *buffer;
+    size_t size;
+    mnl_cb_t parse;
+};
+
+struct attributes {
+    const void *start;
+    const void *end;
+};
+
+static struct attributes
+attributes_get(const struct nlmsghdr *message, size_t header_size)
+{
+    return (struct attributes){mnl_nlmsg_get_payload_offset(message, header_size),
+                               mnl_nlmsg_get_payload_tail(message)};
+}
+
+/* Copies the value of an attribute, if it exists and fits. Returns its size, or 0. */
+static uint8_t
+attribute_copy(struct attributes all, uint16_t type, void *value, uint8_t size_max)
+{
+    for (const struct nlattr *one = all.start;
+         mnl_attr_ok(one, (int)((const char *)all.end - (const char *)one));
+         one = mnl_attr_next(one)) {
+        uint16_t size = mnl_attr_get_payload_len(one);
+
+        if (mnl_attr_get_type(one) == type && size <= size_max) {
+            memcpy(value, mnl_attr_get_payload(one), size);
+            return (uint8_t)size;
+        }
+    }
+    return 0;
+}
+
+static struct mu_ip
+attribute_get_ip(struct attributes all, uint16_t type)
+{
+    struct mu_ip ip = {0};
+
+    ip.size = attribute_copy(all, type, ip.bytes, sizeof(ip.bytes));
+    return ip;
+}
+
+static int
+count_check(size_t count)
+{
+    if (count < ITEMS_MAX) {
+        return MNL_CB_OK;
+    }
+    errno = E2BIG;
+    return MNL_CB_ERROR;
+}
+
+static int
+link_parse(const struct nlmsghdr *message, void *context)
+{
+    const struct reader *reader = context;
+    const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
+    const struct attributes all = attributes_get(message, sizeof(*header));
+    struct mu_netlink_link *link = mu_vec_add(reader->arena, &reader->state->links);
+
+    link->index = (uint32_t)header->ifi_index;
+    link->is_up = header->ifi_flags & IFF_UP;
+    link->has_carrier = (header->ifi_flags & IFF_LOWER_UP) && (header->ifi_flags & IFF_RUNNING);
+    link->is_loopback = header->ifi_flags & IFF_LOOPBACK;
+    link->is_ethernet = header->ifi_type == ARPHRD_ETHER;
+    link->uses_arp = !(header->ifi_flags & (IFF_NOARP | IFF_LOOPBACK));
+    (void)attribute_copy(all, IFLA_IFNAME, link->name, sizeof(link->name));
+    (void)attribute_copy(all, IFLA_ADDRESS, link->mac, sizeof(link->mac));
+    return count_check(reader->state->links.count);
+}
+
+static int
+address_parse(const struct nlmsghdr *message, void *context)
+{
+    const struct reader *reader = context;
+    const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
+    const struct attributes all = attributes_get(message, sizeof(*header));
+    const struct mu_ip local = attribute_get_ip(all, IFA_LOCAL);
+
+    if (header->ifa_family == AF_INET || header->ifa_family == AF_INET6) {
+        *mu_vec_add(reader->arena, &reader->state->addresses) = (struct mu_netlink_address){
+            .link = header->ifa_index,
+            .ip = local.size > 0 ? local : attribute_get_ip(all, IFA_ADDRESS),
+            .prefix = header->ifa_prefixlen,
+            .is_secondary = header->ifa_family == AF_INET && (header->ifa_flags & IFA_F_SECONDARY),
+            .is_dynamic = !(header->ifa_flags & IFA_F_PERMANENT),
+            .is_rejected = header->ifa_flags & IFA_F_DADFAILED,
+        };
+    }
+    return count_check(reader->state->addresses.count);
+}
+
+static void
+next_hops_add(const struct reader *reader, struct attributes all, struct mu_netlink_route route)
+{
+    alignas(struct rtnexthop) char hops[UINT8_MAX];
+    size_t size = attribute_copy(all, RTA_MULTIPATH, hops, sizeof(hops));
+    struct rtnexthop hop;
+
+    for (size_t at = 0; at + sizeof(hop) <= size; at += hop.rtnh_len) {
+        memcpy(&hop, hops + at, sizeof(hop));
+        if (hop.rtnh_len < sizeof(hop) || at + hop.rtnh_len > size) {
+            return;
+        }
+        route.link = (uint32_t)hop.rtnh_ifindex;
+        route.gateway = attribute_get_ip(
+            (struct attributes){hops + at + sizeof(hop), hops + at + hop.rtnh_len}, RTA_GATEWAY);
+        *mu_vec_add(reader->arena, &reader->state->routes) = route;
+    }
+}
+
+static int
+route_parse(const struct nlmsghdr *message, void *context)
+{
+    const struct reader *reader = context;
+    const struct rtmsg *header = mnl_nlmsg_get_payload(message);
+    const struct attributes all = attributes_get(message, sizeof(*header));
+    struct mu_netlink_route route = {.prefix = header->rtm_dst_len};
+    bool is_main = header->rtm_table == RT_TABLE_MAIN;
+    uint32_t metric = 0;
+
+    if (header->rtm_type != RTN_UNICAST || (header->rtm_flags & RTM_F_CLONED) ||
+        (header->rtm_family != AF_INET && header->rtm_family != AF_INET6)) {
+        return MNL_CB_OK;
+    }
+    route.subnet = attribute_get_ip(all, RTA_DST);
+    route.gateway = attribute_get_ip(all, RTA_GATEWAY);
+    (void)attribute_copy(all, RTA_OIF, &route.link, sizeof(route.link));
+    (void)attribute_copy(all, RTA_PRIORITY, &metric, sizeof(metric));
+    route.rank = (is_main ? 0 : UINT64_C(1) << 32) + metric;
+    if (route.prefix == 0 && route.link == 0) {
+        next_hops_add(reader, all, route);
+    } else if (route.prefix == 0 || (is_main && route.link > 0 && route.gateway.size == 0)) {
+        *mu_vec_add(reader->arena, &reader->state->routes) = route;
+    }
+    return count_check(reader->state->routes.count);
+}
+
+static struct nlmsghdr *
+request_init(struct request *request, uint16_t type, uint16_t flags)
+{
+    struct nlmsghdr *message;
+
+    *request = (struct request){{0}};
+    message = mnl_nlmsg_put_header(request->bytes);
+    message->nlmsg_type = type;
+    message->nlmsg_flags = flags | NLM_F_REQUEST;
+    return message;
+}
+
+/* Each request has its own socket, so that it never reads the rest of an abandoned dump. */
+static int
+request_run(const struct nlmsghdr *message, struct reader *reader)
+{
+    const struct timeval timeout = {.tv_sec = TIMEOUT_S};
+    struct mnl_socket *channel = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
+    int rc;
+
+    if (!channel) {
+        return -errno;
+    }
+    (void)setsockopt(mnl_socket_get_fd(channel), SOL_SOCKET, SO_RCVTIMEO, &timeout,
+                     sizeof(timeout));
+    rc = mnl_socket_sendto(channel, message, message->nlmsg_len) < 0 ? MNL_CB_ERROR : MNL_CB_OK;
+    while (rc == MNL_CB_OK) {
+        ssize_t size = mnl_socket_recvfrom(channel, reader->buffer, reader->size);
+
+        rc = size < 0 ? MNL_CB_ERROR
+                      : mnl_cb_run(reader->buffer, (size_t)size, 0, 0, reader->parse, reader);
+    }
+    rc = rc == MNL_CB_ERROR ? -errno : 0;
+    (void)mnl_socket_close(channel);
+    return rc;
+}
+
+static int
+change_run(const struct nlmsghdr *message)
+{
+    struct request answer[2]; /* An error quotes the request. */
+
+    return request_run(message, &(struct reader){.buffer = answer, .size = sizeof(answer)});
+}
+
+/* A dump that overlaps a change can miss entries. libmnl reports that as EINTR. */
+static int
+dump_run(struct reader *reader, uint16_t type, size_t header_size, mnl_cb_t parse, size_t *count)
+{
+    struct request request;
+    struct nlmsghdr *message = request_init(&request, type, NLM_F_DUMP);
+    int rc = -EINTR;
+
+    (void)mnl_nlmsg_put_extra_header(message, header_size);
+    if (type == RTM_GETLINK) {
+        mnl_attr_put_u32(message, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
+    }
+    reader->parse = parse;
+    for (int i = 0; i < DUMP_TRIES_MAX && rc == -EINTR; i++) {
+        *count = 0;
+        rc = request_run(message, reader);
+    }
+    return rc;
+}
+
+int
+mu_netlink_read(struct mu_arena *arena, unsigned parts, struct mu_netlink_state *ret_state)
+{
+    struct reader reader = {
+        .arena = arena,
+        .state = ret_state,
+        .buffer = mu_arena_alloc(arena, 1, DUMP_SIZE, alignof(struct nlmsghdr)),
+        .size = DUMP_SIZE,
+    };
+    int rc = 0;
+
+    *ret_state = (struct mu_netlink_state){0};
+    if (parts & MU_NETLINK_LINKS) {
+        rc = dump_run(&reader, RTM_GETLINK, sizeof(struct ifinfomsg), link_parse,
+                      &ret_state->links.count);
+    }
+    if (rc == 0 && (parts & MU_NETLINK_ADDRESSES)) {
+        rc = dump_run(&reader, RTM_GETADDR, sizeof(struct ifaddrmsg), address_parse,
+                      &ret_state->addresses.count);
+    }
+    if (rc == 0 && (parts & MU_NETLINK_ROUTES)) {
+        rc = dump_run(&reader, RTM_GETROUTE, sizeof(struct rtmsg), route_parse,
+                      &ret_state->routes.count);
+    }
+    return rc;
+}
+
+const struct mu_netlink_link *
+mu_netlink_find_link(const struct mu_netlink_state *state, const char *name)
+{
+    size_t length = strcspn(name, ":");
+
+    return MU_FIND(link, state->links.items, state->links.count,
+                   strlen(link->name) == length && strncmp(link->name, name, length) == 0);
+}
+
+const struct mu_netlink_link *
+mu_netlink_get_link(const struct mu_netlink_state *state, uint32_t index)
+{
+    return MU_FIND(link, state->links.items, state->links.count, link->index == index);
+}
+
+const struct mu_netlink_address *
+mu_netlink_find_address(const struct mu_netlink_state *state, uint32_t link, const struct mu_ip *ip)
+{
+    return MU_FIND(one, state->addresses.items, state->addresses.count,
+                   (link ? one->link == link : one->link != LOOPBACK_INDEX) &&
+                       mu_ip_equal(&one->ip, ip));
+}
+
+const struct mu_ip *
+mu_netlink_find_gateway(const struct mu_netlink_state *state, uint32_t link, const struct mu_ip *ip)
+{
+    const struct mu_netlink_route *best = NULL;
+
+    for (size_t i = 0; i < state->routes.count; i++) {
+        const struct mu_netlink_route *route = &state->routes.items[i];
+
+        if (route->link == link && route->prefix == 0 && route->gateway.size == ip->size &&
+            (!best || route->rank < best->rank)) {
+            best = route;
+        }
+    }
+    return best ? &best->gateway : NULL;
+}
+
+const struct mu_ip *
+mu_netlink_find_source(const struct mu_netlink_state *state, uint32_t link,
+                       const struct mu_ip *neighbor)
+{
+    const struct mu_ip *oldest = NULL;
+
+    /* The oldest is the least likely to move. It is the first for IPv4, and the last for IPv6. */
+    for (size_t i = 0; i < state->addresses.count; i++) {
+        const struct mu_netlink_address *one = &state->addresses.items[i];
+
+        if (one->link == link && !one->is_rejected && (!oldest || one->ip.size == MU_IP_V6_SIZE) &&
+            mu_ip_is_in_subnet(neighbor, &one->ip, one->prefix)) {
+            oldest = &one->ip;
+        }
+    }
+    return oldest;
+}
+
+/* In 'wanted', a link or prefix of 0 matches any. */
+static void
+route_consider(const struct mu_netlink_address *wanted, const struct mu_netlink_route *route,
+               struct mu_netlink_route *best)
+{
+    if ((wanted->link ? route->link == wanted->link : route->link != LOOPBACK_INDEX) &&
+        route->prefix > 0 && (wanted->prefix == 0 || route->prefix <= wanted->prefix) &&
+        (route->prefix > best->prefix ||
+         (route->prefix == best->prefix && route->rank < best->rank)) &&
+        mu_ip_is_in_subnet(&wanted->ip, &route->subnet, route->prefix)) {
+        *best = *route;
+    }
+}
+
+static struct mu_netlink_route
+subnet_find(const struct mu_netlink_state *state, const struct mu_netlink_address *wanted)
+{
+    const struct mu_netlink_address *held =
+        mu_netlink_find_address(state, wanted->link, &wanted->ip);
+    struct mu_netlink_route best = {0};
+
+    if (held) {
+        return (struct mu_netlink_route){.link = held->link, .prefix = held->prefix};
+    }
+    for (size_t i = 0; i < state->routes.count; i++) {
+        route_consider(wanted, &state->routes.items[i], &best);
+    }
+    if (best.link > 0) {
+        return best;
+    }
+    for (size_t i = 0; i < state->addresses.count; i++) {
+        const struct mu_netlink_address *one = &state->addresses.items[i];
+        const struct mu_netlink_route route = {
+            .link = one->link, .subnet = one->ip, .prefix = one->prefix};
+
+        route_consider(wanted, &route, &best);
+    }
+    return best;
+}
+
+struct mu_netlink_choice
+mu_netlink_choose(const struct mu_netlink_state *state, const struct mu_ip *ip, const char *nic,
+                  unsigned prefix)
+{
+    struct mu_netlink_address wanted = {.ip = *ip, .prefix = prefix};
+    struct mu_netlink_route found;
+
+    if (nic && *nic) {
+        const struct mu_netlink_link *link = mu_netlink_find_link(state, nic);
+
+        if (!link) {
+            return (struct mu_netlink_choice){0};
+        }
+        wanted.link = link->index;
+    }
+    found = subnet_find(state, &wanted);
+    return (struct mu_netlink_choice){
+        .link = mu_netlink_get_link(state, wanted.link ? wanted.link : found.link),
+        .prefix = prefix ? prefix : found.prefix,
+    };
+}
+
+static void
+address_put(struct nlmsghdr *message, const struct mu_netlink_address *address)
+{
+    struct ifaddrmsg *header = mnl_nlmsg_put_extra_header(message, sizeof(*header));
+
+    header->ifa_family = address->ip.size == MU_IP_V4_SIZE ? AF_INET : AF_INET6;
+    header->ifa_prefixlen = (uint8_t)address->prefix;
+    header->ifa_index = address->link;
+    if (header->ifa_family == AF_INET && address->ip.bytes[0] == 127) {
+        header->ifa_scope = RT_SCOPE_HOST;
+    }
+    mnl_attr_put(message, IFA_LOCAL, address->ip.size, address->ip.bytes);
+}
+
+int
+mu_netlink_add_address(const struct mu_netlink_address *address,
+                       const struct mu_netlink_address_options *options)
+{
+    const struct ifa_cacheinfo lifetime = {.ifa_prefered = options->preferred_s,
+                                           .ifa_valid = UINT32_MAX};
+    struct request request;
+    struct nlmsghdr *message =
+        request_init(&request, RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
+    uint32_t flags = options->has_no_prefix_route ? IFA_F_NOPREFIXROUTE : 0;
+
+    address_put(message, address);
+    if (address->ip.size == MU_IP_V6_SIZE) {
+        flags |= IFA_F_NODAD;
+    }
+    mnl_attr_put_u32(message, IFA_FLAGS, flags);
+    mnl_attr_put(message, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
+    if (options->broadcast.size > 0) {
+        mnl_attr_put(message, IFA_BROADCAST, options->broadcast.size, options->broadcast.bytes);
+    }
+    if (options->label &&
+        !mnl_attr_put_strz_check(message, sizeof(request), IFA_LABEL, options->label)) {
+        return -ENAMETOOLONG;
+    }
+    return change_run(message);
+}
+
+int
+mu_netlink_delete_address(const struct mu_netlink_address *address)
+{
+    struct request request;
+    struct nlmsghdr *message = request_init(&request, RTM_DELADDR, NLM_F_ACK);
+
+    address_put(message, address);
+    return change_run(message);
+}
+
+/* Unlike /proc/sys, this also works in a container. */
+int
+mu_netlink_promote_secondaries(uint32_t link)
+{
+    struct request request;
+    struct nlmsghdr *message = request_init(&request, RTM_SETLINK, NLM_F_ACK);
+    struct ifinfomsg *header = mnl_nlmsg_put_extra_header(message, sizeof(*header));
+    struct nlattr *families = mnl_attr_nest_start(message, IFLA_AF_SPEC);
+    struct nlattr *family = mnl_attr_nest_start(message, AF_INET);
+    struct nlattr *settings = mnl_attr_nest_start(message, IFLA_INET_CONF);
+
+    header->ifi_index = (int)link;
+    mnl_attr_put_u32(message, IPV4_DEVCONF_PROMOTE_SECONDARIES, 1);
+    mnl_attr_nest_end(message, settings);
+    mnl_attr_nest_end(message, family);
+    mnl_attr_nest_end(message, families);
+    return change_run(message);
+}
+
+int
+mu_netlink_subscribe(unsigned parts)
+{
+    struct sockaddr_nl local = {.nl_family = AF_NETLINK};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+
+    if (fd < 0) {
+        return -errno;
+    }
+    local.nl_groups |= (parts & MU_NETLINK_LINKS) ? RTMGRP_LINK : 0U;
+    local.nl_groups |=
+        (parts & MU_NETLINK_ADDRESSES) ? RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR : 0U;
+    local.nl_groups |= (parts & MU_NETLINK_ROUTES) ? RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE : 0U;
+    if (bind(fd, (const struct sockaddr *)&local, sizeof(local)) < 0) {
+        int error = errno;
+
+        (void)close(fd);
+        return -error;
+    }
+    return fd;
+}
+
+bool
+mu_netlink_drain(int fd)
+{
+    int count = 0;
+    char byte;
+
+    while (count < DRAIN_MAX && (recv(fd, &byte, 1, 0) >= 0 || errno == ENOBUFS)) {
+        count++;
+    }
+    return count > 0;
+}
