@@ -7,10 +7,11 @@
  * command that made something happen. With REWRITE=1 in the environment the
  * expectations are written anew instead of compared.
  *
- *   nodes N [two_node|lms|cloned|watchdog] [guards]
+ *   nodes N [two_node|lms|cloned|watchdog] [guards|stateless]
  *                          a cluster of N machines without power; what runs there
  *                          may run on all of them; each has a watchdog; each has
- *                          a guard, and 192.0.2.100 is a witness
+ *                          a guard, and 192.0.2.100 is a witness; p0 and p1 may run
+ *                          twice in a split
  *   boot NODE...|all       they get power
  *   install NODE LEVEL     its next daemon announces that feature level; 0: the newest
  *   configure NODE FILE    a client of the node asks for a configuration
@@ -460,6 +461,9 @@ make_nodes(struct script *script, char **words, unsigned count)
         sim->options.watchdog_ms = 10000;
     }
     sim->options.has_guards = strcmp(words[count - 1], "guards") == 0;
+    if (strcmp(words[count - 1], "stateless") == 0) {
+        sim->options.features |= 1U << MU_SIM_STATELESS;
+    }
     if (sim->options.nodes_count < 1 ||
         sim->options.nodes_count > MU_SIM_NODES_MAX) {
         refuse(script, "1 to 7 nodes");

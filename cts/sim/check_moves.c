@@ -79,7 +79,8 @@ mu_check_moves(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
                       stop->op.resource[0] == 'p' && stop->op_id >= before->next_op_id;
         const struct mu_state_action *fencing = is_new ? fencing_find(state) : NULL;
 
-        if (fencing && is_started_elsewhere(state, stop) && is_healthy(sim, state, stop)) {
+        if (fencing && !mu_sim_config_is_stateless(sim, stop->op.resource) &&
+            is_started_elsewhere(state, stop) && is_healthy(sim, state, stop)) {
             mu_sim_fail(sim,
                         "L2: n%" PRIu32 " stops %s for a move that has to wait for the "
                         "fencing of n%" PRIu32,

@@ -68,19 +68,24 @@ has_fencing(const struct mu_sim *sim)
            sim->configs.versions[0].wishes.has_fencing;
 }
 
+static bool
+awaits_fencing(const struct mu_sim *sim, uint32_t resource)
+{
+    return has_fencing(sim) && !mu_sim_config_is_stateless(sim, sim->agents.names[resource]);
+}
+
 /* Without fencing nothing is promised about nodes that cannot be heard when
  * something is started. */
 static bool
-is_promised(const struct mu_sim *sim, uint32_t node, uint32_t other)
+is_promised(const struct mu_sim *sim, uint32_t node, uint32_t other, uint32_t resource)
 {
     const struct mu_core *core = sim->nodes[node].core;
     const struct mu_state_node *known =
         core ? mu_state_find_node(mu_core_get_state(core), other) : NULL;
 
-    return has_fencing(sim) || (known && known->state == MU_NODE_STATE_ACTIVE &&
-                                mu_sim_ring_is_stable(sim, node) &&
-                                mu_sim_ring_has(sim, node, other) &&
-                                mu_sim_node_is_active(sim, other));
+    return awaits_fencing(sim, resource) ||
+           (known && known->state == MU_NODE_STATE_ACTIVE && mu_sim_ring_is_stable(sim, node) &&
+            mu_sim_ring_has(sim, node, other) && mu_sim_node_is_active(sim, other));
 }
 
 static void
@@ -130,7 +135,7 @@ mu_check_safety_start(struct mu_sim *sim, uint32_t node, uint32_t resource)
             may_have_been_told(sim, node, other, instance->undone_us);
 
         if (other == node || is_free || !sim->nodes[other].is_powered ||
-            sim->nodes[other].is_cut_off || !is_promised(sim, node, other)) {
+            sim->nodes[other].is_cut_off || !is_promised(sim, node, other, resource)) {
             continue;
         }
         known++;
@@ -185,7 +190,7 @@ mu_check_safety_truth(struct mu_sim *sim, uint32_t resource)
             sim->nodes[node].is_cut_off) {
             continue;
         }
-        if (first && active >= max && has_fencing(sim)) {
+        if (first && active >= max && awaits_fencing(sim, resource)) {
             mu_sim_fail(sim,
                         "S1: %s is active on n%" PRIu32 " and on n%" PRIu32,
                         sim->agents.names[resource], first, node);

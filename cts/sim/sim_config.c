@@ -176,6 +176,13 @@ write_op(struct mu_text_buffer *text, const char *id, const char *name,
                        id, name, name, interval, timeout_s);
 }
 
+bool
+mu_sim_config_is_stateless(const struct mu_sim *sim, const char *resource)
+{
+    return mu_sim_has(&sim->options, MU_SIM_STATELESS) &&
+           (strcmp(resource, "p0") == 0 || strcmp(resource, "p1") == 0);
+}
+
 static void
 write_primitive(struct mu_sim *sim, struct mu_text_buffer *text, uint32_t index)
 {
@@ -212,6 +219,10 @@ write_primitive(struct mu_sim *sim, struct mu_text_buffer *text, uint32_t index)
         mu_text_buffer_add(text,
                            "<nvpair id=\"%s-role\" name=\"target-role\" "
                            "value=\"Stopped\"/>",
+                           id);
+    }
+    if (mu_sim_config_is_stateless(sim, id)) {
+        mu_text_buffer_add(text, "<nvpair id=\"%s-stateless\" name=\"stateless\" value=\"true\"/>",
                            id);
     }
     if (self->is_sticky) {

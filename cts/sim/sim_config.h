@@ -114,4 +114,7 @@ bool mu_sim_config_is_independent(const struct mu_sim *sim, uint32_t resource);
 uint32_t mu_sim_config_instances_max(const struct mu_sim *sim,
                                      uint32_t resource);
 
+/* Tells whether the resource is declared stateless, so that it may run twice in a split. */
+bool mu_sim_config_is_stateless(const struct mu_sim *sim, const char *resource);
+
 #endif /* MU_SIM_CONFIG_H */

@@ -25,6 +25,7 @@
 #include "crm/load_check.h"
 #include "crm/schedule_check.h"
 #include "crm/duplicate_check.h"
+#include "crm/stateless_check.h"
 #include "crm/values.h"
 #include "crm/verify_queue.h"
 #include "crm/workspace.h"
@@ -33,6 +34,7 @@
 #include "model/device.h"
 #include "model/lease.h"
 #include "model/names.h"
+#include "model/stateless.h"
 
 enum { PARAMETERS_COUNT_MAX = 128 };
 
@@ -44,6 +46,7 @@ struct verify {
     const char *subject; /* Kind and name of the object that is being checked. */
     bool is_wrong; /* Something is an error. */
     bool is_self_fencing;
+    bool is_all_stateless;
     const struct mu_doc *cib;
     const struct mu_config *lenient; /* Read when a node is not found in the document. */
 };
@@ -272,6 +275,8 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
         }
     }
     findings_check(verify, cib, config);
+    verify->is_all_stateless = mu_stateless_applies_to_all(config, verify->options->now_ms);
+    verify->is_wrong |= !mu_stateless_check(config, verify->options->now_ms, verify->report);
     unfencing_check(verify, config);
     self_fencing_check(verify, config);
     agent_settings_check(verify, config);
@@ -1398,7 +1403,8 @@ cluster_check(struct verify *verify)
                           "fencing is disabled (fencing-enabled=false): a lost "
                           "node might still run resources that are started "
                           "elsewhere, which can corrupt data");
-    } else if (has_primitive && !has_device && !verify->is_self_fencing) {
+    } else if (has_primitive && !has_device && !verify->is_self_fencing &&
+               !verify->is_all_stateless) {
         bool starts = relies_on_watchdog(verify, "have-watchdog");
 
         mu_report_warning(

@@ -11,6 +11,7 @@
 #include "explain/why_bundle.h"
 #include "model/lease.h"
 #include "model/names.h"
+#include "model/stateless.h"
 #include "model/update_mark.h"
 #include "sched/score.h"
 #include "sched/state.h"
@@ -403,13 +404,20 @@ held_text(const struct mu_why *why, uint32_t node)
     return mu_text_make(why->arena, "%s is not connected", node_name(why, node));
 }
 
+static bool
+lacks_fence_device(const struct mu_why *why, const struct mu_plan_instance *about)
+{
+    return why->plan->lacks_fence_device &&
+           !mu_stateless_applies(why->snapshot->config, about->config, why->snapshot->now_ms);
+}
+
 const char *
 mu_why_kept(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     const struct mu_config_options *options = &why->snapshot->config->options;
 
-    if (why->plan->lacks_fence_device) {
+    if (lacks_fence_device(why, about)) {
         return NO_DEVICE;
     }
     if (about->is_blocked && about->current != MU_PLAN_NONE) {
@@ -439,7 +447,7 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
         about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
     const char *bundle = mu_why_bundle_find_id(why, instance);
 
-    if (why->plan->lacks_fence_device) {
+    if (lacks_fence_device(why, about)) {
         return (struct mu_why_remedies){
             .items = {"configure a fence device (\"muster ra list stonith\" lists the agents)",
                       "muster configure property self-fencing=true"},
@@ -586,7 +594,7 @@ mu_why_everywhere(const struct mu_why *why, uint32_t instance)
     if (about->is_disabled) {
         return mu_why_target_role(why, instance, MU_ROLE_STOPPED).text;
     }
-    if (why->plan->lacks_fence_device) {
+    if (lacks_fence_device(why, about)) {
         return NO_DEVICE;
     }
     if (about->choice == MU_CHOICE_STOP_ALL) {

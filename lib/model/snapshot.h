@@ -28,8 +28,8 @@ struct mu_snapshot {
     int64_t recheck_ms;   /* Never plan a next look later than this; 0: no
                              bound. */
     const struct mu_snapshot_earlier *earlier; /* Newest first, or null. They
-                                decide nothing: they tell which parameters
-                                were changed. */
+                                tell which parameters were changed, and which
+                                removed resources were stateless. */
     uint32_t earlier_count;
 };
 

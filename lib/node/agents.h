@@ -121,6 +121,9 @@ void mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
 /* Brings the monitors of a resource forward: something about it has changed. */
 void mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents,
                                     const char *resource);
+/* Takes a RESULT before it is applied. When the other instance of a stateless resource has stopped,
+ * the local one is monitored at once, so that an address announces itself to the clients. */
+void mu_recurring_notice_result(struct mu_core *core, struct mu_span body);
 /* Returns the time until the next run: a moment that interval-origin names, not sooner than after
  * half an interval, or 'usual_ms'. */
 int64_t mu_recurring_next_delay_ms(const struct mu_params *params, int64_t interval_ms,

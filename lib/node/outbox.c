@@ -167,6 +167,9 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
     }
     mu_applied_add_message(core, (struct mu_applied_message){message->type, message->node_id,
                                                      message->incarnation, message->body});
+    if (message->type == MU_MSG_RESULT) {
+        mu_recurring_notice_result(core, message->body);
+    }
     mu_apply_message(&apply, message->type, message->body);
     if (message->type == MU_MSG_SYNCED &&
         mu_body_decode(&core->scratch, message->body, mu_body_synced, &synced) &&

@@ -10,6 +10,7 @@
 #include "model/config_bundle.h"
 #include "model/lookup.h"
 #include "model/params.h"
+#include "model/stateless.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
@@ -423,6 +424,23 @@ promoted_max(const struct mu_state *state, uint32_t primitive)
     return mu_value_score(text, 1);
 }
 
+static bool
+is_stateless(const struct mu_state *state, uint32_t primitive)
+{
+    return mu_stateless_applies(state->config, primitive, state->wall_ms) &&
+           mu_state_level(state) >= MU_FEATURE_STATELESS;
+}
+
+/* Tells whether 'node' is a lost voter, whose stateless resources count as stopped. */
+static bool
+is_lost_stateless(const struct mu_state *state, const struct mu_state_node *node,
+                  uint32_t primitive)
+{
+    return (node->state == MU_NODE_STATE_UNCLEAN || node->state == MU_NODE_STATE_UNKNOWN) &&
+           mu_state_is_voter(node) && !mu_state_find_member(state, node->id) &&
+           is_stateless(state, primitive);
+}
+
 /* The documented meaning of "requires": unless it says otherwise, a resource
  * is started only when every lost node is known to be down. */
 static bool
@@ -646,7 +664,8 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
     bool needs_fencing = !config || config->options.fencing_enabled;
     enum mu_hold hold;
 
-    if (node->state == MU_NODE_STATE_DOWN || (is_other && may_run_on_many(config, subject))) {
+    if (node->state == MU_NODE_STATE_DOWN || (is_other && may_run_on_many(config, subject)) ||
+        is_lost_stateless(state, node, primitive)) {
         return false;
     }
     if (is_disconnected(node)) {
@@ -710,7 +729,8 @@ is_clone_full(const struct mu_state *state,
         enum mu_hold hold = subject_hold(state, node, subject);
 
         if (node->id == action->node_id || node->state == MU_NODE_STATE_DOWN ||
-            (hold != MU_HOLD_YES && !is_unseen(state, node, subject))) {
+            (hold != MU_HOLD_YES && !is_unseen(state, node, subject)) ||
+            is_lost_stateless(state, node, subject->primitive)) {
             continue;
         }
         if (node->state == MU_NODE_STATE_UNCLEAN &&
@@ -849,7 +869,10 @@ mu_safety_may_begin(const struct mu_state *state, const struct mu_pending_op *fl
                                            .node_id = flight->node_id};
     struct mu_errbuf err;
 
-    if (!state->config || state->config->options.fencing_enabled) {
+    if (!state->config ||
+        (state->config->options.fencing_enabled &&
+         (flight->task != MU_TASK_START ||
+          !is_stateless(state, mu_state_find_primitive(state->config, flight->op.resource))))) {
         return true;
     }
     return flight->task == MU_TASK_PROMOTE

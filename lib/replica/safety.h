@@ -8,7 +8,8 @@
  * is refused while another node may hold the resource, while fencing is owed,
  * without quorum, or on a node that does not take part; and a promote while as
  * many as promoted-max allows may be promoted. A planner's bug can make the
- * cluster slow, never unsafe. */
+ * cluster slow, never unsafe. A lost voter does not hold up a stateless resource
+ * (model/stateless.h). */
 
 #include "base/errbuf.h"
 #include "base/map.h"

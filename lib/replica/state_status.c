@@ -9,16 +9,51 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/drain_mark.h"
+#include "model/lease.h"
 #include "model/names.h"
 #include "model/update_mark.h"
 #include "replica/fence.h"
 #include "replica/old_reason.h"
 #include "replica/remotes.h"
+#include "replica/removed.h"
 
 struct order {
     const struct mu_state_node **sorted; /* By name. */
     uint32_t *indexes;                   /* Into 'sorted', per position in state->nodes. */
 };
+
+/* Without any means of fencing, the scheduler stops a removed resource only if it was stateless.
+ * Other clusters are spared the reading of earlier configurations. */
+static void
+earlier_fill(const struct mu_state *state, struct mu_snapshot *snapshot, struct mu_arena *arena)
+{
+    const struct mu_config *config = state->config;
+    MU_VEC(struct mu_snapshot_earlier) list = {0};
+    struct mu_removed removed;
+
+    if (state->removed_count == 0 || !config->options.fencing_enabled ||
+        MU_ANY(one, config->resources, config->resources_count,
+               one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class == MU_AGENT_FENCE) ||
+        mu_lease_read_policy(arena, config, snapshot->now_ms).is_on) {
+        return;
+    }
+    removed = mu_removed_list_unstopped(arena, state, SIZE_MAX);
+    for (uint32_t i = removed.count; i-- > 0;) {
+        const char *id = removed.items[i].resource;
+
+        if (MU_ANY(one, list.items, list.count,
+                   mu_state_find_primitive(one->config, id) != MU_CONFIG_NONE)) {
+            continue;
+        }
+        config = mu_removed_read_config(arena, state, id, NULL);
+        if (!config) {
+            break; /* The log does not reach back to older removals either. */
+        }
+        *mu_vec_add(arena, &list) = (struct mu_snapshot_earlier){.config = config};
+    }
+    snapshot->earlier = list.items;
+    snapshot->earlier_count = (uint32_t)list.count;
+}
 
 const struct mu_snapshot *
 mu_state_make_snapshot(const struct mu_state *state, uint32_t coordinator,
@@ -42,6 +77,7 @@ mu_state_make_snapshot(const struct mu_state *state, uint32_t coordinator,
             snapshot->coordinator = i;
         }
     }
+    earlier_fill(state, snapshot, arena);
     return snapshot;
 }
 

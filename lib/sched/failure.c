@@ -304,6 +304,14 @@ on_fail_find(struct mu_sched *sched, const struct mu_sched_resource *resource, u
     return params->on_fail;
 }
 
+/* An unclean node that nothing can fence would lose its other stateless resources too. */
+static bool
+may_fence_for(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    return sched->is_fencing_enabled &&
+           (sched->has_fence_device || !resource->traits->is_stateless);
+}
+
 enum mu_answer
 mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resource *resource,
                            uint32_t node, const struct mu_status_op *op)
@@ -340,13 +348,13 @@ mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resourc
     case MU_ON_FAIL_STANDBY:
         return MU_ANSWER_STANDBY;
     case MU_ON_FAIL_FENCE:
-        return sched->is_fencing_enabled ? MU_ANSWER_FENCE : MU_ANSWER_STOP;
+        return may_fence_for(sched, resource) ? MU_ANSWER_FENCE : MU_ANSWER_STOP;
     case MU_ON_FAIL_RESTART_CONTAINER:
     case MU_ON_FAIL_DEFAULT:
         break;
     }
     if (op->task == MU_OP_TASK_STOP) {
-        return sched->is_fencing_enabled ? MU_ANSWER_FENCE : MU_ANSWER_BLOCK;
+        return may_fence_for(sched, resource) ? MU_ANSWER_FENCE : MU_ANSWER_BLOCK;
     }
     return MU_ANSWER_RESTART;
 }

@@ -198,7 +198,7 @@ may_be_on(const struct mu_sched *sched, struct mu_sched_resource *resource,
         return false;
     }
     if (!target->is_live) {
-        return true;
+        return !resource->traits->is_stateless || target->is_online || target->is_remote;
     }
     if (resource->is_fence_device || resource->guest_node != MU_STATE_NONE) {
         return top->fenced_on == target->index + 1;

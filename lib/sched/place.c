@@ -537,6 +537,7 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     scores_note(sched, resource);
     if (sched->is_fencing_enabled && !sched->has_fence_device &&
+        !resource->traits->is_stateless &&
         !(mu_remote_has_reported_state(sched, resource) && !resource->container)) {
         resource->is_managed = false; /* Nothing is safe to start. */
     }

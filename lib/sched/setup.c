@@ -15,6 +15,7 @@
 #include "model/names.h"
 #include "model/option.h"
 #include "model/rule.h"
+#include "model/stateless.h"
 #include "sched/assign.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
@@ -370,6 +371,18 @@ traits_read_connection(struct reader *reader, struct mu_traits *traits)
 }
 
 static void
+traits_read_stateless(struct reader *reader, struct mu_traits *traits)
+{
+    traits->is_stateless = true;
+    if (traits->requires > MU_REQUIRES_QUORUM) {
+        traits->requires = MU_REQUIRES_QUORUM;
+    }
+    if (!meta_read(reader, "multiple-active")) {
+        traits->multiple_active = MU_MULTIPLE_STOP_UNEXPECTED;
+    }
+}
+
+static void
 traits_read(struct mu_sched *sched, uint32_t config_index)
 {
     const struct mu_config_resource *config =
@@ -391,6 +404,10 @@ traits_read(struct mu_sched *sched, uint32_t config_index)
     }
     if (config->remote_node != MU_CONFIG_NONE) {
         traits_read_connection(&reader, traits);
+    }
+    if (meta_read(&reader, "stateless") &&
+        mu_stateless_applies(sched->config, config_index, sched->now_ms)) {
+        traits_read_stateless(&reader, traits);
     }
     if (config->kind == MU_RESOURCE_BUNDLE) {
         traits->is_interleave = bool_read(&reader, "interleave", false);
@@ -784,6 +801,23 @@ mu_setup_run(struct mu_sched *sched)
     MU_SORT(sched->top.items, sched->top.count, top_cmp);
 }
 
+/* What was started without a fence device must also be stopped without one. */
+static bool
+was_stateless(const struct mu_sched *sched, const char *id)
+{
+    const char *name = mu_arena_strndup(sched->arena, id, strcspn(id, ":"));
+
+    for (uint32_t i = 0; i < sched->snapshot->earlier_count; i++) {
+        const struct mu_config *config = sched->snapshot->earlier[i].config;
+        uint32_t index = mu_config_find_resource(config, name);
+
+        if (index != MU_CONFIG_NONE) {
+            return mu_stateless_applies(config, index, sched->now_ms);
+        }
+    }
+    return false;
+}
+
 /* The defaults hold for what is no longer configured, too. */
 static struct mu_traits *
 removed_traits_read(struct mu_sched *sched,
@@ -804,6 +838,9 @@ removed_traits_read(struct mu_sched *sched,
                            strcmp(known->class_name, "stonith") == 0);
     if (mu_config_is_connection(known->provider, known->type) && !meta_read(&reader, "requires")) {
         traits->requires = MU_REQUIRES_QUORUM;
+    }
+    if (!sched->has_fence_device && was_stateless(sched, known->id)) {
+        traits_read_stateless(&reader, traits);
     }
     traits->is_unique = true;
     return traits;

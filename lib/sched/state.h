@@ -300,6 +300,7 @@ struct mu_traits {
     bool is_managed;
     bool is_in_maintenance;
     bool is_critical;
+    bool is_stateless;
     bool allows_migrate;
     bool is_notify;
     bool is_ordered; /* Clones: one instance after the other. */

@@ -17,6 +17,7 @@
 #include "model/lookup.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/stateless.h"
 #include "replica/fence.h"
 #include "replica/fence_lease.h"
 #include "replica/old_reason.h"
@@ -30,6 +31,7 @@
 #include "show/remote.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
+#include "show/stateless.h"
 #include "show/ticket_loss.h"
 #include "show/update.h"
 #include "show/vacancy.h"
@@ -336,6 +338,9 @@ add_unclean(struct report *report, const struct mu_state_node *node)
             .detail = state->config && !state->config->options.fencing_enabled
                           ? "fencing is disabled, so its resources are recovered "
                             "at once and might run on two nodes"
+                      : !fence && state->config &&
+                              mu_stateless_applies_to_all(state->config, state->wall_ms)
+                          ? "stateless resources are recovered without fencing"
                       : fence && fence->rounds > 0
                           ? "fencing has failed and is being retried; its resources are "
                             "recovered when fencing succeeds"
@@ -934,7 +939,8 @@ remedies_prepare(struct report *report)
         has_device = config->resources[i].agent_class == MU_AGENT_FENCE &&
                      config->resources[i].kind == MU_RESOURCE_PRIMITIVE;
     }
-    report->lacks_fencing = !has_device;
+    report->lacks_fencing =
+        !has_device && !mu_stateless_applies_to_all(config, report->sight->wall_ms);
     for (uint32_t i = 0; !report->wait && i < plan->actions_count; i++) {
         if (plan->actions[i].kind == MU_ACTION_FENCE) {
             report->wait = fencing_wait(report, &plan->actions[i]);
@@ -1219,6 +1225,7 @@ problems_collect(struct report *report)
         mu_diagnostic_set_default_code(&report->problems, MU_CODE_RESOURCE);
         add_warnings(report);
         add_outlook(report);
+        add_all(report, mu_show_stateless_risks(sight, report->arena));
         add_notice(report, "load", sight->readings.balance);
         mu_diagnostic_set_default_code(&report->problems, MU_CODE_NODE);
     }
@@ -1347,7 +1354,9 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
             .message = mu_text_make(report->arena, "fence device %s is not running: %s",
                                     devices[i].resource, devices[i].text)};
     }
-    stand->lacks_fence_device = report->sight->plan->lacks_fence_device;
+    stand->lacks_fence_device =
+        report->sight->plan->lacks_fence_device &&
+        !mu_stateless_applies_to_all(report->sight->state->config, report->sight->wall_ms);
     /* A new cluster has no device yet, and nothing to lose. */
     if (stand->lacks_fence_device && report->tree->instances_count > 0) {
         hazards[stand->hazards_count++] = (struct mu_diagnostic){

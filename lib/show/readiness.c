@@ -261,6 +261,9 @@ areas_assess(const struct mu_readiness_input *input, struct result *results, str
     if (!input->has_fencing) {
         results[FENCING] = (struct result){STATE_FAILED, "turned off"};
     }
+    if (input->is_all_stateless) {
+        results[FENCING] = (struct result){STATE_OFF, "not needed: all resources are stateless"};
+    }
     if (!input->has_self_fencing) {
         results[SELF_FENCING] = (struct result){STATE_OFF, "not configured"};
     }

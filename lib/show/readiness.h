@@ -20,6 +20,7 @@ struct mu_readiness_input {
     const struct mu_verdict *verdict; /* Null: the file has no online node. */
     uint32_t silent_count;            /* Nodes that have not answered. */
     bool has_fencing;
+    bool is_all_stateless;
     bool has_self_fencing;
     uint32_t voters_count;
     uint32_t device_votes_count; /* The voters that have answered with the quorum device's vote. */

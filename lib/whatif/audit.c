@@ -16,6 +16,7 @@
 #include "model/config_bundle.h"
 #include "model/device.h"
 #include "model/params.h"
+#include "model/stateless.h"
 #include "sched/sched.h"
 #include "whatif/audit_bundle.h"
 #include "whatif/fenceable.h"
@@ -401,7 +402,8 @@ has_no_member_left(const struct trial *trial)
     return trial->lost_count > 0 && count >= trial->audit->members;
 }
 
-/* A remote node that runs nothing is written off without fencing. */
+/* A remote node that runs nothing is written off without fencing, and so are stateless
+ * resources. */
 static bool
 needs_fencing(const struct trial *trial, uint32_t node)
 {
@@ -411,7 +413,8 @@ needs_fencing(const struct trial *trial, uint32_t node)
     for (uint32_t i = 0; !is_busy && i < plan->after_count; i++) {
         is_busy = plan->after[i].node == node;
     }
-    return is_busy;
+    return is_busy &&
+           !mu_stateless_applies_to_all(trial->snapshot->config, trial->snapshot->now_ms);
 }
 
 /* Returns the first 'count' lost nodes: "n1, n2 and n3". */

@@ -14,6 +14,7 @@
 #include "model/lookup.h"
 #include "model/names.h"
 #include "model/override.h"
+#include "model/stateless.h"
 #include "model/token_profile.h"
 #include "model/params.h"
 #include "whatif/audit.h"
@@ -109,6 +110,9 @@ judge_fencing(const struct mu_finding_view *view, struct mu_diagnostics *finding
                                               .now_ms = view->snapshot->now_ms};
     const struct mu_fenceable means = {.snapshot = view->snapshot};
 
+    if (mu_stateless_applies_to_all(config, view->snapshot->now_ms)) {
+        return;
+    }
     if (!config->options.fencing_enabled) {
         mu_finding_add(findings, MU_SEVERITY_ERROR, "stonith-enabled",
                        "configure a fence device or set self-fencing=true, and set "

@@ -343,7 +343,8 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
     if (!choice.is_wanted && lacks_fencing(tool, &cluster)) {
         bool is_undecided = !is_property_set(cluster.snapshot->config);
 
-        mu_output_line("The cluster has no fence device, and starts no resource without fencing.");
+        mu_output_line("The cluster has no fence device, and starts no resource without fencing.\n"
+                       "The exception is a stateless service (muster protect --stateless).");
         if (is_undecided && !choice.is_declined) {
             enable_prompt(tool, &cluster, &choice);
         }

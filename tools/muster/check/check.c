@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "crm/remote_check.h"
 #include "drill/drill.h"
+#include "model/stateless.h"
 #include "sched/sched.h"
 #include "show/diagnostic.h"
 #include "show/hazard.h"
@@ -286,6 +287,8 @@ readiness_build(const struct check *check, const struct mu_finding_view *view)
                                        .status = check->status,
                                        .verdict = verdict_get(check),
                                        .has_fencing = config->options.fencing_enabled,
+                                       .is_all_stateless = mu_stateless_applies_to_all(
+                                           config, check->snapshot->now_ms),
                                        .has_self_fencing = view->leases != NULL};
 
     for (uint32_t i = 0; i < check->machines_count; i++) {

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "drill/collect.h"
 #include "drill/json.h"
+#include "model/stateless.h"
 #include "show/show.h"
 #include "sys/clock.h"
 #include "tools/common/cli/error.h"
@@ -141,6 +142,9 @@ fencing_test(struct drill *drill)
     json_t *nodes;
     int code = MU_TOOL_OK;
 
+    if (mu_stateless_applies_to_all(snapshot->config, snapshot->now_ms)) {
+        return MU_TOOL_OK;
+    }
     if (!snapshot->config->options.fencing_enabled) {
         obstacle = "fencing is disabled";
     } else if (!obstacle) {

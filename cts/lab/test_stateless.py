@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Two machines without fencing run a stateless service, and no other."""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+
+
+class Pair(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def holders(self, name):
+        return [node for node in self.lab.nodes if self.lab.is_on(node)
+                and self.lab.files(node, f"/run/resource-agents/Dummy-{name}.state")]
+
+    def risk(self, node):
+        return [one["severity"] for one in self.status(node)["problems"]
+                if one["code"] == "stateless"]
+
+    def test_split_and_power_cut(self):
+        self.define("balancer", more="op monitor interval=5s meta stateless=true")
+        self.lab.wait(lambda: self.holders("balancer") == ["node1"], "it runs")
+        for command in ("audit", "drill", "status"):
+            self.good(command)
+        self.assertIn("all resources are stateless", self.tool("check").stdout)
+        self.assertEqual(self.risk("node1"), ["notice"])
+
+        refused = self.tool("configure", "primitive", "disk", "ocf:heartbeat:Filesystem", "params",
+                            "device=/x", "directory=/y", "fstype=ext4", "meta", "stateless=true")
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("cannot be stateless", refused.stderr)
+        self.good("configure", "load", "update", "-", text=f"primitive database {DUMMY}\n")
+        self.settle()
+
+        self.lab.isolate("node1")
+        self.lab.wait(lambda: len(self.holders("balancer")) == 2, "both sides run it")
+        self.assertEqual(self.risk("node2"), ["warning"])
+        self.lab.rejoin("node1")
+        self.lab.wait_online()
+        self.settle()
+        [holder] = self.holders("balancer")
+
+        self.lab.cut(holder)
+        self.lab.wait(lambda: self.holders("balancer"), "the other node takes over")
+        self.assertEqual(self.holders("database"), [])
+
+
+if __name__ == "__main__":
+    run_tests()

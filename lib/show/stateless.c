@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/stateless.h"
+
+#include "base/text.h"
+#include "model/stateless.h"
+#include "replica/feature.h"
+
+static const char *
+lost_member_find(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNCLEAN &&
+            !mu_state_find_member(state, node->id)) {
+            return node->name;
+        }
+    }
+    return NULL;
+}
+
+static void
+risk_describe(const struct mu_state *state, const char *names, struct mu_diagnostic *risk,
+              struct mu_arena *arena)
+{
+    const char *lost = lost_member_find(state);
+
+    if (mu_state_level(state) < MU_FEATURE_STATELESS) {
+        risk->severity = MU_SEVERITY_WARNING;
+        risk->message = mu_text_make(
+            arena, "%s cannot fail over without fencing: a member runs release 0.3", names);
+        risk->remedies.advice = "upgrade every member";
+        return;
+    }
+    risk->severity = lost ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE;
+    risk->message =
+        lost ? mu_text_make(arena, "%s might also run on %s, if that node is only cut off", names,
+                            lost)
+             : mu_text_make(arena, "in a network split, %s can run on both sides", names);
+    risk->detail = "clients then reach either node; one instance remains when the split ends";
+}
+
+struct mu_diagnostics
+mu_show_stateless_risks(const struct mu_status_context *context, struct mu_arena *arena)
+{
+    const struct mu_config *config = context->state->config;
+    struct mu_diagnostics list = {.arena = arena};
+    struct mu_diagnostic risk = {.code = MU_CODE_STATELESS, .object = "stateless"};
+    const char *first = NULL;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; config && i < config->resources_count; i++) {
+        if (mu_stateless_applies(config, i, context->wall_ms) &&
+            !mu_stateless_applies(config, config->resources[i].parent, context->wall_ms)) {
+            first = first ? first : config->resources[i].id;
+            count++;
+        }
+    }
+    if (first) {
+        risk_describe(context->state,
+                      count == 1 ? first : mu_text_make(arena, "%s and %u more", first, count - 1),
+                      &risk, arena);
+        *mu_vec_add(arena, &list) = risk;
+    }
+    return list;
+}
