@@ -61,12 +61,13 @@ struct mu_alert_health {
     uint32_t no_primary_count;
     const struct mu_alert_down *down; /* Has no way back by itself. */
     uint32_t down_count;
-    const struct mu_alert_down *retried; /* Down until a failure-timeout expires. */
+    const struct mu_alert_down *retried; /* Down until a failure-timeout or a back-off ends. */
     uint32_t retried_count;
-    /* Ids of unhealthy resources that are blocked or unmanaged. They open no incident, but keep an
-     * existing one open. */
+    /* Ids of unhealthy resources that are blocked, unmanaged or not recovered yet. They open no
+     * incident, but keep an existing one open. */
     const char *const *unresolved;
     uint32_t unresolved_count;
+    bool is_holding;         /* One of them runs, but has not recovered yet. */
     const char *pause;       /* Why the fencing of remote nodes is paused; or null. */
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     /* What would prevent the next recovery. The object identifies a hazard while it lasts. One of

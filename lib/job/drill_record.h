@@ -48,12 +48,13 @@ enum mu_drill_wait {
     MU_DRILL_WAIT_SERVICE,
     MU_DRILL_WAIT_EMPTY,
     MU_DRILL_WAIT_IDLE,
+    MU_DRILL_WAIT_HOLD,
 };
 
 struct mu_drill_outcome {
     enum mu_drill_cause cause;
     enum mu_drill_wait wait;
-    const char *service; /* For MU_DRILL_WAIT_SERVICE. */
+    const char *service; /* For MU_DRILL_WAIT_SERVICE and MU_DRILL_WAIT_HOLD. */
     int64_t ended_ms;
     bool was_idle;
 };

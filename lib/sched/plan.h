@@ -273,6 +273,8 @@ struct mu_plan_instance {
                                 promoted now; or null. */
     uint32_t blocker;        /* The instance at the end of the chain that
                                 'blocked' describes, or NONE. */
+    uint32_t retry_node;   /* Where 'retry_ms' applies. */
+    int64_t retry_ms;      /* Wall clock of its next retry (failure-backoff), or 0. */
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
     bool is_in_maintenance; /* It, its node or the cluster. */
 };

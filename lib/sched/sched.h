@@ -25,7 +25,8 @@ enum {
      * undoes that one, it is part of an endless cycle; see converge.h. */
     MU_SCHED_IDLE = 1 << 3,
     /* The caller asks for all that is to come, not for what can run now: keep the
-     * monitors whose start-delay has not elapsed. */
+     * monitors whose start-delay has not elapsed. Such a forecast does not count on a
+     * retry after failures (retry.h). */
     MU_SCHED_AHEAD = 1 << 4,
     /* Return the bare plan. Only for Pacemaker-compatible output and for tests of the
      * scheduler; cts/tidy/bare_plan.sh lists the callers. */

@@ -429,6 +429,8 @@ struct mu_sched_resource {
     uint64_t *dangling; /* Bit set: targets of broken migrations. */
     uint32_t lock_node;
     int64_t lock_time_ms; /* Since when 'lock_node' is locked. */
+    int64_t retry_ms;     /* As in mu_plan_instance. */
+    uint32_t retry_node;
 
     uint32_t reason_first; /* In sched->reasons, one more; 0: none. */
     uint32_t reason_last;  /* Likewise. */

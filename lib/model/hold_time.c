@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/hold_time.h"
+
+#include "base/value.h"
+#include "model/lookup.h"
+
+enum {
+    DEFAULT_MS = 5000,
+    DEFAULT_MONITOR_MS_MAX = 30000, /* A slower monitor is awaited only on request. */
+    CHECK_MS = 10000,
+    CLOCK_SLACK_MS = 60000,
+};
+
+/* Each role has its own monitors, of which the fastest counts. */
+static int64_t
+monitor_interval_ms(struct mu_arena *arena, const struct mu_params_context *context)
+{
+    const struct mu_config_resource *resource = &context->config->resources[context->resource];
+    int64_t fastest_ms[2] = {0};
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        const struct mu_config_op *op = &resource->ops[i];
+        struct mu_params params;
+        int64_t *known_ms;
+
+        if (op->interval_ms <= 0 || op->interval_ms > INT32_MAX) {
+            continue;
+        }
+        mu_params_resolve_values(arena, context, op->name, op->interval_ms, &params);
+        known_ms = &fastest_ms[params.role == MU_ROLE_PROMOTED];
+        if (params.is_enabled && params.role != MU_ROLE_STOPPED &&
+            (*known_ms == 0 || op->interval_ms < *known_ms)) {
+            *known_ms = op->interval_ms;
+        }
+    }
+    return fastest_ms[0] > fastest_ms[1] ? fastest_ms[0] : fastest_ms[1];
+}
+
+struct mu_hold_time
+mu_hold_time_read(struct mu_arena *arena, const struct mu_config *config, uint32_t primitive,
+                  int64_t now_ms)
+{
+    const struct mu_params_context context = {
+        .config = config, .resource = primitive, .now_ms = now_ms};
+    const struct mu_config_resource *resource = &config->resources[primitive];
+    const int64_t own_ms = mu_value_duration_ms(mu_params_meta(&context, "hold-time", NULL), -1);
+    const bool is_set = own_ms >= 0 && own_ms <= INT32_MAX;
+    const int64_t check_ms = mu_params_meta(&context, "health-check", NULL) ? CHECK_MS : 0;
+    struct mu_hold_time hold = {.monitor_ms = monitor_interval_ms(arena, &context)};
+
+    if (own_ms == 0 || (!is_set && (resource->agent_class == MU_AGENT_FENCE ||
+                                    resource->remote_node != MU_CONFIG_NONE))) {
+        return hold;
+    }
+    hold.is_configured = is_set || check_ms > 0;
+    if (hold.is_configured) {
+        hold.wait_ms = (is_set ? own_ms : DEFAULT_MS) + (check_ms > 0 ? check_ms : hold.monitor_ms);
+    } else if (hold.monitor_ms > 0) {
+        hold.wait_ms =
+            DEFAULT_MS + (hold.monitor_ms <= DEFAULT_MONITOR_MS_MAX ? hold.monitor_ms : 0);
+    }
+    return hold;
+}
+
+int64_t
+mu_hold_time_find_end(const struct mu_hold_time *hold, const struct mu_status_resource *history,
+                      int64_t now_ms)
+{
+    int64_t started_ms = 0;
+    int64_t exec_ms = 0;
+
+    for (uint32_t i = 0; hold->wait_ms > 0 && i < history->ops_count; i++) {
+        const struct mu_status_op *op = &history->ops[i];
+
+        if (op->is_failure || op->status != MU_OP_STATUS_DONE || op->rc != op->expected_rc) {
+            continue;
+        }
+        if (op->key.interval_ms > 0) {
+            exec_ms = op->exec_ms > exec_ms ? op->exec_ms : exec_ms;
+        } else if (op->task == MU_OP_TASK_START || op->task == MU_OP_TASK_PROMOTE ||
+                   op->task == MU_OP_TASK_MIGRATE_FROM) {
+            started_ms = op->last_change_ms;
+        }
+    }
+    /* A clock that is set back must not prolong the wait by as much. */
+    return started_ms > 0 && started_ms <= now_ms + CLOCK_SLACK_MS &&
+                   now_ms < started_ms + hold->wait_ms + exec_ms
+               ? started_ms + hold->wait_ms + exec_ms
+               : 0;
+}
