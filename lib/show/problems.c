@@ -23,6 +23,7 @@
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
+#include "show/degraded.h"
 #include "show/diagnostic.h"
 #include "show/hazard.h"
 #include "show/history_index.h"
@@ -1223,6 +1224,7 @@ problems_collect(struct report *report)
         add_lost_tickets(report);
         add_held(report);
         mu_diagnostic_set_default_code(&report->problems, MU_CODE_RESOURCE);
+        add_all(report, mu_degraded_list_monitors(sight->state, report->arena));
         add_warnings(report);
         add_outlook(report);
         add_all(report, mu_show_stateless_risks(sight, report->arena));
