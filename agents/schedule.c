@@ -17,6 +17,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "agents/exit_reason.h"
 #include "agents/schedule_loop.h"
 #include "agents/schedule_runs.h"
 #include "api/schedule_request.h"
@@ -27,15 +28,6 @@
 #include "sys/settings.h"
 #include "sys/spawn.h"
 #include "sys/zone.h"
-
-enum {
-    OCF_SUCCESS = 0,
-    OCF_ERR_GENERIC = 1,
-    OCF_ERR_UNIMPLEMENTED = 3,
-    OCF_ERR_INSTALLED = 5,
-    OCF_ERR_CONFIGURED = 6,
-    OCF_NOT_RUNNING = 7,
-};
 
 enum {
     POLL_MS = 20,
@@ -90,20 +82,6 @@ metadata_print(void)
                 "</actions>\n"
                 "</resource-agent>\n",
                 stdout);
-}
-
-MU_PRINTF(2, 3)
-static int
-exit_reason_print(int code, const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    (void)fputs("ocf-exit-reason:", stderr);
-    (void)vfprintf(stderr, format, args);
-    (void)fputc('\n', stderr);
-    va_end(args);
-    return code;
 }
 
 static void

@@ -241,12 +241,13 @@ class Forms(ConsoleTest):
         console.enter("anna")
         for path, agent, values, expected in (
                 ("new-resource", "ocf:heartbeat:IPaddr2", {"ip": "10.77.0.99"}, "ip=10.77.0.99"),
+                ("new-resource", "ocf:muster:ip", {"ip": "10.77.0.99"}, "ip=10.77.0.99"),
                 ("new-resource", "ocf:heartbeat:nginx", {}, "monitor"),
                 ("new-resource", "systemd:getty@tty9", {}, "timeout=100s"),
                 ("new-fence-device", "stonith:fence_ipmilan",
                  {"ip": "10.77.0.98", "password": "s3cret", "pcmk_host_map": "node1:1"}, "node1:1")):
             console.go("fencing")
-            self.begin(path, agent, agent, "trial")
+            self.begin(path, "virtual ip" if agent == "ocf:muster:ip" else agent, agent, "trial")
             for label, value in values.items():
                 console.fill(label, value)
             console.pictures(agent.split(":")[-1])

@@ -104,6 +104,10 @@ class FileRunner:
             os.symlink(PROGRAM, f"{self.folder}/bin/{name}")
         self.agents = tempfile.mkdtemp(prefix="muster-agents-")
         self.ocf_root = own_agents.make(self.agents)
+        os.mkdir(f"{self.ocf_root}/resource.d/muster")
+        for path in f"{HERE}/../../agents/ocf/ping", "agents/ip":
+            os.symlink(os.path.abspath(path),
+                       f"{self.ocf_root}/resource.d/muster/{os.path.basename(path)}")
 
     def close(self):
         shutil.rmtree(self.folder)

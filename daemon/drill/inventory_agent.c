@@ -208,7 +208,7 @@ ocf_add(struct mu_inventory *inventory, const struct mu_agent_context *context,
     if (mu_text_equal(request->type, "nginx") && !mu_agent_get_param(request, "configfile")) {
         mu_inventory_add_path(inventory, "/etc/nginx/nginx.conf", MU_DRILL_NEED_POSSIBLE);
     }
-    if (mu_names_is_among(request->type, "IPaddr IPaddr2") &&
+    if (mu_names_is_among(request->type, "ip IPaddr IPaddr2") &&
         !*mu_drill_get_text(params, "network_namespace")) {
         mu_inventory_add_address(inventory, mu_drill_get_text(params, "ip"),
                                  mu_drill_get_text(params, "nic"));

@@ -223,7 +223,7 @@ mu_inventory_add_processes(struct mu_inventory *inventory)
     if (main_count == 0 &&
         !mu_names_is_among(mu_drill_get_text(inventory->task, "type"),
                            "Dummy Stateful Filesystem IPaddr IPaddr2 IPv6addr IPsrcaddr Route LVM "
-                           "LVM-activate drbd exportfs symlink portblock ping")) {
+                           "LVM-activate drbd exportfs symlink portblock ping ip diskfree")) {
         mu_inventory_add_skipped(inventory, "port", "",
                                  "no PID file identifies the active process");
     }

@@ -16,6 +16,7 @@
 #include "crm/apply.h"
 #include "crm/alert_check.h"
 #include "crm/bundle_check.h"
+#include "crm/ip_check.h"
 #include "crm/lease_check.h"
 #include "crm/operation.h"
 #include "crm/contradiction_check.h"
@@ -244,6 +245,7 @@ agent_settings_check(struct verify *verify, const struct mu_config *config)
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (is_name_wanted(verify, config->resources[i].id)) {
             mu_schedule_check_values(config, i, verify->options, verify->report);
+            mu_ip_check_values(config, i, verify->report);
         }
         if (is_name_wanted(verify, config->resources[i].id) ||
             is_name_wanted(verify, mu_apply_default_id(MU_KIND_OP_DEFAULTS))) {

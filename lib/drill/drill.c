@@ -321,7 +321,7 @@ provides_dependency(const struct mu_config_resource *first, const struct mu_conf
     }
     return mu_names_is_among(first->type, suppliers) ||
            (mu_text_equal(then->type, "Route") &&
-            mu_names_is_among(first->type, "IPaddr IPaddr2 IPv6addr Route"));
+            mu_names_is_among(first->type, "ip IPaddr IPaddr2 IPv6addr Route"));
 }
 
 static const char *
@@ -373,7 +373,7 @@ mu_drill_node_context_make(const struct mu_drill_scope *scope, uint32_t resource
         if (value && *value) {
             *mu_vec_add(arena, &site.mounts) = value;
         }
-        if (mu_names_is_among(other->type, "IPaddr IPaddr2 IPv6addr")) {
+        if (mu_names_is_among(other->type, "ip IPaddr IPaddr2 IPv6addr")) {
             value = mu_params_lookup_param(&context, "ip");
             value = value ? value : mu_params_lookup_param(&context, "ipv6addr");
             if (value && *value) {

@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "model/advice.h"
 #include "model/config_bundle.h"
+#include "model/ip_params.h"
 #include "model/lookup.h"
 #include "model/names.h"
 #include "model/rule_date.h"
@@ -480,6 +481,10 @@ meta_seal(struct resolver *resolver, struct picks *picks)
                        picks->pairs.items[i].value);
     }
     clone_meta_add(resolver, &sealed);
+    if (mu_ip_params_is_agent(resolver->resource->provider, resolver->resource->type) &&
+        mu_value_bool(mu_params_meta(resolver->context, "stateless", NULL), false)) {
+        picks_add_pair(&sealed, "stateless", "true");
+    }
     resolver->params->meta = picks_seal(&sealed, &resolver->params->meta_count);
 }
 

@@ -15,7 +15,7 @@
 static const char PROCESSLESS[] =
     "IPaddr IPaddr2 IPsrcaddr IPv6addr Route SendArp portblock iface-vlan iface-bridge "
     "Filesystem LVM LVM-activate Raid1 mdraid crypt ZFS drbd exportfs symlink "
-    "Dummy Stateful Delay MailTo attribute ping ethmonitor";
+    "Dummy Stateful Delay MailTo attribute ping ethmonitor ip diskfree";
 
 /* OCF agents whose service does not keep its environment. */
 static const struct {

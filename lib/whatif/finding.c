@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "model/device.h"
 #include "model/hook.h"
+#include "model/ip_params.h"
 #include "model/lookup.h"
 #include "model/names.h"
 #include "model/override.h"
@@ -56,7 +57,8 @@ mu_finding_look(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->type &&
             resource->agent_class == MU_AGENT_OCF &&
-            strncmp(resource->type, "IPaddr", strlen("IPaddr")) == 0) {
+            (strncmp(resource->type, "IPaddr", strlen("IPaddr")) == 0 ||
+             mu_ip_params_is_agent(resource->provider, resource->type))) {
             addresses[i] = param_of(params_of(arena, snapshot, i), "ip");
         }
     }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/config.h"
@@ -302,7 +303,11 @@ mu_agents_parse(struct mu_arena *arena, const char *text,
             }
         }
         if (providers.count > 0) {
-            ret_name->provider = providers.names[0];
+            /* As in a configuration, "ping" is Pacemaker's agent if that is installed. */
+            bool has_pacemaker =
+                MU_ANY(name, providers.names, providers.count, strcmp(*name, "pacemaker") == 0);
+
+            ret_name->provider = has_pacemaker ? "pacemaker" : providers.names[0];
         } else if (strncmp(copy, FENCE_HEAD, strlen(FENCE_HEAD)) == 0) {
             *ret_name = (struct mu_agents_name){"stonith", NULL, copy};
         }

@@ -10,6 +10,11 @@ import {button, card, loaded, pager} from "../core/widgets.js";
 const PAGE_SIZE = 24;
 /* An instance of a systemd template, such as systemd:getty@tty1, is in no list. */
 const UNIT = /^systemd:[\w.@-]+$/;
+/* What users search for, where the name does not contain it. */
+const KEYWORDS = {
+  "ocf:muster:ip": "virtual floating address vip ipv4 ipv6",
+  "ocf:heartbeat:IPaddr2": "virtual floating address vip ipv4 ipv6",
+};
 
 async function listAgents(isDevice) {
   const sources = isDevice ? [["stonith"]]
@@ -25,8 +30,9 @@ async function listAgents(isDevice) {
 
 function search(agents, text) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  const isExact = one => [one.type, one.name].some(name => name.toLowerCase() === words[0]);
-  const found = agents.filter(one => words.every(word => one.name.toLowerCase().includes(word)));
+  const isExact = one => [one.type, one.name].some(name => words.includes(name.toLowerCase()));
+  const textOf = one => `${one.name.toLowerCase()} ${KEYWORDS[one.name] ?? ""}`;
+  const found = agents.filter(one => words.every(word => textOf(one).includes(word)));
   if (UNIT.test(text) && !found.some(isExact)) found.push({prefix: "systemd", type: text.replace("systemd:", ""), name: text});
   return found.sort((a, b) => isExact(b) - isExact(a));
 }
@@ -44,7 +50,8 @@ export function agentChooser(isDevice, onChoice) {
       form.field("search", "Search agents", {
         type: "search", onEnter: () => found().length && onChoice(found()[0].name),
         help: isDevice ? "The fence agent controls the hardware that powers a node off, such as fence_ipmilan for IPMI."
-          : "The agent starts, stops and monitors the resource, such as IPaddr2 for a virtual IP address, or a systemd unit."}),
+          : "The agent starts, stops and monitors the resource, such as ocf:muster:ip for a virtual IP " +
+            "address, or a systemd unit."}),
       loaded(agents, () => found().length ? page(found(), drawList) : el("p", {role: "status"},
         `No installed agent matches. Install its package, such as ${isDevice ? "fence-agents" : "resource-agents"}, ` +
         "on every node and reload this page.")));
