@@ -6,6 +6,7 @@
  *     resource    the same, but the option is a meta attribute of the resource that could move
  *     jobs        two users compete for two CPUs; the option is a cluster property
  *     drill       a file differs; the option is a cluster property and a meta attribute
+ *     health      a health check is due; the option is a meta attribute
  *     key         a guest has a key without salt; the option is a meta attribute of its resource
  *
  * Only decisions are printed, never a setting, so that reading an option is not enough. */
@@ -18,6 +19,7 @@
 #include "cts/unit/balance_world.h"
 #include "drill/evaluate.h"
 #include "drill/json.h"
+#include "model/health_check.h"
 #include "model/remote_salt.h"
 #include "replica/job_context.h"
 
@@ -169,6 +171,25 @@ drill_print(void)
     json_decref(task);
 }
 
+/* cts/tools/test_health_helper.py shows what muster-check does with these. */
+static void
+health_print(void)
+{
+    struct mu_health_check check;
+    struct mu_exec_request request;
+
+    world_configure(&world,
+                    mu_text_make(&world.arena,
+                                 "primitive web ocf:heartbeat:Dummy op monitor interval=10s "
+                                 "meta health-check=https://localhost/ %s",
+                                 option));
+    check = mu_health_check_read(world.snapshot.config, 0, NOW_MS);
+    request = mu_health_check_make_request(&world.arena, &check, "web", MU_ROLE_STARTED);
+    for (uint32_t i = 0; i < request.params_count; i++) {
+        (void)printf("muster-check gets %s=%s\n", request.params[i].name, request.params[i].value);
+    }
+}
+
 /* The assertions of the fixture work only inside a test. */
 START_TEST(decide)
 {
@@ -177,6 +198,8 @@ START_TEST(decide)
         jobs_print();
     } else if (strcmp(scene_name, "drill") == 0) {
         drill_print();
+    } else if (strcmp(scene_name, "health") == 0) {
+        health_print();
     } else if (strcmp(scene_name, "key") == 0) {
         key_print();
     } else {
@@ -195,7 +218,8 @@ main(int argc, char **argv)
     int failed;
 
     if (argc != 3 || !strchr(argv[2], '=')) {
-        (void)fputs("usage: decision overload|auto|resource|jobs|drill|key NAME=VALUE\n", stderr);
+        (void)fputs("usage: decision overload|auto|resource|jobs|drill|health|key NAME=VALUE\n",
+                    stderr);
         return 2;
     }
     scene_name = argv[1];

@@ -49,6 +49,8 @@ DECISIONS = {("CLUSTER", "balance"): ("overload", "auto"),
              ("CLUSTER", "drill-interval"): ("drill", "1h"),
              ("RESOURCE", "drill-accept"): ("drill", "/etc/*"),
              ("RESOURCE", "drill-files"): ("drill", "/opt/licence"),
+             ("RESOURCE", "health-check-address"): ("health", "127.0.0.1"),
+             ("RESOURCE", "health-check-ca"): ("health", "none"),
              ("CLUSTER", "job-user-limit"): ("jobs", "1"),
              ("CLUSTER", "job-aging-time"): ("jobs", "1min")}
 

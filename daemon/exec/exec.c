@@ -14,6 +14,7 @@
 #include "daemon/exec/agent_paths.h"
 #include "daemon/exec/exec_private.h"
 #include "daemon/exec/exec_tree.h"
+#include "model/health_check.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -581,7 +582,7 @@ mu_exec_start(struct mu_exec *exec, const struct mu_exec_request *request)
 {
     struct mu_exec_op *op = op_new(exec, request);
 
-    if (strcmp(request->op.name, "monitor") != 0) {
+    if (strcmp(request->op.name, "monitor") != 0 && !mu_health_check_is_request(request)) {
         moved_forget(exec, request->op.resource);
     }
     op_enqueue(op);

@@ -13,7 +13,9 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
+#include "daemon/exec/agent_health.h"
 #include "model/advice.h"
+#include "model/health_check.h"
 #include "model/names.h"
 #include "sys/agent_lease.h"
 #include "sys/agent.h"
@@ -106,7 +108,7 @@ mu_exec_op_stop(struct mu_exec_op *op, enum mu_op_end end)
     mu_loop_timer_disarm(&op->timer);
     op->state = MU_EXEC_OP_ENDING;
     mu_exec_op_result(op, end, 1);
-    mu_exec_process_kill(&op->process, GRACE_MS);
+    mu_exec_process_kill(&op->process, mu_health_check_is_request(&op->request) ? 0 : GRACE_MS);
 }
 
 int
@@ -287,6 +289,10 @@ command_make(struct mu_exec_op *op, struct mu_agent_command *ret_command,
                                        .marker = op->record.marker};
     int error;
 
+    if (mu_health_check_is_request(&request)) {
+        *ret_command = mu_agent_health_make_command(&context);
+        return 0;
+    }
     switch (op->request.agent_class) {
     case MU_AGENT_OCF:
         if (mu_exec_replica_prepare(context.arena, op->exec->config.run_folder, &request, err)) {
@@ -368,7 +374,7 @@ on_timer(void *user)
         mu_loop_timer_arm(&op->timer, op->record.deadline);
         return;
     }
-    mu_log_with(MU_TRACE_WARNING,
+    mu_log_with(mu_health_check_is_request(&op->request) ? MU_TRACE_DEBUG : MU_TRACE_WARNING,
                 &(struct mu_log_fields){.resource = op->record.resource,
                                         .operation = op->record.op_name},
                 "resource \"%s\": %s operation timed out; killing the agent",

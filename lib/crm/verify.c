@@ -33,6 +33,7 @@
 #include "doc/doc_query.h"
 #include "model/config.h"
 #include "model/device.h"
+#include "model/health_check.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "model/stateless.h"
@@ -255,6 +256,20 @@ agent_settings_check(struct verify *verify, const struct mu_config *config)
     verify->is_wrong |= verify->report->errors_count > errors_count;
 }
 
+static void
+health_checks_check(struct verify *verify, const struct mu_config *config)
+{
+    /* An invalid duration has been reported already. */
+    for (uint32_t i = 0; i <= config->resources_count && !verify->is_wrong; i++) {
+        uint32_t index = i < config->resources_count ? i : MU_CONFIG_NONE;
+        const char *fault = mu_health_check_validate(&verify->arena, config, index);
+
+        if (fault && (index == MU_CONFIG_NONE || is_name_wanted(verify, config->resources[i].id))) {
+            verify->is_wrong |= mu_report_error(verify->report, MU_CODE_VALUE, NULL, "%s", fault) < 0;
+        }
+    }
+}
+
 /* What shows only when the configuration is read as a cluster reads it. */
 static void
 meaning_check(struct verify *verify, const struct mu_doc *cib)
@@ -279,6 +294,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     findings_check(verify, cib, config);
     verify->is_all_stateless = mu_stateless_applies_to_all(config, verify->options->now_ms);
     verify->is_wrong |= !mu_stateless_check(config, verify->options->now_ms, verify->report);
+    health_checks_check(verify, config);
     unfencing_check(verify, config);
     self_fencing_check(verify, config);
     agent_settings_check(verify, config);

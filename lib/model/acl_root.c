@@ -6,6 +6,7 @@
 
 #include "base/index.h"
 #include "doc/doc_child.h"
+#include "model/health_check.h"
 #include "model/names.h"
 
 enum privilege {
@@ -201,15 +202,47 @@ privileged_attributes_join(struct mu_arena *arena, const struct mu_doc *cib)
     return text.data;
 }
 
+/* The parsed configuration has resolved every id-ref. Returns null if it cannot be read. */
+static const char *
+health_checks_join(struct mu_arena *arena, const struct mu_doc *cib)
+{
+    const struct mu_doc_element *root = mu_doc_root(cib);
+    const struct mu_config *config;
+
+    for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
+        const char *name = mu_doc_get(one, "name");
+
+        if (name && mu_health_check_is_option(name)) {
+            return mu_config_read(arena, cib, MU_CONFIG_LENIENT, &config, NULL) == 0
+                       ? mu_health_check_join_privileged(arena, config)
+                       : NULL;
+        }
+    }
+    return "";
+}
+
 int
 mu_acl_root_check_escalation(struct mu_arena *scratch, const struct mu_doc *from,
                              const struct mu_doc *to, const struct mu_acl_user *user,
                              struct mu_errbuf *err)
 {
-    if (mu_acl_root_explain_equivalence(scratch, from, user) ||
-        (mu_text_equal_or_null(privileged_attributes_join(scratch, from),
-                               privileged_attributes_join(scratch, to)) &&
-         !mu_acl_root_explain_equivalence(scratch, to, user))) {
+    const char *checks;
+
+    if (mu_acl_root_explain_equivalence(scratch, from, user)) {
+        return 0;
+    }
+    checks = health_checks_join(scratch, to);
+    if (!checks || !mu_text_equal_or_null(checks, health_checks_join(scratch, from))) {
+        mu_errbuf_set(err,
+                      "permission denied: user \"%s\" may not change health-check, "
+                      "health-check-address or health-check-ca, because a check runs as root; "
+                      "see muster-security(7)",
+                      user->name);
+        return -EACCES;
+    }
+    if (mu_text_equal_or_null(privileged_attributes_join(scratch, from),
+                              privileged_attributes_join(scratch, to)) &&
+        !mu_acl_root_explain_equivalence(scratch, to, user)) {
         return 0;
     }
     mu_errbuf_set(err,

@@ -9,7 +9,9 @@
  *
  * A permission can also match elements that do not exist yet, such as any element with a certain
  * id. mu_acl_root_check_escalation() closes that gap: a user for whom
- * mu_acl_root_explain_equivalence() finds nothing cannot make such a change. */
+ * mu_acl_root_explain_equivalence() finds nothing cannot make such a change. Nor can that user
+ * change what a health check runs, so the permission to write meta attributes gives no root access.
+ */
 
 #include "model/acl.h"
 

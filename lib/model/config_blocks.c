@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "doc/doc_query.h"
 #include "model/config_read.h"
+#include "model/health_check.h"
 #include "model/lease.h"
 #include "model/names.h"
 
@@ -162,6 +163,9 @@ meta_check(struct mu_config_reader *reader, const struct mu_doc_element *nvpair)
     const struct mu_option *option =
         name ? mu_option_find(MU_SCOPE_RESOURCE, name) : NULL;
 
+    if (name && mu_health_check_is_option(name)) {
+        return; /* See mu_health_check_validate_change(). */
+    }
     if (name && !option) {
         option = mu_option_find(MU_SCOPE_OPERATION, name);
     }

@@ -9,6 +9,7 @@
 #include "doc/doc.h"
 #include "doc/doc_cut.h"
 #include "doc/doc_query.h"
+#include "model/health_check.h"
 
 enum {
     /* A shorter text has no more elements than a document may have. */
@@ -152,6 +153,7 @@ part_validate(struct mu_arena *arena, const struct mu_config *config, const stru
 
     return mu_config_read(arena, doc, MU_CONFIG_STRICT, &part, NULL) == 0 &&
            part->warnings_count == 0 && !part->has_references &&
+           !mu_health_check_validate_change(arena, part, NULL) &&
            first_resource_index_find(config, part, objects_count(doc), ret_first);
 }
 

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/scan.h"
 #include "base/text.h"
+#include "model/health_check.h"
 
 enum { DISTANCE_LENGTH_MAX = 64 }; /* Longer words are not compared. */
 
@@ -156,6 +157,9 @@ mu_names_rc(int32_t rc)
         "failed while promoted",
     };
 
+    if (rc == MU_RC_HEALTH_CHECK) {
+        return "unhealthy";
+    }
     if (rc == 190 || rc == 191) {
         return rc == 190 ? "degraded" : "promoted and degraded";
     }
@@ -353,6 +357,9 @@ mu_names_failure(struct mu_arena *arena, const struct mu_status_op *op)
     }
     if (op->status == MU_OP_STATUS_TIMEOUT) {
         return mu_text_make(arena, "its %s timed out", op->key.name);
+    }
+    if (op->rc == MU_RC_HEALTH_CHECK) {
+        return mu_text_make(arena, "its %s failed: %s", op->key.name, reason);
     }
     if (op->rc > 0 && (size_t)op->rc < MU_COUNT(outcomes)) {
         return mu_text_make(arena, "its %s %s%s%s", op->key.name, outcomes[op->rc],

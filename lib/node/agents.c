@@ -8,6 +8,7 @@
 #include "model/exposure.h"
 #include "model/names.h"
 #include "node/core_private.h"
+#include "node/health.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
@@ -35,6 +36,7 @@ mu_agents_clear(struct mu_agents *agents)
     agents->deferred.count = 0;
     agents->unheard.count = 0;
     agents->arrivals.count = 0;
+    mu_health_clear(agents);
 }
 
 bool
@@ -130,8 +132,9 @@ secrets_mask(struct mu_core *core, const struct mu_params_context *context,
     }
 }
 
-static bool
-is_forbidden_on_remote(struct mu_core *core, const struct mu_agents *agents, const char *resource)
+bool
+mu_agents_is_forbidden_on_remote(struct mu_core *core, const struct mu_agents *agents,
+                                 const char *resource)
 {
     uint32_t primitive = mu_state_find_primitive(core->state.config, resource);
     struct mu_params_context context;
@@ -151,7 +154,7 @@ mu_agents_limit_remote_result(struct mu_core *core, const struct mu_agents *agen
     bool is_withheld = false;
 
     if (result->rc == MU_RC_NOT_CONFIGURED &&
-        is_forbidden_on_remote(core, agents, exec->op.resource)) {
+        mu_agents_is_forbidden_on_remote(core, agents, exec->op.resource)) {
         result->rc = MU_RC_INVALID_PARAM;
     }
     for (uint32_t i = 0; exec->is_masked && i < done->params_count; i++) {

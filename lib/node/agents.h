@@ -25,7 +25,8 @@ enum mu_core_exec_kind {
     MU_CORE_EXEC_FLIGHT,
     MU_CORE_EXEC_FENCE,
     MU_CORE_EXEC_RECURRING,
-    MU_CORE_EXEC_END, /* An unplanned stop: this node was fenced. */
+    MU_CORE_EXEC_END,    /* An unplanned stop: this node was fenced. */
+    MU_CORE_EXEC_HEALTH, /* A health check. */
 };
 
 /* An agent that is running. */
@@ -53,6 +54,8 @@ struct mu_core_recurring {
     struct mu_instant due;
     uint64_t exec_id;              /* Running now, or 0. */
     struct mu_instant reported;    /* When a change was last sent. */
+    int64_t reported_call_id;      /* Of the history entry that this change replaces. */
+    bool is_expedited;             /* It runs again as soon as it has finished. */
     bool is_wanted;                /* Seen in the state in this pass. */
     struct mu_instant rests_until; /* A plan is about to cancel it; or 0. */
     bool is_to_choose;             /* It has not run since a demotion; see no_primary.c. */
@@ -72,6 +75,9 @@ struct mu_agents {
     mu_agents_op_ids found_running; /* Those whose probe has found the resource running. */
     mu_agents_op_ids unheard;       /* Live migrations that their target has not acknowledged. */
     mu_agents_op_ids arrivals;      /* Live migrations to the node that wait for its lease. */
+    MU_VEC(struct mu_core_health) health; /* See health.h. */
+    struct mu_digest health_config;       /* The configuration that 'has_checks' is about. */
+    bool has_checks;
 };
 
 /* agents.c: the running agents, and the requests for them. */
@@ -118,6 +124,11 @@ struct mu_instant mu_recurring_deadline(const struct mu_agents *agents);
 void mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
                                 const struct mu_core_exec *exec,
                                 const struct mu_exec_result *event);
+/* Sends a changed result of the recurring operation 'row', unless one is on its way. */
+void mu_recurring_report(struct mu_core *core, struct mu_agents *agents,
+                         const struct mu_state_history *row, const struct mu_exec_result *result);
+/* Returns whether 'op' is for the role and the agent that its instance has now. */
+bool mu_recurring_is_current(const struct mu_core *core, uint32_t node_id, struct mu_op op);
 /* Brings the monitors of a resource forward: something about it has changed. */
 void mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents,
                                     const char *resource);
@@ -146,6 +157,9 @@ void mu_migration_receive_ack(struct mu_core *core, uint32_t sender_id, uint64_t
 /* Retries acknowledgements, and gives up migrations whose target cannot take them. */
 void mu_migration_retry_or_abort(struct mu_core *core, struct mu_agents *agents);
 
+/* Returns whether the constraints keep 'resource' off the remote node. */
+bool mu_agents_is_forbidden_on_remote(struct mu_core *core, const struct mu_agents *agents,
+                                      const char *resource);
 /* Adjusts the result that a remote node reports for a resource that may not run there:
  * "not configured" would stop the resource on all nodes, and a failed stop needs a remedy. */
 void mu_agents_limit_remote_result(struct mu_core *core, const struct mu_agents *agents,

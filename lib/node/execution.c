@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "model/names.h"
 #include "node/core_private.h"
+#include "node/health.h"
 #include "node/work.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
@@ -302,12 +303,14 @@ move_tell(struct mu_core *core, const struct mu_core_exec *exec)
     return true;
 }
 
-/* 'done' has the parameters that the operation has run with, if they are known. */
+/* 'done' has the parameters that the operation has run with, if they are known. 'agents' is null if
+ * no agent has run. */
 static void
-flight_result(struct mu_core *core, const struct mu_core_exec *exec,
+flight_result(struct mu_core *core, struct mu_agents *agents, const struct mu_core_exec *exec,
               const struct mu_link_done *done)
 {
     struct mu_op_result result = mu_agents_make_result(core, &done->result);
+    struct mu_body_result body;
 
     /* Without reason codes, the agent's output would replace the timeout in the fencing history. */
     if (exec->kind == MU_CORE_EXEC_FENCE && result.end == MU_OP_END_TIMEOUT && *result.reason &&
@@ -316,15 +319,17 @@ flight_result(struct mu_core *core, const struct mu_core_exec *exec,
             &core->scratch,
             (struct mu_failure_reason){MU_FAILURE_TIMEOUT, result.exec_ms, result.reason});
     }
-    mu_execution_report(core, &(struct mu_body_result){
-                                  .op_id = exec->op_id,
-                                  .attempt = exec->attempt,
-                                  .result = result,
-                                  .params_digest = exec->params_digest,
-                                  .parts = done->params && exec->op.interval_ms == 0
-                                               ? mu_execution_make_parts(core, done)
-                                               : mu_state_no_parts(),
-                                  .has_moved = done->has_moved});
+    body = (struct mu_body_result){.op_id = exec->op_id,
+                                   .attempt = exec->attempt,
+                                   .result = result,
+                                   .params_digest = exec->params_digest,
+                                   .parts = done->params && exec->op.interval_ms == 0
+                                                ? mu_execution_make_parts(core, done)
+                                                : mu_state_no_parts(),
+                                   .has_moved = done->has_moved};
+    if (!agents || !mu_health_defer_result(core, agents, exec, &body)) {
+        mu_execution_report(core, &body);
+    }
 }
 
 static void
@@ -335,7 +340,7 @@ local_result(struct mu_core *core, const struct mu_core_exec *exec,
 
     (void)mu_param_cache_get(core, mu_param_cache_key(exec->op.resource), &done.params,
                              &done.params_count);
-    flight_result(core, exec, &done);
+    flight_result(core, &core->execution.local, exec, &done);
 }
 
 void
@@ -349,7 +354,7 @@ mu_execution_fail(struct mu_core *core, const struct mu_pending_op *pending, con
     if (pending->node_id == core->node_id) {
         local_result(core, &exec, &done.result);
     } else {
-        flight_result(core, &exec, &done);
+        flight_result(core, NULL, &exec, &done);
     }
 }
 
@@ -530,6 +535,9 @@ mu_execution_result(struct mu_core *core, const struct mu_exec_result *event)
     }
     exec = *found;
     found->exec_id = 0;
+    if (mu_health_take_result(core, &core->execution.local, &exec, event)) {
+        return;
+    }
     if (exec.kind == MU_CORE_EXEC_END) {
         mu_fenced_result(core, &exec, event);
     } else if (exec.kind == MU_CORE_EXEC_RECURRING) {
@@ -573,6 +581,9 @@ mu_execution_done(struct mu_core *core, struct mu_agents *agents, uint64_t exec_
     }
     exec = *found;
     found->exec_id = 0;
+    if (mu_health_take_result(core, agents, &exec, &done->result)) {
+        return true;
+    }
     mu_agents_limit_remote_result(core, agents, &exec, done);
     /* A masked value must not make the configuration look invalid. */
     if (exec.is_masked && is_look(&exec) &&
@@ -583,7 +594,7 @@ mu_execution_done(struct mu_core *core, struct mu_agents *agents, uint64_t exec_
         mu_recurring_handle_result(core, agents, &exec, &done->result);
     } else if (exec.op_id != 0) {
         digest_inherit(core, agents, &exec, done);
-        flight_result(core, &exec, done);
+        flight_result(core, agents, &exec, done);
     }
     return true;
 }
@@ -681,6 +692,7 @@ void
 mu_execution_consider(struct mu_core *core, struct mu_agents *agents)
 {
     if (core->execution.is_fenced) {
+        mu_health_run_due_checks(core, agents); /* It only releases the waiting starts. */
         return; /* What we run is being ended, not looked after. */
     }
     if (core->phase == MU_CORE_ACTIVE) {
@@ -690,6 +702,7 @@ mu_execution_consider(struct mu_core *core, struct mu_agents *agents)
         deferred_retry(core, agents);
     }
     mu_recurring_run_due_ops(core, agents);
+    mu_health_run_due_checks(core, agents);
     mu_overtime_extend_overdue_ops(core, agents);
 }
 

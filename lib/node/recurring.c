@@ -8,11 +8,11 @@
 #include "model/names.h"
 #include "model/stateless.h"
 #include "node/core_private.h"
+#include "node/health.h"
 #include "replica/evidence.h"
 #include "replica/runner.h"
 
 static const int64_t REPORT_MS = 2000;
-static const int64_t CHECK_AGAIN_MS = 100;
 static const int64_t REST_MS = 10000;
 
 int64_t
@@ -52,16 +52,33 @@ is_result_relevant(const struct mu_core *core, const struct mu_pending_op *pendi
 }
 
 void
+mu_recurring_report(struct mu_core *core, struct mu_agents *agents,
+                    const struct mu_state_history *row, const struct mu_exec_result *result)
+{
+    struct mu_core_recurring *recurring = recurring_find(agents, row->op);
+    struct mu_body_recurring report = {.op = row->op,
+                                       .result = mu_agents_make_result(core, result),
+                                       .node_id = agents->link ? agents->node_id : 0};
+
+    if (!recurring || (recurring->reported.ms != 0 && recurring->reported_call_id == row->call_id &&
+                       core->now.ms - recurring->reported.ms < REPORT_MS)) {
+        return;
+    }
+    recurring->reported = core->now;
+    recurring->reported_call_id = row->call_id;
+    (void)mu_outbox_send(core, MU_MSG_RECURRING, MU_LANE_RESULT,
+                         mu_body_encode(&core->scratch, mu_body_recurring, &report));
+}
+
+void
 mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
                            const struct mu_core_exec *exec, const struct mu_exec_result *event)
 {
     struct mu_core_recurring *recurring = recurring_find(agents, mu_op_from_buffer(&exec->op));
     const struct mu_state_history *row =
         history_row_find(core, agents->node_id, mu_op_from_buffer(&exec->op));
-    struct mu_body_recurring report = {.op = mu_op_from_buffer(&exec->op),
-                                       .result = mu_agents_make_result(core, event),
-                                       .node_id = agents->link ? agents->node_id : 0};
     bool is_ok = event->end == MU_OP_END_EXITED;
+    struct mu_exec_result result;
 
     if (!recurring || recurring->exec_id != exec->exec_id) {
         return; /* Cancelled meanwhile. */
@@ -71,15 +88,13 @@ mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
         !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
         return;
     }
-    if (is_ok == (row->status == MU_OP_STATUS_DONE) && (!is_ok || event->rc == row->rc)) {
-        return;
+    result = mu_health_apply_verdict(agents, row, event);
+    if (is_ok != (row->status == MU_OP_STATUS_DONE) || (is_ok && result.rc != row->rc)) {
+        mu_recurring_report(core, agents, row, &result);
+    } else if (recurring->is_expedited) {
+        recurring->due = core->now;
+        mu_links_wake(core, agents->link);
     }
-    if (recurring->reported.ms != 0 && core->now.ms - recurring->reported.ms < REPORT_MS) {
-        return; /* The report is on its way. */
-    }
-    recurring->reported = core->now;
-    (void)mu_outbox_send(core, MU_MSG_RECURRING, MU_LANE_RESULT,
-                         mu_body_encode(&core->scratch, mu_body_recurring, &report));
 }
 
 /* The plan has asked for the first run. The others are spread, so that a hundred resources, or one
@@ -194,6 +209,14 @@ is_of_former_role(const struct mu_core *core, uint32_t node_id, struct mu_op op)
            (is_for_promoted ? task == MU_OP_TASK_DEMOTE : task == MU_OP_TASK_PROMOTE);
 }
 
+bool
+mu_recurring_is_current(const struct mu_core *core, uint32_t node_id, struct mu_op op)
+{
+    return !is_of_former_role(core, node_id, op) &&
+           (core->state.removed_count == 0 ||
+            !mu_evidence_runs_former_agent(&core->state, node_id, op.resource));
+}
+
 /* Until a node has joined, its history is that of an earlier daemon. */
 static bool
 has_joined(const struct mu_core *core, uint32_t node_id)
@@ -218,9 +241,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     recurring->due = mu_instant_after(core->now, op.interval_ms);
     if (is_paused_for_role_change(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
         is_monitor_suspended(core, agents, pending) || primitive == MU_CONFIG_NONE ||
-        is_of_former_role(core, agents->node_id, op) ||
-        (core->state.removed_count > 0 &&
-         mu_evidence_runs_former_agent(&core->state, agents->node_id, op.resource))) {
+        !mu_recurring_is_current(core, agents->node_id, op)) {
         return;
     }
     is_cached = !agents->link && mu_param_cache_get(core, op, &planned, &planned_count);
@@ -229,6 +250,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     }
     exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_RECURRING, op);
     recurring->exec_id = exec->exec_id;
+    recurring->is_expedited = false;
     recurring->is_to_choose = false;
     run = mu_agents_prepare_request(core, agents, exec, primitive);
     recurring->due = mu_instant_after(core->now, exec->again_ms);
@@ -245,6 +267,7 @@ mu_recurring_run_due_ops(struct mu_core *core, struct mu_agents *agents)
 {
     if (agents->serial != core->execution.serial) {
         monitors_refresh(core, agents);
+        mu_health_refresh(core, agents);
     }
     for (size_t i = 0; i < agents->recurring.count; i++) {
         struct mu_core_recurring *recurring = &agents->recurring.items[i];
@@ -268,10 +291,11 @@ mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents, c
         if (strcmp(recurring->op.resource, resource) == 0 &&
             strcmp(recurring->op.name, "monitor") == 0) {
             /* One that runs might have started before the change. */
-            recurring->due =
-                mu_instant_after(core->now, recurring->exec_id != 0 ? CHECK_AGAIN_MS : 0);
+            recurring->is_expedited = recurring->exec_id != 0;
+            recurring->due = core->now;
         }
     }
+    mu_health_note_change(core, agents, resource);
 }
 
 void
@@ -296,7 +320,7 @@ mu_recurring_notice_result(struct mu_core *core, struct mu_span body)
 struct mu_instant
 mu_recurring_deadline(const struct mu_agents *agents)
 {
-    struct mu_instant deadline = MU_INSTANT_NEVER;
+    struct mu_instant deadline = mu_health_get_deadline(agents);
 
     for (size_t i = 0; i < agents->recurring.count; i++) {
         if (agents->recurring.items[i].op.resource[0]) {

@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "doc/doc.h"
+#include "model/health_check.h"
 #include "model/lease.h"
 #include "replica/apply_link.h"
 #include "replica/apply_writers.h"
@@ -47,6 +48,21 @@ lease_check(const struct mu_apply *apply, const struct mu_config *config, struct
     const char *fault = mu_state_level(apply->state) >= MU_FEATURE_RULES_0_3
                             ? mu_lease_validate_change(apply->scratch, config, apply->state->config)
                             : NULL;
+
+    if (fault) {
+        mu_errbuf_set(err, "%s", fault);
+    }
+    return fault ? -EBADMSG : 0;
+}
+
+static int
+health_checks_validate(const struct mu_apply *apply, const struct mu_config *config,
+                       struct mu_errbuf *err)
+{
+    const char *fault =
+        mu_state_level(apply->state) >= MU_FEATURE_HEALTH_CHECK
+            ? mu_health_check_validate_change(apply->scratch, config, apply->state->config)
+            : NULL;
 
     if (fault) {
         mu_errbuf_set(err, "%s", fault);
@@ -92,6 +108,9 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
     }
     if (r == 0) {
         r = lease_check(apply, config, err);
+    }
+    if (r == 0) {
+        r = health_checks_validate(apply, config, err);
     }
     if (r == 0 && mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
         (!mu_remotes_check_config(state, config, apply->scratch, err) ||

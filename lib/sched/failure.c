@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/failcount.h"
+#include "model/health_check.h"
 #include "sched/action.h"
 #include "sched/remote.h"
 #include "sched/score.h"
@@ -319,6 +320,10 @@ mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resourc
     enum mu_on_fail on_fail = on_fail_find(sched, resource, node, op);
     bool is_default = on_fail == MU_ON_FAIL_DEFAULT || on_fail == MU_ON_FAIL_RESTART_CONTAINER;
 
+    /* A health check never causes a fencing, and the restart of a container fences its guest. */
+    if (op->rc == MU_RC_HEALTH_CHECK && (is_default || on_fail == MU_ON_FAIL_FENCE)) {
+        return MU_ANSWER_RESTART;
+    }
     /* A live cluster determines by itself whether a node without a connection is lost. */
     if (is_default && mu_remote_has_reported_state(sched, resource) &&
         op->task != MU_OP_TASK_START) {

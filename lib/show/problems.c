@@ -13,6 +13,7 @@
 #include "explain/why.h"
 #include "job/lost.h"
 #include "model/failcount.h"
+#include "model/health_check.h"
 #include "model/lease.h"
 #include "model/lookup.h"
 #include "model/names.h"
@@ -24,6 +25,7 @@
 #include "replica/removed.h"
 #include "replica/safety.h"
 #include "show/degraded.h"
+#include "show/check_problems.h"
 #include "show/diagnostic.h"
 #include "show/hazard.h"
 #include "show/history_index.h"
@@ -680,6 +682,9 @@ failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
     case MU_OP_STATUS_INVALID:
         break;
     }
+    if (failure->rc == MU_RC_HEALTH_CHECK) {
+        return "failed";
+    }
     if (failure->rc >= 0 && failure->rc < RC_WORDS_COUNT) {
         return words[failure->rc];
     }
@@ -1223,6 +1228,7 @@ problems_collect(struct report *report)
         add_vacant(report);
         add_lost_tickets(report);
         add_held(report);
+        add_all(report, mu_check_problems_list(sight->state, report->arena));
         mu_diagnostic_set_default_code(&report->problems, MU_CODE_RESOURCE);
         add_all(report, mu_degraded_list_monitors(sight->state, report->arena));
         add_warnings(report);

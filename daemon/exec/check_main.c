@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* muster-check: runs one HTTP, HTTPS or TCP health check, which its environment describes (see
+ * model/health_check.h). It is a program of its own so that no daemon links libcurl.
+ *
+ * It exits with 0 if the check passes, with 1 if the service fails it, and with 126 if the result
+ * says nothing that a restart of the service could fix. It prints the cause, and never the URL. */
+
+#include <curl/curl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "base/value.h"
+#include "model/health_check.h"
+
+enum { RESPONSE_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
+
+struct check {
+    CURL *curl;
+    struct mu_arena arena;
+    struct curl_slist *connect_to;
+    bool is_tcp;
+    long timeout_ms;
+    size_t received;
+};
+
+static volatile sig_atomic_t has_socket;
+
+/* After its own timeout, libcurl would still wait for the resolver. */
+static void
+on_alarm(int number)
+{
+    static const char message[] = "timed out resolving the host name; set health-check-address\n";
+
+    (void)number;
+    if (!has_socket) {
+        (void)!write(STDERR_FILENO, message, sizeof(message) - 1);
+        _exit(MU_HEALTH_EXIT_CANNOT_RUN);
+    }
+}
+
+static int
+on_socket(void *user, curl_socket_t fd, curlsocktype purpose)
+{
+    (void)user;
+    (void)fd;
+    (void)purpose;
+    has_socket = 1;
+    return CURL_SOCKOPT_OK;
+}
+
+static size_t
+on_data(const char *data, size_t size, size_t count, void *user)
+{
+    struct check *check = user;
+
+    (void)data;
+    check->received += size * count;
+    return check->received > RESPONSE_SIZE_MAX ? 0 : size * count;
+}
+
+static const char *
+setting_get(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value ? value : "";
+}
+
+static bool
+trust_configure(CURL *curl, const char *ca)
+{
+    if (strcmp(ca, "none") == 0) {
+        return !curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L) &&
+               !curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L) &&
+               !curl_easy_setopt(curl, CURLOPT_CAINFO, NULL) &&
+               !curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    }
+    return !*ca || (!curl_easy_setopt(curl, CURLOPT_CAINFO, ca) &&
+                    !curl_easy_setopt(curl, CURLOPT_CAPATH, NULL));
+}
+
+static bool
+transfer_configure(struct check *check, const char *url)
+{
+    const char *address = setting_get(MU_HEALTH_ADDRESS);
+    CURL *curl = check->curl;
+
+    check->is_tcp = strncmp(url, "tcp:", strlen("tcp:")) == 0;
+    if (check->is_tcp) {
+        url = mu_text_make(&check->arena, "http:%s", url + strlen("tcp:"));
+    }
+    if (*address) {
+        check->connect_to = curl_slist_append(
+            NULL, mu_text_make(&check->arena, strchr(address, ':') ? "::[%s]:" : "::%s:", address));
+    }
+    return (!*address || check->connect_to) && !curl_easy_setopt(curl, CURLOPT_URL, url) &&
+           !curl_easy_setopt(curl, CURLOPT_CONNECT_TO, check->connect_to) &&
+           !curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, (long)check->is_tcp) &&
+           !curl_easy_setopt(curl, CURLOPT_PROXY, "") &&
+           !curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L) &&
+           !curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, check->timeout_ms) &&
+           !curl_easy_setopt(curl, CURLOPT_USERAGENT, "muster-check") &&
+           !curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, on_socket) &&
+           !curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data) &&
+           !curl_easy_setopt(curl, CURLOPT_WRITEDATA, check) &&
+           !curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_data) &&
+           !curl_easy_setopt(curl, CURLOPT_HEADERDATA, check) &&
+           trust_configure(curl, setting_get(MU_HEALTH_CA));
+}
+
+/* Returns why the transfer was no test of the service, or null. */
+static const char *
+obstacle_find(const struct check *check, CURLcode code)
+{
+    if (check->received > RESPONSE_SIZE_MAX) {
+        return "the response is larger than 1 MiB or does not end; use a URL with a short response";
+    }
+    if (code == CURLE_PEER_FAILED_VERIFICATION) {
+        return "the server's certificate is expired, untrusted or for another name; renew it, or "
+               "set health-check-ca";
+    }
+    if (code == CURLE_SSL_CACERT_BADFILE) {
+        return "cannot read the trusted certificates; check health-check-ca";
+    }
+    if (code == CURLE_COULDNT_RESOLVE_HOST) {
+        return "cannot resolve the host name; correct it, or set health-check-address";
+    }
+    return !has_socket || code == CURLE_OUT_OF_MEMORY ? curl_easy_strerror(code) : NULL;
+}
+
+static int
+result_report(const struct check *check, CURLcode code)
+{
+    const char *obstacle = obstacle_find(check, code);
+    long status = 0;
+    long error = 0;
+
+    (void)curl_easy_getinfo(check->curl, CURLINFO_RESPONSE_CODE, &status);
+    (void)curl_easy_getinfo(check->curl, CURLINFO_OS_ERRNO, &error);
+    if (status >= 400 || (code == CURLE_OK && !check->is_tcp && status < 200)) {
+        (void)fprintf(stderr, "HTTP status %ld\n", status);
+    } else if (code == CURLE_OK) {
+        return EXIT_SUCCESS;
+    } else if (obstacle) {
+        (void)fprintf(stderr, "%s\n", obstacle);
+        return MU_HEALTH_EXIT_CANNOT_RUN;
+    } else if (code == CURLE_OPERATION_TIMEDOUT) {
+        (void)fprintf(stderr, "%s within %ld ms (health-check-timeout)\n",
+                      check->received > 0 ? "the response did not end" : "no response",
+                      check->timeout_ms);
+    } else if (code == CURLE_COULDNT_CONNECT && error != 0) {
+        (void)fprintf(stderr, "cannot connect: %s\n", strerror((int)error));
+    } else {
+        (void)fprintf(stderr, "%s\n", curl_easy_strerror(code));
+    }
+    return EXIT_FAILURE;
+}
+
+int
+main(void)
+{
+    const char *url = setting_get(MU_HEALTH_TARGET);
+    struct check check = {.timeout_ms = (long)mu_value_number(getenv(MU_HEALTH_TIMEOUT), 0)};
+    const struct itimerval timer = {
+        .it_value = {.tv_sec = check.timeout_ms / 1000, .tv_usec = check.timeout_ms % 1000 * 1000}};
+    int status = MU_HEALTH_EXIT_CANNOT_RUN;
+
+    if (!*url || check.timeout_ms <= 0) {
+        (void)fputs("muster-check is run by the cluster; see muster-properties(7)\n", stderr);
+        return status;
+    }
+    mu_arena_init(&check.arena, ARENA_SIZE_MAX);
+    check.curl = curl_easy_init();
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGALRM, on_alarm);
+    if (check.curl && transfer_configure(&check, url) &&
+        setitimer(ITIMER_REAL, &timer, NULL) == 0) {
+        status = result_report(&check, curl_easy_perform(check.curl));
+    } else {
+        (void)fputs("cannot initialize libcurl\n", stderr);
+    }
+    curl_easy_cleanup(check.curl);
+    curl_slist_free_all(check.connect_to);
+    mu_arena_done(&check.arena);
+    return status;
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_HEALTH_CHECK_H
+#define MU_MODEL_HEALTH_CHECK_H
+
+/* Health check: reads and validates the meta attributes of a resource's health check, and defines
+ * the request that runs it once. health_policy.h evaluates the results.
+ *
+ * Invariants: "health-check" is never inherited from a group, clone or rsc_defaults; its settings
+ * are. No message contains the value, which can have credentials. */
+
+#include "model/exec_request.h"
+
+enum {
+    /* The result of a start or monitor whose check has failed. No agent can exit with it. */
+    MU_RC_HEALTH_CHECK = 256,
+    /* The exit statuses of a check that could not test the service, as in the shell. */
+    MU_HEALTH_EXIT_CANNOT_RUN = 126,
+    MU_HEALTH_EXIT_NOT_FOUND = 127,
+};
+
+/* The parameters of a request, which are also the environment of muster-check. */
+#define MU_HEALTH_TARGET "MUSTER_CHECK"
+#define MU_HEALTH_ADDRESS "MUSTER_CHECK_ADDRESS"
+#define MU_HEALTH_CA "MUSTER_CHECK_CA"
+#define MU_HEALTH_TIMEOUT "MUSTER_CHECK_TIMEOUT_MS"
+#define MU_HEALTH_ROLE "MUSTER_CHECK_ROLE"
+
+struct mu_health_check {
+    const char *target;  /* The URL or command; null if there is no valid check. */
+    const char *address; /* Empty: the host in the URL. */
+    const char *ca;      /* Empty: the system's; "none": no verification. */
+    int64_t interval_ms;
+    int64_t timeout_ms;
+    int64_t grace_ms;
+    int64_t failures;
+};
+
+/* Returns whether 'name' is "health-check" or one of its settings. */
+bool mu_health_check_is_option(const char *name);
+
+/* Returns whether the resource sets "health-check", regardless of rules and validity. */
+bool mu_health_check_is_set(const struct mu_config_resource *resource);
+
+/* Returns the check of resource 'index', which can be MU_CONFIG_NONE. */
+struct mu_health_check mu_health_check_read(const struct mu_config *config, uint32_t index,
+                                            int64_t now_ms);
+
+static inline bool
+mu_health_check_is_command(const char *target)
+{
+    return target[0] == '/';
+}
+
+/* Returns what is wrong with a value of "health-check", or null. */
+const char *mu_health_check_validate_target(const char *target);
+
+/* Returns a message if the check of resource 'index' cannot be obeyed, or null. MU_CONFIG_NONE
+ * stands for rsc_defaults and op_defaults. */
+const char *mu_health_check_validate(struct mu_arena *arena, const struct mu_config *config,
+                                     uint32_t index);
+
+/* Returns the first such message about an object that was valid in 'former', which can be null.
+ * The reader of the configuration does not validate checks, because release 0.3 accepts any. */
+const char *mu_health_check_validate_change(struct mu_arena *arena, const struct mu_config *config,
+                                            const struct mu_config *former);
+
+/* Returns all values that choose what a check runs, reads or connects to, as one string. */
+const char *mu_health_check_join_privileged(struct mu_arena *arena, const struct mu_config *config);
+
+/* Returns the request that runs 'check' once, without an 'exec_id'. */
+struct mu_exec_request mu_health_check_make_request(struct mu_arena *arena,
+                                                    const struct mu_health_check *check,
+                                                    const char *resource, enum mu_role role);
+
+bool mu_health_check_is_request(const struct mu_exec_request *request);
+
+#endif /* MU_MODEL_HEALTH_CHECK_H */

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "show/check_problems.h"
+
+#include "model/health_check.h"
+#include "replica/feature.h"
+
+static void
+warning_add(struct mu_diagnostics *list, const struct mu_diagnostic *problem)
+{
+    struct mu_diagnostic *added = mu_vec_add(list->arena, list);
+
+    *added = *problem;
+    added->code = MU_CODE_HEALTH_CHECK;
+    added->severity = MU_SEVERITY_WARNING;
+}
+
+static bool
+has_check(const struct mu_state *state, const char *resource)
+{
+    return mu_health_check_read(state->config, mu_state_find_primitive(state->config, resource),
+                                state->wall_ms)
+               .target != NULL;
+}
+
+static void
+node_problems_add(struct mu_diagnostics *list, const struct mu_state *state,
+                  const struct mu_state_node *node)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    const struct mu_pending_op *pending = NULL;
+
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (pending->task == MU_TASK_START && has_check(state, pending->op.resource)) {
+            warning_add(
+                list,
+                &(struct mu_diagnostic){
+                    .object = pending->op.resource,
+                    .node = node->name,
+                    .message = "starting: the health check has not passed yet",
+                    .detail = "the start fails unless the check passes within health-check-grace"});
+        }
+    }
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+        bool is_degraded = row->rc == MU_RC_DEGRADED || row->rc == MU_RC_DEGRADED_PROMOTED;
+
+        /* With on-fail=ignore, no other problem shows that the failure lasts. */
+        if (row->slot == MU_SLOT_RECURRING && (is_degraded || row->rc == MU_RC_HEALTH_CHECK) &&
+            has_check(state, row->op.resource)) {
+            warning_add(list,
+                        &(struct mu_diagnostic){
+                            .object = row->op.resource,
+                            .node = node->name,
+                            .message = *row->exit_reason ? row->exit_reason
+                                                         : "the monitor reports it as degraded",
+                            .detail =
+                                "clients might not be served; fix the service, or correct the meta "
+                                "attribute health-check",
+                            .since_ms = row->changed_ms});
+        }
+    }
+}
+
+struct mu_diagnostics
+mu_check_problems_list(const struct mu_state *state, struct mu_arena *arena)
+{
+    const struct mu_config *config = state->config;
+    bool is_supported = mu_state_level(state) >= MU_FEATURE_HEALTH_CHECK;
+    struct mu_diagnostics list = {.arena = arena};
+    bool has_checks = false;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        struct mu_diagnostic problem;
+
+        if (!mu_health_check_is_set(&config->resources[i])) {
+            continue;
+        }
+        has_checks = true;
+        problem = (struct mu_diagnostic){
+            .object = config->resources[i].id,
+            .message = is_supported ? mu_health_check_validate(arena, config, i)
+                                    : "the health check is not run, because a cluster node has a "
+                                      "release older than 0.4",
+            .detail = is_supported ? "to correct the configuration, run: muster configure edit"
+                                   : "upgrade Muster on all cluster nodes"};
+        if (problem.message) {
+            warning_add(&list, &problem);
+        }
+    }
+    for (uint32_t i = 0; has_checks && is_supported && i < state->nodes_count; i++) {
+        if (state->nodes[i].state == MU_NODE_STATE_ACTIVE) {
+            node_problems_add(&list, state, &state->nodes[i]);
+        }
+    }
+    return list;
+}

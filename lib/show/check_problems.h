@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SHOW_CHECK_PROBLEMS_H
+#define MU_SHOW_CHECK_PROBLEMS_H
+
+/* Check problems: lists the resources whose health check does not confirm that they serve clients.
+ *
+ * Invariant: every entry is a warning, so the cluster is not shown as healthy. */
+
+#include "base/diagnostic.h"
+#include "replica/state.h"
+
+/* 'state' must have a configuration. */
+struct mu_diagnostics mu_check_problems_list(const struct mu_state *state, struct mu_arena *arena);
+
+#endif /* MU_SHOW_CHECK_PROBLEMS_H */
