@@ -21,6 +21,7 @@
 #include "daemon/exec/exec.h"
 #include "daemon/exec/exec_replica.h"
 #include "sys/agent_lease.h"
+#include "sys/cgroup.h"
 #include "sys/clock.h"
 
 enum { RESULTS_COUNT_MAX = 64 };
@@ -97,6 +98,15 @@ wait_for_rest(void)
         ck_assert_uint_lt(i, MU_STAGE_WAIT_MS / 10);
         idle(10);
     }
+}
+
+static unsigned changes_count;
+
+static void
+on_changed(void *user, const char *resource)
+{
+    (void)user;
+    changes_count += strcmp(resource, "watched") == 0;
 }
 
 static struct mu_exec_config
@@ -1304,6 +1314,63 @@ START_TEST(a_probe_without_podman_finds_it_not_installed)
 }
 END_TEST
 
+static void
+make_watching_exec(void)
+{
+    struct mu_exec_config config = make_config();
+    struct mu_errbuf err;
+
+    mu_exec_free(executor);
+    config.changed = on_changed;
+    ck_assert_int_eq(mu_exec_new(&config, &executor, &err), 0);
+}
+
+static bool
+has_pidfd(pid_t pid)
+{
+    char name[16], wanted[32], text[512];
+
+    snprintf(wanted, sizeof(wanted), "\nPid:\t%d\n", (int)pid);
+    for (int fd = 0; fd < 64; fd++) {
+        snprintf(name, sizeof(name), "%d", fd);
+        if (mu_cgroup_read("/proc/self/fdinfo", name, text, sizeof(text)) > 0 &&
+            strstr(text, wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The daemon has neither the session nor the environment of its agent. In the second round, a new
+ * agent runner finds it with a probe. */
+START_TEST(exit_of_a_daemon_is_a_change)
+{
+    pid_t pid;
+
+    changes_count = 0;
+    make_watching_exec();
+    make_agent("daemon", "[ $1 = start ] || exit 0; env -i setsid sleep 100 & echo $! >$T/pid");
+    start(1, "watched", "daemon");
+    wait_for(1);
+    pid = read_pid("pid");
+    if (_i == 1) {
+        make_watching_exec();
+        start_with(2, "watched", "daemon", "monitor", MU_STAGE_WAIT_MS);
+        wait_for(2);
+    }
+    for (int i = 0; !has_pidfd(pid); i++) {
+        ck_assert_int_lt(i, MU_STAGE_WAIT_MS / 10);
+        idle(10);
+    }
+    ck_assert_int_eq(kill(pid, SIGKILL), 0);
+    for (int i = 0; changes_count == 0; i++) {
+        ck_assert_int_lt(i, MU_STAGE_WAIT_MS / 10);
+        idle(10);
+    }
+    ck_assert(!has_pidfd(pid));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -1337,6 +1404,7 @@ main(void)
     tcase_add_test(tcase, killing_queued_and_delayed_operations_cancels_them);
     tcase_add_test(tcase, delayed_operation_waits_and_later_ones_with_it);
     tcase_add_test(tcase, agent_killed_by_a_signal_is_an_error);
+    tcase_add_loop_test(tcase, exit_of_a_daemon_is_a_change, 0, 2);
     tcase_add_test(tcase, fork_bomb_is_ended);
     tcase_add_test(tcase, survivor_of_a_crash_holds_its_turn);
     tcase_add_test(tcase, survivor_of_a_crash_is_killed_at_its_deadline);

@@ -81,6 +81,7 @@ struct mu_agent_systemd_op {
     int64_t start_ms;           /* TimeoutStartSec; 0: unknown or infinite. */
     int64_t stop_ms;            /* TimeoutStopSec; 0: unknown or infinite. */
     unsigned revivals_count;    /* How often it was active after a stop. */
+    bool is_recurring;
     bool is_urged;              /* The job was told not to wait. */
     int is_outdated;            /* Its files are newer than what systemd has
                                    read; an int for sd-bus. */
@@ -561,6 +562,15 @@ is_restarting(const struct mu_agent_systemd_op *op)
            mu_agent_unit_is_taken(op->systemd->config.drop_in_folder, op->unit);
 }
 
+/* A unit that deactivates without a job has lost its main process. A recurring monitor need not
+ * wait for the remaining processes, because the stop that follows does. */
+static bool
+has_crashed(const struct mu_agent_systemd_op *op)
+{
+    return op->is_recurring && op->queued_job == 0 &&
+           strcmp(op->active_state, "deactivating") == 0;
+}
+
 /* Turns states into the result; looks again while they are on the move. */
 static void
 states_judge(struct mu_agent_systemd_op *op)
@@ -568,7 +578,7 @@ states_judge(struct mu_agent_systemd_op *op)
     bool is_running = is_active(op);
     bool is_moving = (strcmp(op->active_state, "activating") == 0 ||
                       strcmp(op->active_state, "deactivating") == 0) &&
-                     strcmp(op->sub_state, "auto-restart") != 0;
+                     strcmp(op->sub_state, "auto-restart") != 0 && !has_crashed(op);
 
     /* A restart has followed the stop. Its job might wait for this daemon to
      * exit, so it is replaced instead of awaited. */
@@ -795,6 +805,7 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
     op->systemd = systemd;
     op->function = request->function;
     op->user = request->user;
+    op->is_recurring = request->is_recurring;
     (void)mu_text_format(op->resource, sizeof(op->resource), "%s",
                          request->resource);
     op->next = systemd->ops;

@@ -56,6 +56,7 @@ struct mu_agent_systemd_request {
     const char *unit;     /* Without a suffix: a service. */
     const char *op_name;  /* start, stop, monitor. */
     const char *resource; /* Who is told when the unit goes down. */
+    bool is_recurring;
     mu_agent_systemd_function *function;
     void *user;
 };

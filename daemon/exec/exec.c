@@ -14,6 +14,7 @@
 #include "daemon/exec/agent_paths.h"
 #include "daemon/exec/exec_private.h"
 #include "daemon/exec/exec_tree.h"
+#include "daemon/exec/exit_watch.h"
 #include "model/health_check.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -151,6 +152,7 @@ mu_exec_new(const struct mu_exec_config *config, struct mu_exec **ret_exec,
         mu_exec_free(exec);
         return rc;
     }
+    exec->exits = mu_exit_watch_new(&exec->config);
     *ret_exec = exec;
     return 0;
 }
@@ -730,6 +732,7 @@ mu_exec_free(struct mu_exec *exec)
     }
     free(exec->devices);
     free(exec->moved);
+    mu_exit_watch_free(exec->exits);
     mu_agent_systemd_free(exec->systemd);
     mu_arena_done(&exec->arena);
     config_done(&exec->config);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -117,7 +118,12 @@ static int
 child_prepare(void *context)
 {
     struct birth *birth = context;
+    struct rlimit locks;
 
+    if (birth->plan->tag != 0 && getrlimit(RLIMIT_LOCKS, &locks) == 0) {
+        locks.rlim_cur = birth->plan->tag;
+        (void)setrlimit(RLIMIT_LOCKS, &locks);
+    }
     if (birth->plan->is_sigpipe_ignored) {
         (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
     }

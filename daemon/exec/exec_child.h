@@ -31,6 +31,7 @@ struct mu_exec_child_plan {
     const char *ops_folder;              /* Where its record goes. */
     const struct mu_exec_record *record; /* Without a pid. */
     const struct mu_spawn_user *user; /* Null: the daemon's. */
+    uint32_t tag;                     /* See exit_scan.h; 0: none. */
     bool is_sigpipe_ignored; /* It goes on when the daemon that listens to it
                                 has gone. */
 };

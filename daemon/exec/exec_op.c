@@ -23,6 +23,7 @@
 #include "daemon/exec/agent_unit.h"
 #include "daemon/exec/exec_private.h"
 #include "daemon/exec/exec_replica.h"
+#include "daemon/exec/exit_watch.h"
 #include "model/status.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -183,6 +184,7 @@ unit_start(struct mu_exec_op *op)
         &(struct mu_agent_systemd_request){.unit = op->request.type,
                                            .op_name = op->request.op.name,
                                            .resource = op->request.op.resource,
+                                           .is_recurring = op->request.op.interval_ms > 0,
                                            .function = on_unit,
                                            .user = op});
     mu_loop_timer_arm(&op->timer, op->record.deadline);
@@ -319,10 +321,12 @@ static int
 command_start(struct mu_exec_op *op, const struct mu_agent_command *command)
 {
     struct mu_exec *exec = op->exec;
+    uint32_t tag = mu_exit_watch_prepare_op(exec->exits, &op->request);
     const struct mu_exec_child_plan plan = {.command = command,
                                             .work_folder =
                                                 exec->config.work_folder,
                                             .ops_folder = exec->ops_folder,
+                                            .tag = tag,
                                             .record = &op->record};
     int rc = mu_exec_process_start(&op->process, &plan);
 
@@ -419,6 +423,7 @@ op_exited(struct mu_exec_op *op, const struct mu_exec_exit *exit)
         device_register(op->exec, op->request.op.resource,
                         op->end == MU_OP_END_EXITED && op->rc == 0);
     }
+    mu_exit_watch_note_result(op->exec->exits, &op->request, op->rc);
     record_settle(op);
     mu_exec_op_report(op);
 }

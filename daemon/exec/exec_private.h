@@ -85,6 +85,7 @@ struct mu_exec {
     char *ops_folder;                 /* Owned. */
     char *marker_prefix;              /* Unique for this process; owned. */
     struct mu_agent_systemd *systemd; /* Owned. */
+    struct mu_exit_watch *exits;      /* Owned. */
     struct mu_arena arena;            /* Holds one command while it starts. */
     struct mu_exec_queue *queues;
     struct mu_exec_op *reports; /* Answers due, oldest first. */

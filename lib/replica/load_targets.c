@@ -6,32 +6,10 @@
 
 #include "base/digest.h"
 #include "base/text.h"
-#include "model/names.h"
+#include "model/process_signs.h"
 #include "model/unit_name.h"
 #include "replica/evidence.h"
 #include "replica/remotes.h"
-
-/* OCF agents that configure the kernel, or only keep a state. */
-static const char PROCESSLESS[] =
-    "IPaddr IPaddr2 IPsrcaddr IPv6addr Route SendArp portblock iface-vlan iface-bridge "
-    "Filesystem LVM LVM-activate Raid1 mdraid crypt ZFS drbd exportfs symlink "
-    "Dummy Stateful Delay MailTo attribute ping ethmonitor ip diskfree";
-
-/* OCF agents whose service does not keep its environment. */
-static const struct {
-    const char *types;
-    const char *programs;
-    const char *parameter; /* Its value is on the command line, or the working directory. */
-} SERVICES[] = {
-    {"nginx", "nginx", "configfile"},
-    {"pgsql pgsqlms", "postgres postmaster", "pgdata"},
-    {"mysql mariadb galera", "mysqld_safe mariadbd-safe mysqld mariadbd", "datadir"},
-    {"redis", "redis-server", NULL},
-    {"podman", "conmon", "name"},
-    /* The kernel keeps 15 characters of a name. */
-    {"VirtualDomain",
-     "qemu-system-x86 qemu-system-aar qemu-system-ppc qemu-system-s39 qemu-kvm kvm", "config"},
-};
 
 /* Ignores rules about nodes, which rarely choose such a parameter. */
 static const char *
@@ -39,30 +17,6 @@ parameter_get(const struct mu_config_resource *resource, const char *name)
 {
     return name ? mu_config_lookup(&resource->params, name, &(struct mu_rule_input){0}, NULL)
                 : NULL;
-}
-
-static const char *
-target_lookup_name_make(const struct mu_config_resource *resource, const char *value,
-                        struct mu_arena *arena)
-{
-    size_t length = value ? strlen(value) : 0;
-
-    if (strcmp(resource->type, "podman") == 0 && !value) {
-        return mu_arena_strdup(arena, resource->id);
-    }
-    if (strcmp(resource->type, "VirtualDomain") == 0) {
-        /* libvirt names the file after the domain. The file itself may be on shared storage,
-         * which the daemon must not keep busy. */
-        const char *name = value && strrchr(value, '/') ? strrchr(value, '/') + 1 : resource->id;
-        const char *suffix = strstr(name, ".xml");
-
-        return mu_text_make(arena, "guest=%.*s",
-                            (int)(suffix ? (size_t)(suffix - name) : strlen(name)), name);
-    }
-    while (length > 1 && value[length - 1] == '/') {
-        length--;
-    }
-    return length > 0 ? mu_arena_strndup(arena, value, length) : NULL;
 }
 
 struct mu_load_target
@@ -81,14 +35,12 @@ mu_load_target_make(const struct mu_config *config, const char *id, struct mu_ar
     if (resource->agent_class == MU_AGENT_FENCE) {
         target.is_processless = true;
     } else if (resource->agent_class == MU_AGENT_OCF) {
-        target.is_processless = mu_names_is_among(resource->type, PROCESSLESS);
-        for (size_t i = 0; i < sizeof(SERVICES) / sizeof(SERVICES[0]); i++) {
-            if (mu_names_is_among(resource->type, SERVICES[i].types)) {
-                target.programs = SERVICES[i].programs;
-                target.argument = target_lookup_name_make(
-                    resource, parameter_get(resource, SERVICES[i].parameter), arena);
-            }
-        }
+        const struct mu_process_signs signs = mu_process_signs_find(resource->type);
+
+        target.is_processless = signs.is_processless;
+        target.programs = signs.programs;
+        target.argument = mu_process_signs_make_argument(
+            resource->type, resource->id, parameter_get(resource, signs.parameter), arena);
     } else if (mu_unit_name_make(resource->type, unit, sizeof(unit)) == 0) {
         target.unit = mu_arena_strdup(arena, unit);
         target.is_processless = strstr(unit, ".mount") != NULL;

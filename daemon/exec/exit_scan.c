@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/exec/exit_scan.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/digest.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "daemon/load/owner.h"
+#include "sys/cgroup.h"
+
+#define NO_OWNER UINT32_MAX
+#define OWN_CHILD (UINT32_MAX - 1)
+
+/* Fields of /proc/PID/stat; see proc(5). */
+enum { PARENT = 4, FLAGS = 9, START_TIME = 22 };
+
+enum { PF_KTHREAD = 0x200000, TAG_MIN = 1 << 30 };
+
+struct process {
+    int64_t pid;
+    int64_t parent;
+    int64_t start_ticks;
+    char directory[24];
+    char name[16];
+    uint32_t owner;
+    bool is_main;
+};
+
+struct scan {
+    const struct mu_load_targets *targets;
+    uint32_t *tags; /* Of the targets. */
+    char *buffer;
+    MU_VEC(struct process) processes; /* The oldest first, so parents precede their children. */
+    MU_VEC(const struct process *) owned;
+};
+
+uint32_t
+mu_exit_scan_make_tag(const char *resource)
+{
+    return TAG_MIN + (uint32_t)(mu_digest_of(resource, strlen(resource)).low % (TAG_MIN - 1));
+}
+
+/* Returns false for a kernel thread, and for a process that has exited. */
+static bool
+process_read(struct process *process)
+{
+    int64_t fields[START_TIME + 1] = {0};
+    char text[1024];
+    const char *name;
+    char *at;
+
+    (void)mu_text_format(process->directory, sizeof(process->directory), "/proc/%d",
+                         (int)process->pid);
+    (void)mu_cgroup_read(process->directory, "stat", text, sizeof(text));
+    name = strchr(text, '(');
+    at = strrchr(text, ')');
+    if (!name || !at || at < name || strlen(at) < 4 || at[2] == 'Z') {
+        return false;
+    }
+    (void)mu_text_format(process->name, sizeof(process->name), "%.*s", (int)(at - name - 1),
+                         name + 1);
+    at += strlen(") S");
+    for (int i = PARENT; i <= START_TIME; i++) {
+        fields[i] = strtoll(at, &at, 10);
+    }
+    process->parent = fields[PARENT];
+    process->start_ticks = fields[START_TIME];
+    return (fields[FLAGS] & PF_KTHREAD) == 0;
+}
+
+static int
+age_compare(const void *a, const void *b)
+{
+    const struct process *left = a;
+    const struct process *right = b;
+    int64_t order = left->start_ticks != right->start_ticks ? left->start_ticks - right->start_ticks
+                                                            : left->pid - right->pid;
+
+    return (order > 0) - (order < 0);
+}
+
+static void
+processes_list(struct mu_arena *arena, struct scan *scan)
+{
+    DIR *entries = opendir("/proc");
+    const struct dirent *entry;
+
+    if (!entries) {
+        return;
+    }
+    while ((entry = readdir(entries))) {
+        struct process process = {0};
+
+        if (mu_text_parse_int64(entry->d_name, &process.pid) == 0 && process.pid > 1 &&
+            process_read(&process)) {
+            *mu_vec_add(arena, &scan->processes) = process;
+        }
+    }
+    (void)closedir(entries);
+    MU_SORT(scan->processes.items, scan->processes.count, age_compare);
+}
+
+static uint32_t
+owner_find(const struct scan *scan, const struct process *process)
+{
+    static const char label[] = "Max file locks";
+    const char *line;
+    int64_t tag;
+
+    (void)mu_cgroup_read(process->directory, "limits", scan->buffer, MU_LOAD_OWNER_BUFFER_SIZE);
+    line = strstr(scan->buffer, label);
+    tag = line ? strtoll(line + strlen(label), NULL, 10) : 0;
+    for (uint32_t i = 0; tag >= TAG_MIN && i < scan->targets->count; i++) {
+        if (scan->tags[i] == tag) {
+            return i;
+        }
+    }
+    /* With the tag of another resource, the name of its program is no evidence. */
+    return mu_load_owner_find(scan->targets,
+                              &(struct mu_load_suspect){process->directory, process->name,
+                                                        process->parent == 1 && tag < TAG_MIN},
+                              scan->buffer);
+}
+
+static void
+results_add(const struct scan *scan, struct mu_exit_scan_result *results, bool is_main)
+{
+    for (size_t i = 0; i < scan->owned.count; i++) {
+        const struct process *process = scan->owned.items[i];
+
+        if (process->owner != OWN_CHILD && process->is_main == is_main &&
+            results[process->owner].count < MU_EXIT_SCAN_PROCESSES_MAX) {
+            struct mu_exit_scan_result *result = &results[process->owner];
+
+            result->pids[result->count++] = (pid_t)process->pid;
+            result->main_count += is_main ? 1 : 0;
+        }
+    }
+}
+
+struct mu_exit_scan_result *
+mu_exit_scan_run(struct mu_arena *arena, const struct mu_load_targets *targets)
+{
+    struct mu_exit_scan_result *results =
+        mu_arena_new(arena, struct mu_exit_scan_result, targets->count + 1);
+    struct scan scan = {.targets = targets,
+                        .tags = mu_arena_new(arena, uint32_t, targets->count + 1),
+                        .buffer = mu_arena_new(arena, char, MU_LOAD_OWNER_BUFFER_SIZE)};
+    pid_t self = getpid();
+
+    for (uint32_t i = 0; i < targets->count; i++) {
+        scan.tags[i] = mu_exit_scan_make_tag(targets->items[i].id);
+    }
+    processes_list(arena, &scan);
+    for (size_t i = 0; i < scan.processes.count; i++) {
+        struct process *process = &scan.processes.items[i];
+        const struct process *const *parent =
+            MU_FIND(other, scan.owned.items, scan.owned.count, (*other)->pid == process->parent);
+
+        process->is_main = !parent;
+        if (process->pid == self) {
+            process->owner = OWN_CHILD;
+        } else {
+            process->owner = parent ? (*parent)->owner : owner_find(&scan, process);
+        }
+        if (process->owner != NO_OWNER) {
+            *mu_vec_add(arena, &scan.owned) = process;
+        }
+    }
+    results_add(&scan, results, true);
+    results_add(&scan, results, false);
+    return results;
+}
