@@ -18,7 +18,8 @@
           <op id="web-monitor" name="monitor" interval="60s" on-fail="fence"/>
         </operations>
       </primitive>
-      <primitive id="address" class="ocf" provider="sim" type="Work"/>
+      <primitive id="address" class="ocf" provider="sim" type="Work">
+      </primitive>
     </group>
   </resources>
   <constraints>

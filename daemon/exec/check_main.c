@@ -132,6 +132,17 @@ obstacle_find(const struct check *check, CURLcode code)
     return !has_socket || code == CURLE_OUT_OF_MEMORY ? curl_easy_strerror(code) : NULL;
 }
 
+/* Simple servers end a response without a length by closing the connection, and omit the closure
+ * alert of TLS. Their clients accept that, but GnuTLS does not. */
+static bool
+has_ended_by_close(const struct check *check, CURLcode code)
+{
+    curl_off_t length = 0;
+
+    (void)curl_easy_getinfo(check->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    return code == CURLE_RECV_ERROR && length < 0;
+}
+
 static int
 result_report(const struct check *check, CURLcode code)
 {
@@ -143,7 +154,8 @@ result_report(const struct check *check, CURLcode code)
     (void)curl_easy_getinfo(check->curl, CURLINFO_OS_ERRNO, &error);
     if (status >= 400 || (code == CURLE_OK && !check->is_tcp && status < 200)) {
         (void)fprintf(stderr, "HTTP status %ld\n", status);
-    } else if (code == CURLE_OK) {
+    } else if (code == CURLE_OK ||
+               (status >= 200 && error == 0 && has_ended_by_close(check, code))) {
         return EXIT_SUCCESS;
     } else if (obstacle) {
         (void)fprintf(stderr, "%s\n", obstacle);

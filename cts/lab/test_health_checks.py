@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Health checks and process exits, with a real nginx on a member and on a remote node."""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import Lab, LabTest, run_tests  # noqa: E402
+
+AGENT = """#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Web"><parameters/><actions/></resource-agent>' ;;
+start) echo >>/run/starts; nginx -e /run/web.log -c /run/web.conf || exit 1
+    until [ -s /run/web.pid ]; do sleep 0.01; done ;;
+stop) [ ! -s /run/web.pid ] || kill -9 -$(cat /run/web.pid); rm -f /run/web.pid ;;
+monitor) [ -s /run/web.pid ] && [ -e /proc/$(cat /run/web.pid)/exe ] || exit 7 ;;
+esac
+"""
+NGINX = """pid /run/web.pid; events {}
+http { access_log off; server { listen 127.0.0.1:8080; if (-f /run/sick) { return 500; } return 200; } }
+"""
+URL = "http://ann:swordfish@shop.localhost:8080/"
+NODES = ("node1", "remote1")
+
+
+class HealthChecks(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, remote=1)
+
+    @classmethod
+    def prepare_lab(cls):
+        cls.lab.wait_remotes()
+        cls.lab.install_agent("Web", AGENT)
+        for node in NODES:
+            cls.lab.write(node, "/run/web.conf", NGINX)
+        cls.lab.muster("node1", "--wait", "configure", "load", "update", "-", text=f"""
+            property stonith-enabled=false
+            primitive web ocf:lab:Web op monitor interval=1h meta health-check="{URL}" \\
+                health-check-address=127.0.0.1 health-check-interval=1s migration-threshold=0
+            clone webs web""")
+
+    def starts(self):
+        return [len(self.lab.shell(node, "cat /run/starts")) for node in NODES]
+
+    def wait_problems(self, text):
+        """Until both nodes have this problem with the check; with None, until none has any."""
+        def is_reached():
+            found = [one for one in self.status()["problems"] if one["code"] == "health-check"]
+            return sum(text in str(one) for one in found) == 2 if text else not found
+        self.lab.wait(is_reached, f"the problem is {text}")
+
+    def on_all(self, script):
+        for node in NODES:
+            self.lab.shell(node, script)
+
+    def test_errors_restart_the_service(self):
+        before = self.starts()
+        self.on_all("touch /run/sick")
+        self.wait_problems("starting: the health check has not passed yet")
+        shown = self.tool("status").stdout
+        self.assertIn("health check: HTTP status 500", shown)
+        self.assertNotIn("swordfish", shown)
+        self.on_all("rm /run/sick")
+        self.wait_problems(None)
+        self.assertEqual(self.starts(), [count + 1 for count in before])
+
+    def test_a_wrong_check_is_shown_and_restarts_nothing(self):
+        before = self.starts()
+        for check, text in (("/bin/missing", "cannot be run: exit status 127"),
+                            ("/bin/echo $MUSTER_CHECK_RESOURCE is ill; false", "1: web is ill"),
+                            ("/bin/echo (", "cannot be run: exit status 126"), (URL, None)):
+            self.good("resource", "meta", "web", "set", "health-check", check)
+            self.wait_problems(text)
+        self.assertEqual(self.starts(), before)
+
+    def test_a_crash_runs_the_monitor(self):
+        """The worker keeps answering, so the check does not notice."""
+        wanted = [count + 1 for count in self.starts()]
+        for node in NODES:
+            self.lab.wait(lambda node=node: self.lab.shell(
+                node, 'grep -s "^Pid:.$(cat /run/web.pid)$" /proc/[0-9]*/fdinfo/*', check=False),
+                "the process is watched")
+        self.on_all("kill -9 $(cat /run/web.pid)")
+        self.lab.wait(lambda: self.starts() == wanted, "both instances are restarted")
+        self.settle()
+
+    def test_invalid_checks_are_refused(self):
+        for resource, suffix, value, text in (
+                ("web", "", "localhost/", "expected an http://"),
+                ("web", "", "tcp://localhost", "tcp://HOST:PORT"),
+                ("web", "", "http://localhost:65536/", "port"),
+                ("web", "", "http:///", "no valid host"),
+                ("web", "-address", "127.0.0.1:80", "without a port"),
+                ("web", "-ca", "ca.pem", "absolute path"),
+                ("web", "-failures", "0", "at least 1"),
+                ("web", "-grace", "soon", "duration"),
+                ("webs", "", URL, "set it on the primitive"),
+                ("remote1", "", URL, "remote or guest node")):
+            done = self.tool("resource", "meta", resource, "set", f"health-check{suffix}", value)
+            self.assertNotEqual(done.returncode, 0, value)
+            self.assertIn(text, done.stderr)
+        self.assertIn("has no default",
+                      self.tool("configure", "rsc_defaults", "health-check=/bin/true").stderr)
+
+    def test_permissions(self):
+        self.lab.shell("node1", "groupadd -f muster; useradd -G muster bob; useradd -G muster eve")
+        self.good("configure", "load", "update", "-", text="""
+            role operator read xpath:/cib write meta:web
+            role reader read xpath:/cib
+            acl_target bob operator
+            acl_target eve reader
+            property enable-acl=true""")
+        meta = "runuser -u bob -- muster resource meta web set"
+        self.lab.shell("node1", f"{meta} health-check-grace 90s")
+        self.assertIn("because a check runs as root",
+                      self.lab.shell("node1", f"! {meta} health-check /bin/true 2>&1"))
+        self.assertIn("http://[removed]@shop",
+                      self.lab.shell("node1", "runuser -u eve -- muster configure show web"))
+
+
+if __name__ == "__main__":
+    run_tests()

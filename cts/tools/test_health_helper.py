@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""muster-check against servers of the test's own. Runs in the build directory."""
+
+import contextlib
+import http.server
+import shutil
+import socket
+import ssl
+import subprocess
+import tempfile
+import threading
+import unittest
+
+PASSED = (0, "")
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.server.seen = self.headers
+        self.send_response(int(self.path[1:4]))
+        self.send_header("Location", "/500")
+        self.end_headers()
+        with contextlib.suppress(OSError):
+            while self.path.endswith("endless"):
+                self.wfile.write(bytes(65536))
+
+    def log_message(self, *_):
+        pass
+
+
+def check(url, **variables):
+    done = subprocess.run(
+        ["daemon/muster-check"], capture_output=True, text=True, check=False,
+        env={"MUSTER_CHECK": url, "MUSTER_CHECK_TIMEOUT_MS": "60000", **variables})
+    return done.returncode, done.stderr.strip()
+
+
+class Helper(unittest.TestCase):
+    def serve(self, context=None):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        if context:
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+    def test_http(self):
+        server, proxy = self.serve(), self.serve()
+        url = f"http://ann:secret@127.0.0.1:{server.server_port}"
+        self.assertEqual(check(f"{url}/200", http_proxy=f"127.0.0.1:{proxy.server_port}"), PASSED)
+        self.assertEqual(server.seen["Authorization"], "Basic YW5uOnNlY3JldA==")
+        self.assertEqual(check(f"{url}/302"), PASSED)
+        self.assertEqual(check(f"{url}/404"), (1, "HTTP status 404"))
+        self.assertEqual(check(f"{url}/500/endless"), (1, "HTTP status 500"))
+        status, message = check(f"{url}/200/endless")
+        self.assertEqual(status, 126)
+        self.assertIn("larger than 1 MiB or does not end", message)
+
+    def test_closed_and_silent_port(self):
+        with socket.socket() as server:
+            server.bind(("127.0.0.1", 0))
+            place = f"127.0.0.1:{server.getsockname()[1]}"
+            self.assertEqual(check(f"tcp://{place}"), (1, "cannot connect: Connection refused"))
+            server.listen()
+            self.assertEqual(check(f"tcp://{place}"), PASSED)
+            self.assertEqual(check(f"http://{place}", MUSTER_CHECK_TIMEOUT_MS="2000"),
+                             (1, "no response within 2000 ms (health-check-timeout)"))
+
+    @unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
+    def test_virtual_host_with_private_certificate(self):
+        with tempfile.TemporaryDirectory() as top:
+            subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=shop.localhost "
+                           "-keyout key -out cert".split(), cwd=top, capture_output=True, check=True)
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(f"{top}/cert", f"{top}/key")
+            server = self.serve(context)
+            for name, ca, status in (("shop", "", 126), ("shop", f"{top}/cert", 0),
+                                     ("other", f"{top}/cert", 126), ("shop", f"{top}/gone", 126),
+                                     ("other", "none", 0)):
+                host = f"{name}.localhost:{server.server_port}"
+                result = check(f"https://{host}/200", MUSTER_CHECK_CA=ca,
+                               MUSTER_CHECK_ADDRESS="127.0.0.1")
+                self.assertEqual(result[0], status, (name, ca, result))
+            self.assertEqual(server.seen["Host"], host)
+
+
+if __name__ == "__main__":
+    unittest.main()
