@@ -48,7 +48,8 @@ class HealthChecks(LabTest):
     def wait_problems(self, text):
         """Until both nodes have this problem with the check; with None, until none has any."""
         def is_reached():
-            found = [one for one in self.status()["problems"] if one["code"] == "health-check"]
+            found = [one for one in self.status()["problems"]
+                     if one["code"] == "health-check" or "is degraded" in str(one)]
             return sum(text in str(one) for one in found) == 2 if text else not found
         self.lab.wait(is_reached, f"the problem is {text}")
 
@@ -69,6 +70,7 @@ class HealthChecks(LabTest):
 
     def test_a_wrong_check_is_shown_and_restarts_nothing(self):
         before = self.starts()
+        self.good("resource", "meta", "web", "delete", "health-check")
         for check, text in (("/bin/missing", "cannot be run: exit status 127"),
                             ("/bin/echo $MUSTER_CHECK_RESOURCE is ill; false", "1: web is ill"),
                             ("/bin/echo (", "cannot be run: exit status 126"), (URL, None)):
@@ -97,11 +99,13 @@ class HealthChecks(LabTest):
                 ("web", "-ca", "ca.pem", "absolute path"),
                 ("web", "-failures", "0", "at least 1"),
                 ("web", "-grace", "soon", "duration"),
-                ("webs", "", URL, "set it on the primitive"),
                 ("remote1", "", URL, "remote or guest node")):
             done = self.tool("resource", "meta", resource, "set", f"health-check{suffix}", value)
             self.assertNotEqual(done.returncode, 0, value)
             self.assertIn(text, done.stderr)
+        self.assertIn("set it on the primitive", self.tool(
+            "configure", "load", "update", "-",
+            text="clone webs web meta health-check=/bin/true").stderr)
         self.assertIn("has no default",
                       self.tool("configure", "rsc_defaults", "health-check=/bin/true").stderr)
 

@@ -12,6 +12,7 @@
 #include "crm/refs.h"
 #include "crm/values.h"
 #include "doc/doc_query.h"
+#include "model/health_check.h"
 
 /* Where a new attribute goes: the ids of its set and of itself. */
 struct place {
@@ -366,6 +367,10 @@ mu_edit_meta_holder(const struct mu_doc *cib, const char *id, const char *name)
 
     if (!child || !mu_kinds_is_resource(mu_kinds_of(child)) || !is_clone(mu_doc_parent(child))) {
         return id;
+    }
+    /* A clone cannot have a health check. */
+    if (mu_health_check_is_option(name) && !mu_edit_get_in(mu_doc_parent(child), MU_EDIT_META, name)) {
+        return mu_doc_get(child, "id");
     }
     return mu_doc_get(mu_edit_get_in(child, MU_EDIT_META, name) ? child : mu_doc_parent(child), "id");
 }

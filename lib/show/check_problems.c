@@ -42,17 +42,15 @@ node_problems_add(struct mu_diagnostics *list, const struct mu_state *state,
     }
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
-        bool is_degraded = row->rc == MU_RC_DEGRADED || row->rc == MU_RC_DEGRADED_PROMOTED;
 
         /* With on-fail=ignore, no other problem shows that the failure lasts. */
-        if (row->slot == MU_SLOT_RECURRING && (is_degraded || row->rc == MU_RC_HEALTH_CHECK) &&
+        if (row->slot == MU_SLOT_RECURRING && row->rc == MU_RC_HEALTH_CHECK &&
             has_check(state, row->op.resource)) {
             warning_add(list,
                         &(struct mu_diagnostic){
                             .object = row->op.resource,
                             .node = node->name,
-                            .message = *row->exit_reason ? row->exit_reason
-                                                         : "the monitor reports it as degraded",
+                            .message = row->exit_reason,
                             .detail =
                                 "clients might not be served; fix the service, or correct the meta "
                                 "attribute health-check",

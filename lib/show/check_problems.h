@@ -3,6 +3,7 @@
 #define MU_SHOW_CHECK_PROBLEMS_H
 
 /* Check problems: lists the resources whose health check does not confirm that they serve clients.
+ * degraded.h lists the checks that cannot be run, or that fail within their grace period.
  *
  * Invariant: every entry is a warning, so the cluster is not shown as healthy. */
 
