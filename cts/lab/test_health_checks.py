@@ -9,10 +9,13 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import Lab, LabTest, run_tests  # noqa: E402
 
+# On the remote node, nginx also loses its tag, as with "su -".
 AGENT = """#!/bin/sh
 case $1 in
 meta-data) echo '<resource-agent name="Web"><parameters/><actions/></resource-agent>' ;;
-start) echo >>/run/starts; nginx -e /run/web.log -c /run/web.conf || exit 1
+start) echo >>/run/starts
+    [ $OCF_RESKEY_CRM_meta_on_node = node1 ] || prlimit --pid $$ --locks=unlimited
+    env -i /usr/sbin/nginx -e /run/web.log -c /run/web.conf || exit 1
     until [ -s /run/web.pid ]; do sleep 0.01; done ;;
 stop) [ ! -s /run/web.pid ] || kill -9 -$(cat /run/web.pid); rm -f /run/web.pid ;;
 monitor) [ -s /run/web.pid ] && [ -e /proc/$(cat /run/web.pid)/exe ] || exit 7 ;;

@@ -423,7 +423,7 @@ op_exited(struct mu_exec_op *op, const struct mu_exec_exit *exit)
         device_register(op->exec, op->request.op.resource,
                         op->end == MU_OP_END_EXITED && op->rc == 0);
     }
-    mu_exit_watch_note_result(op->exec->exits, &op->request, op->rc);
+    mu_exit_watch_note_result(op->exec->exits, &op->request, op->rc, op->started);
     record_settle(op);
     mu_exec_op_report(op);
 }

@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "daemon/load/owner.h"
 #include "sys/cgroup.h"
+#include "sys/clock.h"
 
 #define NO_OWNER UINT32_MAX
 #define OWN_CHILD (UINT32_MAX - 1)
@@ -19,7 +20,7 @@
 /* Fields of /proc/PID/stat; see proc(5). */
 enum { PARENT = 4, FLAGS = 9, START_TIME = 22 };
 
-enum { PF_KTHREAD = 0x200000, TAG_MIN = 1 << 30 };
+enum { PF_KTHREAD = 0x200000, TAG_MIN = 1 << 30, LATE_FORK_MS = 100, PERIOD_SIZE = 48 };
 
 struct process {
     int64_t pid;
@@ -29,6 +30,7 @@ struct process {
     char name[16];
     uint32_t owner;
     bool is_main;
+    bool is_untagged_daemon;
 };
 
 struct scan {
@@ -106,7 +108,7 @@ processes_list(struct mu_arena *arena, struct scan *scan)
 }
 
 static uint32_t
-owner_find(const struct scan *scan, const struct process *process)
+owner_find(const struct scan *scan, struct process *process)
 {
     static const char label[] = "Max file locks";
     const char *line;
@@ -121,10 +123,11 @@ owner_find(const struct scan *scan, const struct process *process)
         }
     }
     /* With the tag of another resource, the name of its program is no evidence. */
-    return mu_load_owner_find(scan->targets,
-                              &(struct mu_load_suspect){process->directory, process->name,
-                                                        process->parent == 1 && tag < TAG_MIN},
-                              scan->buffer);
+    process->is_untagged_daemon = process->parent == 1 && tag < TAG_MIN;
+    return mu_load_owner_find(
+        scan->targets,
+        &(struct mu_load_suspect){process->directory, process->name, process->is_untagged_daemon},
+        scan->buffer);
 }
 
 static void
@@ -143,8 +146,70 @@ results_add(const struct scan *scan, struct mu_exit_scan_result *results, bool i
     }
 }
 
+/* The record is the target of a symbolic link, which one system call writes atomically. */
+static bool
+record_path_make(char path[static MU_CGROUP_PATH_SIZE], const char *directory, const char *resource)
+{
+    return mu_text_format(path, MU_CGROUP_PATH_SIZE, "%s/started.%u", directory,
+                          mu_exit_scan_make_tag(resource));
+}
+
+void
+mu_exit_scan_record_start(const char *directory, const char *resource, struct mu_instant began)
+{
+    int64_t tick_ms = 1000 / sysconf(_SC_CLK_TCK);
+    char path[MU_CGROUP_PATH_SIZE];
+    char period[PERIOD_SIZE];
+
+    (void)mu_text_format(period, sizeof(period), "%lld %lld", (long long)(began.ms / tick_ms),
+                         (long long)((mu_clock_now().ms + LATE_FORK_MS) / tick_ms));
+    if (record_path_make(path, directory, resource)) {
+        (void)unlink(path);
+        (void)!symlink(period, path);
+    }
+}
+
+void
+mu_exit_scan_remove_start(const char *directory, const char *resource)
+{
+    char path[MU_CGROUP_PATH_SIZE];
+
+    if (record_path_make(path, directory, resource)) {
+        (void)unlink(path);
+    }
+}
+
+static void
+daemons_guess(const struct scan *scan, const char *directory, const char *resource,
+              struct mu_exit_scan_result *result)
+{
+    char path[MU_CGROUP_PATH_SIZE];
+    char period[PERIOD_SIZE] = "";
+    int64_t first;
+    int64_t last;
+    char *rest;
+
+    if (!record_path_make(path, directory, resource) ||
+        readlink(path, period, sizeof(period) - 1) < 0) {
+        return;
+    }
+    first = strtoll(period, &rest, 10);
+    last = strtoll(rest, NULL, 10);
+    for (size_t i = 0; i < scan->processes.count && result->count < MU_EXIT_SCAN_PROCESSES_MAX;
+         i++) {
+        const struct process *process = &scan->processes.items[i];
+
+        if (process->owner == NO_OWNER && process->is_untagged_daemon &&
+            process->start_ticks >= first && process->start_ticks <= last) {
+            result->pids[result->count++] = (pid_t)process->pid;
+            result->main_count++;
+        }
+    }
+}
+
 struct mu_exit_scan_result *
-mu_exit_scan_run(struct mu_arena *arena, const struct mu_load_targets *targets)
+mu_exit_scan_run(struct mu_arena *arena, const char *directory,
+                 const struct mu_load_targets *targets)
 {
     struct mu_exit_scan_result *results =
         mu_arena_new(arena, struct mu_exit_scan_result, targets->count + 1);
@@ -174,5 +239,10 @@ mu_exit_scan_run(struct mu_arena *arena, const struct mu_load_targets *targets)
     }
     results_add(&scan, results, true);
     results_add(&scan, results, false);
+    for (uint32_t i = 0; i < targets->count; i++) {
+        if (results[i].count == 0) {
+            daemons_guess(&scan, directory, targets->items[i].id, &results[i]);
+        }
+    }
     return results;
 }

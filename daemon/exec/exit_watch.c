@@ -62,6 +62,7 @@ struct mu_exit_watch {
     size_t fds_max;
     bool is_scanning; /* The following members then belong to the thread. */
     struct mu_arena arena;
+    const char *directory;
     struct mu_load_targets targets;
     const struct mu_exit_scan_result *results;
 };
@@ -181,7 +182,7 @@ scan_run(struct mu_worker_item *work)
 {
     struct mu_exit_watch *watch = (struct mu_exit_watch *)work;
 
-    watch->results = mu_exit_scan_run(&watch->arena, &watch->targets);
+    watch->results = mu_exit_scan_run(&watch->arena, watch->directory, &watch->targets);
 }
 
 static void
@@ -214,6 +215,7 @@ on_scan_due(void *user)
 
     mu_arena_init(&watch->arena, ARENA_SIZE_MAX);
     watch->is_scanning = true;
+    watch->directory = mu_arena_strdup(&watch->arena, watch->config->run_folder);
     watch->scan_began = mu_clock_now();
     for (struct resource *one = watch->resources; one; one = one->next) {
         one->is_in_scan = mu_instant_is_due(one->scan_due, watch->scan_began);
@@ -321,12 +323,15 @@ mu_exit_watch_prepare_op(struct mu_exit_watch *watch, const struct mu_exec_reque
     if (is_activating(request) || mu_names_is_among(request->op.name, "stop migrate_to")) {
         resource_remove(resource_find(watch, request->op.resource));
     }
+    if (strcmp(request->op.name, "stop") == 0) {
+        mu_exit_scan_remove_start(watch->config->run_folder, request->op.resource);
+    }
     return is_activating(request) ? mu_exit_scan_make_tag(request->op.resource) : 0;
 }
 
 void
 mu_exit_watch_note_result(struct mu_exit_watch *watch, const struct mu_exec_request *request,
-                          int32_t rc)
+                          int32_t rc, struct mu_instant began)
 {
     struct resource **at;
 
@@ -340,10 +345,14 @@ mu_exit_watch_note_result(struct mu_exit_watch *watch, const struct mu_exec_requ
     } else if (!*at && mu_status_rc_is_running(rc)) {
         const struct mu_process_signs signs = mu_process_signs_find(request->type);
 
-        if (!signs.is_processless) {
-            *at = resource_new(watch, request, &signs);
-            scan_schedule(watch);
+        if (signs.is_processless) {
+            return;
         }
+        if (mu_names_is_among(request->op.name, "start migrate_from")) {
+            mu_exit_scan_record_start(watch->config->run_folder, request->op.resource, began);
+        }
+        *at = resource_new(watch, request, &signs);
+        scan_schedule(watch);
     }
 }
 

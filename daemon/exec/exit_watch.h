@@ -22,7 +22,7 @@ uint32_t mu_exit_watch_prepare_op(struct mu_exit_watch *watch,
 
 /* Starts or stops watching the resource, depending on the exit status of its agent. */
 void mu_exit_watch_note_result(struct mu_exit_watch *watch, const struct mu_exec_request *request,
-                               int32_t rc);
+                               int32_t rc, struct mu_instant began);
 
 /* Null is accepted. */
 void mu_exit_watch_free(struct mu_exit_watch *watch);
