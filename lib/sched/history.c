@@ -1254,7 +1254,8 @@ is_cut_off(const struct mu_sched *sched, const struct mu_sched_resource *resourc
 static bool
 is_written_off(const struct mu_sched_resource *resource, const struct mu_sched_node *node)
 {
-    return resource->traits->is_stateless && resource->is_managed && node->is_unclean &&
+    return resource->traits->is_stateless && resource->is_managed &&
+           (node->is_unclean || (node->is_shutting_down && node->is_expected_up)) &&
            !node->is_online && !node->is_remote && !node->is_in_maintenance;
 }
 
@@ -1277,8 +1278,13 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
         history.resource = mu_setup_removed(sched, known);
         mu_remote_link_removed(sched, history.resource, known);
     }
-    if (is_cut_off(sched, history.resource, &sched->nodes[node]) ||
-        is_written_off(history.resource, &sched->nodes[node])) {
+    if (is_cut_off(sched, history.resource, &sched->nodes[node])) {
+        return;
+    }
+    if (is_written_off(history.resource, &sched->nodes[node])) {
+        if (!sched->nodes[node].is_unclean) {
+            stranded_apply(sched, history.resource, &sched->nodes[node]);
+        }
         return;
     }
     if (sched->options->shutdown_lock && known->shutdown_lock_ms != 0) {

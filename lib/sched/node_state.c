@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/value.h"
 #include "model/lease.h"
@@ -234,6 +235,15 @@ is_pending_too_long(struct mu_sched *sched, const struct mu_sched_node *node)
 static const char pending_text[] =
     "it did not finish joining within node-pending-timeout";
 
+/* Without a fence device, a request to fence a member stays pending. An unclean node would
+ * meanwhile be of no use to stateless resources. */
+static bool
+is_request_deferred(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return !sched->has_fence_device && node->status->is_process_up &&
+           MU_ANY(traits, sched->traits, sched->config->resources_count, traits->is_stateless);
+}
+
 /* The first condition that holds decides. */
 static bool
 online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
@@ -251,7 +261,7 @@ online_with_fencing(struct mu_sched *sched, struct mu_sched_node *node)
     if (status->join == MU_JOIN_BANNED) {
         mu_node_state_set_unclean(sched, node->index,
                                   "it does not meet the criteria to join");
-    } else if (mu_node_state_is_to_end(sched, node->index)) {
+    } else if (mu_node_state_is_to_end(sched, node->index) && !is_request_deferred(sched, node)) {
         if (!status->is_member && !status->is_process_up &&
             status->join != MU_JOIN_MEMBER && status->join != MU_JOIN_PENDING) {
             return false; /* It was fenced as asked. */

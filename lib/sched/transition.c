@@ -430,6 +430,26 @@ steps_to_next(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
 }
 
+/* After a split, the other side can run only a part of a stateless group. The stop of that part
+ * must not restart the later members on the node that keeps the group. */
+static bool
+follows_kept_member(const struct mu_sched_resource *resource, const struct move *move)
+{
+    const struct mu_sched_resource *group = resource->parent;
+
+    if (!resource->traits->is_stateless || !group || group->kind != MU_RESOURCE_GROUP ||
+        resource->is_failed || move->current == MU_STATE_NONE || move->current != resource->assigned) {
+        return false;
+    }
+    for (uint32_t i = 1; i < group->children_count; i++) {
+        if (group->children[i] == resource) {
+            return group->children[i - 1]->is_stop_unexpected &&
+                   mu_state_runs_on(group->children[i - 1], resource->assigned);
+        }
+    }
+    return false;
+}
+
 static void
 primitive_act(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
@@ -465,6 +485,10 @@ primitive_act(struct mu_sched *sched, struct mu_sched_resource *resource)
         resource->migrate_source = MU_STATE_NONE;
         resource->migrate_target = MU_STATE_NONE;
         move.may_migrate = false;
+    } else if (follows_kept_member(resource, &move)) {
+        move.needs_stop = resource->is_stop_unexpected = true;
+        /* The stop of the preceding member is ordered after this one. */
+        mu_action_of(sched, resource, MU_VERB_STOP, move.current, false)->flags |= MU_FLAG_PSEUDO;
     }
     if (resource->is_start_pending && move.current != MU_STATE_NONE &&
         move.current == resource->assigned) {

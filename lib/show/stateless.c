@@ -37,7 +37,8 @@ risk_describe(const struct mu_state *state, const char *names, struct mu_diagnos
         lost ? mu_text_make(arena, "%s might also run on %s, if that node is only cut off", names,
                             lost)
              : mu_text_make(arena, "in a network split, %s can run on both sides", names);
-    risk->detail = "clients then reach either node; one instance remains when the split ends";
+    risk->detail =
+        "clients then reach either node; the second instance is stopped when the split ends";
 }
 
 struct mu_diagnostics
@@ -50,8 +51,8 @@ mu_show_stateless_risks(const struct mu_status_context *context, struct mu_arena
     uint32_t count = 0;
 
     for (uint32_t i = 0; config && i < config->resources_count; i++) {
-        if (mu_stateless_applies(config, i, context->wall_ms) &&
-            !mu_stateless_applies(config, config->resources[i].parent, context->wall_ms)) {
+        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+            mu_stateless_applies(config, i, context->wall_ms)) {
             first = first ? first : config->resources[i].id;
             count++;
         }
