@@ -71,6 +71,24 @@ mu_api_free(struct mu_api *api)
     free(api);
 }
 
+/* A client that polls one node must not displace a client that waits for slow replies. */
+static void
+node_query_track(struct mu_api *api, uint64_t client, uint64_t request, const char *name)
+{
+    struct mu_api_node_query *oldest = &api->surveyors[0];
+    struct mu_node_query query;
+
+    for (size_t i = 1; i < MU_API_NODE_QUERIES_COUNT; i++) {
+        oldest = api->surveyors[i].serial < oldest->serial ? &api->surveyors[i] : oldest;
+    }
+    *oldest = (struct mu_api_node_query){
+        .client = client,
+        .request = request,
+        .serial = ++api->node_queries_count,
+        .has_one_reply =
+            mu_node_query_parse(name, &query, NULL) == 0 && query.type == MU_NODE_QUERY_LOGS};
+}
+
 static void
 change_submit(struct mu_api *api, const struct mu_api_task *task)
 {
@@ -84,8 +102,7 @@ change_submit(struct mu_api *api, const struct mu_api_task *task)
         return;
     }
     if (change.type == MU_REQUEST_NODE_QUERY) {
-        api->surveyors[api->next_surveyor++ % MU_API_NODE_QUERIES_COUNT] =
-            (struct mu_api_node_query){.client = task->client, .request = number};
+        node_query_track(api, task->client, number, change.name);
     }
 }
 
@@ -481,6 +498,9 @@ mu_api_node_reply(struct mu_api *api, const struct mu_effect_node_query *facts)
             api->surveyors[i].request == facts->request) {
             mu_api_access_send_event(api, api->surveyors[i].client, text,
                              strlen(text));
+            if (api->surveyors[i].has_one_reply) {
+                api->surveyors[i] = (struct mu_api_node_query){0};
+            }
         }
     }
     for (uint32_t i = 0; i < api->waiters_count; i++) {

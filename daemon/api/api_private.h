@@ -49,9 +49,11 @@ enum { MU_API_JOB_WAITERS_COUNT = 16 };
 struct mu_api_node_query {
     uint64_t client;
     uint64_t request;
+    uint64_t serial; /* Higher for a newer query; 0: the entry is free. */
+    bool has_one_reply;
 };
 
-enum { MU_API_NODE_QUERIES_COUNT = 8 };
+enum { MU_API_NODE_QUERIES_COUNT = 32 };
 
 /* The client that tests the alerts, and what has come of it so far. */
 struct mu_api_alert_test {
@@ -119,7 +121,7 @@ struct mu_api {
     uint32_t subscribers_count;
     uint32_t subscribers_capacity;
     struct mu_api_node_query surveyors[MU_API_NODE_QUERIES_COUNT]; /* The newest. */
-    uint32_t next_surveyor;
+    uint64_t node_queries_count;
     struct mu_api_alert_test alert_test;
     struct mu_api_access *access;
     struct mu_api_workers *workers;
