@@ -11,15 +11,20 @@
 #include <unistd.h>
 
 #include "api/node_query.h"
+#include "base/digest.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
 #include "sys/clock.h"
 #include "sys/spawn.h"
 
+#define EXCERPT_PROGRAM MU_LOGS_PROGRAM "-excerpt"
+
 enum {
     EXPORTS_COUNT_MAX = 4,
+    SLOTS_COUNT = 2 * EXPORTS_COUNT_MAX,
     IDLE_MS = 20000,
+    EXCERPT_IDLE_MS = 2000,
     REAP_MS = 100,
     NICENESS = 5,
 };
@@ -33,7 +38,7 @@ struct query {
 
 /* A slot is free if it has neither an ID nor a process. */
 struct slot {
-    json_int_t id; /* Chosen by the client; 0: none. */
+    json_int_t id; /* Chosen by the client, or the digest of an excerpt's task; 0: none. */
     pid_t pid;     /* The helper, until it is reaped. */
     int status;    /* The helper's wait status. */
     int fd;        /* The helper's output, while there is an ID. */
@@ -41,7 +46,7 @@ struct slot {
 };
 
 struct mu_log_exports {
-    struct slot slots[EXPORTS_COUNT_MAX];
+    struct slot slots[SLOTS_COUNT]; /* The first half is for reports, the second for excerpts. */
 };
 
 static bool
@@ -71,11 +76,8 @@ slot_discard(void *user)
 
 /* Returns 0 or a negative errno. */
 static int
-export_helper_start(struct slot *slot, const struct query *query)
+slot_start_helper(struct slot *slot, json_int_t id, const char *const *argv)
 {
-    char since[24];
-    char size[24];
-    const char *const argv[] = {MU_LOGS_PROGRAM, since, size, NULL};
     char *const envp[] = {NULL};
     int fd = memfd_create("muster-logs", MFD_CLOEXEC);
     const struct mu_spawn spawn = {.argv = argv,
@@ -91,27 +93,36 @@ export_helper_start(struct slot *slot, const struct query *query)
     if (fd < 0) {
         return -errno;
     }
-    mu_text_format(since, sizeof(since), "%lld", query->since_s);
-    mu_text_format(size, sizeof(size), "%lld", query->size);
     pid = mu_spawn_start(&spawn, NULL);
     if (pid < 0) {
         (void)close(fd);
         return pid;
     }
-    slot->id = query->id;
+    slot->id = id;
     slot->pid = pid;
     slot->fd = fd;
     return 0;
 }
 
+static int
+export_helper_start(struct slot *slot, const struct query *query)
+{
+    char since[24];
+    char size[24];
+
+    mu_text_format(since, sizeof(since), "%lld", query->since_s);
+    mu_text_format(size, sizeof(size), "%lld", query->size);
+    return slot_start_helper(slot, query->id, (const char *[]){MU_LOGS_PROGRAM, since, size, NULL});
+}
+
 /* Returns the slot of the export 'id', or else a free one, or null. */
 static struct slot *
-slot_find_or_unused(struct mu_log_exports *exports, json_int_t id)
+slot_find_or_unused(struct slot slots[EXPORTS_COUNT_MAX], json_int_t id)
 {
     struct slot *unused = NULL;
 
     for (size_t i = 0; i < EXPORTS_COUNT_MAX; i++) {
-        struct slot *slot = &exports->slots[i];
+        struct slot *slot = &slots[i];
 
         if (slot->id == id) {
             return slot;
@@ -149,14 +160,54 @@ chunk_reply(struct slot *slot, json_int_t offset)
     return text;
 }
 
-static bool
-query_parse(const char *text, struct query *query)
+/* Takes the reference to 'excerpt'; if that is null, the reply is 'failure'. */
+static char *
+excerpt_format(json_t *excerpt, const char *failure)
 {
-    json_t *json = json_loads(text, 0, NULL);
+    json_auto_t *reply =
+        json_pack("{s:o}", "journal",
+                  excerpt ? excerpt : json_pack("{s:s+}", "error", EXCERPT_PROGRAM ": ", failure));
+
+    return json_dumps(reply, JSON_COMPACT);
+}
+
+static char *
+excerpt_take(struct slot *slot)
+{
+    char *bytes = malloc(MU_JOB_CHUNK_RING_SIZE);
+    ssize_t size = bytes ? pread(slot->fd, bytes, MU_JOB_CHUNK_RING_SIZE, 0) : -1;
+    char *text = excerpt_format(size > 0 ? json_loadb(bytes, (size_t)size, 0, NULL) : NULL,
+                                "command failed or timed out");
+
+    free(bytes);
+    slot_discard(slot);
+    return text;
+}
+
+static char *
+excerpt_reply(struct mu_log_exports *exports, const char *task)
+{
+    json_int_t id = (json_int_t)(mu_digest_of(task, strlen(task)).low >> 1 | 1);
+    struct slot *slot = slot_find_or_unused(exports->slots + EXPORTS_COUNT_MAX, id);
+
+    if (slot) {
+        const char *const argv[] = {EXCERPT_PROGRAM, task, NULL};
+        int error = slot->id == 0 ? slot_start_helper(slot, id, argv) : 0;
+
+        if (error) {
+            return excerpt_format(NULL, strerror(-error));
+        }
+        mu_loop_timer_arm(&slot->timer, mu_instant_after(mu_clock_now(), EXCERPT_IDLE_MS));
+    }
+    return !slot || helper_is_running(slot) ? strdup("{\"pending\":true}") : excerpt_take(slot);
+}
+
+static bool
+query_parse(json_t *json, struct query *query)
+{
     int error = json_unpack(json, "{s:I, s:I, s:I, s:I}", "id", &query->id, "since",
                             &query->since_s, "size", &query->size, "offset", &query->offset);
 
-    json_decref(json);
     return !error && query->id > 0 && query->since_s >= 0 && query->offset >= 0 &&
            query->size > 0 && query->size <= MU_NODE_QUERY_LOG_SIZE_MAX;
 }
@@ -164,13 +215,17 @@ query_parse(const char *text, struct query *query)
 char *
 mu_log_exports_reply(struct mu_log_exports *exports, const char *text)
 {
+    json_auto_t *json = json_loads(text, 0, NULL);
     struct query query;
     struct slot *slot;
 
-    if (!query_parse(text, &query)) {
+    if (json_object_get(json, "lines")) {
+        return excerpt_reply(exports, text);
+    }
+    if (!query_parse(json, &query)) {
         return error_reply("invalid query", "expected id, since, size and offset");
     }
-    slot = slot_find_or_unused(exports, query.id);
+    slot = slot_find_or_unused(exports->slots, query.id);
     if (query.offset > 0 && (!slot || slot->id == 0)) {
         return error_reply("transfer interrupted", "it has expired, or the daemon has restarted");
     }
@@ -192,7 +247,7 @@ mu_log_exports_new(struct mu_loop *loop)
     struct mu_log_exports *exports = calloc(1, sizeof(*exports));
 
     mu_assert(exports);
-    for (size_t i = 0; i < EXPORTS_COUNT_MAX; i++) {
+    for (size_t i = 0; i < SLOTS_COUNT; i++) {
         mu_loop_timer_init(&exports->slots[i].timer, loop, slot_discard, &exports->slots[i]);
     }
     return exports;
@@ -201,7 +256,7 @@ mu_log_exports_new(struct mu_loop *loop)
 void
 mu_log_exports_free(struct mu_log_exports *exports)
 {
-    for (size_t i = 0; exports && i < EXPORTS_COUNT_MAX; i++) {
+    for (size_t i = 0; exports && i < SLOTS_COUNT; i++) {
         slot_discard(&exports->slots[i]);
         mu_loop_timer_disarm(&exports->slots[i].timer);
     }

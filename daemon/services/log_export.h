@@ -6,7 +6,8 @@
  *
  * The first query of a report starts muster-logs, which compresses the logs into memory, so
  * that a full disk does not matter. The client repeats the query until the result is ready, and
- * then requests one chunk at a time.
+ * then requests one chunk at a time. An excerpt of a service's log comes from muster-logs-excerpt
+ * in one reply. Excerpts have slots of their own, since not only root can request them.
  *
  * Invariants: no call waits for a process or a disk. A query cannot name a file. Exports are
  * limited in number and size, and one that is no longer queried is discarded. */

@@ -81,6 +81,14 @@ logs_reply(const struct call *call)
     return mu_log_exports_reply(call->context->logs, call->query.text);
 }
 
+/* The asking node sends LOGS instead. */
+static char *
+service_log_reply(const struct call *call)
+{
+    (void)call;
+    return NULL;
+}
+
 static char *
 drill_reply(const struct call *call)
 {

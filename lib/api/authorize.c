@@ -7,6 +7,7 @@
 #include "api/authorize_remote.h"
 #include "api/node_query.h"
 #include "api/request.h"
+#include "api/service_log.h"
 #include "base/field.h"
 #include "base/text.h"
 #include "base/value.h"
@@ -145,10 +146,13 @@ acl_check(const struct mu_acl_view *view, const struct mu_api_credentials *who,
 static bool
 needs_change_right(const struct mu_request_kind *kind, const json_t *request)
 {
-    const char *query = mu_field_text(request, "name");
+    enum mu_node_query_permission permission;
 
-    return kind->is_change && (strcmp(kind->name, "survey") != 0 ||
-                               mu_node_query_permission(query) != MU_NODE_PERMISSION_READ);
+    if (strcmp(kind->name, "survey") != 0) {
+        return kind->is_change;
+    }
+    permission = mu_node_query_permission(mu_field_text(request, "name"));
+    return permission != MU_NODE_PERMISSION_READ && permission != MU_NODE_PERMISSION_JOURNAL;
 }
 
 int
@@ -411,6 +415,9 @@ change_authorize(const struct mu_authorize_client *client, struct mu_request *ch
     }
     if (change->type != MU_REQUEST_NODE_QUERY) {
         return request_authorize(client, change, scratch, err);
+    }
+    if (mu_node_query_permission(change->name) == MU_NODE_PERMISSION_JOURNAL) {
+        return mu_service_log_translate_query(client, change, scratch, err);
     }
     if (mu_node_query_permission(change->name) != MU_NODE_PERMISSION_FENCE) {
         return node_query_authorize(client, change->name, err);

@@ -43,9 +43,10 @@ enum mu_node_query_argument {
     MU_NODE_ARGUMENT_RUN,       /* RUN OFFSET NODE */
 };
 
-/* What a client needs. All but READ include WRITE; root has all but DENIED. */
+/* What a client needs. All but READ and JOURNAL include WRITE; root has all but DENIED. */
 enum mu_node_query_permission {
     MU_NODE_PERMISSION_READ,            /* Read access to the whole CIB. */
+    MU_NODE_PERMISSION_JOURNAL,         /* READ, and what service_log.h requires. */
     MU_NODE_PERMISSION_WRITE,           /* Root or the group muster. */
     MU_NODE_PERMISSION_WRITE_NODES,     /* With ACLs, write access to the nodes section. */
     MU_NODE_PERMISSION_WRITE_RESOURCES, /* With ACLs, write access to the resources section. */

@@ -254,6 +254,7 @@ add_timelines(struct mu_report_archive *report)
             (void)json_array_append_new(timelines, full);
         }
     }
+    report->history = json_incref(history);
     add_json(report, "history.json", history);
     add_json(report, "timelines.json", timelines);
 }
@@ -478,6 +479,7 @@ mu_muster_report_run(struct mu_tool *tool, int argc, char **argv)
     code = pack(&report);
     json_decref(report.missing);
     json_decref(report.machines);
+    json_decref(report.history);
     (void)nftw(report.top, remove_one, FILES_OPEN_MAX, FTW_DEPTH | FTW_PHYS);
     (void)umask(mask);
     return code;

@@ -15,6 +15,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "api/service_log.h"
 #include "sys/clock.h"
 #include "sys/spawn.h"
 #include "tools/common/cli/arguments.h"
@@ -23,10 +24,13 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/machines.h"
+#include "tools/common/client/snapshot.h"
 #include "tools/muster/history/report_private.h"
+#include "tools/muster/status/failure_log.h"
 
 enum {
-    NODE_MS = 60000, /* The default of --timeout. */
+    NODE_MS = 60000,    /* The default of --timeout. */
+    SERVICE_MS = 10000, /* The same for the log of a service. */
     CHUNK_PAUSE_MS = 20,
     PENDING_PAUSE_MS = 100,
     LOGS_COUNT_MAX = 8,      /* Of one node. */
@@ -319,6 +323,64 @@ peers_collect(struct mu_report_archive *report, const char *local)
     }
 }
 
+/* The events also have the failures that were cleaned up, or whose node has rebooted. */
+static mu_failures
+failures_list(const struct mu_report_archive *report, const struct mu_snapshot *snapshot)
+{
+    mu_failures failures = mu_failure_log_list(&report->tool->arena, snapshot);
+
+    mu_field_foreach(event, report->history, "notes")
+    {
+        const json_t *operation = json_object_get(event, "operation");
+        const struct mu_failure failure = {
+            mu_field_text(event, "resource"), mu_field_text(event, "node"),
+            mu_field_text_or(operation, "task", ""), mu_field_time_or(event, "at", 0)};
+        bool is_probe = mu_text_equal(failure.operation, "monitor") &&
+                        mu_field_number(operation, "interval") == 0;
+
+        if (failure.resource && failure.node && !is_probe &&
+            json_is_false(json_object_get(operation, "ok"))) {
+            mu_failure_log_add(&report->tool->arena, &failures, snapshot->config, failure);
+        }
+    }
+    return failures;
+}
+
+static void
+services_collect(struct mu_report_archive *report, const char *local, bool wants_peers)
+{
+    struct mu_tool *tool = report->tool;
+    json_auto_t *status = mu_client_try_status();
+    struct mu_failure_log_reader reader = {.tool = tool,
+                                           .status = status,
+                                           .scrub = &report->scrub,
+                                           .lines_max = MU_SERVICE_LOG_LINES_MAX,
+                                           .timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms
+                                                                              : SERVICE_MS};
+    const struct mu_snapshot *snapshot = NULL;
+    struct mu_text_buffer text;
+    mu_failures failures;
+
+    if (!status || !report->machines || mu_snapshot_get(tool, &snapshot)) {
+        mu_text_buffer_add(&report->manifest, "services.txt: cannot query the nodes\n");
+        return;
+    }
+    failures = failures_list(report, snapshot);
+    mu_text_buffer_init(&text, &tool->arena);
+    for (size_t i = 0; i < failures.count && failures.items[i].at_ms >= report->from_ms; i++) {
+        const char *node = failures.items[i].node;
+
+        if (mu_text_equal(node, local) || (wants_peers && is_selected(tool, node))) {
+            json_auto_t *log = mu_failure_log_fetch(&reader, &failures.items[i]);
+
+            mu_failure_log_write(log, &text);
+        }
+    }
+    if (text.data) {
+        mu_report_add_text(report, "services.txt", text.data, text.length);
+    }
+}
+
 void
 mu_report_add_logs(struct mu_report_archive *report)
 {
@@ -327,6 +389,9 @@ mu_report_add_logs(struct mu_report_archive *report)
     bool wants_peers = !mu_arguments_has(report->tool, "--local");
 
     node_collect(report, local ? local : "localhost", MU_REPORT_TEXT_SIZE_MAX, true);
+    if (local) {
+        services_collect(report, local, wants_peers);
+    }
     if (wants_peers && local && report->machines) {
         peers_collect(report, local);
     } else if (wants_peers) {

@@ -30,6 +30,7 @@ struct mu_report_archive {
     struct mu_scrub scrub;
     struct mu_text_buffer manifest; /* The lines of the section CONTENT. */
     json_t *machines;               /* See mu_machines_ask(); null: unknown. */
+    json_t *history;                /* The response to "history", or null. */
     json_t *missing;                /* Logs that are missing: [{"node", "text"}]. */
     MU_VEC(struct mu_report_agent) agents;
     int64_t from_ms;

@@ -7,12 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/service_log.h"
 #include "base/limits.h"
 #include "base/steps.h"
 #include "explain/why.h"
 #include "explain/why_bundle.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/line_fold.h"
 #include "tools/common/cli/output.h"
@@ -24,12 +26,16 @@
 #include "tools/common/status/self_fencing_text.h"
 #include "tools/muster/balance/balance.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/status/failure_log.h"
 #include "whatif/audit.h"
 
 enum {
     NAMES_PROPOSED_MAX = 4096,
     CHAIN_LENGTH_MAX = 64,
     NODES_SHOWN_MAX = 8, /* More are folded where there is nothing to say. */
+    LOGS_SHOWN_MAX = 3,  /* For one resource. */
+    LOG_LINES = 10,
+    LOG_TIMEOUT_MS = 3000,
 };
 
 struct answer {
@@ -47,6 +53,9 @@ struct answer {
     json_t *status;  /* The daemon's reply to "status"; null: not read. */
     bool has_moves;
     struct mu_balance_history moves; /* Those of load balancing. */
+    mu_failures failures;            /* Those whose log is yet to be shown. */
+    struct mu_failure_log_reader logs;
+    json_t *present_status; /* With --at, for the nodes that can be queried now. */
 };
 
 /* An action that is asked for. */
@@ -590,6 +599,56 @@ write_failed_drills(struct answer *answer, const char *id)
     }
 }
 
+static json_t *
+log_fetch(struct answer *answer, const struct mu_failure *failure)
+{
+    struct mu_tool *tool = answer->tool;
+
+    if (!answer->logs.tool) {
+        answer->present_status = tool->past ? mu_client_try_status() : NULL;
+        answer->logs = (struct mu_failure_log_reader){
+            .tool = tool,
+            .status = tool->past ? answer->present_status : status_get(answer),
+            .lines_max = tool->is_full ? MU_SERVICE_LOG_LINES_MAX : LOG_LINES,
+            .timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : LOG_TIMEOUT_MS};
+    }
+    return mu_failure_log_fetch(&answer->logs, failure);
+}
+
+/* The instances of an anonymous clone share a history, so the first one gets all logs. */
+static void
+write_logs(struct answer *answer, const char *id, json_t *object)
+{
+    const char *asked = node_name(answer, answer->node);
+    json_auto_t *logs = json_array();
+    size_t omitted = 0;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < answer->failures.count; i++) {
+        const struct mu_failure failure = answer->failures.items[i];
+
+        if (!mu_text_is_instance(id, failure.resource) ||
+            (asked && strcmp(asked, failure.node) != 0)) {
+            answer->failures.items[kept++] = failure;
+        } else if (json_array_size(logs) < LOGS_SHOWN_MAX || answer->tool->is_full) {
+            json_t *log = log_fetch(answer, &failure);
+
+            mu_failure_log_write(log, &answer->text);
+            (void)json_array_append_new(logs, log);
+        } else {
+            omitted++;
+        }
+    }
+    answer->failures.count = kept;
+    if (omitted > 0) {
+        mu_text_buffer_add(&answer->text, "  (it has failed on %zu nodes; use -v for all logs)\n",
+                           omitted + LOGS_SHOWN_MAX);
+    }
+    if (json_array_size(logs) > 0) {
+        (void)json_object_set(object, "logs", logs);
+    }
+}
+
 static void
 answer_instance(struct answer *answer, uint32_t instance)
 {
@@ -630,6 +689,7 @@ answer_instance(struct answer *answer, uint32_t instance)
     (void)json_object_set_new(
         object, "fencing",
         write_fencings(answer, node_name(answer, answer->node), about->id));
+    write_logs(answer, about->id, object);
     (void)json_array_append_new(answer->json, object);
 }
 
@@ -1038,11 +1098,16 @@ mu_muster_why_run(struct mu_tool *tool, int argc, char **argv)
     answer.waits = mu_why_waits_look(&answer.why);
     mu_text_buffer_init(&answer.text, &tool->arena);
     answer.json = json_array();
+    /* A file or a recording can be of another cluster. */
+    if (!tool->file && !mu_arguments_has(tool, "--recording")) {
+        answer.failures = mu_failure_log_list(&tool->arena, snapshot);
+    }
     code = answer_words(&answer, argc, argv);
     if (!code && !mu_tool_answer(tool, json_incref(answer.json))) {
         print_answer(&answer);
     }
     json_decref(answer.json);
     json_decref(answer.status);
+    json_decref(answer.present_status);
     return code;
 }
