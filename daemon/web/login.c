@@ -136,8 +136,9 @@ static int
 daemon_request(int fd, const json_t *question)
 {
     static const char *const allowed[] = {
-        "cib",          "counts", "hello",       "history", "job-output", "jobs",   "load",
-        "load-history", "nodes",  "permissions", "plan",    "revisions",  "status", "timeline",
+        "cib",  "counts",    "hello",        "history",  "job-output",
+        "jobs", "load",      "load-history", "nodes",    "permissions",
+        "plan", "revisions", "status",       "timeline", "update",
     };
     const char *name = mu_field_text(question, "request");
     struct mu_connection *daemon = NULL;

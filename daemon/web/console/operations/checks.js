@@ -13,6 +13,7 @@ import {age, invalidate, now, query, state} from "../core/state.js";
 import {isRemote} from "../core/status.js";
 import {button, card, failure, heading, link, pager, stateMark} from "../core/widgets.js";
 import {folds} from "../overview/fold.js";
+import {drillCard} from "./drill.js";
 
 const PAGE_SIZE = 15;
 const REASONS_MAX = 5;
@@ -98,10 +99,12 @@ function drawResult(verb, draw) {
 export default () => {
   const page = pager(PAGE_SIZE);
   const audit = {page: pager(PAGE_SIZE), minorPage: pager(PAGE_SIZE), fold: folds()};
+  const drawDrill = drillCard();
   return () => [
     heading("Checks", button("Run again", () => ["check", "audit"].forEach(verb => invalidate(`checks ${verb}`)))),
     el("div", {class: "columns"},
       card("Nodes and configuration", drawResult("check", answer => drawCheck(answer, page))),
-      card("Failure tolerance", drawResult("audit", answer => drawAudit(answer, audit)))),
+      el("div", {class: "stack"},
+        drawDrill(), card("Failure tolerance", drawResult("audit", answer => drawAudit(answer, audit))))),
   ];
 };

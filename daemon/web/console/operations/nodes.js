@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Nodes: the list of all nodes, with their load. */
 
+import {may} from "../core/access.js";
 import {ask} from "../core/api.js";
 import {el} from "../core/dom.js";
 import {age, query, state} from "../core/state.js";
 import {isRemote, nodeState} from "../core/status.js";
-import {failure, heading, nodeLink, stateMark} from "../core/widgets.js";
+import {failure, heading, nodeLink, pager, stateMark} from "../core/widgets.js";
 import {roleOf} from "../overview/nodes.js";
 import {releaseControl} from "./control.js";
 import {filteredTable} from "./filter.js";
+import {drawUpdate} from "./update.js";
 
 const LOAD_INTERVAL_MS = 5000;
 
@@ -51,12 +53,14 @@ export default () => {
     noun: "node", columns: ["Node", "State", "Resources", "CPU", "Memory", "Since", "Note"], filters: FILTERS,
     textOf: node => `${node.name} ${node.state} ${roleOf(node)}`, rowOf: nodeRow,
   });
+  const updatePage = pager();
   return () => {
     const {error} = loadQuery();
     return [
       heading("Nodes", releaseControl()),
       error && !state.trouble && failure(new Error(`cannot get the load: ${error.message}`)),
       drawTable(state.status.nodes),
+      may("read-all") && drawUpdate(updatePage),
     ];
   };
 };

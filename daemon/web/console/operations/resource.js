@@ -12,7 +12,7 @@ import {definitionCard, definitionControls} from "../resources/definition.js";
 import {action, control, orReadOnly, startMaintenance} from "./control.js";
 import {overrideList} from "./overrides.js";
 import {COLUMNS, resourceRow, typeOf} from "./resources.js";
-import {placement} from "./why.js";
+import {drawLogs, placement} from "./why.js";
 
 const NODE_LINKS_MAX = 12;
 
@@ -100,9 +100,11 @@ export default ({id}) => {
     const names = new Set([...ids, ...[...ids].map(configuredId)]);
     const family = new Set([...names, item.top.one.id, configuredId(item.one.parent ?? id)]);
     const overrides = state.status.overrides.filter(one => family.has(one.resource));
+    const explained = item.top.one.kind === "bundle" ? item.top.one.id : configuredId(id);
     return [
       heading(id, !state.past && definitionControls(id)),
       drawProblems(state.status.problems.filter(one => names.has(one.what))),
+      drawLogs(explained),
       el("div", {class: "columns"},
         el("div", {class: "stack"},
           drawState(item, overrides), drawOverrides(overrides),
@@ -110,7 +112,7 @@ export default ({id}) => {
             card(item.one.kind === "group" ? "Members" : "Instances", page(own.slice(1), shown =>
               table("Members and instances", COLUMNS, shown.map(each => resourceRow(each, !item.below.includes(each)))))))),
         el("div", {class: "stack"},
-          drawPlacement(item.top.one.kind === "bundle" ? item.top.one.id : configuredId(id), ids),
+          drawPlacement(explained, ids),
           !state.past && definitionCard(id))),
     ];
   };

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Why: the scheduler's reasons for the placement of a resource, as "muster why" gives them. */
+/* Why: the scheduler's reasons for the placement of a resource, and its log after a failure, as
+ * "muster why" gives them. */
 
 import {read} from "../core/api.js";
 import {el} from "../core/dom.js";
+import {clock} from "../core/format.js";
 import {query, state} from "../core/state.js";
 import {card, loaded, nodeLink, pager} from "../core/widgets.js";
 import {folds} from "../overview/fold.js";
@@ -16,6 +18,25 @@ const scoreRow = node => el("li", {key: node.node}, nodeLink(node.node), ": ",
 
 const whyQuery = (resource, at) =>
   query(`why ${resource} ${at}`, () => read("why", {resource, at}), {refresh: at ? "never" : "change"});
+
+function drawLines({resource, node, source, lines, unavailable}) {
+  if (unavailable) return el("p", {class: "warn"}, `The log is not available: ${unavailable}`);
+  if (!lines.length) return el("p", {class: "dim"}, `The journal has no messages from ${source} in the preceding hour.`);
+  return el("pre", {tabindex: 0, role: "group", "aria-label": `Log of ${resource} on ${node}`}, lines.map(line =>
+    el("span", null, el("span", {class: "dim"}, `${clock(line.at)} ${line.from}: `), `${line.text}\n`)));
+}
+
+const logRow = log => el("li", {key: `${log.resource} ${log.node}`},
+  el("p", null, `The ${log.operation} of `, el("strong", null, log.resource), " failed on ", nodeLink(log.node),
+    ` at ${clock(log.at)}.`),
+  drawLines(log));
+
+/* Draws nothing unless the resource has failed. */
+export function drawLogs(resource) {
+  const logs = whyQuery(resource, state.past ?? undefined).value?.flatMap(one => one.logs ?? []) ?? [];
+  return logs.length > 0 && el("div", {key: "service-log", id: "service-log"},
+    card("Service log", el("ul", {class: "stack"}, logs.map(logRow))));
+}
 
 /* Returns draw(resource, ids). If the answer has instances with these IDs, only those are shown. */
 export function placement() {

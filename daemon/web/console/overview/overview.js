@@ -11,7 +11,7 @@ import {clock} from "../core/format.js";
 import {doubtOf, healthOf} from "../core/health.js";
 import {query, state} from "../core/state.js";
 import {isFencing, treeOf, verdictOf} from "../core/status.js";
-import {card, link, loaded, viewTitle} from "../core/widgets.js";
+import {card, link, loaded, pager, viewTitle} from "../core/widgets.js";
 import {releaseControl, startMaintenance} from "../operations/control.js";
 import {overrideList} from "../operations/overrides.js";
 import {folds} from "./fold.js";
@@ -19,6 +19,7 @@ import {drawNodes} from "./nodes.js";
 import {problemList} from "./problems.js";
 import {drawTree} from "./tree.js";
 
+const UPDATE_PAGE_SIZE = 10;
 const EVENTS_MAX = 12;
 const EVENT_KINDS = ["configuration", "node", "fencing", "quorum", "alert"];
 
@@ -75,10 +76,14 @@ function drawTolerance() {
     el("p", {id: "survives"}, verdict ? `The cluster ${verdict}.` : state.past ? "Unknown." : "Unknown at the moment."));
 }
 
+const drawUnfinishedUpdate = page => !state.past && may("read-all") && state.status.problems.some(one => one.what === "update") &&
+  query("update module", () => import("../operations/update.js"), {refresh: "never"}).value?.drawUpdate(page);
+
 export default () => {
   const fold = folds();
   const drawProblems = problemList();
   const drawOverrides = overrideList();
+  const updatePage = pager(UPDATE_PAGE_SIZE);
   return () => {
     const {cluster, overrides, problems, resources} = state.status;
     const tops = treeOf(resources);
@@ -86,7 +91,7 @@ export default () => {
     const services = tops.filter(item => !isFencing(item));
     const history = !state.past && query("recent history", () => call("/api/history"), {pauseMs: 1000});
     return [
-      drawHealth(), drawProblems(problems), drawNodes(fold),
+      drawHealth(), drawProblems(problems), drawUnfinishedUpdate(updatePage), drawNodes(fold),
       el("div", {class: "columns"},
         el("div", {class: "stack"},
           !services.length && !state.past && !doubtOf(state) && drawFirstSteps(devices.length > 0 || cluster.self_fencing),

@@ -7,7 +7,7 @@ import {briefly, sentence} from "../core/format.js";
 import {problemsOf, WHATS_MAX} from "../core/health.js";
 import {age, state} from "../core/state.js";
 import {configuredId} from "../core/status.js";
-import {linkButton, nodeLink, pager, resourceLink} from "../core/widgets.js";
+import {linkButton, nodeLink, pager, pathTo, resourceLink} from "../core/widgets.js";
 import {action, confirmOffControl} from "../operations/control.js";
 
 const COLORS = {error: "bad", warning: "warn"};
@@ -23,6 +23,7 @@ function subject(name) {
 const VIEWS = new Map([
   ["fencing", ["Open fencing", "fencing"]], ["self-fencing", ["Open fencing", "fencing"]],
   ["jobs", ["Open jobs", "jobs"]], ["configuration", ["Open the editor", "editor"]],
+  ["drill", ["Open the findings", "checks"]], ["drill warning", ["Open the findings", "checks"]],
 ]);
 
 function drawRemedy({what, whats, remedy, clear}) {
@@ -33,8 +34,10 @@ function drawRemedy({what, whats, remedy, clear}) {
   const controls = [...cleanups, ...lost.map(name => confirmOffControl(name, `Confirm power-off of ${name}`))];
   const other = remedy === "add-fence-device" ? may("new-resource") && linkButton("Add fence device", "new-fence-device")
     : !remedy && VIEWS.has(what) && linkButton(...VIEWS.get(what));
+  const log = failed.length === 1 && !location.hash.startsWith(`${pathTo("resource")}/`) &&
+    linkButton("Show the cause", "resource", failed[0]);
   return [clear && !controls.length && el("p", null, "Clear with ", el("code", null, clear)),
-          (controls.length > 0 || other) && el("div", {class: "row"}, controls, other)];
+          (controls.length > 0 || other || log) && el("div", {class: "row"}, log, controls, other)];
 }
 
 const problemCard = one => el("li", {class: `card ${COLORS[one.severity] || "dim"}`, key: one.key},
