@@ -173,7 +173,7 @@ class Operations(ConsoleTest):
         console.log_in("anna", PASSWORD)
         console.wait_text("#state", "unclean")
         self.check_page("unclean")
-        self.assertTrue(console.has("Confirm power-off"))
+        console.wait_text("#state", "Confirm power-off")
         console.go("fencing")
         console.wait_text("#page main", "of node2 is failing with device power")
         console.go("failovers")

@@ -86,5 +86,11 @@ export const isFencing = item => item.below.length ? item.below.every(isFencing)
 /* The node that serves the console, for a sentence. */
 export const localNodeOf = status => status?.cluster.local ? `node "${status.cluster.local}"` : "this node";
 
+const FENCING_MS = 60 * 1000;
+
+/* Whether the fencing of a node proceeds normally. One that waits for a lease can stall without failing. */
+export const isBeingFenced = ({fencing = []}, name, nowMs) => fencing.some(one =>
+  one.target === name && one.state === "running" && !one.reason && nowMs - Date.parse(one.asked) < FENCING_MS);
+
 /* The fencing operations that are pending and have failed at least once. */
 export const failingFences = ({fencing = []}) => fencing.filter(one => !one.ended && one.reason);

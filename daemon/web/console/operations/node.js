@@ -5,8 +5,8 @@ import {may, unlessHidden} from "../core/access.js";
 import {configuration} from "../core/configuration.js";
 import {el} from "../core/dom.js";
 import {dateTime} from "../core/format.js";
-import {age, state} from "../core/state.js";
-import {flatten, isRemote, nodeState, treeOf} from "../core/status.js";
+import {age, now, state} from "../core/state.js";
+import {flatten, isRemote, isBeingFenced, nodeState, treeOf} from "../core/status.js";
 import {card, facts, heading, link, loaded, pager, resourceLink, stateMark, table} from "../core/widgets.js";
 import {roleOf} from "../overview/nodes.js";
 import {problemList} from "../overview/problems.js";
@@ -23,7 +23,7 @@ function fencingControls({name, unclean, fencing_paused: isPaused}) {
     control("Fence", ({warn}) => warn(`Fence ${name}`, {do: "fence", node: name}, name,
       `Node "${name}" is powered off or rebooted at once, without stopping its resources.` +
       (isLocal ? " This node serves the console; you will have to continue on another node." : "")), {class: "danger"}),
-    unclean && !isLocal && confirmOffControl(name),
+    unclean && !isLocal && !isBeingFenced(state.status, name, now()) && confirmOffControl(name),
     isPaused && releaseControl(),
   ];
 }

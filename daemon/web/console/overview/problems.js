@@ -5,8 +5,8 @@ import {may} from "../core/access.js";
 import {el} from "../core/dom.js";
 import {briefly, sentence} from "../core/format.js";
 import {problemsOf, WHATS_MAX} from "../core/health.js";
-import {age, state} from "../core/state.js";
-import {configuredId} from "../core/status.js";
+import {age, now, state} from "../core/state.js";
+import {configuredId, isBeingFenced} from "../core/status.js";
 import {linkButton, nodeLink, pager, pathTo, resourceLink} from "../core/widgets.js";
 import {action, confirmOffControl} from "../operations/control.js";
 
@@ -27,6 +27,7 @@ const VIEWS = new Map([
 ]);
 
 function drawRemedy({what, whats, remedy, clear}) {
+  if (remedy === "clearstate" && [...whats].every(name => isBeingFenced(state.status, name, now()))) return null;
   const failed = remedy === "cleanup" ? [...new Set([...whats].map(configuredId))] : [];
   const cleanups = failed.filter(id => may("cleanup", id)).slice(0, WHATS_MAX).map(resource =>
     action(`Clean up ${resource}`, `Clean up ${resource}`, {do: "cleanup", resource}));
