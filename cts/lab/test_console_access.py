@@ -33,6 +33,7 @@ acl_target dora look
 """
 # By the name of the field; "verb.field" takes precedence.
 SAMPLES = {
+    "directory": "/",
     "resource": "db", "node": "node3", "nodes": ["node3"], "ids": ["db"], "for": "1h",
     "class": "ocf", "provider": "heartbeat", "agent": DUMMY,
     "text": f"primitive extra {DUMMY}\nproperty stonith-enabled=false\n",

@@ -30,6 +30,7 @@
 #include "daemon/web/nonce.h"
 #include "daemon/web/run.h"
 #include "sys/frame.h"
+#include "sys/nss.h"
 #include "sys/spawn.h"
 
 enum {
@@ -168,6 +169,21 @@ daemon_request(int fd, const json_t *question)
     return error;
 }
 
+/* An account that exists only for the console often has no home directory. */
+static void
+job_directory_default(json_t *request)
+{
+    static struct mu_nss_user user;
+
+    if ((mu_field_text_equals(request, "do", "job-submit") ||
+         mu_field_text_equals(request, "do", "job-run")) &&
+        (!json_object_get(request, "directory") ||
+         json_is_null(json_object_get(request, "directory"))) &&
+        mu_nss_find_uid(getuid(), &user) && access(user.home, F_OK) < 0 && errno == ENOENT) {
+        mu_field_set(request, "directory", json_string("/"));
+    }
+}
+
 static int
 action_run(int fd, json_t *request)
 {
@@ -223,6 +239,7 @@ serve(int fd)
         json_decref(request);
         return refuse(fd, -EINVAL, "invalid request: expected a JSON object in UTF-8") ? 1 : 0;
     }
+    job_directory_default(request);
     error = question ? daemon_request(fd, question) : action_run(fd, request);
     json_decref(request);
     return error ? 1 : 0;

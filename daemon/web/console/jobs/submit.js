@@ -15,7 +15,7 @@ import {heading, linkButton} from "../core/widgets.js";
 import {drawJobsPreview, newNonce} from "./common.js";
 
 /* Fields that are named after their option of "muster job submit". */
-const OPTIONS = ["name", "array", "node", "queue", "limit", "retries", "at"];
+const OPTIONS = ["name", "array", "node", "queue", "limit", "retries", "at", "directory"];
 
 function requestOf(values, nonce) {
   const text = values.command.trim();
@@ -60,7 +60,7 @@ export default function open() {
     return form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "jobs")},
       form.field("command", "Command or script", {type: "textarea", isRequired: true,
         check: text => !text.trim() && "this field is required",
-        help: `Runs as ${state.me.user} in the home directory, with /bin/sh unless the first line is a #! line.`}),
+        help: `Runs as ${state.me.user}, with /bin/sh unless the first line is a #! line.`}),
       el("div", {class: "job-fields"},
         form.field("name", "Name", {help: "Shown in the list of jobs."}),
         form.field("array", "Array", {placeholder: "one task",
@@ -72,6 +72,7 @@ export default function open() {
         form.field("limit", "Time limit", {placeholder: "none", help: "For each task, such as 30m or 2h."}),
         form.field("retries", "Retries", {placeholder: "0", help: "How often a failed task is retried."}),
         form.field("at", "Start time", {placeholder: "now", help: "2h from now, or 22:00 in the node's time zone."}),
+        form.field("directory", "Directory", {help: "Default: your home directory, or / if you have none on this node."}),
         form.field("once", "Never start a task twice", {type: "checkbox",
           help: "If its node fails, the task is lost instead of restarted."}),
         form.field("hold", "Hold until released", {type: "checkbox"}))));
