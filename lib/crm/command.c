@@ -537,7 +537,8 @@ delete_check(struct mu_workspace *workspace,
 
 /* Without its stopped group or clone a member would start. */
 static void
-members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *container)
+members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *container,
+                     const char *const *deleted, size_t count)
 {
     const char *role =
         mu_edit_get(workspace->doc, mu_doc_get(container, "id"), MU_EDIT_META, "target-role");
@@ -568,6 +569,9 @@ members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *cont
             mu_text_make(workspace->arena, "%s-target-role", mu_doc_get(set, "id")));
         mu_doc_set(pair, "name", "target-role");
         mu_doc_set(pair, "value", role);
+        if (is_named(child, deleted, count)) {
+            continue;
+        }
         mu_report_info(workspace->report, id,
                        "resource \"%.80s\" stays in the configuration and "
                        "remains stopped",
@@ -577,7 +581,8 @@ members_keep_stopped(struct mu_workspace *workspace, struct mu_doc_element *cont
 
 /* Deletes one object, and the containers that are empty without it. */
 static void
-object_delete(struct mu_workspace *workspace, struct mu_doc_element *object)
+object_delete(struct mu_workspace *workspace, struct mu_doc_element *object,
+              const char *const *deleted, size_t count)
 {
     const char *heir = NULL;
 
@@ -592,7 +597,7 @@ object_delete(struct mu_workspace *workspace, struct mu_doc_element *object)
                 heir = mu_doc_get(child, "id");
             }
         }
-        members_keep_stopped(workspace, object);
+        members_keep_stopped(workspace, object, deleted, count);
         mu_apply_free_members(workspace, object);
     }
     while (object) {
@@ -642,7 +647,7 @@ mu_command_delete(struct mu_workspace *workspace, const char *const *names,
 
         /* It may have gone with another one. */
         if (object) {
-            object_delete(workspace, object);
+            object_delete(workspace, object, names, count);
         }
     }
     return 0;
