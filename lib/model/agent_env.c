@@ -102,6 +102,10 @@ mu_agent_env_init(struct mu_agent_env *env, const struct mu_agent_context *conte
     prefixed_variables_set(env, "mcp", "true");
     mu_agent_env_put(env, "PCMK_service", service);
     mu_agent_env_put(env, "PCMK_watchdog", host->has_watchdog ? "true" : "false");
+    if (context->request && context->request->agent_class == MU_AGENT_FENCE) {
+        /* The standard error of a fence agent becomes the reason of its failure. */
+        mu_agent_env_put(env, "PYTHONWARNINGS", "ignore");
+    }
 }
 
 void
