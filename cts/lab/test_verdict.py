@@ -104,7 +104,7 @@ class Recovery(LabTest):
         self.shut("app", "stop")
         self.shut("app", "start")
         self.lab.run("node1", "rm", "/run/gate-app")
-        for verb, note in ("stop", "(FAILED)"), ("start", "(in progress)"):
+        for verb, note in ("stop", "(FAILED)"), ("start", "Starting on node1"):
             self.lab.wait(lambda v=verb: self.lab.processes("node1", f"Gate {v}"), f"the {verb}")
             self.assertIn(note, self.good("why", "app"))
             self.assertNotIn("recovered: ", self.tool("status").stdout)

@@ -965,7 +965,7 @@ note_plan(struct pass *pass)
     for (unsigned task = 0; task < MU_TASK_PSEUDO; task++) {
         if (counts[task] > 0) {
             mu_text_buffer_add(&text, "%s%" PRIu32 " %s",
-                               is_first ? "plan: " : ", ", counts[task],
+                               is_first ? "scheduled " : ", ", counts[task],
                                mu_plan_task_name((enum mu_task)task));
             is_first = false;
         }

@@ -751,7 +751,6 @@ add_item(const struct page *page, struct mu_table *table,
     struct mu_table_row *row = mu_table_add(table);
     const char *kind = mu_field_text(item->json, "kind");
     struct tally tally = {0};
-    unsigned wanted;
 
     count_below(page, item, &tally);
     row->indent = indent;
@@ -762,16 +761,19 @@ add_item(const struct page *page, struct mu_table *table,
         row->cells[COLUMN_NAME].text =
             address ? mu_text_make(table->arena, "%s  %s", item->id, address) : item->id;
     } else if (item->children.count > 0) {
-        wanted = mu_field_is_true(item->json, "promotable") ? tally.promoted
-                                                            : tally.active;
         row->cells[COLUMN_NAME].text = mu_text_make(
             table->arena, "%s  %s %u/%u", item->id,
             mu_field_is_true(item->json, "promotable") ? "promotable"
             : kind                                     ? kind
                                                        : "",
-            wanted, tally.count);
+            tally.active, tally.count);
     }
     fill_state(page, row, item, &tally);
+    /* The reason is that of one instance, which gets a row below. */
+    if (mu_text_equal_or_null(kind, "clone") && tally.healthy > 0 && tally.healthy < tally.count &&
+        !mu_field_text(item->json, "example")) {
+        row->cells[COLUMN_NOTE].text = NULL;
+    }
     /* The parts of a replica that is stopped altogether have the same reason. */
     if (mu_field_text_equals(item->json, "kind", "replica") && !page->view->is_full &&
         mu_field_text_equals(item->json, "state", "stopped")) {

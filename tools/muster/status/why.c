@@ -119,7 +119,7 @@ agent_text(const struct answer *answer, uint32_t instance)
                         config->type);
 }
 
-/* The scheduler counts an instance as active if it starts, has failed or is on an unclean node. */
+/* The scheduler counts an instance as active if it has failed or is on an unclean node. */
 static const char *
 doubt_text(const struct mu_plan *plan, const struct mu_plan_placement *place)
 {
@@ -132,9 +132,19 @@ doubt_text(const struct mu_plan *plan, const struct mu_plan_placement *place)
     if (plan->nodes_before[place->node].is_unclean) {
         return " (UNCLEAN)";
     }
-    return place->pending_task && mu_names_is_among(place->pending_task, "start promote")
-               ? " (in progress)"
-               : "";
+    return "";
+}
+
+/* Returns "Starting" or "Promoting" while that operation runs, or else 'role'. */
+static const char *
+progress_text(const struct mu_plan_placement *place, const char *role)
+{
+    const char *task = place ? place->pending_task : NULL;
+
+    if (mu_text_equal_or_null(task, "start")) {
+        return "Starting";
+    }
+    return mu_text_equal_or_null(task, "promote") ? "Promoting" : role;
 }
 
 /* What it is, and what it will be when that is something else. What is wanted
@@ -165,7 +175,8 @@ write_heading(struct answer *answer, uint32_t instance, json_t *object)
                            id, agent_text(answer, instance));
     } else {
         mu_text_buffer_add(&answer->text, "%s (%s): %s%s%s%s\n", id, agent_text(answer, instance),
-                           is, doubt_text(plan, before),
+                           place_text(answer, progress_text(before, role), node),
+                           doubt_text(plan, before),
                            strcmp(is, will_be) == 0 ? "" : "; will be: ",
                            strcmp(is, will_be) == 0 ? "" : will_be);
     }

@@ -59,7 +59,10 @@ export function stateOf(one, tally) {
 }
 
 export function noteOf(one) {
-  return [one.blocked && "blocked", one.managed === false && "unmanaged", one.reason].filter(text => text).join(", ");
+  /* A group, clone or bundle has the reason of one of its parts. */
+  const part = one.nodes.length > 0 && {group: "member", clone: "instance", bundle: "replica"}[one.kind];
+  const reason = one.reason && part ? `for at least one ${part}, ${one.reason}` : one.reason;
+  return [one.blocked && "blocked", one.managed === false && "unmanaged", reason].filter(text => text).join(", ");
 }
 
 export function nodeState(node) {
