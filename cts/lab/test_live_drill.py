@@ -21,7 +21,7 @@ AGENT = GATE_AGENT.replace(
     "start) :", f"start) [ ! -e /run/broken ] || exit 1; sleep {START_MS / 1000}; :").replace(
     "monitor)", "validate-all) [ ! -e /run/broken ] || exit 5 ;;\nmonitor)")
 CONFIGURATION = f"""
-rsc_defaults resource-stickiness=100
+rsc_defaults resource-stickiness=100 hold-time=0
 primitive ip {DUMMY}
 primitive app {GATE}
 group web ip app

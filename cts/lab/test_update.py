@@ -12,7 +12,7 @@ from lab import GATE_AGENT, Lab, LabTest, run_tests  # noqa: E402
 
 CONFIGURATION = """\
 primitive power stonith:fence_lab
-primitive web ocf:heartbeat:Dummy op monitor interval=5s
+primitive web ocf:heartbeat:Dummy op monitor interval=5s meta hold-time=0
 location home web 100: node2
 property stonith-enabled=true
 """

@@ -7,6 +7,7 @@
  *     jobs        two users compete for two CPUs; the option is a cluster property
  *     drill       a file differs; the option is a cluster property and a meta attribute
  *     health      a health check is due; the option is a meta attribute
+ *     hold        a resource has run for 30 s; the option is its meta attribute
  *     key         a guest has a key without salt; the option is a meta attribute of its resource
  *
  * Only decisions are printed, never a setting, so that reading an option is not enough. */
@@ -20,6 +21,7 @@
 #include "drill/evaluate.h"
 #include "drill/json.h"
 #include "model/health_check.h"
+#include "model/hold_time.h"
 #include "model/remote_salt.h"
 #include "replica/job_context.h"
 
@@ -190,6 +192,19 @@ health_print(void)
     }
 }
 
+static void
+hold_print(void)
+{
+    const struct mu_status_op start = {.task = MU_OP_TASK_START, .last_change_ms = NOW_MS - 30000};
+    const struct mu_status_resource history = {.ops = &start, .ops_count = 1};
+    struct mu_hold_time hold;
+
+    world_configure(
+        &world, mu_text_make(&world.arena, "primitive web ocf:heartbeat:Dummy meta %s", option));
+    hold = mu_hold_time_read(&world.arena, world.snapshot.config, 0, NOW_MS);
+    (void)puts(mu_hold_time_find_end(&hold, &history, NOW_MS) != 0 ? "wait" : "proceed");
+}
+
 /* The assertions of the fixture work only inside a test. */
 START_TEST(decide)
 {
@@ -200,6 +215,8 @@ START_TEST(decide)
         drill_print();
     } else if (strcmp(scene_name, "health") == 0) {
         health_print();
+    } else if (strcmp(scene_name, "hold") == 0) {
+        hold_print();
     } else if (strcmp(scene_name, "key") == 0) {
         key_print();
     } else {
@@ -218,8 +235,9 @@ main(int argc, char **argv)
     int failed;
 
     if (argc != 3 || !strchr(argv[2], '=')) {
-        (void)fputs("usage: decision overload|auto|resource|jobs|drill|health|key NAME=VALUE\n",
-                    stderr);
+        (void)fputs(
+            "usage: decision overload|auto|resource|jobs|drill|health|hold|key NAME=VALUE\n",
+            stderr);
         return 2;
     }
     scene_name = argv[1];

@@ -48,7 +48,7 @@ visit_progress(struct mu_archive *archive, struct mu_drill_progress *progress)
 
         one->cause = (enum mu_drill_cause)mu_archive_enum(archive, one->cause,
                                                           MU_DRILL_CAUSE_NO_FENCING + 1);
-        one->wait = (enum mu_drill_wait)mu_archive_enum(archive, one->wait, MU_DRILL_WAIT_IDLE + 1);
+        one->wait = (enum mu_drill_wait)mu_archive_enum(archive, one->wait, MU_DRILL_WAIT_HOLD + 1);
         mu_archive_text(archive, &one->service);
         mu_archive_i64(archive, &one->ended_ms);
         mu_archive_bool(archive, &one->was_idle);

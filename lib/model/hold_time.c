@@ -2,12 +2,12 @@
 #include "model/hold_time.h"
 
 #include "base/value.h"
+#include "model/health_check.h"
 #include "model/lookup.h"
 
 enum {
     DEFAULT_MS = 5000,
     DEFAULT_MONITOR_MS_MAX = 30000, /* A slower monitor is awaited only on request. */
-    CHECK_MS = 10000,
     CLOCK_SLACK_MS = 60000,
 };
 
@@ -36,6 +36,16 @@ monitor_interval_ms(struct mu_arena *arena, const struct mu_params_context *cont
     return fastest_ms[0] > fastest_ms[1] ? fastest_ms[0] : fastest_ms[1];
 }
 
+/* Returns how long a service can hang before 'check' reports it, or 0 if there is no check. */
+static int64_t
+detection_ms(struct mu_health_check check)
+{
+    const int64_t period_ms =
+        check.interval_ms > check.timeout_ms ? check.interval_ms : check.timeout_ms;
+
+    return check.target ? check.failures * period_ms + check.timeout_ms : 0;
+}
+
 struct mu_hold_time
 mu_hold_time_read(struct mu_arena *arena, const struct mu_config *config, uint32_t primitive,
                   int64_t now_ms)
@@ -45,7 +55,7 @@ mu_hold_time_read(struct mu_arena *arena, const struct mu_config *config, uint32
     const struct mu_config_resource *resource = &config->resources[primitive];
     const int64_t own_ms = mu_value_duration_ms(mu_params_meta(&context, "hold-time", NULL), -1);
     const bool is_set = own_ms >= 0 && own_ms <= INT32_MAX;
-    const int64_t check_ms = mu_params_meta(&context, "health-check", NULL) ? CHECK_MS : 0;
+    const int64_t check_ms = detection_ms(mu_health_check_read(config, primitive, now_ms));
     struct mu_hold_time hold = {.monitor_ms = monitor_interval_ms(arena, &context)};
 
     if (own_ms == 0 || (!is_set && (resource->agent_class == MU_AGENT_FENCE ||

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/hold_time.h"
 #include "procedure/drill_override.h"
 #include "procedure/tolerance.h"
 #include "sched/intent.h"
@@ -222,6 +223,27 @@ is_service_at_destination(const struct stepping *work, const struct mu_drill_ser
     return nodes.count > 0 || service->is_stopping;
 }
 
+/* Returns whether 'service' is in its hold time. At home, where it has worked before, only a
+ * configured one counts. */
+static bool
+is_holding(const struct stepping *work, const struct mu_drill_service *service)
+{
+    const struct mu_snapshot *snapshot = work->snapshot;
+    const struct mu_hold_time hold =
+        mu_hold_time_read(work->arena, snapshot->config,
+                          mu_config_find_resource(snapshot->config, service->id), snapshot->now_ms);
+
+    if (work->progress->stage != MU_DRILL_LEAVING &&
+        (work->progress->stage != MU_DRILL_RETURNING || !hold.is_configured ||
+         work->progress->has_failure)) {
+        return false;
+    }
+    return MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
+                  MU_ANY(history, node->resources, node->resources_count,
+                         mu_text_is_instance(history->id, service->id) &&
+                             mu_hold_time_find_end(&hold, history, snapshot->now_ms) != 0));
+}
+
 static struct mu_drill_outcome
 wait_reason_find(const struct stepping *work)
 {
@@ -244,6 +266,12 @@ wait_reason_find(const struct stepping *work)
     }
     if (work->input->is_idle && work->input->is_occupied && mu_drill_record_is_draining(drill)) {
         return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_EMPTY};
+    }
+    for (uint32_t i = 0; i < drill->services_count; i++) {
+        if (is_holding(work, &drill->services[i])) {
+            return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_HOLD,
+                                             .service = drill->services[i].id};
+        }
     }
     return (struct mu_drill_outcome){.wait = work->input->is_idle ? MU_DRILL_WAIT_NONE
                                                                   : MU_DRILL_WAIT_IDLE};
@@ -334,7 +362,8 @@ stage_outcome_find(const struct stepping *work)
         outcome = (struct mu_drill_outcome){.cause = MU_DRILL_CAUSE_TOLERANCE};
     } else if (outcome.wait == MU_DRILL_WAIT_NONE) {
         outcome.cause = MU_DRILL_CAUSE_COMPLETED;
-    } else if ((is_stuck || is_moving) && progress->has_failure) {
+    } else if ((is_stuck || is_moving || outcome.wait == MU_DRILL_WAIT_HOLD) &&
+               progress->has_failure) {
         outcome.cause = MU_DRILL_CAUSE_FAILURE;
     } else if (is_stuck && work->down &&
                now_ms - progress->down_ms >=
@@ -347,7 +376,8 @@ stage_outcome_find(const struct stepping *work)
     } else if (outcome.wait == MU_DRILL_WAIT_ORIGIN && progress->stage > MU_DRILL_AWAY &&
                work->input->is_idle) {
         outcome.cause = MU_DRILL_CAUSE_NODE_LOST;
-    } else if (now_ms - progress->since_ms >= work->drill->timeout_ms) {
+    } else if (outcome.wait != MU_DRILL_WAIT_HOLD && /* A hold time has its own end. */
+               now_ms - progress->since_ms >= work->drill->timeout_ms) {
         outcome.cause = MU_DRILL_CAUSE_TIMEOUT;
     }
     return outcome;

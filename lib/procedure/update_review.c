@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "procedure/update_review.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "model/hold_time.h"
 #include "procedure/procedure_inspect.h"
 #include "procedure/tolerance.h"
 #include "replica/feature.h"
@@ -14,7 +16,7 @@ mu_update_review_find_warning(const struct mu_state *state)
     return mu_state_level(state) >= MU_FEATURE_PROCEDURE
                ? NULL
                : "the update will not stop for a fencing or a lower failure tolerance, and might "
-                 "miss a disarmed watchdog, because a node runs a version before 0.4; update one "
+                 "miss a disarmed watchdog or a hold-time, because a node runs a version before 0.4; update one "
                  "node at a time with --node, and check \"muster status\" after each";
 }
 
@@ -75,6 +77,54 @@ hold_end_ms(const struct mu_update *update)
     return end_ms;
 }
 
+/* The default hold time applies only where the command can have broken the resource. */
+static const char *
+node_hold_describe(struct mu_arena *arena, const struct mu_procedure_input *input,
+                   const struct mu_status_node *node)
+{
+    const struct mu_snapshot *snapshot = input->snapshot;
+    const struct mu_update *update = &input->state->jobs.update;
+    const bool is_updated =
+        MU_ANY(one, update->nodes, update->nodes_count,
+               one->phase == MU_UPDATE_NODE_DONE && mu_text_equal(one->name, node->name));
+
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        const struct mu_status_resource *history = &node->resources[i];
+        const uint32_t primitive = mu_state_find_primitive(snapshot->config, history->id);
+        struct mu_hold_time hold;
+        char end[MU_TIME_SIZE];
+        int64_t end_ms;
+
+        if (primitive == MU_CONFIG_NONE ||
+            MU_ALL(op, history->ops, history->ops_count, op->task == MU_OP_TASK_MONITOR)) {
+            continue;
+        }
+        hold = mu_hold_time_read(arena, snapshot->config, primitive, snapshot->now_ms);
+        end_ms = mu_hold_time_find_end(&hold, history, snapshot->now_ms);
+        if (end_ms != 0 && (hold.is_configured || is_updated)) {
+            mu_time_format(end_ms, end);
+            return mu_text_make(arena,
+                                "the hold time of resource \"%s\" on node \"%s\" ends at %.19sZ",
+                                history->id, node->name, end);
+        }
+    }
+    return NULL;
+}
+
+const char *
+mu_update_review_find_hold(struct mu_arena *arena, const struct mu_procedure_input *input)
+{
+    const struct mu_status *status = input->snapshot->status;
+    const char *text = NULL;
+
+    for (uint32_t i = 0;
+         input->state->jobs.update.baseline.since_ms != 0 && !text && i < status->nodes_count;
+         i++) {
+        text = node_hold_describe(arena, input, &status->nodes[i]);
+    }
+    return text && !mu_update_review_find_incident(arena, input) ? text : NULL;
+}
+
 /* Tolerance can return by itself, as when a standby becomes synchronous. */
 static void
 fault_tolerance_compare(struct mu_arena *arena, const struct mu_procedure_input *input,
@@ -110,6 +160,7 @@ mu_update_review_before_batch(struct mu_arena *arena, const struct mu_procedure_
     const struct mu_state *state = input->state;
     struct mu_update_baseline *baseline = &next->baseline;
     const char *failure = NULL;
+    const char *hold = mu_update_review_find_hold(arena, input);
     char end[MU_TIME_SIZE];
 
     if (mu_state_level(state) < MU_FEATURE_PROCEDURE ||
@@ -126,6 +177,9 @@ mu_update_review_before_batch(struct mu_arena *arena, const struct mu_procedure_
     } else if (has_pending && state->wall_ms < hold_end_ms(next)) {
         mu_time_format(hold_end_ms(next), end);
         next->waiting = mu_text_make(arena, "the hold time (--hold) ends at %s", end);
+    } else if (hold) {
+        next->waiting = hold;
+        baseline->is_met = false;
     } else if (!baseline->is_met) {
         fault_tolerance_compare(arena, input, next, has_pending ? next->options.hold_ms : 0);
         if (baseline->is_met) {

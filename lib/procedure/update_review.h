@@ -32,4 +32,8 @@ void mu_update_review_pause(struct mu_update *next, const char *cause);
 /* Returns a warning if the members of 'state' cannot review an update, or null. */
 const char *mu_update_review_find_warning(const struct mu_state *state);
 
+/* Describes a resource that is in its hold time, or returns null. An incident ends the wait. */
+const char *mu_update_review_find_hold(struct mu_arena *arena,
+                                       const struct mu_procedure_input *input);
+
 #endif /* MU_PROCEDURE_UPDATE_REVIEW_H */

@@ -503,6 +503,15 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
         blocked_nodes_wait_or_time_out(work, list.nodes, list.nodes_count)) {
         return;
     }
+    if (phase == MU_UPDATE_NODE_DRAINING && list.nodes_count > 0 &&
+        check.state != MU_UPDATE_PLAN_FAILED) {
+        const char *hold = mu_update_review_find_hold(work->arena, work->input);
+
+        if (hold) {
+            work->next.waiting = hold;
+            return;
+        }
+    }
     if (phase == MU_UPDATE_NODE_DRAINING && check.state == MU_UPDATE_PLAN_READY &&
         drain_incident_check(work, &list)) {
         return;

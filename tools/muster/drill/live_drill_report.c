@@ -66,6 +66,11 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
     } else if (outcome->wait == MU_DRILL_WAIT_EMPTY) {
         text = mu_text_make(arena, "node \"%s\" has not become empty; run \"muster job list\"",
                             drill->record.origin);
+    } else if (outcome->wait == MU_DRILL_WAIT_HOLD) {
+        text = mu_text_make(arena,
+                            "an operation failed during the hold time of resource \"%s\"; run "
+                            "\"muster status\"",
+                            outcome->service);
     } else if (outcome->wait == MU_DRILL_WAIT_SERVICE) {
         text =
             mu_text_make(arena, "resource \"%s\" %s; run \"muster why %s\"", outcome->service,
