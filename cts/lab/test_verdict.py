@@ -110,7 +110,8 @@ class Recovery(LabTest):
             self.assertNotIn("recovered: ", self.tool("status").stdout)
             self.open("app", verb)
         self.settle()
-        self.assertIn("recovered: running on node1", self.tool("status").stdout)
+        self.good("status")
+        self.lab.wait(lambda: "recovered: running on node1" in self.good("status"), "the hold time")
 
 
 class SplitBrain(LabTest):

@@ -432,14 +432,18 @@ static void
 write_defaults(const struct mu_sim *sim, struct mu_text_buffer *text)
 {
     const struct mu_sim_wishes *wishes = &sim->configs.wishes;
+    const bool has_backoff = mu_sim_has(&sim->options, MU_SIM_BACKOFF);
 
     mu_text_buffer_add(text, "<rsc_defaults><meta_attributes id=\"defaults\">");
     if (mu_sim_has(&sim->options, MU_SIM_BALANCE)) {
         mu_text_buffer_add(text, "<nvpair id=\"movable\" name=\"balance\" value=\"true\"/>");
         write_number(text, "resource-stickiness", 10);
     }
-    if (wishes->threshold) {
-        write_number(text, "migration-threshold", wishes->threshold);
+    if (wishes->threshold || has_backoff) {
+        write_number(text, "migration-threshold", wishes->threshold ? wishes->threshold : 2);
+    }
+    if (has_backoff) {
+        write_number(text, "failure-backoff", 2);
     }
     if (wishes->failure_timeout_s) {
         write_number(text, "failure-timeout", wishes->failure_timeout_s);

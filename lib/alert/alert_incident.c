@@ -655,7 +655,7 @@ describe_recovery(const struct update *update, const struct mu_alert_fault *lead
     if (lead->type != MU_ALERT_FAULT_NODE && lead->type != MU_ALERT_FAULT_OPERATION) {
         return "";
     }
-    if (health->is_busy || health->no_primary_count > 0) {
+    if (health->is_busy || health->is_holding || health->no_primary_count > 0) {
         return "; recovery is not complete yet";
     }
     return health->down_count + health->retried_count == 0 ? "; no resource is down now" : "";

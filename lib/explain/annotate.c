@@ -33,6 +33,8 @@ instances_make(struct mu_sched *sched, struct mu_plan *plan)
             .role_after = resource->next_role,
             .promotion = resource->promotion,
             .blocker = MU_PLAN_NONE,
+            .retry_node = resource->retry_node,
+            .retry_ms = resource->retry_ms,
             .is_failed = resource->is_failed,
             .is_blocked = resource->is_blocked,
             .is_managed = resource->is_managed,

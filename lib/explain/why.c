@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/steps.h"
 #include "base/text.h"
+#include "base/time.h"
 #include "base/vec.h"
 #include "explain/why_bundle.h"
 #include "model/lease.h"
@@ -1200,6 +1201,21 @@ blocked_state(const struct mu_why *why, uint32_t instance)
 }
 
 const char *
+mu_why_retry(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    char time[MU_TIME_SIZE];
+
+    if (about->retry_ms == 0) {
+        return "";
+    }
+    mu_time_format(about->retry_ms > why->snapshot->now_ms ? about->retry_ms : why->snapshot->now_ms,
+                   time);
+    return mu_text_make(why->arena, "the next retry is on %s at %.19sZ (failure-backoff)",
+                        node_name(why, about->retry_node), time);
+}
+
+const char *
 mu_why_instance(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
@@ -1212,9 +1228,10 @@ mu_why_instance(const struct mu_why *why, uint32_t instance)
                             mu_why_everywhere(why, instance));
     }
     if (about->node == MU_PLAN_NONE) {
-        return mu_text_make(why->arena, "%s: %s",
+        return mu_text_make(why->arena, "%s: %s%s%s",
                             about->current == MU_PLAN_NONE ? "is stopped" : "will be stopped",
-                            nowhere_text(why, instance));
+                            nowhere_text(why, instance), about->retry_ms != 0 ? "; " : "",
+                            mu_why_retry(why, instance));
     }
     if (about->blocked && about->current == about->node &&
         !runs_after(why, instance)) {

@@ -116,6 +116,9 @@ const char *mu_why_changed(const struct mu_why *why, uint32_t resource,
  * null when it is. */
 const char *mu_why_stopped(const struct mu_why *why, uint32_t instance);
 
+/* Returns where and when a stopped instance is retried, or an empty string. */
+const char *mu_why_retry(const struct mu_why *why, uint32_t instance);
+
 /* Returns what has to be done so that 'instance' can run on 'node' (or
  * anywhere, with MU_PLAN_NONE). */
 struct mu_why_remedies mu_why_remedy(const struct mu_why *why, uint32_t instance,

@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "replica/apply_link.h"
+#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
 #include "replica/runner.h"
@@ -193,6 +194,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
     }
     mu_apply_remote_tick(apply, body, elapsed_ms);
     mu_dampen_tick(apply);
+    mu_failure_record_on_tick(apply);
     mu_runner_tick(apply);
     mu_fence_tick(apply);
 }

@@ -16,6 +16,7 @@
 #include "replica/apply_link.h"
 #include "replica/apply_writers.h"
 #include "replica/difference.h"
+#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/removed.h"
 #include "replica/revision.h"
@@ -471,6 +472,7 @@ proposal_commit(struct mu_apply *apply)
     }
     mu_removed_record_primitives(state, &former);
     mu_state_forget_durations(state);
+    mu_failure_record_revise(apply);
     mu_state_forget_locks(state);
     state->config_view_epoch = state->epoch;
     mu_state_add_request(state, proposal.origin_incarnation, proposal.request);

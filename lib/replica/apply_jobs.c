@@ -14,6 +14,7 @@
 #include "job/downgrade.h"
 #include "job/finish.h"
 #include "replica/apply.h"
+#include "replica/failure_record.h"
 #include "replica/feature.h"
 #include "replica/job_context.h"
 #include "replica/job_health.h"
@@ -468,10 +469,12 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         const struct mu_job_entry *entry = &batch.body.entries[i];
         struct mu_state_node *unprobed = late_update_command_node_find(state, entry);
+        const enum mu_drill_stage stage = state->jobs.procedures.drill.progress.stage;
         struct mu_job_answer answer;
 
         overlapping_probes_cancel(apply, entry);
         answer = mu_job_table_apply(&state->jobs, state->arena, apply->scratch, batch.epoch, entry);
+        mu_failure_record_on_drill_step(apply, stage);
         if (unprobed && unprobed->state == MU_NODE_STATE_ACTIVE && answer.error == 0) {
             mu_apply_node_refresh(apply, unprobed);
         }

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "model/params.h"
+#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
 #include "replica/runner.h"
@@ -389,7 +390,7 @@ node_history_reconcile(struct mu_apply *apply, struct mu_state_node *node,
 
     if (is_new_boot) {
         mu_apply_node_forget(apply, node);
-        node->attributes_count = 0;
+        mu_failure_record_reset_attributes(apply, node);
         node->remote.lease_wait_ms = 0;
         return "it has connected after a boot";
     }

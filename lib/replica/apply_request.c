@@ -12,6 +12,7 @@
 #include "model/failcount.h"
 #include "replica/apply.h"
 #include "replica/drained_role.h"
+#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
 #include "replica/former_agent.h"
@@ -255,11 +256,30 @@ counts_clear(struct mu_state *state, struct mu_state_node *node, const char *res
     return is_changed;
 }
 
+/* Clears the failure marks of the kinds up to 'last'. */
+static bool
+marks_clear(struct mu_state *state, struct mu_state_node *node, const char *resource,
+            enum mu_failure_mark_kind last)
+{
+    struct mu_failure_mark mark;
+    bool is_changed = false;
+    uint32_t at = 0;
+
+    while (mu_state_level(state) >= MU_FEATURE_CRASH_LOOP &&
+           mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+        if (mark.kind <= last && is_covered(state->config, mark.resource, resource)) {
+            is_changed |= mu_state_set_attribute(state, node, node->attributes[--at].name, NULL);
+        }
+    }
+    return is_changed;
+}
+
 void
 mu_apply_node_refresh(struct mu_apply *apply, struct mu_state_node *node)
 {
     (void)cleanup_node(apply, node, "", true);
     (void)counts_clear(apply->state, node, "");
+    (void)marks_clear(apply->state, node, "", MU_MARK_STOPS);
     mu_apply_touch(apply);
 }
 
@@ -362,6 +382,7 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
         }
         is_changed |= cleanup_node(apply, node, resource, body->is_all);
         is_changed |= counts_clear(state, node, resource);
+        is_changed |= marks_clear(state, node, resource, MU_MARK_DRILL);
         /* A refresh of everything is no word against a lock. */
         if (body->is_all && *body->node && *body->resource) {
             is_changed |= locks_clear(state, node, resource);

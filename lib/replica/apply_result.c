@@ -12,6 +12,7 @@
 #include "replica/apply_link.h"
 #include "replica/drained_role.h"
 #include "replica/evidence.h"
+#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
 #include "replica/guest_record.h"
@@ -182,6 +183,7 @@ mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_op op
         .now_ms = state->wall_ms};
     struct mu_pair pairs[2];
 
+    mu_failure_record_on_failure(apply, node, &op);
     if (!mu_failcount_add(apply->scratch, node->attributes,
                           node->attributes_count, &failure, pairs)) {
         return;
@@ -338,6 +340,7 @@ success_note(struct mu_apply *apply, const struct mu_pending_op *flight, int64_t
                                                      .newest_ms = exec_ms});
     }
     mu_drained_role_on_op_success(apply, flight);
+    mu_failure_record_on_success(apply, flight);
     if (flight->task == MU_TASK_STOP) {
         mu_apply_remote_container_stopped(apply, flight->op.resource);
     } else if (flight->task == MU_TASK_MONITOR) {

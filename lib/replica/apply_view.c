@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "replica/apply_link.h"
 #include "replica/apply_writers.h"
+#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
 #include "replica/old_reason.h"
@@ -162,7 +163,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
             mu_fence_end_by_boot(apply, node);
             mu_apply_node_forget(apply, node);
         }
-        node->attributes_count = 0;
+        mu_failure_record_reset_attributes(apply, node);
         /* Of a node that this state has never seen it says nothing: its
          * daemon may only have been started again, as all of them were. */
         node->has_run = node->boot_id[0] == '\0' || is_unheard;
@@ -300,6 +301,7 @@ downgrade_to_level(struct mu_apply *apply)
 
     level_settle(state);
     mu_apply_procedures_downgrade(apply);
+    mu_failure_record_revise(apply);
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         mu_apply_jobs_downgrade(apply);
     }

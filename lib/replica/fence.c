@@ -15,6 +15,7 @@
 #include "model/params.h"
 #include "replica/apply_link.h"
 #include "replica/evidence.h"
+#include "replica/failure_record.h"
 #include "replica/fence_private.h"
 #include "replica/fence_request.h"
 #include "replica/former_agent.h"
@@ -722,7 +723,7 @@ target_set_down(struct mu_apply *apply, struct mu_state_node *target)
     if (mu_state_get_member(state, target->id)) {
         (void)mu_state_end_locks(state, target->id, NULL);
     }
-    target->attributes_count = 0;
+    mu_failure_record_reset_attributes(apply, target);
     target->state = MU_NODE_STATE_DOWN;
     target->since_ms = state->wall_ms;
     target->was_fenced = target->is_newly_down = true;

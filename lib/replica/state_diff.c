@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "base/panic.h"
+#include "model/failure_mark.h"
 #include "replica/fence_lease.h"
 
 struct mu_baseline_node {
@@ -48,7 +49,8 @@ compare_attributes(struct scan *scan, const struct mu_state_node *node,
                                              : strcmp(items[now].name, known->items[before].name);
         bool differs = order != 0 || strcmp(items[now].value, known->items[before].value) != 0;
 
-        if (differs && is_reported) {
+        if (differs && is_reported &&
+            !mu_failure_mark_is_name(order > 0 ? known->items[before].name : items[now].name)) {
             *mu_vec_add(scan->scratch, &scan->diff.attributes) = (struct mu_attribute_change){
                 node, order > 0 ? (struct mu_pair){known->items[before].name, ""} : items[now]};
         }

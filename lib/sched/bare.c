@@ -22,6 +22,7 @@
 #include "sched/remote.h"
 #include "sched/remote_order.h"
 #include "sched/result.h"
+#include "sched/retry.h"
 #include "sched/setup.h"
 #include "sched/deferred_stop.h"
 #include "sched/transition.h"
@@ -117,6 +118,7 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     mu_place_run(sched);
     actions_make(sched);
+    mu_retry_run(sched);
     mu_remote_order_add_orderings(sched);
     mu_fence_run(sched);
     mu_flight_act(sched);

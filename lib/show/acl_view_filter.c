@@ -10,6 +10,7 @@
 #include "base/vec.h"
 #include "model/acl_partial.h"
 #include "model/drain_mark.h"
+#include "model/failure_mark.h"
 #include "model/names.h"
 #include "model/update_mark.h"
 #include "show/acl_history.h"
@@ -25,9 +26,10 @@ static size_t
 attribute_prefix_length(const char *text, size_t length)
 {
     static const char *const prefixes[] = {
-        "fail-count-",        "last-failure-",       "master-",
-        MU_DRAIN_MARK,        MU_DRAIN_MARK_DEMOTED, MU_DRAIN_MARK_REPLACED,
-        MU_UPDATE_MARK_RETURN};
+        "fail-count-",         "last-failure-",        "master-",
+        MU_DRAIN_MARK,         MU_DRAIN_MARK_DEMOTED,  MU_DRAIN_MARK_REPLACED,
+        MU_UPDATE_MARK_RETURN, MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
+        MU_FAILURE_MARK_DRILL};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) && strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {

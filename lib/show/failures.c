@@ -5,9 +5,13 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/time.h"
 #include "explain/why.h"
 #include "model/failcount.h"
+#include "model/failure_mark.h"
 #include "model/health_check.h"
+#include "model/hold_time.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "replica/old_reason.h"
 
@@ -108,6 +112,18 @@ find_instance(const struct report *report, const char *resource, const char *nod
     return found;
 }
 
+const char *
+mu_failures_describe_retry(const struct mu_status_context *context,
+                           const struct mu_tree_item *instance, struct mu_arena *arena)
+{
+    const struct mu_why why = {arena, context->snapshot, context->plan};
+    const char *text = instance->after && instance->after->index < context->plan->instances_count
+                           ? mu_why_retry(&why, instance->after->index)
+                           : "";
+
+    return *text ? text : NULL;
+}
+
 /* "stop on node1, then start on node2", or null when nothing is planned. */
 static const char *
 next_steps(const struct report *report, const struct mu_state_history *failure)
@@ -142,7 +158,11 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
         if (strcmp(one->resource, resource) == 0 && one->after &&
             one->after->role <= MU_ROLE_STOPPED && one->reason) {
             const struct mu_why why = {report->arena, report->sight->snapshot, plan};
+            const char *retry = mu_failures_describe_retry(report->sight, one, report->arena);
 
+            if (retry) {
+                return retry;
+            }
             /* The reason would only repeat the failure. */
             if (*failure->exit_reason && one->after->index < plan->instances_count &&
                 mu_why_remedy(&why, one->after->index, MU_PLAN_NONE).is_cleanup) {
@@ -192,13 +212,87 @@ failure_text(const struct mu_state_node *node, const struct mu_state_history *fa
         is_repeated ? mu_text_make(arena, " (%s times)", count) : "", *reason ? ": " : "", reason);
 }
 
+static bool
+is_well(const struct report *report, const struct mu_tree_item *instance,
+        const struct mu_state_node *node)
+{
+    return instance && !instance->reason && !instance->is_failed && !instance->is_unknown &&
+           instance->nodes_count > 0 &&
+           !(instance->pending && mu_names_is_among(instance->pending, "start promote")) &&
+           !lacks_copy(report, instance->resource, node->name);
+}
+
+/* Returns whether the series 'mark' degrades the health although 'instance' runs. */
+static bool
+is_unrecovered(const struct report *report, const struct mu_tree_item *instance,
+               const struct mu_failure_mark *mark)
+{
+    const struct mu_snapshot *snapshot = report->sight->snapshot;
+
+    return (mark->phase == MU_SERIES_HOLDING || mark->phase == MU_SERIES_SUSPECT) &&
+           instance->index != MU_CONFIG_NONE &&
+           (mark->is_loop ||
+            mu_hold_time_read(report->arena, snapshot->config, instance->index, snapshot->now_ms)
+                .is_configured);
+}
+
+static const char *
+recovery_describe(const struct report *report, const struct mu_tree_item *instance,
+                  const struct mu_failure_mark *mark)
+{
+    const struct mu_snapshot *snapshot = report->sight->snapshot;
+    const char *place = mu_text_make(report->arena, "%s on %s",
+                                     instance->role == MU_ROLE_PROMOTED ? "promoted" : "running",
+                                     snapshot->status->nodes[instance->nodes[0]].name);
+    const char *remedy = "";
+    char end[MU_TIME_SIZE];
+
+    if (mark->phase != MU_SERIES_HOLDING && mark->phase != MU_SERIES_SUSPECT) {
+        return mu_text_make(report->arena, "recovered: %s", place);
+    }
+    if (mark->is_loop && mark->is_here && instance->index != MU_CONFIG_NONE) {
+        const char *id = snapshot->config->resources[instance->index].id;
+
+        remedy =
+            mu_lookup_meta(snapshot->config, instance->index, snapshot->now_ms,
+                           "migration-threshold")
+                ? mu_text_make(report->arena, "; for the cause, run: muster why %s", id)
+                : "; to move a resource that keeps failing, run: muster configure rsc_defaults "
+                  "migration-threshold=3 failure-backoff=10s";
+    }
+    mu_time_format(mark->until_ms, end);
+    return mu_text_make(report->arena, "%s; %s at %.19sZ%s", place,
+                        mark->phase == MU_SERIES_HOLDING ? "its hold time ends"
+                                                         : "without another failure, the loop ends",
+                        end, remedy);
+}
+
+static struct mu_diagnostic
+problem_make(const struct report *report, const struct mu_state_node *node,
+             const struct mu_failure_mark *mark, const char *message)
+{
+    const bool is_loop = mark->is_loop && mark->phase != MU_SERIES_STABLE;
+
+    return (struct mu_diagnostic){
+        .severity = MU_SEVERITY_ERROR,
+        .code = is_loop ? MU_CODE_CRASH_LOOP : MU_CODE_RESOURCE,
+        .object = mark->resource,
+        .node = node->name,
+        .message = is_loop ? mu_text_make(report->arena, "crash loop: %s", message) : message,
+        .remedies.command =
+            mu_text_make(report->arena, "muster resource cleanup %s", mark->resource),
+        .remedies.action = "cleanup",
+        .since_ms = mark->last_ms};
+}
+
 static void
 add_failure(struct report *report, const struct mu_state_history *failure)
 {
     const struct mu_state_node *node = mu_state_find_node(report->sight->state, failure->node_id);
     struct mu_arena *arena = report->arena;
     const struct mu_tree_item *instance;
-    bool is_well;
+    struct mu_failure_mark mark;
+    struct mu_diagnostic problem;
 
     if (!node) {
         return;
@@ -222,30 +316,50 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                         .since_ms = failure->changed_ms});
         return;
     }
-    is_well = instance && !instance->reason && !instance->is_failed && !instance->is_unknown &&
-              instance->nodes_count > 0 &&
-              !(instance->pending && mu_names_is_among(instance->pending, "start promote")) &&
-              !lacks_copy(report, failure->op.resource, node->name);
-    add(report,
-        &(struct mu_diagnostic){
-            .severity = is_well || (instance && instance->is_disabled && !instance->is_blocked)
-                            ? MU_SEVERITY_NOTICE
-                            : MU_SEVERITY_ERROR,
-            .object = failure->op.resource,
-            .node = node->name,
-            .message = failure_text(node, failure, arena),
-            .detail = is_well ? mu_text_make(
-                                    arena, "recovered: %s on %s",
-                                    instance->role == MU_ROLE_PROMOTED ? "promoted" : "running",
-                                    report->sight->snapshot->status->nodes[instance->nodes[0]].name)
-                      : instance && instance->is_blocked
-                          ? "blocked: the cluster takes no further action on the "
-                            "resource until you clean up the failure"
-                          : next_steps(report, failure),
-            .remedies.command =
-                mu_text_make(arena, "muster resource cleanup %s", failure->op.resource),
-            .remedies.action = "cleanup",
-            .since_ms = failure->changed_ms});
+    mark = mu_failure_mark_find(node->attributes, node->attributes_count, MU_MARK_SERIES,
+                                failure->op.resource);
+    problem = problem_make(report, node, &mark, failure_text(node, failure, arena));
+    problem.since_ms = failure->changed_ms;
+    if (is_well(report, instance, node)) {
+        problem.severity =
+            is_unrecovered(report, instance, &mark) ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE;
+        problem.detail = recovery_describe(report, instance, &mark);
+    } else if (instance && instance->is_blocked) {
+        problem.detail = "blocked: the cluster takes no further action on the resource until you "
+                         "clean up the failure";
+    } else {
+        problem.severity =
+            instance && instance->is_disabled ? MU_SEVERITY_NOTICE : MU_SEVERITY_ERROR;
+        problem.detail = next_steps(report, failure);
+    }
+    add(report, &problem);
+}
+
+/* A retry or a failure-timeout clears the record of a failure, but not its series. */
+static void
+add_series(struct report *report, const struct mu_state_node *node,
+           const struct mu_failure_mark *mark)
+{
+    const struct mu_tree_item *instance = find_instance(report, mark->resource, node->name);
+    const struct mu_state_history key = {
+        .node_id = node->id, .op.resource = mark->resource, .slot = MU_SLOT_FAILURE};
+    struct mu_diagnostic problem;
+
+    if (!instance || instance->is_disabled || mu_state_find_history(report->sight->state, &key)) {
+        return;
+    }
+    problem = problem_make(report, node, mark,
+                           mu_text_make(report->arena, "failed %" PRId64 " time%s", mark->count,
+                                        mark->count == 1 ? "" : "s"));
+    problem.severity = MU_SEVERITY_WARNING;
+    if (is_well(report, instance, node) && is_unrecovered(report, instance, mark)) {
+        problem.detail = recovery_describe(report, instance, mark);
+        add(report, &problem);
+    } else if (mark->phase == MU_SERIES_FAILED && instance->next &&
+               !is_well(report, instance, node)) {
+        problem.detail = "the resource is being restarted";
+        add(report, &problem);
+    }
 }
 
 struct mu_diagnostics
@@ -262,5 +376,59 @@ mu_failures_list(const struct mu_status_context *context, const struct mu_tree *
             add_failure(&report, one);
         }
     }
+    for (uint32_t i = 0; i < context->state->nodes_count; i++) {
+        const struct mu_state_node *node = &context->state->nodes[i];
+        struct mu_failure_mark mark;
+        uint32_t at = 0;
+
+        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+            if (mark.kind == MU_MARK_SERIES) {
+                add_series(&report, node, &mark);
+            }
+        }
+    }
     return report.problems;
+}
+
+bool
+mu_failures_is_holding(const struct mu_status_context *context, const struct mu_tree_item *instance,
+                       struct mu_arena *arena)
+{
+    const struct report report = {.sight = context, .arena = arena};
+
+    for (uint32_t i = 0; instance->nodes_count > 0 && i < context->state->nodes_count; i++) {
+        const struct mu_state_node *node = &context->state->nodes[i];
+        const struct mu_failure_mark mark = mu_failure_mark_find(
+            node->attributes, node->attributes_count, MU_MARK_SERIES, instance->resource);
+
+        if (is_unrecovered(&report, instance, &mark)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_failures_add_live_drills(const struct mu_state_node *node, struct mu_diagnostics *list)
+{
+    struct mu_failure_mark mark;
+    uint32_t at = 0;
+
+    while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+        if (mark.kind != MU_MARK_DRILL) {
+            continue;
+        }
+        *mu_vec_add(list->arena, list) = (struct mu_diagnostic){
+            .severity = MU_SEVERITY_WARNING,
+            .code = MU_CODE_DRILL,
+            .object = MU_FAILURES_LIVE_DRILL,
+            .node = node->name,
+            .message = mu_text_make(list->arena, "%s could not take over %s in a live drill",
+                                    node->name, mark.resource),
+            .remedies.advice = "the failure tolerance does not count on this takeover; fix the "
+                               "cause, then repeat the live drill or clean up the failure",
+            .remedies.command = mu_text_make(list->arena, "muster resource cleanup %s %s",
+                                             mark.resource, node->name),
+            .since_ms = mark.last_ms};
+    }
 }

@@ -10,7 +10,20 @@
 #include "show/status_context.h"
 #include "show/tree.h"
 
+#define MU_FAILURES_LIVE_DRILL "live drill" /* The object of the hazard of a failed one. */
+
 struct mu_diagnostics mu_failures_list(const struct mu_status_context *context,
                                        const struct mu_tree *tree, struct mu_arena *arena);
+
+/* Returns where and when the stopped 'instance' is retried, or null. */
+const char *mu_failures_describe_retry(const struct mu_status_context *context,
+                                       const struct mu_tree_item *instance, struct mu_arena *arena);
+
+/* Returns whether 'instance' runs, but is in a crash loop or in a configured hold time. */
+bool mu_failures_is_holding(const struct mu_status_context *context,
+                            const struct mu_tree_item *instance, struct mu_arena *arena);
+
+/* Adds a hazard for each resource that has failed a live drill on 'node'. */
+void mu_failures_add_live_drills(const struct mu_state_node *node, struct mu_diagnostics *list);
 
 #endif /* MU_SHOW_FAILURES_H */

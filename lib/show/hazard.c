@@ -9,6 +9,7 @@
 #include "model/names.h"
 #include "replica/fence.h"
 #include "replica/old_reason.h"
+#include "show/failures.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
 #include "whatif/fenceable.h"
@@ -416,6 +417,7 @@ mu_hazard_list(const struct mu_status_context *context, struct mu_arena *arena)
         node_hazards_add(context, leases, &context->state->nodes[i], arena, &list);
         drill_hazard_add(findings, context->state->nodes[i].name, true, arena, &list);
         drill_hazard_add(findings, context->state->nodes[i].name, false, arena, &list);
+        mu_failures_add_live_drills(&context->state->nodes[i], &list);
     }
     return list;
 }

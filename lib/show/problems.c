@@ -705,6 +705,7 @@ static const char *
 remedy_of(const struct report *report, const struct mu_tree_item *instance)
 {
     const struct mu_status_node *nodes = report->sight->snapshot->status->nodes;
+    const char *retry = mu_failures_describe_retry(report->sight, instance, report->arena);
     bool is_placed = instance->is_unknown ||
                      (instance->after && instance->after->role > MU_ROLE_STOPPED &&
                       !instance->is_blocked);
@@ -725,6 +726,9 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
     }
     if (is_placed && report->wait) {
         return report->wait;
+    }
+    if (retry) {
+        return retry;
     }
     return mu_text_make(report->arena, "no automatic recovery; for details, run: muster why %s",
                         instance->resource);
@@ -1055,9 +1059,11 @@ stand_unresolved(const struct report *report, struct mu_alert_health *stand)
 
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         const struct mu_tree_item *one = tree->instances[i];
+        const bool is_holding = mu_failures_is_holding(report->sight, one, report->arena);
 
-        if (one->index != MU_PLAN_NONE && (one->is_blocked || !one->is_managed) &&
-            (one->is_failed || (one->nodes_count == 0 && !is_excused(one)))) {
+        stand->is_holding |= is_holding;
+        if (is_holding || (one->index != MU_PLAN_NONE && (one->is_blocked || !one->is_managed) &&
+                           (one->is_failed || (one->nodes_count == 0 && !is_excused(one))))) {
             *mu_vec_add(report->arena, &ids) =
                 report->sight->state->config->resources[one->index].id;
         }
@@ -1169,7 +1175,9 @@ mu_show_stand(const struct mu_status_context *sight, struct mu_arena *arena)
         if (sight->state->config->resources[one->index].agent_class == MU_AGENT_FENCE) {
             list = &devices;
         } else {
-            list = has_way_back(sight, one) ? &retried : &down;
+            list = has_way_back(sight, one) || mu_failures_describe_retry(sight, one, arena)
+                       ? &retried
+                       : &down;
         }
         /* One for all copies of a clone. */
         if (list->count == 0 ||

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "model/failure_mark.h"
 #include "procedure/procedure_inspect.h"
 #include "replica/old_reason.h"
 #include "show/show.h"
@@ -180,6 +181,9 @@ attributes_json(const struct mu_state_node *node, struct mu_arena *arena)
     json_t *attributes = json_object();
 
     for (uint32_t i = 0; node && i < node->attributes_count; i++) {
+        if (mu_failure_mark_is_name(node->attributes[i].name)) {
+            continue;
+        }
         (void)json_object_set_new(
             attributes, node->attributes[i].name,
             json_string(mu_show_clean(

@@ -15,6 +15,7 @@
 #include "explain/why_bundle.h"
 #include "model/config_bundle.h"
 #include "model/device.h"
+#include "model/failure_mark.h"
 #include "model/params.h"
 #include "model/stateless.h"
 #include "sched/sched.h"
@@ -192,6 +193,34 @@ votes_assume(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     return votes;
 }
 
+/* A crash loop and a failed live drill count like a failed drill. */
+static void
+marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
+                     struct mu_audit_facts *facts)
+{
+    MU_VEC(struct mu_audit_obstacle) all = {0};
+
+    for (uint32_t i = 0; i < facts->obstacles_count; i++) {
+        *mu_vec_add(arena, &all) = facts->obstacles[i];
+    }
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_status_node *node = &status->nodes[i];
+        struct mu_failure_mark mark;
+        uint32_t at = 0;
+
+        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+            if (mark.kind == MU_MARK_DRILL ||
+                (mark.kind == MU_MARK_SERIES && mark.count >= MU_FAILURE_LOOP_COUNT)) {
+                *mu_vec_add(arena, &all) = (struct mu_audit_obstacle){
+                    .resource = mu_arena_strndup(arena, mark.resource, strcspn(mark.resource, ":")),
+                    .node = node->name};
+            }
+        }
+    }
+    facts->obstacles = all.items;
+    facts->obstacles_count = (uint32_t)all.count;
+}
+
 const struct mu_audit *
 mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                    const struct mu_audit_facts *facts)
@@ -200,6 +229,7 @@ mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     audit->snapshot = snapshot;
     audit->facts = *facts;
+    marked_obstacles_add(arena, snapshot->status, &audit->facts);
     at_rest(arena, audit);
     audit->snapshot = mu_audit_remote_fill_node_states(arena, audit->snapshot, audit->plan);
     if (!facts->votes) {
@@ -860,6 +890,16 @@ audit_reason(const struct trial *trial, uint32_t primitive)
     return named > 0 || !reason ? text.data : reason;
 }
 
+static bool
+has_looped(const struct mu_snapshot *snapshot, uint32_t primitive, const char *name)
+{
+    return MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
+                  mu_text_equal(node->name, name) &&
+                      mu_failure_mark_find(node->attributes, node->attributes_count, MU_MARK_SERIES,
+                                           snapshot->config->resources[primitive].id)
+                              .count >= MU_FAILURE_LOOP_COUNT);
+}
+
 static const char *
 lost_text(struct trial *trial, uint32_t primitive)
 {
@@ -882,7 +922,10 @@ lost_text(struct trial *trial, uint32_t primitive)
         return fence_fault(trial, trial->unfenceable);
     }
     if (drilled) {
-        return mu_text_make(trial->arena, "it failed the drill on %s, and no other node starts it",
+        return mu_text_make(trial->arena, "it %s on %s, and no other node starts it",
+                            has_looped(trial->audit->snapshot, primitive, drilled)
+                                ? "was in a crash loop"
+                                : "failed the drill",
                             drilled);
     }
     if (trial->reasons_count++ >= REASONS_MAX) {

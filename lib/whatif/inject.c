@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/failcount.h"
+#include "model/failure_mark.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "model/status_edit.h"
@@ -272,9 +273,11 @@ failcounts_clear(struct mu_arena *arena, struct mu_status_node *node, const stru
 {
     for (uint32_t i = node->attributes_count; i > 0; i--) {
         const char *name = node->attributes[i - 1].name;
-        struct mu_failcount_key key;
+        const struct mu_failure_mark mark = mu_failure_mark_parse(&node->attributes[i - 1]);
+        struct mu_failcount_key key = {.resource = mark.resource,
+                                       .resource_length = strlen(mark.resource)};
 
-        if (mu_failcount_parse_name(name, &key) && key.op &&
+        if ((mark.count > 0 || (mu_failcount_parse_name(name, &key) && key.op)) &&
             matches_resource(cleanup, key.resource, key.resource_length)) {
             mu_inject_set_attribute(arena, node, name, NULL);
         }

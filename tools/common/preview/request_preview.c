@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "model/failcount.h"
+#include "model/failure_mark.h"
 #include "replica/state_dump.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
@@ -35,7 +36,8 @@ tell_attributes(const struct mu_status_node *before,
                     : new == after->attributes_count ? -1
                                                      : strcmp(was->name, is->name);
 
-        if (order < 0 && mu_failcount_parse_name(was->name, &key)) {
+        if (order < 0 &&
+            (mu_failcount_parse_name(was->name, &key) || mu_failure_mark_is_name(was->name))) {
             has_forgotten = true;
         } else if (order < 0) {
             mu_text_buffer_add(text, "- node %s: %s\n", after->name, was->name);

@@ -463,6 +463,10 @@ static int
 drill_follow(struct mu_live_drill *drill)
 {
     const struct mu_drill_progress *progress = &drill->record.progress;
+    /* During a long hold time, the only steps are the renewals of the overrides. */
+    const int64_t silence_ms = drill->record.timeout_ms > MU_DRILL_LIFETIME_MS / 2
+                                   ? drill->record.timeout_ms
+                                   : MU_DRILL_LIFETIME_MS / 2;
     struct mu_instant changed = mu_clock_now();
     bool was_interrupted = false;
     int refusal = MU_TOOL_OK;
@@ -484,7 +488,7 @@ drill_follow(struct mu_live_drill *drill)
             changed = mu_clock_now();
             was_interrupted = is_interrupted;
         } else if (mu_clock_now().ms - changed.ms - STEP_GRACE_MS >
-                   (was_interrupted ? 0 : drill->record.timeout_ms)) {
+                   (was_interrupted ? 0 : silence_ms)) {
             finding_add(drill, "timed out: the cluster reports no progress, and might continue the "
                                "drill later; run \"muster status\"");
             break;
@@ -563,8 +567,8 @@ failback_finish(struct mu_live_drill *drill)
     struct mu_live_drill_phase *phase = &drill->phases[MU_LIVE_DRILL_FAILBACK];
     const struct mu_drill_nodes *nodes;
 
-    while (!(status_poll(drill) && mu_field_text_equals(drill->status, "health", "healthy")) &&
-           !is_interrupted && !progress->is_aborted && json_array_size(drill->findings) == 0) {
+    while (!(status_poll(drill) && mu_live_drill_is_cluster_healthy(drill)) && !is_interrupted &&
+           !progress->is_aborted && json_array_size(drill->findings) == 0) {
         if (mu_instant_is_due(deadline, mu_clock_now())) {
             finding_add(drill, "the cluster is not healthy after --timeout; run \"muster status\"");
         }

@@ -103,4 +103,7 @@ json_t *mu_live_drill_build_report(const struct mu_live_drill *drill);
 /* live_drill_text.c: returns 'report' as text. */
 const char *mu_live_drill_format_report(struct mu_arena *arena, const json_t *report);
 
+/* Ignores the failure of an earlier live drill, so that the drill can be repeated. */
+bool mu_live_drill_is_cluster_healthy(const struct mu_live_drill *drill);
+
 #endif /* MU_TOOLS_MUSTER_LIVE_DRILL_H */

@@ -9,6 +9,7 @@
 #include "model/params.h"
 #include "procedure/drill_override.h"
 #include "sched/intent.h"
+#include "show/failures.h"
 #include "show/hazard.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
@@ -26,6 +27,25 @@
 #include "whatif/inject.h"
 
 #define REFUSED "cannot start the drill: "
+
+bool
+mu_live_drill_is_cluster_healthy(const struct mu_live_drill *drill)
+{
+    bool has_failed_drill = false;
+    bool has_other = false;
+
+    mu_field_foreach(one, drill->status, "problems")
+    {
+        const bool is_drill = mu_field_text_equals(one, "what", MU_FAILURES_LIVE_DRILL) &&
+                              mu_field_text_equals(one, "code", "drill");
+
+        has_failed_drill |= is_drill;
+        has_other |= !is_drill && !mu_field_text_equals(one, "severity", "notice");
+    }
+    return mu_field_text_equals(drill->status, "health", "healthy") ||
+           (mu_field_text_equals(drill->status, "health", "degraded") && has_failed_drill &&
+            !has_other);
+}
 
 int
 mu_live_drill_check_cluster(struct mu_live_drill *drill)
@@ -55,7 +75,7 @@ mu_live_drill_check_cluster(struct mu_live_drill *drill)
     if (conflict) {
         return mu_tool_fail(tool, REFUSED "%s; see \"muster status\"", conflict);
     }
-    if (!mu_field_text_equals(drill->status, "health", "healthy")) {
+    if (!mu_live_drill_is_cluster_healthy(drill)) {
         return mu_tool_fail(tool, REFUSED "the cluster is not healthy; fix the problems that "
                                           "\"muster status\" shows");
     }

@@ -1,0 +1,467 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/failure_record.h"
+
+#include "base/value.h"
+#include "base/vec.h"
+#include "model/hold_time.h"
+#include "model/lookup.h"
+#include "replica/remotes.h"
+
+enum {
+    SERIES_GAP_MS = 600000, /* A resource that has run for so long has ended its series. */
+    SUSPECT_MS_MIN = 60000,
+    SUSPECT_FACTOR = 3,
+    STOPS_GAP_MS = 24 * 3600 * 1000,
+    TICK_MS = 1000, /* By so much the state's wall clock can be late. */
+};
+
+static bool
+is_enabled(const struct mu_state *state)
+{
+    return state->config && mu_state_level(state) >= MU_FEATURE_CRASH_LOOP;
+}
+
+static struct mu_failure_mark
+mark_find(const struct mu_state_node *node, enum mu_failure_mark_kind kind, const char *resource)
+{
+    return mu_failure_mark_find(node->attributes, node->attributes_count, kind, resource);
+}
+
+static void
+mark_write(struct mu_apply *apply, struct mu_state_node *node, const struct mu_failure_mark *mark)
+{
+    const struct mu_pair pair = mu_failure_mark_format(apply->scratch, mark);
+
+    (void)mu_state_set_attribute(apply->state, node, pair.name, pair.value);
+}
+
+/* Returns whether it has changed 'mark'. */
+typedef bool mark_function(struct mu_apply *apply, struct mu_state_node *node,
+                           struct mu_failure_mark *mark);
+
+static void
+marks_update(struct mu_apply *apply, mark_function *update)
+{
+    for (uint32_t i = 0; i < apply->state->nodes_count; i++) {
+        struct mu_state_node *node = &apply->state->nodes[i];
+        struct mu_failure_mark mark;
+        uint32_t at = 0;
+
+        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+            if (update(apply, node, &mark)) {
+                mark_write(apply, node, &mark);
+                mu_apply_touch(apply);
+                at -= mark.count == 0;
+            }
+        }
+    }
+}
+
+/* ---- Fail counts ---------------------------------------------------------------------- */
+
+static int64_t
+failcount_sum(const struct mu_state_node *node, const char *resource)
+{
+    int64_t sum = 0;
+
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        struct mu_failcount_key key;
+
+        if (mu_failcount_parse_name(node->attributes[i].name, &key) && !key.is_time &&
+            mu_failcount_matches_op(&key, &(struct mu_op){resource, NULL, -1})) {
+            sum += mu_value_score(node->attributes[i].value, 0);
+        }
+    }
+    return sum;
+}
+
+/* A failure-timeout is the user's own rule for how long failures count. */
+static bool
+does_failcount_follow_series(const struct mu_state *state, uint32_t primitive)
+{
+    const char *timeout =
+        mu_lookup_meta(state->config, primitive, state->wall_ms, "failure-timeout");
+
+    return mu_failure_backoff_ms(state->config, primitive, state->wall_ms) > 0 &&
+           mu_value_duration_ms(timeout, 0) <= 0;
+}
+
+/* A ban stays, so that a working resource does not move back. */
+static void
+failcount_expire(struct mu_state *state, struct mu_state_node *node, uint32_t primitive,
+                 const char *resource)
+{
+    const int32_t threshold = mu_value_score(
+        mu_lookup_meta(state->config, primitive, state->wall_ms, "migration-threshold"),
+        MU_SCORE_INFINITY);
+
+    if (!does_failcount_follow_series(state, primitive) ||
+        failcount_sum(node, resource) >= threshold) {
+        return;
+    }
+    for (uint32_t i = node->attributes_count; i-- > 0;) {
+        struct mu_failcount_key key;
+
+        if (mu_failcount_parse_name(node->attributes[i].name, &key) &&
+            mu_failcount_matches_op(&key, &(struct mu_op){resource, NULL, -1})) {
+            (void)mu_state_set_attribute(state, node, node->attributes[i].name, NULL);
+        }
+    }
+}
+
+/* ---- Series --------------------------------------------------------------------------- */
+
+static bool
+has_copies(const struct mu_config *config, uint32_t primitive)
+{
+    return config->resources[mu_config_outermost(config, primitive)].kind >= MU_RESOURCE_CLONE;
+}
+
+/* A slow monitor or a long back-off must not end a series. */
+static int64_t
+series_gap_ms(const struct mu_apply *apply, uint32_t primitive, const struct mu_failure_mark *mark)
+{
+    const struct mu_state *state = apply->state;
+
+    return SERIES_GAP_MS +
+           mu_hold_time_read(apply->scratch, state->config, primitive, state->wall_ms).monitor_ms +
+           mu_failure_delay_ms(mu_failure_backoff_ms(state->config, primitive, state->wall_ms),
+                               mark->retries);
+}
+
+/* Without a known promotion, as after a cold start, only a probe can have found a primary. */
+static bool
+is_last_primary(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+{
+    const char *id = state->config->resources[primitive].id;
+    const struct mu_state_duration *last = NULL;
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    for (uint32_t i = 0; i < state->durations_count; i++) {
+        const struct mu_state_duration *one = &state->durations[i];
+
+        if (one->task == MU_TASK_PROMOTE && mu_text_is_instance(one->name, id) &&
+            (!last || one->call_id > last->call_id)) {
+            last = one;
+        }
+    }
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (row->node_id != node->id && row->slot != MU_SLOT_FAILURE && row->rc == MU_RC_PROMOTED &&
+            mu_text_is_instance(row->op.resource, id)) {
+            return false;
+        }
+    }
+    return !last || last->node_id == node->id;
+}
+
+static void
+series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primitive,
+              const struct mu_op *op)
+{
+    struct mu_state *state = apply->state;
+    const bool is_shared = op->interval_ms > 0 && !has_copies(state->config, primitive);
+    struct mu_failure_mark mark = mark_find(node, MU_MARK_SERIES, op->resource);
+    int64_t total;
+
+    if (mark.phase == MU_SERIES_FAILED &&
+        state->wall_ms - mark.last_ms > series_gap_ms(apply, primitive, &mark)) {
+        mark.count = 0;
+    }
+    if (mark.count > 0 && failcount_sum(node, op->resource) == 0) {
+        mark.retries++;
+        if (does_failcount_follow_series(state, primitive)) { /* A retry is a single attempt. */
+            (void)mu_state_set_attribute(
+                state, node, mu_failcount_name(apply->scratch, op),
+                mu_text_make(apply->scratch, "%lld", (long long)mark.count));
+        }
+    }
+    if (mark.is_here && state->wall_ms - mark.started_ms > mark.uptime_ms) {
+        mark.uptime_ms = state->wall_ms - mark.started_ms;
+    }
+    total = ++mark.count;
+    for (uint32_t i = 0; is_shared && i < state->nodes_count; i++) {
+        if (&state->nodes[i] != node) {
+            total += mark_find(&state->nodes[i], MU_MARK_SERIES, op->resource).count;
+        }
+    }
+    mark.phase = MU_SERIES_FAILED;
+    mark.last_ms = state->wall_ms;
+    mark.until_ms = 0;
+    mark.is_here = false;
+    mark.is_loop = total >= MU_FAILURE_LOOP_COUNT;
+    mark.was_primary = mu_params_is_promotable(state->config, primitive, state->wall_ms) &&
+                       is_last_primary(state, node, primitive);
+    mark_write(apply, node, &mark);
+}
+
+/* Sets the phase of a series whose resource has started. */
+static void
+series_advance(const struct mu_apply *apply, uint32_t primitive, struct mu_failure_mark *mark)
+{
+    const struct mu_state *state = apply->state;
+    const int64_t wait_ms =
+        mu_hold_time_read(apply->scratch, state->config, primitive, state->wall_ms).wait_ms;
+    const int64_t gap_ms = series_gap_ms(apply, primitive, mark);
+    const int64_t suspect_ms = SUSPECT_MS_MIN + SUSPECT_FACTOR * mark->uptime_ms;
+    const int64_t spans_ms[] = {
+        [MU_SERIES_HOLDING] = wait_ms > 0 ? wait_ms + TICK_MS : 0,
+        [MU_SERIES_SUSPECT] =
+            mark->is_loop && mark->is_here ? (suspect_ms < gap_ms ? suspect_ms : gap_ms) : 0,
+        [MU_SERIES_STABLE] = gap_ms};
+
+    if (mark->started_ms > state->wall_ms) {
+        mark->started_ms = state->wall_ms; /* The clock was set back. */
+    }
+    for (unsigned phase = mark->phase; phase <= MU_SERIES_STABLE; phase++) {
+        mark->phase = (enum mu_failure_phase)phase;
+        mark->until_ms = mark->started_ms + spans_ms[phase];
+        if (state->wall_ms < mark->until_ms) {
+            return;
+        }
+    }
+    mark->count = 0;
+}
+
+void
+mu_failure_record_on_success(struct mu_apply *apply, const struct mu_pending_op *operation)
+{
+    struct mu_state *state = apply->state;
+    const char *resource = operation->op.resource;
+    const bool is_up = operation->task == MU_TASK_START || operation->task == MU_TASK_PROMOTE ||
+                       operation->task == MU_TASK_MIGRATE_FROM;
+    const uint32_t primitive = is_up && is_enabled(state)
+                                   ? mu_state_find_primitive(state->config, resource)
+                                   : MU_CONFIG_NONE;
+
+    for (uint32_t i = 0; primitive != MU_CONFIG_NONE && i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+        struct mu_failure_mark mark = mark_find(node, MU_MARK_SERIES, resource);
+        const bool is_here = node->id == operation->node_id;
+        const bool is_copy = has_copies(state->config, primitive);
+
+        if (mark.count == 0) {
+            continue;
+        }
+        if (mark.phase == MU_SERIES_FAILED ||
+            (is_here && !mark.is_here &&
+             (is_copy || mark.is_loop || failcount_sum(node, resource) == 0))) {
+            mark.phase = MU_SERIES_HOLDING;
+            mark.started_ms = state->wall_ms;
+        }
+        mark.is_here = is_here || (mark.is_here && is_copy);
+        mark.was_primary &= is_here || operation->task != MU_TASK_PROMOTE;
+        series_advance(apply, primitive, &mark);
+        mark_write(apply, node, &mark);
+    }
+}
+
+static bool
+mark_expire(struct mu_apply *apply, struct mu_state_node *node, struct mu_failure_mark *mark)
+{
+    struct mu_state *state = apply->state;
+    uint32_t primitive;
+
+    if (mark->until_ms == 0 ||
+        (state->wall_ms < mark->until_ms && state->wall_ms >= mark->started_ms)) {
+        return false;
+    }
+    primitive = mu_state_find_primitive(state->config, mark->resource);
+    if (mark->kind != MU_MARK_SERIES || primitive == MU_CONFIG_NONE) {
+        mark->count = 0;
+        return true;
+    }
+    series_advance(apply, primitive, mark);
+    if (mark->count == 0) {
+        failcount_expire(state, node, primitive, mark->resource);
+    }
+    return true;
+}
+
+void
+mu_failure_record_on_tick(struct mu_apply *apply)
+{
+    if (is_enabled(apply->state)) {
+        marks_update(apply, mark_expire);
+    }
+}
+
+/* ---- Live drills ---------------------------------------------------------------------- */
+
+static bool
+has_node(struct mu_drill_nodes nodes, const char *name)
+{
+    return MU_ANY(one, nodes.items, nodes.count,
+                  mu_text_equal(one->name, name) || mu_text_equal(one->value, name));
+}
+
+static bool
+is_part_of(const struct mu_config *config, const char *resource,
+           const struct mu_drill_service *service)
+{
+    const uint32_t primitive = mu_state_find_primitive(config, resource);
+
+    return primitive != MU_CONFIG_NONE &&
+           mu_text_equal(config->resources[mu_config_outermost(config, primitive)].id,
+                         service->top);
+}
+
+static void
+drill_mark_write(struct mu_apply *apply, struct mu_state_node *node, const char *resource)
+{
+    mark_write(apply, node,
+               &(struct mu_failure_mark){.kind = MU_MARK_DRILL,
+                                         .resource = resource,
+                                         .count = 1,
+                                         .last_ms = apply->state->wall_ms});
+    mu_apply_touch(apply);
+}
+
+/* A failure counts on a node that has to take the service over. */
+static void
+drill_failure_record(struct mu_apply *apply, struct mu_state_node *node, const char *resource)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_drill_record *drill = &state->jobs.procedures.drill;
+
+    if (node->remote.kind == MU_REMOTE_KIND_BUNDLE) {
+        resource = mu_remotes_find_container(state, node);
+        node = resource ? mu_state_get_node(state, node->executor_id) : NULL;
+    }
+    if (node && MU_ANY(one, drill->services, drill->services_count,
+                       is_part_of(state->config, resource, one) &&
+                           (!has_node(one->home, node->name) ||
+                            (!one->has_copies && drill->progress.stage > MU_DRILL_AWAY)))) {
+        drill_mark_write(apply, node, resource);
+    }
+}
+
+static bool
+drill_mark_clear(struct mu_apply *apply, struct mu_state_node *node, struct mu_failure_mark *mark)
+{
+    const struct mu_drill_record *drill = &apply->state->jobs.procedures.drill;
+
+    if (mark->kind == MU_MARK_DRILL &&
+        MU_ANY(one, drill->services, drill->services_count,
+               is_part_of(apply->state->config, mark->resource, one) &&
+                   has_node(one->away, node->name) != has_node(one->home, node->name))) {
+        mark->count = 0;
+    }
+    return mark->count == 0;
+}
+
+void
+mu_failure_record_on_drill_step(struct mu_apply *apply, enum mu_drill_stage before)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_drill_record *drill = &state->jobs.procedures.drill;
+    const struct mu_drill_outcome *failover = &drill->progress.outcomes[MU_DRILL_LEAVING];
+    const struct mu_state_node *target;
+
+    if (drill->progress.stage <= before || drill->progress.has_failure || !is_enabled(state)) {
+        return;
+    }
+    if (MU_ALL(one, failover, MU_DRILL_DONE - MU_DRILL_LEAVING,
+               one->cause == MU_DRILL_CAUSE_COMPLETED)) {
+        marks_update(apply, drill_mark_clear);
+    }
+    /* A start that hangs has no failure yet. */
+    target = mu_state_find_node_by_name(state, drill->target);
+    if (before == MU_DRILL_LEAVING && target && failover->wait == MU_DRILL_WAIT_SERVICE &&
+        (failover->cause == MU_DRILL_CAUSE_TIMEOUT || failover->cause == MU_DRILL_CAUSE_DOWN)) {
+        drill_mark_write(apply, mu_state_get_node(state, target->id), failover->service);
+    }
+}
+
+/* ---- Other events --------------------------------------------------------------------- */
+
+void
+mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *node,
+                             const struct mu_op *op)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_params_context context = {
+        .config = state->config,
+        .resource = is_enabled(state) ? mu_state_find_primitive(state->config, op->resource)
+                                      : MU_CONFIG_NONE,
+        .now_ms = state->wall_ms};
+    struct mu_params params;
+
+    if (context.resource == MU_CONFIG_NONE || mu_remotes_find_by_connection(state, op->resource)) {
+        return;
+    }
+    mu_params_resolve_values(apply->scratch, &context, op->name, op->interval_ms, &params);
+    if (params.on_fail == MU_ON_FAIL_IGNORE) {
+        return;
+    }
+    /* The demotion of a crashed primary fails too, but is no second crash. */
+    if (op->interval_ms > 0 || mu_names_is_among(op->name, "start promote asyncmon")) {
+        series_extend(apply, node, context.resource, op);
+        if (mu_procedure_has_drill(&state->jobs.procedures)) {
+            drill_failure_record(apply, node, op->resource);
+        }
+    } else if (mu_text_equal(op->name, "stop") &&
+               mu_failure_backoff_ms(state->config, context.resource, state->wall_ms) > 0) {
+        struct mu_failure_mark mark = mark_find(node, MU_MARK_STOPS, op->resource);
+
+        mark.count++;
+        mark.last_ms = state->wall_ms;
+        mark.until_ms = mark.count < MU_FAILURE_LOOP_COUNT ? state->wall_ms + STOPS_GAP_MS : 0;
+        mark_write(apply, node, &mark);
+    }
+}
+
+static bool
+mark_revise(struct mu_apply *apply, struct mu_state_node *node, struct mu_failure_mark *mark)
+{
+    const struct mu_state *state = apply->state;
+    const uint32_t primitive =
+        is_enabled(state) ? mu_state_find_primitive(state->config, mark->resource) : MU_CONFIG_NONE;
+    const int64_t until_ms = mark->until_ms;
+
+    (void)node;
+    if (primitive == MU_CONFIG_NONE) {
+        mark->count = 0;
+    } else if (mark->phase == MU_SERIES_HOLDING) {
+        series_advance(apply, primitive, mark); /* The hold time can have changed. */
+    }
+    return mark->count == 0 || mark->until_ms != until_ms;
+}
+
+void
+mu_failure_record_revise(struct mu_apply *apply)
+{
+    marks_update(apply, mark_revise);
+}
+
+/* The fail count of a stop that keeps failing stays, or the node would be fenced without end. */
+static bool
+outlives_reboot(const struct mu_apply *apply, const struct mu_state_node *node,
+                const struct mu_pair *attribute)
+{
+    struct mu_failcount_key key;
+    const char *resource;
+
+    if (!mu_failcount_parse_name(attribute->name, &key)) {
+        return mu_failure_mark_parse(attribute).kind != MU_MARK_SERIES;
+    }
+    resource = mu_arena_strndup(apply->scratch, key.resource, key.resource_length);
+    return mu_failcount_matches_op(&key, &(struct mu_op){resource, "stop", 0}) &&
+           mark_find(node, MU_MARK_STOPS, resource).count >= MU_FAILURE_LOOP_COUNT;
+}
+
+void
+mu_failure_record_reset_attributes(struct mu_apply *apply, struct mu_state_node *node)
+{
+    MU_VEC(struct mu_pair) kept = {0};
+
+    for (uint32_t i = 0; is_enabled(apply->state) && i < node->attributes_count; i++) {
+        if (outlives_reboot(apply, node, &node->attributes[i])) {
+            *mu_vec_add(apply->scratch, &kept) = node->attributes[i];
+        }
+    }
+    node->attributes_count = 0;
+    for (size_t i = 0; i < kept.count; i++) {
+        (void)mu_state_set_attribute(apply->state, node, kept.items[i].name, kept.items[i].value);
+    }
+}

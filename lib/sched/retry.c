@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sched/retry.h"
+
+#include "model/failcount.h"
+#include "model/failure_mark.h"
+#include "model/lookup.h"
+#include "sched/change.h"
+#include "sched/failure.h"
+#include "sched/history.h"
+#include "sched/node_state.h"
+#include "sched/score.h"
+
+/* A primitive, a group or a clone. Its parts are retried together, as they need the same node. */
+struct service {
+    struct mu_sched *sched;
+    struct mu_sched_resource *top;
+    MU_VEC(struct mu_sched_resource *) parts; /* One instance for each history id. */
+    MU_VEC(struct mu_sched_resource *) down;
+};
+
+/* What the failures of a part on one node amount to. */
+struct ban {
+    int64_t due_ms; /* 0: there is no ban. INT64_MAX: it needs a cleanup. */
+    bool is_global;
+};
+
+static bool
+is_down(const struct mu_sched_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->assigned == MU_STATE_NONE &&
+           resource->running_on.count == 0 && resource->config != MU_STATE_NONE &&
+           resource->is_managed && !resource->is_removed && !resource->is_target_stopped &&
+           !resource->is_connection && resource->lock_node == MU_STATE_NONE;
+}
+
+/* Returns whether a user has stopped 'resource', and so the rest of its group. */
+static bool
+parts_collect(struct service *service, struct mu_sched_resource *resource)
+{
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        if (parts_collect(service, resource->children[i]) && resource->kind == MU_RESOURCE_GROUP) {
+            break;
+        }
+    }
+    if (is_down(resource)) {
+        *mu_vec_add(service->sched->arena, &service->down) = resource;
+    }
+    if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->config != MU_STATE_NONE &&
+        !MU_ANY(part, service->parts.items, service->parts.count,
+                mu_text_equal((*part)->name, resource->name))) {
+        *mu_vec_add(service->sched->arena, &service->parts) = resource;
+    }
+    return resource->is_target_stopped;
+}
+
+/* Returns whether a part of 'resource' has the 'role' on 'node' after the plan. NONE: on any. */
+static bool
+is_placed(const struct mu_sched_resource *resource, uint32_t node, enum mu_role role)
+{
+    if (resource->kind != MU_RESOURCE_PRIMITIVE) {
+        return MU_ANY(child, resource->children, resource->children_count,
+                      is_placed(*child, node, role));
+    }
+    return resource->assigned != MU_STATE_NONE &&
+           (node == MU_STATE_NONE || resource->assigned == node) &&
+           (role != MU_ROLE_PROMOTED || resource->next_role == role);
+}
+
+static int32_t
+location_score(const struct mu_sched_resource *resource, uint32_t node)
+{
+    int32_t sum = 0;
+
+    for (; resource; resource = resource->parent) {
+        for (size_t i = 0; i < resource->locations.count; i++) {
+            const struct mu_location *one = resource->locations.items[i];
+
+            if (one->scores[node] != MU_SCORE_ABSENT && one->role != MU_ROLE_PROMOTED &&
+                one->role != MU_ROLE_STOPPED) {
+                sum = mu_score_add(sum, one->scores[node]);
+            }
+        }
+    }
+    return sum;
+}
+
+/* Returns whether each retry on 'node' would move a service that works. */
+static bool
+moves_other_service(const struct service *service, uint32_t node)
+{
+    for (size_t i = 0; i < service->sched->colocations.count; i++) {
+        const struct mu_colocation *one = service->sched->colocations.items[i];
+        const bool is_dependent = mu_state_top(one->dependent) == service->top;
+
+        if (!one->is_explicit || is_dependent == (mu_state_top(one->primary) == service->top) ||
+            !mu_state_is_infinite(one->score) ||
+            (one->attribute && !mu_text_equal(one->attribute, "#uname"))) {
+            continue;
+        }
+        if (is_dependent && one->dependent_role != MU_ROLE_PROMOTED &&
+            is_placed(one->primary, MU_STATE_NONE, one->primary_role) &&
+            is_placed(one->primary, node, one->primary_role) != (one->score > 0)) {
+            return true;
+        }
+        if (!is_dependent && one->score > 0 && !mu_state_clone_of(one->dependent) &&
+            is_placed(one->dependent, MU_STATE_NONE, MU_ROLE_UNKNOWN) &&
+            !is_placed(one->dependent, node, MU_ROLE_UNKNOWN) &&
+            location_score(one->dependent, node) > one->dependent->stickiness) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A ban that is lifted in vain would let the service move back later. */
+static bool
+is_usable(const struct service *service, uint32_t node)
+{
+    return mu_node_state_is_available(&service->sched->nodes[node]) &&
+           location_score(service->down.items[0], node) >= 0 &&
+           location_score(service->parts.items[0], node) > -MU_SCORE_INFINITY &&
+           !moves_other_service(service, node);
+}
+
+static bool
+is_hard(const struct mu_status_op *failure)
+{
+    return failure->rc >= MU_RC_INVALID_PARAM && failure->rc <= MU_RC_NOT_CONFIGURED;
+}
+
+/* The result of a probe that has found no software stays in the history after a clearing. */
+static bool
+needs_cleanup(struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node,
+              const struct mu_status_op *failure)
+{
+    const char *stops = mu_failcount_name(sched->arena, &(struct mu_op){part->name, "stop", 0});
+
+    return !part->is_managed || mu_lookup_transient(sched->nodes[node].status, stops) ||
+           (failure &&
+            (failure->task == MU_OP_TASK_STOP ||
+             mu_failure_choose_recovery(sched, part, node, failure) > MU_ANSWER_BAN ||
+             (failure->task == MU_OP_TASK_MONITOR && failure->key.interval_ms == 0 &&
+              (failure->rc == MU_RC_NOT_INSTALLED || failure->rc == MU_RC_INVALID_PARAM))));
+}
+
+static struct ban
+ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t node)
+{
+    struct mu_sched *sched = service->sched;
+    const struct mu_status_node *status = sched->nodes[node].status;
+    const struct mu_status_resource *history = mu_history_find(status, part->name);
+    const struct mu_status_op *failure =
+        history ? MU_FIND(op, history->ops, history->ops_count, op->is_failure) : NULL;
+    struct ban ban = {.due_ms = INT64_MAX};
+    struct mu_failure_mark mark;
+    int64_t backoff_ms;
+    int64_t last_ms;
+
+    ban.is_global =
+        failure && (failure->rc == MU_RC_NOT_CONFIGURED ||
+                    mu_failure_choose_recovery(sched, part, node, failure) == MU_ANSWER_STOP);
+    if (part->is_failure_ignored || (!ban.is_global && !(failure && is_hard(failure)) &&
+                                     !mu_failure_is_at_threshold(sched, part, node))) {
+        return (struct ban){0};
+    }
+    backoff_ms = mu_failure_backoff_ms(sched->config, part->config, sched->now_ms);
+    mark = mu_failure_mark_find(status->attributes, status->attributes_count, MU_MARK_SERIES,
+                                part->name);
+    /* Any other instance has missed writes, which its promotion would discard. */
+    if (backoff_ms == 0 || needs_cleanup(sched, part, node, failure) ||
+        (service->top->traits->is_promotable && !mark.was_primary)) {
+        return ban;
+    }
+    (void)mu_failure_count(sched, part, node, false, &last_ms);
+    last_ms = failure && failure->last_change_ms > last_ms ? failure->last_change_ms : last_ms;
+    /* A fail count without a time was set by hand. */
+    if (last_ms > 0 || part->launched.count > 0) {
+        ban.due_ms = mu_instant_after((struct mu_instant){last_ms},
+                                      mu_failure_delay_ms(backoff_ms, mark.retries))
+                         .ms;
+    }
+    return ban;
+}
+
+/* Returns whether a part of 'resource' has yet to be stopped after a failure. */
+static bool
+is_recovering(const struct mu_sched_resource *resource)
+{
+    return (resource->running_on.count > 0 && resource->is_failed && resource->is_managed) ||
+           MU_ANY(child, resource->children, resource->children_count, is_recovering(*child));
+}
+
+/* A member that is not critical does not move its group. */
+static struct ban
+bans_merge(const struct service *service, uint32_t node)
+{
+    struct ban all = {0};
+
+    for (size_t i = 0; i < service->parts.count; i++) {
+        const struct ban one = ban_find(service, service->parts.items[i], node);
+
+        all.due_ms = one.due_ms > all.due_ms ? one.due_ms : all.due_ms;
+        all.is_global |= one.is_global;
+    }
+    if (!all.is_global && service->top->kind == MU_RESOURCE_GROUP &&
+        !service->down.items[0]->traits->is_critical &&
+        is_placed(service->top, MU_STATE_NONE, MU_ROLE_UNKNOWN) &&
+        !is_placed(service->top, node, MU_ROLE_UNKNOWN)) {
+        all.due_ms = 0;
+    }
+    return all;
+}
+
+static void
+failures_clear(struct mu_sched *sched, struct mu_sched_resource *part, uint32_t node)
+{
+    mu_explain_set_cause(sched, mu_change_schedule_failcount_clear(sched, part, node),
+                         "it has no other node, and is retried (failure-backoff)");
+    for (size_t i = 0; i < part->launched.count; i++) {
+        if (mu_failure_count(sched, part->launched.items[i], node, false, NULL) > 0) {
+            failures_clear(sched, part->launched.items[i], node);
+        }
+    }
+}
+
+/* A ban from all nodes goes first, because no other retry can succeed beside it. */
+static void
+service_retry(const struct service *service)
+{
+    struct mu_sched *sched = service->sched;
+    struct ban best = {.due_ms = INT64_MAX};
+    uint32_t chosen = MU_STATE_NONE;
+
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        const struct ban ban =
+            mu_state_is_well(&sched->nodes[node]) ? bans_merge(service, node) : (struct ban){0};
+
+        if (ban.is_global ? !best.is_global || ban.due_ms > best.due_ms
+                          : ban.due_ms > 0 && !best.is_global && ban.due_ms < best.due_ms &&
+                                is_usable(service, node)) {
+            best = ban;
+            chosen = node;
+        }
+    }
+    if (best.due_ms == INT64_MAX) {
+        return;
+    }
+    for (size_t i = 0; i < service->down.count; i++) {
+        service->down.items[i]->retry_ms = best.due_ms;
+        service->down.items[i]->retry_node = chosen;
+    }
+    if (sched->now_ms < best.due_ms) {
+        sched->next_change = mu_instant_min(sched->next_change, (struct mu_instant){best.due_ms});
+        return;
+    }
+    for (size_t i = 0; !(sched->flags & MU_SCHED_AHEAD) && i < service->parts.count; i++) {
+        if (ban_find(service, service->parts.items[i], chosen).due_ms > 0) {
+            failures_clear(sched, service->parts.items[i], chosen);
+        }
+    }
+}
+
+void
+mu_retry_run(struct mu_sched *sched)
+{
+    const struct mu_sched_resource *previous = NULL;
+
+    for (size_t i = 0; !sched->options->stop_all_resources && i < sched->resources.count; i++) {
+        struct mu_sched_resource *one = sched->resources.items[i];
+        struct service service = {.sched = sched, .top = mu_state_top(one)};
+
+        if (!is_down(one) || service.top == previous ||
+            (!sched->is_quorate && sched->quorum_policy != MU_QUORUM_IGNORE &&
+             one->traits->requires != MU_REQUIRES_NOTHING && !one->traits->is_stateless) ||
+            mu_failure_backoff_ms(sched->config, one->config, sched->now_ms) == 0) {
+            continue;
+        }
+        previous = service.top;
+        (void)parts_collect(&service, service.top);
+        if (service.down.count > 0 && service.parts.count > 0 && !is_recovering(service.top) &&
+            !is_placed(service.top, MU_STATE_NONE, MU_ROLE_PROMOTED)) {
+            service_retry(&service);
+        }
+    }
+}

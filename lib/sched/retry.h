@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SCHED_RETRY_H
+#define MU_SCHED_RETRY_H
+
+/* Retry: obeys failure-backoff. If failures leave a resource without a node, it clears them on one
+ * node after a delay, so that the next plan starts the resource there.
+ *
+ * Invariants: nothing is cleared for a service that is complete, or for a clone with a promoted
+ * instance. A failed stop is never cleared, nor is a failure whose on-fail forbids a restart. */
+
+#include "sched/state.h"
+
+/* Call it after the placement. */
+void mu_retry_run(struct mu_sched *sched);
+
+#endif /* MU_SCHED_RETRY_H */
