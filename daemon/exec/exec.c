@@ -438,7 +438,8 @@ static bool
 recover_one(struct mu_exec *exec, const struct mu_exec_record *record)
 {
     struct mu_exec_request request = {.op.resource = record->resource,
-                                    .op.name = record->op_name};
+                                    .op.name = record->op_name,
+                                    .is_beside = strcmp(record->op_name, MU_HEALTH_OP) == 0};
     struct mu_exec_record found = *record;
     struct mu_exec_op *op;
 

@@ -324,7 +324,7 @@ mu_health_check_make_request(struct mu_arena *arena, const struct mu_health_chec
     };
 
     return (struct mu_exec_request){
-        .op = {mu_arena_strdup(arena, resource), NAME, check->interval_ms},
+        .op = {mu_arena_strdup(arena, resource), MU_HEALTH_OP, check->interval_ms},
         .agent_class = MU_AGENT_OTHER,
         .type = NAME,
         .timeout_ms =
@@ -337,6 +337,6 @@ mu_health_check_make_request(struct mu_arena *arena, const struct mu_health_chec
 bool
 mu_health_check_is_request(const struct mu_exec_request *request)
 {
-    return request->agent_class == MU_AGENT_OTHER && strcmp(request->op.name, NAME) == 0 &&
+    return request->agent_class == MU_AGENT_OTHER && strcmp(request->op.name, MU_HEALTH_OP) == 0 &&
            mu_pair_find(request->params, request->params_count, MU_HEALTH_TARGET);
 }

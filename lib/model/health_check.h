@@ -18,6 +18,9 @@ enum {
     MU_HEALTH_EXIT_NOT_FOUND = 127,
 };
 
+/* The operation name of a request. */
+#define MU_HEALTH_OP "health-check"
+
 /* The parameters of a request, which are also the environment of muster-check. */
 #define MU_HEALTH_TARGET "MUSTER_CHECK"
 #define MU_HEALTH_ADDRESS "MUSTER_CHECK_ADDRESS"
