@@ -241,7 +241,7 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
         op->arrival = find_node(sim, meta_of(effect, "migrate_target"));
     }
     op->about = sim->story.file ? about_make(sim, effect) : "";
-    if (op->interval_ms > 0) {
+    if (op->interval_ms > 0 && !is_named(op, "health-check")) { /* That runs no agent. */
         check_told(sim, node, effect);
     }
     if (!is_named(op, "monitor")) {
@@ -513,7 +513,7 @@ result_code(struct mu_sim *sim, const struct mu_sim_op *op)
                    ? RC_ERROR
                    : op->failure_rc;
     }
-    if (is_named(op, "migrate_from")) {
+    if (is_named(op, "migrate_from") || is_named(op, "health-check")) {
         return instance->is_active ? RC_OK : RC_ERROR;
     }
     if (!is_named(op, "monitor") && op->interval_ms == 0) {
