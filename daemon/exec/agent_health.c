@@ -5,6 +5,10 @@
 
 #include "model/health_check.h"
 
+#ifndef MU_CHECK_PROGRAM
+#define MU_CHECK_PROGRAM "/usr/libexec/muster/muster-check"
+#endif
+
 struct mu_agent_command
 mu_agent_health_make_command(const struct mu_agent_context *context)
 {

@@ -38,7 +38,7 @@ struct scan {
     uint32_t *tags; /* Of the targets. */
     char *buffer;
     MU_VEC(struct process) processes; /* The oldest first, so parents precede their children. */
-    MU_VEC(const struct process *) owned;
+    MU_VEC(struct process) owned;
 };
 
 uint32_t
@@ -130,11 +130,17 @@ owner_find(const struct scan *scan, struct process *process)
         scan->buffer);
 }
 
+static const struct process *
+owned_find(const struct scan *scan, int64_t pid)
+{
+    return MU_FIND(process, scan->owned.items, scan->owned.count, process->pid == pid);
+}
+
 static void
 results_add(const struct scan *scan, struct mu_exit_scan_result *results, bool is_main)
 {
     for (size_t i = 0; i < scan->owned.count; i++) {
-        const struct process *process = scan->owned.items[i];
+        const struct process *process = &scan->owned.items[i];
 
         if (process->owner != OWN_CHILD && process->is_main == is_main &&
             results[process->owner].count < MU_EXIT_SCAN_PROCESSES_MAX) {
@@ -224,17 +230,16 @@ mu_exit_scan_run(struct mu_arena *arena, const char *directory,
     processes_list(arena, &scan);
     for (size_t i = 0; i < scan.processes.count; i++) {
         struct process *process = &scan.processes.items[i];
-        const struct process *const *parent =
-            MU_FIND(other, scan.owned.items, scan.owned.count, (*other)->pid == process->parent);
+        const struct process *parent = owned_find(&scan, process->parent);
 
         process->is_main = !parent;
         if (process->pid == self) {
             process->owner = OWN_CHILD;
         } else {
-            process->owner = parent ? (*parent)->owner : owner_find(&scan, process);
+            process->owner = parent ? parent->owner : owner_find(&scan, process);
         }
         if (process->owner != NO_OWNER) {
-            *mu_vec_add(arena, &scan.owned) = process;
+            *mu_vec_add(arena, &scan.owned) = *process;
         }
     }
     results_add(&scan, results, true);

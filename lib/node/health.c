@@ -55,7 +55,7 @@ has_check(const struct mu_core *core, const char *resource)
 {
     uint32_t primitive = mu_state_find_primitive(core->state.config, resource);
 
-    return primitive != MU_CONFIG_NONE &&
+    return core->state.config && primitive != MU_CONFIG_NONE &&
            mu_health_check_is_set(&core->state.config->resources[primitive]) &&
            mu_state_level(&core->state) >= MU_FEATURE_HEALTH_CHECK;
 }
@@ -211,6 +211,13 @@ verdict_report(struct mu_core *core, struct mu_agents *agents, struct mu_core_he
     entry->reported = entry->policy.verdict;
 }
 
+static bool
+has_any_check(const struct mu_config *config)
+{
+    return config && MU_ANY(resource, config->resources, config->resources_count,
+                            mu_health_check_is_set(resource));
+}
+
 void
 mu_health_refresh(struct mu_core *core, struct mu_agents *agents)
 {
@@ -221,8 +228,7 @@ mu_health_refresh(struct mu_core *core, struct mu_agents *agents)
 
     if (is_reconfigured) {
         agents->health_config = core->state.config_digest;
-        agents->has_checks = config && MU_ANY(resource, config->resources, config->resources_count,
-                                              mu_health_check_is_set(resource));
+        agents->has_checks = has_any_check(config);
     }
     for (size_t i = 0; i < agents->health.count; i++) {
         agents->health.items[i].monitor_ms = 0;
