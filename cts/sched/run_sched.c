@@ -11,7 +11,7 @@
  *                             a remote or guest node, with more for its
  *                             node_state; its name begins with "far"
  *                paused                       so is the fencing of remote nodes
- *                attr NODE NAME VALUE         transient
+ *                attr NODE NAME VALUE...      transient
  *                conf NODE NAME VALUE         configured
  *                room NODE NAME VALUE         capacity
  *                run RSC NODE [promoted]      it is active there
@@ -64,7 +64,7 @@
 #include "model/cib_status.h"
 #include "model/params.h"
 
-enum { NOW_S = 1700000000, LINE_MAX_SIZE = 512, WORDS_MAX = 8, WHY_MAX = 16,
+enum { NOW_S = 1700000000, LINE_MAX_SIZE = 512, WORDS_MAX = 12, WHY_MAX = 16,
        ORDERS_MAX = 16, SCORES_MAX = 32 };
 
 struct op {
@@ -213,7 +213,7 @@ node_line(struct scenario *scenario, char **words, int count)
                              count > 3 ? words[3] : "", count > 4 ? words[4] : "");
         return true;
     }
-    if (strcmp(words[0], "attr") == 0 && count == 4) {
+    if (strcmp(words[0], "attr") == 0 && count >= 4) {
         int at;
 
         node = node_find(scenario, words[1]);
@@ -223,6 +223,11 @@ node_line(struct scenario *scenario, char **words, int count)
         at = node->attributes_count++;
         copy(node->attributes[at][0], 96, words[2]);
         copy(node->attributes[at][1], 96, words[3]);
+        for (int i = 4; i < count; i++) {
+            size_t length = strlen(node->attributes[at][1]);
+
+            (void)mu_text_format(node->attributes[at][1] + length, 96 - length, " %s", words[i]);
+        }
         return true;
     }
     if ((strcmp(words[0], "conf") == 0 || strcmp(words[0], "room") == 0) &&
@@ -463,6 +468,9 @@ agent_of(const char *resource)
     }
     if (strstr(resource, "-podman-")) {
         return "class='ocf' provider='heartbeat' type='podman'";
+    }
+    if (strncmp(resource, "floating", strlen("floating")) == 0) {
+        return "class='ocf' provider='muster' type='ip'";
     }
     if (strstr(resource, "-ip-192.")) {
         return "class='ocf' provider='heartbeat' type='IPaddr2'";

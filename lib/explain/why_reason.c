@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "explain/why.h"
 #include "explain/why_bundle.h"
+#include "model/address_link.h"
 #include "model/names.h"
 #include "model/override.h"
 #include "model/rule_date.h"
@@ -64,6 +65,7 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_PROMOTION] = "promotion",
         [MU_REASON_REPLICA] = "replica",
         [MU_REASON_FAILBACK] = "failback",
+        [MU_REASON_LINK] = "link",
     };
 
     return words[kind];
@@ -720,6 +722,14 @@ replica_text(const struct mu_why *why, const struct mu_plan_reason *reason, uint
                      : mu_why_bundle_explain_exclusion(why, reason->instance, node);
 }
 
+static const char *
+health_text(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t node)
+{
+    return mu_text_make(why->arena, "the node's health%s%s%s %s", reason->detail ? " (" : "",
+                        reason->detail ? reason->detail : "", reason->detail ? ")" : "",
+                        wish_word(why, mu_why_score(reason, node), node));
+}
+
 const char *
 mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
               uint32_t node)
@@ -735,13 +745,14 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_RULE:
         return rule_text(why, reason, node);
     case MU_REASON_HEALTH:
-        return mu_text_make(arena, "the node's health%s%s%s %s",
-                            reason->detail ? " (" : "", reason->detail ? reason->detail : "",
-                            reason->detail ? ")" : "", wish_word(why, score, node));
+        return health_text(why, reason, node);
     case MU_REASON_STICKINESS:
         return mu_text_make(arena, "it is already there (stickiness %d)", (int)reason->score);
     case MU_REASON_FAILBACK:
         return "it ran there before the cluster update";
+    case MU_REASON_LINK:
+        return mu_text_make(arena, "%s%s", reason->detail,
+                            reason->score < 0 ? "" : ", but no node with a better link can run it");
     case MU_REASON_THRESHOLD:
         return threshold_text(why, reason);
     case MU_REASON_FAILED:
@@ -859,6 +870,8 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_STOP_FAILED:
     case MU_REASON_ON_FAIL_STOP:
         return mu_why_cleanup(why, id, where);
+    case MU_REASON_LINK:
+        return mu_why_single(mu_address_link_advise(why->arena, (unsigned)reason->numbers[0], where));
     case MU_REASON_TICKET:
         return mu_why_single(ticket_lift(why, reason->detail, reason->numbers[0] != 0));
     case MU_REASON_SHUTDOWN_LOCK:

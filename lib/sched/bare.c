@@ -12,6 +12,7 @@
 #include "sched/history.h"
 #include "sched/implied.h"
 #include "sched/location.h"
+#include "sched/location_link.h"
 #include "sched/migrate.h"
 #include "sched/node_state.h"
 #include "sched/notify.h"
@@ -64,9 +65,9 @@ actions_make(struct mu_sched *sched)
     }
 }
 
-const struct mu_plan *
-mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-             unsigned flags, const struct mu_sched_annotator *annotator)
+static struct mu_sched *
+snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              unsigned flags, const struct mu_sched_annotator *annotator)
 {
     struct mu_sched *sched = mu_arena_new(arena, struct mu_sched, 1);
 
@@ -102,21 +103,42 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     if (!(flags & MU_SCHED_STATE) || (flags & MU_SCHED_BANS)) {
         mu_location_make(sched);
     }
-    if (flags & MU_SCHED_STATE) {
-        return mu_result_make(sched);
-    }
+    return sched;
+}
 
+static void
+resources_place(struct mu_sched *sched, const struct mu_link_limits *limits)
+{
     mu_colocate_make(sched);
     mu_order_make(sched);
     mu_location_apply_tickets(sched);
     mu_location_apply(sched);
     mu_bundle_reserve_nodes(sched);
     mu_deferred_stop_mark_displaced(sched);
+    mu_location_link_apply(sched, limits);
     groups_colocate(sched);
     mu_implied_add_orderings(sched);
     mu_change_check_all_resources(sched);
 
     mu_place_run(sched);
+}
+
+const struct mu_plan *
+mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+             unsigned flags, const struct mu_sched_annotator *annotator)
+{
+    struct mu_sched *sched = snapshot_read(arena, snapshot, flags, annotator);
+    struct mu_link_limits *limits;
+
+    if (flags & MU_SCHED_STATE) {
+        return mu_result_make(sched);
+    }
+    limits = mu_location_link_new(arena, snapshot);
+    resources_place(sched, limits);
+    while (mu_location_link_revise(sched, limits)) {
+        sched = snapshot_read(arena, snapshot, flags, annotator);
+        resources_place(sched, limits);
+    }
     actions_make(sched);
     mu_retry_run(sched);
     mu_remote_order_add_orderings(sched);

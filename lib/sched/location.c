@@ -133,6 +133,22 @@ location_new(struct mu_sched *sched, struct mu_sched_resource *resource,
     return location;
 }
 
+void
+mu_location_ban_promotion(struct mu_sched *sched, struct mu_sched_resource *clone, uint32_t node,
+                          const struct mu_plan_reason *why)
+{
+    struct mu_location *location = location_new(sched, clone, "link");
+    struct mu_plan_reason reason = *why;
+
+    location->kind = why->kind;
+    location->role = MU_ROLE_PROMOTED;
+    location->scores[node] = -MU_SCORE_INFINITY;
+    reason.is_promotion = true;
+    reason.node = node;
+    reason.score = -MU_SCORE_INFINITY;
+    mu_explain_add_reason(sched, clone, &reason);
+}
+
 /* Tells, by place in 'sched->top', who does not mind unhealthy nodes. */
 static bool *
 exempt_list(struct mu_sched *sched)

@@ -17,6 +17,10 @@ void mu_location_make(struct mu_sched *sched);
 /* Applies them, and then stickiness, thresholds and exclusive discovery. */
 void mu_location_apply(struct mu_sched *sched);
 
+/* Keeps the instances of 'clone' from being promoted on 'node'. */
+void mu_location_ban_promotion(struct mu_sched *sched, struct mu_sched_resource *clone,
+                               uint32_t node, const struct mu_plan_reason *why);
+
 /* Reads the lock of 'resource' to 'node' from its history 'known', which has
  * one; a lock whose time is over is removed. */
 void mu_location_read_lock(struct mu_sched *sched, uint32_t node,

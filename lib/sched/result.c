@@ -755,7 +755,7 @@ bans_fill(struct mu_sched *sched, struct mu_plan *plan)
             int32_t score = location->scores[node];
 
             if (score < 0 && score != MU_SCORE_ABSENT &&
-                location->kind != MU_REASON_HEALTH) {
+                location->kind != MU_REASON_HEALTH && location->kind != MU_REASON_LINK) {
                 *mu_vec_add(sched->arena, &bans) = (struct mu_plan_ban){
                     location->rule && location->rule->id ? location->rule->id
                                                          : location->id,

@@ -13,6 +13,7 @@
 #include "explain/annotate.h"
 #include "explain/why.h"
 #include "explain/why_bundle.h"
+#include "model/address_link.h"
 #include "model/config_bundle.h"
 #include "model/device.h"
 #include "model/failure_mark.h"
@@ -22,6 +23,7 @@
 #include "whatif/audit_bundle.h"
 #include "whatif/fenceable.h"
 #include "whatif/inject.h"
+#include "whatif/link_loss.h"
 
 enum {
     ROUNDS_MAX = 4,     /* Plans until a cluster is at rest, or never is. */
@@ -115,6 +117,7 @@ is_up(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
 {
     return place->node != MU_PLAN_NONE && place->primitive != MU_CONFIG_NONE &&
            place->role >= MU_ROLE_STARTED && !place->is_failed &&
+           !mu_address_link_is_lost(mu_address_link_get(snapshot, place->primitive, place->node).state) &&
            (is_voter(snapshot, place->node) ? is_here(snapshot, place->node)
                                             : plan->nodes_after[place->node].is_online &&
                                                   !plan->nodes_after[place->node].is_unclean);
@@ -906,6 +909,7 @@ lost_text(struct trial *trial, uint32_t primitive)
     const struct mu_snapshot *snapshot = trial->snapshot;
     uint32_t bundle = mu_config_bundle_of(snapshot->config, primitive);
     const char *drilled = failed_drill_node(trial, snapshot->config->resources[primitive].id);
+    const char *unlinked = mu_link_loss_explain(trial->arena, snapshot, trial->plan, primitive);
 
     if (trial->outcome->resets.count > 0) {
         return trial->outcome->resets.text;
@@ -920,6 +924,9 @@ lost_text(struct trial *trial, uint32_t primitive)
     }
     if (trial->unfenceable != MU_PLAN_NONE) {
         return fence_fault(trial, trial->unfenceable);
+    }
+    if (unlinked) {
+        return unlinked;
     }
     if (drilled) {
         return mu_text_make(trial->arena, "it %s on %s, and no other node starts it",

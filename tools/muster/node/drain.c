@@ -17,6 +17,7 @@
 #include "tools/muster/check/tolerance_watch.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/node/drain_role.h"
+#include "whatif/link_loss.h"
 
 enum { DEADLINE_MS = 600000, STATE_WAIT_MS = 30000 };
 
@@ -53,6 +54,21 @@ local_name(struct mu_tool *tool, const char **ret_node)
     }
     json_decref(status);
     return code;
+}
+
+static int
+links_check(struct mu_tool *tool, const char *node)
+{
+    struct mu_state *state;
+    uint32_t coordinator;
+    const char *loss = mu_link_loss_check_drain(
+        &tool->arena, mu_snapshot_try(tool, mu_tool_timeout_ms(tool, STATE_WAIT_MS), &state, &coordinator),
+        node);
+
+    return loss ? mu_tool_fail(tool, "cannot drain node \"%s\": %s; repair the link, or run "
+                                     "\"muster node standby %s\" to accept the outage",
+                               node, loss, node)
+                : MU_TOOL_OK;
 }
 
 /* The answer is about the node and not about the revision. */
@@ -322,6 +338,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     }
     drain.node = argc == 1 ? argv[0] : NULL;
     code = drain.node ? MU_TOOL_OK : local_name(tool, &drain.node);
+    code = code || tool->file ? code : links_check(tool, drain.node);
     if (code || tool->is_dry_run) {
         return code ? code : set_standby(tool, drain.node);
     }
