@@ -34,6 +34,7 @@
 #include "daemon/services/fence_watch.h"
 #include "daemon/services/guard_link.h"
 #include "daemon/services/host_info.h"
+#include "daemon/services/link_monitor.h"
 #include "daemon/services/node_reply.h"
 #include "daemon/services/notify.h"
 #include "daemon/services/pcmk_files.h"
@@ -361,6 +362,7 @@ mu_driver_step(struct mu_driver *driver, struct mu_event *event)
     mu_guard_link_update(driver->guard);
     mu_loop_timer_arm(&driver->deadline, mu_core_deadline(driver->core));
     arm_once(&driver->trim, TRIM_DELAY_MS);
+    mu_link_monitor_update(driver->links); /* Last, because it can make another step. */
 }
 
 static void
@@ -749,6 +751,23 @@ drill_send(void *user, const struct mu_node_query *query)
     (void)node_query_send(user, 0, query);
 }
 
+/* A lost link does not wait behind the requests of clients. */
+static void
+link_publish(void *user, const struct mu_pair *attribute)
+{
+    struct mu_driver *driver = user;
+    char node[MU_NAME_SIZE_MAX]; /* A step can move the state. */
+
+    mu_text_format(node, sizeof(node), "%s", own_name(driver));
+    mu_driver_step(driver, &(struct mu_event){.type = MU_EVENT_REQUEST,
+                                              .request = {.type = MU_REQUEST_ATTRIBUTE,
+                                                          .request = driver->next_request++,
+                                                          .user = "musterd",
+                                                          .node = node,
+                                                          .name = attribute->name,
+                                                          .value = attribute->value}});
+}
+
 static int
 open_readings(struct mu_driver *driver, struct mu_errbuf *err)
 {
@@ -765,6 +784,9 @@ open_readings(struct mu_driver *driver, struct mu_errbuf *err)
         mu_errbuf_set(err, "cannot start polling Corosync's votes: %s", strerror(-error));
         return error;
     }
+    driver->links = mu_link_monitor_new(&(struct mu_link_monitor_config){
+        driver->config.loop, driver->core, driver->readings, link_publish, on_resource_changed,
+        driver});
     return 0;
 }
 
@@ -1167,6 +1189,8 @@ mu_driver_free(struct mu_driver *driver)
         return;
     }
     driver->is_booted = false; /* A client that is closed below must not step the core. */
+    mu_link_monitor_free(driver->links);
+    driver->links = NULL;
     mu_ring_free(driver->ring);
     mu_recording_free(driver->recording);
     driver->recording = NULL;

@@ -55,6 +55,7 @@ struct mu_driver {
     struct mu_fence_watch *fence_watch;
     struct mu_drills *drills;
     struct mu_readings_keeper *readings;
+    struct mu_link_monitor *links;
     struct mu_load_sampler *sampler;
     uint64_t next_request;               /* Number of the next request of a client. */
     struct mu_instant now;               /* Of the newest event. */

@@ -16,6 +16,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/corosync/ring_links.h"
 #include "daemon/corosync/ring_map.h"
 #include "sys/thread.h"
 
@@ -41,6 +42,8 @@ struct mu_sensor {
 struct connection {
     cmap_handle_t map;
     votequorum_handle_t quorum;
+    struct mu_ring_links links;
+    uint32_t local_id;
     bool is_open;
 };
 
@@ -161,6 +164,7 @@ static void
 connection_close(struct connection *connection)
 {
     if (connection->is_open) {
+        mu_ring_links_close(&connection->links);
         (void)votequorum_finalize(connection->quorum);
         (void)cmap_finalize(connection->map);
         connection->is_open = false;
@@ -201,6 +205,7 @@ votes_read(struct connection *connection)
         connection_close(connection);
         return NULL;
     }
+    connection->local_id = own.node_id;
     return json_pack(
         "{s:I, s:I, s:I, s:b, s:o?, s:o?, s:o, s:i}", "expected",
         (json_int_t)(own.total_votes > own.highest_expected ? own.total_votes
@@ -212,6 +217,19 @@ votes_read(struct connection *connection)
             : NULL,
         "device", quorum_device_read(connection->map, &own), "nodes", nodes, "links",
         links_count(connection->map));
+}
+
+static json_t *
+dead_links_read(struct connection *connection, const json_t *votes)
+{
+    uint32_t token_ms = 0;
+
+    if (json_integer_value(json_object_get(votes, "links")) > 1) {
+        (void)cmap_get_uint32(connection->map, "runtime.config.totem.token", &token_ms);
+    }
+    return votes
+               ? mu_ring_links_read_dead(&connection->links, votes, connection->local_id, token_ms)
+               : NULL;
 }
 
 static json_t *
@@ -252,7 +270,9 @@ thread_run(void *user)
 
     for (bool is_stopped = false; !is_stopped;) {
         struct pollfd wake = {.fd = sensor->wake_fd, .events = POLLIN};
-        json_t *reading = json_pack("{s:o?, s:o?}", "votes", votes_read(&connection), "disk",
+        json_t *votes = votes_read(&connection);
+        json_t *reading = json_pack("{s:o?, s:o?, s:o?}", "votes", votes, "dead_links",
+                                    dead_links_read(&connection, votes), "disk",
                                     disk_problem_read(sensor->directory));
         eventfd_t count;
 

@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_COROSYNC_SENSOR_H
 #define MU_DAEMON_COROSYNC_SENSOR_H
 
-/* Sensor: polls Corosync's votes and the state directory's file system.
+/* Sensor: polls Corosync's votes and links, and the state directory's file system.
  *
  * Corosync sends no notification when a quorum device withdraws its vote from a
  * quorate cluster, hence the polling. Both calls can block, so a thread makes
@@ -16,7 +16,8 @@
 
 /* Is called in the loop with each new reading, which it borrows: {"votes": as
  * in muster-api(7), "disk": why the directory is not writable}. "votes" is null
- * without Corosync, and "disk" is null for a good disk. */
+ * without Corosync, and "disk" is null for a good disk. A third field,
+ * "dead_links", is the result of mu_ring_links_read_dead(). */
 typedef void mu_sensor_function(void *user, json_t *reading);
 
 struct mu_sensor;

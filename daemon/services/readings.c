@@ -184,6 +184,12 @@ mu_readings_get(const struct mu_readings_keeper *keeper)
                                 .version = keeper->version};
 }
 
+const char *
+mu_readings_get_dead_links(const struct mu_readings_keeper *keeper)
+{
+    return mu_field_text(keeper->local, "dead_links");
+}
+
 struct mu_readings_keeper *
 mu_readings_new(const struct mu_readings_config *config)
 {

@@ -47,4 +47,7 @@ void mu_readings_record_write_result(struct mu_readings_keeper *keeper, int erro
 /* The result is valid until control returns to the loop. */
 struct mu_readings mu_readings_get(const struct mu_readings_keeper *keeper);
 
+/* Returns the sensor's "dead_links", or null if unknown; valid for as long. */
+const char *mu_readings_get_dead_links(const struct mu_readings_keeper *keeper);
+
 #endif /* MU_DAEMON_SERVICES_READINGS_H */

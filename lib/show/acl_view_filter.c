@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/acl_partial.h"
+#include "model/address_link.h"
 #include "model/drain_mark.h"
 #include "model/failure_mark.h"
 #include "model/names.h"
@@ -248,6 +249,12 @@ status_redact(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_aren
         json_decref(clean);
         if (name && is_hidden_attribute(view, name, strlen(name))) {
             mu_doc_remove(one);
+        } else if (value && strcmp(name, MU_ADDRESS_LINK_ATTRIBUTE) == 0) {
+            json_auto_t *visible = text_redact(view, name, value, ORIGIN_ATTRIBUTES);
+
+            if (visible) {
+                mu_doc_set(one, "value", json_string_value(visible));
+            }
         } else if (value && is_free_text(NULL, value)) {
             const char *masked =
                 mu_secret_values_mask(arena, &view->secrets, &view->literals, value);

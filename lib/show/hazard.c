@@ -10,6 +10,7 @@
 #include "replica/fence.h"
 #include "replica/old_reason.h"
 #include "show/failures.h"
+#include "show/links.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
 #include "whatif/fenceable.h"
@@ -419,6 +420,7 @@ mu_hazard_list(const struct mu_status_context *context, struct mu_arena *arena)
         drill_hazard_add(findings, context->state->nodes[i].name, false, arena, &list);
         mu_failures_add_live_drills(&context->state->nodes[i], &list);
     }
+    mu_show_links_add_problems(context, &list);
     return list;
 }
 

@@ -2,6 +2,7 @@
 #include "show/health.h"
 
 #include "base/array.h"
+#include "model/address_link.h"
 #include "model/config_bundle.h"
 #include "show/history_index.h"
 #include "whatif/wanted.h"
@@ -12,6 +13,14 @@ is_fencing_stuck(const struct mu_state *state)
 {
     return MU_ANY(one, state->fences, state->fences_count,
                   one->ended_wall_ms == 0 && one->rounds > 0);
+}
+
+/* Without its gateway, an address still serves its own subnet. */
+static bool
+has_carrier(const struct mu_status_context *context, const struct mu_tree_item *active)
+{
+    return mu_address_link_get(context->snapshot, active->index, active->nodes[0]).state <
+           MU_ADDRESS_LINK_NO_CARRIER;
 }
 
 /* 'copies' are all instances of one primitive. A busy cluster might yet place a
@@ -28,6 +37,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
         const struct mu_tree_item *one = copies[i];
 
         if (one->nodes_count > 0 && !one->is_unknown && !one->is_failed &&
+            has_carrier(context, one) &&
             (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED)) {
             return false;
         }

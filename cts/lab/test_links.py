@@ -1,0 +1,160 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Addresses follow carriers and gateways, and the status reports lost links."""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import Lab, LabTest, run_tests  # noqa: E402
+
+ADDRESS = "192.0.2.10"
+ALERT = "/usr/sbin/alert_test"
+ROUTER = "192.0.2.254"
+
+
+class Links(LabTest):
+    """Each node's interface "svc" has a cable to its own "switch"."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, token_ms=3000)
+
+    def setUp(self):
+        super().setUp()
+        for node in self.lab.nodes:
+            self.lab.shell(node, f"""set -e
+ip link del svc 2>/dev/null || true
+ip link add svc type veth peer name switch
+echo 1 >/proc/sys/net/ipv4/conf/switch/arp_ignore
+echo 1 >/proc/sys/net/ipv4/conf/switch/accept_local
+ip address add 192.0.2.{node[-1]}/24 dev svc
+ip link set svc up
+ip link set switch up""")
+        self.load("primitive power stonith:fence_lab\nproperty stonith-enabled=true")
+
+    def load(self, text):
+        self.good("configure", "load", "update", "-", text=text + "\n")
+        self.settle()
+
+    def add_address(self, agent="ocf:muster:ip", more=""):
+        self.load(f"primitive vip {agent} params ip={ADDRESS} cidr_netmask=24 {more}"
+                  " op monitor interval=1h\nlocation home vip inf: node1")
+        self.addCleanup(self.remove_address)
+
+    def remove_address(self):
+        self.good("resource", "stop", "vip")
+        self.settle()
+        self.good("configure", "delete", "home", "vip")
+        self.settle()
+
+    def cable(self, node, state):
+        self.lab.shell(node, f"ip link set switch {state}")
+
+    def expect_on(self, node):
+        self.lab.wait(lambda: [one for one in self.lab.nodes if f" {ADDRESS}/" in
+                               self.lab.shell(one, "ip -o address")] == [node],
+                      f"the address is on {node}")
+        self.settle()
+
+    def expect(self, health, *texts):
+        def is_shown(node):
+            status = self.status(node)
+            found = [one["text"] for one in status["problems"] if one["code"] == "link"]
+            return (status["health"], sorted(found)) == (health, sorted(texts))
+        for node in self.lab.nodes:
+            self.lab.wait(lambda node=node: is_shown(node), f"{node} is {health}: {texts}")
+
+    def test_an_address_follows_the_carrier(self):
+        cause = 'interface "svc" has no carrier'
+        self.add_address()
+        self.expect_on("node1")
+        self.cable("node1", "down")
+        self.expect_on("node2")
+        self.expect("degraded", f"node1 cannot take over vip: {cause}")
+        self.assertIn(cause, self.good("why", "vip"))
+        self.lab.wait(lambda: self.status()["cluster"]["tolerates"] == 0, "no tolerance")
+        self.assertIn(cause, self.tool("audit").stdout)
+        for command in ("node drain node2", "--dry-run cluster update --node node2 -- true"):
+            refused = self.tool(*command.split())
+            self.assertIn(cause, refused.stdout + refused.stderr)
+            self.assertEqual(refused.returncode, 1)
+
+        self.cable("node2", "down")
+        self.expect("outage", f"node1 cannot take over vip: {cause}",
+                    f"clients cannot reach vip on node2: {cause}")
+        self.cable("node1", "up")
+        self.cable("node2", "up")
+        self.expect("healthy")
+        self.expect_on("node1")
+        for node in self.lab.nodes_told("node1").values():
+            self.assertEqual(node["attributes"], {})
+
+        self.lab.shell("node1", f"ip address del {ADDRESS}/24 dev svc")
+        self.expect_on("node1")
+
+    def test_an_address_follows_the_gateway(self):
+        for node in self.lab.nodes:
+            self.lab.shell(node, f"ip route add default via {ROUTER} metric 9999 &&"
+                                 f" ip address add {ROUTER}/32 dev switch")
+        self.add_address(more="gateway=auto")
+        self.expect("healthy")
+        self.expect_on("node1")
+        self.lab.shell("node1", f"ip address del {ROUTER}/32 dev switch")
+        self.expect_on("node2")
+        self.expect("degraded",
+                    'node1 cannot take over vip: interface "svc" does not reach its gateway')
+
+        self.load("role limited read xpath:/cib deny xpath:\"//*[@id='vip']\"\n"
+                  "acl_target nobody limited\nproperty enable-acl=true")
+        self.assertIn('value="no-gateway svc ..."', self.lab.shell(
+            "node1", "setpriv --reuid nobody --regid haclient --clear-groups"
+                     " /usr/libexec/muster/pcmk/cibadmin -Q"))
+
+    def test_a_node_that_boots_without_a_link_gets_no_address(self):
+        self.add_address(more="nic=svc")
+        self.lab.halt("node1")
+        self.lab.wait(lambda: not self.lab.is_on("node1"), "node1 is off")
+        self.lab.wait_settled("node2")
+        before = self.lab.log("node2", "musterd.log")
+        self.lab.boot("node1")
+        self.lab.wait_online()
+        self.expect_on("node2")
+        self.expect("degraded", 'node1 cannot take over vip: interface "svc" does not exist')
+        self.assertIn("vip", before)
+        self.assertNotRegex(self.lab.log("node2", "musterd.log")[len(before):],
+                            "stop.*vip|vip.*stop")
+        self.good("resource", "ban", "vip", "node1")
+        self.lab.wait(lambda: all(one["code"] != "link" for one in self.status()["problems"]),
+                      "a banned node needs no link")
+
+    def test_ipaddr2_without_a_link_is_an_outage(self):
+        for node in self.lab.nodes:
+            self.lab.write(node, ALERT, '#!/bin/sh\necho "$CRM_alert_desc" >>/var/log/alerts\n')
+            self.lab.shell(node, f"chmod 755 {ALERT}; install -m 666 /dev/null /var/log/alerts")
+        self.load(f"alert log {ALERT}")
+        self.add_address("ocf:heartbeat:IPaddr2")
+        self.lab.shell("node2", "ip link set svc down")  # The agent would bring it up.
+        self.cable("node1", "down")
+        self.expect("outage", 'clients cannot reach vip on node1: interface "svc" has no carrier')
+        self.lab.wait(lambda: any("clients cannot reach vip" in self.lab.log(node, "alerts")
+                                  for node in self.lab.nodes), "an alert")
+
+    def test_second_corosync_link_is_reported_while_dead(self):
+        for node in self.lab.nodes:
+            self.lab.shell(node, f"ip address add 198.51.100.{node[-1]}/24 dev eth0 && sed -i -E"
+                                 r" 's/ring0_addr: *[0-9.]*\.([0-9]+)/&\nring1_addr: 198.51.100.\1/'"
+                                 " /etc/corosync/corosync.conf")
+        self.lab.shell("node1", "corosync-cfgtool -R")
+        self.lab.wait(lambda: self.lab.shell("node1", "corosync-cfgtool -n").count(" connected") == 2,
+                      "both links are connected")
+        self.expect("healthy")
+        self.lab.shell("node2", "ip route add blackhole 198.51.100.1/32")
+        self.expect("degraded", "Corosync link 1 is down between node1 and node2")
+        self.lab.shell("node2", "ip route del blackhole 198.51.100.1/32")
+        self.expect("healthy")
+
+
+if __name__ == "__main__":
+    run_tests()
