@@ -599,7 +599,7 @@ START_TEST(crashed_and_flapping_units_do_not_run)
     struct outcome *outcome = run("crashed", "monitor");
 
     ck_assert_int_eq(outcome->rc, 7);
-    ck_assert_str_eq(outcome->reason, "crashed.service is failed (failed)");
+    ck_assert_str_eq(outcome->reason, "crashed.service has failed");
     ck_assert_int_eq(run("flapping", "monitor")->rc, 7);
 }
 END_TEST

@@ -611,7 +611,9 @@ states_judge(struct mu_agent_systemd_op *op)
         op_reason(op, "there is no unit %s", op->unit);
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
     } else if (op->verb == VERB_MONITOR) {
-        if (strcmp(op->active_state, "inactive") != 0) {
+        if (strcmp(op->active_state, "failed") == 0) {
+            op_reason(op, "%s has failed", op->unit);
+        } else if (strcmp(op->active_state, "inactive") != 0) {
             op_reason(op, "%s is %s (%s)", op->unit, op->active_state,
                       op->sub_state);
         }
