@@ -69,6 +69,7 @@ CHANGES = {
 OTHERS = {
     "why": "a", "plan": "/run/base.crm", "diff": "0.1", "simulate": "node-down node1",
     "rollback": "current --yes", "report": "-o /run/report.tar.gz", "api": "status",
+    "protect": "--ip 10.77.0.99 --name vip --yes", "unprotect": "vip --yes",
     "configure save": "-", "configure validate-all": "a",
     "resource locate": "a g", "resource restart": "b", "resource fail": "b",
     "resource param": "a show fake", "resource meta": "a show priority",
@@ -90,6 +91,8 @@ OTHERS = {
 PREVIEWS = {
     "apply": ["/run/dry.crm"],
     "rollback": ["-1"],
+    "protect": ["--ip 10.77.0.99"],
+    "unprotect": ["vip"],
     "drill": [""],
     "balance": ["--apply", "resume"],
     "cluster force-start": [""],

@@ -45,6 +45,8 @@ PREPARED = CONFIGURATION + """\
 primitive kept ocf:heartbeat:Dummy
 primitive stopped ocf:heartbeat:Dummy meta target-role=Stopped
 primitive f stonith:fence_lab meta target-role=Stopped
+primitive vip-ip ocf:muster:ip params ip=10.77.0.98
+group vip vip-ip meta target-role=Stopped
 location home a 10: node1
 rsc_defaults resource-stickiness=100
 """

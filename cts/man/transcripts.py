@@ -36,6 +36,8 @@ PROGRAM = os.environ.get("MUSTER_PROGRAM") or os.path.abspath("tools/muster/must
 # What cannot be shown so, with the reason.
 WITHOUT = {"top": "it is a full screen",
            "drill": "real services, in doc/operations/drills.md",
+           "protect": "real services, in doc/tutorial.md",
+           "unprotect": "real services, in cts/lab/test_protect.py",
            "replay": "times and digests, in doc/operations/post-mortem.md",
            "fence disk": "a random UUID, in cts/tools/test_fence_disk.py",
            "cluster force-start": "a power loss, in cts/lab/test_minority.py",

@@ -40,7 +40,7 @@ LAB_ONLY = ("balance --apply", "job list --name", "job list --user",
             "simulate --recording", "configure show --at", "configure show --recording",
             "cluster ", "drill ", "report ", "apply --no-wait", "node drain --deadline",
             "resource move --stay", "status --format oneline", "fence check --watchdog",
-            "node fence --action")
+            "node fence --action", "protect ")
 # Only a cluster records writers: see cts/lab/test_revisions.py.
 WRITER_OPTIONS = ("--replace-overrides", "--replace-all", "--keep-unknown", "--edited")
 

@@ -192,6 +192,31 @@ oom_protection_drop(void)
     }
 }
 
+static json_t *
+inventory_collect(struct mu_inventory *inventory)
+{
+    char *files;
+
+    inventory->subjects = json_object();
+    inventory->runtime = json_object();
+    files = mu_arena_strdup(inventory->arena, mu_drill_get_text(inventory->task, "files"));
+    for (const char *path; (path = strsep(&files, " ,"));) {
+        if (*path == '/') {
+            (void)mu_inventory_add_file(inventory, path, MU_DRILL_NEED_REQUIRED, true);
+        } else if (*path) {
+            mu_inventory_add_skipped(inventory, "file", path,
+                                     "drill-files requires an absolute path");
+        }
+    }
+    mu_inventory_add_agent(inventory);
+    mu_inventory_add_referenced(inventory);
+    if (mu_field_is_true(inventory->task, "active")) {
+        mu_inventory_add_processes(inventory);
+    }
+    requested_subjects_add(inventory);
+    return json_pack("{s:o}", "inventory", inventory->subjects);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -199,7 +224,6 @@ main(int argc, char **argv)
     struct mu_inventory inventory = {.arena = &arena,
                                      .task = argc == 1 ? json_loadf(stdin, 0, NULL) : NULL};
     json_t *reply;
-    char *files;
     int error;
 
     if (!inventory.task) {
@@ -209,24 +233,8 @@ main(int argc, char **argv)
     oom_protection_drop();
     (void)umask(026); /* As for every agent. */
     mu_arena_init(&arena, (size_t)1 << 30);
-    inventory.subjects = json_object();
-    inventory.runtime = json_object();
-    files = mu_arena_strdup(&arena, mu_drill_get_text(inventory.task, "files"));
-    for (const char *path; (path = strsep(&files, " ,"));) {
-        if (*path == '/') {
-            (void)mu_inventory_add_file(&inventory, path, MU_DRILL_NEED_REQUIRED, true);
-        } else if (*path) {
-            mu_inventory_add_skipped(&inventory, "file", path,
-                                     "drill-files requires an absolute path");
-        }
-    }
-    mu_inventory_add_agent(&inventory);
-    mu_inventory_add_referenced(&inventory);
-    if (mu_field_is_true(inventory.task, "active")) {
-        mu_inventory_add_processes(&inventory);
-    }
-    requested_subjects_add(&inventory);
-    reply = json_pack("{s:o}", "inventory", inventory.subjects);
+    reply = json_object_get(inventory.task, "step") ? mu_inventory_run_protect_step(&inventory)
+                                                    : inventory_collect(&inventory);
     error = json_dumpf(reply, stdout, JSON_COMPACT);
     json_decref(reply);
     json_decref(inventory.task);

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "drill/evaluate.h"
 #include "drill/json.h"
+#include "sys/agent.h"
 #include "sys/spawn.h"
 
 /* A file or directory whose references are still to be followed. */
@@ -114,8 +115,14 @@ void mu_inventory_add_socket_directory(struct mu_inventory *inventory, const cha
 
 /* inventory_agent.c, inventory_script.c and inventory_unit.c */
 
+struct mu_agent_host mu_inventory_read_host(const json_t *task);
 void mu_inventory_add_agent(struct mu_inventory *inventory);
 void mu_inventory_add_script_paths(struct mu_inventory *inventory, const char *path);
 void mu_inventory_add_unit(struct mu_inventory *inventory);
+
+/* protect.c, which is no part of a drill and does change the node */
+
+/* Runs the "step" of the task, and returns the reply as a new reference. */
+json_t *mu_inventory_run_protect_step(struct mu_inventory *inventory);
 
 #endif /* MU_DAEMON_DRILL_INVENTORY_H */

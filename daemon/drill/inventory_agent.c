@@ -233,18 +233,25 @@ ocf_add(struct mu_inventory *inventory, const struct mu_agent_context *context,
     }
 }
 
+struct mu_agent_host
+mu_inventory_read_host(const json_t *task)
+{
+    const json_t *places = json_object_get(task, "host");
+
+    return (struct mu_agent_host){.ocf_root = mu_drill_get_text(places, "ocf"),
+                                  .lsb_folder = mu_drill_get_text(places, "lsb"),
+                                  .helpers_folder = mu_drill_get_text(places, "helpers"),
+                                  .secrets_folder = mu_drill_get_text(places, "secrets"),
+                                  .log_file = "none",
+                                  .node_name = mu_drill_get_text(task, "node"),
+                                  .node_id = (uint32_t)mu_field_number(places, "id")};
+}
+
 void
 mu_inventory_add_agent(struct mu_inventory *inventory)
 {
     const json_t *task = inventory->task;
-    const json_t *places = json_object_get(task, "host");
-    const struct mu_agent_host host = {.ocf_root = mu_drill_get_text(places, "ocf"),
-                                       .lsb_folder = mu_drill_get_text(places, "lsb"),
-                                       .helpers_folder = mu_drill_get_text(places, "helpers"),
-                                       .secrets_folder = mu_drill_get_text(places, "secrets"),
-                                       .log_file = "none",
-                                       .node_name = mu_drill_get_text(task, "node"),
-                                       .node_id = (uint32_t)mu_field_number(places, "id")};
+    const struct mu_agent_host host = mu_inventory_read_host(task);
     struct mu_exec_request request = {
         .op = {mu_drill_get_text(task, "resource"), "validate-all", 0},
         .agent_class = mu_drill_field_equals(task, "class", "ocf") ? MU_AGENT_OCF : MU_AGENT_LSB,

@@ -152,8 +152,12 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
             free_slot = slot;
         }
     }
-    if (!*mu_drill_get_text(task, "id") || !*mu_drill_get_text(task, "type")) {
+    if (!*mu_drill_get_text(task, "id") ||
+        (!*mu_drill_get_text(task, "type") && !json_object_get(task, "step"))) {
         return error_reply("test not found", "the daemon has restarted or the resource is removed");
+    }
+    if ((uint64_t)mu_field_number(task, "timeout_ms") > INT32_MAX) {
+        mu_field_set(task, "timeout_ms", json_integer(INT32_MAX));
     }
     if (!free_slot) {
         return error_reply("too many tests at once", "other drills are running, or hang");

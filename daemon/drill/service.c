@@ -285,6 +285,7 @@ task_build_from_config(const struct mu_drills *drills, const struct mu_node_quer
     char *text;
 
     (void)json_object_del(task, "type");
+    (void)json_object_del(task, "step");
     if (resource != MU_CONFIG_NONE &&
         state->config->resources[resource].kind == MU_RESOURCE_PRIMITIVE) {
         snapshot = mu_core_make_snapshot(drills->config.core, arena, mu_clock_wall_ms());
@@ -318,7 +319,9 @@ mu_drills_handle_query(struct mu_drills *drills, const struct mu_effect_node_que
         return NULL;
     }
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    task = task_build_from_config(drills, query, &arena);
+    task = query->type == MU_NODE_QUERY_PROTECT ? strdup(query->text)
+                                                : task_build_from_config(drills, query, &arena);
+    expanded.type = MU_NODE_QUERY_DRILL; /* A remote node runs the task as it is. */
     expanded.text = task ? task : "{}";
     if (target->is_remote) {
         relayed.facts = mu_node_query_format(&expanded, &arena);

@@ -36,7 +36,7 @@ void mu_drills_free(struct mu_drills *drills);
 /* Is called after the replicated state has changed. */
 void mu_drills_on_state_change(struct mu_drills *drills);
 
-/* Handles the query DRILL. Returns the reply on the heap, or null if another node replies. */
+/* Handles DRILL and PROTECT. Returns the reply on the heap, or null if another node replies. */
 char *mu_drills_handle_query(struct mu_drills *drills, const struct mu_effect_node_query *effect,
                              const struct mu_node_query *query, struct mu_query_relay *relay);
 

@@ -127,7 +127,7 @@ mu_node_reply_make(const struct mu_node_reply_context *context,
         mu_log(MU_TRACE_WARNING, "ignoring a query from node \"%s\": %s", effect->node, err.text);
         return NULL;
     }
-    if (call.query.type == MU_NODE_QUERY_DRILL) {
+    if (call.query.type == MU_NODE_QUERY_DRILL || call.query.type == MU_NODE_QUERY_PROTECT) {
         return drill_reply(&call); /* It adds the parameters before it relays the query. */
     }
     mu_query_relay_queue_for_remotes(context->relay, context->state, effect, &call.query);

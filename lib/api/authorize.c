@@ -15,6 +15,7 @@
 #include "doc/doc_path.h"
 #include "model/acl_override.h"
 #include "model/acl_root.h"
+#include "replica/feature.h"
 #include "show/show.h"
 
 bool
@@ -340,6 +341,12 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
     struct mu_node_query query;
 
     if (mu_node_query_parse(name, &query, err) < 0) {
+        return -EACCES;
+    }
+    if (query.type == MU_NODE_QUERY_PROTECT && client->state &&
+        mu_state_level(client->state) < MU_FEATURE_HEALTH_CHECK) {
+        mu_errbuf_set(err, "not supported while a node runs release 0.3 or older; upgrade all "
+                           "nodes, and check with \"muster version\"");
         return -EACCES;
     }
     if (permission == MU_NODE_PERMISSION_ROOT && client->who->uid != 0) {

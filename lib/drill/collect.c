@@ -93,9 +93,8 @@ resource_move_detect(struct round *round, uint32_t resource, struct mu_arena *ar
     return code;
 }
 
-/* Checksums stay here; the standby nodes get only names. */
-static json_t *
-subject_names_build(json_t *reference)
+json_t *
+mu_drill_collect_list_subjects(json_t *reference)
 {
     json_t *wanted = json_object();
     const char *key;
@@ -166,7 +165,7 @@ resource_test_on_nodes(struct mu_drill_collector *collector, uint32_t resource,
     if (probes.count > 0 && active.node != MU_CONFIG_NONE) {
         active.site = mu_drill_node_context_make(scope, resource, active.node, &arena);
         code = probes_run(&round, &active, 1);
-        round.wanted = subject_names_build(json_object_get(active.reply, "inventory"));
+        round.wanted = mu_drill_collect_list_subjects(json_object_get(active.reply, "inventory"));
     }
     if (!code && probes.count > 0) {
         code = resource_move_detect(&round, resource, &arena);

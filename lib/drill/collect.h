@@ -45,6 +45,10 @@ struct mu_drill_collector {
 MU_NODISCARD int mu_drill_collect_results(struct mu_drill_collector *collector,
                                           const struct mu_state *state);
 
+/* Returns what the standby nodes must examine, given the active node's inventory; a new reference.
+ * It has only names, and no checksums. */
+json_t *mu_drill_collect_list_subjects(json_t *reference);
+
 /* Sends 'rows' to all members, and clears them. Without rows, this only checks the permission. */
 MU_NODISCARD int mu_drill_collect_publish(const struct mu_drill_io *io, json_t *rows);
 

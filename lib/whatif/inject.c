@@ -361,13 +361,11 @@ failed_op_append(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     resource->ops_count = count + 1;
 }
 
-struct mu_snapshot *
-mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
-                    const struct mu_inject_failure *failure)
+/* Returns the history of 'agent' in the caller's copy of a node, for editing. */
+static struct mu_status_resource *
+history_ensure(struct mu_arena *arena, struct mu_status_node *where,
+               const struct mu_status_resource *agent)
 {
-    const struct mu_status_resource *agent = &failure->agent;
-    struct mu_status_node *where;
-    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
     struct mu_status_resource *resources =
         mu_arena_new(arena, struct mu_status_resource, (size_t)where->resources_count + 1);
     uint32_t at = 0;
@@ -385,15 +383,50 @@ mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot, 
         resources[at] = where->resources[at];
         rest++;
     }
-    failed_op_append(arena, snapshot, &resources[at], failure,
-                     mu_params_cache_digest(mu_params_cache_new(arena, snapshot),
-                                            failure->primitive, &snapshot->status->nodes[node],
-                                            failure->op, 0));
     for (uint32_t i = rest; i < where->resources_count; i++) {
         resources[at + 1 + i - rest] = where->resources[i];
     }
     where->resources_count += rest == at ? 1 : 0;
     where->resources = resources;
+    return &resources[at];
+}
+
+struct mu_snapshot *
+mu_inject_found_running(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+                        const char *id)
+{
+    uint32_t index = mu_config_find_resource(snapshot->config, id);
+    const struct mu_config_resource *one = &snapshot->config->resources[index];
+    const struct mu_status_resource agent = {
+        .id = one->id, .class_name = one->class_name, .provider = one->provider, .type = one->type};
+    struct mu_status_node *where;
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
+    const struct mu_status_op start = {
+        .key = {.resource = one->id, .name = "start"},
+        .task = MU_OP_TASK_START,
+        .call_id = 1,
+        .last_change_ms = snapshot->now_ms,
+        .transition = -1,
+        .digest_all = mu_params_cache_digest(mu_params_cache_new(arena, snapshot), index,
+                                             &snapshot->status->nodes[node], "start", 0),
+    };
+
+    mu_status_put_op(arena, history_ensure(arena, where, &agent), &start);
+    return next;
+}
+
+struct mu_snapshot *
+mu_inject_op_failed(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+                    const struct mu_inject_failure *failure)
+{
+    const struct mu_status_resource *agent = &failure->agent;
+    struct mu_status_node *where;
+    struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
+
+    failed_op_append(arena, snapshot, history_ensure(arena, where, agent), failure,
+                     mu_params_cache_digest(mu_params_cache_new(arena, snapshot),
+                                            failure->primitive, &snapshot->status->nodes[node],
+                                            failure->op, 0));
     mu_inject_count_failure(arena, where,
                             &(struct mu_failcount_failure){
                                 .op = {agent->id, failure->op, 0},

@@ -53,6 +53,11 @@ struct mu_snapshot *mu_inject_cleanup(struct mu_arena *arena, const struct mu_sn
 struct mu_snapshot *mu_inject_ticket(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                      const char *id, const char *verb);
 
+/* The primitive 'id', which must be configured, was found running on 'node'. */
+struct mu_snapshot *mu_inject_found_running(struct mu_arena *arena,
+                                            const struct mu_snapshot *snapshot, uint32_t node,
+                                            const char *id);
+
 /* An operation that failed. */
 struct mu_inject_failure {
     struct mu_status_resource agent; /* Id in histories and agent. */

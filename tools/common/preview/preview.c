@@ -811,10 +811,15 @@ add_pending(struct mu_pending_preview change, struct mu_span before, json_t *ans
 int
 mu_preview_show(const struct mu_cib_edit *edit)
 {
+    return mu_preview_show_assuming(edit, NULL);
+}
+
+int
+mu_preview_show_assuming(const struct mu_cib_edit *edit, struct mu_snapshot *snapshot)
+{
     struct mu_tool *tool = edit->tool;
     struct mu_span before = mu_cib_edit_before(edit);
     struct mu_text_buffer text;
-    struct mu_snapshot *snapshot = NULL;
     const struct mu_plan *plan;
     json_t *answer = NULL;
     const char *alarm;
@@ -822,7 +827,7 @@ mu_preview_show(const struct mu_cib_edit *edit)
 
     mu_text_buffer_init(&text, &tool->arena);
     code = mu_preview_diff(tool, before, mu_cib_edit_after(edit), &text);
-    if (!code && edit->has_status && !tool->is_status_hidden) {
+    if (!code && !snapshot && edit->has_status && !tool->is_status_hidden) {
         code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
     }
     if (code) {

@@ -18,6 +18,10 @@
  * follow. Returns an exit code. */
 MU_NODISCARD int mu_preview_show(const struct mu_cib_edit *edit);
 
+/* The same for a command that also changes the status: plans for 'snapshot', unless that is null. */
+MU_NODISCARD int mu_preview_show_assuming(const struct mu_cib_edit *edit,
+                                          struct mu_snapshot *snapshot);
+
 /* Replaces the plan for a change if ACLs hide the status. */
 #define MU_PREVIEW_UNKNOWN \
     "the effect on the cluster is unknown: your roles hide /cib/status or a part of it"

@@ -137,7 +137,8 @@ static const struct {
     const char *names[TASK_NAMES_MAX];
 } tasks[] = {
     {"See the state of the cluster", {"status", "check", "history", "why", "top"}},
-    {"Operate services and nodes", {"resource", "node", "maintenance", "cluster", "wait"}},
+    {"Operate services and nodes",
+     {"protect", "unprotect", "resource", "node", "maintenance", "cluster", "wait"}},
     {"Change the configuration",
      {"configure", "plan", "apply", "revisions", "diff", "rollback", "ra"}},
     {"Run jobs and spread load", {"job", "schedule", "balance"}},

@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""muster protect and unprotect, on two machines with a real systemd and Debian's nginx."""
+
+import json
+import os
+import shutil
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import test_setup  # noqa: E402
+import test_systemd  # noqa: E402
+from lab import SKIPPED, run_tests  # noqa: E402
+
+VIP = "192.0.2.10"
+PROTECT = "muster protect --stateless --yes"
+SLEEPS = "[Install]\nWantedBy=multi-user.target\n[Service]\nExecStart=/bin/sleep 100000\n"
+FILES = {
+    "opt/linked.service": SLEEPS + "Restart=always\nTimeoutStopSec=1.5\n",
+    "etc/systemd/system/endless.service": SLEEPS + "TimeoutStopSec=infinity\n",
+    "etc/systemd/system/lazy.service": SLEEPS,
+    "etc/systemd/system/lazy.socket": "[Socket]\nListenStream=7777\n",
+    "etc/systemd/system/partial.service": SLEEPS + "EnvironmentFile=/etc/partial\n",
+}
+
+
+def boot_cluster(count, add_cleanup):
+    """Returns the network and the machines node1... (192.0.2.1...) of a cluster without fencing."""
+    network = test_setup.Network()
+    add_cleanup(network.end)
+    machines = []
+    command = "muster cluster init --name web --yes"
+    for number in range(1, count + 1):
+        machine = test_systemd.Machine()
+        add_cleanup(machine.end)
+        machine.make()
+        test_setup.mask_generators(machine)
+        if not test_systemd.Systemd.install_into(machine):
+            raise unittest.SkipTest("musterd is not built")
+        machine.write(test_setup.CONF[1:], test_setup.EXAMPLE)
+        machine.write("etc/hostname", f"node{number}\n")
+        machine.write("var/www/html/index.html", f"node{number}\n")
+        for name, text in FILES.items():
+            machine.write(name, text)
+        if not machine.boot():
+            raise unittest.SkipTest(machine.excuse())
+        network.plug(machine, number)
+        command = test_setup.command_in(machine.run(f"rm -f /etc/corosync/authkey; {command}"))
+        machines.append(machine)
+    network.run("ip", "address", "add", "192.0.2.99/24", "dev", "ring")
+    return network, machines
+
+
+class Protect(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.network, (cls.one, cls.two) = boot_cluster(2, cls.addClassCleanup)
+
+    def both(self, command):
+        return [machine.run(command, check=False) for machine in (self.one, self.two)]
+
+    def refused(self, command, reason):
+        self.assertIn(reason, self.one.run(f"! {command} 2>&1"))
+
+    def fetch(self):
+        return self.network.run("curl", "-sm", "20", "--noproxy", "*", VIP).stdout.strip()
+
+    def test_1_bad_input_changes_nothing(self):
+        self.both("systemctl enable --now nginx; systemctl start lazy.socket")
+        self.one.run("touch /etc/partial; useradd guest; systemctl mask getty@tty9")
+        state = ("muster configure show; ip -4 -o address;"
+                 " systemctl show nginx -p MainPID,UnitFileState")
+        before = self.both(state)
+        self.refused("muster protect nginx --yes", "has no fencing")
+        self.refused("muster protect nginx --stateless </dev/null", "use --yes")
+        self.refused(f"runuser -u guest -- {PROTECT} nginx", "ermission denied")
+        self.refused("muster unprotect nginx --yes", "not found")
+        for arguments, reason in (
+                ("", "missing argument"), ("ngnix", "no node is suitable"),
+                ("corosync", "every node needs it"), ("lazy", "disable --now lazy.socket"),
+                ("getty@tty9", "is masked"),
+                ("endless", "never kills"), ("test-fails", "Type=oneshot"),
+                ("partial", '"node2" cannot run the service: file /etc/partial not found'),
+                ("nginx --nic eth0", "require --ip"), ("--ip 192.0.2.300", "invalid value"),
+                ("--ip 192.0.2.255", "broadcast"), ("--ip 192.0.2.2", "own address"),
+                ("--ip 192.0.2.99", "in use by host 02:00:00:00:00:fe"),
+                ("--ip 198.51.100.1", "no interface"), (f"--ip {VIP} --nic eth9", "not found"),
+                (f"--ip {VIP} --gateway auto", "no default route"),
+                ("nginx --check localhost", "invalid value"),
+                ("nginx --check http://192.0.2.1/", "would fail after a failover"),
+                ("nginx --check tcp://localhost:81", "fails the health check"),
+                ("nginx --check '/bin/sleep 1000'", "timed out"),
+                (f"nginx --ip {VIP} --check http://{VIP}/typo", "HTTP status 404")):
+            with self.subTest(arguments):
+                self.refused(f"{PROTECT} {arguments}", reason)
+        self.assertEqual(self.both(state), before)
+
+    def test_2_takeover_and_return(self):
+        process = "systemctl show nginx --value -p MainPID"
+        command = f"{PROTECT} nginx --ip {VIP} --check http://{VIP}/"
+        pid = self.both(f"systemctl enable --now nginx; {process}")[1]
+        preview = json.loads(self.two.run(f"{command} --dry-run --format json"))
+        self.assertEqual({one["step"]: one["nodes"] for one in preview["steps"]}, {
+            "keep": ["node2"], "add-address": ["node2"], "check": ["node2"], "stop": ["node1"],
+            "disable": ["node1", "node2"]})
+        self.assertEqual(preview["plan"]["services"], [])
+        self.assertEqual(json.loads(self.two.run(f"{command} --format json"))["node"], "node2")
+        self.assertEqual(self.both(process), ["0", pid])
+        self.assertEqual(self.fetch(), "node2")
+        self.assertIn("nothing to change", self.one.run(f"{command} 2>&1"))
+        self.refused(f"{PROTECT} test-good --ip {VIP}", "already protects")
+        self.refused(f"{PROTECT} --name other --ip {VIP}", 'in use by resource "nginx-ip"')
+        self.one.run("systemctl enable nginx")  # As after an interruption.
+        self.one.run("muster protect nginx --check tcp://localhost:80 --yes")
+        self.assertEqual(self.both("systemctl is-enabled nginx"), ["disabled", "disabled"])
+        self.assertEqual(self.both(process), ["0", pid])
+
+        pid = self.one.run(f"muster --wait resource move nginx node1 >&2 && {process}")
+        self.assertIn("would do nothing", self.two.run("muster unprotect nginx --yes --wait"))
+        self.assertNotIn("nginx", self.one.run("muster configure show"))
+        self.both("systemctl restart musterd")
+        self.one.wait("muster wait --timeout 5", "the cluster is idle")
+        self.assertEqual(self.both(process), [pid, "0"])
+        self.assertEqual(self.both("systemctl is-enabled nginx"), ["enabled", "disabled"])
+        self.assertEqual(self.fetch(), "node1")
+
+    def test_3_address_of_keepalived(self):
+        self.two.run("ip address add 192.0.2.11/32 dev eth0")
+        self.assertIn("runs on node2", self.one.run(f"{PROTECT} --ip 192.0.2.11 2>&1"))
+        self.one.run("muster --wait resource move vip-192.0.2.11 node1")
+        self.assertEqual(self.both("ip -o address | grep -c 192.0.2.11/"), ["1", "0"])
+        self.one.run(f"{PROTECT} --name vip-192.0.2.11 --ip 192.0.2.13")
+        self.assertEqual(self.both("ip address | grep -o '192.0.2.1[13]'"), ["192.0.2.13", ""])
+        self.one.run("muster --wait resource stop vip-192.0.2.11")
+        self.one.run(f"{PROTECT} --ip 192.0.2.13 --check /bin/true")
+
+    def test_4_service_grows(self):
+        process = "systemctl show linked -p MainPID,Restart,UnitFileState"
+        before = self.one.run(f"systemctl enable --now /opt/linked.service; {process}")
+        self.one.run("muster configure op_defaults timeout=60s")
+        self.refused(f"{PROTECT} linked", "--force to exclude")
+        self.assertIn("linked-unfit-node2", self.one.run(f"{PROTECT} linked --force"))
+        self.assertIn("stop timeout=13s", self.one.run("muster configure show linked-service"))
+        self.two.run("systemctl enable --now /opt/linked.service")
+        self.one.run(f"{PROTECT} linked --ip 192.0.2.12")
+        self.assertNotIn("unfit", self.one.run("muster configure show"))
+        self.assertNotIn("stays stopped", self.one.run("muster node standby node1 --dry-run"))
+        self.one.run("muster unprotect linked --yes --wait")
+        self.assertEqual(self.one.run(process), before)
+
+
+if __name__ == "__main__":
+    if not shutil.which("systemd-nspawn") or not shutil.which("nginx"):
+        print("systemd-nspawn or nginx is not installed")
+        sys.exit(SKIPPED)
+    run_tests()

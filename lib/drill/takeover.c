@@ -1,0 +1,412 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "drill/takeover.h"
+
+#include "base/array.h"
+#include "drill/evaluate.h"
+#include "drill/json.h"
+#include "model/device.h"
+#include "model/names.h"
+
+enum { SLOW_STOP_MS = 30000 };
+
+void
+mu_takeover_add_finding(struct mu_takeover *takeover, enum mu_takeover_level level,
+                        const char *option, const char *format, ...)
+{
+    const char *text;
+    va_list args;
+
+    va_start(args, format);
+    text = mu_text_vmake(takeover->arena, format, args);
+    va_end(args);
+    for (size_t i = 0; i < takeover->findings.count; i++) {
+        if (mu_text_equal(takeover->findings.items[i].text, text)) {
+            return;
+        }
+    }
+    *mu_vec_add(takeover->arena, &takeover->findings) =
+        (struct mu_takeover_finding){level, option, text};
+}
+
+static const json_t *
+unit_facts(const struct mu_takeover_node *node)
+{
+    return json_object_get(node->facts, "unit");
+}
+
+bool
+mu_takeover_is_running(const struct mu_takeover_node *node)
+{
+    return mu_names_is_among(mu_field_text_or(unit_facts(node), "ActiveState", "unknown"),
+                             "active reloading refreshing");
+}
+
+bool
+mu_takeover_is_enabled(const struct mu_takeover_node *node)
+{
+    return mu_field_is_true(unit_facts(node), "enabled");
+}
+
+bool
+mu_takeover_has_address(const struct mu_takeover_node *node)
+{
+    return mu_field_is_true(json_object_get(node->facts, "address"), "assigned");
+}
+
+bool
+mu_takeover_needs_stop(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    if (node != takeover->holder && mu_takeover_is_running(node)) {
+        return takeover->holder && mu_takeover_is_running(takeover->holder) &&
+               !node->is_in_maintenance;
+    }
+    /* With Restart=, a unit that lacks its address is "activating" for ever. */
+    return takeover->is_unit_new &&
+           mu_drill_field_equals(unit_facts(node), "ActiveState", "activating");
+}
+
+bool
+mu_takeover_needs_address(const struct mu_takeover *takeover)
+{
+    return takeover->is_address_new && takeover->holder &&
+           mu_takeover_is_running(takeover->holder) && !mu_takeover_has_address(takeover->holder);
+}
+
+bool
+mu_takeover_is_essential_unit(const char *unit)
+{
+    static const char *const prefixes[] = {"systemd-", "muster", "corosync", "pacemaker", "dbus"};
+
+    return MU_ANY(prefix, prefixes, MU_COUNT(prefixes),
+                  strncmp(unit, *prefix, strlen(*prefix)) == 0 &&
+                      !mu_text_equal(unit, "muster-web.service")) ||
+           mu_names_is_among(unit, "ssh.service sshd.service networking.service "
+                                   "NetworkManager.service sbd.service");
+}
+
+static bool
+url_has_host(const char *url, const char *host)
+{
+    const char *at = *url == '/' ? NULL : strstr(url, "://");
+    size_t length;
+
+    if (!at) {
+        return false;
+    }
+    at += strlen("://");
+    length = strcspn(at, "@/");
+    at += at[length] == '@' ? length + 1 : 0;
+    if (*at == '[') {
+        length = strcspn(++at, "]");
+    } else {
+        length = strcspn(at, ":/?");
+    }
+    return length == strlen(host) && strncmp(at, host, length) == 0;
+}
+
+bool
+mu_takeover_check_needs_address(const char *check, const char *address)
+{
+    if (*check == '/') {
+        return strstr(check, address) != NULL;
+    }
+    return !url_has_host(check, "localhost") && !url_has_host(check, "127.0.0.1") &&
+           !url_has_host(check, "::1");
+}
+
+int64_t
+mu_takeover_find_longest_ms(const struct mu_takeover *takeover, const char *name)
+{
+    int64_t longest_ms = 0;
+
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+        int64_t ms = node->fault ? 0 : mu_field_number(unit_facts(node), name);
+
+        longest_ms = ms > longest_ms ? ms : longest_ms;
+    }
+    return longest_ms;
+}
+
+static void
+node_reject(struct mu_takeover *takeover, struct mu_takeover_node *node, const char *option,
+            const char *fault)
+{
+    bool is_hopeless;
+
+    if (node->fault) {
+        return;
+    }
+    node->fault = fault;
+    is_hopeless = !MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
+                          !one->fault && !json_object_get(one->facts, "error"));
+    if (node->is_banned) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, option,
+                                "node \"%s\" stays excluded: %s", node->name, fault);
+    } else if (is_hopeless || node == takeover->holder) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, option,
+                                "%snode \"%s\" cannot run the service: %s",
+                                is_hopeless ? "no node is suitable; " : "", node->name, fault);
+    } else {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_FORCIBLE, option,
+            "node \"%s\" cannot run the service: %s, or use --force to exclude the node",
+            node->name, fault);
+    }
+}
+
+/* A failed stop is answered by a fencing, so systemd must be able to kill the service. */
+static void
+unit_stop_review(struct mu_takeover *takeover, const json_t *facts)
+{
+    const char *unit = takeover->unit;
+    int64_t stop_ms = mu_field_number(facts, "stop_ms");
+
+    if (stop_ms == 0 || mu_drill_field_equals(facts, "SendSIGKILL", "no") ||
+        mu_drill_field_equals(facts, "KillMode", "none")) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_FORCIBLE, "unit",
+            "systemd never kills unit \"%s\", so a hung process would survive a stop or get its "
+            "node fenced; set a finite TimeoutStopSec, SendSIGKILL=yes and a KillMode other than "
+            "none with \"systemctl edit %s\" on every node, or use --force",
+            unit, unit);
+    } else if (stop_ms > SLOW_STOP_MS) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, "unit",
+                                "systemd waits %lld s before it kills a hung \"%s\", which delays "
+                                "the recovery; to shorten that, lower TimeoutStopSec in the unit",
+                                (long long)(stop_ms / 1000), unit);
+    }
+}
+
+static void
+unit_activation_review(struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    const json_t *facts = unit_facts(node);
+    const char *unit = takeover->unit;
+    const char *trigger = mu_field_text(facts, "trigger");
+    const char *users = mu_drill_get_text(facts, "RequiredBy");
+
+    if (trigger) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_REFUSAL, "unit",
+            "\"%s\" would start unit \"%s\" on node \"%s\" outside the cluster's control; run "
+            "\"systemctl disable --now %s\" on every node or, if the service requires that unit, "
+            "put both into a group with \"muster configure\"",
+            trigger, unit, node->name, trigger);
+    }
+    if (mu_drill_field_equals(facts, "Type", "oneshot")) {
+        mu_takeover_add_finding(
+            takeover,
+            mu_drill_field_equals(facts, "RemainAfterExit", "yes") ? MU_TAKEOVER_WARNING
+                                                                   : MU_TAKEOVER_REFUSAL,
+            "unit",
+            "unit \"%s\" has Type=oneshot and no process to monitor; specify the unit that runs "
+            "the server, or see muster-schedule(8) for periodic tasks",
+            unit);
+    }
+    if (!*users && !mu_takeover_is_enabled(node)) {
+        users = mu_drill_get_text(facts, "WantedBy");
+    }
+    if (*users) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, "unit",
+                                "other units start \"%s\" even if it is disabled: %s; remove "
+                                "those dependencies on every node",
+                                unit, users);
+    }
+}
+
+static void
+unit_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
+{
+    const json_t *facts = unit_facts(node);
+    const char *unit = takeover->unit;
+    const char *fault = NULL;
+
+    if (mu_drill_field_equals(facts, "LoadState", "not-found")) {
+        fault = "not found; check the name and install the service";
+    } else if (mu_drill_field_equals(facts, "LoadState", "masked")) {
+        fault = mu_text_make(takeover->arena, "is masked; run \"systemctl unmask %s\"", unit);
+    } else if (!mu_drill_field_equals(facts, "LoadState", "loaded")) {
+        fault =
+            mu_text_make(takeover->arena, "cannot be loaded; see \"systemctl status %s\"", unit);
+    } else if (mu_drill_field_equals(facts, "Transient", "yes")) {
+        fault = "is transient; install a unit file";
+    } else if (!mu_drill_field_equals(facts, "Id", unit)) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "unit",
+                                "unit \"%s\" is an alias; specify \"%s\"", unit,
+                                mu_drill_get_text(facts, "Id"));
+    } else if (takeover->is_unit_new) {
+        unit_activation_review(takeover, node);
+        unit_stop_review(takeover, facts);
+    }
+    if (fault) {
+        node_reject(takeover, node, "unit",
+                    mu_text_make(takeover->arena, "unit \"%s\" %s", unit, fault));
+    }
+}
+
+static void
+address_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
+{
+    const json_t *facts = json_object_get(node->facts, "address");
+    const char *address = takeover->address;
+
+    if (mu_field_is_true(facts, "fatal")) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "--ip", "node \"%s\": %s",
+                                node->name, mu_drill_get_text(facts, "fault"));
+    } else if (mu_field_text(facts, "fault")) {
+        node_reject(takeover, node, "--ip", mu_field_text(facts, "fault"));
+    } else if (!takeover->is_address_new || !mu_takeover_has_address(node)) {
+        return;
+    } else if (node != takeover->holder) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "--ip",
+                                "address %s is in use on node \"%s\", but the service is on node "
+                                "\"%s\"; remove the address from \"%s\" with \"ip address del\"",
+                                address, node->name, takeover->holder->name, node->name);
+    } else {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_WARNING, "--ip", "address %s is already on node \"%s\"; %s",
+            address, node->name,
+            mu_field_is_true(node->facts, "keepalived")
+                ? "remove the address from keepalived's configuration, on that node last"
+                : "make sure that no network configuration assigns the address at boot");
+    }
+}
+
+static void
+check_review(struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    const json_t *addresses = json_object_get(node->facts, "addresses");
+    bool is_fixed = url_has_host(takeover->check, node->name);
+
+    for (size_t i = 0; i < json_array_size(addresses); i++) {
+        const char *one = json_string_value(json_array_get(addresses, i));
+
+        is_fixed |= one && !mu_text_equal_or_null(one, takeover->address) &&
+                    url_has_host(takeover->check, one);
+    }
+    if (is_fixed) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_FORCIBLE, "--check",
+                                "the health check connects to node \"%s\", and would fail after a "
+                                "failover; use localhost or the service's address",
+                                node->name);
+    }
+}
+
+static int
+holder_score(const struct mu_takeover_node *node)
+{
+    int presence = 8 * mu_takeover_is_running(node) + 4 * mu_takeover_has_address(node);
+
+    return presence > 0 ? presence + 2 * !node->is_standby + node->is_local : 0;
+}
+
+static void
+holder_choose(struct mu_takeover *takeover)
+{
+    struct mu_takeover_node *best = NULL;
+
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        if (holder_score(&takeover->nodes.items[i]) > (best ? holder_score(best) : 0)) {
+            best = &takeover->nodes.items[i];
+        }
+    }
+    if (!takeover->holder) {
+        takeover->holder = best;
+    } else if (takeover->is_unit_new && best && mu_takeover_is_running(best) &&
+               !mu_takeover_is_running(takeover->holder)) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "unit",
+                                "unit \"%s\" runs on node \"%s\", but the address is on node "
+                                "\"%s\"; first move the address with \"muster resource move\"",
+                                takeover->unit, best->name, takeover->holder->name);
+    }
+}
+
+void
+mu_takeover_review_facts(struct mu_takeover *takeover)
+{
+    bool is_new = takeover->is_unit_new || takeover->is_address_changed;
+
+    holder_choose(takeover);
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const char *error = mu_field_text(node->facts, "error");
+
+        if (error) {
+            mu_takeover_add_finding(
+                takeover, is_new ? MU_TAKEOVER_FORCIBLE : MU_TAKEOVER_WARNING, NULL,
+                "cannot examine node \"%s\": %s; the node might start a second instance at boot; "
+                "%srepeat the command when the node is back",
+                node->name, error, is_new ? "wait or use --force, and " : "");
+            continue;
+        }
+        if (node->is_in_maintenance && is_new) {
+            mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, NULL,
+                                    "node \"%s\" is in maintenance, where the cluster cannot take "
+                                    "over a service; end it with \"muster maintenance stop\"",
+                                    node->name);
+        }
+        if (takeover->unit) {
+            unit_review(takeover, node);
+        }
+        if (takeover->address) {
+            address_review(takeover, node);
+        }
+        if (takeover->check) {
+            check_review(takeover, node);
+        }
+    }
+}
+
+void
+mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
+                             json_t *inventory, json_t *reference)
+{
+    struct mu_drill_site site = {
+        .accepted = "", .node = node->name, .is_active = mu_takeover_is_running(node)};
+    json_t *result = mu_drill_evaluate(&site, inventory, reference, takeover->arena);
+    const json_t *checks = json_object_get(result, "checks");
+
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        const json_t *one = json_array_get(checks, i);
+        const char *text =
+            mu_text_make(takeover->arena, "%s %s %s", mu_drill_get_text(one, "check"),
+                         mu_drill_get_text(one, "subject"), mu_drill_get_text(one, "text"));
+
+        if (mu_drill_field_equals(one, "result", "failed")) {
+            node_reject(takeover, node, "unit",
+                        mu_text_make(takeover->arena, "%s; correct that", text));
+        } else if (mu_drill_field_equals(one, "result", "warning")) {
+            mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, NULL, "node \"%s\": %s",
+                                    node->name, text);
+        }
+    }
+    json_decref(result);
+}
+
+void
+mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapshot *snapshot)
+{
+    const struct mu_config *config = snapshot->config;
+    const struct mu_params_context context = {.config = config, .now_ms = snapshot->now_ms};
+
+    if (!config->options.fencing_enabled) {
+        mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, NULL,
+                                "fencing is disabled (fencing-enabled=false): a lost node might "
+                                "still run the service, which can corrupt its data");
+        return;
+    }
+    if (config->options.self_fencing || config->options.fencing_watchdog_timeout_ms != 0) {
+        return;
+    }
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        if (mu_device_cover(takeover->arena, &context, takeover->nodes.items[i].name) ==
+            MU_DEVICE_KNOWS) {
+            return;
+        }
+    }
+    mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "--stateless",
+                            "the cluster has no fencing, so it could not recover the service; "
+                            "configure a fence device or self-fencing (see muster-fence(8)) or, if "
+                            "two instances at once can do no harm, use --stateless");
+}

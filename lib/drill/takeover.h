@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DRILL_TAKEOVER_H
+#define MU_DRILL_TAKEOVER_H
+
+/* Takeover: decides whether, and on which node, the cluster can take charge of a systemd service
+ * and its address. It is the policy of "muster protect".
+ *
+ * The facts of a node come from daemon/drill/protect.c:
+ *
+ *   error        why the node could not be examined
+ *   unit         properties as systemd names them, and: enabled, start_ms and stop_ms (0 is
+ *                infinite), trigger (a socket, timer or path unit that would start the service)
+ *   address      assigned, prefix, nic, fault (why it cannot be used), fatal (on any node)
+ *   addresses    the primary addresses of the node, but for those of the loopback interface
+ *   keepalived   that service is active
+ *
+ * Invariant: if the unit is new and runs anywhere, the holder is a node on which it runs. */
+
+#include "drill/drill.h"
+
+struct mu_takeover_node {
+    const char *name;
+    json_t *facts;
+    bool is_local;
+    bool is_standby;
+    bool is_in_maintenance;
+    bool lacked_unit;  /* The cluster has recorded that the unit is not installed. */
+    bool is_banned;    /* An earlier "muster protect --force" has excluded it. */
+    const char *fault; /* Result: why it cannot run the service, or null. */
+};
+
+enum mu_takeover_level {
+    MU_TAKEOVER_WARNING,
+    MU_TAKEOVER_FORCIBLE, /* A refusal that --force overrides. */
+    MU_TAKEOVER_REFUSAL,
+};
+
+struct mu_takeover_finding {
+    enum mu_takeover_level level;
+    const char *option; /* The argument that it is about, or null. */
+    const char *text;
+};
+
+struct mu_takeover {
+    struct mu_arena *arena;
+    const char *unit;        /* With its suffix, or null. */
+    const char *address;     /* In canonical form, or null. */
+    const char *check;       /* A health check that is not in force yet, or null. */
+    bool is_unit_new;        /* The cluster does not manage the unit yet. */
+    bool is_address_new;     /* The cluster does not manage the address yet. */
+    bool is_address_changed; /* The address is new, or gets other parameters. */
+    MU_VEC(struct mu_takeover_node) nodes;
+    struct mu_takeover_node *holder; /* Where the service is and stays, or null. */
+    MU_VEC(struct mu_takeover_finding) findings;
+};
+
+MU_PRINTF(4, 5)
+void mu_takeover_add_finding(struct mu_takeover *takeover, enum mu_takeover_level level,
+                             const char *option, const char *format, ...);
+
+/* Returns whether the cluster or the access to its nodes needs 'unit' on every node. */
+bool mu_takeover_is_essential_unit(const char *unit);
+
+/* Reviews the facts. Chooses the holder, unless the caller has set that of an existing group. */
+void mu_takeover_review_facts(struct mu_takeover *takeover);
+
+/* Compares the drill inventory of 'node' with 'reference', the holder's, which may be null. */
+void mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
+                                  json_t *inventory, json_t *reference);
+
+/* Checks that the cluster can recover a service that is not stateless. */
+void mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapshot *snapshot);
+
+bool mu_takeover_is_running(const struct mu_takeover_node *node);
+bool mu_takeover_is_enabled(const struct mu_takeover_node *node);
+bool mu_takeover_has_address(const struct mu_takeover_node *node);
+
+/* Returns whether the instance on 'node' must be stopped before the cluster probes it. */
+bool mu_takeover_needs_stop(const struct mu_takeover *takeover,
+                            const struct mu_takeover_node *node);
+
+/* Returns whether the holder must get the address before the cluster probes it. Otherwise, the
+ * start of the address would restart the unit that is ordered after it. */
+bool mu_takeover_needs_address(const struct mu_takeover *takeover);
+
+/* Returns whether the health check 'check' might connect to 'address'. */
+bool mu_takeover_check_needs_address(const char *check, const char *address);
+
+/* Returns the largest value of the unit's fact 'name' on any node. */
+int64_t mu_takeover_find_longest_ms(const struct mu_takeover *takeover, const char *name);
+
+#endif /* MU_DRILL_TAKEOVER_H */

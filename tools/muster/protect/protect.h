@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_MUSTER_PROTECT_H
+#define MU_TOOLS_MUSTER_PROTECT_H
+
+/* Protect: the shared parts of "muster protect" and "muster unprotect".
+ *
+ * A protected service is a group NAME with the members NAME-ip and NAME-service, of which one can
+ * be absent. Functions that return int return an exit code, and print their errors.
+ *
+ * Invariant: the commands keep no state. Each step follows from the configuration and from what
+ * the nodes report, so a repeated command completes an interrupted one. */
+
+#include "drill/takeover.h"
+#include "model/health_check.h"
+#include "tools/common/config/cib_edit.h"
+
+/* The meta attribute of the unit from which "muster unprotect" restores the start at boot. */
+#define MU_PROTECT_WAS_ENABLED "unit-was-enabled"
+
+struct mu_protect {
+    struct mu_tool *tool;
+    struct mu_takeover takeover;
+    const struct mu_snapshot *snapshot; /* Before any change. */
+    const char *name;                   /* Of the group. */
+    const char *address_id;
+    const char *unit_id;
+    const char *release_id; /* A constraint that exists only during "muster unprotect". */
+    /* Each is the option, or else what is configured, or null. */
+    const char *prefix, *nic, *gateway, *check;
+    struct mu_health_check health; /* The check with the settings that it will have. */
+    bool is_stateless;
+    bool is_address_replaced;          /* The group has another address now. */
+    bool stops_address;                /* The change makes the cluster stop the address. */
+    const char *old_address, *old_nic; /* What the group has now, or null. */
+    json_t *replies;                   /* Owns all replies of the nodes. */
+    json_t *steps; /* For the preview: what happens outside the configuration. */
+};
+
+/* protect_config.c */
+
+void mu_protect_set_name(struct mu_protect *protect, const char *name);
+/* Reads what the group has and the options leave open, and determines what is new. */
+MU_NODISCARD int mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib);
+/* Finds or names the group, and refuses a unit or address of another resource. */
+MU_NODISCARD int mu_protect_find_group(struct mu_protect *protect, const struct mu_doc *cib);
+/* Creates or updates the group; 'context' is the struct mu_protect. */
+mu_cib_edit_change mu_protect_write_group;
+/* Applies statements of the crm language. */
+MU_PRINTF(2, 3)
+int mu_protect_apply_crm(struct mu_cib_edit *edit, const char *format, ...);
+/* Returns the ID of the constraint that excludes 'node'. */
+const char *mu_protect_make_ban_id(const struct mu_protect *protect, const char *node);
+/* Returns the canonical form of a unicast address, or null. */
+const char *mu_protect_parse_address(struct mu_arena *arena, const char *text);
+
+/* protect_nodes.c */
+
+typedef bool mu_protect_filter(const struct mu_takeover *takeover,
+                               const struct mu_takeover_node *node);
+mu_protect_filter mu_protect_is_holder;
+
+/* Opens the configuration of the running cluster, calls 'run', and releases everything. */
+int mu_protect_run_command(struct mu_protect *protect, mu_cib_edit_change *run);
+/* Lists the nodes with their facts, and sets the holder of an active group. */
+MU_NODISCARD int mu_protect_examine_nodes(struct mu_protect *protect, const struct mu_doc *cib);
+/* Compares the drill inventories of the nodes. */
+MU_NODISCARD int mu_protect_compare_nodes(struct mu_protect *protect);
+/* Runs a step of daemon/drill/protect.c on the nodes that 'filter' selects, in parallel. */
+MU_NODISCARD int mu_protect_run_step(struct mu_protect *protect, const char *step,
+                                     mu_protect_filter *filter);
+/* Adds "NODES: TEXT" to the preview, unless 'filter' selects no node. */
+void mu_protect_announce_step(struct mu_protect *protect, const char *step,
+                              mu_protect_filter *filter, const char *text);
+/* Prints the findings, and clears them. */
+MU_NODISCARD int mu_protect_report_findings(struct mu_protect *protect);
+/* Shows the steps and the change, which leads to 'after'. Unless it is a dry run, asks the user. */
+MU_NODISCARD int mu_protect_confirm(struct mu_protect *protect, struct mu_cib_edit *edit,
+                                    struct mu_snapshot *after);
+
+#endif /* MU_TOOLS_MUSTER_PROTECT_H */

@@ -1,0 +1,387 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads and writes the group of a protected service. An update changes single attributes, so it
+ * keeps what an administrator has added to the group. */
+
+#include "base/array.h"
+#include "base/ip.h"
+#include "base/limits.h"
+#include "crm/crm.h"
+#include "crm/edit.h"
+#include "model/advice.h"
+#include "model/cib_request.h"
+#include "model/names.h"
+#include "model/params.h"
+#include "model/unit_conflict.h"
+#include "model/unit_name.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/config/initial_defaults.h"
+#include "tools/common/config/xml.h"
+#include "tools/muster/protect/protect.h"
+
+const char *
+mu_protect_parse_address(struct mu_arena *arena, const char *text)
+{
+    struct mu_ip ip;
+
+    if (!mu_ip_parse(text, &ip) || ip.bytes[0] == 0 || ip.bytes[0] == 0xff ||
+        (ip.size == MU_IP_V4_SIZE && (ip.bytes[0] == 127 || ip.bytes[0] >= 224))) {
+        return NULL;
+    }
+    return mu_arena_strdup(arena, mu_ip_format(&ip).text);
+}
+
+static const char *
+id_sanitize(char *text)
+{
+    for (char *at = text; *at; at++) {
+        if (!mu_text_is_id((const char[]){'a', *at, '\0'}) || *at == ':') {
+            *at = '-';
+        }
+    }
+    return text;
+}
+
+const char *
+mu_protect_make_ban_id(const struct mu_protect *protect, const char *node)
+{
+    return id_sanitize(mu_text_make(&protect->tool->arena, "%s-unfit-%s", protect->name, node));
+}
+
+void
+mu_protect_set_name(struct mu_protect *protect, const char *name)
+{
+    struct mu_arena *arena = &protect->tool->arena;
+
+    protect->name = name;
+    protect->address_id = mu_text_make(arena, "%s-ip", name);
+    protect->unit_id = mu_text_make(arena, "%s-service", name);
+    protect->release_id = mu_text_make(arena, "%s-unprotect", name);
+}
+
+static const struct mu_doc_element *
+object_find(const struct mu_doc *cib, const char *id)
+{
+    return mu_doc_find(mu_cib_request_find_section(cib, "configuration"), id);
+}
+
+static const char *
+unit_name_make(struct mu_arena *arena, const char *type)
+{
+    char *name = mu_arena_new(arena, char, MU_NAME_SIZE_MAX);
+
+    return type && mu_unit_name_make(type, name, MU_NAME_SIZE_MAX) == 0 ? name : NULL;
+}
+
+static char *
+unit_stem(const struct mu_protect *protect)
+{
+    const char *unit = protect->takeover.unit;
+
+    return mu_arena_strndup(&protect->tool->arena, unit, strlen(unit) - strlen(".service"));
+}
+
+/* Returns whether the option changes the value. */
+static bool
+option_merge(struct mu_protect *protect, const char **option, const char *configured)
+{
+    if (!*option) {
+        *option = mu_arena_strdup(&protect->tool->arena, configured);
+    } else if (mu_text_equal(*option, "none")) {
+        *option = NULL;
+    }
+    return !mu_text_equal_or_null(*option, configured);
+}
+
+static void
+address_read(struct mu_protect *protect, const struct mu_doc *cib)
+{
+    struct mu_takeover *takeover = &protect->takeover;
+    const char *id = protect->address_id;
+    const char *old =
+        mu_protect_parse_address(takeover->arena, mu_edit_get(cib, id, MU_EDIT_PARAMS, "ip"));
+    bool is_changed = option_merge(protect, &takeover->address, old);
+
+    protect->old_address = old;
+    protect->old_nic =
+        mu_arena_strdup(takeover->arena, mu_edit_get(cib, id, MU_EDIT_PARAMS, "nic"));
+    takeover->is_address_new = is_changed;
+    protect->is_address_replaced = is_changed && old;
+    if (!is_changed) {
+        is_changed = option_merge(protect, &protect->prefix,
+                                  mu_edit_get(cib, id, MU_EDIT_PARAMS, "cidr_netmask"));
+    }
+    is_changed |= option_merge(protect, &protect->nic, mu_edit_get(cib, id, MU_EDIT_PARAMS, "nic"));
+    is_changed |=
+        option_merge(protect, &protect->gateway, mu_edit_get(cib, id, MU_EDIT_PARAMS, "gateway"));
+    takeover->is_address_changed = is_changed;
+}
+
+int
+mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib)
+{
+    struct mu_takeover *takeover = &protect->takeover;
+    const struct mu_doc_element *group = object_find(cib, protect->name);
+    const struct mu_doc_element *address = object_find(cib, protect->address_id);
+    const struct mu_doc_element *unit = object_find(cib, protect->unit_id);
+    const char *old_unit = unit_name_make(takeover->arena, mu_doc_get(unit, "type"));
+    const char *stateless = mu_edit_get(cib, protect->name, MU_EDIT_META, "stateless");
+    bool was_stateless = false;
+
+    if ((group && (!mu_doc_is(group, "group") || !mu_doc_is(mu_doc_parent(group), "resources") ||
+                   (!address && !unit))) ||
+        (address &&
+         (mu_doc_parent(address) != group || !mu_doc_attribute_equals(address, "type", "ip"))) ||
+        (unit &&
+         (mu_doc_parent(unit) != group || !mu_doc_attribute_equals(unit, "class", "systemd")))) {
+        return mu_tool_reject(protect->tool, MU_TOOL_FAILED, "--name",
+                              "the name \"%s\" belongs to objects that \"muster protect\" did not "
+                              "create; specify another name, or use \"muster configure\"",
+                              protect->name);
+    }
+    takeover->is_unit_new = option_merge(protect, &takeover->unit, old_unit);
+    if (takeover->is_unit_new && old_unit) {
+        return mu_tool_fail(protect->tool,
+                            "group \"%s\" already protects unit \"%s\"; specify another address "
+                            "and name, or run \"muster unprotect %s\"",
+                            protect->name, old_unit, protect->name);
+    }
+    address_read(protect, cib);
+    if (option_merge(protect, &protect->check,
+                     mu_edit_get(cib, unit ? protect->unit_id : protect->address_id, MU_EDIT_META,
+                                 "health-check")) ||
+        protect->is_address_replaced) {
+        takeover->check = protect->check;
+    }
+    if (stateless && mu_text_parse_bool(stateless, &was_stateless) == 0 && was_stateless) {
+        if (takeover->is_unit_new && !protect->is_stateless) {
+            return mu_tool_fail(protect->tool,
+                                "group \"%s\" is stateless; if two instances of unit \"%s\" can do "
+                                "no harm either, use --stateless",
+                                protect->name, takeover->unit);
+        }
+        protect->is_stateless = true;
+    }
+    return MU_TOOL_OK;
+}
+
+static bool
+manages_unit(const struct mu_protect *protect, const struct mu_config_resource *one)
+{
+    const char *unit = protect->takeover.unit;
+
+    if (one->agent_class != MU_AGENT_OCF) {
+        return mu_text_equal_or_null(unit_name_make(&protect->tool->arena, one->type), unit);
+    }
+    for (const char *const *other = mu_unit_conflict_list(one->type); *other; other++) {
+        if (mu_text_equal(*other, unit)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the unit or the address of the request if the primitive 'index' has it, or null. */
+static const char *
+claim_find(const struct mu_protect *protect, uint32_t index)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+    const struct mu_params_context context = {.config = protect->snapshot->config,
+                                              .resource = index,
+                                              .now_ms = protect->snapshot->now_ms};
+    const struct mu_config_resource *one = &context.config->resources[index];
+    struct mu_params params;
+
+    if (takeover->unit && manages_unit(protect, one)) {
+        return takeover->unit;
+    }
+    if (!takeover->address || (one->agent_class != MU_AGENT_FENCE &&
+                               !mu_names_is_among(one->type, "ip IPaddr IPaddr2 IPv6addr"))) {
+        return NULL;
+    }
+    mu_params_resolve(takeover->arena, &context, "start", 0, &params);
+    return MU_ANY(pair, params.params, params.params_count,
+                  mu_names_is_among(pair->name, "ip ipaddr ipv6addr") &&
+                      mu_text_equal_or_null(mu_protect_parse_address(takeover->arena, pair->value),
+                                            takeover->address))
+               ? takeover->address
+               : NULL;
+}
+
+int
+mu_protect_find_group(struct mu_protect *protect, const struct mu_doc *cib)
+{
+    const struct mu_config *config = protect->snapshot->config;
+    const struct mu_takeover *takeover = &protect->takeover;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *one = &config->resources[i];
+        const char *claim = one->kind == MU_RESOURCE_PRIMITIVE ? claim_find(protect, i) : NULL;
+        bool is_unit = claim == takeover->unit;
+
+        if (claim && !protect->name && one->parent != MU_CONFIG_NONE) {
+            mu_protect_set_name(protect, config->resources[one->parent].id);
+        }
+        if (claim &&
+            !mu_text_equal_or_null(one->id, is_unit ? protect->unit_id : protect->address_id)) {
+            return mu_tool_reject(protect->tool, MU_TOOL_FAILED, is_unit ? "unit" : "--ip",
+                                  "%s %s is in use by resource \"%s\"; see \"muster configure show "
+                                  "%s\"",
+                                  is_unit ? "unit" : "address", claim, one->id, one->id);
+        }
+    }
+    if (!protect->name) {
+        const char *name = id_sanitize(
+            takeover->unit ? unit_stem(protect)
+                           : mu_text_make(takeover->arena, "vip-%s", takeover->address));
+
+        mu_protect_set_name(
+            protect, mu_text_is_id(name) ? name : mu_text_make(takeover->arena, "unit-%s", name));
+    }
+    if (object_find(cib, protect->release_id)) {
+        return mu_tool_fail(protect->tool,
+                            "the removal of group \"%s\" is incomplete; first run \"muster "
+                            "unprotect %s\"",
+                            protect->name, protect->name);
+    }
+    return mu_protect_read_group(protect, cib);
+}
+
+int
+mu_protect_apply_crm(struct mu_cib_edit *edit, const char *format, ...)
+{
+    struct mu_report report;
+    const char *text;
+    va_list args;
+
+    va_start(args, format);
+    text = mu_text_vmake(&edit->tool->arena, format, args);
+    va_end(args);
+    mu_report_init(&report, &edit->tool->arena);
+    if (mu_crm_apply(edit->doc, mu_tool_span(text, strlen(text)),
+                     &(struct mu_crm_options){.mode = MU_CRM_TYPED}, &report) < 0) {
+        mu_diagnostic_report(edit->tool, NULL, text, &report, true);
+        return MU_TOOL_FAILED;
+    }
+    return MU_TOOL_OK;
+}
+
+/* Without a configured timeout, the agent runner follows the unit's own, also when they change. */
+static const char *
+timeouts_format(const struct mu_protect *protect, const struct mu_doc *cib)
+{
+    int64_t start_ms = mu_takeover_find_longest_ms(&protect->takeover, "start_ms");
+    int64_t stop_ms = mu_takeover_find_longest_ms(&protect->takeover, "stop_ms");
+
+    if (mu_params_unit_advice_ms(start_ms, stop_ms) <= MU_ADVICE_MS_MAX &&
+        !mu_xml_search(mu_cib_request_find_section(cib, "op_defaults"), "nvpair", "name",
+                       "timeout")) {
+        return "";
+    }
+    return mu_text_make(
+        &protect->tool->arena, "timeout=%llds op start timeout=%llds op stop timeout=%llds",
+        (long long)(mu_params_unit_advice_ms(start_ms, stop_ms) / 1000),
+        (long long)((start_ms ? mu_params_unit_advice_ms(start_ms, 0) : MU_ADVICE_MS_MAX) / 1000),
+        (long long)((stop_ms ? mu_params_unit_advice_ms(0, stop_ms) : MU_ADVICE_MS_MAX) / 1000));
+}
+
+static int
+members_create(const struct mu_protect *protect, struct mu_cib_edit *edit)
+{
+    const char *name = protect->name;
+    bool adds_address = protect->takeover.address && !object_find(edit->doc, protect->address_id);
+    bool adds_unit = protect->takeover.unit && !object_find(edit->doc, protect->unit_id);
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &edit->tool->arena);
+    if (adds_address) {
+        mu_text_buffer_add(&text,
+                           "primitive %s ocf:muster:ip params ip=%s op monitor interval=5s\n",
+                           protect->address_id, protect->takeover.address);
+    }
+    if (adds_unit) {
+        mu_text_buffer_add(&text, "primitive %s systemd:%s op monitor interval=10s %s\n",
+                           protect->unit_id, unit_stem(protect),
+                           timeouts_format(protect, edit->doc));
+    }
+    if (!object_find(edit->doc, name)) {
+        mu_text_buffer_add(&text,
+                           "group %s %s %s meta resource-stickiness=100 migration-threshold=3 "
+                           "failure-backoff=10s\n",
+                           name, adds_address ? protect->address_id : "",
+                           adds_unit ? protect->unit_id : "");
+        if (!protect->snapshot->config->options.symmetric_cluster) {
+            mu_text_buffer_add(&text, "location %s-anywhere %s rule 0: defined #uname\n", name,
+                               name);
+        }
+    } else if (adds_address) {
+        mu_text_buffer_add(&text, "modgroup %s add %s before %s\n", name, protect->address_id,
+                           protect->unit_id);
+    } else if (adds_unit) {
+        mu_text_buffer_add(&text, "modgroup %s add %s\n", name, protect->unit_id);
+    }
+    return text.length > 0 ? mu_protect_apply_crm(edit, "%s", text.data) : MU_TOOL_OK;
+}
+
+static int
+attributes_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+    bool is_enabled =
+        MU_ANY(node, takeover->nodes.items, takeover->nodes.count, mu_takeover_is_enabled(node));
+    const struct {
+        const char *id; /* Null: keep the value. */
+        struct mu_edit_value value;
+    } rows[] = {
+        {takeover->is_address_new ? protect->address_id : NULL,
+         {MU_EDIT_PARAMS, "ip", takeover->address}},
+        {protect->address_id, {MU_EDIT_PARAMS, "cidr_netmask", protect->prefix}},
+        {protect->address_id, {MU_EDIT_PARAMS, "nic", protect->nic}},
+        {protect->address_id, {MU_EDIT_PARAMS, "gateway", protect->gateway}},
+        {takeover->is_unit_new ? protect->address_id : NULL, {MU_EDIT_META, "health-check", NULL}},
+        {takeover->unit ? protect->unit_id : protect->address_id,
+         {MU_EDIT_META, "health-check", protect->check}},
+        {is_enabled ? protect->unit_id : NULL, {MU_EDIT_META, MU_PROTECT_WAS_ENABLED, "true"}},
+        {protect->is_stateless ? protect->name : NULL, {MU_EDIT_META, "stateless", "true"}},
+    };
+    struct mu_report report;
+
+    mu_report_init(&report, takeover->arena);
+    for (size_t i = 0; i < MU_COUNT(rows); i++) {
+        const struct mu_edit_value *value = &rows[i].value;
+
+        if (rows[i].id &&
+            !mu_text_equal_or_null(mu_edit_get(edit->doc, rows[i].id, value->set, value->name),
+                                   value->value) &&
+            mu_edit_resource(edit->doc, rows[i].id, value, &report) < 0) {
+            mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+            return MU_TOOL_FAILED;
+        }
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_protect_write_group(struct mu_cib_edit *edit, void *context)
+{
+    const struct mu_protect *protect = context;
+    int code = members_create(protect, edit);
+    struct mu_tool_voice voice;
+
+    code = code ? code : attributes_write(protect, edit);
+    for (size_t i = 0; !code && i < protect->takeover.nodes.count; i++) {
+        const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
+        const char *id = mu_protect_make_ban_id(protect, node->name);
+
+        if (node->fault && !object_find(edit->doc, id)) {
+            code = mu_protect_apply_crm(edit, "location %s %s -inf: %s", id, protect->name,
+                                        node->name);
+        } else if (!node->fault && !json_object_get(node->facts, "error") &&
+                   object_find(edit->doc, id)) {
+            code = mu_protect_apply_crm(edit, "delete %s", id);
+        }
+    }
+    voice = mu_tool_hush(edit->tool); /* The preview shows the defaults. */
+    mu_initial_defaults_add(edit, false);
+    mu_tool_speak(edit->tool, voice);
+    return code;
+}

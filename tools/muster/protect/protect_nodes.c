@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Examines and changes the nodes with the node query PROTECT, and previews those changes. */
+
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "drill/collect.h"
+#include "model/cib_request.h"
+#include "model/params.h"
+#include "sched/sched.h"
+#include "sys/clock.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/cli/output.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
+#include "tools/common/client/machines.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/common/config/draft.h"
+#include "tools/common/preview/preview.h"
+#include "tools/muster/protect/protect.h"
+
+enum { STEP_MS = 60000, PAUSE_MIN_MS = 30, PAUSE_MAX_MS = 1000 };
+
+bool
+mu_protect_is_holder(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return node == takeover->holder;
+}
+
+static int
+cluster_check(struct mu_protect *protect)
+{
+    struct mu_tool *tool = protect->tool;
+    const struct mu_node_query query = {.type = MU_NODE_QUERY_PROTECT, .node = "-", .text = "{}"};
+    const char *refusal = NULL;
+
+    if (!mu_client_authorize(tool, mu_machines_request(tool, &query), &refusal) && refusal) {
+        return mu_tool_fail(tool, "%s", refusal);
+    }
+    return mu_snapshot_get(tool, &protect->snapshot);
+}
+
+int
+mu_protect_run_command(struct mu_protect *protect, mu_cib_edit_change *run)
+{
+    struct mu_tool *tool = protect->tool;
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
+    const char *draft = tool->draft;
+    int code;
+
+    if (tool->file) {
+        return mu_error_needs_cluster(tool);
+    }
+    if (draft && mu_draft_is_open(tool, draft)) {
+        return mu_tool_fail(tool, "the session has uncommitted changes; run \"commit\" first");
+    }
+    tool->draft = NULL;
+    protect->replies = json_array();
+    protect->steps = json_array();
+    code = mu_cib_edit_open(tool, true, &edit);
+    code = code ? code : cluster_check(protect);
+    code = code ? code : run(&edit, protect);
+    json_decref(protect->replies);
+    json_decref(protect->steps);
+    tool->draft = draft;
+    return code;
+}
+
+/* Hands 'value' over to 'protect'. */
+static json_t *
+json_keep(struct mu_protect *protect, json_t *value)
+{
+    (void)json_array_append_new(protect->replies, value);
+    return value;
+}
+
+static json_t *
+task_make(struct mu_protect *protect, const char *step)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+    const char *id = mu_text_make(takeover->arena, "protect-%d-%lld", (int)getpid(),
+                                  (long long)mu_clock_monotonic_us());
+    const struct mu_health_check *health = &protect->health;
+    json_t *check =
+        json_pack("{s:s*, s:s*, s:s*, s:I}", "target", health->target, "address", health->address,
+                  "ca", health->ca, "timeout_ms", (json_int_t)health->timeout_ms);
+    int64_t timeout_ms =
+        STEP_MS + mu_params_unit_advice_ms(0, mu_takeover_find_longest_ms(takeover, "stop_ms"));
+
+    return json_keep(protect,
+                     json_pack("{s:s, s:s*, s:s, s:s*, s:s, s:o, s:I, s:{s:s*, s:s*, s:s*, s:s*}}",
+                               "id", id, "step", step, "class", "systemd", "type", takeover->unit,
+                               "resource", takeover->unit ? protect->unit_id : protect->address_id,
+                               "check", check, "timeout_ms", (json_int_t)timeout_ms, "params", "ip",
+                               takeover->address, "cidr_netmask", protect->prefix, "nic",
+                               protect->nic, "gateway", protect->gateway));
+}
+
+/* Starts the task, or polls it if 'replies' has an entry for the node. */
+static int
+node_ask(struct mu_protect *protect, const struct mu_takeover_node *node, json_t *task,
+         json_t *replies)
+{
+    json_auto_t *poll_task = json_pack("{s:O}", "id", json_object_get(task, "id"));
+    struct mu_node_query query = {.type = MU_NODE_QUERY_PROTECT};
+    json_auto_t *machines = NULL;
+    json_t *reply;
+    char *text;
+    int code;
+
+    mu_field_set(task, "node", json_string(node->name));
+    mu_field_set(task, "managed", json_boolean(!protect->takeover.is_unit_new));
+    mu_field_set(task, "active", json_boolean(mu_takeover_is_running(node)));
+    text = json_dumps(json_object_get(replies, node->name) ? poll_task : task, JSON_COMPACT);
+    query.text = text ? text : "{}";
+    (void)mu_text_format(query.node, sizeof(query.node), "%s", node->name);
+    code = mu_machines_query(protect->tool, &query, &machines);
+    free(text);
+    reply = json_object_get(mu_field_find(machines, "node", node->name), "facts");
+    if (!json_is_object(reply)) {
+        reply = json_keep(protect, json_pack("{s:s}", "error", "the node did not reply"));
+    } else if (json_object_get(task, "step") && json_object_get(reply, "inventory")) {
+        reply = json_keep(protect, json_pack("{s:s}", "error", "its muster-remoted is too old"));
+    }
+    mu_field_set(replies, node->name, json_incref(reply));
+    return code;
+}
+
+/* Fills 'replies' by node name. Each node ends its task at the task's deadline. */
+static int
+task_run(struct mu_protect *protect, json_t *task, mu_protect_filter *filter, json_t *replies)
+{
+    for (int pause_ms = PAUSE_MIN_MS;; pause_ms += pause_ms < PAUSE_MAX_MS ? pause_ms / 3 : 0) {
+        bool is_running = false;
+
+        for (size_t i = 0; i < protect->takeover.nodes.count; i++) {
+            const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
+            const json_t *last = json_object_get(replies, node->name);
+            int code;
+
+            if (json_object_get(node->facts, "error") ||
+                (filter && !filter(&protect->takeover, node)) ||
+                (last && !mu_field_is_true(last, "running"))) {
+                continue;
+            }
+            code = node_ask(protect, node, task, replies);
+            if (code) {
+                return code;
+            }
+            is_running |= mu_field_is_true(json_object_get(replies, node->name), "running");
+        }
+        if (!is_running) {
+            return MU_TOOL_OK;
+        }
+        (void)poll(NULL, 0, pause_ms);
+    }
+}
+
+int
+mu_protect_run_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter)
+{
+    json_auto_t *replies = json_object();
+    int code = task_run(protect, task_make(protect, step), filter, replies);
+    const char *node;
+    json_t *reply;
+
+    json_object_foreach(replies, node, reply)
+    {
+        if (mu_field_text(reply, "error")) {
+            code = mu_tool_reject(protect->tool, MU_TOOL_FAILED, mu_field_text(reply, "option"),
+                                  "node \"%s\": %s", node, mu_field_text(reply, "error"));
+        }
+    }
+    return code;
+}
+
+static bool
+is_recorded_as_missing(const struct mu_status_node *node, const char *id)
+{
+    const struct mu_status_resource *history =
+        MU_FIND(one, node->resources, node->resources_count, mu_text_equal(one->id, id));
+
+    return history && MU_ANY(op, history->ops, history->ops_count, op->rc == MU_RC_NOT_INSTALLED);
+}
+
+static void
+nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *status)
+{
+    struct mu_takeover *takeover = &protect->takeover;
+    const struct mu_snapshot *snapshot = protect->snapshot;
+    const struct mu_plan *plan = mu_sched_plan(takeover->arena, snapshot, 0);
+
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const char *name = snapshot->status->nodes[i].name;
+        const struct mu_plan_node *state = &plan->nodes_before[i];
+
+        if (mu_field_text_equals(mu_live_node(status, name), "kind", "bundle")) {
+            continue;
+        }
+        *mu_vec_add(takeover->arena, &takeover->nodes) = (struct mu_takeover_node){
+            .name = name,
+            .facts = state->is_online && !state->is_unclean
+                         ? NULL
+                         : json_keep(protect, json_pack("{s:s}", "error", "it is offline")),
+            .is_local = mu_field_text_equals(json_object_get(status, "cluster"), "local", name),
+            .is_standby = state->is_standby,
+            .is_in_maintenance =
+                state->is_in_maintenance || snapshot->config->options.maintenance_mode,
+            .lacked_unit = is_recorded_as_missing(&snapshot->status->nodes[i], protect->unit_id),
+            .is_banned = mu_doc_find(mu_doc_root(cib), mu_protect_make_ban_id(protect, name))};
+    }
+}
+
+int
+mu_protect_examine_nodes(struct mu_protect *protect, const struct mu_doc *cib)
+{
+    struct mu_takeover *takeover = &protect->takeover;
+    json_t *replies = json_keep(protect, json_object());
+    json_auto_t *status = NULL;
+    const char *places;
+    int code = mu_live_status(protect->tool, &status);
+
+    if (code) {
+        return code;
+    }
+    nodes_list(protect, cib, status);
+    places = mu_live_places(protect->tool, status, protect->name);
+    code = task_run(protect, task_make(protect, "inspect"), NULL, replies);
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        struct mu_takeover_node *node = &takeover->nodes.items[i];
+
+        node->facts = node->facts ? node->facts : json_object_get(replies, node->name);
+        if (mu_live_has_place(places, node->name)) {
+            takeover->holder = node;
+        }
+    }
+    return code;
+}
+
+static bool
+is_reference(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return node == takeover->holder && mu_takeover_is_running(node);
+}
+
+/* Once the cluster manages the unit, "muster drill" compares the nodes that are not excluded. */
+static bool
+is_compared(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return !node->fault && !is_reference(takeover, node) &&
+           (takeover->is_unit_new || node->is_banned || node->lacked_unit);
+}
+
+int
+mu_protect_compare_nodes(struct mu_protect *protect)
+{
+    struct mu_takeover *takeover = &protect->takeover;
+    json_auto_t *replies = json_object();
+    json_t *task = task_make(protect, NULL);
+    int code = task_run(protect, task, is_reference, replies);
+    json_t *reference =
+        takeover->holder
+            ? json_object_get(json_object_get(replies, takeover->holder->name), "inventory")
+            : NULL;
+
+    mu_field_set(task, "wanted", mu_drill_collect_list_subjects(reference));
+    code = code ? code : task_run(protect, task, is_compared, replies);
+    for (size_t i = 0; !code && i < takeover->nodes.count; i++) {
+        struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const json_t *reply = json_object_get(replies, node->name);
+
+        if (mu_field_text(reply, "error")) {
+            mu_takeover_add_finding(takeover, MU_TAKEOVER_FORCIBLE, NULL,
+                                    "cannot examine node \"%s\": %s; try again, or use --force",
+                                    node->name, mu_field_text(reply, "error"));
+        } else if (reply && is_compared(takeover, node)) {
+            mu_takeover_review_inventory(takeover, node, json_object_get(reply, "inventory"),
+                                         reference);
+        }
+    }
+    return code;
+}
+
+void
+mu_protect_announce_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter,
+                         const char *text)
+{
+    json_auto_t *nodes = json_array();
+    struct mu_text_buffer line;
+
+    mu_text_buffer_init(&line, &protect->tool->arena);
+    for (size_t i = 0; i < protect->takeover.nodes.count; i++) {
+        const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
+
+        if (filter(&protect->takeover, node)) {
+            mu_text_buffer_add(&line, "%s%s", line.length > 0 ? ", " : "", node->name);
+            (void)json_array_append_new(nodes, json_string(node->name));
+        }
+    }
+    if (line.length > 0) {
+        mu_text_buffer_add(&line, ": %s", text);
+        (void)json_array_append_new(protect->steps, json_pack("{s:s, s:O, s:s}", "step", step,
+                                                              "nodes", nodes, "text", line.data));
+    }
+}
+
+int
+mu_protect_report_findings(struct mu_protect *protect)
+{
+    const struct mu_takeover_finding *findings = protect->takeover.findings.items;
+    size_t count = protect->takeover.findings.count;
+    struct mu_tool *tool = protect->tool;
+    int code = MU_TOOL_OK;
+
+    protect->takeover.findings.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (findings[i].level == MU_TAKEOVER_REFUSAL) {
+            return mu_tool_reject(tool, MU_TOOL_FAILED, findings[i].option, "%s", findings[i].text);
+        }
+    }
+    for (size_t i = 0; i < count && !tool->is_forced; i++) {
+        if (findings[i].level == MU_TAKEOVER_FORCIBLE &&
+            mu_diagnostic_refuse(tool, findings[i].text, true)) {
+            code = MU_TOOL_FAILED;
+        }
+    }
+    for (size_t i = 0; i < count && !code; i++) {
+        if (findings[i].level == MU_TAKEOVER_WARNING || tool->is_forced) {
+            mu_tool_warn(tool, "%s", findings[i].text);
+        }
+    }
+    return code;
+}
+
+/* No node is changed for a configuration that the daemon would then refuse. */
+static int
+commit_check(struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    const char *refusal = NULL;
+    struct mu_text_buffer xml;
+
+    mu_text_buffer_init(&xml, &tool->arena);
+    mu_doc_write_pretty(mu_cib_request_find_section(edit->doc, "configuration"), 1, &xml);
+    if (mu_client_authorize(
+            tool,
+            json_pack("{s:s, s:s, s:s?}", "request", "config", "xml", xml.data, "base", edit->base),
+            &refusal)) {
+        refusal = mu_snapshot_find_refusal(tool, mu_tool_span(xml.data, xml.length));
+    }
+    return refusal ? mu_diagnostic_refuse(tool, refusal, false) : MU_TOOL_OK;
+}
+
+int
+mu_protect_confirm(struct mu_protect *protect, struct mu_cib_edit *edit, struct mu_snapshot *after)
+{
+    struct mu_tool *tool = protect->tool;
+    bool is_shown = tool->is_dry_run || !(tool->is_json || (tool->is_quiet && tool->is_yes));
+    int code = commit_check(edit);
+
+    if (code) {
+        return code;
+    }
+    mu_diagnostic_annotate(tool,
+                           json_pack("{s:s, s:O}", "name", protect->name, "steps", protect->steps));
+    if (is_shown && !tool->is_json) {
+        mu_field_foreach_in(step, protect->steps)
+        {
+            mu_output_line(mu_field_text(step, "text"));
+        }
+    }
+    code = is_shown ? mu_preview_show_assuming(edit, after) : MU_TOOL_OK;
+    (void)fflush(stdout);
+    if (!code && !tool->is_dry_run && !mu_tool_ask(tool, "Continue")) {
+        return mu_tool_fail(tool, "cancelled: nothing was changed; to continue without a prompt, "
+                                  "use --yes");
+    }
+    return code;
+}
