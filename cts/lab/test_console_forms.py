@@ -256,6 +256,23 @@ class Forms(ConsoleTest):
             console.choose("Cancel")
         self.assertIsNone(self.element("trial"))
 
+    def test_6_protect(self):
+        console = self.console
+        console.enter("anna")
+        console.go("resources")
+        console.choose("Protect a service")
+        console.fill("Name", "vip")
+        console.fill("Stateless", True)
+        console.fill("Virtual IP address", "10.77.0.999")
+        self.assert_marked("Virtual IP address", "10.77.0.999", "unicast address")
+        console.fill("Virtual IP address", "10.77.0.97")
+        console.pictures("protect")
+        self.apply("ip=10.77.0.97")
+        self.assertEqual(self.pairs("vip")["stateless"], "true")
+        console.choose("Unprotect")
+        console.apply("keep the address", "No resource is interrupted")
+        self.assertIsNone(self.element("vip"))
+
     def test_7_one_role(self):
         """What the form does not show, and what the user may not read, is kept."""
         console = self.console

@@ -20,6 +20,7 @@ export const SECTIONS = {
     {path: "resource/:id", module: "operations/resource.js"},
     {path: "resource/:id/edit", module: "resources/edit.js", isForm: true},
     {path: "new-resource", module: "resources/new.js", isForm: true},
+    {path: "protect", module: "resources/protect.js", isForm: true},
   ],
   "Nodes": [
     {path: "nodes", module: "operations/nodes.js"},

@@ -41,7 +41,8 @@ export default () => {
   return () => {
     const items = treeOf(state.status.resources).filter(item => !isFencing(item)).flatMap(flatten);
     return [
-      heading("Resources", may("new-resource") && linkButton("Add resource", "new-resource")),
+      heading("Resources", may("new-resource") && linkButton("Protect a service", "protect"),
+        may("new-resource") && linkButton("Add resource", "new-resource")),
       items.length ? drawTable(items) : el("p", {class: "card"}, "There are no resources to show. The ", link("overview"),
         " lists the first steps."),
       !state.past && el("p", {class: "dim"}, "Fence devices are listed under ", link("Fencing", "fencing"), "."),

@@ -43,7 +43,8 @@ function drawFirstSteps(hasFencing) {
       "The cluster recovers the resources of a lost node only after it has fenced that node."),
     step(offer("Add a resource", "new-resource"),
       ["A resource is a service, an IP address or a file system that the cluster keeps running. ",
-       may("new-resource") && ["You can also start from a ", link("template", "templates"), "."]]),
+       may("new-resource") && ["You can also ", link("protect a systemd service", "protect"), ", or start from a ",
+                               link("template", "templates"), "."]]),
     step(link("Run the checks", "checks"), "They find problems that would affect the next failover.")),
   state.permissions && !may("new-resource") &&
     el("p", null, "You may not add resources, and ACLs might hide some from you; ask an administrator."));

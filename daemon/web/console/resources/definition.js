@@ -8,6 +8,7 @@ import {button, card, link, linkButton, loaded, resourceLink, table} from "../co
 import {agentOf, findResource, hasIndirectPairs, isClone, isTopLevel, membersOf, readPairs} from "../core/xml.js";
 import {agentMetadata, isFenceAgent} from "./metadata.js";
 import {furtherSettings, operationsOf} from "./operations.js";
+import {unprotectButton} from "./protect.js";
 import {HIDDEN} from "./settings.js";
 import {clone, dissolve, group, remove} from "./structure.js";
 
@@ -68,6 +69,7 @@ export function definitionControls(id) {
     mayWrap && isService && button("Group", () => group(current, element)),
     mayWrap && (isService || isGroup) && button("Clone", () => clone(current, element)),
     mayWrap && (isGroup || isClone(element)) && button(isGroup ? "Ungroup" : "Unclone", () => dissolve(element)),
+    unprotectButton(element),
     button("Delete", () => remove(current, element), {class: "danger"}),
   ];
 }

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Protect: the form for "muster protect", and the button for "muster unprotect". */
+
+import {may} from "../core/access.js";
+import {goAfter, propose} from "../core/change.js";
+import {el} from "../core/dom.js";
+import {Form} from "../core/form.js";
+import {fieldOf} from "../core/rejection.js";
+import {state} from "../core/state.js";
+import {button, heading, linkButton} from "../core/widgets.js";
+
+const TEXTS = ["unit", "ip", "check", "gateway", "nic", "name"];
+
+const describe = answer => answer?.steps?.length > 0 && el("section", {class: "change-section"},
+  el("h3", null, "On the nodes"), el("ol", {class: "change-steps"}, answer.steps.map(step => el("li", null, step.text))));
+
+/* Only for a group that has the members of a protected service. */
+export const unprotectButton = ({id, tagName, children}) =>
+  tagName === "group" && may("new-resource") && [...children].some(one => [`${id}-ip`, `${id}-service`].includes(one.id)) &&
+  button("Unprotect", async () => goAfter(
+    await propose(`Unprotect ${id}`, {do: "unprotect", name: id}, {message: `unprotect ${id}`, describe}), "resources"));
+
+export default function open() {
+  const form = new Form();
+
+  const onSubmit = async values => {
+    const fields = Object.fromEntries(TEXTS.map(name => [name, values[name]?.trim() || null]));
+    const subject = fields.unit ?? fields.ip ?? fields.name;
+    if (!subject) return form.reject("specify a unit, an address, or both", "unit");
+    const result = await propose(`Protect ${subject}`, {do: "protect", ...fields, stateless: Boolean(values.stateless)},
+      {message: `protect ${subject}`, describe, onRejected: error => form.reject(error.message, fieldOf(error)?.toLowerCase())});
+    goAfter(result, "resource", result?.answer?.name);
+  };
+
+  const drawForm = () => form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "resources")},
+    form.field("unit", "Systemd unit", {help: "Such as nginx. It must be installed on every node. One running instance " +
+      "is taken over without a restart; the others are stopped."}),
+    form.field("ip", "Virtual IP address", {help: "An unused address that moves with the service, such as 192.0.2.10."}),
+    form.field("check", "Health check", {help: "Such as http://localhost/, tcp://localhost:25 or a command with an " +
+      "absolute path. Without a check, a service that hangs is not detected."}),
+    form.field("stateless", "Stateless", {type: "checkbox",
+      help: "Fail over without fencing or quorum. If the network splits, the service runs on both sides."}),
+    el("div", {class: "job-fields"},
+      form.field("gateway", "Gateway", {suggestions: ["auto"], help: "The address leaves a node that cannot reach it."}),
+      form.field("nic", "Interface", {placeholder: "that of the subnet"}),
+      form.field("name", "Name", {placeholder: "that of the unit"})));
+
+  return () => [heading("Protect a service"), el("section", {class: "card job-form"},
+    may("new-resource") ? drawForm()
+    : state.permissions && el("p", null, "You may not protect services. Ask for an ACL role that can change resources."))];
+}
