@@ -34,7 +34,7 @@ export const RECIPES = {
       ["ip", "id", "ID of the address", "ip"], ["server", "id", "ID of the web server", "nginx"],
     ],
     write: v => crm`
-primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} cidr_netmask=${v.netmask}
+primitive ${v.ip} ocf:muster:ip params ip=${v.address} cidr_netmask=${v.netmask}
   op monitor interval=10s
 primitive ${v.server} ocf:heartbeat:nginx
   params configfile=${v.config} status10url=${v.status}
@@ -60,7 +60,7 @@ group ${v.group} ${v.ip} ${v.server} meta resource-stickiness=100` + prefer(v.gr
     write: v => crm`
 primitive ${v.server} systemd:nginx op monitor interval=10s
 clone ${v.clone} ${v.server}
-primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} op monitor interval=10s
+primitive ${v.ip} ocf:muster:ip params ip=${v.address} op monitor interval=10s
 primitive ${v.proxy} systemd:haproxy op monitor interval=10s
 group ${v.group} ${v.ip} ${v.proxy} meta resource-stickiness=100` + prefer(v.group, v.node),
   },
@@ -93,7 +93,7 @@ primitive ${v.db} ocf:heartbeat:pgsql
   op monitor interval=3s timeout=60s role=Unpromoted
   meta migration-threshold=3 resource-stickiness=100
 clone ${v.clone} ${v.db} meta promotable=true notify=true
-primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} op monitor interval=10s
+primitive ${v.ip} ocf:muster:ip params ip=${v.address} op monitor interval=10s
 colocation ${v.prefix}-with-primary inf: ${v.ip} ${v.clone}:Promoted
 order ${v.prefix}-after-promote Mandatory: ${v.clone}:promote ${v.ip}:start symmetrical=false
 order ${v.prefix}-after-demote Optional: ${v.clone}:demote ${v.ip}:stop symmetrical=false`,
@@ -134,7 +134,7 @@ primitive ${v.server} ocf:heartbeat:nfsserver
 primitive ${v.export} ocf:heartbeat:exportfs
   params directory=${`${v.mount}/data`} clientspec=${v.clients} fsid=0 options=${v.options}
   op start timeout=40s op stop timeout=120s op monitor interval=30s
-primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} cidr_netmask=${v.netmask} op monitor interval=20s
+primitive ${v.ip} ocf:muster:ip params ip=${v.address} cidr_netmask=${v.netmask} op monitor interval=20s
 group ${v.group} ${v.fs} ${v.server} ${v.export} ${v.ip} meta resource-stickiness=100
 colocation ${v.group}-with-primary inf: ${v.group} ${v.clone}:Promoted
 order ${v.group}-after-promote Mandatory: ${v.clone}:promote ${v.group}:start` + prefer(v.group, v.node),
@@ -189,7 +189,7 @@ bundle ${v.bundle} podman image=${v.image} replicas=${v.replicas}
   network control-port=${v.port} port-mapping port=80
   storage storage-mapping source-dir=${v.content} target-dir=/var/www/html options=ro
   primitive ${v.server}
-primitive ${v.ip} ocf:heartbeat:IPaddr2 params ip=${v.address} cidr_netmask=${v.netmask}
+primitive ${v.ip} ocf:muster:ip params ip=${v.address} cidr_netmask=${v.netmask}
   op monitor interval=10s meta resource-stickiness=100
 colocation ${v.ip}-with-${v.bundle} inf: ${v.ip} ${v.bundle}` + prefer(v.ip, v.node),
   },
