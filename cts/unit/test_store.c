@@ -285,6 +285,13 @@ START_TEST(steps_share_a_file_and_follow_those_of_release_0_2)
 }
 END_TEST
 
+START_TEST(journal_has_the_magic_of_release_0_3)
+{
+    journal_write();
+    ck_assert(shell("test \"$(head -n 1 %s/steps/1-2)\" = 'muster-journal 1'", folder));
+}
+END_TEST
+
 /* Without the magic behind it, the last step was not acknowledged. */
 START_TEST(torn_end_of_a_journal_is_no_damage)
 {
@@ -586,6 +593,7 @@ main(void)
     tcase_add_test(tcase, dropped_revision_is_forgotten);
     tcase_add_test(tcase, steps_come_back_behind_the_newest_revision);
     tcase_add_test(tcase, steps_share_a_file_and_follow_those_of_release_0_2);
+    tcase_add_test(tcase, journal_has_the_magic_of_release_0_3);
     tcase_add_loop_test(tcase, torn_end_of_a_journal_is_no_damage, 0, 3);
     tcase_add_loop_test(tcase, corrupt_step_of_a_journal_is_noticed, 0, 3);
     tcase_add_test(tcase, dropped_steps_leave_the_journal);

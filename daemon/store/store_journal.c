@@ -14,7 +14,7 @@
 
 enum { BLOCK_SIZE = 4096, MAGIC_SIZE = 24 };
 
-static const char magic[MAGIC_SIZE] = "muster-logs-excerpt 1\n";
+static const char magic[MAGIC_SIZE] = "muster-journal 1\n";
 
 struct header {
     char magic[MAGIC_SIZE];
