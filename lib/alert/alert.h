@@ -59,9 +59,9 @@ struct mu_alert_health {
     bool is_busy; /* The cluster has more to do: of the rest only 'vacant' counts. */
     const struct mu_alert_down *vacant; /* Running clones without a promoted instance. */
     uint32_t no_primary_count;
-    const struct mu_alert_down *down; /* Has no way back by itself. */
+    const struct mu_alert_down *down; /* Needs a user, or waits for a retry. */
     uint32_t down_count;
-    const struct mu_alert_down *retried; /* Down until a failure-timeout or a back-off ends. */
+    const struct mu_alert_down *retried; /* Down until a failure-timeout expires. */
     uint32_t retried_count;
     /* Ids of unhealthy resources that are blocked, unmanaged or not recovered yet. They open no
      * incident, but keep an existing one open. */

@@ -1166,6 +1166,7 @@ mu_show_stand(const struct mu_status_context *sight, struct mu_arena *arena)
     for (uint32_t i = 0; i < tree.instances_count; i++) {
         const struct mu_tree_item *one = tree.instances[i];
         bool is_stuck = one->is_blocked && one->is_failed;
+        const char *retry = mu_failures_describe_retry(sight, one, arena);
 
         if (one->index == MU_PLAN_NONE || one->is_disabled || one->is_connection ||
             (!is_stuck && (one->nodes_count > 0 || !one->is_managed ||
@@ -1175,9 +1176,7 @@ mu_show_stand(const struct mu_status_context *sight, struct mu_arena *arena)
         if (sight->state->config->resources[one->index].agent_class == MU_AGENT_FENCE) {
             list = &devices;
         } else {
-            list = has_way_back(sight, one) || mu_failures_describe_retry(sight, one, arena)
-                       ? &retried
-                       : &down;
+            list = has_way_back(sight, one) ? &retried : &down;
         }
         /* One for all copies of a clone. */
         if (list->count == 0 ||
@@ -1185,7 +1184,8 @@ mu_show_stand(const struct mu_status_context *sight, struct mu_arena *arena)
                    sight->state->config->resources[one->index].id) != 0) {
             *mu_vec_add(arena, list) = (struct mu_alert_down){
                 .resource = sight->state->config->resources[one->index].id,
-                .text = one->reason ? one->reason : "blocked"};
+                .text = mu_text_make(arena, "%s%s%s", one->reason ? one->reason : "blocked",
+                                     retry ? "; " : "", retry ? retry : "")};
         }
     }
     stand.down = down.items;
