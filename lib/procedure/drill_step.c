@@ -238,10 +238,17 @@ is_holding(const struct stepping *work, const struct mu_drill_service *service)
          work->progress->has_failure)) {
         return false;
     }
-    return MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
-                  MU_ANY(history, node->resources, node->resources_count,
-                         mu_text_is_instance(history->id, service->id) &&
-                             mu_hold_time_find_end(&hold, history, snapshot->now_ms) != 0));
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+
+        for (uint32_t k = 0; k < node->resources_count; k++) {
+            if (mu_text_is_instance(node->resources[k].id, service->id) &&
+                mu_hold_time_find_end(&hold, &node->resources[k], snapshot->now_ms) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static struct mu_drill_outcome

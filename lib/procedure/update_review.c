@@ -77,6 +77,12 @@ hold_end_ms(const struct mu_update *update)
     return end_ms;
 }
 
+static bool
+is_only_probed(const struct mu_status_resource *history)
+{
+    return MU_ALL(op, history->ops, history->ops_count, op->task == MU_OP_TASK_MONITOR);
+}
+
 /* The default hold time applies only where the command can have broken the resource. */
 static const char *
 node_hold_describe(struct mu_arena *arena, const struct mu_procedure_input *input,
@@ -95,8 +101,7 @@ node_hold_describe(struct mu_arena *arena, const struct mu_procedure_input *inpu
         char end[MU_TIME_SIZE];
         int64_t end_ms;
 
-        if (primitive == MU_CONFIG_NONE ||
-            MU_ALL(op, history->ops, history->ops_count, op->task == MU_OP_TASK_MONITOR)) {
+        if (primitive == MU_CONFIG_NONE || is_only_probed(history)) {
             continue;
         }
         hold = mu_hold_time_read(arena, snapshot->config, primitive, snapshot->now_ms);
