@@ -98,7 +98,7 @@ alert log {PROGRAM} to {TOLD}
 alert hangs {PROGRAM} meta timeout=100ms select fencing to hangs
 primitive web {DUMMY} op monitor interval=1s
 location web-home web 100: node2
-primitive broken {DUMMY} params state=/nowhere/state
+primitive broken {DUMMY} params state=/nowhere/state meta failure-backoff=1h
 alert sample {SAMPLE} to {TOLD}.sample
 alert slow {PROGRAM} meta timeout=1h to {TOLD}.slow
 """)

@@ -161,7 +161,7 @@ class Monitoring(LabTest):
             "Node online status": [{"node1": 1, "node2": 1, "node3": 0}],
             "Active resources per node": [{"node1": 2, "node2": 1}],
             "Fail counts": [{"node1 web": 1, "node2 stuck": 1}],
-            "Failures until migration threshold": [{"node1 web": 2, "node2 stuck": 999999}],
+            "Failures until migration threshold": [{"node1 web": 2, "node2 stuck": 2}],
             "Failover duration": [{"": duration}, {"": duration}],
             "Resources moving, broken or down": [{"broken": 1, "moving": 0}, {"": 2}],
             "Operation duration": [{"monitor": duration, "start": duration, "stop": duration}],
