@@ -332,8 +332,7 @@ scan_down_resources(struct scan *scan, const struct mu_alert_health *health)
 
             event_add_text(&draft, "rsc", health->down[i].resource);
             event_add_text(&draft, "desc",
-                           mu_text_make(scan->arena,
-                                        "%s is down and cannot be recovered now: %s",
+                           mu_text_make(scan->arena, "%s is down and cannot be recovered now: %s",
                                         health->down[i].resource, health->down[i].text));
             emit_event(scan, event_draft_finish(&draft, MU_ALERT_RESOURCE, MU_ALERT_CRITICAL))
                 ->name = "service";

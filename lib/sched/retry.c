@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/retry.h"
 
+#include "model/address_link.h"
 #include "model/failcount.h"
 #include "model/failure_mark.h"
 #include "model/lookup.h"
@@ -10,12 +11,16 @@
 #include "sched/node_state.h"
 #include "sched/score.h"
 
+struct part {
+    struct mu_sched_resource *resource;
+};
+
 /* A primitive, a group or a clone. Its parts are retried together, as they need the same node. */
 struct service {
     struct mu_sched *sched;
     struct mu_sched_resource *top;
-    MU_VEC(struct mu_sched_resource *) parts; /* One instance for each history id. */
-    MU_VEC(struct mu_sched_resource *) down;
+    MU_VEC(struct part) parts; /* One instance for each history id. */
+    MU_VEC(struct part) down;
 };
 
 /* What the failures of a part on one node amount to. */
@@ -25,16 +30,26 @@ struct ban {
 };
 
 static bool
-is_down(const struct mu_sched_resource *resource)
+lacks_link(const struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node)
 {
-    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->assigned == MU_STATE_NONE &&
-           resource->running_on.count == 0 && resource->config != MU_STATE_NONE &&
+    return mu_address_link_classify(sched->config, resource->config) == MU_ADDRESS_FOLLOWING &&
+           mu_address_link_is_lost(
+               mu_address_link_get(sched->snapshot, resource->config, node).state);
+}
+
+/* An address that has to stay on a lost link serves no client either. */
+static bool
+is_down(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->config != MU_STATE_NONE &&
            resource->is_managed && !resource->is_removed && !resource->is_target_stopped &&
-           !resource->is_connection && resource->lock_node == MU_STATE_NONE;
+           !resource->is_connection && resource->lock_node == MU_STATE_NONE &&
+           (resource->assigned == MU_STATE_NONE ? resource->running_on.count == 0
+                                                : lacks_link(sched, resource, resource->assigned));
 }
 
 /* Returns whether a user has stopped 'resource', and so the rest of its group. */
-static bool
+static bool /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
 parts_collect(struct service *service, struct mu_sched_resource *resource)
 {
     for (uint32_t i = 0; i < resource->children_count; i++) {
@@ -42,26 +57,27 @@ parts_collect(struct service *service, struct mu_sched_resource *resource)
             break;
         }
     }
-    if (is_down(resource)) {
-        *mu_vec_add(service->sched->arena, &service->down) = resource;
+    if (is_down(service->sched, resource)) {
+        mu_vec_add(service->sched->arena, &service->down)->resource = resource;
     }
     if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->config != MU_STATE_NONE &&
         !MU_ANY(part, service->parts.items, service->parts.count,
-                mu_text_equal((*part)->name, resource->name))) {
-        *mu_vec_add(service->sched->arena, &service->parts) = resource;
+                mu_text_equal(part->resource->name, resource->name))) {
+        mu_vec_add(service->sched->arena, &service->parts)->resource = resource;
     }
     return resource->is_target_stopped;
 }
 
 /* Returns whether a part of 'resource' has the 'role' on 'node' after the plan. NONE: on any. */
-static bool
+static bool /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
 is_placed(const struct mu_sched_resource *resource, uint32_t node, enum mu_role role)
 {
-    if (resource->kind != MU_RESOURCE_PRIMITIVE) {
-        return MU_ANY(child, resource->children, resource->children_count,
-                      is_placed(*child, node, role));
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        if (is_placed(resource->children[i], node, role)) {
+            return true;
+        }
     }
-    return resource->assigned != MU_STATE_NONE &&
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->assigned != MU_STATE_NONE &&
            (node == MU_STATE_NONE || resource->assigned == node) &&
            (role != MU_ROLE_PROMOTED || resource->next_role == role);
 }
@@ -71,7 +87,7 @@ location_score(const struct mu_sched_resource *resource, uint32_t node)
 {
     int32_t sum = 0;
 
-    for (; resource; resource = resource->parent) {
+    do {
         for (size_t i = 0; i < resource->locations.count; i++) {
             const struct mu_location *one = resource->locations.items[i];
 
@@ -80,7 +96,8 @@ location_score(const struct mu_sched_resource *resource, uint32_t node)
                 sum = mu_score_add(sum, one->scores[node]);
             }
         }
-    }
+        resource = resource->parent;
+    } while (resource);
     return sum;
 }
 
@@ -117,8 +134,11 @@ static bool
 is_usable(const struct service *service, uint32_t node)
 {
     return mu_node_state_is_available(&service->sched->nodes[node]) &&
-           location_score(service->down.items[0], node) >= 0 &&
-           location_score(service->parts.items[0], node) > -MU_SCORE_INFINITY &&
+           location_score(service->down.items[0].resource, node) >= 0 &&
+           location_score(service->parts.items[0].resource, node) > -MU_SCORE_INFINITY &&
+           MU_ANY(one, service->down.items, service->down.count,
+                  one->resource->assigned == MU_STATE_NONE ||
+                      !lacks_link(service->sched, one->resource, node)) &&
            !moves_other_service(service, node);
 }
 
@@ -183,7 +203,7 @@ ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t
 }
 
 /* Returns whether a part of 'resource' has yet to be stopped after a failure. */
-static bool
+static bool /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
 is_recovering(const struct mu_sched_resource *resource)
 {
     return (resource->running_on.count > 0 && resource->is_failed && resource->is_managed) ||
@@ -197,13 +217,13 @@ bans_merge(const struct service *service, uint32_t node)
     struct ban all = {0};
 
     for (size_t i = 0; i < service->parts.count; i++) {
-        const struct ban one = ban_find(service, service->parts.items[i], node);
+        const struct ban one = ban_find(service, service->parts.items[i].resource, node);
 
         all.due_ms = one.due_ms > all.due_ms ? one.due_ms : all.due_ms;
         all.is_global |= one.is_global;
     }
     if (!all.is_global && service->top->kind == MU_RESOURCE_GROUP &&
-        !service->down.items[0]->traits->is_critical &&
+        !service->down.items[0].resource->traits->is_critical &&
         is_placed(service->top, MU_STATE_NONE, MU_ROLE_UNKNOWN) &&
         !is_placed(service->top, node, MU_ROLE_UNKNOWN)) {
         all.due_ms = 0;
@@ -218,7 +238,9 @@ failures_clear(struct mu_sched *sched, struct mu_sched_resource *part, uint32_t 
                          "it has no other node, and is retried (failure-backoff)");
     for (size_t i = 0; i < part->launched.count; i++) {
         if (mu_failure_count(sched, part->launched.items[i], node, false, NULL) > 0) {
-            failures_clear(sched, part->launched.items[i], node);
+            mu_explain_set_cause(
+                sched, mu_change_schedule_failcount_clear(sched, part->launched.items[i], node),
+                "its container is retried (failure-backoff)");
         }
     }
 }
@@ -246,16 +268,16 @@ service_retry(const struct service *service)
         return;
     }
     for (size_t i = 0; i < service->down.count; i++) {
-        service->down.items[i]->retry_ms = best.due_ms;
-        service->down.items[i]->retry_node = chosen;
+        service->down.items[i].resource->retry_ms = best.due_ms;
+        service->down.items[i].resource->retry_node = chosen;
     }
     if (sched->now_ms < best.due_ms) {
         sched->next_change = mu_instant_min(sched->next_change, (struct mu_instant){best.due_ms});
         return;
     }
     for (size_t i = 0; !(sched->flags & MU_SCHED_AHEAD) && i < service->parts.count; i++) {
-        if (ban_find(service, service->parts.items[i], chosen).due_ms > 0) {
-            failures_clear(sched, service->parts.items[i], chosen);
+        if (ban_find(service, service->parts.items[i].resource, chosen).due_ms > 0) {
+            failures_clear(sched, service->parts.items[i].resource, chosen);
         }
     }
 }
@@ -269,7 +291,7 @@ mu_retry_run(struct mu_sched *sched)
         struct mu_sched_resource *one = sched->resources.items[i];
         struct service service = {.sched = sched, .top = mu_state_top(one)};
 
-        if (!is_down(one) || service.top == previous ||
+        if (!is_down(sched, one) || service.top == previous ||
             (!sched->is_quorate && sched->quorum_policy != MU_QUORUM_IGNORE &&
              one->traits->requires != MU_REQUIRES_NOTHING && !one->traits->is_stateless) ||
             mu_failure_backoff_ms(sched->config, one->config, sched->now_ms) == 0) {
