@@ -82,6 +82,25 @@ START_TEST(a_router_that_fails_for_all_never_favors_the_standby)
 }
 END_TEST
 
+/* The standby notices each return one request earlier. */
+START_TEST(the_holder_is_first_to_end_a_common_hold_down)
+{
+    struct mu_address_damper standby = {0};
+
+    for (uint32_t i = 0; i < 100; i++) {
+        const struct mu_instant now = {(int64_t)i * MU_ADDRESS_DAMPER_PROBE_MS};
+        const struct mu_address_sample first = {.unanswered = i < 30 && i % 10 < 2 ? 9 : 1};
+        const struct mu_address_sample second = {.unanswered = i < 30 && i % 10 < 3 ? 9 : 1,
+                                                 .is_holder = true};
+
+        mu_address_damper_update(&standby, first, now);
+        mu_address_damper_update(&damper, second, now);
+        ck_assert_int_le(damper.state, standby.state);
+        ck_assert(i != 40 || damper.state == MU_ADDRESS_LINK_FLAPPING);
+    }
+}
+END_TEST
+
 START_TEST(the_attribute_groups_addresses_and_survives_damage)
 {
     static const struct mu_address_link links[] = {
@@ -123,6 +142,7 @@ main(void)
     tcase_add_test(tests, the_hold_down_grows_until_the_link_is_stable);
     tcase_add_test(tests, fast_flapping_is_one_loss);
     tcase_add_test(tests, a_router_that_fails_for_all_never_favors_the_standby);
+    tcase_add_test(tests, the_holder_is_first_to_end_a_common_hold_down);
     tcase_add_test(tests, the_attribute_groups_addresses_and_survives_damage);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);

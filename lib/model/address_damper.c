@@ -7,6 +7,7 @@ enum {
     HOLDER_RETURN_MS = 500,
     STANDBY_RETURN_MS = 1500,
     FIRST_HOLD_MS = 5000,
+    HOLDER_LEAD_MS = 2000, /* By which the holder's hold-down is shorter. */
     FLAPPING_LOSSES = 3,
     LOSSES_MAX = 6,     /* A hold-down of 160 s. */
     STABLE_MS = 300000, /* A link that is up for so long has its losses cleared. */
@@ -58,7 +59,8 @@ mu_address_damper_update(struct mu_address_damper *damper, struct mu_address_sam
         !mu_instant_is_due(due, now)) {
         return due;
     }
-    due = mu_instant_after(damper->up_since, (int64_t)FIRST_HOLD_MS << (damper->losses - 1));
+    due = mu_instant_after(damper->up_since, ((int64_t)FIRST_HOLD_MS << (damper->losses - 1)) -
+                                                 (sample.is_holder ? HOLDER_LEAD_MS : 0));
     if (mu_instant_is_due(due, now)) {
         damper->state = MU_ADDRESS_LINK_UP;
         return MU_INSTANT_NEVER;

@@ -12,6 +12,7 @@ static const struct {
 } STATES[] = {
     [MU_ADDRESS_LINK_UP] = {"up", "is up", NULL},
     [MU_ADDRESS_LINK_CHECKING] = {"checking", "has not reached its gateway yet", NULL},
+    [MU_ADDRESS_LINK_UNKNOWN] = {"unknown", NULL, "for the cause, run \"journalctl -u musterd\""},
     [MU_ADDRESS_LINK_HELD] = {"held", "is in hold-down after a loss of its link",
                               "wait up to 10 s for the hold-down to expire"},
     [MU_ADDRESS_LINK_FLAPPING] =
@@ -148,6 +149,9 @@ mu_address_link_get(const struct mu_snapshot *snapshot, uint32_t resource, uint3
 const char *
 mu_address_link_describe(struct mu_arena *arena, const struct mu_address_link *link)
 {
+    if (link->state == MU_ADDRESS_LINK_UNKNOWN) {
+        return "musterd cannot read the network interfaces";
+    }
     if (!link->interface[0] && link->state == MU_ADDRESS_LINK_NO_INTERFACE) {
         return "no interface is in the subnet of the address";
     }

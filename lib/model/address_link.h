@@ -26,6 +26,7 @@ enum mu_address_kind {
 enum mu_address_link_state {
     MU_ADDRESS_LINK_UP,
     MU_ADDRESS_LINK_CHECKING, /* The first answer of the gateway is awaited. */
+    MU_ADDRESS_LINK_UNKNOWN,  /* The daemon cannot read the interfaces. */
     MU_ADDRESS_LINK_HELD,     /* Up, in the hold-down after a loss. */
     MU_ADDRESS_LINK_FLAPPING, /* Up, in the hold-down after repeated losses. */
     MU_ADDRESS_LINK_NO_GATEWAY,

@@ -15,7 +15,8 @@ enum { TRIALS_MAX = 8 }; /* Then a service that still does not fit gets no limit
 /* One address in a state outweighs thousands in a better one. The lowest bit marks a move. */
 static const uint64_t COSTS[] = {
     [MU_ADDRESS_LINK_UP] = 0,
-    [MU_ADDRESS_LINK_CHECKING] = 2,
+    [MU_ADDRESS_LINK_CHECKING] = UINT64_C(1) << 30, /* The gateway might be dead for all nodes. */
+    [MU_ADDRESS_LINK_UNKNOWN] = UINT64_C(1) << 30,
     [MU_ADDRESS_LINK_HELD] = 2,
     [MU_ADDRESS_LINK_FLAPPING] = UINT64_C(1) << 15,
     [MU_ADDRESS_LINK_NO_GATEWAY] = UINT64_C(1) << 30,
@@ -33,11 +34,14 @@ struct candidate {
 /* What a placement gives a service. */
 struct tally {
     uint32_t addresses;
-    uint32_t roles; /* One for each primitive that runs, and one more if it is promoted. */
+    uint32_t roles;  /* One for each primitive that runs, and one more if it is promoted. */
+    uint32_t scored; /* Promotions that the agent allows, and not only a location constraint. */
+    uint32_t rivals;
 };
 
 struct service {
     MU_VEC(uint32_t) members; /* Indexes into sched->resources, which are equal in all trials. */
+    MU_VEC(uint32_t) rivals;  /* Likewise: the addresses that it displaces from its node. */
     struct candidate *nodes;
     struct tally unlimited;
     uint64_t limit;
@@ -138,6 +142,10 @@ service_tally(const struct mu_sched *sched, const struct service *service)
             tally.addresses += is_address(sched, one);
             tally.roles += one->next_role == MU_ROLE_PROMOTED ? 2 : 1;
         }
+        tally.scored += one->has_promotion_score && one->next_role == MU_ROLE_PROMOTED;
+    }
+    for (size_t i = 0; i < service->rivals.count; i++) {
+        tally.rivals += sched->resources.items[service->rivals.items[i]]->assigned != MU_STATE_NONE;
     }
     return tally;
 }
@@ -223,6 +231,21 @@ service_rate(const struct mu_sched *sched, struct service *service)
     return has_cost;
 }
 
+/* An exchange of nodes would only pass the outage on to an address that works. */
+static void
+rivals_add(const struct mu_sched *sched, struct service *primary, const struct service *dependent)
+{
+    for (size_t i = 0; i < dependent->members.count; i++) {
+        const struct mu_sched_resource *one = sched->resources.items[dependent->members.items[i]];
+
+        if (is_address(sched, one) &&
+            !mu_address_link_is_lost(
+                mu_address_link_get(sched->snapshot, one->config, one->assigned).state)) {
+            *mu_vec_add(sched->arena, &primary->rivals) = one->index;
+        }
+    }
+}
+
 static void
 services_collect(const struct mu_sched *sched, struct mu_link_limits *limits)
 {
@@ -233,6 +256,14 @@ services_collect(const struct mu_sched *sched, struct mu_link_limits *limits)
         struct service *service = &by_root[root_find(parents, i)];
 
         *mu_vec_add(sched->arena, &service->members) = i;
+    }
+    for (size_t i = 0; i < sched->colocations.count; i++) {
+        const struct mu_colocation *one = sched->colocations.items[i];
+
+        if (one->score <= -MU_SCORE_INFINITY && one->has_influence) {
+            rivals_add(sched, &by_root[root_find(parents, one->primary->index)],
+                       &by_root[root_find(parents, one->dependent->index)]);
+        }
     }
     for (size_t i = 0; i < sched->resources.count; i++) {
         if (service_rate(sched, &by_root[i])) {
@@ -257,8 +288,10 @@ mu_location_link_revise(const struct mu_sched *sched, struct mu_link_limits *lim
         struct service *service = &limits->services.items[i];
         const struct tally tally = service_tally(sched, service);
 
-        if (service->limit != NO_LIMIT && (tally.addresses < service->unlimited.addresses ||
-                                           tally.roles < service->unlimited.roles)) {
+        if (service->limit != NO_LIMIT &&
+            (tally.addresses < service->unlimited.addresses ||
+             tally.roles < service->unlimited.roles || tally.scored < service->unlimited.scored ||
+             tally.rivals < service->unlimited.rivals)) {
             service->limit = limits->trials < TRIALS_MAX
                                  ? limit_find(sched, service, service->limit + 1)
                                  : NO_LIMIT;

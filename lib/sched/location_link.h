@@ -9,7 +9,7 @@
  * Only a placement shows whether the remaining nodes can run the service, so trial placements find
  * the lowest limit at which as much of the service runs as without a limit.
  *
- * Invariants: a link never stops a service. A service does not move between equally bad links.
+ * Invariants: a link never stops its service. A service does not move between equally bad links.
  * While no node reports a link of such an address, there is no trial. */
 
 #include "sched/state.h"

@@ -296,6 +296,7 @@ promotion_own_set(struct mu_sched *sched, struct mu_sched_resource *instance)
     case MU_ROLE_STARTED:
     case MU_ROLE_UNKNOWN:
         instance->promotion_own = score_of(sched, instance, node, &is_set);
+        instance->has_promotion_score = is_set && instance->promotion_own >= 0;
         if (!is_set) {
             /* Without a score only a constraint can promote it. */
             instance->promotion_own = -1;

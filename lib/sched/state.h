@@ -388,6 +388,7 @@ struct mu_sched_resource {
     bool is_multiply_active;
     bool has_loose; /* Groups: a member placed so far is not managed. */
     bool is_promoted_set; /* Promotion priorities were computed. */
+    bool has_promotion_score; /* Instances: the agent allows a promotion where it is placed. */
     bool is_target_stopped;
     bool may_not_migrate; /* A migration of it went wrong. */
     bool is_unwelcome;  /* It must leave its node, whatever the others do. */
