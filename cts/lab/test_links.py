@@ -141,6 +141,35 @@ ip link set switch up""")
         self.lab.wait(lambda: any("clients cannot reach vip" in self.lab.log(node, "alerts")
                                   for node in self.lab.nodes), "an alert")
 
+    def test_ipaddr2_is_drained_with_a_warning(self):
+        self.add_address("ocf:heartbeat:IPaddr2")
+        self.cable("node2", "down")
+        self.expect("degraded", 'node2 cannot take over vip: interface "svc" has no carrier')
+        self.assertIn("would be unreachable", self.done("--dry-run", "node", "drain", "node1").stderr)
+
+    def test_ipaddr2_needs_no_carrier_in_a_namespace_or_on_an_empty_bridge(self):
+        self.lab.shell("node2", "ip link add guests up type bridge && ip link set switch master guests"
+                                " && ip link set switch nomaster")
+        self.lab.wait(lambda: "NO-CARRIER" in self.lab.shell("node2", "ip link show guests"), "no port")
+        self.cable("node2", "down")
+        self.good("configure", "load", "update", "-", "--force",
+                  text="primitive boxed IPaddr2 params ip=192.0.2.30\n"
+                       "bundle box podman image=none network control-port=3122 primitive boxed\n"
+                       "location no-box box resource-discovery=never rule -inf: defined #uname\n")
+        names = {"inner": "network_namespace=inner", "bridged": "nic=guests", "plain": ""}
+        self.load("\n".join(f"primitive {name} IPaddr2 params ip=192.0.2.2{i} cidr_netmask=24 {more}"
+                            f"\nlocation no-{name} {name} resource-discovery=never rule -inf: defined #uname"
+                            for i, (name, more) in enumerate(names.items())))
+        self.addCleanup(self.good, "configure", "delete", "--force", "box", "boxed", *names)
+        self.assertEqual(self.lab.wait(lambda: self.lab.nodes_told("node1")["node2"]["attributes"], "a report"),
+                         {"#links": "no-carrier svc plain"})
+
+    def test_an_address_waits_for_its_interface(self):
+        self.add_address(more="nic=late")
+        self.assertIn("waiting until a node has an interface for vip", self.tool("status").stdout)
+        self.lab.shell("node2", "ip link add late up type veth peer name port && ip link set port up")
+        self.expect_on("node2")
+
     def test_second_corosync_link_is_reported_while_dead(self):
         for node in self.lab.nodes:
             self.lab.shell(node, f"ip address add 198.51.100.{node[-1]}/24 dev eth0 && sed -i -E"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/services/interfaces.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <linux/if.h>
 #include <linux/rtnetlink.h>
@@ -13,6 +14,7 @@
 
 #include "base/array.h"
 #include "base/panic.h"
+#include "base/text.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 #include "sys/worker.h"
@@ -142,17 +144,19 @@ static void
 work_finish(struct mu_worker_item *work)
 {
     struct mu_interfaces *interfaces = (struct mu_interfaces *)work;
+    const int former_error = interfaces->logged_error;
 
     if (interfaces->is_stopped) {
         return;
     }
+    interfaces->logged_error = interfaces->error;
     if (!interfaces->error) {
         copy_take(interfaces);
-    } else if (interfaces->error != interfaces->logged_error) {
+    } else if (interfaces->error != former_error) {
         mu_log(MU_TRACE_WARNING, "cannot read the network interfaces: %s; retrying",
                strerror(-interfaces->error));
+        interfaces->config.changed(interfaces->config.user);
     }
-    interfaces->logged_error = interfaces->error;
     (void)mu_worker_submit(interfaces->worker, work);
 }
 
@@ -210,6 +214,31 @@ const struct mu_netlink_state *
 mu_interfaces_get(const struct mu_interfaces *interfaces)
 {
     return &interfaces->copies[interfaces->current].state;
+}
+
+bool
+mu_interfaces_is_current(const struct mu_interfaces *interfaces)
+{
+    return interfaces && !interfaces->logged_error;
+}
+
+bool
+mu_interfaces_is_empty_bridge(const struct mu_netlink_link *link)
+{
+    char path[64];
+    unsigned count = 0;
+    DIR *ports;
+
+    (void)mu_text_format(path, sizeof(path), "/sys/class/net/%s/brif", link->name);
+    ports = opendir(path);
+    if (!ports) {
+        return false;
+    }
+    while (readdir(ports)) {
+        count++;
+    }
+    (void)closedir(ports);
+    return count <= 2; /* "." and ".." */
 }
 
 void

@@ -15,7 +15,7 @@
 
 struct mu_interfaces_config {
     struct mu_loop *loop;
-    void (*changed)(void *user); /* There is a new copy. It must not free the module. */
+    void (*changed)(void *user); /* A new copy, or an error. It must not free the module. */
     bool (*needs_polling)(void *user, uint32_t link); /* Called after 'changed'. */
     void *user;
 };
@@ -30,6 +30,12 @@ void mu_interfaces_free(struct mu_interfaces *interfaces);
 
 /* The result is valid until control returns to the loop. */
 const struct mu_netlink_state *mu_interfaces_get(const struct mu_interfaces *interfaces);
+
+/* Returns false for null, and while the copy cannot be updated. */
+bool mu_interfaces_is_current(const struct mu_interfaces *interfaces);
+
+/* Returns whether 'link' is a bridge without ports. It reads sysfs, and does not query a driver. */
+bool mu_interfaces_is_empty_bridge(const struct mu_netlink_link *link);
 
 /* Requests a new copy, so that 'needs_polling' is called again. */
 void mu_interfaces_refresh(struct mu_interfaces *interfaces);

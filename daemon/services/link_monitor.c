@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "daemon/services/gateways.h"
 #include "daemon/services/interfaces.h"
+#include "model/config_bundle.h"
 #include "model/params.h"
 #include "replica/feature.h"
 #include "sys/clock.h"
@@ -73,6 +74,17 @@ param_get(const struct mu_params *params, const char *name)
     return mu_pair_find(params->params, params->params_count, name);
 }
 
+static bool
+is_in_other_namespace(const struct mu_params_context *context, const struct mu_params *params)
+{
+    const uint32_t bundle = mu_config_bundle_of(context->config, context->resource);
+    const char *name = param_get(params, "network_namespace");
+
+    return (name && *name) ||
+           (bundle != MU_CONFIG_NONE &&
+            mu_config_bundle_primitive(context->config, bundle) == context->resource);
+}
+
 /* The agent reports invalid parameters. */
 static void
 address_add(struct addresses *all, const struct addresses *old,
@@ -89,8 +101,9 @@ address_add(struct addresses *all, const struct addresses *old,
     mu_params_resolve_values(&all->arena, context, "start", 0, &params);
     all->has_node_rules |= params.needs_node;
     all->next_change = mu_instant_min(all->next_change, params.next);
-    if (!mu_ip_parse(param_get(&params, "ip"), &one.ip) &&
-        !mu_ip_parse(param_get(&params, "ipv6addr"), &one.ip)) {
+    if (is_in_other_namespace(context, &params) ||
+        (!mu_ip_parse(param_get(&params, "ip"), &one.ip) &&
+         !mu_ip_parse(param_get(&params, "ipv6addr"), &one.ip))) {
         return;
     }
     nic = param_get(&params, "nic");
@@ -160,7 +173,9 @@ link_sample(struct mu_link_monitor *monitor, const struct address *address,
     } else if (gateway->size > 0) {
         sample = mu_gateways_sample(&monitor->gateways, state, link, gateway, now);
     }
-    if (!link->has_carrier) {
+    /* The guests of a bridge can start after its address. */
+    if (!link->has_carrier && !(address->kind == MU_ADDRESS_REPORTED && link->is_up &&
+                                mu_interfaces_is_empty_bridge(link))) {
         sample.state = link->is_up ? MU_ADDRESS_LINK_NO_CARRIER : MU_ADDRESS_LINK_DOWN;
     }
     sample.is_holder = mu_netlink_find_address(state, link->index, &address->ip) != NULL;
@@ -212,10 +227,10 @@ changes_log(struct mu_arena *arena, const struct mu_address_link *links, size_t 
 static void
 report_make(struct mu_link_monitor *monitor)
 {
-    const size_t count = monitor->interfaces ? monitor->addresses.list.count : 0;
+    const size_t count = monitor->addresses.list.count;
     const struct mu_instant now = mu_clock_now();
     struct mu_instant due =
-        count < monitor->addresses.list.count ? mu_instant_after(now, RETRY_MS) : MU_INSTANT_NEVER;
+        count > 0 && !monitor->interfaces ? mu_instant_after(now, RETRY_MS) : MU_INSTANT_NEVER;
     MU_VEC(struct mu_address_link) links = {0};
     MU_VEC(struct mu_address_link) changes = {0};
 
@@ -225,12 +240,17 @@ report_make(struct mu_link_monitor *monitor)
         const enum mu_address_link_state before = address->history.damper.state;
         struct mu_address_link *link = mu_vec_add(&monitor->scratch, &links);
 
-        due = mu_instant_min(due, address_sample(monitor, address, now));
+        if (monitor->interfaces) {
+            due = mu_instant_min(due, address_sample(monitor, address, now));
+        }
         link->resource = address->resource;
         link->state = address->history.damper.state;
         memcpy(link->interface, address->history.interface, sizeof(link->interface));
         if (link->state != before) {
             *mu_vec_add(&monitor->scratch, &changes) = *link;
+        }
+        if (link->state == MU_ADDRESS_LINK_UP && !mu_interfaces_is_current(monitor->interfaces)) {
+            link->state = MU_ADDRESS_LINK_UNKNOWN;
         }
     }
     changes_log(&monitor->scratch, changes.items, changes.count);

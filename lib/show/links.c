@@ -110,7 +110,10 @@ fault_describe(const struct fault *fault, const char *node, struct mu_arena *are
         .node = node,
         .remedies.advice = mu_address_link_advise(arena, state, node)};
 
-    if (!mu_address_link_is_lost(state)) {
+    if (state == MU_ADDRESS_LINK_UNKNOWN) {
+        problem.message =
+            mu_text_make(arena, "the link for %s on %s is unknown: %s", names, node, cause);
+    } else if (!mu_address_link_is_lost(state)) {
         problem.severity = state == MU_ADDRESS_LINK_HELD ? MU_SEVERITY_NOTICE : MU_SEVERITY_WARNING;
         problem.message =
             mu_text_make(arena, "the link for %s on %s is not stable yet: %s", names, node, cause);
@@ -194,6 +197,44 @@ unmonitored_add(const struct mu_status_context *context, struct mu_diagnostics *
                     ? "run the address on cluster members, or use ocf:muster:ping with a location rule"
                     : "upgrade all nodes"};
     }
+}
+
+static bool
+lacks_interface(const struct mu_status_context *context, uint32_t resource, struct mu_arena *arena)
+{
+    bool has_node = false;
+
+    for (uint32_t node = 0; node < context->plan->nodes_count; node++) {
+        if (context->plan->nodes_before[node].is_online &&
+            is_standby_for(context->plan, resource, node, arena)) {
+            if (mu_address_link_get(context->snapshot, resource, node).state !=
+                MU_ADDRESS_LINK_NO_INTERFACE) {
+                return false;
+            }
+            has_node = true;
+        }
+    }
+    return has_node;
+}
+
+const char *
+mu_show_links_describe_wait(const struct mu_status_context *context, uint32_t resource,
+                            struct mu_arena *arena)
+{
+    const struct mu_config *config = context->snapshot->config;
+
+    if (resource == MU_CONFIG_NONE || !mu_address_link_has_reports(context->snapshot->status)) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i <= resource; i++) {
+        if (mu_config_outermost(config, i) == mu_config_outermost(config, resource) &&
+            mu_address_link_classify(config, i) == MU_ADDRESS_FOLLOWING &&
+            lacks_interface(context, i, arena)) {
+            return mu_text_make(arena, "waiting until a node has an interface for %s",
+                                config->resources[i].id);
+        }
+    }
+    return NULL;
 }
 
 /* ---- Corosync ------------------------------------------------------------ */

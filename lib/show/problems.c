@@ -28,6 +28,7 @@
 #include "show/hazard.h"
 #include "show/history_index.h"
 #include "show/job_problems.h"
+#include "show/links.h"
 #include "show/outdated.h"
 #include "show/remote.h"
 #include "show/self_fencing.h"
@@ -726,6 +727,9 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
     }
     if (is_placed && report->wait) {
         return report->wait;
+    }
+    if (!retry && !instance->is_blocked) {
+        retry = mu_show_links_describe_wait(report->sight, instance->index, report->arena);
     }
     if (retry) {
         return retry;

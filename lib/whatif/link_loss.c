@@ -34,7 +34,7 @@ mu_link_loss_explain(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
 const char *
 mu_link_loss_check_drain(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                         const char *node)
+                         const char *node, enum mu_address_kind kind)
 {
     const uint32_t index = snapshot ? mu_status_find_node(snapshot->status, node) : MU_CONFIG_NONE;
     const struct mu_plan *plan;
@@ -46,7 +46,8 @@ mu_link_loss_check_drain(struct mu_arena *arena, const struct mu_snapshot *snaps
     plan = mu_sched_plan(arena, snapshot, MU_SCHED_AHEAD);
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *place = &plan->before[i];
-        const char *cause = place->node == index
+        const char *cause = place->node == index && mu_address_link_classify(
+                                                        snapshot->config, place->primitive) == kind
                                 ? mu_link_loss_explain(arena, snapshot, plan, place->primitive)
                                 : NULL;
 

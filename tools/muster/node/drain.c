@@ -61,10 +61,15 @@ links_check(struct mu_tool *tool, const char *node)
 {
     struct mu_state *state;
     uint32_t coordinator;
-    const char *loss = mu_link_loss_check_drain(
-        &tool->arena, mu_snapshot_try(tool, mu_tool_timeout_ms(tool, STATE_WAIT_MS), &state, &coordinator),
-        node);
+    const struct mu_snapshot *snapshot =
+        mu_snapshot_try(tool, mu_tool_timeout_ms(tool, STATE_WAIT_MS), &state, &coordinator);
+    const char *loss = mu_link_loss_check_drain(&tool->arena, snapshot, node, MU_ADDRESS_REPORTED);
 
+    /* Release 0.3 drained such an address regardless of its link. */
+    if (loss) {
+        mu_tool_warn(tool, "%s; repair the link", loss);
+    }
+    loss = mu_link_loss_check_drain(&tool->arena, snapshot, node, MU_ADDRESS_FOLLOWING);
     return loss ? mu_tool_fail(tool, "cannot drain node \"%s\": %s; repair the link, or run "
                                      "\"muster node standby %s\" to accept the outage",
                                node, loss, node)
