@@ -44,6 +44,7 @@ if "action=reboot" in sys.stdin.read():
     sys.exit("no route to the BMC")
 """
 UNIT = "[Service]\nType=notify\nUser=daemon\nExecStart=/bin/sh -c 'echo cannot reach database; exit 3'\n"
+SLOW_UNIT = "[Service]\nExecStart=/bin/sh -c 'sleep 2.2; echo no database yet; exec sleep 600'\n"
 CONFIGURATION = """property stonith-enabled=false
 primitive shop ocf:lab:Shop params passwd=Sesame-1
 role all read xpath:/cib
@@ -197,6 +198,7 @@ class Units(unittest.TestCase):
         machine.make()
         test_systemd.Systemd.install_into(machine)
         machine.write("etc/systemd/system/shop.service", UNIT)
+        machine.write("etc/systemd/system/till.service", SLOW_UNIT)
         os.symlink("shop.service", machine.path("etc/systemd/system/alias.service"))
         if not machine.boot():
             self.skipTest(machine.excuse())
@@ -212,6 +214,26 @@ class Units(unittest.TestCase):
         self.assertIn("status=3", text)
         self.assertIn("shop: unattributed", text)
         self.assertNotRegex(text, "foreign|Starting shop")
+        self.check_health_check(machine)
+        self.check_unknown_links(machine)
+
+    def check_health_check(self, machine):
+        machine.run("muster configure primitive till systemd:till op monitor interval=10s meta failure-backoff=1h"
+                    " health-check='/usr/bin/test -e /run/till' health-check-grace=4s --force")
+        machine.wait("muster why till | grep -q 'log of till'", "the check has failed")
+        self.assertIn("sh: no database yet", machine.run("muster why till --timeout 60s"))
+        machine.run("touch /run/till; muster resource meta till set failure-backoff 1s")
+        machine.wait("muster why till | grep -q 'where it failed'", "the retry has cleared the failure")
+        self.assertIn("sh: no database yet", machine.run("muster why till --timeout 60s"))
+        machine.run("muster resource cleanup till")
+        self.assertNotIn("log of", machine.run("muster why till"))
+
+    def check_unknown_links(self, machine):
+        machine.run("cd /etc/systemd/system; mkdir -p musterd.service.d;"
+                    "printf '[Service]\\nRestrictAddressFamilies=~AF_NETLINK\\n' >musterd.service.d/netlink.conf;"
+                    "systemctl daemon-reload; systemctl restart musterd")
+        machine.wait("muster configure primitive vip ocf:muster:ip params ip=192.0.2.9 --force", "an address")
+        machine.wait("muster status | grep -q 'link for vip on .* is unknown'", "the status reports it")
 
 
 if __name__ == "__main__":

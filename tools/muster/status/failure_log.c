@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "api/service_log.h"
+#include "base/array.h"
+#include "model/failure_mark.h"
 #include "sys/clock.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/timespec.h"
@@ -15,6 +17,7 @@
 #include "tools/common/client/machines.h"
 
 enum { PAUSE_MS_MIN = 20, PAUSE_MS_MAX = 320, TIMEOUTS_COUNT_MAX = 3 };
+enum { MARK_LAG_MS = 1000 }; /* A failure mark has the time of the last tick. */
 
 void
 mu_failure_log_add(struct mu_arena *arena, mu_failures *failures, const struct mu_config *config,
@@ -69,6 +72,30 @@ node_failures_add(struct mu_arena *arena, mu_failures *failures, const struct mu
     }
 }
 
+static bool
+has_operation(const mu_failures *failures, const char *resource, const char *node)
+{
+    return MU_ANY(one, failures->items, failures->count,
+                  one->operation && mu_text_equal(one->node, node) &&
+                      mu_text_equal(one->resource, resource));
+}
+
+/* A retry clears the failed operation, but not its mark. The operation has the more exact time. */
+static void
+node_marks_add(struct mu_arena *arena, mu_failures *failures, const struct mu_config *config,
+               const struct mu_status_node *node)
+{
+    struct mu_failure_mark mark;
+    uint32_t cursor = 0;
+
+    while (mu_failure_mark_next(node->attributes, node->attributes_count, &cursor, &mark)) {
+        if (!has_operation(failures, mark.resource, node->name)) {
+            mu_failure_log_add(arena, failures, config,
+                               (struct mu_failure){mark.resource, node->name, NULL, mark.last_ms});
+        }
+    }
+}
+
 mu_failures
 mu_failure_log_list(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
@@ -76,6 +103,7 @@ mu_failure_log_list(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 
     for (uint32_t n = 0; n < snapshot->status->nodes_count; n++) {
         node_failures_add(arena, &failures, snapshot->config, &snapshot->status->nodes[n]);
+        node_marks_add(arena, &failures, snapshot->config, &snapshot->status->nodes[n]);
     }
     return failures;
 }
@@ -83,8 +111,9 @@ mu_failure_log_list(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 static json_t *
 request_make(const struct mu_failure_log_reader *reader, const struct mu_failure *failure)
 {
-    json_auto_t *task = json_pack("{s:s, s:I, s:i}", "resource", failure->resource, "at",
-                                  (json_int_t)failure->at_ms, "lines", reader->lines_max);
+    const json_int_t at_ms = failure->at_ms + (failure->operation ? 0 : MARK_LAG_MS);
+    json_auto_t *task = json_pack("{s:s, s:I, s:i}", "resource", failure->resource, "at", at_ms,
+                                  "lines", reader->lines_max);
     char *text = json_dumps(task, JSON_COMPACT);
     struct mu_node_query query = {.type = MU_NODE_QUERY_SERVICE_LOG, .text = text ? text : ""};
     json_t *request;
@@ -240,7 +269,7 @@ mu_failure_log_fetch(struct mu_failure_log_reader *reader, const struct mu_failu
     json_t *log;
 
     mu_time_format(failure->at_ms, at);
-    log = json_pack("{s:s, s:s, s:s, s:s, s:n, s:[], s:n}", "resource", failure->resource, "node",
+    log = json_pack("{s:s, s:s, s:s?, s:s, s:n, s:[], s:n}", "resource", failure->resource, "node",
                     failure->node, "operation", failure->operation, "at", at, "source", "lines",
                     "unavailable");
     cause = lines_fetch(reader, failure, log);
@@ -255,11 +284,12 @@ void
 mu_failure_log_write(const json_t *log, struct mu_text_buffer *text)
 {
     const size_t date_length = strlen("2026-01-01 ");
+    const char *operation = mu_field_text(log, "operation");
     char time[MU_TIME_SIZE];
 
-    mu_text_buffer_add(text, "  log of %s on %s, where its %s failed at %s:\n",
+    mu_text_buffer_add(text, "  log of %s on %s, where %s%s failed at %s:\n",
                        mu_field_text(log, "resource"), mu_field_text(log, "node"),
-                       mu_field_text(log, "operation"),
+                       operation ? "its " : "", operation ? operation : "it",
                        mu_timespec_localize(mu_field_text(log, "at"), time));
     if (mu_field_text(log, "unavailable")) {
         mu_text_buffer_add(text, "    not available: %s\n", mu_field_text(log, "unavailable"));

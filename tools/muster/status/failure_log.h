@@ -17,7 +17,7 @@
 struct mu_failure {
     const char *resource; /* The history ID. */
     const char *node;
-    const char *operation;
+    const char *operation; /* Null if only a failure mark is left. */
     int64_t at_ms;
 };
 

@@ -27,8 +27,8 @@ function drawLines({resource, node, source, lines, unavailable}) {
 }
 
 const logRow = log => el("li", {key: `${log.resource} ${log.node}`},
-  el("p", null, `The ${log.operation} of `, el("strong", null, log.resource), " failed on ", nodeLink(log.node),
-    ` at ${clock(log.at)}.`),
+  el("p", null, log.operation ? `The ${log.operation} of ` : "", el("strong", null, log.resource),
+    " failed on ", nodeLink(log.node), ` at ${clock(log.at)}.`),
   drawLines(log));
 
 /* Draws nothing unless the resource has failed. */
