@@ -279,6 +279,13 @@ node_inspect(struct step *step)
     }
 }
 
+static bool
+is_own_mac(const struct mu_netlink_state *state, const uint8_t *mac)
+{
+    return MU_ANY(own, state->links.items, state->links.count,
+                  memcmp(own->mac, mac, sizeof(own->mac)) == 0);
+}
+
 /* Returns whether another machine answers one probe. */
 static bool
 duplicate_await(const struct mu_neighbor *neighbor, const struct mu_netlink_state *state,
@@ -289,9 +296,7 @@ duplicate_await(const struct mu_neighbor *neighbor, const struct mu_netlink_stat
     (void)mu_neighbor_probe(neighbor, NULL);
     for (int64_t left_ms = PROBE_MS; left_ms > 0; left_ms = deadline.ms - mu_clock_now().ms) {
         if (poll(&(struct pollfd){.fd = neighbor->fd, .events = POLLIN}, 1, (int)left_ms) > 0 &&
-            mu_neighbor_receive(neighbor, ret_mac) &&
-            !MU_ANY(own, state->links.items, state->links.count,
-                    memcmp(own->mac, ret_mac, sizeof(own->mac)) == 0)) {
+            mu_neighbor_receive(neighbor, ret_mac) && !is_own_mac(state, ret_mac)) {
             return true;
         }
     }

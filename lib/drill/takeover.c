@@ -258,7 +258,7 @@ address_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
         node_reject(takeover, node, "--ip", mu_field_text(facts, "fault"));
     } else if (!takeover->is_address_new || !mu_takeover_has_address(node)) {
         return;
-    } else if (node != takeover->holder) {
+    } else if (takeover->holder && node != takeover->holder) {
         mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "--ip",
                                 "address %s is in use on node \"%s\", but the service is on node "
                                 "\"%s\"; remove the address from \"%s\" with \"ip address del\"",

@@ -39,7 +39,7 @@ export default function open() {
     form.field("check", "Health check", {help: "Such as http://localhost/, tcp://localhost:25 or a command with an " +
       "absolute path. Without a check, a service that hangs is not detected."}),
     form.field("stateless", "Stateless", {type: "checkbox",
-      help: "Fail over without fencing or quorum. If the network splits, the service runs on both sides."}),
+      help: "Fail over without fencing or a third voter. If the network splits, the service can run on both sides."}),
     el("div", {class: "job-fields"},
       form.field("gateway", "Gateway", {suggestions: ["auto"], help: "The address leaves a node that cannot reach it."}),
       form.field("nic", "Interface", {placeholder: "that of the subnet"}),
