@@ -18,7 +18,7 @@ from lab import DUMMY  # noqa: E402
 USERS = {"anna": "muster", "bert": "muster-view", "carl": "muster", "dora": "muster"}
 SECRETS = ["s3cret-" + place for place in ("now", "old", "fence", "alert", "environment", "output")]
 CONFIGURATION = f"""\
-primitive power stonith:fence_lab params password=s3cret-fence
+primitive power stonith:fence_lab params password=s3cret-fence meta failure-backoff=0
 primitive web {DUMMY} op monitor interval=60s
 primitive db {DUMMY} params password=s3cret-old op monitor interval=60s
 alert mail /bin/true attributes smtp_password=s3cret-alert
