@@ -146,7 +146,8 @@ class Protect(unittest.TestCase):
         self.two.run("systemctl enable --now /opt/linked.service")
         self.one.run(f"{PROTECT} linked --ip 192.0.2.12")
         self.assertNotIn("unfit", self.one.run("muster configure show"))
-        self.assertNotIn("stays stopped", self.one.run("muster node standby node1 --dry-run"))
+        self.assertIn("start  linked-service on node2",
+                      self.one.run("muster node standby node1 --dry-run"))
         self.one.run("muster unprotect linked --yes --wait")
         self.assertEqual(self.one.run(process), before)
 
