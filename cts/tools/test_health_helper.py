@@ -20,6 +20,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.seen = self.headers
         self.send_response(int(self.path[1:4]))
         self.send_header("Location", "/500")
+        if self.path.endswith("truncated"):
+            self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
         with contextlib.suppress(OSError):
             while self.path.endswith("endless"):
@@ -84,6 +86,9 @@ class Helper(unittest.TestCase):
                                MUSTER_CHECK_ADDRESS="127.0.0.1")
                 self.assertEqual(result[0], status, (name, ca, result))
             self.assertEqual(server.seen["Host"], host)
+            url = f"https://localhost:{server.server_port}/200"
+            self.assertEqual([check(url + path, MUSTER_CHECK_CA="none")[0]
+                              for path in ("", "/truncated")], [0, 1])
 
 
 if __name__ == "__main__":

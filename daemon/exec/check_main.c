@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -23,6 +24,7 @@ struct check {
     struct mu_arena arena;
     struct curl_slist *connect_to;
     bool is_tcp;
+    bool is_chunked;
     long timeout_ms;
     size_t received;
 };
@@ -60,6 +62,16 @@ on_data(const char *data, size_t size, size_t count, void *user)
     (void)data;
     check->received += size * count;
     return check->received > RESPONSE_SIZE_MAX ? 0 : size * count;
+}
+
+static size_t
+on_header(const char *data, size_t size, size_t count, void *user)
+{
+    static const char name[] = "Transfer-Encoding:";
+    struct check *check = user;
+
+    check->is_chunked |= size * count > strlen(name) && strncasecmp(data, name, strlen(name)) == 0;
+    return on_data(data, size, count, user);
 }
 
 static const char *
@@ -107,7 +119,7 @@ transfer_configure(struct check *check, const char *url)
            !curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, on_socket) &&
            !curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data) &&
            !curl_easy_setopt(curl, CURLOPT_WRITEDATA, check) &&
-           !curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_data) &&
+           !curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header) &&
            !curl_easy_setopt(curl, CURLOPT_HEADERDATA, check) &&
            trust_configure(curl, setting_get(MU_HEALTH_CA));
 }
@@ -133,14 +145,18 @@ obstacle_find(const struct check *check, CURLcode code)
 }
 
 /* Simple servers end a response without a length by closing the connection, and omit the closure
- * alert of TLS. Their clients accept that, but GnuTLS does not. */
+ * alert of TLS. Their clients accept that, but GnuTLS does not. Chunks and HTTP/2 mark the end
+ * themselves. */
 static bool
 has_ended_by_close(const struct check *check, CURLcode code)
 {
     curl_off_t length = 0;
+    long version = 0;
 
+    (void)curl_easy_getinfo(check->curl, CURLINFO_HTTP_VERSION, &version);
     (void)curl_easy_getinfo(check->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    return code == CURLE_RECV_ERROR && length < 0;
+    return code == CURLE_RECV_ERROR && length < 0 && !check->is_chunked &&
+           version <= CURL_HTTP_VERSION_1_1;
 }
 
 static int
