@@ -202,23 +202,47 @@ privileged_attributes_join(struct mu_arena *arena, const struct mu_doc *cib)
     return text.data;
 }
 
-/* The parsed configuration has resolved every id-ref. Returns null if it cannot be read. */
+static const char *
+nvpair_resolve(const struct mu_doc_element *root, const struct mu_doc_element *nvpair)
+{
+    const char *target = mu_doc_get(nvpair, "id-ref");
+    const char *value = mu_doc_get(nvpair, "value");
+
+    for (const struct mu_doc_element *one = root; target && one; one = mu_doc_walk(one, root)) {
+        if (mu_doc_is(one, "nvpair") && mu_text_equal_or_null(mu_doc_get(one, "id"), target)) {
+            value = mu_doc_get(one, "value");
+        }
+    }
+    return value ? value : "";
+}
+
+/* The parsed configuration has resolved every id-ref, but lacks what no resource uses yet, such as
+ * a template. Returns null if it cannot be read. */
 static const char *
 health_checks_join(struct mu_arena *arena, const struct mu_doc *cib)
 {
     const struct mu_doc_element *root = mu_doc_root(cib);
     const struct mu_config *config;
+    struct mu_text_buffer text;
 
+    mu_text_buffer_init(&text, arena);
     for (const struct mu_doc_element *one = root; one; one = mu_doc_walk(one, root)) {
         const char *name = mu_doc_get(one, "name");
 
-        if (name && mu_health_check_is_option(name)) {
-            return mu_config_read(arena, cib, MU_CONFIG_LENIENT, &config, NULL) == 0
-                       ? mu_health_check_join_privileged(arena, config)
-                       : NULL;
+        if (name && mu_names_is_among(name, MU_HEALTH_PRIVILEGED_OPTIONS)) {
+            const char *value = nvpair_resolve(root, one);
+
+            mu_text_buffer_add(&text, "%s %zu %s\n", name, strlen(value), value);
         }
     }
-    return "";
+    if (text.length == 0) {
+        return "";
+    }
+    if (mu_config_read(arena, cib, MU_CONFIG_LENIENT, &config, NULL) != 0) {
+        return NULL;
+    }
+    mu_text_buffer_add(&text, "%s", mu_health_check_join_privileged(arena, config));
+    return text.data;
 }
 
 int

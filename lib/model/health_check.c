@@ -289,8 +289,7 @@ privileged_values_add(struct mu_text_buffer *text, const char *owner,
         for (uint32_t k = 0; k < blocks->blocks[i].pairs_count; k++) {
             const struct mu_pair *pair = &blocks->blocks[i].pairs[k];
 
-            if (pair->value &&
-                mu_names_is_among(pair->name, NAME " health-check-address health-check-ca")) {
+            if (pair->value && mu_names_is_among(pair->name, MU_HEALTH_PRIVILEGED_OPTIONS)) {
                 mu_text_buffer_add(text, "%s %s %zu %s\n", owner, pair->name, strlen(pair->value),
                                    pair->value);
             }

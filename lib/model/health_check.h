@@ -18,6 +18,9 @@ enum {
     MU_HEALTH_EXIT_NOT_FOUND = 127,
 };
 
+/* The meta attributes that choose what a check runs, reads or connects to. */
+#define MU_HEALTH_PRIVILEGED_OPTIONS "health-check health-check-address health-check-ca"
+
 /* The operation name of a request. */
 #define MU_HEALTH_OP "health-check"
 
