@@ -48,6 +48,8 @@
  *   contest                from now on nodes do not agree on a ring at once, and all
  *                          links seem to work
  *   die RESOURCE NODE      it dies by itself
+ *   notice RESOURCE NODE   the daemon sees that one of its processes has exited
+ *   degraded               shows the monitors whose result is "degraded"
  *   elapse SECONDS         shows what happens
  *   settle [SECONDS]       waits, without showing, until nothing is to be done
  *   show                   shows what runs where, in truth
@@ -440,6 +442,30 @@ show_fencings(const struct script *script)
 }
 
 static void
+show_degraded(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    while (state && (row = mu_state_next_history(state, &cursor))) {
+        if (row->rc == MU_RC_DEGRADED || row->rc == MU_RC_DEGRADED_PROMOTED) {
+            fprintf(script->out, "  %s: %s\n", row->op.resource, row->exit_reason);
+        }
+    }
+}
+
+static void
+exit_notice(struct script *script, char **words)
+{
+    const struct mu_event event = {
+        .type = MU_EVENT_CHECK,
+        .check_resource = mu_arena_strdup(&script->sim->world.arena, words[1])};
+
+    mu_sim_node_push(script->sim, node_of(script, words[2]), &event);
+}
+
+static void
 make_nodes(struct script *script, char **words, unsigned count)
 {
     struct mu_sim *sim = calloc(1, sizeof(*sim));
@@ -721,6 +747,8 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "die", 3)) {
         mu_sim_agent_die(sim, node_of(script, words[2]),
                          mu_sim_agent_resource(sim, words[1]));
+    } else if (is_command(words, count, "notice", 3)) {
+        exit_notice(script, words);
     } else if (is_command(words, count, "cleanup", 1)) {
         clean(script);
     } else if (is_command(words, count, "refresh", 3)) {
@@ -797,6 +825,8 @@ play_line(struct script *script, char *line)
         revise(script, words);
     } else if (is_command(words, count, "fencings", 1)) {
         show_fencings(script);
+    } else if (is_command(words, count, "degraded", 1)) {
+        show_degraded(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (is_command(words, count, "changed", 1)) {

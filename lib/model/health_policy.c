@@ -34,10 +34,11 @@ mu_health_policy_record(struct mu_health_policy *policy, const struct mu_health_
         policy->verdict = MU_HEALTH_UNKNOWN;
         break;
     case MU_HEALTH_FAIL:
-        if (++policy->failures >= check->failures || policy->is_starting) {
-            policy->verdict = !policy->has_passed && now.ms - policy->since.ms < check->grace_ms
-                                  ? MU_HEALTH_IN_GRACE
-                                  : MU_HEALTH_FAILED;
+        if ((++policy->failures >= check->failures || policy->is_starting) &&
+            (policy->has_passed || now.ms - policy->since.ms >= check->grace_ms)) {
+            policy->verdict = MU_HEALTH_FAILED;
+        } else if (!policy->has_passed) {
+            policy->verdict = MU_HEALTH_IN_GRACE;
         }
         break;
     }

@@ -9,6 +9,7 @@
 #include "model/secret.h"
 #include "model/status_edit.h"
 #include "node/core_private.h"
+#include "replica/safety.h"
 
 enum {
     PROBE_INTERVAL_MS = 2000, /* While a start waits; not every exit of a process is seen. */
@@ -377,6 +378,16 @@ is_stop_requested(const struct mu_core *core, const struct mu_pending_op *start)
                       strcmp(action->op.resource, start->op.resource) == 0);
 }
 
+/* An administrator who has taken the service over must not fail its start by working on it. */
+static bool
+is_unmanaged(const struct mu_state *state, const struct mu_pending_op *start)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, start->node_id);
+
+    return !mu_safety_is_managed(state, start->op.resource) ||
+           (node && mu_safety_is_said_of(state, node, "maintenance"));
+}
+
 static void
 start_consider(struct mu_core *core, struct mu_agents *agents, struct mu_core_health *entry)
 {
@@ -384,7 +395,7 @@ start_consider(struct mu_core *core, struct mu_agents *agents, struct mu_core_he
     const struct mu_pending_op *pending =
         exec && exec->op_id != 0 ? mu_state_find_pending_op(&core->state, exec->op_id) : NULL;
 
-    if (!pending || is_stop_requested(core, pending)) {
+    if (!pending || is_stop_requested(core, pending) || is_unmanaged(&core->state, pending)) {
         start_finish(core, agents, entry, NULL);
     } else if (entry->start.probe_id == 0 && mu_instant_is_due(entry->start.probe_due, core->now)) {
         probe_launch(core, agents, entry, pending);

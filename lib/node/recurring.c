@@ -14,6 +14,7 @@
 
 static const int64_t REPORT_MS = 2000;
 static const int64_t REST_MS = 10000;
+static const int64_t EXPEDITED_RETRY_MS = 100;
 
 int64_t
 mu_recurring_next_delay_ms(const struct mu_params *params, int64_t interval_ms, int64_t usual_ms)
@@ -238,7 +239,12 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     struct mu_link_do run;
     bool is_cached;
 
-    recurring->due = mu_instant_after(core->now, op.interval_ms);
+    /* A notification or a planned monitor only postpones the reaction to a change. */
+    recurring->due = mu_instant_after(
+        core->now, recurring->is_expedited && pending &&
+                           (pending->task == MU_TASK_NOTIFY || pending->task == MU_TASK_MONITOR)
+                       ? EXPEDITED_RETRY_MS
+                       : op.interval_ms);
     if (is_paused_for_role_change(core, agents->node_id, recurring) || recurring->exec_id != 0 ||
         is_monitor_suspended(core, agents, pending) || primitive == MU_CONFIG_NONE ||
         !mu_recurring_is_current(core, agents->node_id, op)) {
@@ -291,7 +297,7 @@ mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents, c
         if (strcmp(recurring->op.resource, resource) == 0 &&
             strcmp(recurring->op.name, "monitor") == 0) {
             /* One that runs might have started before the change. */
-            recurring->is_expedited = recurring->exec_id != 0;
+            recurring->is_expedited = true;
             recurring->due = core->now;
         }
     }
