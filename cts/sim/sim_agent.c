@@ -244,7 +244,7 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
     if (op->interval_ms > 0 && !is_named(op, "health-check")) { /* That runs no agent. */
         check_told(sim, node, effect);
     }
-    if (!is_named(op, "monitor")) {
+    if (!is_named(op, "monitor") && !is_named(op, "health-check")) {
         instance_of(sim, op)->has_lost_move = false; /* All know where it is. */
     }
     tail = &instance_of(sim, op)->ops;
@@ -609,7 +609,7 @@ on_end(struct mu_sim *sim, const struct mu_sim_event *event)
     if (is_activation(op)) {
         instance->is_starting = false;
     }
-    if (op->interval_ms > 0) {
+    if (op->interval_ms > 0 && !is_named(op, "health-check")) {
         instance->watched_us = sim->world.now_us;
     }
     if (op->presence == MU_SIM_AGENT_PRESENT &&

@@ -184,6 +184,24 @@ mu_sim_config_is_stateless(const struct mu_sim *sim, const char *resource)
 }
 
 static void
+write_health_check(const struct mu_sim *sim, struct mu_text_buffer *text, uint32_t index)
+{
+    static const struct mu_pair settings[] = {{"", "/bin/check"}, {"-interval", "4s"},
+                                              {"-timeout", "10s"}, {"-failures", "2"},
+                                              {"-grace", "8s"}};
+
+    if (!mu_sim_has(&sim->options, MU_SIM_HEALTH) ||
+        !sim->configs.wishes.primitives[index].monitor_s) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
+        mu_text_buffer_add(
+            text, "<nvpair id=\"p%" PRIu32 "-check%s\" name=\"health-check%s\" value=\"%s\"/>",
+            index, settings[i].name, settings[i].name, settings[i].value);
+    }
+}
+
+static void
 write_primitive(struct mu_sim *sim, struct mu_text_buffer *text, uint32_t index)
 {
     const struct mu_sim_wishes *wishes = &sim->configs.wishes;
@@ -225,6 +243,7 @@ write_primitive(struct mu_sim *sim, struct mu_text_buffer *text, uint32_t index)
         mu_text_buffer_add(text, "<nvpair id=\"%s-stateless\" name=\"stateless\" value=\"true\"/>",
                            id);
     }
+    write_health_check(sim, text, index);
     if (self->is_sticky) {
         mu_text_buffer_add(text,
                            "<nvpair id=\"%s-sticky\" name=\""

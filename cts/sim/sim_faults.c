@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "model/health_check.h"
 
 static void on_fault(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_over(struct mu_sim *sim, const struct mu_sim_event *event);
@@ -171,6 +172,11 @@ begin_agent_trouble(struct mu_sim *sim, const struct mu_sim_fault *fault)
 
     (void)mu_text_format(trouble.op_name, sizeof(trouble.op_name), "%s",
                          names[fault->kind][fault->random >> 16 & 3]);
+    if (fault->kind == MU_SIM_FAULT_AGENT && mu_sim_has(&sim->options, MU_SIM_HEALTH) &&
+        (fault->random >> 18 & 3)) {
+        (void)mu_text_format(trouble.op_name, sizeof(trouble.op_name), MU_HEALTH_OP);
+        trouble.rc = fault->random >> 20 & 3 ? 0 : MU_HEALTH_EXIT_NOT_FOUND;
+    }
     if (fault->kind == MU_SIM_FAULT_AGENT && names_count > 0 &&
         (fault->random >> 24 & 3)) {
         trouble.resource = (uint32_t)(fault->random >> 32) % names_count;

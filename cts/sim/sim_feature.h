@@ -42,6 +42,7 @@ enum mu_sim_feature {
     MU_SIM_ROOM,
     MU_SIM_STATELESS,
     MU_SIM_BACKOFF,
+    MU_SIM_HEALTH,
     MU_SIM_GUEST_REMOVAL,
     MU_SIM_JOB_OPTIONS,
     MU_SIM_JOB_LOADS,
