@@ -7,7 +7,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import Lab, LabTest, run_tests  # noqa: E402
+from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
 
 # On the remote node, nginx also loses its tag, as with "su -".
 AGENT = """#!/bin/sh
@@ -115,7 +115,8 @@ class HealthChecks(LabTest):
     def test_permissions(self):
         self.lab.shell("node1", "groupadd -f muster; useradd -G muster bob; useradd -G muster eve")
         self.good("configure", "load", "update", "-", text="""
-            role operator read xpath:/cib write meta:web
+            rsc_template model ocf:lab:Web op monitor interval=1h meta priority=1
+            role operator read xpath:/cib write meta:web write xpath://template/meta_attributes
             role reader read xpath:/cib
             acl_target bob operator
             acl_target eve reader
@@ -124,8 +125,52 @@ class HealthChecks(LabTest):
         self.lab.shell("node1", f"{meta} health-check-grace 90s")
         self.assertIn("because a check runs as root",
                       self.lab.shell("node1", f"! {meta} health-check /bin/true 2>&1"))
+        self.assertIn("because a check runs as root", self.lab.shell("node1", """
+            echo rsc_template model ocf:lab:Web op monitor interval=1h \
+                meta priority=1 health-check=/bin/true |
+            runuser -u bob -- muster configure load update - 2>&1""", check=False))
         self.assertIn("http://[removed]@shop",
                       self.lab.shell("node1", "runuser -u eve -- muster configure show web"))
+
+
+class Procedures(LabTest):
+    """The command of the check is missing on node2, so a start completes there without a pass."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(3)
+
+    def setUp(self):
+        super().setUp()
+        self.lab.shell("node1", "ln -sf /bin/true /run/check")
+        self.lab.shell("node2", "rm -f /run/check")
+        self.good("--wait", "configure", "load", "replace", "-", text=f"""
+            primitive power stonith:fence_lab op monitor interval=60s
+            primitive app {DUMMY} op monitor interval=1h \\
+                meta health-check=/run/check health-check-grace=3s hold-time=0 resource-stickiness=0
+            location home app 50: node1
+            location never app -inf: node3""")
+
+    def test_an_update_pauses(self):
+        done = self.tool("cluster", "update", "--yes", "--node", "node1", "--", "touch", "/run/new")
+        self.assertFalse(self.lab.both("/run/new"))
+        self.assertIn("health check cannot be run", " ".join((done.stdout + done.stderr).split()))
+        self.lab.shell("node2", "ln -s /bin/true /run/check")
+        self.good("cluster", "update", "--resume")
+        self.assertTrue(self.lab.both("/run/new"))
+
+    def test_the_live_drill_fails(self):
+        done = self.tool("drill", "--live", "app", "--yes", "--output", "/run/drill")
+        self.assertEqual(done.returncode, 4, done)
+        self.assertIn("has not passed its health check",
+                      " ".join((done.stdout + done.stderr).split()))
+
+    def test_a_live_drill_waits_for_a_late_pass(self):
+        self.good("resource", "meta", "app", "set", "health-check-grace", "1h", "--wait")
+        self.lab.write("node2", "/run/check", "muster status | grep -q 'is degraded on' &&"
+                       " touch /run/seen; [ -e /run/seen ] || exit 126")
+        self.lab.shell("node2", "chmod +x /run/check")
+        self.good("drill", "--live", "app", "--yes", "--output", "/run/late")
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/hold_time.h"
+#include "procedure/check_wait.h"
 #include "procedure/drill_override.h"
 #include "procedure/tolerance.h"
 #include "sched/intent.h"
@@ -251,6 +252,17 @@ is_holding(const struct stepping *work, const struct mu_drill_service *service)
     return false;
 }
 
+static enum mu_check_wait_state
+health_check_state(const struct stepping *work, const char *id)
+{
+    const struct mu_drill_progress *progress = work->progress;
+
+    return progress->stage == MU_DRILL_LEAVING ||
+                   (progress->stage == MU_DRILL_RETURNING && !progress->has_failure)
+               ? mu_check_wait_find(work->arena, work->snapshot, id, 0).state
+               : MU_CHECK_WAIT_PASSED;
+}
+
 static struct mu_drill_outcome
 wait_reason_find(const struct stepping *work)
 {
@@ -275,7 +287,8 @@ wait_reason_find(const struct stepping *work)
         return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_EMPTY};
     }
     for (uint32_t i = 0; i < drill->services_count; i++) {
-        if (is_holding(work, &drill->services[i])) {
+        if (is_holding(work, &drill->services[i]) ||
+            health_check_state(work, drill->services[i].id) != MU_CHECK_WAIT_PASSED) {
             return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_HOLD,
                                              .service = drill->services[i].id};
         }
@@ -372,6 +385,9 @@ stage_outcome_find(const struct stepping *work)
     } else if ((is_stuck || is_moving || outcome.wait == MU_DRILL_WAIT_HOLD) &&
                progress->has_failure) {
         outcome.cause = MU_DRILL_CAUSE_FAILURE;
+    } else if (outcome.wait == MU_DRILL_WAIT_HOLD &&
+               health_check_state(work, outcome.service) == MU_CHECK_WAIT_OVERDUE) {
+        outcome.cause = MU_DRILL_CAUSE_DOWN;
     } else if (is_stuck && work->down &&
                now_ms - progress->down_ms >=
                    (work->down->is_promoted ? PROMOTION_GRACE_MS : START_GRACE_MS)) {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "model/hold_time.h"
+#include "procedure/check_wait.h"
 #include "procedure/procedure_inspect.h"
 #include "procedure/tolerance.h"
 #include "replica/feature.h"
@@ -20,17 +21,28 @@ mu_update_review_find_warning(const struct mu_state *state)
                  "node at a time with --node, and check \"muster status\" after each";
 }
 
+static const char *
+health_check_describe(struct mu_arena *arena, const struct mu_procedure_input *input,
+                      enum mu_check_wait_state wanted)
+{
+    const struct mu_check_wait wait = mu_check_wait_find(
+        arena, input->snapshot, NULL, input->state->jobs.update.baseline.since_ms);
+
+    return wait.state == wanted ? wait.text : NULL;
+}
+
 const char *
 mu_update_review_find_incident(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
     const int64_t since_ms = input->state->jobs.update.baseline.since_ms;
-    const char *fencing;
+    const char *text;
 
     if (since_ms == 0) {
         return NULL;
     }
-    fencing = mu_procedure_find_fencing(arena, input->state, since_ms);
-    return fencing ? fencing : mu_update_return_find_failure(arena, input->snapshot, since_ms);
+    text = mu_procedure_find_fencing(arena, input->state, since_ms);
+    text = text ? text : mu_update_return_find_failure(arena, input->snapshot, since_ms);
+    return text ? text : health_check_describe(arena, input, MU_CHECK_WAIT_OVERDUE);
 }
 
 const char *
@@ -126,6 +138,9 @@ mu_update_review_find_hold(struct mu_arena *arena, const struct mu_procedure_inp
          input->state->jobs.update.baseline.since_ms != 0 && !text && i < status->nodes_count;
          i++) {
         text = node_hold_describe(arena, input, &status->nodes[i]);
+    }
+    if (!text && input->state->jobs.update.baseline.since_ms != 0) {
+        text = health_check_describe(arena, input, MU_CHECK_WAIT_PENDING);
     }
     return text && !mu_update_review_find_incident(arena, input) ? text : NULL;
 }

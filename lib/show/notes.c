@@ -19,6 +19,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "model/health_check.h"
 #include "node/force.h"
 #include "replica/fence_lease.h"
 #include "replica/job_health.h"
@@ -725,6 +726,17 @@ cause_link(struct pass *pass, const struct mu_state_history *result, const char 
     return op ? op->link : begin_link(pass, result, node);
 }
 
+/* A health check that cannot be run, or is in its grace period, has failed nothing. */
+static bool
+is_unconfirmed(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return (row->rc == MU_RC_DEGRADED || row->rc == MU_RC_DEGRADED_PROMOTED) &&
+           row->slot == MU_SLOT_RECURRING &&
+           mu_health_check_read(state->config,
+                                mu_state_find_primitive(state->config, row->op.resource),
+                                state->wall_ms).target;
+}
+
 static void
 note_result(struct pass *pass, const struct mu_state_history *one)
 {
@@ -754,6 +766,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         one->status == MU_OP_STATUS_TIMEOUT ? "timed out"
         : one->rc == one->expected_rc       ? "ok"
         : is_good                           ? "found running"
+        : is_unconfirmed(pass->state, one)  ? "degraded"
         : one->rc == 7                      ? "not running"
                                             : "failed",
         one->exec_ms, *exit_reason ? ": " : "", exit_reason);
@@ -771,6 +784,9 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         (json_int_t)one->op.interval_ms, "ok",
         one->status == MU_OP_STATUS_DONE && one->rc == one->expected_rc, "ms",
         (json_int_t)one->exec_ms, "reason", mu_show_clean(reason));
+    if (is_unconfirmed(pass->state, one)) {
+        (void)json_object_set_new(operation, "unconfirmed", json_true());
+    }
     note(pass,
          &(struct about){.kind = "result",
                          .node = node,

@@ -66,6 +66,7 @@ is_failure(const struct mu_live_drill *drill, const json_t *event)
     const json_t *operation = json_object_get(event, "operation");
 
     return operation && !mu_field_is_true(operation, "ok") &&
+           !mu_field_is_true(operation, "unconfirmed") &&
            !(mu_field_text_equals(operation, "task", "monitor") &&
              mu_field_number(operation, "interval") == 0) &&
            !(drill->record.method == MU_DRILL_FENCE &&

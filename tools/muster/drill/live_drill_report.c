@@ -66,6 +66,10 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
     } else if (outcome->wait == MU_DRILL_WAIT_EMPTY) {
         text = mu_text_make(arena, "node \"%s\" has not become empty; run \"muster job list\"",
                             drill->record.origin);
+    } else if (outcome->wait == MU_DRILL_WAIT_HOLD && outcome->cause == MU_DRILL_CAUSE_DOWN) {
+        text = mu_text_make(
+            arena, "resource \"%s\" has not passed its health check; run \"muster history\"",
+            outcome->service);
     } else if (outcome->wait == MU_DRILL_WAIT_HOLD) {
         text = mu_text_make(arena,
                             "an operation failed during the hold time of resource \"%s\"; run "
@@ -105,7 +109,8 @@ up_down_event_read(const struct mu_live_drill *drill, const struct mu_drill_serv
         return is_ok;
     }
     if (mu_field_text_equals(operation, "task", "monitor")) {
-        return !is_ok && mu_field_number(operation, "interval") > 0;
+        return !is_ok && !mu_field_is_true(operation, "unconfirmed") &&
+               mu_field_number(operation, "interval") > 0;
     }
     edge->at_ms -= mu_field_number(operation, "ms");
     edge->at_ms = launched_ms < edge->at_ms ? launched_ms : edge->at_ms;
