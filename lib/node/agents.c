@@ -9,6 +9,7 @@
 #include "model/names.h"
 #include "node/core_private.h"
 #include "node/health.h"
+#include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
@@ -204,6 +205,93 @@ request_fill_from_config(struct mu_core *core, const struct mu_agents *agents,
     }
 }
 
+static struct mu_params_context
+earlier_context_make(struct mu_core *core, uint32_t node_id, const struct mu_config *config,
+                     const char *resource)
+{
+    struct mu_state *former = mu_arena_copy(&core->scratch, &core->state, sizeof(core->state));
+
+    former->config = config;
+    return (struct mu_params_context){.config = config,
+                                      .resource = mu_state_find_primitive(config, resource),
+                                      .node = mu_state_node_status(former, node_id, &core->scratch),
+                                      .now_ms = core->wall_ms};
+}
+
+static bool
+has_run_with(const struct mu_state_history *row, const struct mu_params *params)
+{
+    char digest[MU_CORE_DIGEST_SIZE];
+
+    mu_params_digest(params, digest);
+    return mu_text_equal(digest, row->params_digest);
+}
+
+/* After a failed stop or probe, a change of the parameters is probably the user's correction. */
+static bool
+has_active_params(const struct mu_state_history *row)
+{
+    if (mu_text_equal(row->op.name, "monitor")) {
+        return row->rc == MU_RC_OK || row->rc == MU_RC_PROMOTED || row->rc == MU_RC_DEGRADED ||
+               row->rc == MU_RC_DEGRADED_PROMOTED;
+    }
+    return !mu_text_equal(row->op.name, "stop");
+}
+
+/* Finds the parameters of 'row' in the cache, or else in an earlier revision. */
+static bool
+active_params_find(struct mu_core *core, const struct mu_agents *agents,
+                   const struct mu_state_history *row, struct mu_params *ret_params)
+{
+    const struct mu_revisions *log = &core->state.revisions;
+    size_t budget = MU_EARLIER_SIZE_MAX + core->state.config_xml.size;
+
+    *ret_params = (struct mu_params){0};
+    if (!agents->link &&
+        mu_param_cache_get(core, mu_param_cache_key(row->op.resource), &ret_params->params,
+                           &ret_params->params_count) &&
+        has_run_with(row, ret_params)) {
+        return true;
+    }
+    for (uint32_t i = log->count; i > 1; i--) {
+        const struct mu_config *config =
+            mu_earlier_read(&core->scratch, &core->state, &log->items[i - 2], &budget);
+        struct mu_params_context context;
+
+        if (mu_state_find_primitive(config, row->op.resource) == MU_CONFIG_NONE) {
+            break;
+        }
+        context = earlier_context_make(core, agents->node_id, config, row->op.resource);
+        mu_params_resolve(&core->scratch, &context, row->op.name, 0, ret_params);
+        if (has_run_with(row, ret_params)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* With changed parameters, the agent would stop another address or mount than the active one. */
+static void
+active_params_restore(struct mu_core *core, const struct mu_agents *agents,
+                      struct mu_core_exec *exec, uint32_t primitive,
+                      struct mu_exec_request *request)
+{
+    const struct mu_state_history *row =
+        mu_evidence_find_last_op(&core->state, agents->node_id, request->op.resource);
+    struct mu_params params;
+
+    if (!row || !*row->params_digest || mu_text_equal(row->params_digest, exec->params_digest) ||
+        !has_active_params(row)) {
+        return;
+    }
+    params = mu_agents_resolve_params(core, agents->node_id, primitive, row->op);
+    if (!has_run_with(row, &params) && active_params_find(core, agents, row, &params)) {
+        request->params = params.params;
+        request->params_count = params.params_count;
+        mu_params_digest(&params, exec->params_digest);
+    }
+}
+
 /* No daemon remembers the removed resource. Without its parameters most agents fail to stop, and
  * the node would be fenced. */
 static void
@@ -213,7 +301,6 @@ removed_params_recover(struct mu_core *core, const struct mu_agents *agents,
     const struct mu_pending_op *pending = mu_state_find_pending_op(&core->state, exec->op_id);
     const struct mu_config *config = mu_removed_read_config(
         &core->scratch, &core->state, request->op.resource, pending ? &pending->agent : NULL);
-    struct mu_state *former = mu_arena_new(&core->scratch, struct mu_state, 1);
     struct mu_params_context context;
     struct mu_params params;
 
@@ -223,13 +310,7 @@ removed_params_recover(struct mu_core *core, const struct mu_agents *agents,
     if (!config) {
         return;
     }
-    *former = core->state;
-    former->config = config;
-    context = (struct mu_params_context){
-        .config = config,
-        .resource = mu_state_find_primitive(config, request->op.resource),
-        .node = mu_state_node_status(former, agents->node_id, &core->scratch),
-        .now_ms = core->wall_ms};
+    context = earlier_context_make(core, agents->node_id, config, request->op.resource);
     mu_params_resolve(&core->scratch, &context, request->op.name, 0, &params);
     request->params = params.params;
     request->params_count = params.params_count;
@@ -310,13 +391,18 @@ mu_agents_prepare_request(struct mu_core *core, struct mu_agents *agents, struct
         return run;
     }
     request_fill_from_config(core, agents, exec, primitive, request);
+    if (exec->op.interval_ms == 0 && mu_names_is_among(exec->op.name, "stop demote")) {
+        active_params_restore(core, agents, exec, primitive, request);
+    }
     if (agents->link) {
         const struct mu_params_context context =
             params_context_make(core, agents->node_id, primitive);
 
         secrets_mask(core, &context, exec, request);
     } else if (!mu_evidence_runs_former_agent(&core->state, core->node_id, key.resource)) {
-        mu_param_cache_put(core, key, request->params, request->params_count);
+        if (exec->op.interval_ms == 0 && !mu_text_equal(exec->op.name, "notify")) {
+            mu_param_cache_put(core, key, request->params, request->params_count);
+        }
         removal_timeouts_save(core, primitive, request->op.resource);
     }
     return run;

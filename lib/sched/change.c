@@ -196,6 +196,15 @@ mu_change_schedule_failcount_clear(struct mu_sched *sched, struct mu_sched_resou
     return action;
 }
 
+/* A demotion runs with the former parameters. If a new plan follows it, the restart is still due.
+ */
+static bool
+is_checked_demote(const struct mu_sched *sched, const struct mu_status_op *op)
+{
+    return op->task == MU_OP_TASK_DEMOTE && !op->is_failure && op->rc == MU_RC_OK &&
+           op->digest_all && !(sched->flags & MU_SCHED_BARE);
+}
+
 static void
 recorded_op_check(const struct past *past)
 {
@@ -212,7 +221,7 @@ recorded_op_check(const struct past *past)
     }
     if (op->key.interval_ms == 0 && op->task != MU_OP_TASK_MONITOR &&
         op->task != MU_OP_TASK_START && op->task != MU_OP_TASK_PROMOTE &&
-        op->task != MU_OP_TASK_MIGRATE_FROM) {
+        op->task != MU_OP_TASK_MIGRATE_FROM && !is_checked_demote(sched, op)) {
         return;
     }
     if (recorded_op_differs(past) &&
