@@ -77,7 +77,8 @@ failover_override_add(const struct mu_drill_record *drill, const char *until, st
     case MU_DRILL_STANDBY:
         return mu_edit_timed(cib, &standby, report);
     case MU_DRILL_FENCE:
-        break;
+        /* A node that reboots quickly must not take its services back during their hold time. */
+        return drill->progress.is_fenced ? mu_edit_timed(cib, &standby, report) : 0;
     }
     return 0;
 }
@@ -109,7 +110,8 @@ bool
 mu_drill_override_is_needed(const struct mu_drill_record *drill)
 {
     const enum mu_drill_stage stage = drill->progress.stage;
-    bool is_needed = stage == MU_DRILL_LEAVING && drill->method != MU_DRILL_FENCE;
+    bool is_needed =
+        stage == MU_DRILL_LEAVING && (drill->method != MU_DRILL_FENCE || drill->progress.is_fenced);
 
     for (uint32_t i = 0; stage < MU_DRILL_RELEASING && i < drill->services_count; i++) {
         is_needed |= drill->services[i].needs_stop ||

@@ -488,9 +488,12 @@ stage_advance(const struct stepping *work)
     struct mu_drill_progress *progress = work->progress;
     const unsigned found = overrides_find(work, NULL);
     struct mu_drill_outcome outcome = {.cause = interruption_find(work)};
+    const bool needs_standby = work->drill->method == MU_DRILL_FENCE &&
+                               progress->stage == MU_DRILL_LEAVING && work->input->is_fenced &&
+                               !progress->is_fenced;
 
     if (progress_record(work) && !work->input->is_refused) {
-        return MU_DRILL_STEP_STORE;
+        return needs_standby ? overrides_renew(work) : MU_DRILL_STEP_STORE;
     }
     if (outcome.cause != MU_DRILL_CAUSE_NONE) {
         return stage_finish(work, outcome);
