@@ -3,6 +3,7 @@
 """What status, audit, updates and live drills make of a service that fails after its start.
 cts/script/backoff-*.txt have the timing of the retries."""
 
+import json
 import os
 import sys
 
@@ -16,6 +17,15 @@ primitive power stonith:fence_lab op monitor interval=60s
 primitive app {DUMMY} params state={STATE} op monitor interval=500ms meta hold-time=1h
 location home app 50: node1
 location never app -inf: node3
+"""
+PEERS = """#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Peers"><parameters/><actions/></resource-agent>' ;;
+start|demote) echo 0 >/run/peer ;;
+promote) echo 8 >/run/peer ;;
+stop) rm -f /run/peer ;;
+monitor) exit $(cat /run/peer || echo 7) ;;
+esac
 """
 
 
@@ -94,12 +104,10 @@ class CrashLoop(LabTest):
                       "the update is done")
 
     def test_a_failed_live_drill_counts_until_one_passes(self):
-        self.lab.shell("node1", "(muster drill --live app --yes --output /run/first;"
-                       " echo $? >/run/new; mv /run/new /run/code) >/run/drill.log 2>&1 &")
+        self.start_drill("node1", "app")
         self.await_start("node2")
         self.lab.run("node2", "rm", STATE)
-        self.lab.wait(lambda: self.lab.both("/run/code"), "the drill has ended")
-        self.assertEqual(self.lab.shell("node1", "cat /run/code").strip(), "4")
+        self.assertEqual(self.await_drill("node1"), 4)
         self.meta("hold-time", "1s")
         self.tool("drill", "app")
         self.good("node", "fence", "node2", "--yes", "--wait")
@@ -109,6 +117,81 @@ class CrashLoop(LabTest):
                       "the drill can be repeated")
         self.good("drill", "--live", "app", "--yes", "--output", "/run/second")
         self.await_health("healthy", 1)
+
+    def test_the_primary_that_failed_last_is_retried(self):
+        self.lab.install_agent("Peers", PEERS)
+        self.good("configure", "load", "update", "-", "--wait", text="""
+            primitive peer ocf:lab:Peers op monitor interval=500ms role=Promoted \\
+                meta migration-threshold=1 failure-backoff=1h
+            clone peers peer meta promotable=true promoted-max=2
+            location peers-never peers -inf: node3
+            location peers-1 peers role=Promoted 10: node1""")
+        self.good("configure", "location", "peers-2", "peers", "role=Promoted", "10:", "node2",
+                  "--wait")
+        for node in "node2", "node1":
+            self.lab.shell(node, "echo 9 >/run/peer")
+            self.lab.wait(lambda node=node: not self.lab.files(node, "/run/peer"), "peer is banned")
+        self.lab.wait(lambda: "next retry is on node1" in str(self.status()), "a retry is planned")
+        self.good("resource", "meta", "peer", "set", "failure-backoff", "1s")
+        self.lab.wait(lambda: len(self.lab.both("/run/peer")) == 2, "both instances run")
+        self.good("resource", "stop", "peers", "--wait")
+
+    def start_drill(self, node, words):
+        self.lab.shell(node, f"rm -rf /run/code /run/first; (muster drill --live {words} --yes --output"
+                       " /run/first; echo $? >/run/new; mv /run/new /run/code) >/run/drill.log 2>&1 &")
+
+    def await_drill(self, node):
+        self.lab.wait(lambda: self.lab.files(node, "/run/code"), "the drill has ended")
+        return int(self.lab.shell(node, "cat /run/code"))
+
+    def test_a_fenced_node_does_not_cut_the_hold_time_short(self):
+        def has_rejoined():
+            status = self.lab.muster_status("node3")
+            return (status["cluster"]["idle"] and status["nodes"][0]["state"] in ("online", "standby"))
+        self.start_drill("node3", "node1 --fence")
+        self.lab.wait(lambda: self.lab.files("node2", STATE), "app has failed over")
+        self.lab.wait(has_rejoined, "node1 has rejoined")
+        self.assertEqual(self.resource("app", "node3")["nodes"], ["node2"])
+        self.lab.run("node2", "rm", STATE)
+        self.assertEqual(self.await_drill("node3"), 4)
+        self.await_start("node1")
+        self.assertIn("node2 could not take over app", str(self.status()))
+
+    def test_a_health_check_holds_the_status_and_the_incident(self):
+        self.lab.write("node1", "/run/check", "#!/bin/sh\n! test -e /run/sick\n")
+        self.lab.run("node1", "chmod", "+x", "/run/check")
+        for node in self.lab.nodes:
+            self.lab.write(node, "/run/alert", "#!/bin/sh\necho $CRM_alert_phase >>/tmp/phases\n")
+            self.lab.run(node, "chmod", "+x", "/run/alert")
+        self.good("configure", "alert", "log", "/run/alert", "meta", "events=incidents")
+        self.meta("health-check", "/run/check")
+        self.meta("health-check-failures", "1")
+        self.lab.run("node1", "touch", "/run/sick")
+        self.lab.wait(lambda: self.resource("app").get("pending") == "start", "app restarts")
+        self.assertNotEqual(self.status()["health"], "healthy")
+        self.lab.run("node1", "rm", "/run/sick")
+        self.await_health("degraded", 1)
+        self.assertIn("hold time ends", self.problem()["next"])
+        self.lab.wait(self.phases, "the incident begins")
+        self.assertNotIn("end", self.phases())
+        self.meta("hold-time", "1s")
+        self.await_health("healthy", 1)
+        self.lab.wait(lambda: "end" in self.phases(), "the incident ends")
+
+    def phases(self):
+        return [word for node in self.lab.nodes
+                for word in self.lab.shell(node, "cat /tmp/phases 2>/dev/null; true").split()]
+
+    def test_an_update_stops_for_a_crash_in_the_default_hold_time(self):
+        self.good("configure", "load", "replace", "-", "--wait",
+                  text=CONFIGURATION.replace("500ms meta hold-time=1h", "30s"))
+        self.good("cluster", "update", "--yes", "--detach", "--node", "node1", "--", "true")
+        self.addCleanup(self.tool, "cluster", "update", "--abort", "--yes")
+        self.lab.wait(lambda: "hold time" in self.tool("cluster", "update", "--status").stdout,
+                      "the update waits")
+        self.good("resource", "fail", "app", "node1")
+        self.lab.wait(lambda: json.loads(self.good("api", "update"))["state"] in ("paused", "failed"),
+                      "the update has stopped")
 
 
 if __name__ == "__main__":

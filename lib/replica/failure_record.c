@@ -129,9 +129,11 @@ series_gap_ms(const struct mu_apply *apply, uint32_t primitive, const struct mu_
                                mark->retries);
 }
 
-/* Without a known promotion, as after a cold start, only a probe can have found a primary. */
+/* Without a known promotion, as after a cold start, only a probe can have found a primary. Of
+ * several primaries, the last is the one that fails last. */
 static bool
-is_last_primary(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+is_last_primary(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive,
+                bool was_promoted)
 {
     const char *id = state->config->resources[primitive].id;
     const struct mu_state_duration *last = NULL;
@@ -152,12 +154,12 @@ is_last_primary(const struct mu_state *state, const struct mu_state_node *node, 
             return false;
         }
     }
-    return !last || last->node_id == node->id;
+    return was_promoted || !last || last->node_id == node->id;
 }
 
 static void
 series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primitive,
-              const struct mu_op *op)
+              const struct mu_op *op, enum mu_role role)
 {
     struct mu_state *state = apply->state;
     const bool is_shared = op->interval_ms > 0 && !has_copies(state->config, primitive);
@@ -190,8 +192,10 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
     mark.until_ms = 0;
     mark.is_here = false;
     mark.is_loop = total >= MU_FAILURE_LOOP_COUNT;
-    mark.was_primary = mu_params_is_promotable(state->config, primitive, state->wall_ms) &&
-                       is_last_primary(state, node, primitive);
+    mark.was_primary =
+        mu_params_is_promotable(state->config, primitive, state->wall_ms) &&
+        is_last_primary(state, node, primitive,
+                        mark.was_primary || (op->interval_ms > 0 && role == MU_ROLE_PROMOTED));
     mark_write(apply, node, &mark);
 }
 
@@ -396,7 +400,7 @@ mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *node,
     }
     /* The demotion of a crashed primary fails too, but is no second crash. */
     if (op->interval_ms > 0 || mu_names_is_among(op->name, "start promote asyncmon")) {
-        series_extend(apply, node, context.resource, op);
+        series_extend(apply, node, context.resource, op, params.role);
         if (mu_procedure_has_drill(&state->jobs.procedures)) {
             drill_failure_record(apply, node, op->resource);
         }
@@ -404,7 +408,7 @@ mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *node,
                mu_failure_backoff_ms(state->config, context.resource, state->wall_ms) > 0) {
         struct mu_failure_mark mark = mark_find(node, MU_MARK_STOPS, op->resource);
 
-        mark.count++;
+        mark.count = state->wall_ms - mark.last_ms > STOPS_GAP_MS ? 1 : mark.count + 1;
         mark.last_ms = state->wall_ms;
         mark.until_ms = mark.count < MU_FAILURE_LOOP_COUNT ? state->wall_ms + STOPS_GAP_MS : 0;
         mark_write(apply, node, &mark);

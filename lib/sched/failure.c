@@ -7,10 +7,14 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/failcount.h"
+#include "model/failure_mark.h"
 #include "model/health_check.h"
+#include "model/lookup.h"
 #include "sched/action.h"
 #include "sched/remote.h"
 #include "sched/score.h"
+
+enum { RC_GENERIC_ERROR = 1 };
 
 /* Sorts by name, so that entries with a common prefix are adjacent. */
 static int
@@ -313,6 +317,30 @@ may_fence_for(const struct mu_sched *sched, const struct mu_sched_resource *reso
            (sched->has_fence_device || !resource->traits->is_stateless);
 }
 
+/* Returns whether 'op' would repeat a series of fencings that has not helped. A failed probe counts
+ * already, because its recovery would first stop the instance that works on another node. */
+static bool
+is_fencing_futile(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node,
+                  const struct mu_status_op *op)
+{
+    const struct mu_status_node *status = sched->nodes[node].status;
+    const struct mu_failure_mark stops = mu_failure_mark_find(
+        status->attributes, status->attributes_count, MU_MARK_STOPS, resource->name);
+    const struct mu_op stop = {resource->name, "stop", 0};
+
+    if (stops.count < MU_FAILURE_LOOP_COUNT || resource->config == MU_STATE_NONE ||
+        mu_failure_backoff_ms(sched->config, resource->config, sched->now_ms) == 0) {
+        return false;
+    }
+    if (op->task == MU_OP_TASK_STOP) {
+        return stops.count > MU_FAILURE_LOOP_COUNT;
+    }
+    return op->task == MU_OP_TASK_MONITOR && op->key.interval_ms == 0 &&
+           (op->rc == RC_GENERIC_ERROR || op->status == MU_OP_STATUS_TIMEOUT) &&
+           mu_lookup_transient(status, mu_failcount_name(sched->arena, &stop)) &&
+           !has_failed_op(status, resource->name, &(struct mu_config_op){.name = "stop"});
+}
+
 enum mu_answer
 mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resource *resource,
                            uint32_t node, const struct mu_status_op *op)
@@ -357,6 +385,9 @@ mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resourc
     case MU_ON_FAIL_RESTART_CONTAINER:
     case MU_ON_FAIL_DEFAULT:
         break;
+    }
+    if (is_fencing_futile(sched, resource, node, op)) {
+        return MU_ANSWER_BLOCK;
     }
     if (op->task == MU_OP_TASK_STOP) {
         return may_fence_for(sched, resource) ? MU_ANSWER_FENCE : MU_ANSWER_BLOCK;

@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/retry.h"
 
+#include "base/value.h"
 #include "model/address_link.h"
 #include "model/failcount.h"
 #include "model/failure_mark.h"
 #include "model/lookup.h"
+#include "sched/bundle.h"
 #include "sched/change.h"
 #include "sched/failure.h"
 #include "sched/history.h"
 #include "sched/node_state.h"
 #include "sched/score.h"
+
+enum { CLOCK_SLACK_MS = 60000 };
 
 struct part {
     struct mu_sched_resource *resource;
@@ -21,6 +25,7 @@ struct service {
     struct mu_sched_resource *top;
     MU_VEC(struct part) parts; /* One instance for each history id. */
     MU_VEC(struct part) down;
+    const struct mu_sched_resource *source; /* A running instance with the newest data, or null. */
 };
 
 /* What the failures of a part on one node amount to. */
@@ -48,6 +53,38 @@ is_down(const struct mu_sched *sched, const struct mu_sched_resource *resource)
                                                 : lacks_link(sched, resource, resource->assigned));
 }
 
+static struct mu_failure_mark
+series_find(const struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
+{
+    const struct mu_status_node *status = sched->nodes[node].status;
+
+    return mu_failure_mark_find(status->attributes, status->attributes_count, MU_MARK_SERIES,
+                                part->name);
+}
+
+static const struct mu_sched_resource *
+promotable_find(const struct mu_sched_resource *part)
+{
+    while (part && !(part->kind == MU_RESOURCE_CLONE && part->traits->is_promotable)) {
+        part = part->parent;
+    }
+    return part;
+}
+
+/* An agent with several primaries, such as galera, promotes none until all instances run. */
+static bool
+is_source(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    const struct mu_sched_resource *clone = promotable_find(resource);
+
+    return clone && resource->kind == MU_RESOURCE_PRIMITIVE && !resource->is_failed &&
+           resource->assigned != MU_STATE_NONE && mu_state_runs_on(resource, resource->assigned) &&
+           resource->role == resource->next_role &&
+           (resource->role == MU_ROLE_PROMOTED ||
+            (clone->traits->promoted_max > 1 &&
+             series_find(sched, resource, resource->assigned).was_primary));
+}
+
 /* Returns whether a user has stopped 'resource', and so the rest of its group. */
 static bool /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
 parts_collect(struct service *service, struct mu_sched_resource *resource)
@@ -56,6 +93,9 @@ parts_collect(struct service *service, struct mu_sched_resource *resource)
         if (parts_collect(service, resource->children[i]) && resource->kind == MU_RESOURCE_GROUP) {
             break;
         }
+    }
+    if (is_source(service->sched, resource)) {
+        service->source = resource;
     }
     if (is_down(service->sched, resource)) {
         mu_vec_add(service->sched->arena, &service->down)->resource = resource;
@@ -82,8 +122,9 @@ is_placed(const struct mu_sched_resource *resource, uint32_t node, enum mu_role 
            (role != MU_ROLE_PROMOTED || resource->next_role == role);
 }
 
+/* Sums the location constraints, except for those of the role 'omitted'. */
 static int32_t
-location_score(const struct mu_sched_resource *resource, uint32_t node)
+constraints_sum(const struct mu_sched_resource *resource, uint32_t node, enum mu_role omitted)
 {
     int32_t sum = 0;
 
@@ -91,7 +132,7 @@ location_score(const struct mu_sched_resource *resource, uint32_t node)
         for (size_t i = 0; i < resource->locations.count; i++) {
             const struct mu_location *one = resource->locations.items[i];
 
-            if (one->scores[node] != MU_SCORE_ABSENT && one->role != MU_ROLE_PROMOTED &&
+            if (one->scores[node] != MU_SCORE_ABSENT && one->role != omitted &&
                 one->role != MU_ROLE_STOPPED) {
                 sum = mu_score_add(sum, one->scores[node]);
             }
@@ -99,6 +140,37 @@ location_score(const struct mu_sched_resource *resource, uint32_t node)
         resource = resource->parent;
     } while (resource);
     return sum;
+}
+
+static int32_t
+location_score(const struct mu_sched_resource *resource, uint32_t node)
+{
+    return constraints_sum(resource, node, MU_ROLE_PROMOTED);
+}
+
+/* What speaks for a promotion on 'node' before the agent has looked at the data there. */
+static int32_t
+promotion_score(struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
+{
+    const char *name = mu_text_make(sched->arena, "master-%s", part->name);
+    const uint32_t owner = mu_bundle_attribute_node(sched, part, node, false);
+    const char *value = owner == MU_STATE_NONE ? NULL : mu_node_state_attribute(sched, owner, name);
+
+    return mu_score_add(constraints_sum(part, node, MU_ROLE_UNPROMOTED), mu_value_score(value, 0));
+}
+
+/* A banned replica has missed writes, which its promotion would discard. */
+static bool
+risks_data(const struct service *service, const struct mu_sched_resource *part, uint32_t node)
+{
+    const struct mu_sched_resource *source = service->source;
+
+    if (source) {
+        return promotion_score(service->sched, source, node) >
+               promotion_score(service->sched, source, source->assigned);
+    }
+    return is_placed(service->top, MU_STATE_NONE, MU_ROLE_PROMOTED) ||
+           (promotable_find(part) && !series_find(service->sched, part, node).was_primary);
 }
 
 /* Returns whether each retry on 'node' would move a service that works. */
@@ -172,7 +244,7 @@ ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t
     const struct mu_status_op *failure =
         history ? MU_FIND(op, history->ops, history->ops_count, op->is_failure) : NULL;
     struct ban ban = {.due_ms = INT64_MAX};
-    struct mu_failure_mark mark;
+    const struct mu_failure_mark mark = series_find(sched, part, node);
     int64_t backoff_ms;
     int64_t last_ms;
 
@@ -184,14 +256,15 @@ ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t
         return (struct ban){0};
     }
     backoff_ms = mu_failure_backoff_ms(sched->config, part->config, sched->now_ms);
-    mark = mu_failure_mark_find(status->attributes, status->attributes_count, MU_MARK_SERIES,
-                                part->name);
-    /* Any other instance has missed writes, which its promotion would discard. */
     if (backoff_ms == 0 || needs_cleanup(sched, part, node, failure) ||
-        (service->top->traits->is_promotable && !mark.was_primary)) {
+        risks_data(service, part, node)) {
         return ban;
     }
     (void)mu_failure_count(sched, part, node, false, &last_ms);
+    if (last_ms - CLOCK_SLACK_MS > sched->now_ms) {
+        ban.due_ms = sched->now_ms; /* The clock was set back. */
+        return ban;
+    }
     last_ms = failure && failure->last_change_ms > last_ms ? failure->last_change_ms : last_ms;
     /* A fail count without a time was set by hand. */
     if (last_ms > 0 || part->launched.count > 0) {
@@ -299,8 +372,7 @@ mu_retry_run(struct mu_sched *sched)
         }
         previous = service.top;
         (void)parts_collect(&service, service.top);
-        if (service.down.count > 0 && service.parts.count > 0 && !is_recovering(service.top) &&
-            !is_placed(service.top, MU_STATE_NONE, MU_ROLE_PROMOTED)) {
+        if (service.down.count > 0 && service.parts.count > 0 && !is_recovering(service.top)) {
             service_retry(&service);
         }
     }

@@ -5,9 +5,9 @@
 /* Retry: obeys failure-backoff. If failures leave a resource without a node, it clears them on one
  * node after a delay, so that the next plan starts the resource there.
  *
- * Invariants: nothing is cleared for a service that is complete and has its links, or for a clone
- * with a promoted instance. A failed stop is never cleared, nor is a failure whose on-fail forbids
- * a restart. */
+ * Invariants: nothing is cleared for a service that is complete and has its links. A replica is
+ * retried only beside an instance with the newest data, which it would not displace. A failed stop
+ * is never cleared, nor is a failure whose on-fail forbids a restart. */
 
 #include "sched/state.h"
 
