@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "base/vec.h"
 #include "explain/why_bundle.h"
+#include "model/failure_mark.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "model/stateless.h"
@@ -364,6 +365,18 @@ block_text(const struct mu_why *why, uint32_t instance)
             why->arena, "%s, and %s cannot be fenced",
             mu_names_failure(why->arena, op),
             node_name(why, about->current));
+    }
+    for (uint32_t i = 0; i < why->snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &why->snapshot->status->nodes[i];
+        const struct mu_status_op *failure = mu_why_failure(why, instance, i);
+
+        if (failure && mu_failure_mark_find(node->attributes, node->attributes_count,
+                                            MU_MARK_STOPS, failure->key.resource)
+                               .count >= MU_FAILURE_LOOP_COUNT) {
+            return mu_text_make(why->arena,
+                                "its stop keeps failing on %s, and fencing has not helped",
+                                node->name);
+        }
     }
     if (about->active_count > 1) {
         return mu_text_make(why->arena,
