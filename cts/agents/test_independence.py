@@ -15,7 +15,8 @@ import suite  # noqa: E402
 DOCUMENTS = ("README.md", "doc/**/*.md", "man/*.[1-8]", "daemon/web/console/**/*.js",
              "tools/muster/command.def")
 # Muster provides "remote" and "controld" itself.
-FOREIGN = re.compile(r"ocf:pacemaker:(?!remote|controld)\w+|apt(?:-get)? install.* pacemaker\S*")
+FOREIGN = re.compile(r"ocf:pacemaker:(?!remote|controld)\w+|apt(?:-get)? install.* pacemaker\S*"
+                     r"|apt(?:-get)? install (?!--no-install-recommends).*pacemaker-compat")
 COMPARISON = "muster-pacemaker.7"
 
 
@@ -31,9 +32,10 @@ class Independence(unittest.TestCase):
         control = (TOP / "debian/control").read_text("utf-8").replace("\n ", " ")
         for package in control.split("\nPackage: ")[1:]:
             name = package.split()[0]
-            needs = re.findall(r"^(?:Pre-Depends|Depends|Recommends):.*", package, re.M)
-            if name != "muster-pacemaker-compat":
-                self.assertNotRegex(" ".join(needs), r"pacemaker|libcrm|crmsh|\bpcs\b", name)
+            # crmsh relies on the provider of pacemaker-cli-utils to bring the schemas.
+            fields = "Depends" if "pacemaker-cli-utils (=" in package else "Depends|Recommends"
+            needs = re.findall(rf"^(?:Pre-Depends|{fields}):.*", package, re.M)
+            self.assertNotRegex(" ".join(needs), r"pacemaker|libcrm|crmsh|\bpcs\b", name)
 
 
 if __name__ == "__main__":
