@@ -231,6 +231,7 @@ fake_property(sd_bus *bus, const char *path, const char *interface,
 static const sd_bus_vtable fake_manager_vtable[] = {
     SD_BUS_VTABLE_START(0),
     SD_BUS_METHOD("Subscribe", "", "", fake_call, SD_BUS_VTABLE_UNPRIVILEGED),
+    SD_BUS_METHOD("ResetFailedUnit", "s", "", fake_call, SD_BUS_VTABLE_UNPRIVILEGED),
     SD_BUS_METHOD("Reload", "", "", fake_call, SD_BUS_VTABLE_UNPRIVILEGED),
     SD_BUS_METHOD("LoadUnit", "s", "o", fake_call, SD_BUS_VTABLE_UNPRIVILEGED),
     SD_BUS_METHOD("StartUnit", "ss", "o", fake_call,
@@ -533,6 +534,27 @@ START_TEST(drop_in_is_there_while_the_unit_runs)
 }
 END_TEST
 
+START_TEST(restart_after_a_crash_needs_no_reload)
+{
+    run("stillborn", "start");
+    ck_assert_int_eq(run("stillborn", "stop")->rc, 0);
+    run("stillborn", "start");
+    ck_assert_uint_eq(calls_count("Reload"), 1);
+    ck_assert_uint_eq(calls_count("ResetFailedUnit"), 2);
+    /* The start has canceled the removal, which would precede that of the other unit. */
+    run("broken", "start");
+    run("broken", "stop");
+    while (has_drop_in("broken")) {
+        start(1, "stuck", "stop", 500);
+        wait_for(outcomes_count + 1);
+    }
+    ck_assert(has_drop_in("stillborn"));
+    run("stillborn", "stop");
+    mu_exec_stopping(executor);
+    ck_assert(!has_drop_in("stillborn"));
+}
+END_TEST
+
 START_TEST(running_unit_is_taken_over_at_the_first_look)
 {
     ck_assert_int_eq(run("running", "monitor")->rc, 0);
@@ -705,6 +727,7 @@ main(void)
     tcase_add_test(tcase, unit_is_started_seen_and_stopped);
     tcase_add_test(tcase, drop_in_is_there_while_the_unit_runs);
     tcase_add_test(tcase, running_unit_is_taken_over_at_the_first_look);
+    tcase_add_test(tcase, restart_after_a_crash_needs_no_reload);
     tcase_add_test(tcase, many_starts_share_reloads);
     tcase_add_test(tcase, slow_unit_does_not_delay_others);
     tcase_add_test(tcase, failed_job_is_told_with_the_next_step);

@@ -22,6 +22,7 @@ enum {
     RETRY_MS = 250,   /* Between two looks at something that changes. */
     PATIENCE_MS = 10, /* Before a reload, for others who want one. */
     REVIVALS_MAX = 3, /* More than that is no coincidence, but a trigger. */
+    RELEASE_DELAY_MS = 2000,
     PATH_SIZE = 512,
     STATE_SIZE = 32,
 };
@@ -46,6 +47,14 @@ enum step {
     STEP_ANSWER, /* The result stands, and is due. */
 };
 
+/* A stopped unit whose drop-in is still to be removed. */
+struct release {
+    struct release *next;
+    struct mu_agent_systemd *systemd;
+    struct mu_loop_timer timer;
+    char unit[MU_NAME_SIZE_MAX + 16];
+};
+
 struct mu_agent_systemd {
     struct mu_agent_systemd_config config;
     sd_bus *bus;        /* Null: not connected. */
@@ -54,6 +63,7 @@ struct mu_agent_systemd {
     bool is_stopping;   /* Stops must not wait for our own end. */
     bool was_connected; /* There has been a bus. */
     struct mu_agent_systemd_op *ops;
+    struct release *releases;
     struct mu_agent_watches watches;
     uint64_t reload_asked;   /* Counts changes of drop-ins. */
     uint64_t reload_covered; /* By the reload in flight; 0: none is. */
@@ -82,6 +92,7 @@ struct mu_agent_systemd_op {
     int64_t stop_ms;            /* TimeoutStopSec; 0: unknown or infinite. */
     unsigned revivals_count;    /* How often it was active after a stop. */
     bool is_recurring;
+    bool was_active;            /* Before the job. */
     bool is_urged;              /* The job was told not to wait. */
     int is_outdated;            /* Its files are newer than what systemd has
                                    read; an int for sd-bus. */
@@ -536,21 +547,78 @@ is_active(const struct mu_agent_systemd_op *op)
 /* Gives the unit back when it is stopped: whoever starts it from now on wants
  * it as its own files say. Nobody waits for systemd to read them. */
 static void
-unit_release(struct mu_agent_systemd_op *op)
+unit_release(struct mu_agent_systemd *systemd, const char *unit)
 {
-    struct mu_agent_systemd *systemd = op->systemd;
-    int rc = mu_agent_unit_release(systemd->config.drop_in_folder, op->unit);
+    int rc = mu_agent_unit_release(systemd->config.drop_in_folder, unit);
 
     if (rc < 0) {
         mu_log(MU_TRACE_WARNING,
                "cannot remove the drop-in file of unit "
                "\"%s\": %s",
-               op->unit, strerror(-rc));
+               unit, strerror(-rc));
     }
     if (rc > 0) {
         systemd->reload_asked++;
         reload_soon(systemd);
     }
+}
+
+static void
+release_cancel(struct mu_agent_systemd *systemd, const char *unit)
+{
+    for (struct release **at = &systemd->releases; *at; at = &(*at)->next) {
+        struct release *release = *at;
+
+        if (strcmp(release->unit, unit) == 0) {
+            *at = release->next;
+            mu_loop_timer_disarm(&release->timer);
+            free(release);
+            return;
+        }
+    }
+}
+
+static void
+on_release_due(void *user)
+{
+    struct release *release = user;
+
+    unit_release(release->systemd, release->unit);
+    release_cancel(release->systemd, release->unit);
+}
+
+static void
+releases_flush(struct mu_agent_systemd *systemd)
+{
+    struct release *next;
+
+    for (struct release *release = systemd->releases; release; release = next) {
+        next = release->next;
+        on_release_due(release);
+    }
+}
+
+/* A unit that went down by itself is usually started again at once. With the drop-in still in
+ * place, that start waits for no reload. */
+static void
+release_schedule(const struct mu_agent_systemd_op *op)
+{
+    struct mu_agent_systemd *systemd = op->systemd;
+    bool is_delayed = !op->was_active && !systemd->is_stopping &&
+                      mu_agent_unit_is_taken(systemd->config.drop_in_folder, op->unit);
+    struct release *release = is_delayed ? calloc(1, sizeof(*release)) : NULL;
+
+    release_cancel(systemd, op->unit);
+    if (!release) {
+        unit_release(systemd, op->unit);
+        return;
+    }
+    release->systemd = systemd;
+    release->next = systemd->releases;
+    systemd->releases = release;
+    (void)mu_text_format(release->unit, sizeof(release->unit), "%s", op->unit);
+    mu_loop_timer_init(&release->timer, systemd->config.loop, on_release_due, release);
+    mu_loop_timer_arm(&release->timer, mu_instant_after(mu_clock_now(), RELEASE_DELAY_MS));
 }
 
 /* During a restart, a unit is inactive while its job waits for other units. The job of a unit that
@@ -596,7 +664,7 @@ states_judge(struct mu_agent_systemd_op *op)
             op_reason(op, "%s is %s after it was stopped", op->unit,
                       op->active_state);
         } else {
-            unit_release(op);
+            release_schedule(op);
         }
         op_result(op, MU_OP_END_EXITED, is_running ? 1 : 0);
         return;
@@ -635,6 +703,7 @@ unit_take(struct mu_agent_systemd_op *op)
     struct mu_agent_systemd *systemd = op->systemd;
     int rc = mu_agent_unit_take(systemd->config.drop_in_folder, op->unit);
 
+    release_cancel(systemd, op->unit);
     if (rc < 0) {
         mu_log(MU_TRACE_WARNING,
                "cannot write the drop-in file of unit \"%s\": %s; at shutdown, "
@@ -657,6 +726,7 @@ states_decide(struct mu_agent_systemd_op *op)
                      strcmp(op->load_state, "masked") != 0;
 
     op->reload_needed = 0;
+    op->was_active |= is_active(op);
     if (is_loaded && (op->verb == VERB_START ||
                       (op->verb == VERB_MONITOR && is_active(op)))) {
         unit_take(op);
@@ -736,6 +806,12 @@ on_job(sd_bus_message *message, void *user, sd_bus_error *error)
 static void
 op_call_job(struct mu_agent_systemd_op *op, const char *mode)
 {
+    /* The cluster limits restarts itself. systemd's rate limit would fail a start that can work. */
+    if (op->verb == VERB_START) {
+        (void)sd_bus_call_method_async(op->systemd->bus, NULL, service_name, manager_path,
+                                       manager_interface, "ResetFailedUnit", NULL, NULL, "s",
+                                       op->unit);
+    }
     op_called(op, sd_bus_call_method_async(
                       op->systemd->bus, &op->slot, service_name, manager_path,
                       manager_interface,
@@ -854,6 +930,7 @@ void
 mu_agent_systemd_stopping(struct mu_agent_systemd *systemd)
 {
     systemd->is_stopping = true;
+    releases_flush(systemd);
 }
 
 void
@@ -861,6 +938,7 @@ mu_agent_systemd_free(struct mu_agent_systemd *systemd)
 {
     if (systemd) {
         mu_assert(!systemd->ops);
+        releases_flush(systemd);
         mu_loop_timer_disarm(&systemd->timer);
         bus_close(systemd);
         free(systemd);
