@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -24,7 +25,7 @@
 #include "sys/spawn.h"
 
 /* Has an empty file for each address that is the cluster's. Like the addresses, and unlike
- * /run/muster, it outlives the daemon. */
+ * /run/muster, it outlives the daemon. An address that was taken over has no tag in the kernel. */
 #define MARKS_DIRECTORY "/run/muster-ip"
 
 enum {
@@ -32,6 +33,7 @@ enum {
     PROBE_MS = 50,
     RETRY_MS = 200,
     RETRIES_COUNT = 5,
+    MAPPED_SIZE_MIN = 16384,
 };
 
 struct agent {
@@ -43,6 +45,7 @@ struct agent {
     struct mu_neighbor neighbor;
     uint8_t other_mac[MU_NETLINK_MAC_SIZE]; /* Of the duplicate that was found last. */
     bool is_stateless;
+    bool is_single; /* The parameter cidr_netmask leaves no host bits. */
 };
 
 static void
@@ -100,34 +103,56 @@ error_report(const struct agent *agent, const char *action, int error)
 }
 
 static const char *
-mark_get_path(const struct agent *agent, uint32_t link)
+mark_get_path(const struct agent *agent, const struct mu_ip *ip, uint32_t link)
 {
-    return mu_text_make(agent->arena, MARKS_DIRECTORY "/%s%%%u", agent->ip.text, link);
+    return mu_text_make(agent->arena, MARKS_DIRECTORY "/%s%%%u", mu_ip_format(ip).text, link);
 }
 
 static bool
 mark_create(const struct agent *agent, uint32_t link)
 {
     (void)mkdir(MARKS_DIRECTORY, 0755);
-    return mknod(mark_get_path(agent, link), S_IFREG | 0644, 0) == 0 || errno == EEXIST;
+    return mknod(mark_get_path(agent, &agent->params.ip, link), S_IFREG | 0644, 0) == 0 ||
+           errno == EEXIST;
 }
 
-/* An address that the agent has not added is taken over only if it is static, and the node has an
- * older one in its subnet. The kernel lists the oldest first for IPv4, and last for IPv6, where
- * an autoconfigured address often precedes the node's static one. */
+static bool
+is_marked(const struct agent *agent, const struct mu_netlink_address *address)
+{
+    return address->is_tagged ||
+           access(mark_get_path(agent, &address->ip, address->link), F_OK) == 0;
+}
+
+/* The kernel lists the oldest first for IPv4. For IPv6 most versions list it last, and an
+ * autoconfigured address often precedes the node's static one. */
+static bool
+is_older(const struct mu_netlink_address *one, const struct mu_netlink_address *other)
+{
+    if (one->link != other->link || one->ip.size != other->ip.size ||
+        mu_ip_equal(&one->ip, &other->ip)) {
+        return false;
+    }
+    return one->ip.size == MU_IP_V4_SIZE
+               ? one < other
+               : one > other && !one->is_dynamic && one->created_cs <= other->created_cs;
+}
+
+/* An address that the agent has not added is taken over only if it is static, and the node keeps
+ * an older one of its own in the subnet. One that is configured as /32 or /128 has no subnet. */
 static bool
 is_node_address(const struct agent *agent, const struct mu_netlink_address *address)
 {
-    if (access(mark_get_path(agent, address->link), F_OK) == 0) {
+    bool is_single = agent->is_single && address->prefix == agent->params.prefix;
+
+    if (is_marked(agent, address)) {
         return false;
     }
     return address->is_dynamic ||
            !MU_ANY(one, agent->state.addresses.items, agent->state.addresses.count,
-                   one->link == address->link &&
-                       (one->ip.size == MU_IP_V4_SIZE ? one < address
-                                                      : one > address && !one->is_dynamic) &&
-                       !mu_ip_equal(&one->ip, &address->ip) &&
-                       mu_ip_is_in_subnet(&address->ip, &one->ip, one->prefix));
+                   is_older(one, address) &&
+                       (mu_ip_is_in_subnet(&address->ip, &one->ip, one->prefix) ||
+                        (is_single && !mu_ip_is_link_local(&one->ip))) &&
+                       !is_marked(agent, one));
 }
 
 /* Returns whether the resource can be on that interface. */
@@ -141,11 +166,28 @@ is_eligible(const struct agent *agent, uint32_t index)
     return link && link->index == index && (nic || !link->is_loopback);
 }
 
+/* Returns whether the resource can have been started there before nic or the interface's name
+ * changed. A link-local address, or one on the loopback, can belong to another resource. */
+static bool
+was_eligible(const struct agent *agent, uint32_t index)
+{
+    const char *nic = agent->params.nic;
+    const struct mu_netlink_link *wanted = nic ? mu_netlink_find_link(&agent->state, nic) : NULL;
+    const struct mu_netlink_link *link = mu_netlink_get_link(&agent->state, index);
+
+    return link && !link->is_loopback && !(wanted && wanted->is_loopback) &&
+           !mu_ip_is_link_local(&agent->params.ip);
+}
+
 static bool
 is_instance(const struct agent *agent, const struct mu_netlink_address *address)
 {
-    return mu_ip_equal(&address->ip, &agent->params.ip) && is_eligible(agent, address->link) &&
-           !is_node_address(agent, address);
+    if (!mu_ip_equal(&address->ip, &agent->params.ip)) {
+        return false;
+    }
+    return is_eligible(agent, address->link)
+               ? !is_node_address(agent, address)
+               : was_eligible(agent, address->link) && is_marked(agent, address);
 }
 
 static const struct mu_netlink_address *
@@ -423,8 +465,8 @@ stop(struct agent *agent)
     for (size_t i = 0; i < state->links.count; i++) {
         const struct mu_netlink_link *link = &state->links.items[i];
 
-        if (is_eligible(agent, link->index)) {
-            (void)unlink(mark_get_path(agent, link->index));
+        if (is_eligible(agent, link->index) || was_eligible(agent, link->index)) {
+            (void)unlink(mark_get_path(agent, &agent->params.ip, link->index));
         }
     }
     return OCF_SUCCESS;
@@ -444,9 +486,16 @@ monitor(struct agent *agent)
                                        agent->ip.text);
     }
     /* One that was taken over stays the cluster's, even if the node loses its own address. */
-    (void)mark_create(agent, address->link);
+    if (!address->is_tagged) {
+        (void)mark_create(agent, address->link);
+    }
     if (is_probe) {
         return OCF_SUCCESS;
+    }
+    if (!is_eligible(agent, address->link)) {
+        return exit_reason_print(
+            OCF_ERR_GENERIC, "address %s is not on the interface that the parameter nic specifies",
+            agent->ip.text);
     }
     if (address->is_rejected) {
         return exit_reason_print(
@@ -494,11 +543,15 @@ main(int argc, char **argv)
         (void)fputs("usage: ip start|stop|monitor|validate-all|meta-data\n", stderr);
         return OCF_ERR_UNIMPLEMENTED;
     }
+    /* On the heap, calloc() would touch each page of the arena's mostly unused blocks. */
+    (void)mallopt(M_MMAP_THRESHOLD, MAPPED_SIZE_MIN);
+    (void)mallopt(M_TOP_PAD, 0);
     mu_arena_init(&arena, MU_NETLINK_ARENA_SIZE);
     if (!mu_ip_params_read(&reader, &agent.params) && action->validates) {
         return exit_reason_print(OCF_ERR_CONFIGURED, "%s", err.text);
     }
     agent.ip = mu_ip_format(&agent.params.ip);
+    agent.is_single = agent.params.prefix == agent.params.ip.size * 8U;
     agent.is_stateless = mu_value_bool(parameter_lookup(&agent, "CRM_meta_stateless"), false);
     rc = mu_netlink_read(
         &arena, action->validates ? MU_NETLINK_ALL : MU_NETLINK_LINKS | MU_NETLINK_ADDRESSES,

@@ -101,6 +101,48 @@ class Address(LabTest):
             self.call("stop", ip)
             self.assertFalse(self.network.holds("node1", ip))
 
+    def test_a_single_address_of_another_subnet_is_taken_over(self):
+        for ip, prefix in ("203.0.113.5", 32), ("2001:db8:5::5", 128):
+            self.lab.run("node1", "ip", "address", "add", ip, "dev", "svc")
+            self.call("start", ip, 6)
+            for action in "probe", "stop":
+                self.call(action, ip, nic="svc", cidr_netmask=prefix)
+            self.assertFalse(self.network.holds("node1", ip))
+
+    def test_a_stop_finds_the_address_after_a_change_of_nic(self):
+        ip = "192.0.2.105"
+        self.call("start", ip, nic="svc")
+        self.call("probe", ip, 7, nic="lo")
+        for action, code in ("probe", 0), ("monitor", 1), ("stop", 0):
+            self.call(action, ip, code, nic="renamed")
+        self.assertFalse(self.network.holds("node1", ip))
+
+    def test_a_stop_finds_the_address_without_its_file(self):
+        if int(os.uname().release.split(".")[0]) < 6:
+            self.skipTest("the kernel might lack IFA_PROTO")
+        for ip in "203.0.113.6", "2001:db9::6":
+            self.call("start", ip, nic="svc", cidr_netmask=30)
+            self.lab.shell("node1", f"rm /run/muster-ip/{ip}%*")
+            for action in "monitor", "stop":
+                self.call(action, ip)
+            self.assertFalse(self.network.holds("node1", ip))
+
+    def test_an_own_address_that_is_younger_than_the_clusters_stays(self):
+        for ip, own, prefix in ("203.0.113.65", "203.0.113.66", 28), ("fd00::1", "fd00::2", 64):
+            self.call("start", ip, nic="svc", cidr_netmask=prefix)
+            self.lab.shell("node1", f"ip address add {own}/{prefix} dev svc")
+            self.call("stop", own)
+            self.call("stop", ip)
+            self.lab.shell("node1", f"ip address delete {own}/{prefix} dev svc")
+
+    def test_outgoing_connections_keep_the_nodes_address(self):
+        ip = "2001:db8::255"
+        for params, source in ({}, "2001:db8::1"), ({"preferred_lft": "forever"}, ip):
+            self.call("start", ip, **params)
+            route = self.lab.shell("node1", "ip route get 2001:db8::254")
+            self.call("stop", ip)
+            self.assertIn(f"src {source} ", route)
+
     def test_the_carrier_is_no_failure(self):
         self.network.unplug("node1")
         self.addCleanup(self.network.plug, "node1")

@@ -33,8 +33,8 @@ const struct mu_ip_params_info mu_ip_params_infos[] = {
      "If true, the same as run_arping=false."},
     {"noprefixroute", "boolean", "false", "Add no route",
      "Do not add a route for the subnet of the address."},
-    {"preferred_lft", "string", "forever", "Preferred lifetime",
-     "In seconds. With 0, outgoing IPv6 connections do not use the address as their source."},
+    {"preferred_lft", "string", NULL, "Preferred lifetime",
+     "In seconds, or forever. Default: 0 for IPv6, so that outgoing connections prefer the node's own address as their source."},
     {0},
 };
 
@@ -171,6 +171,18 @@ interface_read(const struct mu_ip_params_reader *reader, struct mu_ip_params *pa
     return true;
 }
 
+/* The kernel would take a new IPv6 address as the source of the node's own connections, which
+ * break when it moves. It avoids a deprecated address (RFC 6724, 5, rule 3). */
+static bool
+lifetime_read(const struct mu_ip_params_reader *reader, struct mu_ip_params *params)
+{
+    const char *value = value_get(reader, "preferred_lft");
+
+    params->preferred_s = !value && params->ip.size == MU_IP_V6_SIZE ? 0 : UINT32_MAX;
+    return !value || mu_text_equal(value, "forever") ||
+           number_read(reader, "preferred_lft", UINT32_MAX, &params->preferred_s);
+}
+
 static bool
 unsupported_check(const struct mu_ip_params_reader *reader)
 {
@@ -205,7 +217,7 @@ mu_ip_params_read(const struct mu_ip_params_reader *reader, struct mu_ip_params 
     bool skips_detection = false;
     bool is_valid;
 
-    *ret_params = (struct mu_ip_params){.nic = value_get(reader, "nic"), .preferred_s = UINT32_MAX};
+    *ret_params = (struct mu_ip_params){.nic = value_get(reader, "nic")};
     is_valid =
         addresses_read(reader, ret_params) && interface_read(reader, ret_params) &&
         number_read(reader, "arp_count", COUNT_MAX, &ret_params->announce_count) &&
@@ -215,8 +227,7 @@ mu_ip_params_read(const struct mu_ip_params_reader *reader, struct mu_ip_params 
         flag_read(reader, "run_arping", &ret_params->detects_duplicates) &&
         flag_read(reader, "nodad", &skips_detection) &&
         flag_read(reader, "noprefixroute", &ret_params->has_no_prefix_route) &&
-        (mu_text_equal_or_null(value_get(reader, "preferred_lft"), "forever") ||
-         number_read(reader, "preferred_lft", UINT32_MAX, &ret_params->preferred_s));
+        lifetime_read(reader, ret_params);
     ret_params->detects_duplicates &= !skips_detection;
     return is_valid && unsupported_check(reader);
 }

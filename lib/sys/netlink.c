@@ -20,7 +20,9 @@ enum {
     DUMP_TRIES_MAX = 100,
     DRAIN_MAX = 1024,
     TIMEOUT_S = 5,
-    LOOPBACK_INDEX = 1, /* In every network namespace. */
+    LOOPBACK_INDEX = 1,      /* In every network namespace. */
+    ATTRIBUTE_PROTOCOL = 11, /* IFA_PROTO, which older headers lack. */
+    OWN_PROTOCOL = 77,
 };
 
 struct request {
@@ -109,7 +111,11 @@ address_parse(const struct nlmsghdr *message, void *context)
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
     const struct attributes all = attributes_get(message, sizeof(*header));
     const struct mu_ip local = attribute_get_ip(all, IFA_LOCAL);
+    struct ifa_cacheinfo times = {0};
+    uint8_t protocol = 0;
 
+    (void)attribute_copy(all, IFA_CACHEINFO, &times, sizeof(times));
+    (void)attribute_copy(all, ATTRIBUTE_PROTOCOL, &protocol, sizeof(protocol));
     if (header->ifa_family == AF_INET || header->ifa_family == AF_INET6) {
         *mu_vec_add(reader->arena, &reader->state->addresses) = (struct mu_netlink_address){
             .link = header->ifa_index,
@@ -118,6 +124,8 @@ address_parse(const struct nlmsghdr *message, void *context)
             .is_secondary = header->ifa_family == AF_INET && (header->ifa_flags & IFA_F_SECONDARY),
             .is_dynamic = !(header->ifa_flags & IFA_F_PERMANENT),
             .is_rejected = header->ifa_flags & IFA_F_DADFAILED,
+            .is_tagged = protocol == OWN_PROTOCOL,
+            .created_cs = times.cstamp,
         };
     }
     return count_check(reader->state->addresses.count);
@@ -410,6 +418,7 @@ mu_netlink_add_address(const struct mu_netlink_address *address,
         flags |= IFA_F_NODAD;
     }
     mnl_attr_put_u32(message, IFA_FLAGS, flags);
+    mnl_attr_put_u8(message, ATTRIBUTE_PROTOCOL, OWN_PROTOCOL);
     mnl_attr_put(message, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
     if (options->broadcast.size > 0) {
         mnl_attr_put(message, IFA_BROADCAST, options->broadcast.size, options->broadcast.bytes);

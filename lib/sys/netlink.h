@@ -45,6 +45,9 @@ struct mu_netlink_address {
     bool is_secondary; /* IPv4: an older address of the interface has the same subnet. */
     bool is_dynamic;   /* It expires, as one from DHCP does. */
     bool is_rejected;  /* IPv6: the kernel has found a duplicate, and does not use it. */
+    bool
+        is_tagged; /* mu_netlink_add_address() has added it. False if the kernel lacks IFA_PROTO. */
+    uint32_t created_cs; /* Hundredths of a second since the boot. */
 };
 
 /* A default route of any table, or a route of the main table without a gateway. */
