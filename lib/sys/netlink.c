@@ -16,6 +16,7 @@
 enum {
     REQUEST_SIZE = 256,
     DUMP_SIZE = 32768, /* The largest datagram of a dump. */
+    HOPS_SIZE = 2048,  /* 73 gateways of IPv6, or 128 of IPv4. */
     ITEMS_MAX = 131072,
     DUMP_TRIES_MAX = 100,
     DRAIN_MAX = 1024,
@@ -50,8 +51,8 @@ attributes_get(const struct nlmsghdr *message, size_t header_size)
 }
 
 /* Copies the value of an attribute, if it exists and fits. Returns its size, or 0. */
-static uint8_t
-attribute_copy(struct attributes all, uint16_t type, void *value, uint8_t size_max)
+static uint16_t
+attribute_copy(struct attributes all, uint16_t type, void *value, size_t size_max)
 {
     for (const struct nlattr *one = all.start;
          mnl_attr_ok(one, (int)((const char *)all.end - (const char *)one));
@@ -60,7 +61,7 @@ attribute_copy(struct attributes all, uint16_t type, void *value, uint8_t size_m
 
         if (mnl_attr_get_type(one) == type && size <= size_max) {
             memcpy(value, mnl_attr_get_payload(one), size);
-            return (uint8_t)size;
+            return size;
         }
     }
     return 0;
@@ -71,7 +72,7 @@ attribute_get_ip(struct attributes all, uint16_t type)
 {
     struct mu_ip ip = {0};
 
-    ip.size = attribute_copy(all, type, ip.bytes, sizeof(ip.bytes));
+    ip.size = (uint8_t)attribute_copy(all, type, ip.bytes, sizeof(ip.bytes));
     return ip;
 }
 
@@ -134,7 +135,7 @@ address_parse(const struct nlmsghdr *message, void *context)
 static void
 next_hops_add(const struct reader *reader, struct attributes all, struct mu_netlink_route route)
 {
-    alignas(struct rtnexthop) char hops[UINT8_MAX];
+    alignas(struct rtnexthop) char hops[HOPS_SIZE];
     size_t size = attribute_copy(all, RTA_MULTIPATH, hops, sizeof(hops));
     struct rtnexthop hop;
 
@@ -189,10 +190,26 @@ request_init(struct request *request, uint16_t type, uint16_t flags)
     return message;
 }
 
+/* An acknowledgement and the end of a dump both begin with an error number. libmnl's own handler
+ * ignores that of a dump, which would then seem complete. */
+static int
+end_parse(const struct nlmsghdr *message, void *context)
+{
+    int error = 0;
+
+    (void)context;
+    if (mnl_nlmsg_get_payload_len(message) >= sizeof(error)) {
+        memcpy(&error, mnl_nlmsg_get_payload(message), sizeof(error));
+    }
+    errno = -error;
+    return error < 0 ? MNL_CB_ERROR : MNL_CB_STOP;
+}
+
 /* Each request has its own socket, so that it never reads the rest of an abandoned dump. */
 static int
 request_run(const struct nlmsghdr *message, struct reader *reader)
 {
+    mnl_cb_t controls[] = {[NLMSG_ERROR] = end_parse, [NLMSG_DONE] = end_parse};
     const struct timeval timeout = {.tv_sec = TIMEOUT_S};
     struct mnl_socket *channel = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
     int rc;
@@ -207,7 +224,8 @@ request_run(const struct nlmsghdr *message, struct reader *reader)
         ssize_t size = mnl_socket_recvfrom(channel, reader->buffer, reader->size);
 
         rc = size < 0 ? MNL_CB_ERROR
-                      : mnl_cb_run(reader->buffer, (size_t)size, 0, 0, reader->parse, reader);
+                      : mnl_cb_run2(reader->buffer, (size_t)size, 0, 0, reader->parse, reader,
+                                    controls, MU_COUNT(controls));
     }
     rc = rc == MNL_CB_ERROR ? -errno : 0;
     (void)mnl_socket_close(channel);
