@@ -20,7 +20,7 @@
 #include "sys/worker.h"
 
 enum {
-    POLL_MS = 40,
+    POLL_MS = 60,    /* With the move, an outage stays below 100 ms. */
     PAUSE_MS = 1000, /* After an error, and before a change of routes is read. */
     STOP_MS = 200,
 };
