@@ -159,6 +159,35 @@ promotion_score(struct mu_sched *sched, const struct mu_sched_resource *part, ui
     return mu_score_add(constraints_sum(part, node, MU_ROLE_UNPROMOTED), mu_value_score(value, 0));
 }
 
+static int64_t
+last_container_failure_ms(const struct service *service, uint32_t node)
+{
+    const struct mu_sched_resource *bundle = service->top->parent;
+    int64_t last_ms = 0;
+
+    for (uint32_t i = 0; i < bundle->children_count; i++) {
+        const int64_t ms = series_find(service->sched, bundle->children[i], node).last_ms;
+
+        last_ms = ms > last_ms ? ms : last_ms;
+    }
+    return last_ms;
+}
+
+/* The data of a promotable bundle stays on the hosts. Without a primary, the host whose container
+ * has failed last has the newest. */
+static bool
+is_stale_host(const struct service *service, uint32_t node)
+{
+    const struct mu_sched_resource *bundle = service->top->parent;
+    const struct mu_sched_resource *clone = bundle ? promotable_find(bundle->contents) : NULL;
+
+    return clone && clone->traits->promoted_max == 1 &&
+           !is_placed(clone, MU_STATE_NONE, MU_ROLE_PROMOTED) &&
+           MU_ANY(other, service->sched->nodes, service->sched->nodes_count,
+                  last_container_failure_ms(service, other->index) >
+                      last_container_failure_ms(service, node));
+}
+
 /* A banned replica has missed writes, which its promotion would discard. */
 static bool
 risks_data(const struct service *service, const struct mu_sched_resource *part, uint32_t node)
@@ -169,7 +198,8 @@ risks_data(const struct service *service, const struct mu_sched_resource *part, 
         return promotion_score(service->sched, source, node) >
                promotion_score(service->sched, source, source->assigned);
     }
-    return is_placed(service->top, MU_STATE_NONE, MU_ROLE_PROMOTED) ||
+    return is_stale_host(service, node) ||
+           is_placed(service->top, MU_STATE_NONE, MU_ROLE_PROMOTED) ||
            (promotable_find(part) && !series_find(service->sched, part, node).was_primary);
 }
 
