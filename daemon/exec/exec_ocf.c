@@ -39,7 +39,7 @@ needs_metadata(const struct mu_exec_request *request)
 {
     return request->agent_class == MU_AGENT_OCF && request->provider && request->type &&
            request->op.interval_ms == 0 &&
-           mu_names_is_among(request->op.name, "monitor start promote "
+           mu_names_is_among(request->op.name, "monitor start promote demote "
                                                "migrate_from reload-agent");
 }
 

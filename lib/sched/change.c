@@ -58,19 +58,15 @@ is_op_configured(const struct past *past)
                       strcmp(op->name, past->op->key.name) == 0);
 }
 
-enum mu_change
-mu_change_classify_params(struct mu_sched *sched, const struct mu_sched_resource *resource,
-                          uint32_t node, const struct mu_status_op *op)
+/* Compares the parameters of 'op' with those that the operation 'name' has now. */
+static enum mu_change
+params_compare(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node,
+               const struct mu_status_op *op, const char *name)
 {
     /* A removed resource has no parameters. */
     struct mu_params removed = {.interval_ms = op->key.interval_ms};
     const struct mu_params *params = &removed;
     const char *digest = NULL;
-    /* An operation that made the resource active is compared with the current start. A failed role
-     * change is compared with itself, because it can have its own parameters. */
-    bool is_itself = op->key.interval_ms > 0 || op->task == MU_OP_TASK_DEMOTE ||
-                     (op->is_failure && op->task == MU_OP_TASK_PROMOTE);
-    const char *name = is_itself ? op->key.name : "start";
 
     if (resource->config == MU_STATE_NONE) {
         removed.timeout_ms =
@@ -105,6 +101,27 @@ mu_change_classify_params(struct mu_sched *sched, const struct mu_sched_resource
         return MU_CHANGE_RESTART;
     }
     return MU_CHANGE_NONE;
+}
+
+enum mu_change
+mu_change_classify_params(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                          uint32_t node, const struct mu_status_op *op)
+{
+    /* An operation that made the resource active is compared with the current start. A failed role
+     * change is compared with itself, because it can have its own parameters. */
+    bool is_itself = op->key.interval_ms > 0 || op->task == MU_OP_TASK_DEMOTE ||
+                     (op->is_failure && op->task == MU_OP_TASK_PROMOTE);
+    enum mu_change change =
+        params_compare(sched, resource, node, op, is_itself ? op->key.name : "start");
+
+    /* A reload replaces the digests of a demotion with its own. */
+    if (change != MU_CHANGE_NONE && op->task == MU_OP_TASK_DEMOTE && !op->is_failure &&
+        op->rc == MU_RC_OK) {
+        enum mu_change since_reload = params_compare(sched, resource, node, op, "start");
+
+        return since_reload < change ? since_reload : change;
+    }
+    return change;
 }
 
 static void
