@@ -9,6 +9,19 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import Lab, LabTest, run_tests  # noqa: E402
 
+AGENT = """#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Tuned"><version>1.1</version><parameters>
+    <parameter name="place"/><parameter name="size" reloadable="1"/></parameters>
+    <actions><action name="reload-agent" timeout="20s"/></actions></resource-agent>'; exit ;;
+monitor) exit $(cat /run/tuned || echo 7) ;;
+start|demote) echo 0 >/run/tuned ;;
+promote) echo 8 >/run/tuned ;;
+stop) rm -f /run/tuned ;;
+esac
+echo $1 $OCF_RESKEY_place $OCF_RESKEY_mode >>/run/calls
+"""
+
 
 class Change(LabTest):
     @classmethod
@@ -34,6 +47,25 @@ class Change(LabTest):
         self.good("resource", "manage", "dbs")
         self.lab.wait(lambda: self.states() == ["/run/db-c:master", "/run/db-c:slave"],
                       "only the new instances run")
+
+    def calls_after(self, *words):
+        self.lab.shell("node1", ": >/run/calls")
+        self.good("--wait", "resource", *words)
+        return self.lab.shell("node1", "cat /run/calls").splitlines()
+
+    def test_reload_after_a_demotion_and_parameters_of_a_stop(self):
+        self.lab.wait_remotes()
+        self.lab.install_agent("Tuned", AGENT)
+        self.good("--wait", "configure", "load", "update", "-", text="""
+            property stonith-enabled=false
+            primitive tuned ocf:lab:Tuned params place=a size=1 op stop op_params mode=force
+            clone all-tuned tuned meta promotable=true
+            location lead all-tuned role=Promoted 100: node1""")
+        self.assertEqual(self.calls_after("meta", "all-tuned", "set", "promoted-max", "0"),
+                         ["demote a"])
+        self.assertEqual(self.calls_after("param", "tuned", "set", "size", "2"), ["reload-agent a"])
+        self.assertEqual(self.calls_after("param", "tuned", "set", "place", "b"),
+                         ["stop a force", "start b"])
 
 
 if __name__ == "__main__":

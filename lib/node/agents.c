@@ -238,21 +238,25 @@ has_active_params(const struct mu_state_history *row)
     return !mu_text_equal(row->op.name, "stop");
 }
 
-/* Finds the parameters of 'row' in the cache, or else in an earlier revision. */
 static bool
-active_params_find(struct mu_core *core, const struct mu_agents *agents,
+cached_params_find(struct mu_core *core, const struct mu_agents *agents,
                    const struct mu_state_history *row, struct mu_params *ret_params)
+{
+    *ret_params = (struct mu_params){0};
+    return !agents->link &&
+           mu_param_cache_get(core, mu_param_cache_key(row->op.resource), &ret_params->params,
+                              &ret_params->params_count) &&
+           has_run_with(row, ret_params);
+}
+
+/* Finds the parameters of the operation 'name' in the revision with which 'row' has run. */
+static bool
+earlier_params_find(struct mu_core *core, const struct mu_state_history *row, const char *name,
+                    struct mu_params *ret_params)
 {
     const struct mu_revisions *log = &core->state.revisions;
     size_t budget = MU_EARLIER_SIZE_MAX + core->state.config_xml.size;
 
-    *ret_params = (struct mu_params){0};
-    if (!agents->link &&
-        mu_param_cache_get(core, mu_param_cache_key(row->op.resource), &ret_params->params,
-                           &ret_params->params_count) &&
-        has_run_with(row, ret_params)) {
-        return true;
-    }
     for (uint32_t i = log->count; i > 1; i--) {
         const struct mu_config *config =
             mu_earlier_read(&core->scratch, &core->state, &log->items[i - 2], &budget);
@@ -261,9 +265,10 @@ active_params_find(struct mu_core *core, const struct mu_agents *agents,
         if (mu_state_find_primitive(config, row->op.resource) == MU_CONFIG_NONE) {
             break;
         }
-        context = earlier_context_make(core, agents->node_id, config, row->op.resource);
+        context = earlier_context_make(core, row->node_id, config, row->op.resource);
         mu_params_resolve(&core->scratch, &context, row->op.name, 0, ret_params);
         if (has_run_with(row, ret_params)) {
+            mu_params_resolve(&core->scratch, &context, name, 0, ret_params);
             return true;
         }
     }
@@ -278,6 +283,7 @@ active_params_restore(struct mu_core *core, const struct mu_agents *agents,
 {
     const struct mu_state_history *row =
         mu_evidence_find_last_op(&core->state, agents->node_id, request->op.resource);
+    char digest[MU_CORE_DIGEST_SIZE];
     struct mu_params params;
 
     if (!row || !*row->params_digest || mu_text_equal(row->params_digest, exec->params_digest) ||
@@ -285,7 +291,15 @@ active_params_restore(struct mu_core *core, const struct mu_agents *agents,
         return;
     }
     params = mu_agents_resolve_params(core, agents->node_id, primitive, row->op);
-    if (!has_run_with(row, &params) && active_params_find(core, agents, row, &params)) {
+    mu_params_digest(&params, digest);
+    if (mu_text_equal(digest, row->params_digest)) {
+        return;
+    }
+    /* If either operation has parameters of its own, the cache is only the last resort. */
+    if ((mu_text_equal(digest, exec->params_digest) &&
+         cached_params_find(core, agents, row, &params)) ||
+        earlier_params_find(core, row, request->op.name, &params) ||
+        cached_params_find(core, agents, row, &params)) {
         request->params = params.params;
         request->params_count = params.params_count;
         mu_params_digest(&params, exec->params_digest);
@@ -370,6 +384,20 @@ request_fill_for_removed(struct mu_core *core, const struct mu_agents *agents,
     }
 }
 
+/* A monitor or a notification only fills an empty cache, as after a restart of the daemon. */
+static void
+params_save(struct mu_core *core, const struct mu_exec_request *request)
+{
+    const struct mu_op key = mu_param_cache_key(request->op.resource);
+    const struct mu_pair *cached;
+    uint32_t count;
+
+    if ((request->op.interval_ms == 0 && !mu_text_equal(request->op.name, "notify")) ||
+        !mu_param_cache_get(core, key, &cached, &count)) {
+        mu_param_cache_put(core, key, request->params, request->params_count);
+    }
+}
+
 struct mu_link_do
 mu_agents_prepare_request(struct mu_core *core, struct mu_agents *agents, struct mu_core_exec *exec,
                           uint32_t primitive)
@@ -400,9 +428,7 @@ mu_agents_prepare_request(struct mu_core *core, struct mu_agents *agents, struct
 
         secrets_mask(core, &context, exec, request);
     } else if (!mu_evidence_runs_former_agent(&core->state, core->node_id, key.resource)) {
-        if (exec->op.interval_ms == 0 && !mu_text_equal(exec->op.name, "notify")) {
-            mu_param_cache_put(core, key, request->params, request->params_count);
-        }
+        params_save(core, request);
         removal_timeouts_save(core, primitive, request->op.resource);
     }
     return run;
