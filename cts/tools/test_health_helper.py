@@ -10,6 +10,7 @@ import ssl
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
 
 PASSED = (0, "")
@@ -24,8 +25,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
         with contextlib.suppress(OSError):
+            if self.path.endswith("large"):
+                self.wfile.write(bytes(3 << 20))
             while self.path.endswith("endless"):
-                self.wfile.write(bytes(65536))
+                self.wfile.write(bytes(2 << 20))
+                time.sleep(0.1)
 
     def log_message(self, *_):
         pass
@@ -56,9 +60,10 @@ class Helper(unittest.TestCase):
         self.assertEqual(check(f"{url}/302"), PASSED)
         self.assertEqual(check(f"{url}/404"), (1, "HTTP status 404"))
         self.assertEqual(check(f"{url}/500/endless"), (1, "HTTP status 500"))
-        status, message = check(f"{url}/200/endless")
+        self.assertEqual(check(f"{url}/200/large"), PASSED)
+        status, message = check(f"{url}/200/endless", MUSTER_CHECK_TIMEOUT_MS="4000")
         self.assertEqual(status, 126)
-        self.assertIn("larger than 1 MiB or does not end", message)
+        self.assertIn("did not end within health-check-timeout", message)
 
     def test_closed_and_silent_port(self):
         with socket.socket() as server:

@@ -17,7 +17,7 @@
 #include "base/value.h"
 #include "model/health_check.h"
 
-enum { RESPONSE_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
+enum { STREAM_SIZE_MIN = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
 
 struct check {
     CURL *curl;
@@ -26,7 +26,7 @@ struct check {
     bool is_tcp;
     bool is_chunked;
     long timeout_ms;
-    size_t received;
+    uint64_t received;
 };
 
 static volatile sig_atomic_t has_socket;
@@ -58,10 +58,12 @@ static size_t
 on_data(const char *data, size_t size, size_t count, void *user)
 {
     struct check *check = user;
+    long status = 0;
 
     (void)data;
+    (void)curl_easy_getinfo(check->curl, CURLINFO_RESPONSE_CODE, &status);
     check->received += size * count;
-    return check->received > RESPONSE_SIZE_MAX ? 0 : size * count;
+    return status >= 400 && check->received > STREAM_SIZE_MIN ? 0 : size * count;
 }
 
 static size_t
@@ -128,8 +130,9 @@ transfer_configure(struct check *check, const char *url)
 static const char *
 obstacle_find(const struct check *check, CURLcode code)
 {
-    if (check->received > RESPONSE_SIZE_MAX) {
-        return "the response is larger than 1 MiB or does not end; use a URL with a short response";
+    if (code == CURLE_OPERATION_TIMEDOUT && check->received > STREAM_SIZE_MIN) {
+        return "the response exceeds 1 MiB and did not end within health-check-timeout; "
+               "use a URL with a short response";
     }
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
         return "the server's certificate is expired, untrusted or for another name; renew it, or "
