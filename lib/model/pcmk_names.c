@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "model/pcmk_names.h"
 
+#include "model/health_check.h"
+
 enum { RC_COUNT = 11 };
 
 const char *
@@ -20,6 +22,9 @@ mu_pcmk_names_rc(int32_t rc)
         "unknown",
     };
 
+    if (rc == MU_RC_HEALTH_CHECK) {
+        return "unhealthy";
+    }
     if (rc == 190) {
         return "degraded";
     }
