@@ -19,7 +19,7 @@ from recorded import difference  # noqa: E402
 
 DIRECTORY = "/var/lib/muster/recording"
 SECRETS = ("first-hunter2", "new-hunter2x", "attribute-hunter2", "job-hunter2", "comment-hunter2",
-           "update-hunter2", "other-hunter2")
+           "update-hunter2", "other-hunter2", "url-hunter2", "query-hunter2")
 VIEWER = ("setpriv", "--reuid", "nobody", "--regid", "muster-view", "--clear-groups")
 HEADER_SIZE = 65
 # It quotes the password of another resource when it finds the service stopped.
@@ -52,7 +52,9 @@ class Recording(LabTest):
             # {SECRETS[4]}
             primitive db {GATE} params password={SECRETS[0]} op monitor interval=1s \\
                 op start timeout=1h op stop timeout=1h
-            primitive other {GATE} params password={SECRETS[6]} meta target-role=Stopped
+            primitive other {GATE} params password={SECRETS[6]} op monitor interval=1h \\
+                meta target-role=Stopped \\
+                health-check="http://ann:{SECRETS[7]}@localhost/?token={SECRETS[8]}"
             location first db 200: node3
             location second db 100: node2
             """)
@@ -179,6 +181,8 @@ class Recording(LabTest):
             archive.extractall(top)
             report = glob.glob(f"{top}/*")[0]
             self.assertEqual(b"".join(map(entries, glob.glob(f"{report}/recording/*"))).count(b"hunter2"), 0)
+            self.assertEqual([one.name for one in archive if one.isfile() for secret in SECRETS[7:]
+                              if secret.encode() in archive.extractfile(one).read()], [])
 
             def elsewhere(*words):
                 program = self.lab.shell("node1", "readlink -f $(command -v muster)").strip()
