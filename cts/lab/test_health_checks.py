@@ -67,6 +67,8 @@ class HealthChecks(LabTest):
         shown = self.tool("status").stdout
         self.assertIn("health check: HTTP status 500", shown)
         self.assertNotIn("swordfish", shown)
+        self.assertIn("'unhealthy' (256)",
+                      self.lab.shell("node1", "/usr/libexec/muster/pcmk/crm_mon -1 --show-detail"))
         self.on_all("rm /run/sick")
         self.wait_problems(None)
         self.assertEqual(self.starts(), [count + 1 for count in before])
@@ -131,6 +133,15 @@ class HealthChecks(LabTest):
             runuser -u bob -- muster configure load update - 2>&1""", check=False))
         self.assertIn("http://[removed]@shop",
                       self.lab.shell("node1", "runuser -u eve -- muster configure show web"))
+
+        self.good("resource", "meta", "web", "set", "health-check", "/bin/touch /run/ran")
+        self.wait_problems("create /etc/muster/allow-check-commands on each node")
+        self.on_all("[ ! -e /run/ran ] && mkdir -p /etc/muster &&"
+                    " touch /etc/muster/allow-check-commands")
+        self.wait_problems(None)
+        self.on_all("rm /run/ran /etc/muster/allow-check-commands")
+        self.good("resource", "meta", "web", "set", "health-check", URL)
+        self.wait_problems(None)
 
 
 class Procedures(LabTest):

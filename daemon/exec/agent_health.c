@@ -9,6 +9,16 @@
 #define MU_CHECK_PROGRAM "/usr/libexec/muster/muster-check"
 #endif
 
+#define CONSENT_FILE "/etc/muster/allow-check-commands"
+
+/* A syntax error says nothing about the service. The exit reason is read from stderr. */
+static const char SCRIPT[] =
+    "if [ -n \"$" MU_HEALTH_NEEDS_CONSENT "\" ] && [ ! -e " CONSENT_FILE " ]; then "
+    "echo 'with ACLs, root must allow commands; review every health-check, then create " CONSENT_FILE
+    " on each node' >&2; exit 126; fi; "
+    "(eval \"set -n\n$" MU_HEALTH_TARGET "\") || exit 126; "
+    "eval \"$" MU_HEALTH_TARGET "\" >&2";
+
 struct mu_agent_command
 mu_agent_health_make_command(const struct mu_agent_context *context)
 {
@@ -25,9 +35,7 @@ mu_agent_health_make_command(const struct mu_agent_context *context)
     if (mu_health_check_is_command(mu_agent_get_param(request, MU_HEALTH_TARGET))) {
         argv[0] = mu_arena_strdup(arena, "/bin/sh");
         argv[1] = mu_arena_strdup(arena, "-c");
-        /* A syntax error says nothing about the service. The exit reason is read from stderr. */
-        argv[2] = mu_arena_strdup(arena, "(eval \"set -n\n$" MU_HEALTH_TARGET "\") || exit 126; "
-                                         "eval \"$" MU_HEALTH_TARGET "\" >&2");
+        argv[2] = mu_arena_strdup(arena, SCRIPT);
     } else {
         argv[0] = mu_arena_strdup(arena, MU_CHECK_PROGRAM);
     }

@@ -145,14 +145,15 @@ mu_health_check_read(const struct mu_config *config, uint32_t index, int64_t now
         return (struct mu_health_check){0};
     }
     target = text_read(&context, NAME);
-    return (struct mu_health_check){.target =
-                                        mu_health_check_validate_target(target) ? NULL : target,
-                                    .address = text_read(&context, "health-check-address"),
-                                    .ca = text_read(&context, "health-check-ca"),
-                                    .interval_ms = number_read(&context, "health-check-interval"),
-                                    .timeout_ms = number_read(&context, "health-check-timeout"),
-                                    .grace_ms = number_read(&context, "health-check-grace"),
-                                    .failures = number_read(&context, "health-check-failures")};
+    return (struct mu_health_check){
+        .target = mu_health_check_validate_target(target) ? NULL : target,
+        .address = text_read(&context, "health-check-address"),
+        .ca = text_read(&context, "health-check-ca"),
+        .interval_ms = number_read(&context, "health-check-interval"),
+        .timeout_ms = number_read(&context, "health-check-timeout"),
+        .grace_ms = number_read(&context, "health-check-grace"),
+        .failures = number_read(&context, "health-check-failures"),
+        .needs_consent = mu_value_bool(mu_config_option(config, "enable-acl"), false)};
 }
 
 static const char *
@@ -320,6 +321,7 @@ mu_health_check_make_request(struct mu_arena *arena, const struct mu_health_chec
         {MU_HEALTH_CA, mu_arena_strdup(arena, check->ca)},
         {MU_HEALTH_TIMEOUT, mu_text_make(arena, "%lld", (long long)check->timeout_ms)},
         {MU_HEALTH_ROLE, mu_names_role(role)},
+        {MU_HEALTH_NEEDS_CONSENT, check->needs_consent ? "true" : ""},
     };
 
     return (struct mu_exec_request){

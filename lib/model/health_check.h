@@ -30,6 +30,7 @@ enum {
 #define MU_HEALTH_CA "MUSTER_CHECK_CA"
 #define MU_HEALTH_TIMEOUT "MUSTER_CHECK_TIMEOUT_MS"
 #define MU_HEALTH_ROLE "MUSTER_CHECK_ROLE"
+#define MU_HEALTH_NEEDS_CONSENT "MUSTER_CHECK_NEEDS_CONSENT" /* Empty: false. */
 
 struct mu_health_check {
     const char *target;  /* The URL or command; null if there is no valid check. */
@@ -39,6 +40,9 @@ struct mu_health_check {
     int64_t timeout_ms;
     int64_t grace_ms;
     int64_t failures;
+    /* Release 0.3 lets a restricted ACL user store a command, and also a property that would allow
+     * it. So with ACLs, a command runs only on a node where root has created a file. */
+    bool needs_consent;
 };
 
 /* Returns whether 'name' is "health-check" or one of its settings. */

@@ -79,10 +79,8 @@ mu_check_problems_list(const struct mu_state *state, struct mu_arena *arena)
             .message = is_supported ? mu_health_check_validate(arena, config, i)
                                     : "the health check is not run, because a cluster node has a "
                                       "release older than 0.4",
-            .detail =
-                is_supported
-                    ? "to correct the configuration, run: muster configure edit"
-                    : "review it, because it will run as root, and then upgrade Muster on all cluster nodes"};
+            .detail = is_supported ? "to correct the configuration, run: muster configure edit"
+                                   : "upgrade Muster on all cluster nodes"};
         if (problem.message) {
             warning_add(&list, &problem);
         }
