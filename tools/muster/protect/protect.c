@@ -254,8 +254,6 @@ outcome_predict(struct mu_protect *protect, struct mu_cib_edit *edit, struct mu_
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *one = &plan->actions[i];
 
-        protect->stops_address |= one->task == MU_TASK_STOP &&
-                                  mu_text_equal_or_null(one->op.resource, protect->address_id);
         if (kept && one->task == MU_TASK_STOP && mu_text_equal_or_null(one->op.resource, kept)) {
             mu_takeover_add_finding(takeover, MU_TAKEOVER_FORCIBLE, NULL,
                                     "the cluster would stop the service on node \"%s\"; --dry-run "
@@ -264,20 +262,6 @@ outcome_predict(struct mu_protect *protect, struct mu_cib_edit *edit, struct mu_
         }
     }
     return mu_protect_report_findings(protect);
-}
-
-/* The cluster stops the address with its new parameters, which leaves the old one behind. */
-static int
-old_address_remove(const struct mu_protect *protect)
-{
-    struct mu_protect old = *protect;
-
-    if (!protect->stops_address || !protect->is_address_replaced) {
-        return MU_TOOL_OK;
-    }
-    old.takeover.address = protect->old_address;
-    old.nic = protect->old_nic;
-    return mu_protect_run_step(&old, "remove-address", mu_protect_is_holder);
 }
 
 static int
@@ -314,7 +298,6 @@ takeover_run(struct mu_protect *protect, bool is_changed)
         code = mu_cib_edit_run(protect->tool, mu_protect_write_group, protect);
         protect->tool->is_waiting = is_waiting;
     }
-    code = code ? code : old_address_remove(protect);
     code = code ? code : mu_protect_run_step(protect, "disable", is_enabled);
     if (code) {
         mu_tool_warn(protect->tool,

@@ -29,11 +29,9 @@ struct mu_protect {
     const char *prefix, *nic, *gateway, *check;
     struct mu_health_check health; /* The check with the settings that it will have. */
     bool is_stateless;
-    bool is_address_replaced;          /* The group has another address now. */
-    bool stops_address;                /* The change makes the cluster stop the address. */
-    const char *old_address, *old_nic; /* What the group has now, or null. */
-    json_t *replies;                   /* Owns all replies of the nodes. */
-    json_t *steps; /* For the preview: what happens outside the configuration. */
+    bool is_address_replaced; /* The group has another address now. */
+    json_t *replies;          /* Owns all replies of the nodes. */
+    json_t *steps;            /* For the preview: what happens outside the configuration. */
 };
 
 /* protect_config.c */

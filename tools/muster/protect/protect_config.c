@@ -101,9 +101,6 @@ address_read(struct mu_protect *protect, const struct mu_doc *cib)
         mu_protect_parse_address(takeover->arena, mu_edit_get(cib, id, MU_EDIT_PARAMS, "ip"));
     bool is_changed = option_merge(protect, &takeover->address, old);
 
-    protect->old_address = old;
-    protect->old_nic =
-        mu_arena_strdup(takeover->arena, mu_edit_get(cib, id, MU_EDIT_PARAMS, "nic"));
     takeover->is_address_new = is_changed;
     protect->is_address_replaced = is_changed && old;
     if (!is_changed) {
