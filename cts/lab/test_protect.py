@@ -23,6 +23,12 @@ FILES = {
     "etc/systemd/system/lazy.service": SLEEPS,
     "etc/systemd/system/lazy.socket": "[Socket]\nListenStream=7777\n",
     "etc/systemd/system/partial.service": SLEEPS + "EnvironmentFile=/etc/partial\n",
+    "etc/systemd/system/db@.service": SLEEPS + "[Unit]\nPartOf=db.service\n",
+    "etc/systemd/system/db.service": "[Unit]\nWants=db@one.service db@two.service\n[Service]\n"
+                                     "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+    "etc/systemd/system/recovers.service": SLEEPS + "Type=notify\nTimeoutStartSec=1h\n",
+    "etc/systemd/system/uplink.service": SLEEPS + "[Unit]\nBefore=network.target\n",
+    "etc/systemd/system/store.service": SLEEPS,
 }
 
 
@@ -150,6 +156,35 @@ class Protect(unittest.TestCase):
                       self.one.run("muster node standby node1 --dry-run"))
         self.one.run("muster unprotect linked --yes --wait")
         self.assertEqual(self.one.run(process), before)
+
+    def test_5_units_that_escape_or_cut_off(self):
+        self.one.run("systemctl enable db@one; systemctl start db;"
+                     " systemctl start --no-block recovers")
+        for unit, reason in (("db@one", '"db.service" would start'),
+                             ("db@two", '"db.service" would start'), ("db", "only groups"),
+                             ("recovers", "starting or stopping"),
+                             ("uplink", "sets up the network"), ("ifup@eth9", "every node needs")):
+            with self.subTest(unit):
+                self.refused(f"muster protect --stateless {unit} </dev/null", reason)
+
+    def test_6_the_user_chooses_the_data(self):
+        self.both("systemctl start store")
+        self.one.run("muster --force configure property fencing-enabled=false")
+        with self.subTest("local"):
+            self.refused("muster protect store </dev/null", "copies no data")
+        self.one.run("muster --wait node standby node1")
+        self.addCleanup(self.one.run, "muster --wait node online node1")
+        self.refused("muster protect store --force </dev/null", "which instance")
+
+    def test_7_interruption(self):
+        self.one.run("systemctl start store nginx")
+        self.one.run("printf '#!/bin/sh\\nkill $(cat /run/tool)\\n' >/opt/end; chmod +x /opt/end")
+        command = f"{PROTECT} store --ip 192.0.2.14 --check"
+        with self.subTest("message"):
+            self.refused(f"""sh -c 'echo $$ >/run/tool; exec {command} "/opt/end 192.0.2.14"'""",
+                         "repeat the command")
+        self.one.run(f"{command} 'http://me:s3cret@localhost/?token=s3cret'")
+        self.assertNotIn("s3cret", self.one.run("muster log; journalctl -u musterd"))
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
  * drill/takeover.h describes the reply to "inspect"; the others reply {} or {"error", "option"}. */
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "daemon/exec/agent_health.h"
 #include "daemon/exec/agent_unit.h"
 #include "model/health_check.h"
+#include "model/names.h"
 #include "sys/clock.h"
 #include "sys/neighbor.h"
 
@@ -92,7 +94,7 @@ properties_read(struct step *step)
     static const char names[] =
         "--property=Id,LoadState,ActiveState,Transient,Type,RemainAfterExit,"
         "KillMode,SendSIGKILL,TimeoutStartUSec,TimeoutStopUSec,TriggeredBy,"
-        "RequiredBy,WantedBy,FragmentPath";
+        "RequiredBy,WantedBy,BoundBy,UpheldBy,ConsistsOf,Before,SubState,NRestarts,FragmentPath";
     const char *const argv[] = {"systemctl", "show", names, "--", step->unit, NULL};
     json_t *properties;
     char *text;
@@ -133,6 +135,46 @@ timeout_parse(struct mu_arena *arena, const char *text)
     return json_integer(sum_ms);
 }
 
+static bool
+has_dependency_link(struct step *step, const char *directory, const char *user)
+{
+    static const char *const kinds[] = {"wants", "requires", "upholds"};
+
+    return MU_ANY(
+        kind, kinds, MU_COUNT(kinds),
+        faccessat(AT_FDCWD,
+                  mu_text_make(step->arena, "%s/%s.%s/%s", directory, user, *kind, step->unit),
+                  F_OK, AT_SYMLINK_NOFOLLOW) == 0);
+}
+
+/* Returns whether "systemctl disable" ends the dependency of 'user' on the enabled unit. The boot
+ * targets also get it by an alias such as default.target, or from the links of an init script. */
+static bool
+is_enablement(struct step *step, const char *user)
+{
+    return !has_dependency_link(step, "/lib/systemd/system", user) &&
+           (has_dependency_link(step, "/etc/systemd/system", user) ||
+            mu_names_is_among(user, "multi-user.target graphical.target"));
+}
+
+/* Returns a unit that would start the unit even if it is disabled, or null. */
+static const char *
+starter_find(struct step *step, const json_t *facts)
+{
+    static const char *const names[] = {"RequiredBy", "BoundBy", "UpheldBy", "WantedBy"};
+
+    for (size_t i = 0; i < MU_COUNT(names); i++) {
+        char *users = mu_arena_strdup(step->arena, mu_drill_get_text(facts, names[i]));
+
+        for (const char *one; (one = strsep(&users, " ")) && *one;) {
+            if (!mu_field_is_true(facts, "enabled") || !is_enablement(step, one)) {
+                return one;
+            }
+        }
+    }
+    return NULL;
+}
+
 static void
 unit_inspect(struct step *step)
 {
@@ -146,6 +188,7 @@ unit_inspect(struct step *step)
     /* Unlike UnitFileState, this also covers init scripts. */
     mu_field_set(facts, "enabled",
                  json_boolean(unit_has_state(step, "is-enabled", step->unit, "enabled")));
+    mu_drill_set_text(facts, "starter", starter_find(step, facts));
     mu_field_set(facts, "start_ms",
                  timeout_parse(step->arena, mu_drill_get_text(facts, "TimeoutStartUSec")));
     mu_field_set(facts, "stop_ms",

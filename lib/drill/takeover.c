@@ -75,7 +75,8 @@ mu_takeover_needs_address(const struct mu_takeover *takeover)
 bool
 mu_takeover_is_essential_unit(const char *unit)
 {
-    static const char *const prefixes[] = {"systemd-", "muster", "corosync", "pacemaker", "dbus"};
+    static const char *const prefixes[] = {"systemd-",  "muster", "corosync",
+                                           "pacemaker", "dbus",   "ifup@"};
 
     return MU_ANY(prefix, prefixes, MU_COUNT(prefixes),
                   strncmp(unit, *prefix, strlen(*prefix)) == 0 &&
@@ -184,7 +185,6 @@ unit_activation_review(struct mu_takeover *takeover, const struct mu_takeover_no
     const json_t *facts = unit_facts(node);
     const char *unit = takeover->unit;
     const char *trigger = mu_field_text(facts, "trigger");
-    const char *users = mu_drill_get_text(facts, "RequiredBy");
 
     if (trigger) {
         mu_takeover_add_finding(
@@ -204,14 +204,48 @@ unit_activation_review(struct mu_takeover *takeover, const struct mu_takeover_no
             "the server, or see muster-schedule(8) for periodic tasks",
             unit);
     }
-    if (!*users && !mu_takeover_is_enabled(node)) {
-        users = mu_drill_get_text(facts, "WantedBy");
+    /* A database can be in recovery, with the only current data. A restart loop is no start. */
+    if (mu_drill_field_equals(facts, "ActiveState", "deactivating") ||
+        (mu_drill_field_equals(facts, "ActiveState", "activating") &&
+         mu_drill_field_equals(facts, "NRestarts", "0") &&
+         !mu_drill_field_equals(facts, "SubState", "auto-restart"))) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_REFUSAL, "unit",
+            "unit \"%s\" is starting or stopping on node \"%s\"; wait until that is complete, or stop it there",
+            unit, node->name);
     }
-    if (*users) {
-        mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, "unit",
-                                "other units start \"%s\" even if it is disabled: %s; remove "
-                                "those dependencies on every node",
-                                unit, users);
+}
+
+static void
+unit_role_review(struct mu_takeover *takeover, const json_t *facts)
+{
+    const char *parts = mu_drill_get_text(facts, "ConsistsOf");
+
+    if (*parts && mu_drill_field_equals(facts, "Type", "oneshot") && !takeover->check) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_FORCIBLE, "unit",
+            "unit \"%s\" only groups other units (%s), and stays active if they fail; specify one of them, or use --check",
+            takeover->unit, parts);
+    }
+    if (mu_names_is_among("network.target", mu_drill_get_text(facts, "Before")) ||
+        mu_names_is_among("network-pre.target", mu_drill_get_text(facts, "Before"))) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_FORCIBLE, "unit",
+            "unit \"%s\" sets up the network, and would run on one node only; if the other nodes do not need it, use --force",
+            takeover->unit);
+    }
+}
+
+static void
+unit_starter_review(struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    const char *starter = mu_drill_get_text(unit_facts(node), "starter");
+
+    if (*starter) {
+        mu_takeover_add_finding(
+            takeover, takeover->is_unit_new ? MU_TAKEOVER_FORCIBLE : MU_TAKEOVER_WARNING, "unit",
+            "\"%s\" would start unit \"%s\" on node \"%s\" outside the cluster's control, even if it is disabled; remove that dependency (see muster-protect(8))",
+            starter, takeover->unit, node->name);
     }
 }
 
@@ -237,8 +271,10 @@ unit_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
                                 mu_drill_get_text(facts, "Id"));
     } else if (takeover->is_unit_new) {
         unit_activation_review(takeover, node);
+        unit_role_review(takeover, facts);
         unit_stop_review(takeover, facts);
     }
+    unit_starter_review(takeover, node);
     if (fault) {
         node_reject(takeover, node, "unit",
                     mu_text_make(takeover->arena, "unit \"%s\" %s", unit, fault));
@@ -382,6 +418,29 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
         }
     }
     json_decref(result);
+}
+
+void
+mu_takeover_review_instances(struct mu_takeover *takeover)
+{
+    const struct mu_takeover_node *holder = takeover->holder;
+
+    if (!takeover->is_unit_new || !holder ||
+        !MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
+                one != holder && mu_takeover_is_running(one))) {
+        return;
+    }
+    if (holder->is_local || mu_takeover_has_address(holder)) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_WARNING, "unit",
+            "unit \"%s\" runs on several nodes, and Muster copies no data: after a failover, clients get the data of another node than \"%s\"",
+            takeover->unit, holder->name);
+    } else {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_REFUSAL, "unit",
+            "cannot determine which instance of unit \"%s\" has the current data; stop the others with \"systemctl stop\", or run the command on its node, which must not be in standby",
+            takeover->unit);
+    }
 }
 
 void

@@ -9,7 +9,8 @@
  *
  *   error        why the node could not be examined
  *   unit         properties as systemd names them, and: enabled, start_ms and stop_ms (0 is
- *                infinite), trigger (a socket, timer or path unit that would start the service)
+ *                infinite), trigger (a socket, timer or path unit that would start the service),
+ *                starter (a unit that depends on the service even if that is disabled)
  *   address      assigned, prefix, nic, fault (why it cannot be used), fatal (on any node)
  *   addresses    the primary addresses of the node, but for those of the loopback interface
  *   keepalived   that service is active
@@ -67,6 +68,9 @@ void mu_takeover_review_facts(struct mu_takeover *takeover);
 /* Compares the drill inventory of 'node' with 'reference', the holder's, which may be null. */
 void mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
                                   json_t *inventory, json_t *reference);
+
+/* Checks that the user, and not chance, chooses the instance of a service that is not stateless. */
+void mu_takeover_review_instances(struct mu_takeover *takeover);
 
 /* Checks that the cluster can recover a service that is not stateless. */
 void mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapshot *snapshot);

@@ -6,6 +6,10 @@
  * systemd nor the cluster in charge of it. */
 #include "tools/muster/protect/protect.h"
 
+#include <signal.h>
+#include <unistd.h>
+
+#include "base/array.h"
 #include "base/limits.h"
 #include "model/unit_name.h"
 #include "tools/common/cli/arguments.h"
@@ -184,6 +188,7 @@ nodes_review(struct mu_protect *protect, const struct mu_doc *cib)
     mu_takeover_review_facts(takeover);
     if (!protect->is_stateless && (takeover->is_unit_new || takeover->is_address_new)) {
         mu_takeover_review_fencing(takeover, protect->snapshot);
+        mu_takeover_review_instances(takeover);
     }
     if (!protect->check) {
         mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, "--check",
@@ -306,6 +311,39 @@ takeover_run(struct mu_protect *protect, bool is_changed)
     return code;
 }
 
+static void
+on_signal(int number)
+{
+    static const char text[] = "muster: interrupted; the takeover is incomplete; repeat the "
+                               "command to complete it\n";
+    ssize_t written = write(STDERR_FILENO, text, sizeof(text) - 1);
+
+    (void)written;
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
+}
+
+/* Nothing else shows that an address is unmanaged, or that the unit is still enabled. */
+static int
+takeover_run_interruptible(struct mu_protect *protect, bool is_changed)
+{
+    static const int numbers[] = {SIGINT, SIGTERM};
+    const struct sigaction action = {.sa_handler = on_signal};
+    struct sigaction before[MU_COUNT(numbers)] = {0};
+    int code;
+
+    for (size_t i = 0; i < MU_COUNT(numbers); i++) {
+        if (sigaction(numbers[i], NULL, &before[i]) == 0 && before[i].sa_handler == SIG_DFL) {
+            (void)sigaction(numbers[i], &action, NULL);
+        }
+    }
+    code = takeover_run(protect, is_changed);
+    for (size_t i = 0; i < MU_COUNT(numbers); i++) {
+        (void)sigaction(numbers[i], &before[i], NULL);
+    }
+    return code;
+}
+
 static bool
 is_settled(const json_t *status, void *context)
 {
@@ -377,7 +415,7 @@ service_protect(struct mu_cib_edit *edit, void *context)
     if (code || tool->is_dry_run) {
         return code;
     }
-    code = takeover_run(protect, mu_cib_edit_has_changed(edit));
+    code = takeover_run_interruptible(protect, mu_cib_edit_has_changed(edit));
     return code ? code : result_await(protect);
 }
 
