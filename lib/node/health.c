@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "model/failure_mark.h"
 #include "model/health_policy.h"
 #include "model/lookup.h"
 #include "model/secret.h"
@@ -12,6 +13,7 @@
 #include "replica/safety.h"
 
 enum {
+    RESTART_GRACE_MS = 10000, /* See is_restart_in_place(). */
     PROBE_INTERVAL_MS = 2000, /* While a start waits; not every exit of a process is seen. */
     PAUSE_MS = 1000,          /* Until a check that may not run now is considered again. */
     RESULT_MARGIN_MS = 10000, /* After its timeout, the result of a check is overdue. */
@@ -109,13 +111,36 @@ mu_health_clear(struct mu_agents *agents)
     }
 }
 
+/* Tells whether a start follows a failed check on the same node, and has the default grace period.
+ * Clients would wait for all of it beside a good node. The next node, or a retry, gets it whole. */
+static bool
+is_restart_in_place(const struct mu_core *core, const struct mu_agents *agents,
+                    const char *resource)
+{
+    const struct mu_state *state = &core->state;
+    const uint32_t primitive = mu_state_find_primitive(state->config, resource);
+    const struct mu_state_node *node = mu_state_find_node(state, agents->node_id);
+    const struct mu_state_node_history *history = mu_state_node_history(state, agents->node_id);
+    struct mu_failure_mark mark;
+
+    if (!node || mu_lookup_meta(state->config, primitive, core->wall_ms, "health-check-grace") ||
+        mu_failure_backoff_ms(state->config, primitive, core->wall_ms) == 0) {
+        return false;
+    }
+    mark = mu_failure_mark_find(node->attributes, node->attributes_count, MU_MARK_SERIES, resource);
+    return mark.count > 0 && mark.phase == MU_SERIES_FAILED &&
+           MU_ANY(row, history->rows, history->count,
+                  row->slot == MU_SLOT_FAILURE && row->rc == MU_RC_HEALTH_CHECK &&
+                      row->op.interval_ms > 0 && mu_text_equal(row->op.resource, resource));
+}
+
 /* Returns the current check. A changed one starts anew, so that a mistake can be corrected before
  * it restarts the service. */
 static struct mu_health_check
 settings_load(struct mu_core *core, struct mu_agents *agents, struct mu_core_health *entry)
 {
     const struct mu_config *config = core->state.config;
-    const struct mu_health_check check = mu_health_check_read(
+    struct mu_health_check check = mu_health_check_read(
         config,
         has_check(core, entry->resource) ? mu_state_find_primitive(config, entry->resource)
                                          : MU_CONFIG_NONE,
@@ -130,6 +155,10 @@ settings_load(struct mu_core *core, struct mu_agents *agents, struct mu_core_hea
     if (!mu_digest_is_equal(settings, entry->settings)) {
         entry->settings = settings;
         grace_restart(core, agents, entry);
+    }
+    if (check.target && entry->policy.is_starting &&
+        is_restart_in_place(core, agents, entry->resource)) {
+        check.grace_ms = RESTART_GRACE_MS;
     }
     return check;
 }
