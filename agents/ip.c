@@ -478,6 +478,7 @@ monitor(struct agent *agent)
     const struct mu_netlink_address *address = instance_find(agent);
     const char *interval = parameter_lookup(agent, "CRM_meta_interval");
     bool is_probe = !interval || mu_text_equal(interval, "0");
+    bool is_duplicate;
 
     if (!address) {
         return is_probe
@@ -507,10 +508,13 @@ monitor(struct agent *agent)
         mu_neighbor_open(&agent->neighbor, agent->link, &agent->params.ip) < 0) {
         return OCF_SUCCESS;
     }
-    for (uint32_t i = 0; i < agent->params.refresh_count; i++) {
+    /* In a split, two holders that both announce would take turns with the clients. */
+    is_duplicate = duplicate_find(agent, PROBE_MS);
+    for (uint32_t i = 0; !(is_duplicate && agent->is_stateless) && i < agent->params.refresh_count;
+         i++) {
         announcement_send(agent);
     }
-    return duplicate_find(agent, PROBE_MS) ? duplicate_report(agent, OCF_DEGRADED) : OCF_SUCCESS;
+    return is_duplicate ? duplicate_report(agent, OCF_DEGRADED) : OCF_SUCCESS;
 }
 
 static const struct action {

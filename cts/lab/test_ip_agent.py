@@ -46,6 +46,8 @@ class Address(LabTest):
             self.assertFalse(self.network.holds("node2", ip))
             self.call("start", ip, node="node2", CRM_meta_stateless="true", arp_count=1)
             self.lab.wait(lambda: self.network.cached_node(ip) == "node2", "node2 announces")
+            self.call("monitor", ip, 190, CRM_meta_stateless="true")
+            self.assertEqual(self.network.server_of(ip), "node2")
             self.call("monitor", ip, 190, "node2")
             self.call("monitor", ip, 0, "node2", run_arping="false")
             self.call("stop", ip, node="node2")

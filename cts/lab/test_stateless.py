@@ -3,11 +3,13 @@
 """Two machines without fencing run a stateless service, and no other."""
 
 import os
+import signal
 import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+from service_network import ServiceNetwork  # noqa: E402
 
 
 class Pair(LabTest):
@@ -49,6 +51,26 @@ class Pair(LabTest):
         self.lab.cut(holder)
         self.lab.wait(lambda: self.holders("balancer"), "the other node takes over")
         self.assertEqual(self.holders("database"), [])
+
+
+class Address(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def holders(self):
+        return [node for node in self.lab.nodes
+                if "192.0.2.10/" in self.lab.shell(node, "ip -o address")]
+
+    def test_a_node_without_corosync_releases_it(self):
+        ServiceNetwork(self.lab)
+        self.good("configure", "load", "update", "-", text="""
+            primitive ip ocf:muster:ip params ip=192.0.2.10 op monitor interval=1s meta stateless=true""")
+        self.settle()
+        self.assertEqual(self.holders(), ["node1"])
+        for pid in self.lab.processes("node1", r"^\S*corosync"):
+            os.kill(pid, signal.SIGKILL)
+        self.lab.wait(lambda: self.holders() == ["node2"], "only node2 has the address")
 
 
 if __name__ == "__main__":

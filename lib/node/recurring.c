@@ -5,12 +5,14 @@
 
 #include "base/array.h"
 #include "base/panic.h"
+#include "model/address_link.h"
 #include "model/names.h"
 #include "model/stateless.h"
 #include "node/core_private.h"
 #include "node/health.h"
 #include "replica/evidence.h"
 #include "replica/runner.h"
+#include "replica/safety.h"
 
 static const int64_t REPORT_MS = 2000;
 static const int64_t REST_MS = 10000;
@@ -71,6 +73,32 @@ mu_recurring_report(struct mu_core *core, struct mu_agents *agents,
                          mu_body_encode(&core->scratch, mu_body_recurring, &report));
 }
 
+/* Without Corosync this node gets no plan, and nothing fences it for a stateless address. The
+ * monitor's report of a duplicate shows that another node has taken the address over. */
+static void
+duplicate_address_release(struct mu_core *core, struct mu_agents *agents, const char *resource)
+{
+    const struct mu_config *config = core->state.config;
+    const uint32_t primitive = mu_state_find_primitive(config, resource);
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+    struct mu_link_do run;
+
+    if (!self || !mu_stateless_applies(config, primitive, core->wall_ms) ||
+        mu_address_link_classify(config, primitive) != MU_ADDRESS_FOLLOWING ||
+        !mu_safety_is_managed(&core->state, resource) ||
+        mu_safety_is_said_of(&core->state, self, "maintenance")) {
+        return;
+    }
+    mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+                  "stopping resource \"%s\": Corosync is down, and another host has the address",
+                  resource);
+    run = mu_agents_prepare_request(
+        core, agents,
+        mu_agents_add_exec(core, agents, MU_CORE_EXEC_FLIGHT, (struct mu_op){resource, "stop", 0}),
+        primitive);
+    mu_agents_start_operation(core, agents, &run);
+}
+
 void
 mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
                            const struct mu_core_exec *exec, const struct mu_exec_result *event)
@@ -85,6 +113,9 @@ mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
         return; /* Cancelled meanwhile. */
     }
     recurring->exec_id = 0;
+    if (core->phase == MU_CORE_OFFLINE && !agents->link && is_ok && event->rc == MU_RC_DEGRADED) {
+        duplicate_address_release(core, agents, exec->op.resource);
+    }
     if (!row ||
         !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
         return;
