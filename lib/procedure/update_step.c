@@ -166,7 +166,7 @@ node_fail(struct stepping *work, struct mu_update_node *node, const char *reason
     /* A user who continues accepts this too, and so must see it. */
     const char *incident = mu_update_review_find_incident(work->arena, work->input);
 
-    if (incident) {
+    if (incident && !mu_text_equal(reason, incident)) {
         reason = mu_text_make(work->arena, "%s; meanwhile, %s", reason, incident);
     }
     node_mark_failed(work, node, reason);
