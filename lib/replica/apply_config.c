@@ -525,6 +525,20 @@ mu_apply_settle_proposal(struct mu_apply *apply)
     }
 }
 
+/* Replicas store the refusal, so its text depends on the feature level. */
+static const char *
+fencing_remedy_describe(const struct mu_state *state)
+{
+    const struct mu_config *config = state->config;
+
+    if (mu_state_level(state) < MU_FEATURE_STATELESS ||
+        (config && MU_ANY(one, config->resources, config->resources_count,
+                          one->agent_class == MU_AGENT_FENCE))) {
+        return "correct the device";
+    }
+    return "the cluster has none, so bring the node back";
+}
+
 /* After each change of the membership its members confirm it by a promise on
  * disk, which takes a moment; too few nodes cannot. */
 static int
@@ -541,9 +555,9 @@ incomplete_explain(const struct mu_state *state, const char *what,
     if (!mu_apply_may_complete(state) ||
         (state->is_complete && mu_apply_is_fencing_only(state))) {
         mu_errbuf_set(err, "cannot change %s: a lost node is not known to be down, so only "
-                           "fence devices can be changed; correct the device, or power the "
+                           "fence devices can be changed; %s, or power the "
                            "node off and run \"muster node clearstate NODE\"",
-                      what);
+                      what, fencing_remedy_describe(state));
         return -EPROTO;
     }
     for (uint32_t i = 0; i < state->members_count; i++) {
