@@ -44,7 +44,7 @@ if "action=reboot" in sys.stdin.read():
     sys.exit("no route to the BMC")
 """
 UNIT = "[Service]\nType=notify\nUser=daemon\nExecStart=/bin/sh -c 'echo cannot reach database; exit 3'\n"
-SLOW_UNIT = "[Service]\nExecStart=/bin/sh -c 'sleep 2.2; echo no database yet; exec sleep 600'\n"
+SLOW_UNIT = "[Service]\nExecStart=/bin/sh -c 'echo `cat /run/old`; sleep 2.2; echo no database yet; exec sleep 600'\n"
 CONFIGURATION = """property stonith-enabled=false
 primitive shop ocf:lab:Shop params passwd=Sesame-1
 role all read xpath:/cib
@@ -218,10 +218,16 @@ class Units(unittest.TestCase):
         self.check_unknown_links(machine)
 
     def check_health_check(self, machine):
+        machine.run("echo long fixed >/run/old; systemctl start till")
+        machine.wait("journalctl -t sh | grep -q 'long fixed'", "an earlier run has logged")
+        machine.run("systemctl stop till; : >/run/old")
         machine.run("muster configure primitive till systemd:till op monitor interval=10s meta failure-backoff=1h"
                     " health-check='/usr/bin/test -e /run/till' health-check-grace=4s --force")
         machine.wait("muster why till | grep -q 'log of till'", "the check has failed")
-        self.assertIn("sh: no database yet", machine.run("muster why till --timeout 60s"))
+        text = machine.run("muster why till --timeout 60s")
+        self.assertIn("sh: no database yet", text)
+        self.assertRegex(text, "reason: health check .*exit status 1\n +configured check: /usr/bin/test -e")
+        self.assertNotIn("long fixed", text)
         machine.run("touch /run/till; muster resource meta till set failure-backoff 1s")
         machine.wait("muster why till | grep -q 'where it failed'", "the retry has cleared the failure")
         self.assertIn("sh: no database yet", machine.run("muster why till --timeout 60s"))

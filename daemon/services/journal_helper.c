@@ -188,11 +188,25 @@ recovery_find(struct excerpt *excerpt)
     return end_us;
 }
 
+/* Updates '*id' from the current entry. Returns whether that replaces another ID. */
+static bool
+entry_track_id(struct excerpt *excerpt, const char *name, sd_id128_t *id)
+{
+    const sd_id128_t before = *id;
+
+    return sd_id128_from_string(entry_get_field(excerpt, name), id) >= 0 &&
+           !sd_id128_is_null(before) && !sd_id128_equal(before, *id);
+}
+
+/* Reads back to the start of the failed run. The time of a failure is not exact, so a run that
+ * has ended just before it can be the failed one too. */
 static void
 earlier_lines_collect(struct excerpt *excerpt, uint64_t end_us, int64_t lines_left)
 {
     int64_t since_ms = excerpt->at_ms - BEFORE_MS;
     int warnings_left = WARNINGS_MAX;
+    sd_id128_t boot = SD_ID128_NULL;
+    sd_id128_t run = SD_ID128_NULL;
 
     (void)sd_journal_seek_realtime_usec(excerpt->journal, end_us - 1);
     for (int i = 0; i < ENTRIES_MAX && sd_journal_previous(excerpt->journal) > 0 &&
@@ -200,6 +214,11 @@ earlier_lines_collect(struct excerpt *excerpt, uint64_t end_us, int64_t lines_le
          i++) {
         enum origin origin = entry_get_origin(excerpt);
 
+        if (entry_track_id(excerpt, "_BOOT_ID", &boot) ||
+            (origin == ORIGIN_SYSTEMD && entry_track_id(excerpt, "INVOCATION_ID", &run) &&
+             entry_get_time_ms(excerpt) < excerpt->at_ms - LAG_MS)) {
+            break;
+        }
         if (origin == ORIGIN_SERVICE && lines_left > 0) {
             entry_insert(excerpt, 0);
             /* The exit status can be recorded before the last output. */

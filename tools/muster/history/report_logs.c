@@ -332,9 +332,10 @@ failures_list(const struct mu_report_archive *report, const struct mu_snapshot *
     mu_field_foreach(event, report->history, "notes")
     {
         const json_t *operation = json_object_get(event, "operation");
-        const struct mu_failure failure = {
-            mu_field_text(event, "resource"), mu_field_text(event, "node"),
-            mu_field_text_or(operation, "task", ""), mu_field_time_or(event, "at", 0)};
+        const struct mu_failure failure = {.resource = mu_field_text(event, "resource"),
+                                           .node = mu_field_text(event, "node"),
+                                           .operation = mu_field_text_or(operation, "task", ""),
+                                           .at_ms = mu_field_time_or(event, "at", 0)};
         bool is_probe = mu_text_equal(failure.operation, "monitor") &&
                         mu_field_number(operation, "interval") == 0;
 

@@ -9,6 +9,9 @@
 #include "api/service_log.h"
 #include "base/array.h"
 #include "model/failure_mark.h"
+#include "model/health_check.h"
+#include "model/names.h"
+#include "model/secret.h"
 #include "sys/clock.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/timespec.h"
@@ -62,12 +65,22 @@ node_failures_add(struct mu_arena *arena, mu_failures *failures, const struct mu
     for (uint32_t r = 0; r < node->resources_count; r++) {
         for (uint32_t i = 0; i < node->resources[r].ops_count; i++) {
             const struct mu_status_op *op = &node->resources[r].ops[i];
-            const struct mu_failure failure = {node->resources[r].id, node->name, op->key.name,
-                                               op->last_change_ms};
+            struct mu_failure failure = {.resource = node->resources[r].id,
+                                         .node = node->name,
+                                         .operation = op->key.name,
+                                         .at_ms = op->last_change_ms};
 
-            if (op_has_failed(op)) {
-                mu_failure_log_add(arena, failures, config, failure);
+            if (!op_has_failed(op)) {
+                continue;
             }
+            failure.reason =
+                mu_names_exit_reason(arena, op->status == MU_OP_STATUS_TIMEOUT, op->exit_reason);
+            if (op->rc == MU_RC_HEALTH_CHECK) {
+                const uint32_t index = mu_state_find_primitive(config, failure.resource);
+
+                failure.check = mu_health_check_read(config, index, failure.at_ms).target;
+            }
+            mu_failure_log_add(arena, failures, config, failure);
         }
     }
 }
@@ -91,7 +104,9 @@ node_marks_add(struct mu_arena *arena, mu_failures *failures, const struct mu_co
     while (mu_failure_mark_next(node->attributes, node->attributes_count, &cursor, &mark)) {
         if (!has_operation(failures, mark.resource, node->name)) {
             mu_failure_log_add(arena, failures, config,
-                               (struct mu_failure){mark.resource, node->name, NULL, mark.last_ms});
+                               (struct mu_failure){.resource = mark.resource,
+                                                   .node = node->name,
+                                                   .at_ms = mark.last_ms});
         }
     }
 }
@@ -204,14 +219,29 @@ scrub_prepare(struct mu_failure_log_reader *reader)
 }
 
 static const char *
-field_sanitize(const struct mu_failure_log_reader *reader, const json_t *object, const char *name)
+text_sanitize(const struct mu_failure_log_reader *reader, const char *text)
 {
-    const char *text = mu_field_text_or(object, name, "");
     struct mu_text_buffer masked;
 
     mu_text_buffer_init(&masked, &reader->tool->arena);
     mu_scrub_text(reader->scrub, "services.txt", text, strlen(text), &masked);
     return mu_text_clean(masked.arena, masked.data ? masked.data : "", MU_TEXT_LINE);
+}
+
+static const char *
+field_sanitize(const struct mu_failure_log_reader *reader, const json_t *object, const char *name)
+{
+    return text_sanitize(reader, mu_field_text_or(object, name, ""));
+}
+
+static json_t *
+detail_make(struct mu_failure_log_reader *reader, const char *text)
+{
+    if (!text || !*text || !scrub_prepare(reader)) {
+        return json_null();
+    }
+    return json_string(
+        text_sanitize(reader, mu_secret_mask(&reader->tool->arena, text, MU_SECRET_URL_TOKENS)));
 }
 
 /* Sets "source" and "lines" of 'log'. Returns the cause of a failure, or null. */
@@ -272,6 +302,8 @@ mu_failure_log_fetch(struct mu_failure_log_reader *reader, const struct mu_failu
     log = json_pack("{s:s, s:s, s:s?, s:s, s:n, s:[], s:n}", "resource", failure->resource, "node",
                     failure->node, "operation", failure->operation, "at", at, "source", "lines",
                     "unavailable");
+    mu_field_set(log, "reason", detail_make(reader, failure->reason));
+    mu_field_set(log, "check", detail_make(reader, failure->check));
     cause = lines_fetch(reader, failure, log);
     if (cause) {
         mu_field_set(log, "unavailable",
@@ -291,10 +323,16 @@ mu_failure_log_write(const json_t *log, struct mu_text_buffer *text)
                        mu_field_text(log, "resource"), mu_field_text(log, "node"),
                        operation ? "its " : "", operation ? operation : "it",
                        mu_timespec_localize(mu_field_text(log, "at"), time));
+    if (mu_field_text(log, "reason")) {
+        mu_text_buffer_add(text, "    reason: %s\n", mu_field_text(log, "reason"));
+    }
+    if (mu_field_text(log, "check")) {
+        mu_text_buffer_add(text, "    configured check: %s\n", mu_field_text(log, "check"));
+    }
     if (mu_field_text(log, "unavailable")) {
         mu_text_buffer_add(text, "    not available: %s\n", mu_field_text(log, "unavailable"));
     } else if (json_array_size(json_object_get(log, "lines")) == 0) {
-        mu_text_buffer_add(text, "    the journal has no messages from %s in the preceding hour\n",
+        mu_text_buffer_add(text, "    the journal has no messages from %s for this failure\n",
                            mu_field_text(log, "source"));
     }
     mu_field_foreach(line, log, "lines")

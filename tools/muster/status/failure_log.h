@@ -19,6 +19,8 @@ struct mu_failure {
     const char *node;
     const char *operation; /* Null if only a failure mark is left. */
     int64_t at_ms;
+    const char *reason; /* The exit reason, or null. */
+    const char *check;  /* The health check, if that has failed; or null. */
 };
 
 /* The last failure of each resource on each node, newest first. */

@@ -21,7 +21,7 @@ const whyQuery = (resource, at) =>
 
 function drawLines({resource, node, source, lines, unavailable}) {
   if (unavailable) return el("p", {class: "warn"}, `The log is not available: ${unavailable}`);
-  if (!lines.length) return el("p", {class: "dim"}, `The journal has no messages from ${source} in the preceding hour.`);
+  if (!lines.length) return el("p", {class: "dim"}, `The journal has no messages from ${source} for this failure.`);
   return el("pre", {tabindex: 0, role: "group", "aria-label": `Log of ${resource} on ${node}`}, lines.map(line =>
     el("span", null, el("span", {class: "dim"}, `${clock(line.at)} ${line.from}: `), `${line.text}\n`)));
 }
@@ -29,6 +29,8 @@ function drawLines({resource, node, source, lines, unavailable}) {
 const logRow = log => el("li", {key: `${log.resource} ${log.node}`},
   el("p", null, log.operation ? `The ${log.operation} of ` : "", el("strong", null, log.resource),
     " failed on ", nodeLink(log.node), ` at ${clock(log.at)}.`),
+  log.reason && el("p", null, `Reason: ${log.reason}`),
+  log.check && el("p", null, `Configured check: ${log.check}`),
   drawLines(log));
 
 /* Draws nothing unless the resource has failed. */
