@@ -29,6 +29,7 @@ FILES = {
     "etc/systemd/system/recovers.service": SLEEPS + "Type=notify\nTimeoutStartSec=1h\n",
     "etc/systemd/system/uplink.service": SLEEPS + "[Unit]\nBefore=network.target\n",
     "etc/systemd/system/store.service": SLEEPS,
+    "etc/systemd/system/spare.service": SLEEPS,
 }
 
 
@@ -94,6 +95,8 @@ class Protect(unittest.TestCase):
                 ("--ip 192.0.2.99", "in use by host 02:00:00:00:00:fe"),
                 ("--ip 198.51.100.1", "no interface"), (f"--ip {VIP} --nic eth9", "not found"),
                 (f"--ip {VIP} --gateway auto", "no default route"),
+                (f"--ip {VIP} --ip 192.0.2.11", "modgroup NAME add"), ("--ip fe80::5", "use --nic"),
+                ("nginx --check /bin/true --check /bin/false", "only once"),
                 ("nginx --check localhost", "invalid value"),
                 ("nginx --check http://192.0.2.1/", "would fail after a failover"),
                 ("nginx --check tcp://localhost:81", "fails the health check"),
@@ -101,6 +104,11 @@ class Protect(unittest.TestCase):
                 (f"nginx --ip {VIP} --check http://{VIP}/typo", "HTTP status 404")):
             with self.subTest(arguments):
                 self.refused(f"{PROTECT} {arguments}", reason)
+        preview = f"{PROTECT} --ip {VIP} --dry-run 2>&1 --gateway"
+        self.assertIn("192.0.2.98 does not answer", self.one.run(f"{preview} 192.0.2.98"))
+        self.assertNotIn("does not answer", self.one.run(f"{preview} 192.0.2.99"))
+        self.assertNotIn("every node needs", self.one.run(
+            f"{PROTECT} systemd-nspawn@box --dry-run 2>&1", check=False))
         self.assertEqual(self.both(state), before)
 
     def test_2_takeover_and_return(self):
@@ -118,6 +126,8 @@ class Protect(unittest.TestCase):
         self.assertIn("nothing to change", self.one.run(f"{command} 2>&1"))
         self.refused(f"{PROTECT} test-good --ip {VIP}", "already protects")
         self.refused(f"{PROTECT} --name other --ip {VIP}", 'in use by resource "nginx-ip"')
+        for part in "nginx-ip", "nginx.service", VIP:
+            self.refused(f"muster unprotect {part} --yes", 'run "muster unprotect nginx"')
         self.one.run("systemctl enable nginx")  # As after an interruption.
         self.one.run("muster protect nginx --check tcp://localhost:80 --yes")
         self.assertEqual(self.both("systemctl is-enabled nginx"), ["disabled", "disabled"])
@@ -141,6 +151,16 @@ class Protect(unittest.TestCase):
         self.assertEqual(self.both("ip address | grep -o '192.0.2.1[13]'"), ["192.0.2.13", ""])
         self.one.run("muster --wait resource stop vip-192.0.2.11")
         self.one.run(f"{PROTECT} --ip 192.0.2.13 --check /bin/true")
+        self.assertIn("is not running", self.one.run(f"{PROTECT} --ip 192.0.2.13 2>&1"))
+        self.both("touch /run/well")
+        self.one.run(f"{PROTECT} --ip 192.0.2.13 --check '/bin/test -e /run/well'")
+        self.one.run("muster --wait resource start vip-192.0.2.11; rm /run/well")
+        self.two.wait("ip address | grep -q 192.0.2.13", "the address has moved")
+        self.assertIn("its monitor failed", self.one.run("muster why vip-192.0.2.11-ip"))
+        show = "muster configure show vip-192.0.2.11-ip"
+        self.assertIn("health-check-grace=2s", self.one.run(show))
+        self.one.run(f"touch /run/well; {PROTECT} spare --ip 192.0.2.13")
+        self.assertNotRegex(self.one.run(show), "health-check|migration-threshold")
 
     def test_4_service_grows(self):
         process = "systemctl show linked -p MainPID,Restart,UnitFileState"
@@ -168,8 +188,10 @@ class Protect(unittest.TestCase):
                 self.refused(f"muster protect --stateless {unit} </dev/null", reason)
 
     def test_6_the_user_chooses_the_data(self):
-        self.both("systemctl start store")
         self.one.run("muster --force configure property fencing-enabled=false")
+        self.two.run("systemctl enable store")
+        self.refused("muster protect store --yes", 'is enabled on node "node2" but is not running')
+        self.both("systemctl start store")
         with self.subTest("local"):
             self.refused("muster protect store </dev/null", "copies no data")
         self.one.run("muster --wait node standby node1")
@@ -182,7 +204,8 @@ class Protect(unittest.TestCase):
         command = f"{PROTECT} store --ip 192.0.2.14 --check"
         with self.subTest("message"):
             self.refused(f"""sh -c 'echo $$ >/run/tool; exec {command} "/opt/end 192.0.2.14"'""",
-                         "repeat the command")
+                         "takeover is incomplete; repeat the command")
+            self.assertNotIn("192.0.2.14", self.one.run("ip address"))
         self.one.run(f"{command} 'http://me:s3cret@localhost/?token=s3cret'")
         self.assertNotIn("s3cret", self.one.run("muster log; journalctl -u musterd"))
 

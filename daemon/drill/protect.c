@@ -295,6 +295,59 @@ address_inspect(struct step *step, const struct mu_netlink_state *state)
                               unit_has_state(step, "is-active", "keepalived", "active")));
 }
 
+static bool
+is_own_mac(const struct mu_netlink_state *state, const uint8_t *mac)
+{
+    return MU_ANY(own, state->links.items, state->links.count,
+                  memcmp(own->mac, mac, sizeof(own->mac)) == 0);
+}
+
+/* Returns whether another machine answers one probe. */
+static bool
+answer_await(const struct mu_neighbor *neighbor, const struct mu_netlink_state *state,
+             const struct mu_ip *source, uint8_t *ret_mac)
+{
+    const struct mu_instant deadline = mu_instant_after(mu_clock_now(), PROBE_MS);
+
+    (void)mu_neighbor_probe(neighbor, source);
+    for (int64_t left_ms = PROBE_MS; left_ms > 0; left_ms = deadline.ms - mu_clock_now().ms) {
+        if (poll(&(struct pollfd){.fd = neighbor->fd, .events = POLLIN}, 1, (int)left_ms) > 0 &&
+            mu_neighbor_receive(neighbor, ret_mac) && !is_own_mac(state, ret_mac)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+gateway_inspect(struct step *step, const struct mu_netlink_state *state)
+{
+    const struct mu_netlink_link *link = link_choose(step, state);
+    const char *text = mu_field_text(step->params, "gateway");
+    const struct mu_ip *gateway;
+    uint8_t mac[MU_NETLINK_MAC_SIZE];
+    struct mu_neighbor neighbor;
+    struct mu_ip given;
+    bool has_answered = false;
+
+    if (!link || !text) {
+        return;
+    }
+    gateway =
+        mu_ip_parse(text, &given) ? &given : mu_netlink_find_gateway(state, link->index, &step->ip);
+    if (!gateway || mu_neighbor_open(&neighbor, link, gateway) < 0) {
+        return;
+    }
+    for (int i = 0; i < PROBES_COUNT && !has_answered; i++) {
+        has_answered = answer_await(&neighbor, state,
+                                    mu_netlink_find_source(state, link->index, gateway), mac);
+    }
+    mu_neighbor_close(&neighbor);
+    if (!has_answered) {
+        mu_drill_set_text(step->reply, "silent_gateway", mu_ip_format(gateway).text);
+    }
+}
+
 static void
 node_inspect(struct step *step)
 {
@@ -319,31 +372,8 @@ node_inspect(struct step *step)
     }
     if (step->ip.size > 0) {
         address_inspect(step, &state);
+        gateway_inspect(step, &state);
     }
-}
-
-static bool
-is_own_mac(const struct mu_netlink_state *state, const uint8_t *mac)
-{
-    return MU_ANY(own, state->links.items, state->links.count,
-                  memcmp(own->mac, mac, sizeof(own->mac)) == 0);
-}
-
-/* Returns whether another machine answers one probe. */
-static bool
-duplicate_await(const struct mu_neighbor *neighbor, const struct mu_netlink_state *state,
-                uint8_t *ret_mac)
-{
-    const struct mu_instant deadline = mu_instant_after(mu_clock_now(), PROBE_MS);
-
-    (void)mu_neighbor_probe(neighbor, NULL);
-    for (int64_t left_ms = PROBE_MS; left_ms > 0; left_ms = deadline.ms - mu_clock_now().ms) {
-        if (poll(&(struct pollfd){.fd = neighbor->fd, .events = POLLIN}, 1, (int)left_ms) > 0 &&
-            mu_neighbor_receive(neighbor, ret_mac) && !is_own_mac(state, ret_mac)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static void
@@ -359,7 +389,7 @@ address_probe(struct step *step)
         return; /* A tunnel has no neighbors; the start reports any other cause. */
     }
     for (int i = 0; i < PROBES_COUNT; i++) {
-        if (duplicate_await(&neighbor, &state, mac)) {
+        if (answer_await(&neighbor, &state, NULL, mac)) {
             step_fail(step, "--ip",
                       "address %s is in use by host %02x:%02x:%02x:%02x:%02x:%02x on %s; remove it "
                       "from that host, or choose another address",

@@ -80,6 +80,7 @@ mu_takeover_is_essential_unit(const char *unit)
 
     return MU_ANY(prefix, prefixes, MU_COUNT(prefixes),
                   strncmp(unit, *prefix, strlen(*prefix)) == 0 &&
+                      strncmp(unit, "systemd-nspawn@", strlen("systemd-nspawn@")) != 0 &&
                       !mu_text_equal(unit, "muster-web.service")) ||
            mu_names_is_among(unit, "ssh.service sshd.service networking.service "
                                    "NetworkManager.service sbd.service");
@@ -287,6 +288,12 @@ address_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
     const json_t *facts = json_object_get(node->facts, "address");
     const char *address = takeover->address;
 
+    if (mu_field_text(node->facts, "silent_gateway")) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_WARNING, "--gateway",
+            "gateway %s does not answer on node \"%s\"; correct --gateway or the network",
+            mu_field_text(node->facts, "silent_gateway"), node->name);
+    }
     if (mu_field_is_true(facts, "fatal")) {
         mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "--ip", "node \"%s\": %s",
                                 node->name, mu_drill_get_text(facts, "fault"));
@@ -420,11 +427,31 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
     json_decref(result);
 }
 
+/* If no instance runs, only the start at boot indicates which node has the data. */
+static void
+stopped_unit_review(struct mu_takeover *takeover)
+{
+    const struct mu_takeover_node *nodes = takeover->nodes.items;
+    const struct mu_takeover_node *enabled =
+        MU_FIND(one, nodes, takeover->nodes.count, mu_takeover_is_enabled(one));
+
+    if (enabled &&
+        MU_ANY(one, nodes, takeover->nodes.count, !one->fault && !mu_takeover_is_enabled(one))) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_REFUSAL, "unit",
+            "unit \"%s\" is enabled on node \"%s\" but is not running, so the cluster might start it on a node without its data; first run \"systemctl start %s\" on the node with the data or, if any node will do, disable the unit",
+            takeover->unit, enabled->name, takeover->unit);
+    }
+}
+
 void
 mu_takeover_review_instances(struct mu_takeover *takeover)
 {
     const struct mu_takeover_node *holder = takeover->holder;
 
+    if (takeover->is_unit_new && (!holder || !mu_takeover_is_running(holder))) {
+        stopped_unit_review(takeover);
+    }
     if (!takeover->is_unit_new || !holder ||
         !MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
                 one != holder && mu_takeover_is_running(one))) {

@@ -14,6 +14,7 @@
  *   address      assigned, prefix, nic, fault (why it cannot be used), fatal (on any node)
  *   addresses    the primary addresses of the node, but for those of the loopback interface
  *   keepalived   that service is active
+ *   silent_gateway  the gateway of the address, if it does not answer
  *
  * Invariant: if the unit is new and runs anywhere, the holder is a node on which it runs. */
 

@@ -6,10 +6,12 @@
  * systemd nor the cluster in charge of it. */
 #include "tools/muster/protect/protect.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/ip.h"
 #include "base/limits.h"
 #include "model/unit_name.h"
 #include "tools/common/cli/arguments.h"
@@ -25,6 +27,8 @@
 #include "whatif/inject.h"
 
 enum { START_WAIT_MS = 300000 };
+
+static volatile sig_atomic_t caught_signal;
 
 static int
 unit_parse(struct mu_protect *protect, const char *text)
@@ -65,6 +69,32 @@ address_parse(struct mu_protect *protect, const char *text)
                   length > (strchr(text, ':') ? 128 : 32)))) {
         return mu_error_invalid_value(protect->tool, text, "--ip",
                                       "a unicast address, such as 192.0.2.10 or 2001:db8::10/64");
+    }
+    return MU_TOOL_OK;
+}
+
+static int
+repetition_refuse(struct mu_tool *tool)
+{
+    static const struct {
+        const char *option, *remedy;
+    } rows[] = {
+        {"--ip",
+         "protect the service with one address, and add each other one with \"muster configure primitive ID ocf:muster:ip params ip=ADDRESS op monitor interval=5s\" and \"muster configure modgroup NAME add ID\""},
+        {"--check", "to combine several checks, specify a script that runs them"},
+        {"--gateway", "an address has one gateway"},
+        {"--nic", "an address has one interface"},
+    };
+
+    for (size_t i = 0; i < MU_COUNT(rows); i++) {
+        size_t cursor = 0;
+
+        (void)mu_arguments_next_value(tool, rows[i].option, &cursor);
+        if (mu_arguments_next_value(tool, rows[i].option, &cursor)) {
+            return mu_tool_reject(tool, MU_TOOL_USAGE, rows[i].option,
+                                  "%s can be specified only once; %s", rows[i].option,
+                                  rows[i].remedy);
+        }
     }
     return MU_TOOL_OK;
 }
@@ -158,6 +188,11 @@ check_try(struct mu_protect *protect, const struct mu_snapshot *after)
     protect->health = mu_health_check_read(after->config, last, after->now_ms);
     if (!takeover->check) {
         return MU_TOOL_OK;
+    }
+    if (protect->health.needs_consent && mu_health_check_is_command(takeover->check)) {
+        mu_tool_warn(
+            protect->tool,
+            "ACLs are enabled, so the check runs only on nodes where root has created /etc/muster/allow-check-commands; see muster-security(7)");
     }
     if (protect->is_address_replaced && takeover->holder &&
         mu_takeover_check_needs_address(takeover->check, takeover->address)) {
@@ -269,21 +304,62 @@ outcome_predict(struct mu_protect *protect, struct mu_cib_edit *edit, struct mu_
     return mu_protect_report_findings(protect);
 }
 
+static void
+incomplete_warn(const struct mu_protect *protect)
+{
+    mu_tool_warn(protect->tool, "the takeover is incomplete; repeat the command to complete it");
+}
+
+static void
+address_warn(const struct mu_protect *protect)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+
+    mu_tool_warn(
+        protect->tool,
+        "address %s might be unmanaged on node \"%s\"; to remove it, run \"ip address flush to %s\" there",
+        takeover->address, takeover->holder->name, takeover->address);
+}
+
+/* Adds the address and stops the other instances. Unless that succeeds, removes the address. */
+static int
+nodes_prepare(struct mu_protect *protect)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+    int code = MU_TOOL_OK;
+
+    if (adds_address(protect)) {
+        code = mu_protect_run_step(protect, "add-address", mu_protect_is_holder);
+        if (!code && !caught_signal && check_awaits_address(takeover)) {
+            code = mu_protect_run_step(protect, "check", mu_protect_is_holder);
+        }
+    }
+    if (!code && !caught_signal) {
+        code = mu_protect_run_step(protect, "stop", mu_takeover_needs_stop);
+        if (code) {
+            incomplete_warn(protect);
+        }
+    }
+    if (!code && caught_signal) {
+        incomplete_warn(protect);
+        code = MU_TOOL_FAILED;
+    }
+    if (code && adds_address(protect) &&
+        mu_protect_run_step(protect, "remove-address", mu_protect_is_holder)) {
+        address_warn(protect);
+    }
+    return code;
+}
+
 static int
 takeover_run(struct mu_protect *protect, bool is_changed)
 {
     int code = mu_precondition_check_current(protect->tool);
 
-    if (!code && adds_address(protect)) {
-        code = mu_protect_run_step(protect, "add-address", mu_protect_is_holder);
-        if (!code && check_awaits_address(&protect->takeover)) {
-            code = mu_protect_run_step(protect, "check", mu_protect_is_holder);
-        }
-        if (code && !mu_protect_run_step(protect, "remove-address", mu_protect_is_holder)) {
-            return code;
-        }
+    code = code ? code : nodes_prepare(protect);
+    if (code) {
+        return code;
     }
-    code = code ? code : mu_protect_run_step(protect, "stop", mu_takeover_needs_stop);
     for (size_t i = 0; !code && i < protect->takeover.nodes.count; i++) {
         const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
 
@@ -303,10 +379,12 @@ takeover_run(struct mu_protect *protect, bool is_changed)
         code = mu_cib_edit_run(protect->tool, mu_protect_write_group, protect);
         protect->tool->is_waiting = is_waiting;
     }
+    if (code && adds_address(protect)) {
+        address_warn(protect);
+    }
     code = code ? code : mu_protect_run_step(protect, "disable", is_enabled);
     if (code) {
-        mu_tool_warn(protect->tool,
-                     "the takeover is incomplete; repeat the command to complete it");
+        incomplete_warn(protect);
     }
     return code;
 }
@@ -314,21 +392,24 @@ takeover_run(struct mu_protect *protect, bool is_changed)
 static void
 on_signal(int number)
 {
-    static const char text[] = "muster: interrupted; the takeover is incomplete; repeat the "
-                               "command to complete it\n";
+    static const char text[] =
+        "muster: interrupted; waiting for the current step; a second interrupt can leave the address unmanaged until you repeat the command\n";
+    const int saved_errno = errno;
     ssize_t written = write(STDERR_FILENO, text, sizeof(text) - 1);
 
     (void)written;
     (void)signal(number, SIG_DFL);
-    (void)raise(number);
+    caught_signal = number;
+    errno = saved_errno;
 }
 
-/* Nothing else shows that an address is unmanaged, or that the unit is still enabled. */
+/* Defers a signal until the address is removed or, once the commit has begun, the unit is disabled.
+ */
 static int
 takeover_run_interruptible(struct mu_protect *protect, bool is_changed)
 {
     static const int numbers[] = {SIGINT, SIGTERM};
-    const struct sigaction action = {.sa_handler = on_signal};
+    const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
     struct sigaction before[MU_COUNT(numbers)] = {0};
     int code;
 
@@ -340,6 +421,10 @@ takeover_run_interruptible(struct mu_protect *protect, bool is_changed)
     code = takeover_run(protect, is_changed);
     for (size_t i = 0; i < MU_COUNT(numbers); i++) {
         (void)sigaction(numbers[i], &before[i], NULL);
+    }
+    if (caught_signal) {
+        (void)fflush(stdout);
+        (void)raise(caught_signal);
     }
     return code;
 }
@@ -384,11 +469,29 @@ result_await(struct mu_protect *protect)
 }
 
 static int
+unchanged_report(const struct mu_protect *protect, struct mu_cib_edit *edit)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+
+    if (!takeover->holder ||
+        (takeover->unit && !json_object_get(takeover->holder->facts, "error") &&
+         !mu_takeover_is_running(takeover->holder))) {
+        mu_tool_warn(edit->tool,
+                     "group \"%s\" is configured, but is not running; run \"muster why %s\"",
+                     protect->name, takeover->unit ? protect->unit_id : protect->address_id);
+    }
+    mu_cib_edit_report_unchanged(edit);
+    mu_tool_say(edit->tool, "nothing to change");
+    return mu_client_settle(edit->tool);
+}
+
+static int
 service_protect(struct mu_cib_edit *edit, void *context)
 {
     struct mu_protect *protect = context;
     struct mu_tool *tool = edit->tool;
     struct mu_snapshot *after = NULL;
+    struct mu_ip ip;
     int code = mu_protect_find_group(protect, edit->doc);
 
     if (!code && !protect->takeover.unit && !protect->takeover.address) {
@@ -397,6 +500,12 @@ service_protect(struct mu_cib_edit *edit, void *context)
     if (!code && !protect->takeover.address && (protect->nic || protect->gateway)) {
         return mu_tool_reject(tool, MU_TOOL_USAGE, "--ip", "--nic and --gateway require --ip");
     }
+    if (!code && !protect->nic && mu_ip_parse(protect->takeover.address, &ip) &&
+        mu_ip_is_link_local(&ip)) {
+        return mu_tool_reject(tool, MU_TOOL_USAGE, "--nic",
+                              "address %s is link-local, and fits every interface; use --nic",
+                              protect->takeover.address);
+    }
     code = code ? code : nodes_review(protect, edit->doc);
     code = code ? code : mu_protect_write_group(edit, protect);
     if (code) {
@@ -404,9 +513,7 @@ service_protect(struct mu_cib_edit *edit, void *context)
     }
     steps_announce(protect);
     if (!mu_cib_edit_has_changed(edit) && json_array_size(protect->steps) == 0) {
-        mu_cib_edit_report_unchanged(edit);
-        mu_tool_say(tool, "nothing to change");
-        return mu_client_settle(tool);
+        return unchanged_report(protect, edit);
     }
     code = mu_snapshot_foretell(tool, edit->doc, &after);
     code = code ? code : check_try(protect, after);
@@ -423,7 +530,8 @@ int
 mu_muster_protect_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_protect protect = {.tool = tool, .takeover.arena = &tool->arena};
-    int code = arguments_parse(&protect, argc > 0 ? argv[0] : NULL);
+    int code = repetition_refuse(tool);
 
+    code = code ? code : arguments_parse(&protect, argc > 0 ? argv[0] : NULL);
     return code ? code : mu_protect_run_command(&protect, service_protect);
 }

@@ -41,6 +41,8 @@ void mu_protect_set_name(struct mu_protect *protect, const char *name);
 MU_NODISCARD int mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib);
 /* Finds or names the group, and refuses a unit or address of another resource. */
 MU_NODISCARD int mu_protect_find_group(struct mu_protect *protect, const struct mu_doc *cib);
+/* Returns the protected group that has the member, unit or address 'text', or null. */
+const char *mu_protect_find_owner(const struct mu_protect *protect, const char *text);
 /* Creates or updates the group; 'context' is the struct mu_protect. */
 mu_cib_edit_change mu_protect_write_group;
 /* Applies statements of the crm language. */

@@ -204,6 +204,29 @@ claim_find(const struct mu_protect *protect, uint32_t index)
                : NULL;
 }
 
+const char *
+mu_protect_find_owner(const struct mu_protect *protect, const char *text)
+{
+    const struct mu_config *config = protect->snapshot->config;
+    struct mu_protect other = *protect;
+
+    other.takeover.unit = unit_name_make(other.takeover.arena, text);
+    other.takeover.address = mu_protect_parse_address(other.takeover.arena, text);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *one = &config->resources[i];
+
+        if (one->kind != MU_RESOURCE_PRIMITIVE || one->parent == MU_CONFIG_NONE) {
+            continue;
+        }
+        mu_protect_set_name(&other, config->resources[one->parent].id);
+        if ((mu_text_equal(one->id, other.unit_id) || mu_text_equal(one->id, other.address_id)) &&
+            (mu_text_equal(one->id, text) || claim_find(&other, i))) {
+            return other.name;
+        }
+    }
+    return NULL;
+}
+
 int
 mu_protect_find_group(struct mu_protect *protect, const struct mu_doc *cib)
 {
@@ -364,6 +387,34 @@ attributes_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
     return MU_TOOL_OK;
 }
 
+/* Adding an address again cannot repair the service that its check tests, so the address moves at
+ * once. These options come and go with that check; an administrator's values stay. */
+static int
+address_recovery_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
+{
+    static const struct mu_edit_value values[] = {{MU_EDIT_META, "migration-threshold", "1"},
+                                                  {MU_EDIT_META, "health-check-grace", "2s"}};
+    const char *id = protect->address_id;
+    bool had_check = mu_edit_get(edit->doc, id, MU_EDIT_META, "health-check") != NULL;
+    bool has_check = protect->takeover.unit ? had_check && !protect->takeover.is_unit_new
+                                            : protect->check != NULL;
+    struct mu_report report;
+
+    mu_report_init(&report, &edit->tool->arena);
+    for (size_t i = 0; had_check != has_check && i < MU_COUNT(values); i++) {
+        const struct mu_edit_value value = {MU_EDIT_META, values[i].name,
+                                            has_check ? values[i].value : NULL};
+
+        if (mu_text_equal_or_null(mu_edit_get(edit->doc, id, MU_EDIT_META, value.name),
+                                  had_check ? values[i].value : NULL) &&
+            mu_edit_resource(edit->doc, id, &value, &report) < 0) {
+            mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+            return MU_TOOL_FAILED;
+        }
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_protect_write_group(struct mu_cib_edit *edit, void *context)
 {
@@ -371,6 +422,7 @@ mu_protect_write_group(struct mu_cib_edit *edit, void *context)
     int code = members_create(protect, edit);
     struct mu_tool_voice voice;
 
+    code = code ? code : address_recovery_write(protect, edit);
     code = code ? code : attributes_write(protect, edit);
     for (size_t i = 0; !code && i < protect->takeover.nodes.count; i++) {
         const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];

@@ -169,9 +169,19 @@ static int
 group_check(struct mu_protect *protect, const struct mu_doc *cib, uint32_t index)
 {
     const struct mu_takeover *takeover = &protect->takeover;
-    int code = index == MU_CONFIG_NONE ? mu_error_no_resource(protect->tool, protect->name)
-                                       : mu_protect_read_group(protect, cib);
+    bool is_group = index != MU_CONFIG_NONE &&
+                    protect->snapshot->config->resources[index].kind == MU_RESOURCE_GROUP;
+    const char *owner = is_group ? NULL : mu_protect_find_owner(protect, protect->name);
+    int code;
 
+    if (owner) {
+        return mu_tool_fail(
+            protect->tool,
+            "\"%s\" is part of group \"%s\"; to release the whole group, run \"muster unprotect %s\"",
+            protect->name, owner, owner);
+    }
+    code = index == MU_CONFIG_NONE ? mu_error_no_resource(protect->tool, protect->name)
+                                   : mu_protect_read_group(protect, cib);
     if (!code && protect->snapshot->config->resources[index].children_count >
                      (takeover->unit && takeover->address ? 2U : 1U)) {
         return mu_tool_fail(protect->tool,
