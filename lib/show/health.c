@@ -4,8 +4,12 @@
 #include "base/array.h"
 #include "model/address_link.h"
 #include "model/config_bundle.h"
+#include "model/health_check.h"
+#include "model/names.h"
 #include "show/history_index.h"
 #include "whatif/wanted.h"
+
+enum { RECOVERY_MS_MAX = 5 * 60 * 1000 };
 
 /* Returns whether a pending fencing has failed with every device. */
 static bool
@@ -23,6 +27,30 @@ has_carrier(const struct mu_status_context *context, const struct mu_tree_item *
            MU_ADDRESS_LINK_NO_CARRIER;
 }
 
+static bool
+has_check(const struct mu_config *config, const struct mu_tree_item *item)
+{
+    return item->index != MU_CONFIG_NONE && mu_health_check_is_set(&config->resources[item->index]);
+}
+
+bool
+mu_health_is_in_transition(const struct mu_config *config, const struct mu_tree_item *item)
+{
+    return item->pending && item->nodes_count == 1 && has_check(config, item) &&
+           mu_names_is_among(item->pending, "start stop");
+}
+
+/* A failure stays on record after the recovery, but the successful start does not. So only the time
+ * distinguishes the recovery from a later, planned move. */
+static bool
+follows_check_failure(struct mu_history_index *histories, const char *resource)
+{
+    const struct mu_history_summary summary = mu_history_index_find(histories, resource);
+
+    return summary.check_failed_ms > 0 &&
+           summary.changed_ms - summary.check_failed_ms < RECOVERY_MS_MAX;
+}
+
 /* 'copies' are all instances of one primitive. A busy cluster might yet place a
  * resource that the current plan does not, as after a probe or a promotion;
  * that is not assumed for a resource that has failed. */
@@ -30,6 +58,10 @@ static bool
 is_down(const struct mu_status_context *context, struct mu_history_index *histories,
         struct mu_tree_item *const *copies, uint32_t count, enum mu_role wanted)
 {
+    const struct mu_config *config = context->snapshot->config;
+    bool has_failed_check =
+        has_check(config, copies[0]) &&
+        MU_ANY(copy, copies, count, follows_check_failure(histories, (*copy)->resource));
     bool is_placed = false;
     bool is_paused = false;
 
@@ -38,6 +70,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
 
         if (one->nodes_count > 0 && !one->is_unknown && !one->is_failed &&
             has_carrier(context, one) &&
+            !(has_failed_check && mu_health_is_in_transition(config, one)) &&
             (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED)) {
             return false;
         }
@@ -45,7 +78,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
         is_placed =
             is_placed || (one->after && one->after->role > MU_ROLE_STOPPED && !one->is_blocked);
     }
-    return context->is_idle || is_paused || is_fencing_stuck(context->state) ||
+    return context->is_idle || has_failed_check || is_paused || is_fencing_stuck(context->state) ||
            (!is_placed && mu_history_index_find(histories, copies[0]->resource).has_failed);
 }
 

@@ -422,6 +422,9 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
         "failed", item->is_failed ? 1 : 0, "blocked", item->is_blocked ? 1 : 0,
         "pending", item->next, "since", mu_show_time(since_of(build, item)), "reason",
         item->reason, "state", state_word(item->role, item->is_failed, item->is_unknown));
+    if (mu_health_is_in_transition(build->sight->snapshot->config, item)) {
+        (void)json_object_set_new(entry, "serving", json_false());
+    }
     if (item->is_connection) {
         (void)json_object_set_new(entry, "remote_node", json_string(item->id));
     }

@@ -554,7 +554,8 @@ count_below(const struct page *page, const struct item *item,
 {
     bool is_unknown = mu_field_text_equals(item->json, "state", "unknown");
     bool is_promoted = !is_unknown && mu_field_text_equals(item->json, "role", "Promoted");
-    bool is_active = !is_unknown && json_array_size(json_object_get(item->json, "nodes")) > 0;
+    bool is_active = !is_unknown && !json_is_false(json_object_get(item->json, "serving")) &&
+                     json_array_size(json_object_get(item->json, "nodes")) > 0;
     unsigned weight = (unsigned)mu_field_number(item->json, "weight");
     int64_t since_ms;
 
