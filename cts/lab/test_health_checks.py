@@ -67,6 +67,8 @@ class HealthChecks(LabTest):
         shown = self.tool("status").stdout
         self.assertIn("health check: HTTP status 500", shown)
         self.assertNotIn("swordfish", shown)
+        self.assertEqual(self.status()["down"], ["web"])
+        self.assertIn("clone 0/2", shown)
         self.assertIn("'unhealthy' (256)",
                       self.lab.shell("node1", "/usr/libexec/muster/pcmk/crm_mon -1 --show-detail"))
         self.on_all("rm /run/sick")
@@ -142,6 +144,60 @@ class HealthChecks(LabTest):
         self.on_all("rm /run/ran /etc/muster/allow-check-commands")
         self.good("resource", "meta", "web", "set", "health-check", URL)
         self.wait_problems(None)
+
+
+class Outside(LabTest):
+    """While /run/closed exists, nginx serves only its own node."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def wait_severity(self, *wanted):
+        for node in self.lab.nodes:
+            self.lab.wait(lambda node=node: wanted == tuple(
+                one["severity"] for one in self.status(node)["problems"]
+                if one["code"] == "health-check"), f"{node} shows {wanted}")
+
+    def test_another_member_reports(self):
+        self.lab.install_agent("Web", AGENT)
+        self.lab.write("node1", "/run/web.conf", """pid /run/web.pid; events {}
+            http { access_log off; server { listen 8080;
+                if ($remote_addr != 198.51.100.2) { return 200; }
+                if (-f /run/closed) { return 403; } return 200; } }""")
+        self.lab.shell("node1", "touch /run/closed; ip address add 198.51.100.1/24 dev eth0")
+        self.lab.shell("node2", "ip address add 198.51.100.2/24 dev eth0")
+        self.good("--wait", "configure", "load", "update", "-", text="""
+            property stonith-enabled=false
+            primitive vip ocf:muster:ip params ip=198.51.100.9 op monitor interval=1h
+            primitive web ocf:lab:Web op monitor interval=1h meta health-check-interval=1s \\
+                health-check="http://ann:swordfish@198.51.100.9:8080/"
+            group shop vip web
+            location never shop -inf: node2""")
+        self.wait_severity("notice")
+        self.lab.shell("node1", "rm /run/closed")
+        self.wait_severity()
+        self.lab.shell("node1", "touch /run/closed")
+        self.wait_severity("warning")
+        self.assertIn("not from node2: HTTP status 403", str(self.status()))
+        self.assertNotIn("swordfish", str(self.status()))
+        self.good("resource", "meta", "shop", "set", "maintenance", "true")
+        self.wait_severity()
+        self.good("resource", "meta", "shop", "delete", "maintenance")
+        self.wait_severity("warning")
+
+        self.lab.shell("node1", "groupadd -f muster; useradd -G muster eve")
+        self.good("configure", "load", "update", "-", text="""
+            role reader read xpath:/cib deny ref:web
+            acl_target eve reader
+            property enable-acl=true""")
+        shown = self.lab.shell("node1", "runuser -u eve -- muster status --format json", check=False)
+        self.assertIn("vip", shown)
+        self.assertNotIn("web", shown)
+
+        self.good("resource", "meta", "web", "delete", "health-check")
+        self.lab.wait(lambda: "#reach" not in str(self.status()), "the attribute is removed")
+        self.assertEqual(len(self.lab.shell("node1", "cat /run/starts")), 1)
 
 
 class Procedures(LabTest):

@@ -31,6 +31,7 @@ OWNERS: dict[str, set[str]] = {
     "loads": {"loads"},
     "membership": {"view", "gather"},
     "outbox": {"outbox", "client", "ticket_commit"},
+    "outside_checks": {"outside_check"},
     "remote_loads": {"remote_loads"},
     "remote_work": {"remote_work"},
     "rename": {"rename"},

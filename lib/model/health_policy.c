@@ -57,9 +57,9 @@ mu_health_policy_schedule(const struct mu_health_policy *policy,
     return mu_instant_after(began, retry_ms < RETRY_MS_MAX ? retry_ms : RETRY_MS_MAX);
 }
 
-static const char *
-cause_describe(struct mu_arena *arena, const struct mu_health_check *check,
-               const struct mu_exec_result *result)
+const char *
+mu_health_policy_describe_cause(struct mu_arena *arena, const struct mu_health_check *check,
+                                const struct mu_exec_result *result)
 {
     const char *output =
         result->exit_reason ? mu_secret_mask(arena, result->exit_reason, MU_SECRET_URL_TOKENS) : "";
@@ -79,7 +79,7 @@ const char *
 mu_health_policy_explain(struct mu_arena *arena, const struct mu_health_policy *policy,
                          const struct mu_health_check *check, const struct mu_exec_result *result)
 {
-    const char *cause = cause_describe(arena, check, result);
+    const char *cause = mu_health_policy_describe_cause(arena, check, result);
     long long grace_s = check->grace_ms / 1000;
 
     switch (policy->verdict) {

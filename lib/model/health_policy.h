@@ -44,6 +44,11 @@ struct mu_instant mu_health_policy_schedule(const struct mu_health_policy *polic
                                             const struct mu_health_check *check,
                                             struct mu_instant began);
 
+/* Returns why a check has not passed, without credentials. */
+const char *mu_health_policy_describe_cause(struct mu_arena *arena,
+                                            const struct mu_health_check *check,
+                                            const struct mu_exec_result *result);
+
 /* Returns the exit reason for the verdict, whose newest result is 'result'. */
 const char *mu_health_policy_explain(struct mu_arena *arena, const struct mu_health_policy *policy,
                                      const struct mu_health_check *check,

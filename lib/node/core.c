@@ -241,6 +241,7 @@ consider(struct mu_core *core)
     mu_coordination_consider(core);
     mu_arming_refresh_lease(core);
     mu_execution_consider(core, mu_agents_find_for_node(core, core->node_id));
+    mu_outside_check_run_due(core);
     mu_links_process_due(core);
     mu_jobs_reconcile(core);
     mu_remote_work_process_due(core);
@@ -305,6 +306,7 @@ mu_core_deadline(const struct mu_core *core)
     deadline = mu_instant_min(deadline, mu_storage_deadline(core));
     deadline = mu_instant_min(deadline, mu_execution_deadline(core, &core->execution.local));
     deadline = mu_instant_min(deadline, mu_links_deadline(core));
+    deadline = mu_instant_min(deadline, mu_outside_check_get_deadline(core));
     deadline = mu_instant_min(deadline, mu_jobs_deadline(core));
     deadline = mu_instant_min(deadline, mu_remote_work_deadline(core));
     deadline = mu_instant_min(deadline, mu_arming_deadline(core));

@@ -24,6 +24,7 @@
 #include "node/loads.h"
 #include "node/membership.h"
 #include "node/outbox.h"
+#include "node/outside_check.h"
 #include "node/remote_loads.h"
 #include "node/remote_work.h"
 #include "node/revocation.h"
@@ -34,17 +35,17 @@
 
 struct mu_core {
     /* The step (core.c). */
-    struct mu_arena own;      /* Holds this struct. */
-    struct mu_arena scratch;  /* One step. */
+    struct mu_arena own;     /* Holds this struct. */
+    struct mu_arena scratch; /* One step. */
     struct mu_instant now;
     int64_t wall_ms;
     struct mu_zone zone; /* Of this machine. */
     MU_VEC(struct mu_effect) effects;
     enum mu_core_phase phase;
-    bool is_changed;          /* Readers may look again. */
-    bool has_heartbeat;       /* An empty LINKS message has arrived in this step. */
-    bool is_shutting;         /* Asked to stop. */
-    uint64_t shutdown_view;   /* This node's joined_view when it last requested that; or 0. */
+    bool is_changed;        /* Readers may look again. */
+    bool has_heartbeat;     /* An empty LINKS message has arrived in this step. */
+    bool is_shutting;       /* Asked to stop. */
+    uint64_t shutdown_view; /* This node's joined_view when it last requested that; or 0. */
     struct mu_instant shutdown_deadline;
     struct mu_instant cluster_shutdown; /* When all members were asked to stop; or 0. */
 
@@ -77,6 +78,7 @@ struct mu_core {
     struct mu_core_outbox outbox;
     struct mu_core_lease lease;
     struct mu_core_execution execution;
+    struct mu_core_outside_checks outside_checks;
     struct mu_core_links links;
     struct mu_core_coordination coordination;
     struct mu_core_jobs jobs;
@@ -96,12 +98,11 @@ struct mu_core {
 struct mu_effect *mu_core_add(struct mu_core *core, enum mu_effect_type type);
 /* Returns the new trace, so that the caller can set its kind. */
 MU_PRINTF(4, 5)
-struct mu_trace *mu_core_trace(struct mu_core *core, enum mu_trace_level level,
-                               enum mu_topic topic, const char *format, ...);
+struct mu_trace *mu_core_trace(struct mu_core *core, enum mu_trace_level level, enum mu_topic topic,
+                               const char *format, ...);
 /* Reads the outcomes of an apply with our own identity in mind. */
 void mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply);
 /* Prepares an apply of a message by 'node_id'. */
-struct mu_apply mu_core_make_apply(struct mu_core *core, uint32_t node_id,
-                                   uint64_t incarnation);
+struct mu_apply mu_core_make_apply(struct mu_core *core, uint32_t node_id, uint64_t incarnation);
 
 #endif /* MU_NODE_CORE_PRIVATE_H */

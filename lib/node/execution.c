@@ -535,7 +535,8 @@ mu_execution_result(struct mu_core *core, const struct mu_exec_result *event)
     }
     exec = *found;
     found->exec_id = 0;
-    if (mu_health_take_result(core, &core->execution.local, &exec, event)) {
+    if (mu_outside_check_take_result(core, event) ||
+        mu_health_take_result(core, &core->execution.local, &exec, event)) {
         return;
     }
     if (exec.kind == MU_CORE_EXEC_END) {

@@ -14,6 +14,7 @@
 #include "model/failure_mark.h"
 #include "model/names.h"
 #include "model/update_mark.h"
+#include "node/outside_check.h"
 #include "show/acl_history.h"
 #include "show/acl_view.h"
 #include "show/notes.h"
@@ -30,7 +31,7 @@ attribute_prefix_length(const char *text, size_t length)
         "fail-count-",         "last-failure-",        "master-",
         MU_DRAIN_MARK,         MU_DRAIN_MARK_DEMOTED,  MU_DRAIN_MARK_REPLACED,
         MU_UPDATE_MARK_RETURN, MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
-        MU_FAILURE_MARK_DRILL};
+        MU_FAILURE_MARK_DRILL, MU_OUTSIDE_CHECK_LOST,  MU_OUTSIDE_CHECK_UNKNOWN};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) && strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
@@ -249,7 +250,9 @@ status_redact(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_aren
         json_decref(clean);
         if (name && is_hidden_attribute(view, name, strlen(name))) {
             mu_doc_remove(one);
-        } else if (value && strcmp(name, MU_ADDRESS_LINK_ATTRIBUTE) == 0) {
+        } else if (value &&
+                   (strcmp(name, MU_ADDRESS_LINK_ATTRIBUTE) == 0 ||
+                    strncmp(name, MU_OUTSIDE_CHECK_PREFIX, strlen(MU_OUTSIDE_CHECK_PREFIX)) == 0)) {
             json_auto_t *visible = text_redact(view, name, value, ORIGIN_ATTRIBUTES);
 
             if (visible) {

@@ -2,6 +2,7 @@
 #include "show/check_problems.h"
 
 #include "model/health_check.h"
+#include "node/outside_check.h"
 #include "replica/feature.h"
 
 static void
@@ -22,6 +23,43 @@ has_check(const struct mu_state *state, const char *resource)
                .target != NULL;
 }
 
+/* 'attribute' is any transient attribute of 'observer'. */
+static void
+reachability_add(struct mu_diagnostics *list, const char *observer, const struct mu_pair *attribute)
+{
+    bool is_lost =
+        strncmp(attribute->name, MU_OUTSIDE_CHECK_LOST, strlen(MU_OUTSIDE_CHECK_LOST)) == 0;
+    const char *prefix = is_lost ? MU_OUTSIDE_CHECK_LOST : MU_OUTSIDE_CHECK_UNKNOWN;
+    const char *cause = strchr(attribute->value, ' ');
+    struct mu_arena *arena = list->arena;
+    struct mu_diagnostic problem = {.code = MU_CODE_HEALTH_CHECK};
+
+    if (!cause || strncmp(attribute->name, prefix, strlen(prefix)) != 0) {
+        return;
+    }
+    problem.object = attribute->name + strlen(prefix);
+    problem.node = mu_arena_strndup(arena, attribute->value, (size_t)(cause - attribute->value));
+    cause = mu_text_clean(arena, cause + 1, MU_TEXT_LINE);
+    if (is_lost) {
+        problem.severity = MU_SEVERITY_WARNING;
+        problem.message =
+            mu_text_make(arena, "answers on its own node, but not from %s: %s", observer, cause);
+        problem.detail = mu_text_make(
+            arena,
+            "clients might not be served; check the firewall and the network between %s and %s, "
+            "or move the service with \"muster resource move\"",
+            observer, problem.node);
+    } else {
+        problem.severity = MU_SEVERITY_NOTICE;
+        problem.message = mu_text_make(
+            arena, "reachability from outside is unknown; the health check from %s reports: %s",
+            observer, cause);
+        problem.detail =
+            "to have the network path tested, allow the cluster nodes to connect to the service";
+    }
+    *mu_vec_add(arena, list) = problem;
+}
+
 static void
 node_problems_add(struct mu_diagnostics *list, const struct mu_state *state,
                   const struct mu_state_node *node)
@@ -29,6 +67,9 @@ node_problems_add(struct mu_diagnostics *list, const struct mu_state *state,
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
     const struct mu_pending_op *pending = NULL;
 
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        reachability_add(list, node->name, &node->attributes[i]);
+    }
     while ((pending = mu_state_next_pending_op(state, node, pending))) {
         if (pending->task == MU_TASK_START && has_check(state, pending->op.resource)) {
             warning_add(

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_OUTSIDE_CHECK_H
+#define MU_NODE_OUTSIDE_CHECK_H
+
+/* Outside check: repeats a health check that connects to a cluster address on one other member, the
+ * observer, because the check of the address's holder never crosses the network.
+ *
+ * Invariants: the only outcome is a transient attribute of the observer, which is absent unless the
+ * check fails while the service is managed, settled and healthy on the holder. No command is run.
+ */
+
+#include "node/agents.h"
+
+/* Each is followed by the id of the resource. The value is "HOLDER CAUSE". */
+#define MU_OUTSIDE_CHECK_PREFIX "#reach-"
+#define MU_OUTSIDE_CHECK_LOST MU_OUTSIDE_CHECK_PREFIX "lost-"       /* It has passed before. */
+#define MU_OUTSIDE_CHECK_UNKNOWN MU_OUTSIDE_CHECK_PREFIX "unknown-" /* Never, or cannot be run. */
+
+struct mu_core_outside_checks {
+    MU_VEC(struct mu_outside_check) entries; /* On the boot arena. */
+    struct mu_digest config_digest;
+    uint64_t serial; /* Of the execution, when the state was last read. */
+};
+
+void mu_outside_check_run_due(struct mu_core *core);
+struct mu_instant mu_outside_check_get_deadline(const struct mu_core *core);
+
+/* Returns true if the result is that of a current outside check. */
+bool mu_outside_check_take_result(struct mu_core *core, const struct mu_exec_result *result);
+
+#endif /* MU_NODE_OUTSIDE_CHECK_H */
