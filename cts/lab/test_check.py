@@ -130,7 +130,10 @@ class Entrances(CheckTest):
 
 
 class InvalidCmapHandle(LabTest):
-    """Until /run/repaired exists, the threads of musterd get handles that are already closed."""
+    """Until /run/repaired exists, the threads of musterd get handles that are already closed.
+
+    A string that cannot be read leaves an invalid pointer, as in a reload of corosync.conf.
+    """
 
     SHIM = """
         #include <corosync/cmap.h>
@@ -141,6 +144,13 @@ class InvalidCmapHandle(LabTest):
             cs_error_t error = real(handle);
             if (error == CS_OK && gettid() != getpid() && access("/run/repaired", F_OK) < 0)
                 cmap_finalize(*handle);
+            return error;
+        }
+        cs_error_t cmap_get_string(cmap_handle_t handle, const char *key, char **text) {
+            cs_error_t (*real)(cmap_handle_t, const char *, char **) = dlsym(RTLD_NEXT, __func__);
+            cs_error_t error = real(handle, key, text);
+            if (error != CS_OK)
+                *text = (char *)1;
             return error;
         }"""
 

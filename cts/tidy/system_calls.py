@@ -39,6 +39,8 @@ RULES = {
                      ("lib/sys/spawn.", "tools/", "agents/", "daemon/web/", "daemon/guard/",
                       "daemon/remote/container.c"),
                      "in musterd, use daemon/services/background.h or mu_spawn_fork_confined()"),
+    "cmap": Rule(calls("cmap_get_string"), ("daemon/corosync/ring_map.h",),
+                 "use mu_ring_map_get_string()"),
     "watchdog": Rule(r"\bWDIOC_\w+", ("lib/sys/watchdog_device.c",), "use sys/watchdog_device.h"),
     "tls": Rule(calls(r"gnutls_(init|bye|handshake\w*|record_\w+|psk_\w+)"), ("lib/sys/tls.c",),
                 "use sys/tls.h or sys/tls_stream.h"),

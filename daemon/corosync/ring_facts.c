@@ -163,7 +163,7 @@ links_build(const struct members *members, uint32_t node_id)
         char *address = NULL;
 
         mu_text_format(key, sizeof(key), "nodelist.node.%d.ring%d_addr", position, i);
-        if (cmap_get_string(map, key, &address) == CS_OK) {
+        if (mu_ring_map_get_string(map, key, &address) == CS_OK) {
             (void)json_array_append_new(links, json_pack("{s:i, s:s, s:b}", "link", i, "address",
                                                          address, "is_faulty", faulty[i]));
             free(address);

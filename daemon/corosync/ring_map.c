@@ -36,14 +36,14 @@ node_name(cmap_handle_t handle, unsigned position, uint32_t id)
     char *name = NULL;
 
     mu_text_format(key, sizeof(key), "nodelist.node.%u.name", position);
-    if (cmap_get_string(handle, key, &name) == CS_OK && name[0] != '\0' &&
+    if (mu_ring_map_get_string(handle, key, &name) == CS_OK && name[0] != '\0' &&
         strlen(name) < MU_NAME_SIZE_MAX) {
         return name;
     }
     free(name);
     name = NULL;
     mu_text_format(key, sizeof(key), "nodelist.node.%u.ring0_addr", position);
-    if (cmap_get_string(handle, key, &name) == CS_OK && name[0] != '\0' &&
+    if (mu_ring_map_get_string(handle, key, &name) == CS_OK && name[0] != '\0' &&
         !is_address(name) && strlen(name) < MU_NAME_SIZE_MAX) {
         return name;
     }
@@ -119,7 +119,7 @@ text_read(cmap_handle_t handle, const char *key, const char *fallback,
           char value[MU_NAME_SIZE_MAX])
 {
     char *text = NULL;
-    bool is_set = cmap_get_string(handle, key, &text) == CS_OK;
+    bool is_set = mu_ring_map_get_string(handle, key, &text) == CS_OK;
 
     mu_text_format(value, MU_NAME_SIZE_MAX, "%s", is_set ? text : fallback);
     free(text);

@@ -32,6 +32,19 @@ struct mu_ring_map {
 MU_NODISCARD int mu_ring_map_read(cmap_handle_t handle,
                                   struct mu_ring_map *ret_map);
 
+/* As cmap_get_string(), but '*ret_text' is null after an error. If the key vanishes during the
+ * call, as in a reload of corosync.conf, libcmap leaves a pointer that it has already freed. */
+static inline cs_error_t
+mu_ring_map_get_string(cmap_handle_t handle, const char *key, char **ret_text)
+{
+    cs_error_t error = cmap_get_string(handle, key, ret_text);
+
+    if (error != CS_OK) {
+        *ret_text = NULL;
+    }
+    return error;
+}
+
 /* Tells whether two maps say the same. */
 bool mu_ring_map_is_equal(const struct mu_ring_map *a,
                           const struct mu_ring_map *b);

@@ -11,6 +11,7 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/corosync/ring_map.h"
 #include "sys/file_io.h"
 
 enum { KEY_SIZE_MAX = 8192 }; /* Twice what Corosync accepts. */
@@ -83,7 +84,7 @@ address_families_correct(cmap_handle_t cmap, corosync_cfg_handle_t cfg, unsigned
         char *text = NULL;
 
         mu_text_format(key, sizeof(key), "nodelist.node.%u.ring%u_addr", position, link);
-        if (cmap_get_string(cmap, key, &text) == CS_OK) {
+        if (mu_ring_map_get_string(cmap, key, &text) == CS_OK) {
             address_parse(status->link_status[link].dst_ipaddr, &addresses[count]);
             address_parse(text, &addresses[count++]);
             free(text);
@@ -126,7 +127,7 @@ tie_breaker_read(cmap_handle_t cmap, const struct mu_ring_map *map)
 
     /* Without a choice, and for "lowest", the default of the terms applies. */
     if (map->nodes_count == 0 ||
-        cmap_get_string(cmap, "quorum.auto_tie_breaker_node", &choice) != CS_OK) {
+        mu_ring_map_get_string(cmap, "quorum.auto_tie_breaker_node", &choice) != CS_OK) {
         return 0;
     }
     if (strcmp(choice, "highest") == 0) {

@@ -53,7 +53,8 @@ static json_t *
 cmap_string_read(cmap_handle_t map, const char *key, const char *otherwise)
 {
     char *text = NULL;
-    json_t *value = json_string(cmap_get_string(map, key, &text) == CS_OK ? text : otherwise);
+    json_t *value =
+        json_string(mu_ring_map_get_string(map, key, &text) == CS_OK ? text : otherwise);
 
     free(text);
     return value;

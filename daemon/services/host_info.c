@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "daemon/corosync/ring_map.h"
 #include "daemon/services/host_info.h"
 
 #include <arpa/inet.h>
@@ -148,7 +149,7 @@ links_build(cmap_handle_t handle, uint32_t node_id)
 
         mu_text_format(key, sizeof(key), "nodelist.node.%u.ring%u_addr",
                        position, i);
-        if (cmap_get_string(handle, key, &address) != CS_OK) {
+        if (mu_ring_map_get_string(handle, key, &address) != CS_OK) {
             continue;
         }
         (void)json_array_append_new(links, link_build(i, address));
@@ -170,8 +171,8 @@ quorum_build(cmap_handle_t map, uint32_t node_id)
     if (votequorum_initialize(&handle, NULL) != CS_OK) {
         return json_null();
     }
-    (void)cmap_get_string(map, "quorum.device.model", &model);
-    (void)cmap_get_string(map, "quorum.device.net.algorithm", &algorithm);
+    (void)mu_ring_map_get_string(map, "quorum.device.model", &model);
+    (void)mu_ring_map_get_string(map, "quorum.device.net.algorithm", &algorithm);
     if (votequorum_getinfo(handle, node_id, &info) == CS_OK) {
         const char *device = algorithm ? algorithm : "ffsplit"; /* Default. */
 
