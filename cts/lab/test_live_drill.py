@@ -177,7 +177,7 @@ class LiveDrill(LabTest):
                                         'exec /usr/lib/ocf/resource.d/heartbeat/Stateful "$1"\n')
         self.lab.muster("node1", "configure", "load", "update", "-", "--wait", text="""
 primitive fussy ocf:lab:Fussy
-clone fussies fussy meta promotable=true
+clone fussies fussy meta promotable=true migration-threshold=INFINITY
 location fussy-home fussies role=Promoted 100: node2
 location fussy-not-remote fussies -inf: remote1
 """)
