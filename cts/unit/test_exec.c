@@ -1371,23 +1371,6 @@ START_TEST(exit_of_a_daemon_is_a_change)
 }
 END_TEST
 
-START_TEST(exit_before_the_first_scan_is_a_change)
-{
-    changes_count = 0;
-    make_watching_exec();
-    make_agent("brief", "exit 0");
-    /* Repeated, because the scan can take an unrelated new daemon for the service. */
-    for (unsigned i = 1; changes_count == 0; i++) {
-        ck_assert_uint_lt(i, 6);
-        start(i, "watched", "brief");
-        wait_for(i);
-        for (int k = 0; k < 1000 && changes_count == 0; k++) {
-            idle(10);
-        }
-    }
-}
-END_TEST
-
 int
 main(void)
 {
@@ -1422,7 +1405,6 @@ main(void)
     tcase_add_test(tcase, delayed_operation_waits_and_later_ones_with_it);
     tcase_add_test(tcase, agent_killed_by_a_signal_is_an_error);
     tcase_add_loop_test(tcase, exit_of_a_daemon_is_a_change, 0, 2);
-    tcase_add_test(tcase, exit_before_the_first_scan_is_a_change);
     tcase_add_test(tcase, fork_bomb_is_ended);
     tcase_add_test(tcase, survivor_of_a_crash_holds_its_turn);
     tcase_add_test(tcase, survivor_of_a_crash_is_killed_at_its_deadline);

@@ -44,8 +44,7 @@ struct resource {
     struct mu_exit_scan_result found;
     struct mu_instant scan_due;
     bool is_in_scan;
-    bool is_new;           /* The service might not have forked all its processes yet. */
-    bool has_just_started; /* If the scan finds no process, the service might have crashed. */
+    bool is_new; /* The service might not have forked all its processes yet. */
     int64_t delay_ms;
     struct mu_instant last_exit;
     struct mu_loop_timer repeat;
@@ -169,14 +168,13 @@ processes_replace(struct resource *resource, const struct mu_exit_scan_result *f
         resource->fds[i] = process_watch(resource, found->pids[i], i < found->main_count);
         has_exited |= resource->fds[i] == -ESRCH && i < found->main_count;
     }
-    if (has_exited || (resource->has_just_started && found->count == 0)) {
+    if (has_exited) {
         mu_loop_timer_arm(&resource->repeat, mu_clock_now());
     }
     if (has_exited || resource->is_new) {
         rescan_request(resource);
     }
     resource->is_new = false;
-    resource->has_just_started = false;
 }
 
 static void
@@ -302,7 +300,6 @@ resource_new(struct mu_exit_watch *watch, const struct mu_exec_request *request,
                                   .programs = signs->programs,
                                   .scan_due = mu_clock_now(),
                                   .is_new = true,
-                                  .has_just_started = strcmp(request->op.name, "start") == 0,
                                   .delay_ms = DELAY_MS_MIN};
     mu_assert(resource->id);
     mu_arena_done(&scratch);
