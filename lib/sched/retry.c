@@ -159,22 +159,18 @@ promotion_score(struct mu_sched *sched, const struct mu_sched_resource *part, ui
     return mu_score_add(constraints_sum(part, node, MU_ROLE_UNPROMOTED), mu_value_score(value, 0));
 }
 
-static int64_t
-last_container_failure_ms(const struct service *service, uint32_t node)
+static bool
+may_have_newer_data(const struct service *service, const struct mu_sched_node *host)
 {
     const struct mu_sched_resource *bundle = service->top->parent;
-    int64_t last_ms = 0;
 
-    for (uint32_t i = 0; i < bundle->children_count; i++) {
-        const int64_t ms = series_find(service->sched, bundle->children[i], node).last_ms;
-
-        last_ms = ms > last_ms ? ms : last_ms;
-    }
-    return last_ms;
+    return !host->is_guest &&
+           (!mu_state_is_well(host) ||
+            MU_ANY(container, bundle->children, bundle->children_count,
+                   series_find(service->sched, *container, host->index).count > 0));
 }
 
-/* The data of a promotable bundle stays on the hosts. Without a primary, the host whose container
- * has failed last has the newest. */
+/* The data of a promotable bundle stays on the hosts, and nothing records which was the primary. */
 static bool
 is_stale_host(const struct service *service, uint32_t node)
 {
@@ -184,8 +180,7 @@ is_stale_host(const struct service *service, uint32_t node)
     return clone && clone->traits->promoted_max == 1 &&
            !is_placed(clone, MU_STATE_NONE, MU_ROLE_PROMOTED) &&
            MU_ANY(other, service->sched->nodes, service->sched->nodes_count,
-                  last_container_failure_ms(service, other->index) >
-                      last_container_failure_ms(service, node));
+                  other->index != node && may_have_newer_data(service, other));
 }
 
 /* A banned replica has missed writes, which its promotion would discard. */
