@@ -3,10 +3,8 @@
 
 #include <string.h>
 
-#include "base/array.h"
 #include "base/text.h"
 #include "model/address_link.h"
-#include "model/names.h"
 #include "model/params.h"
 
 struct mu_ip
@@ -35,29 +33,26 @@ mu_health_target_parse_ip(const struct mu_health_check *check)
     return ip;
 }
 
-static bool
-has_ip(struct mu_arena *arena, const struct mu_params_context *context, const struct mu_ip *ip)
+struct mu_health_addresses
+mu_health_target_list_addresses(struct mu_arena *arena, const struct mu_config *config,
+                                int64_t now_ms)
 {
-    struct mu_params params;
-    struct mu_ip own;
+    struct mu_health_addresses list = {.items = mu_arena_new(arena, struct mu_health_address,
+                                                             (size_t)config->resources_count + 1)};
 
-    mu_params_resolve(arena, context, "start", 0, &params);
-    return MU_ANY(pair, params.params, params.params_count,
-                  mu_names_is_among(pair->name, "ip ipv6addr") && mu_ip_parse(pair->value, &own) &&
-                      mu_ip_equal(&own, ip));
-}
-
-const char *
-mu_health_target_find_resource(struct mu_arena *arena, const struct mu_config *config,
-                               const struct mu_ip *ip, int64_t now_ms)
-{
-    for (uint32_t i = 0; ip->size > 0 && i < config->resources_count; i++) {
+    for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_params_context context = {
             .config = config, .resource = i, .now_ms = now_ms};
+        const char *text;
 
-        if (mu_address_link_classify(config, i) != MU_ADDRESS_NONE && has_ip(arena, &context, ip)) {
-            return config->resources[i].id;
+        if (mu_address_link_classify(config, i) == MU_ADDRESS_NONE) {
+            continue;
+        }
+        text = mu_params_lookup_param(&context, "ip");
+        text = text ? text : mu_params_lookup_param(&context, "ipv6addr");
+        if (text && mu_ip_parse(text, &list.items[list.count].ip)) {
+            list.items[list.count++].resource = config->resources[i].id;
         }
     }
-    return NULL;
+    return list;
 }

@@ -12,8 +12,19 @@
 /* Returns no address for a command, a host name, and a loopback or link-local address. */
 struct mu_ip mu_health_target_parse_ip(const struct mu_health_check *check);
 
-/* Returns the id of the address resource that has 'ip', or null. */
-const char *mu_health_target_find_resource(struct mu_arena *arena, const struct mu_config *config,
-                                           const struct mu_ip *ip, int64_t now_ms);
+struct mu_health_address {
+    const char *resource;
+    struct mu_ip ip;
+};
+
+struct mu_health_addresses {
+    struct mu_health_address *items; /* Never null. */
+    size_t count;
+};
+
+/* Lists the address resources, on 'arena'. */
+struct mu_health_addresses mu_health_target_list_addresses(struct mu_arena *arena,
+                                                           const struct mu_config *config,
+                                                           int64_t now_ms);
 
 #endif /* MU_MODEL_HEALTH_TARGET_H */

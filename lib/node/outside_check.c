@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "model/address_link.h"
 #include "model/health_policy.h"
 #include "model/health_target.h"
@@ -56,6 +57,7 @@ static void
 entries_configure(struct mu_core *core)
 {
     const struct mu_config *config = core->state.config;
+    struct mu_health_addresses addresses = {0};
 
     core->outside_checks.config_digest = core->state.config_digest;
     for (size_t i = 0; i < core->outside_checks.entries.count; i++) {
@@ -64,14 +66,20 @@ entries_configure(struct mu_core *core)
     for (uint32_t i = 0; config && i < config->resources_count; i++) {
         const struct mu_health_check check = mu_health_check_read(config, i, core->wall_ms);
         const struct mu_ip ip = mu_health_target_parse_ip(&check);
-        const char *address =
-            mu_health_target_find_resource(&core->scratch, config, &ip, core->wall_ms);
+        const struct mu_health_address *address;
 
+        if (ip.size == 0) {
+            continue;
+        }
+        if (!addresses.items) {
+            addresses = mu_health_target_list_addresses(&core->scratch, config, core->wall_ms);
+        }
+        address = MU_FIND(one, addresses.items, addresses.count, mu_ip_equal(&one->ip, &ip));
         if (address) {
             struct mu_outside_check *entry = entry_ensure(core, config->resources[i].id);
 
             entry->ip = ip;
-            (void)mu_text_format(entry->address, sizeof(entry->address), "%s", address);
+            (void)mu_text_format(entry->address, sizeof(entry->address), "%s", address->resource);
         }
     }
 }
