@@ -111,6 +111,19 @@ mu_health_clear(struct mu_agents *agents)
     }
 }
 
+static bool
+may_move(const struct mu_state *state, uint32_t primitive, uint32_t node_id)
+{
+    for (uint32_t at = primitive; at != MU_CONFIG_NONE; at = state->config->resources[at].parent) {
+        if (state->config->resources[at].kind == MU_RESOURCE_CLONE) {
+            return false;
+        }
+    }
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  node->id != node_id && node->state == MU_NODE_STATE_ACTIVE &&
+                      !mu_safety_is_said_of(state, node, "standby"));
+}
+
 /* Tells whether a start follows a failed check on the same node, and has the default grace period.
  * Clients would wait for all of it beside a good node. The next node, or a retry, gets it whole. */
 static bool
@@ -129,6 +142,7 @@ is_restart_in_place(const struct mu_core *core, const struct mu_agents *agents,
     }
     mark = mu_failure_mark_find(node->attributes, node->attributes_count, MU_MARK_SERIES, resource);
     return mark.count > 0 && mark.phase == MU_SERIES_FAILED &&
+           may_move(state, primitive, node->id) &&
            MU_ANY(row, history->rows, history->count,
                   row->slot == MU_SLOT_FAILURE && row->rc == MU_RC_HEALTH_CHECK &&
                       row->op.interval_ms > 0 && mu_text_equal(row->op.resource, resource));
