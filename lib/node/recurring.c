@@ -258,6 +258,22 @@ has_joined(const struct mu_core *core, uint32_t node_id)
     return node && (node->state == MU_NODE_STATE_ACTIVE || node->state == MU_NODE_STATE_LEAVING);
 }
 
+/* The monitor of ocf:muster:ip is so short that cold processor caches are much of its cost. Those
+ * that are due within one second therefore run together. */
+static struct mu_instant
+next_run_choose(const struct mu_core *core, uint32_t primitive, const struct mu_core_exec *exec)
+{
+    enum { BATCH_MS = 1000 };
+    struct mu_instant due = mu_instant_after(core->now, exec->again_ms);
+
+    if (exec->again_ms == exec->op.interval_ms && exec->again_ms > BATCH_MS &&
+        exec->again_ms % BATCH_MS == 0 &&
+        mu_address_link_classify(core->state.config, primitive) == MU_ADDRESS_FOLLOWING) {
+        due.ms -= due.ms % BATCH_MS;
+    }
+    return due;
+}
+
 static void
 recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_recurring *recurring)
 {
@@ -290,7 +306,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     recurring->is_expedited = false;
     recurring->is_to_choose = false;
     run = mu_agents_prepare_request(core, agents, exec, primitive);
-    recurring->due = mu_instant_after(core->now, exec->again_ms);
+    recurring->due = next_run_choose(core, primitive, exec);
     mu_assert(run.request.timeout_ms >= 0);
     run.request.is_beside = pending != NULL;
     if (is_cached) {
