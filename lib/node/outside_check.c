@@ -53,6 +53,12 @@ entry_ensure(struct mu_core *core, const char *resource)
     return entry;
 }
 
+static const struct mu_health_address *
+address_find(struct mu_health_addresses addresses, const struct mu_ip *ip)
+{
+    return MU_FIND(one, addresses.items, addresses.count, mu_ip_equal(&one->ip, ip));
+}
+
 static void
 entries_configure(struct mu_core *core)
 {
@@ -74,7 +80,7 @@ entries_configure(struct mu_core *core)
         if (!addresses.items) {
             addresses = mu_health_target_list_addresses(&core->scratch, config, core->wall_ms);
         }
-        address = MU_FIND(one, addresses.items, addresses.count, mu_ip_equal(&one->ip, &ip));
+        address = address_find(addresses, &ip);
         if (address) {
             struct mu_outside_check *entry = entry_ensure(core, config->resources[i].id);
 
