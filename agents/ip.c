@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "agents/exit_reason.h"
+#include "agents/metadata.h"
 #include "base/array.h"
 #include "base/text.h"
 #include "base/value.h"
@@ -48,43 +49,43 @@ struct agent {
     bool is_single; /* The parameter cidr_netmask leaves no host bits. */
 };
 
+static struct mu_metadata_parameter
+parameter_describe(size_t index)
+{
+    const struct mu_ip_params_info *one = &mu_ip_params_infos[index];
+    const bool is_address = mu_text_equal_or_null(one->name, "ip");
+
+    return (struct mu_metadata_parameter){.name = one->name,
+                                          .type = one->type,
+                                          .fallback = one->fallback,
+                                          .summary = one->summary,
+                                          .description = one->description,
+                                          .unique_group = is_address ? "address" : NULL,
+                                          .is_required = is_address};
+}
+
 static void
 metadata_print(void)
 {
-    (void)fputs("<?xml version=\"1.0\"?>\n"
-                "<resource-agent name=\"ip\" version=\"1.0\">\n"
-                "<version>1.1</version>\n"
-                "<longdesc lang=\"en\">Adds a virtual (floating) IPv4 or IPv6 address to an "
-                "interface, announces it to the network, and detects a duplicate address. The "
-                "address leaves a node whose interface has no carrier.</longdesc>\n"
-                "<shortdesc lang=\"en\">Virtual IP address</shortdesc>\n"
-                "<parameters>\n",
-                stdout);
-    for (const struct mu_ip_params_info *one = mu_ip_params_infos; one->name; one++) {
-        (void)printf("<parameter name=\"%s\"%s>\n"
-                     "<longdesc lang=\"en\">%s</longdesc>\n"
-                     "<shortdesc lang=\"en\">%s</shortdesc>\n"
-                     "<content type=\"%s\"",
-                     one->name,
-                     mu_text_equal(one->name, "ip")
-                         ? " required=\"1\" unique=\"1\" unique-group=\"address\""
-                         : "",
-                     one->description, one->summary, one->type);
-        if (one->fallback) {
-            (void)printf(" default=\"%s\"", one->fallback);
-        }
-        (void)fputs("/>\n</parameter>\n", stdout);
-    }
-    (void)fputs("</parameters>\n"
-                "<actions>\n"
-                "<action name=\"start\" timeout=\"20s\"/>\n"
-                "<action name=\"stop\" timeout=\"20s\"/>\n"
-                "<action name=\"monitor\" timeout=\"20s\" interval=\"10s\" depth=\"0\"/>\n"
-                "<action name=\"validate-all\" timeout=\"20s\"/>\n"
-                "<action name=\"meta-data\" timeout=\"5s\"/>\n"
-                "</actions>\n"
-                "</resource-agent>\n",
-                stdout);
+    static const struct mu_metadata_action advertised[] = {
+        {.name = "start", .timeout_s = 20},
+        {.name = "stop", .timeout_s = 20},
+        {.name = "monitor", .timeout_s = 20, .interval_s = 10},
+        {.name = "validate-all", .timeout_s = 20},
+        {0},
+    };
+    static const struct mu_metadata metadata = {
+        .name = "ip",
+        .summary = "Virtual IP address",
+        .description =
+            "Adds a virtual (floating) IPv4 or IPv6 address to an "
+            "interface, announces it to the network, and detects a duplicate address. The "
+            "address leaves a node whose interface has no carrier.",
+        .get_parameter = parameter_describe,
+        .actions = advertised,
+    };
+
+    mu_metadata_print(&metadata, stdout);
 }
 
 static const char *

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "agents/exit_reason.h"
+#include "agents/metadata.h"
 #include "agents/schedule_loop.h"
 #include "agents/schedule_runs.h"
 #include "api/schedule_request.h"
@@ -47,41 +48,42 @@ struct agent {
     struct mu_schedule_timer timer;
 };
 
+static struct mu_metadata_parameter
+parameter_describe(size_t index)
+{
+    const struct mu_schedule_parameter *one = &mu_schedule_parameters[index];
+
+    return (struct mu_metadata_parameter){.name = one->name,
+                                          .type = one->type,
+                                          .fallback = one->fallback,
+                                          .description = one->description,
+                                          .is_required = one->is_required};
+}
+
 static void
 metadata_print(void)
 {
-    (void)fputs("<?xml version=\"1.0\"?>\n"
-                "<resource-agent name=\"schedule\" version=\"1.0\">\n"
-                "<version>1.1</version>\n"
-                "<longdesc lang=\"en\">Runs a command on a schedule, like a cluster-wide cron. "
-                "As a primitive it runs the command once in the cluster, in a group on the node "
-                "of that group, and as a clone on every node. A run that is interrupted by a "
-                "node failure is restarted on another node. Set the meta attribute "
-                "critical=false, so that a failed schedule does not move its group.</longdesc>\n"
-                "<shortdesc lang=\"en\">Runs a command on a schedule</shortdesc>\n"
-                "<parameters>\n",
-                stdout);
-    for (const struct mu_schedule_parameter *one = mu_schedule_parameters; one->name; one++) {
-        (void)printf("<parameter name=\"%s\" required=\"%d\">\n"
-                     "<longdesc lang=\"en\">%s</longdesc>\n"
-                     "<shortdesc lang=\"en\">%s</shortdesc>\n"
-                     "<content type=\"%s\"",
-                     one->name, one->is_required ? 1 : 0, one->description, one->name, one->type);
-        if (one->fallback) {
-            (void)printf(" default=\"%s\"", one->fallback);
-        }
-        (void)fputs("/>\n</parameter>\n", stdout);
-    }
-    (void)fputs("</parameters>\n"
-                "<actions>\n"
-                "<action name=\"start\" timeout=\"20s\"/>\n"
-                "<action name=\"stop\" timeout=\"60s\"/>\n"
-                "<action name=\"monitor\" timeout=\"20s\" interval=\"10s\" depth=\"0\"/>\n"
-                "<action name=\"validate-all\" timeout=\"20s\"/>\n"
-                "<action name=\"meta-data\" timeout=\"5s\"/>\n"
-                "</actions>\n"
-                "</resource-agent>\n",
-                stdout);
+    static const struct mu_metadata_action advertised[] = {
+        {.name = "start", .timeout_s = 20},
+        {.name = "stop", .timeout_s = 60},
+        {.name = "monitor", .timeout_s = 20, .interval_s = 10},
+        {.name = "validate-all", .timeout_s = 20},
+        {0},
+    };
+    static const struct mu_metadata metadata = {
+        .name = "schedule",
+        .summary = "Runs a command on a schedule",
+        .description =
+            "Runs a command on a schedule, like a cluster-wide cron. "
+            "As a primitive it runs the command once in the cluster, in a group on the node "
+            "of that group, and as a clone on every node. A run that is interrupted by a "
+            "node failure is restarted on another node. Set the meta attribute "
+            "critical=false, so that a failed schedule does not move its group.",
+        .get_parameter = parameter_describe,
+        .actions = advertised,
+    };
+
+    mu_metadata_print(&metadata, stdout);
 }
 
 static void

@@ -19,7 +19,9 @@ SKIPPED = 77
 def advice_of(path: Path) -> list[int]:
     """Seconds for each of ACTIONS; 0 if the default is enough."""
     seconds: dict[str, int] = {}
-    for element in re.findall(r"<action [^>]*>", path.read_text("utf-8", "replace")):
+    text = re.sub(r'\.name = ("\w+"), \.timeout_s = (\d+)', r'<action name=\1 timeout="\2">',
+                  path.read_text("utf-8", "replace"))  # The rows of agents/metadata.h.
+    for element in re.findall(r"<action [^>]*>", text):
         action = dict(re.findall(r'(\w+)="(.*?)"', element.replace("\\", "")))
         timeout = re.fullmatch(r"(\d+)s?", action.get("timeout", ""))
         if timeout and int(timeout[1]) > DEFAULT_S and action.get("depth", "0") == "0":
