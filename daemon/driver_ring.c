@@ -59,6 +59,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .nodelist = map->nodes,
                 .nodelist_count = map->nodes_count,
                 .allows_minority = map->allows_minority,
+                .is_two_node = map->is_two_node,
                 .cluster_name = map->cluster_name[0] == '\0' ? NULL : map->cluster_name,
                 .epoch = driver->content.epoch,
                 .config = driver->content.config,
@@ -84,9 +85,10 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
 static void
 nodelist_event_send(struct mu_driver *driver, const struct mu_ring_map *map)
 {
-    mu_driver_step(driver, &(struct mu_event){
-                               .type = MU_EVENT_NODELIST,
-                               .nodelist = {map->nodes, map->nodes_count, map->allows_minority}});
+    mu_driver_step(driver,
+                   &(struct mu_event){.type = MU_EVENT_NODELIST,
+                                      .nodelist = {map->nodes, map->nodes_count,
+                                                   map->allows_minority, map->is_two_node}});
 }
 
 /* The coordinator announces the nodes at once. One of an older version waits for the

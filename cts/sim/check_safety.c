@@ -146,7 +146,10 @@ mu_check_safety_start(struct mu_sim *sim, uint32_t node, uint32_t resource)
                         node, name, other);
         }
     }
-    check_quorum(sim, node, "start a resource");
+    if (sim->options.ring.votes.kind != MU_SIM_QUORUM_TWO_NODE ||
+        !mu_sim_config_is_stateless(sim, name)) {
+        check_quorum(sim, node, "start a resource");
+    }
     check_lease(sim, node, "start a resource");
     mu_sim_lease_check_launch(sim, node, resource);
     mu_check_safety_truth(sim, resource);

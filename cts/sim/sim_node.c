@@ -234,6 +234,7 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     event.boot.nodelist_count = sim->options.nodes_count;
     event.boot.allows_minority = sim->options.ring.votes.kind == MU_SIM_QUORUM_LMS ||
                                  sim->options.ring.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING;
+    event.boot.is_two_node = sim->options.ring.votes.kind == MU_SIM_QUORUM_TWO_NODE;
     event.boot.cluster_name = "sim";
     event.boot.watchdog_ms = sim->options.watchdog_ms;
     event.boot.feature_level = self->feature_level;

@@ -136,6 +136,17 @@ allows_minority(cmap_handle_t handle)
     return is_on || strcmp(algorithm, "lms") == 0;
 }
 
+static bool
+is_two_node(cmap_handle_t handle)
+{
+    char device[MU_NAME_SIZE_MAX];
+    uint8_t is_on = 0;
+
+    text_read(handle, "quorum.device.model", "", device);
+    (void)cmap_get_uint8(handle, "quorum.two_node", &is_on);
+    return is_on && device[0] == '\0';
+}
+
 int
 mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map)
 {
@@ -152,6 +163,7 @@ mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map)
     text_read(handle, "totem.cluster_uuid", "", map.identity.uuid);
     text_read(handle, "totem.keyfile", "/etc/corosync/authkey", map.identity.key_file);
     map.allows_minority = allows_minority(handle);
+    map.is_two_node = is_two_node(handle);
     *ret_map = map;
     return 0;
 }
@@ -160,7 +172,7 @@ bool
 mu_ring_map_is_equal(const struct mu_ring_map *a, const struct mu_ring_map *b)
 {
     if (a->nodes_count != b->nodes_count || a->allows_minority != b->allows_minority ||
-        strcmp(a->cluster_name, b->cluster_name) != 0 ||
+        a->is_two_node != b->is_two_node || strcmp(a->cluster_name, b->cluster_name) != 0 ||
         strcmp(a->identity.uuid, b->identity.uuid) != 0) {
         return false;
     }

@@ -13,6 +13,7 @@
 #include "model/names.h"
 #include "replica/old_reason.h"
 #include "replica/remotes.h"
+#include "replica/safety.h"
 
 enum {
     /* How long a report waits for the outcome of the recovery. */
@@ -62,7 +63,8 @@ struct update {
 static bool
 has_quorum(const struct mu_state *state)
 {
-    return state->is_quorate || state->config->options.quorum_policy == MU_QUORUM_IGNORE;
+    return state->is_quorate || mu_safety_is_provisional(state) ||
+           state->config->options.quorum_policy == MU_QUORUM_IGNORE;
 }
 
 static const char start_subject[] = "start";

@@ -132,6 +132,8 @@ bool mu_recurring_is_current(const struct mu_core *core, uint32_t node_id, struc
 /* Brings the monitors of a resource forward: something about it has changed. */
 void mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents,
                                     const char *resource);
+/* Stops a local resource without a plan if it is stateless and managed. Returns whether it is. */
+bool mu_recurring_stop_stateless(struct mu_core *core, const char *resource);
 /* Takes a RESULT before it is applied. When the other instance of a stateless resource has stopped,
  * the local one is monitored at once, so that an address announces itself to the clients. */
 void mu_recurring_notice_result(struct mu_core *core, struct mu_span body);

@@ -9,6 +9,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "node/core_private.h"
+#include "node/provisional.h"
 #include "replica/fence_request.h"
 
 /* A client hears of a request after this time at the latest. */
@@ -151,7 +152,9 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
         mu_force_start(core, event);
         return;
     }
-    if (event->type == MU_REQUEST_CONFIRM && core->membership.shows_stored && !core->membership.is_decided) {
+    if (event->type == MU_REQUEST_CONFIRM &&
+        (mu_provisional_is_active(core) ||
+         (core->membership.shows_stored && !core->membership.is_decided))) {
         mu_force_confirm_node_off(core, event);
         return;
     }

@@ -126,6 +126,7 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     core->has_watchdog = event->watchdog_ms > 0;
     nodelist_set(core, event->nodelist, event->nodelist_count);
     core->allows_minority = event->allows_minority;
+    core->is_two_node = event->is_two_node;
     mu_execution_boot(core, event);
     mu_storage_boot(core, event);
     mu_fallback_load_at_boot(core, event->fallback);
@@ -138,6 +139,7 @@ nodelist_change(struct mu_core *core, const struct mu_event_nodelist *event)
 {
     nodelist_set(core, event->nodes, event->nodes_count);
     core->allows_minority = event->allows_minority;
+    core->is_two_node = event->is_two_node;
 }
 
 static void
@@ -462,7 +464,7 @@ mu_core_is_at_rest(const struct mu_core *core)
     const struct mu_config *config = core->state.config;
 
     return mu_core_is_idle(core) &&
-           (!config || core->state.is_quorate ||
+           (!config || core->state.is_quorate || core->membership.is_provisional ||
             config->options.quorum_policy == MU_QUORUM_IGNORE);
 }
 

@@ -62,6 +62,7 @@ struct mu_core {
     uint32_t *nodelist_votes; /* Indexed like 'nodelist'. */
     uint32_t nodelist_count;
     bool allows_minority; /* As in struct mu_event_boot. */
+    bool is_two_node;     /* As in struct mu_event_boot. */
     bool is_damaged;
 
     /* The replicated state. */

@@ -113,6 +113,7 @@ force_enqueue(struct mu_core *core, struct mu_request request, const char *ids)
 {
     struct mu_outbox_entry *entry;
 
+    mu_view_end_provisional(core);
     request.type = MU_REQUEST_FORCE_START;
     request.value = ids;
     if (request.client == 0) {
@@ -232,6 +233,9 @@ mu_force_confirm_node_off(struct mu_core *core, const struct mu_request *event)
         is_complete &= mu_view_has_ring_node(core, id) || is_confirmed_off(core, id);
     }
     if (is_complete && !mu_force_is_pending(core)) {
+        if (core->membership.is_provisional) {
+            quorum_unblock(core); /* Its resources would be unmanaged during a wait for quorum. */
+        }
         force_enqueue(core, (struct mu_request){.user = event->user}, absent_node_ids_join(core))
             ->deadline = mu_instant_after(core->now, CONFIRMED_MS);
     }

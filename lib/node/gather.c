@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "node/core_private.h"
+#include "node/provisional.h"
 
 /* So many epochs further a cluster begins that starts from disks. Who is not here
  * may have begun some, one with each ring and each daemon that came or went, and
@@ -556,6 +557,9 @@ stored_show(struct mu_core *core)
         return;
     }
     core->membership.shows_stored = true;
+    if (core->membership.is_provisional) {
+        return; /* It is loaded already. */
+    }
     mu_applied_mark_replaced(core);
     mu_storage_load(core, true);
     for (uint32_t i = 0; i < core->nodelist_count; i++) {
@@ -596,6 +600,7 @@ mu_gather_consider(struct mu_core *core)
             mu_gather_hello(core);
             core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
         }
+        mu_provisional_enter_if_due(core);
         return;
     }
     core->membership.is_waiting_logged = false;

@@ -71,6 +71,7 @@ struct mu_core_membership {
     bool is_outvoted;             /* It had no quorum since it was last complete. */
     bool is_waiting_logged;       /* "Waiting for nodes" was logged once. */
 
+    bool is_provisional;             /* 'state' is that of a provisional view. */
     bool shows_stored;               /* 'state' is the disk's, for users, while we wait. */
     struct mu_instant sync_deadline; /* The state must have arrived by then. */
     struct mu_core_splits splits;
@@ -98,6 +99,10 @@ bool mu_view_has_successor(const struct mu_core *core);
 int64_t mu_view_rounds_ms(const struct mu_core *core);
 /* Until when a ring without quorum is taken for one of a moment, which is to cost nothing. */
 struct mu_instant mu_view_quorum_awaited(const struct mu_core *core);
+/* See provisional.h. After the view has ended, its state remains until it is discarded. */
+void mu_view_enter_provisional(struct mu_core *core, struct mu_body_view *view);
+void mu_view_end_provisional(struct mu_core *core);
+void mu_view_discard_provisional(struct mu_core *core);
 /* Discards the state and rejoins the group. */
 void mu_view_rejoin(struct mu_core *core, const char *why);
 

@@ -73,30 +73,42 @@ mu_recurring_report(struct mu_core *core, struct mu_agents *agents,
                          mu_body_encode(&core->scratch, mu_body_recurring, &report));
 }
 
-/* Without Corosync this node gets no plan, and nothing fences it for a stateless address. The
- * monitor's report of a duplicate shows that another node has taken the address over. */
-static void
-duplicate_address_release(struct mu_core *core, struct mu_agents *agents, const char *resource)
+bool
+mu_recurring_stop_stateless(struct mu_core *core, const char *resource)
 {
-    const struct mu_config *config = core->state.config;
-    const uint32_t primitive = mu_state_find_primitive(config, resource);
+    const uint32_t primitive = mu_state_find_primitive(core->state.config, resource);
     const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+    struct mu_agents *agents = &core->execution.local;
     struct mu_link_do run;
 
-    if (!self || !mu_stateless_applies(config, primitive, core->wall_ms) ||
-        mu_address_link_classify(config, primitive) != MU_ADDRESS_FOLLOWING ||
+    if (!self || !mu_stateless_applies(core->state.config, primitive, core->wall_ms) ||
         !mu_safety_is_managed(&core->state, resource) ||
         mu_safety_is_said_of(&core->state, self, "maintenance")) {
-        return;
+        return false;
     }
-    mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
-                  "stopping resource \"%s\": Corosync is down, and another host has the address",
-                  resource);
     run = mu_agents_prepare_request(
         core, agents,
         mu_agents_add_exec(core, agents, MU_CORE_EXEC_FLIGHT, (struct mu_op){resource, "stop", 0}),
         primitive);
     mu_agents_start_operation(core, agents, &run);
+    return true;
+}
+
+/* Without Corosync this node gets no plan, and nothing fences it for a stateless address. The
+ * monitor's report of a duplicate shows that another node has taken the address over. */
+static void
+duplicate_address_release(struct mu_core *core, const char *resource)
+{
+    const uint32_t primitive = mu_state_find_primitive(core->state.config, resource);
+
+    if (primitive != MU_CONFIG_NONE &&
+        mu_address_link_classify(core->state.config, primitive) == MU_ADDRESS_FOLLOWING &&
+        mu_recurring_stop_stateless(core, resource)) {
+        mu_core_trace(
+            core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+            "stopping resource \"%s\": Corosync is down, and another host has the address",
+            resource);
+    }
 }
 
 void
@@ -114,7 +126,7 @@ mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
     }
     recurring->exec_id = 0;
     if (core->phase == MU_CORE_OFFLINE && !agents->link && is_ok && event->rc == MU_RC_DEGRADED) {
-        duplicate_address_release(core, agents, exec->op.resource);
+        duplicate_address_release(core, exec->op.resource);
     }
     if (!row ||
         !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {

@@ -155,7 +155,7 @@ mu_runs_must_stop(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    return !state->is_quorate && state->config &&
+    return !state->is_quorate && state->config && !core->membership.is_provisional &&
            state->config->options.quorum_policy != MU_QUORUM_IGNORE &&
            state->config->options.quorum_policy != MU_QUORUM_FREEZE &&
            mu_instant_is_due(

@@ -13,6 +13,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "node/core_private.h"
+#include "node/provisional.h"
 #include "replica/fence.h"
 
 /* A joiner that has not got the state within this time begins anew. */
@@ -43,6 +44,7 @@ state_give_up(struct mu_core *core)
 {
     core->membership.is_hot = false;
     core->membership.shows_stored = false;
+    core->membership.is_provisional = false;
     core->membership.was_away = false;
     core->membership.synced_due = (struct mu_instant){0};
     mu_outbox_drop_held(core);
@@ -153,8 +155,28 @@ gather_again(struct mu_core *core)
 }
 
 void
+mu_view_end_provisional(struct mu_core *core)
+{
+    if (mu_provisional_is_active(core)) {
+        core->phase = MU_CORE_GATHERING;
+        core->is_changed = true;
+        mu_outbox_reset(core);
+        mu_coordination_reset(core);
+        gather_again(core);
+    }
+}
+
+void
+mu_view_discard_provisional(struct mu_core *core)
+{
+    state_give_up(core);
+    core->membership.is_waiting_logged = false;
+}
+
+void
 mu_view_group(struct mu_core *core, const struct mu_event_group *event)
 {
+    mu_view_end_provisional(core);
     members_set(core, event->members, event->members_count);
     MU_KEEP_IF(hello, core->membership.hellos, core->membership.hellos_count,
                mu_view_has_member(core, hello->node_id, hello->pid));
@@ -199,6 +221,9 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
     if (is_news && core->membership.is_quorum_known && !event->is_quorate && core->force.is_unblocked &&
         mu_apply_are_others_down(&core->state)) {
         (void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);
+    }
+    if (is_news) {
+        mu_view_end_provisional(core);
     }
     if (is_news && !core->membership.is_decided) {
         core->membership.is_hello_sent = false; /* It says something else now. */
@@ -455,6 +480,9 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
         !mu_view_has_member(core, node_id, pid) ||
         !mu_body_decode(&core->membership.ring_arena, body, mu_body_hello, &decoded)) {
         return;
+    }
+    if (node_id != core->node_id) {
+        mu_provisional_stop_if_outdated(core, &decoded);
     }
     split_report(core, node_id, &decoded);
     if (!hello && mu_gather_is_unsupported(core, decoded.feature_level)) {
@@ -838,6 +866,14 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
     view_enter(core, &view);
 }
 
+void
+mu_view_enter_provisional(struct mu_core *core, struct mu_body_view *view)
+{
+    mu_view_announced(core, 0, mu_body_encode(&core->scratch, mu_body_view, view));
+    core->membership.is_hot = false;
+    core->membership.is_provisional = true;
+}
+
 /* Returns which of the views that let us in 'snapshot' of 'node_id' belongs to;
  * their count when it is none, or when one has followed that: its state comes,
  * too. */
@@ -1073,7 +1109,7 @@ mu_view_consider(struct mu_core *core)
     }
     if (!core->membership.is_decided) {
         mu_gather_consider(core);
-    } else if (core->phase == MU_CORE_ACTIVE) {
+    } else if (core->phase == MU_CORE_ACTIVE && !core->membership.is_provisional) {
         coordinator_consider(core);
     }
 }
@@ -1086,7 +1122,7 @@ ring_deadline(const struct mu_core *core)
 
     if (is_waiting && core->membership.is_waiting_logged && !core->membership.is_view_sent &&
         mu_view_has_hello(core, core->node_id)) {
-        return MU_INSTANT_NEVER; /* Only another node can help. */
+        return mu_provisional_get_deadline(core); /* Otherwise only another node can help. */
     }
     if (is_heard && core->phase == MU_CORE_ACTIVE && core->membership.is_decided &&
         !core->membership.is_view_sent && mu_view_coordinator(core) != core->node_id) {

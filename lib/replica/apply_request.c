@@ -309,7 +309,7 @@ locks_clear(struct mu_state *state, const struct mu_state_node *node,
 static const struct mu_state_node *
 find_unreached(const struct mu_state *state, const char *name)
 {
-    if (state->is_quorate ||
+    if (state->is_quorate || mu_safety_is_provisional(state) ||
         (state->config && state->config->options.quorum_policy == MU_QUORUM_IGNORE)) {
         return NULL;
     }

@@ -379,13 +379,20 @@ is_disconnected(const struct mu_state_node *node)
     return node->is_remote && node->executor_id == 0;
 }
 
+bool
+mu_safety_is_provisional(const struct mu_state *state)
+{
+    return !state->is_quorate && !state->had_quorum && state->members_count == 1 && state->config &&
+           mu_stateless_applies_to_all(state->config, state->wall_ms);
+}
+
 static bool
 has_quorum_for(const struct mu_state *state,
                const struct mu_state_action *action)
 {
     const struct mu_state_node *node;
 
-    if (state->is_quorate) {
+    if (state->is_quorate || mu_safety_is_provisional(state)) {
         return true;
     }
     if (!state->config) {

@@ -2,6 +2,7 @@
 #include "sched/bare.h"
 
 #include "base/array.h"
+#include "model/stateless.h"
 #include "sched/bundle.h"
 #include "sched/change.h"
 #include "sched/clone.h"
@@ -89,6 +90,10 @@ snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         (!sched->is_fencing_enabled ||
          (!sched->is_quorate && !snapshot->had_quorum))) {
         sched->quorum_policy = MU_QUORUM_STOP; /* Nobody to be ended. */
+    }
+    if (!sched->is_quorate && !snapshot->had_quorum && sched->status->nodes_count == 2 &&
+        mu_stateless_applies_to_all(sched->config, sched->now_ms)) {
+        sched->quorum_policy = MU_QUORUM_IGNORE; /* See node/provisional.h. */
     }
     sched->cache = mu_params_cache_new(arena, snapshot);
 

@@ -265,7 +265,7 @@ add_cluster(struct report *report)
                     "corosync-cfgtool -s"});
         return;
     }
-    if (!sight->is_quorate) {
+    if (!sight->is_quorate && !(sight->state && mu_safety_is_provisional(sight->state))) {
         uint32_t count = sight->state ? sight->state->members_count : 0;
         uint32_t all = sight->state ? mu_state_count_voters(sight->state) : 0;
 

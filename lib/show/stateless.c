@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "model/stateless.h"
 #include "replica/feature.h"
+#include "replica/safety.h"
 
 static const char *
 lost_member_find(const struct mu_state *state)
@@ -11,7 +12,8 @@ lost_member_find(const struct mu_state *state)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
 
-        if (mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNCLEAN &&
+        if (mu_state_is_voter(node) &&
+            (node->state == MU_NODE_STATE_UNCLEAN || node->state == MU_NODE_STATE_UNKNOWN) &&
             !mu_state_find_member(state, node->id)) {
             return node->name;
         }
@@ -56,6 +58,16 @@ mu_show_stateless_risks(const struct mu_status_context *context, struct mu_arena
             first = first ? first : config->resources[i].id;
             count++;
         }
+    }
+    if (mu_safety_is_provisional(context->state)) {
+        *mu_vec_add(arena, &list) = (struct mu_diagnostic){
+            .code = MU_CODE_QUORUM,
+            .severity = MU_SEVERITY_WARNING,
+            .object = "quorum",
+            .message = "this node started alone: it runs the stateless resources of its stored "
+                       "configuration, which is read-only and might be outdated",
+            .detail = "start the other node; if it is powered off and will stay off, run: muster "
+                      "cluster force-start"};
     }
     if (first) {
         risk_describe(context->state,

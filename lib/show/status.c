@@ -4,6 +4,7 @@
 #include "model/failure_mark.h"
 #include "procedure/procedure_inspect.h"
 #include "replica/old_reason.h"
+#include "replica/safety.h"
 #include "show/show.h"
 
 #include <stdlib.h>
@@ -586,8 +587,9 @@ health_of(const struct build *build, bool is_degraded)
 {
     uint32_t wanted = 0;
     uint32_t active = 0;
+    bool is_provisional = build->sight->state && mu_safety_is_provisional(build->sight->state);
 
-    if (!build->sight->is_quorate || build->sight->trouble ||
+    if ((!build->sight->is_quorate && !is_provisional) || build->sight->trouble ||
         build->sight->phase != MU_CORE_ACTIVE || json_array_size(build->down) > 0) {
         return "outage";
     }

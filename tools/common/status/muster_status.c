@@ -165,14 +165,17 @@ write_header(const struct page *page)
         {"degraded", MU_TABLE_YELLOW},
         {"OUTAGE", MU_TABLE_RED},
         {"healthy but at risk", MU_TABLE_YELLOW},
+        {"UNKNOWN", MU_TABLE_RED},
     };
     const json_t *cluster = json_object_get(page->status, "cluster");
     const char *name = mu_field_text(cluster, "name");
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *revision = mu_field_text(cluster, "revision");
     size_t problems = page->problems_count;
-    int health =
-        mu_muster_status_is_at_risk(page->whole) ? 3 : mu_muster_status_exit(page->status);
+    /* A daemon that waits to start has probed nothing, so resources might be running. */
+    int health = mu_field_text(cluster, "waiting_for")      ? 4
+                 : mu_muster_status_is_at_risk(page->whole) ? 3
+                                                            : mu_muster_status_exit(page->status);
     struct mu_arena *arena = page->text->arena;
     const char *device = mu_muster_status_device(page->status, arena);
     unsigned column;

@@ -85,7 +85,8 @@ add_header(struct screen *screen)
 {
     const json_t *status = screen->input->status;
     const json_t *cluster = json_object_get(status, "cluster");
-    const char *health = mu_field_text(status, "health");
+    const char *health =
+        mu_field_text(cluster, "waiting_for") ? NULL : mu_field_text(status, "health");
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *armed = mu_self_fencing_text_armed_count(status, screen->arena);
     size_t problems = json_array_size(json_object_get(screen->listed, "problems"));

@@ -61,7 +61,8 @@ export function doubtOf({status, trouble}) {
 export function healthOf({status, trouble}) {
   const cluster = status ? status.cluster : {};
   const isAtRisk = status?.health === "healthy" && cluster.tolerates === 0 && status.nodes.length > 1;
-  const isUnknown = trouble || !status || (!cluster.quorate && status.health === "healthy");
+  const isUnknown = trouble || !status || typeof cluster.waiting_for === "string" ||
+    (!cluster.quorate && status.health === "healthy");
   const [color, mark, words] = HEALTH[isUnknown ? "unknown" : isAtRisk ? "risky" : status.health] || HEALTH.unknown;
   const up = status ? status.nodes.filter(node => node.online).length : 0;
   const problems = status ? problemsOf(status.problems).filter(one => one.severity !== "notice") : [];
