@@ -4,6 +4,7 @@
 #include "base/value.h"
 #include "model/config_bundle.h"
 #include "model/lookup.h"
+#include "model/params.h"
 
 static bool
 is_fence_device(const struct mu_config_resource *resource)
@@ -80,4 +81,19 @@ mu_stateless_applies_to_all(const struct mu_config *config, int64_t now_ms)
         has_service = true;
     }
     return has_service;
+}
+
+bool
+mu_stateless_retries_stop(const struct mu_config *config, uint32_t resource, int64_t now_ms,
+                          struct mu_arena *scratch)
+{
+    const struct mu_params_context context = {
+        .config = config, .resource = resource, .now_ms = now_ms};
+    struct mu_params params;
+
+    if (!mu_stateless_applies(config, resource, now_ms)) {
+        return false;
+    }
+    mu_params_resolve_values(scratch, &context, "stop", 0, &params);
+    return params.on_fail != MU_ON_FAIL_BLOCK;
 }

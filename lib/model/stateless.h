@@ -9,6 +9,8 @@
 
 #include "model/config.h"
 
+enum { MU_STATELESS_STOP_RETRY_MS = 10000 };
+
 /* Why a resource cannot be stateless. */
 enum mu_stateless_conflict {
     MU_STATELESS_NO_CONFLICT,
@@ -29,5 +31,10 @@ bool mu_stateless_applies(const struct mu_config *config, uint32_t resource, int
 
 /* Returns whether there are services, and all of them are stateless. */
 bool mu_stateless_applies_to_all(const struct mu_config *config, int64_t now_ms);
+
+/* Returns whether a failed stop that blocks the resource is retried: it is stateless, and its stop
+ * has no on-fail=block. Accepts MU_CONFIG_NONE. */
+bool mu_stateless_retries_stop(const struct mu_config *config, uint32_t resource, int64_t now_ms,
+                               struct mu_arena *scratch);
 
 #endif /* MU_MODEL_STATELESS_H */

@@ -6,7 +6,9 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "model/failcount.h"
 #include "model/names.h"
+#include "model/stateless.h"
 #include "sched/action.h"
 #include "sched/change.h"
 #include "sched/explain.h"
@@ -238,6 +240,33 @@ parameters_changed(struct mu_history *history)
                         history->op) > MU_CHANGE_UNKNOWN;
 }
 
+/* Without fencing, only another stop can remove the second instance of a stateless resource. */
+static bool
+is_stop_retry_due(const struct mu_history *history)
+{
+    struct mu_sched *sched = history->sched;
+    struct mu_instant due = {0};
+
+    if (history->op->task != MU_OP_TASK_STOP || !history->resource->traits->is_stateless ||
+        !mu_stateless_retries_stop(sched->config, history->resource->config, sched->now_ms,
+                                   sched->arena)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < history->known->ops_count; i++) {
+        const struct mu_status_op *op = &history->known->ops[i];
+
+        if (op->task == MU_OP_TASK_STOP && op->status != MU_OP_STATUS_PENDING &&
+            op->rc != op->expected_rc && op->last_change_ms > due.ms) {
+            due.ms = op->last_change_ms;
+        }
+    }
+    due = mu_instant_after(due, MU_STATELESS_STOP_RETRY_MS);
+    if (sched->now_ms < due.ms) {
+        sched->next_change = mu_instant_min(sched->next_change, due);
+    }
+    return sched->now_ms >= due.ms;
+}
+
 /* The failure of a connection is what has its node fenced. */
 static bool
 awaits_fencing(const struct mu_history *history)
@@ -330,7 +359,8 @@ result_correct_hard(struct mu_history *history)
     case MU_RC_NO_PERMISSION:
     case MU_RC_INVALID_PARAM:
         if (history->op->task == MU_OP_TASK_STOP &&
-            !mu_node_state_may_fence(history->sched, history->node)) {
+            !mu_node_state_may_fence(history->sched, history->node) &&
+            !is_stop_retry_due(history)) {
             /* Neither stopped nor to be fenced: nothing is left to try. */
             history->resource->is_managed = false;
             history->resource->is_blocked = true;
@@ -949,6 +979,9 @@ op_failed(struct mu_history *history)
     enum mu_answer answer =
         mu_failure_choose_recovery(sched, resource, history->node, history->op);
 
+    if (answer == MU_ANSWER_BLOCK && is_stop_retry_due(history)) {
+        answer = MU_ANSWER_RESTART;
+    }
     if (history->status == MU_OP_STATUS_NOT_INSTALLED) {
         if (answer == MU_ANSWER_IGNORE) {
             history->answer = MU_ANSWER_BAN;
@@ -1259,6 +1292,30 @@ is_written_off(const struct mu_sched_resource *resource, const struct mu_sched_n
            !node->is_online && !node->is_remote && !node->is_in_maintenance;
 }
 
+/* After a successful retry, the failed stop must not keep the node from taking over. A clearing
+ * would also lift the bans of other failures, so those are left to the administrator. */
+static void
+retried_stop_clear(struct mu_history *history)
+{
+    struct mu_sched *sched = history->sched;
+    const struct mu_sched_resource *resource = history->resource;
+    const struct mu_sched_node *node = &sched->nodes[history->node];
+    const char *stops;
+
+    if (!resource->traits->is_stateless || resource->role != MU_ROLE_STOPPED ||
+        !resource->is_managed || !node->is_online || node->is_unclean || !history->last_failure ||
+        history->last_failure->task != MU_OP_TASK_STOP ||
+        !mu_stateless_retries_stop(sched->config, resource->config, sched->now_ms, sched->arena)) {
+        return;
+    }
+    stops = mu_failcount_name(sched->arena, &(struct mu_op){history->known->id, "stop", 0});
+    if (!MU_ANY(one, node->status->attributes, node->status->attributes_count,
+                one->value && strncmp(one->name, stops, strcspn(stops, "#") + 1) == 0 &&
+                    strcmp(one->name, stops) != 0)) {
+        failcount_clear(history, "the retry of its stop has succeeded");
+    }
+}
+
 static void
 resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
 {
@@ -1296,6 +1353,7 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
         history.op = &known->ops[i];
         op_replay(&history);
     }
+    retried_stop_clear(&history);
     recurring_note(&history);
     mu_change_detect_new_agent(sched, history.resource, node, known);
     state_apply(&history);

@@ -13,6 +13,7 @@
 #include "model/hold_time.h"
 #include "model/lookup.h"
 #include "model/names.h"
+#include "model/stateless.h"
 #include "replica/old_reason.h"
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4 };
@@ -324,6 +325,10 @@ add_failure(struct report *report, const struct mu_state_history *failure)
         problem.severity =
             is_unrecovered(report, instance, &mark) ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE;
         problem.detail = recovery_describe(report, instance, &mark);
+    } else if (instance && instance->is_blocked && mu_text_equal(failure->op.name, "stop") &&
+               mu_stateless_retries_stop(report->sight->state->config, instance->index,
+                                         report->sight->wall_ms, arena)) {
+        problem.detail = "the resource might still be running on this node; the stop is retried";
     } else if (instance && instance->is_blocked) {
         problem.detail = "blocked: the cluster takes no further action on the resource until you "
                          "clean up the failure";
