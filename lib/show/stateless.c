@@ -43,6 +43,32 @@ risk_describe(const struct mu_state *state, const char *names, struct mu_diagnos
         "clients then reach either node; the second instance is stopped when the split ends";
 }
 
+const char *
+mu_show_stateless_describe_stranded(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                                    struct mu_arena *arena)
+{
+    const struct mu_config *config = snapshot->config;
+
+    for (uint32_t i = 0; plan->lacks_fence_device && i < plan->before_count; i++) {
+        const struct mu_plan_placement *one = &plan->before[i];
+
+        if (one->node != MU_PLAN_NONE && one->is_managed && one->primitive != MU_PLAN_NONE &&
+            !mu_stateless_is_declared(config, one->primitive, snapshot->now_ms) &&
+            mu_stateless_find_conflict(config, one->primitive, snapshot->now_ms) ==
+                MU_STATELESS_NO_CONFLICT) {
+            const char *id = config->resources[one->primitive].id;
+
+            return mu_text_make(
+                arena,
+                "resource \"%s\" stays on node \"%s\", and cannot be stopped, moved or recovered: "
+                "it is not stateless, and no fence device is configured; configure one or, if two "
+                "instances can do no harm, run: muster resource meta %s set stateless true",
+                id, snapshot->status->nodes[one->node].name, id);
+        }
+    }
+    return NULL;
+}
+
 struct mu_diagnostics
 mu_show_stateless_risks(const struct mu_status_context *context, struct mu_arena *arena)
 {
@@ -50,6 +76,8 @@ mu_show_stateless_risks(const struct mu_status_context *context, struct mu_arena
     struct mu_diagnostics list = {.arena = arena};
     struct mu_diagnostic risk = {.code = MU_CODE_STATELESS, .object = "stateless"};
     const char *first = NULL;
+    const char *stranded =
+        mu_show_stateless_describe_stranded(context->snapshot, context->plan, arena);
     uint32_t count = 0;
 
     for (uint32_t i = 0; config && i < config->resources_count; i++) {
@@ -58,6 +86,12 @@ mu_show_stateless_risks(const struct mu_status_context *context, struct mu_arena
             first = first ? first : config->resources[i].id;
             count++;
         }
+    }
+    if (stranded) {
+        *mu_vec_add(arena, &list) = (struct mu_diagnostic){.code = MU_CODE_FENCING,
+                                                           .severity = MU_SEVERITY_WARNING,
+                                                           .object = "fencing",
+                                                           .message = stranded};
     }
     if (mu_safety_is_provisional(context->state)) {
         *mu_vec_add(arena, &list) = (struct mu_diagnostic){

@@ -11,4 +11,9 @@
 struct mu_diagnostics mu_show_stateless_risks(const struct mu_status_context *context,
                                               struct mu_arena *arena);
 
+/* Describes the first running resource that is unmanaged for lack of both fencing and "stateless",
+ * with the remedy. Returns null if there is none. */
+const char *mu_show_stateless_describe_stranded(const struct mu_snapshot *snapshot,
+                                                const struct mu_plan *plan, struct mu_arena *arena);
+
 #endif /* MU_SHOW_STATELESS_H */

@@ -14,6 +14,7 @@
 #include "model/cib_request.h"
 #include "model/names.h"
 #include "model/override.h"
+#include "show/stateless.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/config/read_cib.h"
 #include "sched/sched.h"
@@ -763,6 +764,16 @@ add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
     }
 }
 
+static void
+warn_stranded(struct mu_tool *tool, const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+{
+    const char *stranded = mu_show_stateless_describe_stranded(snapshot, plan, &tool->arena);
+
+    if (stranded) {
+        mu_tool_warn(tool, "%s", stranded);
+    }
+}
+
 /* Tells whether the plan stops resources, and every node that is online is in standby. */
 static bool
 is_emptying(const struct mu_snapshot *snapshot, const struct mu_plan *plan)
@@ -857,6 +868,7 @@ mu_preview_show_assuming(const struct mu_cib_edit *edit, struct mu_snapshot *sna
             mu_tool_warn(tool, "no node would be left to run resources, because all are in "
                                "standby or offline; bring another node online first");
         }
+        warn_stranded(tool, snapshot, plan);
         add_plans(edit, snapshot, plan, answer, &text);
         add_pending(
             (struct mu_pending_preview){.after = snapshot, .plan = plan, .difference = difference},
