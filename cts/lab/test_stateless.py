@@ -33,6 +33,14 @@ class Pair(LabTest):
         self.assertIn("all resources are stateless", self.tool("check").stdout)
         self.assertEqual(self.risk("node1"), ["notice"])
 
+        meta = ("resource", "meta", "balancer")
+        remedy = "muster resource meta balancer set stateless true"
+        self.assertIn(remedy, self.tool("--dry-run", *meta, "delete", "stateless").stderr)
+        self.good(*meta, "delete", "stateless")
+        self.assertIn(remedy, str(self.status("node1")["problems"]))
+        self.good(*remedy.split()[1:])
+        self.good("status")
+
         refused = self.tool("configure", "primitive", "disk", "ocf:heartbeat:Filesystem", "params",
                             "device=/x", "directory=/y", "fstype=ext4", "meta", "stateless=true")
         self.assertNotEqual(refused.returncode, 0)
@@ -51,6 +59,28 @@ class Pair(LabTest):
         self.lab.cut(holder)
         self.lab.wait(lambda: self.holders("balancer"), "the other node takes over")
         self.assertEqual(self.holders("database"), [])
+
+
+class Alone(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def test_a_node_that_boots_alone_serves(self):
+        self.define("balancer", more="op monitor interval=5s meta stateless=true")
+        self.settle()
+        self.lab.cut("node2")
+        self.lab.cut("node1")
+        self.lab.boot("node1")
+        self.lab.wait(lambda: "UNKNOWN" in self.tool("status").stdout, "it waits")
+        self.lab.wait(lambda: self.lab.files("node1", "/run/resource-agents/Dummy-balancer.state"),
+                      "it serves")
+        self.settle()
+        self.assertEqual(self.status("node1")["health"], "degraded")
+        self.assertIn("started alone", self.tool("status").stdout)
+        self.assertIn("no quorum", self.tool("resource", "stop", "balancer").stderr)
+        self.good("cluster", "force-start", "--yes")
+        self.good("resource", "stop", "balancer")
 
 
 class Address(LabTest):
