@@ -30,7 +30,8 @@ struct mu_ring_map {
 
 /* Reads everything into '*ret_map', which is released by
  * mu_ring_map_done(). 0, -EIO when Corosync does not answer, or -ENOMEM. */
-MU_NODISCARD int mu_ring_map_read(cmap_handle_t handle, struct mu_ring_map *ret_map);
+MU_NODISCARD int mu_ring_map_read(cmap_handle_t handle,
+                                  struct mu_ring_map *ret_map);
 
 /* As cmap_get_string(), but '*ret_text' is null after an error. If the key vanishes during the
  * call, as in a reload of corosync.conf, libcmap leaves a pointer that it has already freed. */
@@ -46,7 +47,8 @@ mu_ring_map_get_string(cmap_handle_t handle, const char *key, char **ret_text)
 }
 
 /* Tells whether two maps say the same. */
-bool mu_ring_map_is_equal(const struct mu_ring_map *a, const struct mu_ring_map *b);
+bool mu_ring_map_is_equal(const struct mu_ring_map *a,
+                          const struct mu_ring_map *b);
 
 /* Returns the name of the node 'id', or null. */
 const char *mu_ring_map_find(const struct mu_ring_map *map, uint32_t id);

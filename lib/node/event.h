@@ -22,33 +22,33 @@
 #include "model/exec_request.h"
 #include "model/op.h"
 #include "model/zone.h"
-#include "node/link_io.h"
 #include "node/site.h"
+#include "node/link_io.h"
 #include "replica/request.h"
 
 enum mu_event_type {
-    MU_EVENT_BOOT,         /* First and once: who we are, what the disk holds. */
-    MU_EVENT_RING,         /* A new ring is installed. */
-    MU_EVENT_QUORUM,       /* Quorum notification for a ring. */
-    MU_EVENT_GROUP,        /* Daemons joined or left the group in the ring. */
-    MU_EVENT_MESSAGE,      /* A message was delivered. */
-    MU_EVENT_RING_LOST,    /* The connection to Corosync broke. */
-    MU_EVENT_OP_RESULT,    /* An agent has answered, or was given up. */
-    MU_EVENT_STORED,       /* A persist effect is done, or failed. */
-    MU_EVENT_REQUEST,      /* A client wants something changed. */
-    MU_EVENT_CLIENT_GONE,  /* A client's connection is closed. */
-    MU_EVENT_TIMER,        /* The time of mu_core_deadline() came. */
-    MU_EVENT_CHECK,        /* A resource looks different: look at it now. */
-    MU_EVENT_NODELIST,     /* Corosync's nodelist is another one. */
-    MU_EVENT_SHUTDOWN,     /* The daemon was asked to stop. */
-    MU_EVENT_JOB,          /* A client submits a job, or wants something of one. */
-    MU_EVENT_JOB_END,      /* A run of a job has ended here. */
-    MU_EVENT_SITE,         /* The facts of the site, at first and when they change. */
-    MU_EVENT_GUARD_LINK,   /* The connection to the guard was made, is lost or has failed. */
+    MU_EVENT_BOOT,        /* First and once: who we are, what the disk holds. */
+    MU_EVENT_RING,        /* A new ring is installed. */
+    MU_EVENT_QUORUM,      /* Quorum notification for a ring. */
+    MU_EVENT_GROUP,       /* Daemons joined or left the group in the ring. */
+    MU_EVENT_MESSAGE,     /* A message was delivered. */
+    MU_EVENT_RING_LOST,   /* The connection to Corosync broke. */
+    MU_EVENT_OP_RESULT,   /* An agent has answered, or was given up. */
+    MU_EVENT_STORED,      /* A persist effect is done, or failed. */
+    MU_EVENT_REQUEST,     /* A client wants something changed. */
+    MU_EVENT_CLIENT_GONE, /* A client's connection is closed. */
+    MU_EVENT_TIMER,       /* The time of mu_core_deadline() came. */
+    MU_EVENT_CHECK,       /* A resource looks different: look at it now. */
+    MU_EVENT_NODELIST,    /* Corosync's nodelist is another one. */
+    MU_EVENT_SHUTDOWN,    /* The daemon was asked to stop. */
+    MU_EVENT_JOB,         /* A client submits a job, or wants something of one. */
+    MU_EVENT_JOB_END,     /* A run of a job has ended here. */
+    MU_EVENT_SITE,        /* The facts of the site, at first and when they change. */
+    MU_EVENT_GUARD_LINK,  /* The connection to the guard was made, is lost or has failed. */
     MU_EVENT_GUARD_REPORT, /* From the connected guard. */
-    MU_EVENT_LOAD,         /* A measurement of this node that all members shall have. */
+    MU_EVENT_LOAD,        /* A measurement of this node that all members shall have. */
     MU_EVENT_REMOTE_QUERY, /* A node query is also for the remote nodes of this member. */
-    MU_EVENT_LINK,         /* Something has happened on the link to a remote node. */
+    MU_EVENT_LINK,        /* Something has happened on the link to a remote node. */
 };
 
 struct mu_node_id_name {
@@ -58,18 +58,18 @@ struct mu_node_id_name {
 };
 
 struct mu_event_boot {
-    uint32_t node_id;                       /* Ours. */
-    const char *boot_id;                    /* Of the kernel, or MUSTER_BOOT_ID. */
-    uint64_t incarnation;                   /* Random, drawn by the daemon at its start. */
+    uint32_t node_id;         /* Ours. */
+    const char *boot_id;      /* Of the kernel, or MUSTER_BOOT_ID. */
+    uint64_t incarnation;     /* Random, drawn by the daemon at its start. */
     const struct mu_node_id_name *nodelist; /* Corosync's nodelist. */
     uint32_t nodelist_count;
-    bool allows_minority;        /* Corosync can grant quorum to fewer than half of the
-                                    nodes (lms, last_man_standing). */
-    bool is_two_node;            /* Each of two nodes keeps quorum without the other. */
-    const char *cluster_name;    /* totem.cluster_name, or null. */
-    struct mu_span epoch;        /* Content of the epoch record, empty if none. */
-    struct mu_span config;       /* Content of the newest sound configuration
-                                    record, empty if none. */
+    bool allows_minority;     /* Corosync can grant quorum to fewer than half of the
+                                 nodes (lms, last_man_standing). */
+    bool is_two_node;         /* Each of two nodes keeps quorum without the other. */
+    const char *cluster_name; /* totem.cluster_name, or null. */
+    struct mu_span epoch;     /* Content of the epoch record, empty if none. */
+    struct mu_span config;    /* Content of the newest sound configuration
+                                 record, empty if none. */
     const struct mu_span *steps; /* Those stored since, oldest first. */
     uint32_t steps_count;
     struct mu_span fallback;  /* Of the last MU_EFFECT_FALLBACK in this boot, empty if none. */
@@ -148,7 +148,7 @@ struct mu_event_stored {
 
 /* Answered by a REPLY once a majority has it on disk. */
 struct mu_event_job {
-    uint64_t client; /* As in a request. */
+    uint64_t client;  /* As in a request. */
     uint64_t request;
     const struct mu_job_entry *entry; /* SUBMIT or WORD. */
 };
@@ -163,10 +163,10 @@ struct mu_event_job_end {
 };
 
 struct mu_event_remote_query {
-    uint32_t node_id;        /* The only node that it is for; 0: all. */
-    uint32_t asker_id;       /* The member that gets the replies, */
-    uint64_t request;        /* and its number for the query. */
-    const char *text;        /* As on the wire. */
+    uint32_t node_id;  /* The only node that it is for; 0: all. */
+    uint32_t asker_id; /* The member that gets the replies, */
+    uint64_t request;  /* and its number for the query. */
+    const char *text;  /* As on the wire. */
     bool is_about_resources; /* The node needs to know the agents of its resources. */
 };
 
@@ -180,8 +180,8 @@ struct mu_event_guard_link {
 
 struct mu_event {
     enum mu_event_type type;
-    struct mu_instant now;      /* Never earlier than in the event before it. */
-    int64_t wall_ms;            /* Milliseconds since 1970. */
+    struct mu_instant now; /* Never earlier than in the event before it. */
+    int64_t wall_ms;       /* Milliseconds since 1970. */
     const struct mu_zone *zone; /* Of this machine; null: as before, and UTC at
                                    first. */
     union {
@@ -193,8 +193,8 @@ struct mu_event {
         struct mu_exec_result op_result;
         struct mu_event_stored stored;
         struct mu_request request;
-        bool is_cluster_shutdown;   /* SHUTDOWN: all members were asked to stop. */
-        uint64_t client_gone;       /* Which client. */
+        bool is_cluster_shutdown; /* SHUTDOWN: all members were asked to stop. */
+        uint64_t client_gone; /* Which client. */
         const char *check_resource; /* As in the effect that ran it. */
         struct mu_event_nodelist nodelist;
         struct mu_event_job job;

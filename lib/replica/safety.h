@@ -17,7 +17,8 @@
 #include "replica/state.h"
 
 /* Tells whether 'node' holds the resource with history id 'resource'. */
-enum mu_hold mu_safety_hold(const struct mu_state *state, const struct mu_state_node *node,
+enum mu_hold mu_safety_hold(const struct mu_state *state,
+                            const struct mu_state_node *node,
                             const char *resource);
 
 /* Returns the IDs of the nodes to which a live migration might have brought anything. */
@@ -46,35 +47,39 @@ bool mu_safety_may_probe(const struct mu_state *state, const struct mu_config *c
                          uint32_t primitive, const struct mu_state_node *node);
 
 /* Returns whether 'action' may be released now; if not, 'err' says why. */
-bool mu_safety_may_release(const struct mu_state *state, const struct mu_state_action *action,
+bool mu_safety_may_release(const struct mu_state *state,
+                           const struct mu_state_action *action,
                            struct mu_errbuf *err);
 
 /* Returns whether what was released may still begin. Without fencing, a node that was
  * taken for dead then may be back by now, with all that it runs. */
-bool mu_safety_may_begin(const struct mu_state *state, const struct mu_pending_op *flight);
+bool mu_safety_may_begin(const struct mu_state *state,
+                         const struct mu_pending_op *flight);
 
 /* Returns whether 'node' may leave as one that runs nothing: no operation is in
  * flight there, it holds no resource that is managed, and there is none for
  * which nobody has looked. If not, 'err' says why. */
-bool mu_safety_may_leave(const struct mu_state *state, const struct mu_state_node *node,
+bool mu_safety_may_leave(const struct mu_state *state,
+                         const struct mu_state_node *node,
                          struct mu_errbuf *err);
 
 /* Tells whether 'action' of the current plan was refused by one of these, and would be
  * again; then 'why' says why. */
-bool mu_safety_holds_back(const struct mu_state *state, const struct mu_state_action *action,
-                          struct mu_errbuf *why);
+bool mu_safety_holds_back(const struct mu_state *state,
+                          const struct mu_state_action *action, struct mu_errbuf *why);
 
 /* Tells whether something runs on 'node', and all of it is in maintenance or not
  * managed: when its daemon leaves, that runs on. */
-bool mu_safety_is_left_alone(const struct mu_state *state, const struct mu_state_node *node);
+bool mu_safety_is_left_alone(const struct mu_state *state,
+                             const struct mu_state_node *node);
 
 /* Tells whether parts of jobs run on the node with 'node_id', or may. The command of a
  * cluster update does not count; see mu_update_is_command_job(). */
 bool mu_safety_has_runs(const struct mu_state *state, uint32_t node_id);
 
 /* Tells whether the attribute 'attribute' of 'node' is on, such as "standby". */
-bool mu_safety_is_said_of(const struct mu_state *state, const struct mu_state_node *node,
-                          const char *attribute);
+bool mu_safety_is_said_of(const struct mu_state *state,
+                          const struct mu_state_node *node, const char *attribute);
 
 /* Some resources are not looked for everywhere, because the operator said so;
  * then an unknown state is what is to be expected. */
