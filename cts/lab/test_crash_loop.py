@@ -168,7 +168,9 @@ class CrashLoop(LabTest):
         self.meta("health-check-failures", "1")
         self.lab.run("node1", "touch", "/run/sick")
         self.lab.wait(lambda: self.resource("app").get("pending") == "start", "app restarts")
-        self.assertNotEqual(self.status()["health"], "healthy")
+        self.assertEqual(self.status()["health"], "outage")
+        self.lab.wait(lambda: self.status()["cluster"]["verdict"] ==
+                      "cannot tolerate a node failure: app is already down", "no tolerance is shown")
         self.lab.run("node1", "rm", "/run/sick")
         self.await_health("degraded", 1)
         self.assertIn("hold time ends", self.problem()["next"])
@@ -177,6 +179,14 @@ class CrashLoop(LabTest):
         self.meta("hold-time", "1s")
         self.await_health("healthy", 1)
         self.lab.wait(lambda: "end" in self.phases(), "the incident ends")
+
+        self.lab.shell("node2", "ln -s /bin/false /run/check")
+        self.good("configure", "location", "planned", "app", "inf:", "node2")
+        self.lab.wait(lambda: self.resource("app")["nodes"] == ["node2"], "app moves")
+        self.assertIs(self.resource("app")["serving"], False)
+        self.assertEqual(self.status()["down"], [])
+        self.lab.shell("node2", "ln -sf /bin/true /run/check")
+        self.settle()
 
     def phases(self):
         return [word for node in self.lab.nodes

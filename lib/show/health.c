@@ -4,12 +4,11 @@
 #include "base/array.h"
 #include "model/address_link.h"
 #include "model/config_bundle.h"
+#include "model/failure_mark.h"
 #include "model/health_check.h"
 #include "model/names.h"
 #include "show/history_index.h"
 #include "whatif/wanted.h"
-
-enum { RECOVERY_MS_MAX = 5 * 60 * 1000 };
 
 /* Returns whether a pending fencing has failed with every device. */
 static bool
@@ -40,15 +39,20 @@ mu_health_is_in_transition(const struct mu_config *config, const struct mu_tree_
            mu_names_is_among(item->pending, "start stop");
 }
 
-/* A failure stays on record after the recovery, but the successful start does not. So only the time
- * distinguishes the recovery from a later, planned move. */
+/* Returns whether no start has succeeded since the last failure. */
 static bool
-follows_check_failure(struct mu_history_index *histories, const char *resource)
+is_recovering(const struct mu_state *state, const char *resource)
 {
-    const struct mu_history_summary summary = mu_history_index_find(histories, resource);
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const struct mu_failure_mark mark = mu_failure_mark_find(
+            node->attributes, node->attributes_count, MU_MARK_SERIES, resource);
 
-    return summary.check_failed_ms > 0 &&
-           summary.changed_ms - summary.check_failed_ms < RECOVERY_MS_MAX;
+        if (mark.count > 0 && mark.phase == MU_SERIES_FAILED) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* 'copies' are all instances of one primitive. A busy cluster might yet place a
@@ -59,9 +63,9 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
         struct mu_tree_item *const *copies, uint32_t count, enum mu_role wanted)
 {
     const struct mu_config *config = context->snapshot->config;
-    bool has_failed_check =
+    bool awaits_check =
         has_check(config, copies[0]) &&
-        MU_ANY(copy, copies, count, follows_check_failure(histories, (*copy)->resource));
+        MU_ANY(copy, copies, count, is_recovering(context->state, (*copy)->resource));
     bool is_placed = false;
     bool is_paused = false;
 
@@ -70,7 +74,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
 
         if (one->nodes_count > 0 && !one->is_unknown && !one->is_failed &&
             has_carrier(context, one) &&
-            !(has_failed_check && mu_health_is_in_transition(config, one)) &&
+            !(awaits_check && mu_health_is_in_transition(config, one)) &&
             (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED)) {
             return false;
         }
@@ -78,7 +82,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
         is_placed =
             is_placed || (one->after && one->after->role > MU_ROLE_STOPPED && !one->is_blocked);
     }
-    return context->is_idle || has_failed_check || is_paused || is_fencing_stuck(context->state) ||
+    return context->is_idle || awaits_check || is_paused || is_fencing_stuck(context->state) ||
            (!is_placed && mu_history_index_find(histories, copies[0]->resource).has_failed);
 }
 

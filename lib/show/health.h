@@ -5,7 +5,8 @@
 /* Health: lists the expected services that are down with no recovery in progress.
  *
  * A service is up if an instance that has not failed has the wanted role (see whatif/wanted.h) on a
- * node that is not unclean. A connection is no service. */
+ * node that is not unclean. A connection is no service. After a failure, a service with a health
+ * check is down until it has started again. */
 
 #include "show/status_context.h"
 #include "show/tree.h"

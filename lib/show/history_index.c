@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/history_index.h"
 
-#include "model/health_check.h"
-
 static void
 index_fill(struct mu_history_index *index)
 {
@@ -25,10 +23,6 @@ index_fill(struct mu_history_index *index)
         }
         summary = &index->summaries.items[at];
         summary->has_failed |= row->slot == MU_SLOT_FAILURE;
-        if (row->slot == MU_SLOT_FAILURE && row->rc == MU_RC_HEALTH_CHECK &&
-            row->changed_ms > summary->check_failed_ms) {
-            summary->check_failed_ms = row->changed_ms;
-        }
         if (row->slot == MU_SLOT_LAST && row->changed_ms > summary->changed_ms) {
             summary->changed_ms = row->changed_ms;
         }

@@ -12,9 +12,8 @@
 #include "replica/state.h"
 
 struct mu_history_summary {
-    int64_t changed_ms;      /* Of the newest result that is not of a recurring operation; or 0. */
-    bool has_failed;         /* A failure is recorded. */
-    int64_t check_failed_ms; /* Of the newest recorded failure of a health check; or 0. */
+    int64_t changed_ms; /* Of the newest result that is not of a recurring operation; or 0. */
+    bool has_failed;    /* A failure is recorded. */
 };
 
 /* Set 'state' and 'arena', and leave the rest zero. */

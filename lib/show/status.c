@@ -79,15 +79,19 @@ fields_add(json_t *object, json_t *fields)
 
 /* Never shows an outdated verdict. A 'survives' that has been a string stays one. */
 static json_t *
-verdict_build(const struct mu_status_context *sight, struct mu_arena *arena)
+verdict_build(const struct mu_status_context *sight, const json_t *down, struct mu_arena *arena)
 {
     const struct mu_resilience_answer *outlook = sight->outlook;
     bool is_live = sight->snapshot && sight->phase == MU_CORE_ACTIVE &&
                    !sight->trouble && !sight->is_lease_expired;
+    bool is_current = is_live && outlook && outlook->is_current;
     const char *fault =
         is_live ? mu_verdict_find_current_fault(arena, sight->snapshot, sight->plan) : NULL;
 
-    if (is_live && outlook && outlook->is_current) {
+    /* The audit assumes that a recovery succeeds, so it can miss an outage. */
+    if (is_current && outlook->tolerates > 0 && json_array_size(down) > 0) {
+        fault = mu_text_make(arena, "%s is already down", json_string_value(json_array_get(down, 0)));
+    } else if (is_current) {
         return json_pack("{s:I, s:s, s:s}", "tolerates", (json_int_t)outlook->tolerates,
                          "verdict", mu_show_clean(mu_arena_strdup(arena, outlook->text)),
                          "survives",
@@ -104,7 +108,8 @@ verdict_build(const struct mu_status_context *sight, struct mu_arena *arena)
 }
 
 static json_t *
-cluster_build(const struct mu_status_context *sight, const struct mu_leases *leases, struct mu_arena *arena)
+cluster_build(const struct mu_status_context *sight, const struct mu_leases *leases, const json_t *down,
+              struct mu_arena *arena)
 {
     const struct mu_state *state = sight->state;
     struct mu_config_options options = {0};
@@ -132,7 +137,7 @@ cluster_build(const struct mu_status_context *sight, const struct mu_leases *lea
         mu_show_time(newest ? newest->author.wall_ms : 0), "by",
         newest ? or_null(newest->author.user) : NULL, "message",
         newest ? or_null(mu_revision_message(arena, &newest->author)) : NULL);
-    fields_add(cluster, verdict_build(sight, arena));
+    fields_add(cluster, verdict_build(sight, down, arena));
     fields_add(cluster, mu_hazard_build_audit_facts(sight, arena));
     if (state && state->is_forced && state->members_count < mu_state_count_voters(state)) {
         (void)json_object_set_new(cluster, "forced", json_true());
@@ -672,7 +677,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "now",
                      mu_show_time(sight->wall_ms), "health",
                      health_of(&build, is_degraded), "down", build.down, "cluster",
-                     cluster_build(sight, build.leases, scratch), "nodes",
+                     cluster_build(sight, build.leases, build.down, scratch), "nodes",
                      nodes_build(&build), "resources", resources_build(&build), "problems",
                      problems, "fencing", mu_show_fencing(sight, scratch), "overrides",
                      mu_show_overrides(sight, scratch), "jobs", mu_job_status_count_tasks(sight),

@@ -34,7 +34,7 @@ export function tallyOf(item, tally = {count: 0, active: 0, promoted: 0, healthy
   }
   tally.count++;
   const isKnown = one.state !== "unknown";
-  tally.active += isKnown && one.nodes.length > 0;
+  tally.active += isKnown && one.serving !== false && one.nodes.length > 0;
   if (isKnown && one.role === "Promoted") {
     tally.promoted++;
     one.nodes.forEach(node => tally.promotedNodes.add(node));
