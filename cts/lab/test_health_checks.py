@@ -185,6 +185,11 @@ class Outside(LabTest):
         self.wait_severity()
         self.good("resource", "meta", "shop", "delete", "maintenance")
         self.wait_severity("warning")
+        self.lab.halt("node2")
+        self.lab.boot("node2")
+        self.lab.shell("node2", "ip address replace 198.51.100.2/24 dev eth0")
+        self.lab.wait_online()
+        self.wait_severity("warning")
 
         self.lab.shell("node1", "groupadd -f muster; useradd -G muster eve")
         self.good("configure", "load", "update", "-", text="""

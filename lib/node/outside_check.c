@@ -8,22 +8,25 @@
 #include "model/health_policy.h"
 #include "model/health_target.h"
 #include "model/lookup.h"
+#include "model/secret.h"
 #include "node/core_private.h"
 #include "replica/evidence.h"
 #include "replica/safety.h"
 
 enum { REVIEW_MS = 500 };
 
-enum finding { FINDING_NONE, FINDING_LOST, FINDING_UNKNOWN };
+enum finding { FINDING_NONE, FINDING_LOST, FINDING_UNKNOWN, FINDING_PASSED };
 
-static const char *const PREFIXES[] = {
-    [FINDING_LOST] = MU_OUTSIDE_CHECK_LOST, [FINDING_UNKNOWN] = MU_OUTSIDE_CHECK_UNKNOWN};
+static const char *const PREFIXES[] = {[FINDING_LOST] = MU_OUTSIDE_CHECK_LOST,
+                                       [FINDING_UNKNOWN] = MU_OUTSIDE_CHECK_UNKNOWN,
+                                       [FINDING_PASSED] = MU_OUTSIDE_CHECK_PASSED};
 
 struct mu_outside_check {
     char resource[MU_NAME_SIZE_MAX]; /* Empty: the entry is free. */
     char address[MU_NAME_SIZE_MAX];  /* A resource. Empty: only the attributes are to be removed. */
     struct mu_ip ip;
-    struct mu_digest settings; /* Of the check that 'policy' is about. */
+    char target_id[MU_DIGEST_TEXT_SIZE]; /* Of the check that 'policy' is about. */
+    bool was_reached;                    /* By any observer. */
     struct mu_health_policy policy;
     int32_t call_id; /* Of the resource's last operation on the holder; 0: not observed. */
     enum finding finding;
@@ -97,7 +100,7 @@ attributes_adopt(struct mu_core *core, const struct mu_state_node *self)
     for (uint32_t i = 0; i < self->attributes_count && self->attributes[i].name[0] <= '#'; i++) {
         const char *name = self->attributes[i].name;
 
-        for (enum finding kind = FINDING_LOST; kind <= FINDING_UNKNOWN; kind++) {
+        for (enum finding kind = FINDING_LOST; kind <= FINDING_PASSED; kind++) {
             size_t length = strlen(PREFIXES[kind]);
 
             if (strncmp(name, PREFIXES[kind], length) == 0) {
@@ -123,8 +126,8 @@ is_in_service(const struct mu_state *state, const struct mu_state_node *node)
     return node->state == MU_NODE_STATE_ACTIVE && !mu_safety_is_said_of(state, node, "maintenance");
 }
 
-/* The order depends only on the resource. That spreads the work, and most moves keep the observer
- * that knows that the address was reachable. */
+/* The order depends only on the resource. That spreads the work, and most moves keep the observer.
+ */
 static bool
 is_observer(const struct mu_core *core, const struct mu_outside_check *entry)
 {
@@ -215,6 +218,31 @@ observation_reset(struct mu_core *core, struct mu_outside_check *entry, int32_t 
     entry->policy = (struct mu_health_policy){.has_passed = entry->policy.has_passed};
 }
 
+/* Updates what is known about the target of 'check'. Its ID is public, so it omits credentials. */
+static void
+target_review(struct mu_core *core, struct mu_outside_check *entry,
+              const struct mu_health_check *check)
+{
+    struct mu_arena *arena = &core->scratch;
+    const char *text =
+        check->target ? mu_text_make(arena, "%s\n%s",
+                                     mu_secret_mask(arena, check->target, MU_SECRET_URL_TOKENS),
+                                     check->address)
+                      : "";
+    const char *name = mu_text_make(arena, MU_OUTSIDE_CHECK_PASSED "%s", entry->resource);
+    char id[MU_DIGEST_TEXT_SIZE];
+
+    mu_digest_to_text(mu_digest_of(text, strlen(text)), id);
+    if (!mu_text_equal(id, entry->target_id)) {
+        (void)mu_text_format(entry->target_id, sizeof(entry->target_id), "%s", id);
+        entry->policy.has_passed = false;
+        observation_reset(core, entry, 0);
+    }
+    entry->was_reached = entry->policy.has_passed ||
+                         MU_ANY(node, core->state.nodes, core->state.nodes_count,
+                                mu_text_equal_or_null(mu_state_get_attribute(node, name), id));
+}
+
 /* Discards what no longer applies. Returns the holder, or null if the check is not to run. */
 static const struct mu_state_node *
 observation_review(struct mu_core *core, struct mu_outside_check *entry,
@@ -224,26 +252,23 @@ observation_review(struct mu_core *core, struct mu_outside_check *entry,
     const struct mu_state_node *holder = holder_find(core, entry);
     const struct mu_state_history *last =
         holder ? mu_evidence_find_last_op(&core->state, holder->id, entry->resource) : NULL;
-    struct mu_digest settings;
     struct mu_ip ip;
-    const char *text;
 
     *ret_check = mu_health_check_read(
-        config, last ? mu_state_find_primitive(config, entry->resource) : MU_CONFIG_NONE,
+        config,
+        entry->address[0] ? mu_state_find_primitive(config, entry->resource) : MU_CONFIG_NONE,
         core->wall_ms);
     ret_check->grace_ms = 0; /* The holder has already waited for the service. */
+    target_review(core, entry, ret_check);
+    if (entry->was_reached && !entry->policy.has_passed) {
+        ret_check->failures = 1; /* The previous observer might have reported this fault. */
+    }
     ip = mu_health_target_parse_ip(ret_check);
     if (!last || !mu_ip_equal(&ip, &entry->ip)) { /* A rule can change the target. */
         observation_reset(core, entry, 0);
         return NULL;
     }
-    text = mu_text_make(&core->scratch, "%s\n%s", ret_check->target, ret_check->address);
-    settings = mu_digest_of(text, strlen(text));
-    if (!mu_digest_is_equal(settings, entry->settings)) {
-        entry->settings = settings;
-        entry->policy.has_passed = false;
-        observation_reset(core, entry, last->call_id);
-    } else if (entry->call_id != last->call_id) {
+    if (entry->call_id != last->call_id) {
         observation_reset(core, entry, last->call_id);
     }
     return holder;
@@ -269,12 +294,13 @@ static bool
 finding_publish(struct mu_core *core, const struct mu_state_node *self,
                 const struct mu_outside_check *entry)
 {
+    const char *values[] = {[FINDING_PASSED] = entry->was_reached ? entry->target_id : NULL};
     bool is_current = true;
 
-    for (enum finding kind = FINDING_LOST; kind <= FINDING_UNKNOWN; kind++) {
+    values[entry->finding] = entry->value;
+    for (enum finding kind = FINDING_LOST; kind <= FINDING_PASSED; kind++) {
         const struct mu_pair wanted = {
-            mu_text_make(&core->scratch, "%s%s", PREFIXES[kind], entry->resource),
-            entry->finding == kind ? entry->value : NULL};
+            mu_text_make(&core->scratch, "%s%s", PREFIXES[kind], entry->resource), values[kind]};
 
         if (strlen(wanted.name) < MU_NAME_SIZE_MAX &&
             !mu_text_equal_or_null(wanted.value, mu_state_get_attribute(self, wanted.name))) {
@@ -360,7 +386,7 @@ mu_outside_check_take_result(struct mu_core *core, const struct mu_exec_result *
 
         mu_health_policy_record(policy, &check, mu_health_policy_classify(&check, result),
                                 core->now);
-        if (policy->verdict == MU_HEALTH_FAILED && policy->has_passed) {
+        if (policy->verdict == MU_HEALTH_FAILED && entry->was_reached) {
             finding = FINDING_LOST;
         } else if (policy->verdict == MU_HEALTH_FAILED || policy->verdict == MU_HEALTH_UNKNOWN) {
             finding = FINDING_UNKNOWN;
