@@ -157,6 +157,21 @@ START_TEST(only_wanted_services_count)
 }
 END_TEST
 
+#define CHECKED(provider, type) \
+    "<primitive id='a' class='ocf' provider='" provider "' type='" type "'>" \
+    "<meta_attributes id='m'><nvpair id='c' name='health-check' value='/bin/true'/>" \
+    "</meta_attributes></primitive>"
+
+START_TEST(the_service_behind_an_address_is_unverified)
+{
+    cluster(3, POWER CHECKED("muster", "ip"), "");
+    ck_assert_str_eq(verdict()->text, "tolerates 1 node failure (unverified: the service behind a "
+                                      "is checked on one node only)");
+    cluster(3, POWER CHECKED("heartbeat", "nginx"), "");
+    ck_assert_str_eq(verdict()->text, "tolerates 1 node failure");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -172,6 +187,7 @@ main(void)
     tcase_add_test(tests, unequal_votes_and_tie_breakers_single_out_a_node);
     tcase_add_test(tests, fencing_and_disks_must_work);
     tcase_add_test(tests, only_wanted_services_count);
+    tcase_add_test(tests, the_service_behind_an_address_is_unverified);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

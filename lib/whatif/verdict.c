@@ -2,6 +2,8 @@
 #include "whatif/verdict.h"
 
 #include "base/text.h"
+#include "model/address_link.h"
+#include "model/health_check.h"
 #include "whatif/audit_bundle.h"
 #include "whatif/wanted.h"
 
@@ -181,6 +183,21 @@ caveat_text(const struct mu_audit *audit)
                                                       : "";
 }
 
+/* The check of an address tests a service that a failover of the address does not start. */
+static const char *
+checked_address_find(const struct mu_audit *audit)
+{
+    const struct mu_config *config = audit->snapshot->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (audit->tally.running[i] == 1 && mu_health_check_is_set(&config->resources[i]) &&
+            mu_address_link_classify(config, i) != MU_ADDRESS_NONE) {
+            return config->resources[i].id;
+        }
+    }
+    return NULL;
+}
+
 const char *
 mu_verdict_format_no_tolerance(struct mu_arena *arena, const char *cause)
 {
@@ -195,6 +212,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
     const char **causes = mu_arena_new(arena, const char *, count);
     struct search search = {
         .audit = audit, .known = known, .online = mu_arena_new(arena, uint32_t, count)};
+    const char *address = checked_address_find(audit);
     const char *cause;
 
     mu_arena_init(&search.scratch, scratch_size_max);
@@ -210,6 +228,11 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
     verdict->text = cause ? mu_verdict_format_no_tolerance(arena, cause)
                           : mu_text_make(arena, "tolerates %u node failure%s%s", verdict->tolerates,
                                          verdict->tolerates == 1 ? "" : "s", caveat_text(audit));
+    if (!cause && address) {
+        verdict->text = mu_text_make(
+            arena, "%s (unverified: the service behind %s is checked on one node only)",
+            verdict->text, address);
+    }
     if (!cause && audit->remotes.skipped > 0) {
         verdict->text =
             mu_text_make(arena, "%s (simulated for %u of %u busy remote nodes)", verdict->text,
