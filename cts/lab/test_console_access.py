@@ -40,7 +40,8 @@ SAMPLES = {
     "job": "1", "script": "#!/bin/sh\ntrue\n", "name": "sample", "array": "1-2", "queue": "default",
     "need": ["cpu=1"], "limit": "1h", "retries": "1", "at": "2h", "command": "true",
     "expression": "daily", "timezone": "UTC", "status.at": "1s", "why.at": "1s",
-    "unit": "absent", "ip": "10.77.0.99", "check": "tcp://localhost:80", "gateway": "auto", "nic": "eth0",
+    "unit": "absent", "ip": "10.77.0.99", "check": "http://localhost/", "check-text": "ok",
+    "gateway": "auto", "nic": "eth0",
 }
 USAGE_ERROR = 2
 LISTS = ("NAMES", "OPTIONAL_NAMES", "VALUES")

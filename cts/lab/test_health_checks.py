@@ -85,6 +85,14 @@ class HealthChecks(LabTest):
             self.wait_problems(text)
         self.assertEqual(self.starts(), before)
 
+    def test_expected_text(self):
+        self.good("resource", "meta", "web", "set", "health-check-text", "Welcome")
+        self.wait_problems("without the expected text")
+        self.assertIn("remove health-check-text", self.tool(
+            "resource", "meta", "web", "set", "health-check", "/bin/true").stderr)
+        self.good("resource", "meta", "web", "delete", "health-check-text")
+        self.wait_problems(None)
+
     def test_a_crash_runs_the_monitor(self):
         """The worker keeps answering, so the check does not notice."""
         wanted = [count + 1 for count in self.starts()]
@@ -104,6 +112,7 @@ class HealthChecks(LabTest):
                 ("web", "", "http:///", "no valid host"),
                 ("web", "-address", "127.0.0.1:80", "without a port"),
                 ("web", "-ca", "ca.pem", "absolute path"),
+                ("web", "-text", "x" * 201, "1 to 200 bytes"),
                 ("web", "-failures", "0", "at least 1"),
                 ("web", "-grace", "soon", "duration"),
                 ("remote1", "", URL, "remote or guest node")):

@@ -97,6 +97,8 @@ class Protect(unittest.TestCase):
                 (f"--ip {VIP} --gateway auto", "no default route"),
                 (f"--ip {VIP} --ip 192.0.2.11", "modgroup NAME add"), ("--ip fe80::5", "use --nic"),
                 ("nginx --check /bin/true --check /bin/false", "only once"),
+                ("nginx --check-text node", "only an http://"),
+                ("nginx --check http://localhost/ --check-text shop", "without the expected text"),
                 ("nginx --check localhost", "invalid value"),
                 ("nginx --check http://192.0.2.1/", "would fail after a failover"),
                 ("nginx --check tcp://localhost:81", "fails the health check"),

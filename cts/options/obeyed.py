@@ -52,6 +52,7 @@ DECISIONS = {("CLUSTER", "balance"): ("overload", "auto"),
              ("RESOURCE", "drill-files"): ("drill", "/opt/licence"),
              ("RESOURCE", "health-check-address"): ("health", "127.0.0.1"),
              ("RESOURCE", "health-check-ca"): ("health", "none"),
+             ("RESOURCE", "health-check-text"): ("health", "Welcome"),
              ("CLUSTER", "job-user-limit"): ("jobs", "1"),
              ("CLUSTER", "job-aging-time"): ("jobs", "1min")}
 

@@ -27,6 +27,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with contextlib.suppress(OSError):
             if self.path.endswith("large"):
                 self.wfile.write(bytes(3 << 20))
+            if self.path.endswith("split"):
+                self.wfile.write(b"\0WelWel")
+                time.sleep(0.05)
+                self.wfile.write(b"come!")
             while self.path.endswith("endless"):
                 self.wfile.write(bytes(2 << 20))
                 time.sleep(0.1)
@@ -64,6 +68,16 @@ class Helper(unittest.TestCase):
         status, message = check(f"{url}/200/endless", MUSTER_CHECK_TIMEOUT_MS="4000")
         self.assertEqual(status, 126)
         self.assertIn("did not end within health-check-timeout", message)
+
+    def test_expected_text(self):
+        url = f"http://127.0.0.1:{self.serve().server_port}"
+        missing = (1, "HTTP status 200 without the expected text (health-check-text)")
+        for path, text, result in (
+                ("200/split", "Welcome", PASSED), ("200/split", "!", PASSED),
+                ("200/split", "welcome", missing), ("200", "Location", missing),
+                ("200/split", "x" * 200, missing), ("500/split", "Welcome", (1, "HTTP status 500")),
+                ("200", "x" * 201, (126, "health-check-text is too long; shorten it"))):
+            self.assertEqual(check(f"{url}/{path}", MUSTER_CHECK_TEXT=text), result, text)
 
     def test_closed_and_silent_port(self):
         with socket.socket() as server:

@@ -429,6 +429,7 @@ check_run(struct step *step)
     const struct mu_health_check check = {.target = mu_drill_get_text(settings, "target"),
                                           .address = mu_drill_get_text(settings, "address"),
                                           .ca = mu_drill_get_text(settings, "ca"),
+                                          .text = mu_drill_get_text(settings, "text"),
                                           .timeout_ms = mu_field_number(settings, "timeout_ms")};
     const struct mu_exec_request request = mu_health_check_make_request(
         step->arena, &check, mu_drill_get_text(task, "resource"), MU_ROLE_STARTED);

@@ -27,6 +27,8 @@ struct check {
     bool is_chunked;
     long timeout_ms;
     uint64_t received;
+    const char *missing_text;               /* Empty once the body has contained it. */
+    char window[MU_HEALTH_TEXT_LENGTH_MAX]; /* The last bytes, as many as that text has. */
 };
 
 static volatile sig_atomic_t has_socket;
@@ -64,6 +66,22 @@ on_data(const char *data, size_t size, size_t count, void *user)
     (void)curl_easy_getinfo(check->curl, CURLINFO_RESPONSE_CODE, &status);
     check->received += size * count;
     return status >= 400 && check->received > STREAM_SIZE_MIN ? 0 : size * count;
+}
+
+static size_t
+on_body(const char *data, size_t size, size_t count, void *user)
+{
+    struct check *check = user;
+    size_t length = strlen(check->missing_text);
+
+    for (size_t i = 0; *check->missing_text && i < size * count; i++) {
+        memmove(check->window, check->window + 1, length - 1);
+        check->window[length - 1] = data[i];
+        if (memcmp(check->window, check->missing_text, length) == 0) {
+            check->missing_text = "";
+        }
+    }
+    return on_data(data, size, count, user);
 }
 
 static size_t
@@ -119,7 +137,7 @@ transfer_configure(struct check *check, const char *url)
            !curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, check->timeout_ms) &&
            !curl_easy_setopt(curl, CURLOPT_USERAGENT, "muster-check") &&
            !curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, on_socket) &&
-           !curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data) &&
+           !curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) &&
            !curl_easy_setopt(curl, CURLOPT_WRITEDATA, check) &&
            !curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header) &&
            !curl_easy_setopt(curl, CURLOPT_HEADERDATA, check) &&
@@ -175,7 +193,11 @@ result_report(const struct check *check, CURLcode code)
         (void)fprintf(stderr, "HTTP status %ld\n", status);
     } else if (code == CURLE_OK ||
                (status >= 200 && error == 0 && has_ended_by_close(check, code))) {
-        return EXIT_SUCCESS;
+        if (!*check->missing_text) {
+            return EXIT_SUCCESS;
+        }
+        (void)fprintf(stderr, "HTTP status %ld without the expected text (health-check-text)\n",
+                      status);
     } else if (obstacle) {
         (void)fprintf(stderr, "%s\n", obstacle);
         return MU_HEALTH_EXIT_CANNOT_RUN;
@@ -195,13 +217,18 @@ int
 main(void)
 {
     const char *url = setting_get(MU_HEALTH_TARGET);
-    struct check check = {.timeout_ms = (long)mu_value_number(getenv(MU_HEALTH_TIMEOUT), 0)};
+    struct check check = {.timeout_ms = (long)mu_value_number(getenv(MU_HEALTH_TIMEOUT), 0),
+                          .missing_text = setting_get(MU_HEALTH_TEXT)};
     const struct itimerval timer = {
         .it_value = {.tv_sec = check.timeout_ms / 1000, .tv_usec = check.timeout_ms % 1000 * 1000}};
     int status = MU_HEALTH_EXIT_CANNOT_RUN;
 
     if (!*url || check.timeout_ms <= 0) {
         (void)fputs("muster-check is run by the cluster; see muster-properties(7)\n", stderr);
+        return status;
+    }
+    if (strlen(check.missing_text) > sizeof(check.window)) {
+        (void)fputs("health-check-text is too long; shorten it\n", stderr);
         return status;
     }
     mu_arena_init(&check.arena, ARENA_SIZE_MAX);

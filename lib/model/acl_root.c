@@ -259,7 +259,7 @@ mu_acl_root_check_escalation(struct mu_arena *scratch, const struct mu_doc *from
     if (!checks || !mu_text_equal_or_null(checks, health_checks_join(scratch, from))) {
         mu_errbuf_set(err,
                       "permission denied: user \"%s\" may not change health-check, "
-                      "health-check-address or health-check-ca, because a check runs as root; "
+                      "health-check-address, -ca or -text, because a check runs as root; "
                       "see muster-security(7)",
                       user->name);
         return -EACCES;

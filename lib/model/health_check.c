@@ -95,6 +95,22 @@ mu_health_check_validate_target(const char *target)
     return authority_validate(target + strcspn(target, ":") + strlen("://"), is_tcp);
 }
 
+static const char *
+text_validate(const char *text)
+{
+    return !*text || strlen(text) > MU_HEALTH_TEXT_LENGTH_MAX || strpbrk(text, "\r\n")
+               ? "expected one line of 1 to 200 bytes"
+               : NULL;
+}
+
+const char *
+mu_health_check_validate_text(const char *target, const char *text)
+{
+    return target && has_prefix(target, "http")
+               ? text_validate(text)
+               : "only an http:// or https:// check can expect a text";
+}
+
 /* Returns why 'resource' cannot have a check, or null. */
 static const char *
 carrier_validate(const struct mu_config_resource *resource)
@@ -149,6 +165,7 @@ mu_health_check_read(const struct mu_config *config, uint32_t index, int64_t now
         .target = mu_health_check_validate_target(target) ? NULL : target,
         .address = text_read(&context, "health-check-address"),
         .ca = text_read(&context, "health-check-ca"),
+        .text = text_read(&context, "health-check-text"),
         .interval_ms = number_read(&context, "health-check-interval"),
         .timeout_ms = number_read(&context, "health-check-timeout"),
         .grace_ms = number_read(&context, "health-check-grace"),
@@ -164,6 +181,9 @@ value_validate(struct mu_arena *arena, const struct mu_pair *pair)
 
     if (strcmp(pair->name, NAME) == 0) {
         return mu_health_check_validate_target(value);
+    }
+    if (strcmp(pair->name, "health-check-text") == 0) {
+        return text_validate(value);
     }
     if (strcmp(pair->name, "health-check-ca") == 0) {
         return value[0] == '/' || strcmp(value, "none") == 0
@@ -238,6 +258,25 @@ monitors_validate(struct mu_arena *arena, const struct mu_config *config, uint32
     return NULL;
 }
 
+/* The text can be inherited, and rules can choose among several checks. */
+static const char *
+text_use_validate(struct mu_arena *arena, const struct mu_config *config, uint32_t index)
+{
+    const struct mu_config_blocks *meta = &config->resources[index].meta;
+    const char *text = text_read(&(struct mu_params_context){.config = config, .resource = index},
+                                 "health-check-text");
+
+    for (uint32_t i = 0; *text && i < meta->count; i++) {
+        const char *target = mu_pair_find(meta->blocks[i].pairs, meta->blocks[i].pairs_count, NAME);
+        const char *fault = target ? mu_health_check_validate_text(target, text) : NULL;
+
+        if (fault) {
+            return mu_text_make(arena, "%s; remove health-check-text", fault);
+        }
+    }
+    return NULL;
+}
+
 const char *
 mu_health_check_validate(struct mu_arena *arena, const struct mu_config *config, uint32_t index)
 {
@@ -258,6 +297,7 @@ mu_health_check_validate(struct mu_arena *arena, const struct mu_config *config,
     }
     if (!fault && mu_health_check_is_set(resource)) {
         fault = carrier_validate(resource);
+        fault = fault ? fault : text_use_validate(arena, config, index);
         fault = fault ? fault : monitors_validate(arena, config, index);
     }
     return fault ? mu_text_make(arena, "resource \"%.80s\": %s", resource->id, fault) : NULL;
@@ -319,6 +359,7 @@ mu_health_check_make_request(struct mu_arena *arena, const struct mu_health_chec
         {MU_HEALTH_TARGET, mu_arena_strdup(arena, check->target)},
         {MU_HEALTH_ADDRESS, mu_arena_strdup(arena, check->address)},
         {MU_HEALTH_CA, mu_arena_strdup(arena, check->ca)},
+        {MU_HEALTH_TEXT, mu_arena_strdup(arena, check->text)},
         {MU_HEALTH_TIMEOUT, mu_text_make(arena, "%lld", (long long)check->timeout_ms)},
         {MU_HEALTH_ROLE, mu_names_role(role)},
         {MU_HEALTH_NEEDS_CONSENT, check->needs_consent ? "true" : ""},

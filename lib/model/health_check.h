@@ -16,10 +16,12 @@ enum {
     /* The exit statuses of a check that could not test the service, as in the shell. */
     MU_HEALTH_EXIT_CANNOT_RUN = 126,
     MU_HEALTH_EXIT_NOT_FOUND = 127,
+    MU_HEALTH_TEXT_LENGTH_MAX = 200,
 };
 
 /* The meta attributes that choose what a check runs, reads or connects to. */
-#define MU_HEALTH_PRIVILEGED_OPTIONS "health-check health-check-address health-check-ca"
+#define MU_HEALTH_PRIVILEGED_OPTIONS \
+    "health-check health-check-address health-check-ca health-check-text"
 
 /* The operation name of a request. */
 #define MU_HEALTH_OP "health-check"
@@ -28,6 +30,7 @@ enum {
 #define MU_HEALTH_TARGET "MUSTER_CHECK"
 #define MU_HEALTH_ADDRESS "MUSTER_CHECK_ADDRESS"
 #define MU_HEALTH_CA "MUSTER_CHECK_CA"
+#define MU_HEALTH_TEXT "MUSTER_CHECK_TEXT"
 #define MU_HEALTH_TIMEOUT "MUSTER_CHECK_TIMEOUT_MS"
 #define MU_HEALTH_ROLE "MUSTER_CHECK_ROLE"
 #define MU_HEALTH_NEEDS_CONSENT "MUSTER_CHECK_NEEDS_CONSENT" /* Empty: false. */
@@ -36,6 +39,7 @@ struct mu_health_check {
     const char *target;  /* The URL or command; null if there is no valid check. */
     const char *address; /* Empty: the host in the URL. */
     const char *ca;      /* Empty: the system's; "none": no verification. */
+    const char *text;    /* What the body must contain; can be empty. */
     int64_t interval_ms;
     int64_t timeout_ms;
     int64_t grace_ms;
@@ -63,6 +67,9 @@ mu_health_check_is_command(const char *target)
 
 /* Returns what is wrong with a value of "health-check", or null. */
 const char *mu_health_check_validate_target(const char *target);
+
+/* Returns why a check of 'target', which can be null, cannot expect 'text'; or null. */
+const char *mu_health_check_validate_text(const char *target, const char *text);
 
 /* Returns a message if the check of resource 'index' cannot be obeyed, or null. MU_CONFIG_NONE
  * stands for rsc_defaults and op_defaults. */

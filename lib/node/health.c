@@ -159,11 +159,11 @@ settings_load(struct mu_core *core, struct mu_agents *agents, struct mu_core_hea
         has_check(core, entry->resource) ? mu_state_find_primitive(config, entry->resource)
                                          : MU_CONFIG_NONE,
         core->wall_ms);
-    const char *text =
-        check.target
-            ? mu_text_make(&core->scratch, "%s\n%s\n%s\n%lld %lld", check.target, check.address,
-                           check.ca, (long long)check.interval_ms, (long long)check.timeout_ms)
-            : "-";
+    const char *text = check.target
+                           ? mu_text_make(&core->scratch, "%s\n%s\n%s\n%s\n%lld %lld", check.target,
+                                          check.address, check.ca, check.text,
+                                          (long long)check.interval_ms, (long long)check.timeout_ms)
+                           : "-";
     struct mu_digest settings = mu_digest_of(text, strlen(text));
 
     if (!mu_digest_is_equal(settings, entry->settings)) {

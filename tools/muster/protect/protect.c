@@ -82,6 +82,7 @@ repetition_refuse(struct mu_tool *tool)
         {"--ip",
          "protect the service with one address, and add each other one with \"muster configure primitive ID ocf:muster:ip params ip=ADDRESS op monitor interval=5s\" and \"muster configure modgroup NAME add ID\""},
         {"--check", "to combine several checks, specify a script that runs them"},
+        {"--check-text", "a check expects one text"},
         {"--gateway", "an address has one gateway"},
         {"--nic", "an address has one interface"},
     };
@@ -110,6 +111,7 @@ arguments_parse(struct mu_protect *protect, const char *unit)
     protect->nic = mu_arguments_text(tool, "--nic");
     protect->gateway = mu_arguments_text(tool, "--gateway");
     protect->check = mu_arguments_text(tool, "--check");
+    protect->check_text = mu_arguments_text(tool, "--check-text");
     protect->is_stateless = mu_arguments_has(tool, "--stateless");
     if (!unit && !address && !name) {
         return mu_error_missing_argument(tool, "UNIT or --ip ADDRESS");
@@ -486,6 +488,22 @@ unchanged_report(const struct mu_protect *protect, struct mu_cib_edit *edit)
 }
 
 static int
+check_text_validate(const struct mu_protect *protect)
+{
+    const char *text = protect->check_text;
+    const char *fault = text ? mu_health_check_validate_text(protect->check, text) : NULL;
+
+    if (text && !mu_doc_can_hold(text)) {
+        return mu_error_invalid_value(protect->tool, text, "--check-text",
+                                      "printable text, or none");
+    }
+    return fault ? mu_tool_reject(protect->tool, MU_TOOL_USAGE, "--check-text",
+                                  "cannot use --check-text: %s; the value none removes the text",
+                                  fault)
+                 : MU_TOOL_OK;
+}
+
+static int
 service_protect(struct mu_cib_edit *edit, void *context)
 {
     struct mu_protect *protect = context;
@@ -506,6 +524,7 @@ service_protect(struct mu_cib_edit *edit, void *context)
                               "address %s is link-local, and fits every interface; use --nic",
                               protect->takeover.address);
     }
+    code = code ? code : check_text_validate(protect);
     code = code ? code : nodes_review(protect, edit->doc);
     code = code ? code : mu_protect_write_group(edit, protect);
     if (code) {

@@ -26,7 +26,7 @@ struct mu_protect {
     const char *unit_id;
     const char *release_id; /* A constraint that exists only during "muster unprotect". */
     /* Each is the option, or else what is configured, or null. */
-    const char *prefix, *nic, *gateway, *check;
+    const char *prefix, *nic, *gateway, *check, *check_text;
     struct mu_health_check health; /* The check with the settings that it will have. */
     bool is_stateless;
     bool is_address_replaced; /* The group has another address now. */

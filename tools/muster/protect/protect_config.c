@@ -92,6 +92,20 @@ option_merge(struct mu_protect *protect, const char **option, const char *config
     return !mu_text_equal_or_null(*option, configured);
 }
 
+/* The text is removed with its check. */
+static void
+check_read(struct mu_protect *protect, const struct mu_doc *cib, const char *id)
+{
+    const char *text = mu_edit_get(cib, id, MU_EDIT_META, "health-check-text");
+    bool is_changed =
+        option_merge(protect, &protect->check, mu_edit_get(cib, id, MU_EDIT_META, "health-check"));
+
+    is_changed |= option_merge(protect, &protect->check_text, protect->check ? text : NULL);
+    if (is_changed || protect->is_address_replaced) {
+        protect->takeover.check = protect->check;
+    }
+}
+
 static void
 address_read(struct mu_protect *protect, const struct mu_doc *cib)
 {
@@ -143,12 +157,7 @@ mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib)
                             protect->name, old_unit, protect->name);
     }
     address_read(protect, cib);
-    if (option_merge(protect, &protect->check,
-                     mu_edit_get(cib, unit ? protect->unit_id : protect->address_id, MU_EDIT_META,
-                                 "health-check")) ||
-        protect->is_address_replaced) {
-        takeover->check = protect->check;
-    }
+    check_read(protect, cib, unit ? protect->unit_id : protect->address_id);
     if (stateless && mu_text_parse_bool(stateless, &was_stateless) == 0 && was_stateless) {
         if (takeover->is_unit_new && !protect->is_stateless) {
             return mu_tool_fail(protect->tool,
@@ -367,6 +376,10 @@ attributes_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
         {takeover->is_unit_new ? protect->address_id : NULL, {MU_EDIT_META, "health-check", NULL}},
         {takeover->unit ? protect->unit_id : protect->address_id,
          {MU_EDIT_META, "health-check", protect->check}},
+        {takeover->is_unit_new ? protect->address_id : NULL,
+         {MU_EDIT_META, "health-check-text", NULL}},
+        {takeover->unit ? protect->unit_id : protect->address_id,
+         {MU_EDIT_META, "health-check-text", protect->check_text}},
         {is_enabled ? protect->unit_id : NULL, {MU_EDIT_META, MU_PROTECT_WAS_ENABLED, "true"}},
         {protect->is_stateless ? protect->name : NULL, {MU_EDIT_META, "stateless", "true"}},
     };

@@ -85,9 +85,9 @@ task_make(struct mu_protect *protect, const char *step)
     const char *id = mu_text_make(takeover->arena, "protect-%d-%lld", (int)getpid(),
                                   (long long)mu_clock_monotonic_us());
     const struct mu_health_check *health = &protect->health;
-    json_t *check =
-        json_pack("{s:s*, s:s*, s:s*, s:I}", "target", health->target, "address", health->address,
-                  "ca", health->ca, "timeout_ms", (json_int_t)health->timeout_ms);
+    json_t *check = json_pack("{s:s*, s:s*, s:s*, s:s*, s:I}", "target", health->target, "address",
+                              health->address, "ca", health->ca, "text", health->text, "timeout_ms",
+                              (json_int_t)health->timeout_ms);
     int64_t timeout_ms =
         STEP_MS + mu_params_unit_advice_ms(0, mu_takeover_find_longest_ms(takeover, "stop_ms"));
 

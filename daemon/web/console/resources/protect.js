@@ -9,7 +9,7 @@ import {fieldOf} from "../core/rejection.js";
 import {state} from "../core/state.js";
 import {button, heading, linkButton} from "../core/widgets.js";
 
-const TEXTS = ["unit", "ip", "check", "gateway", "nic", "name"];
+const TEXTS = ["unit", "ip", "check", "check-text", "gateway", "nic", "name"];
 
 const describe = answer => answer?.steps?.length > 0 && el("section", {class: "change-section"},
   el("h3", null, "On the nodes"), el("ol", {class: "change-steps"}, answer.steps.map(step => el("li", null, step.text))));
@@ -38,6 +38,7 @@ export default function open() {
     form.field("ip", "Virtual IP address", {help: "An unused address that moves with the service, such as 192.0.2.10."}),
     form.field("check", "Health check", {help: "Such as http://localhost/, tcp://localhost:25 or a command with an " +
       "absolute path. Without a check, a service that hangs is not detected."}),
+    form.field("check-text", "Expected text", {help: "An HTTP check fails unless the page contains this text."}),
     form.field("stateless", "Stateless", {type: "checkbox",
       help: "Fail over without fencing or a third voter. If the network splits, the service can run on both sides."}),
     el("div", {class: "job-fields"},
