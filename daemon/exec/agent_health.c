@@ -5,6 +5,7 @@
 
 #include "model/health_check.h"
 
+/* The build defines it; cts/lint does not. */
 #ifndef MU_CHECK_PROGRAM
 #define MU_CHECK_PROGRAM "/usr/libexec/muster/muster-check"
 #endif

@@ -598,8 +598,8 @@ releases_flush(struct mu_agent_systemd *systemd)
     }
 }
 
-/* A unit that went down by itself is usually started again at once. With the drop-in still in
- * place, that start waits for no reload. */
+/* A crashed unit is usually restarted immediately. Keeping its drop-in saves that start a
+ * daemon-reload. */
 static void
 release_schedule(const struct mu_agent_systemd_op *op)
 {
