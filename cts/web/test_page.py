@@ -98,6 +98,12 @@ class Page(unittest.TestCase):
             self.assertEqual(self.browser.evaluate("core/format.js", f"sentence({text!r})"), text)
         self.assertEqual(self.browser.evaluate("core/format.js", "sentence('failed: alpha')"), "Failed: alpha")
 
+    def test_an_instance_that_does_not_serve_is_not_counted(self):
+        self.enter(self.cluster(example("degraded")))
+        for field, count in (("", 1), ("serving: false", 0)):
+            call = f"tallyOf({{one: {{nodes: ['alpha'], {field}}}, below: []}}).active"
+            self.assertEqual(self.browser.evaluate("core/status.js", call), count)
+
     def test_plan_comes_first(self):
         """A service is moved by keyboard alone: first to look, then for real."""
         browser, cluster = self.browser, self.cluster(example("degraded"))
