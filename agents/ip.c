@@ -505,7 +505,7 @@ monitor(struct agent *agent)
     }
     agent->link = mu_netlink_get_link(&agent->state, address->link);
     /* Without a carrier, waiting for an answer would only delay the stop. */
-    if (!agent->link || !agent->link->has_carrier ||
+    if (!agent->link || mu_netlink_find_lost_carrier(&agent->state, agent->link) ||
         mu_neighbor_open(&agent->neighbor, agent->link, &agent->params.ip) < 0) {
         return OCF_SUCCESS;
     }

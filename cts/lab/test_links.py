@@ -94,6 +94,19 @@ ip link set switch up""")
         self.lab.shell("node1", f"ip address del {ADDRESS}/24 dev svc")
         self.expect_on("node1")
 
+    def test_a_guest_does_not_hide_the_dead_uplink_of_a_bridge(self):
+        for node in self.lab.nodes:
+            self.lab.shell(node, """set -e
+ip link add br0 up type bridge
+ip link add veth1 up master br0 type veth peer name guest
+ip link set guest up""")
+        self.lab.shell("node1", "ip link add eth7 up master br0 type veth peer name wall && ip link set wall up")
+        self.add_address(more="nic=br0")
+        self.expect_on("node1")
+        self.lab.shell("node1", "ip link set wall down")
+        self.expect_on("node2")  # Its bridge is host-only.
+        self.expect("degraded", 'node1 cannot take over vip: interface "eth7" has no carrier')
+
     def test_an_address_follows_the_gateway(self):
         for node in self.lab.nodes:
             self.lab.shell(node, f"ip route add default via {ROUTER} metric 9999 &&"

@@ -122,6 +122,30 @@ work_run(struct mu_worker_item *work)
 
 /* ---- In the loop --------------------------------------------------------- */
 
+static bool
+is_polled(const struct mu_interfaces *interfaces, uint32_t link)
+{
+    return MU_ANY(one, interfaces->polled.items, interfaces->polled.count, *one == link);
+}
+
+static void
+lower_devices_poll(struct mu_interfaces *interfaces, struct copy *copy)
+{
+    for (size_t i = 0; i < interfaces->polled.count; i++) {
+        const struct mu_netlink_link *upper =
+            mu_netlink_get_link(&copy->state, interfaces->polled.items[i]);
+
+        for (size_t k = 0; k < copy->state.links.count; k++) {
+            const struct mu_netlink_link *link = &copy->state.links.items[k];
+
+            if (link->has_carrier && mu_netlink_is_lower(upper, link) &&
+                !is_polled(interfaces, link->index)) {
+                *mu_vec_add(&copy->arena, &interfaces->polled) = link->index;
+            }
+        }
+    }
+}
+
 static void
 copy_take(struct mu_interfaces *interfaces)
 {
@@ -138,6 +162,7 @@ copy_take(struct mu_interfaces *interfaces)
             *mu_vec_add(&copy->arena, &interfaces->polled) = link->index;
         }
     }
+    lower_devices_poll(interfaces, copy);
 }
 
 static void

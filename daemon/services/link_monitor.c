@@ -174,8 +174,9 @@ link_sample(struct mu_link_monitor *monitor, const struct address *address,
         sample = mu_gateways_sample(&monitor->gateways, state, link, gateway, now);
     }
     /* The guests of a bridge can start after its address. */
-    if (!link->has_carrier && !(address->kind == MU_ADDRESS_REPORTED && link->is_up &&
-                                mu_interfaces_is_empty_bridge(link))) {
+    if (mu_netlink_find_lost_carrier(state, link) &&
+        !(address->kind == MU_ADDRESS_REPORTED && link->is_up &&
+          mu_interfaces_is_empty_bridge(link))) {
         sample.state = link->is_up ? MU_ADDRESS_LINK_NO_CARRIER : MU_ADDRESS_LINK_DOWN;
     }
     sample.is_holder = mu_netlink_find_address(state, link->index, &address->ip) != NULL;
@@ -204,8 +205,13 @@ address_sample(struct mu_link_monitor *monitor, struct address *address, struct 
     /* An address that vanishes with its link moves without a failed monitor. */
     address->needs_monitor = !is_lost && (is_deleted || history->was_lost);
     if (link || is_lost) {
+        const struct mu_netlink_link *lost =
+            link ? mu_netlink_find_lost_carrier(mu_interfaces_get(monitor->interfaces), link)
+                 : NULL;
+        const struct mu_netlink_link *named = lost ? lost : link;
+
         (void)mu_text_format(history->interface, sizeof(history->interface), "%s",
-                             link ? link->name : address->nic);
+                             named ? named->name : address->nic);
     }
     history->was_lost = is_lost;
     history->held_on = link && sample.is_holder ? link->index : 0;

@@ -2,9 +2,11 @@
 #include "sys/netlink.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <libmnl/libmnl.h>
 #include <linux/if.h>
 #include <linux/if_arp.h>
+#include <linux/if_bridge.h>
 #include <linux/ip.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
@@ -20,6 +22,8 @@ enum {
     ITEMS_MAX = 131072,
     DUMP_TRIES_MAX = 100,
     DRAIN_MAX = 1024,
+    NESTING_MAX = 8,
+    KIND_SIZE = 32,
     TIMEOUT_S = 5,
     LOOPBACK_INDEX = 1,      /* In every network namespace. */
     ATTRIBUTE_PROTOCOL = 11, /* IFA_PROTO, which older headers lack. */
@@ -50,21 +54,34 @@ attributes_get(const struct nlmsghdr *message, size_t header_size)
                                mnl_nlmsg_get_payload_tail(message)};
 }
 
-/* Copies the value of an attribute, if it exists and fits. Returns its size, or 0. */
-static uint16_t
-attribute_copy(struct attributes all, uint16_t type, void *value, size_t size_max)
+/* Returns the value of an attribute, which is empty if there is none. */
+static struct attributes
+attribute_find(struct attributes all, uint16_t type)
 {
     for (const struct nlattr *one = all.start;
          mnl_attr_ok(one, (int)((const char *)all.end - (const char *)one));
          one = mnl_attr_next(one)) {
-        uint16_t size = mnl_attr_get_payload_len(one);
+        if (mnl_attr_get_type(one) == type) {
+            const char *value = mnl_attr_get_payload(one);
 
-        if (mnl_attr_get_type(one) == type && size <= size_max) {
-            memcpy(value, mnl_attr_get_payload(one), size);
-            return size;
+            return (struct attributes){value, value + mnl_attr_get_payload_len(one)};
         }
     }
-    return 0;
+    return (struct attributes){all.end, all.end};
+}
+
+/* Copies the value of an attribute, if it exists and fits. Returns its size, or 0. */
+static uint16_t
+attribute_copy(struct attributes all, uint16_t type, void *value, size_t size_max)
+{
+    const struct attributes found = attribute_find(all, type);
+    const uint16_t size = (uint16_t)((const char *)found.end - (const char *)found.start);
+
+    if (size > size_max) {
+        return 0;
+    }
+    memcpy(value, found.start, size);
+    return size;
 }
 
 static struct mu_ip
@@ -86,6 +103,56 @@ count_check(size_t count)
     return MNL_CB_ERROR;
 }
 
+/* The two ends of a veth pair differ only in their names. The inner end, which is the uplink of a
+ * container, is named like a network card. The port of a Xen guest has no kind. */
+static enum mu_netlink_kind
+kind_classify(const char *kind, const char *name)
+{
+    static const struct {
+        const char *kind;
+        const char *pattern;
+        enum mu_netlink_kind result;
+    } rules[] = {
+        {"bridge", "*", MU_NETLINK_BRIDGE},   {"bond", "*", MU_NETLINK_BOND},
+        {"team", "*", MU_NETLINK_BOND},       {"vlan", "*", MU_NETLINK_STACKED},
+        {"macvlan", "*", MU_NETLINK_STACKED}, {"ipvlan", "*", MU_NETLINK_STACKED},
+        {"veth", "eth*", MU_NETLINK_OTHER},   {"veth", "en[0-9ops]*", MU_NETLINK_OTHER},
+        {"veth", "host0", MU_NETLINK_OTHER},  {"veth", "*", MU_NETLINK_INTERNAL},
+        {"tun", "*", MU_NETLINK_INTERNAL},    {"dummy", "*", MU_NETLINK_INTERNAL},
+        {"netkit", "*", MU_NETLINK_INTERNAL}, {"", "vif*", MU_NETLINK_INTERNAL},
+    };
+
+    for (size_t i = 0; i < MU_COUNT(rules); i++) {
+        if (strcmp(rules[i].kind, kind) == 0 && fnmatch(rules[i].pattern, name, 0) == 0) {
+            return rules[i].result;
+        }
+    }
+    return MU_NETLINK_OTHER;
+}
+
+static void
+topology_parse(struct attributes all, struct mu_netlink_link *link)
+{
+    const struct attributes info = attribute_find(all, IFLA_LINKINFO);
+    char kind[KIND_SIZE] = "";
+    char master_kind[KIND_SIZE] = "";
+    uint8_t port_state = BR_STATE_FORWARDING;
+    int32_t namespace_id;
+
+    (void)attribute_copy(info, IFLA_INFO_KIND, kind, sizeof(kind));
+    (void)attribute_copy(info, IFLA_INFO_SLAVE_KIND, master_kind, sizeof(master_kind));
+    (void)attribute_copy(all, IFLA_MASTER, &link->master, sizeof(link->master));
+    if (attribute_copy(all, IFLA_LINK_NETNSID, &namespace_id, sizeof(namespace_id)) == 0) {
+        (void)attribute_copy(all, IFLA_LINK, &link->parent, sizeof(link->parent));
+    }
+    if (strcmp(master_kind, "bridge") == 0) {
+        (void)attribute_copy(attribute_find(info, IFLA_INFO_SLAVE_DATA), IFLA_BRPORT_STATE,
+                             &port_state, sizeof(port_state));
+    }
+    link->kind = kind_classify(kind, link->name);
+    link->is_blocked = port_state != BR_STATE_FORWARDING;
+}
+
 static int
 link_parse(const struct nlmsghdr *message, void *context)
 {
@@ -102,6 +169,7 @@ link_parse(const struct nlmsghdr *message, void *context)
     link->uses_arp = !(header->ifi_flags & (IFF_NOARP | IFF_LOOPBACK));
     (void)attribute_copy(all, IFLA_IFNAME, link->name, sizeof(link->name));
     (void)attribute_copy(all, IFLA_ADDRESS, link->mac, sizeof(link->mac));
+    topology_parse(all, link);
     return count_check(reader->state->links.count);
 }
 
@@ -300,6 +368,48 @@ const struct mu_netlink_link *
 mu_netlink_get_link(const struct mu_netlink_state *state, uint32_t index)
 {
     return MU_FIND(link, state->links.items, state->links.count, link->index == index);
+}
+
+bool
+mu_netlink_is_lower(const struct mu_netlink_link *upper, const struct mu_netlink_link *lower)
+{
+    if (upper->kind == MU_NETLINK_STACKED) {
+        return upper->parent == lower->index;
+    }
+    return lower->master == upper->index &&
+           (upper->kind == MU_NETLINK_BOND ||
+            (upper->kind == MU_NETLINK_BRIDGE && lower->kind != MU_NETLINK_INTERNAL));
+}
+
+/* NOLINTBEGIN(misc-no-recursion): NESTING_MAX limits the depth. */
+static const struct mu_netlink_link *
+lost_carrier_find(const struct mu_netlink_state *state, const struct mu_netlink_link *link,
+                  unsigned depth)
+{
+    const struct mu_netlink_link *own = link->has_carrier ? NULL : link;
+    const struct mu_netlink_link *lost = own;
+
+    for (size_t i = 0; link->is_up && depth < NESTING_MAX && i < state->links.count; i++) {
+        const struct mu_netlink_link *lower = &state->links.items[i];
+
+        if (!mu_netlink_is_lower(link, lower)) {
+            continue;
+        }
+        lost = lost_carrier_find(state, lower, depth + 1);
+        if (!lost && !(link->kind == MU_NETLINK_BRIDGE && lower->is_blocked)) {
+            return own;
+        }
+        lost = lost ? lost : link;
+    }
+    return lost;
+}
+/* NOLINTEND(misc-no-recursion) */
+
+const struct mu_netlink_link *
+mu_netlink_find_lost_carrier(const struct mu_netlink_state *state,
+                             const struct mu_netlink_link *link)
+{
+    return lost_carrier_find(state, link, 0);
 }
 
 const struct mu_netlink_address *

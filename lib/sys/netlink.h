@@ -27,8 +27,20 @@ enum mu_netlink_part {
     MU_NETLINK_ALL = MU_NETLINK_LINKS | MU_NETLINK_ADDRESSES | MU_NETLINK_ROUTES,
 };
 
+enum mu_netlink_kind {
+    MU_NETLINK_OTHER,
+    MU_NETLINK_BRIDGE,
+    MU_NETLINK_BOND,
+    MU_NETLINK_STACKED,  /* It sends through its parent, as a VLAN does. */
+    MU_NETLINK_INTERNAL, /* It does not leave the machine, as the port of a guest. */
+};
+
 struct mu_netlink_link {
     uint32_t index;
+    enum mu_netlink_kind kind;
+    uint32_t master; /* The index of its bridge or bond, or 0. */
+    uint32_t parent; /* STACKED: an index, or 0 if the parent is in another namespace. */
+    bool is_blocked; /* It is a port of a bridge, and does not forward. */
     char name[MU_NETLINK_NAME_SIZE];
     uint8_t mac[MU_NETLINK_MAC_SIZE];
     bool is_up;       /* Administratively. */
@@ -75,6 +87,15 @@ const struct mu_netlink_link *mu_netlink_find_link(const struct mu_netlink_state
                                                    const char *name);
 const struct mu_netlink_link *mu_netlink_get_link(const struct mu_netlink_state *state,
                                                   uint32_t index);
+
+/* Returns whether 'lower' is an uplink of the bridge, a port of the bond, or the parent of 'upper'.
+ */
+bool mu_netlink_is_lower(const struct mu_netlink_link *upper, const struct mu_netlink_link *lower);
+
+/* Returns null if 'link' has a carrier, and so has a path through its lower devices, if it has any.
+ * Otherwise returns the lowest device that is at fault. */
+const struct mu_netlink_link *mu_netlink_find_lost_carrier(const struct mu_netlink_state *state,
+                                                           const struct mu_netlink_link *link);
 
 /* A 'link' of 0 is any interface except the loopback, where an address serves no neighbor. */
 const struct mu_netlink_address *mu_netlink_find_address(const struct mu_netlink_state *state,
