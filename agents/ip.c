@@ -558,8 +558,10 @@ main(int argc, char **argv)
     agent.ip = mu_ip_format(&agent.params.ip);
     agent.is_single = agent.params.prefix == agent.params.ip.size * 8U;
     agent.is_stateless = mu_value_bool(parameter_lookup(&agent, "CRM_meta_stateless"), false);
-    rc = mu_netlink_read(
-        &arena, action->validates ? MU_NETLINK_ALL : MU_NETLINK_LINKS | MU_NETLINK_ADDRESSES,
-        &agent.state);
+    rc = mu_netlink_read(&arena,
+                         action->validates && !(agent.params.nic && agent.params.prefix)
+                             ? MU_NETLINK_ALL
+                             : MU_NETLINK_LINKS | MU_NETLINK_ADDRESSES,
+                         &agent.state);
     return rc < 0 ? error_report(&agent, "list the interfaces for", rc) : action->run(&agent);
 }

@@ -21,7 +21,7 @@
 
 enum {
     POLL_MS = 60,    /* With the move, an outage stays below 100 ms. */
-    PAUSE_MS = 1000, /* After an error, and before a change of routes is read. */
+    PAUSE_MS = 1000, /* After an error, and between two dumps of the routes. */
     STOP_MS = 200,
 };
 
@@ -42,14 +42,25 @@ struct mu_interfaces {
     MU_VEC(uint32_t) polled; /* Interfaces with a carrier; on the current arena. */
     int error;               /* Of the thread's last copy. */
     int logged_error;
+    bool has_stale_routes;
+    struct mu_instant pause_end;
     bool is_stopped;
 };
 
+/* Takes the routes from 'former' unless it is null: a router can have a million to dump. */
 static int
-copy_read(struct copy *copy)
+copy_read(struct copy *copy, const struct mu_netlink_state *former)
 {
+    int error;
+
     mu_arena_reset(&copy->arena);
-    return mu_netlink_read(&copy->arena, MU_NETLINK_ALL, &copy->state);
+    error = mu_netlink_read(&copy->arena,
+                            former ? MU_NETLINK_LINKS | MU_NETLINK_ADDRESSES : MU_NETLINK_ALL,
+                            &copy->state);
+    for (size_t i = 0; former && i < former->routes.count; i++) {
+        *mu_vec_add(&copy->arena, &copy->state.routes) = former->routes.items[i];
+    }
+    return error;
 }
 
 /* ---- In the thread ------------------------------------------------------- */
@@ -83,17 +94,16 @@ has_lost_any_carrier(const struct mu_interfaces *interfaces)
 static void
 change_await(const struct mu_interfaces *interfaces)
 {
-    const struct mu_instant pause_end = mu_instant_after(mu_clock_now(), PAUSE_MS);
     struct pollfd fds[FD_ROUTES + 1];
 
     for (size_t i = 0; i < MU_COUNT(fds); i++) {
         fds[i] = (struct pollfd){.fd = interfaces->fds[i], .events = POLLIN};
     }
     do {
-        const bool is_pausing = !mu_instant_is_due(pause_end, mu_clock_now());
+        const bool is_pausing = !mu_instant_is_due(interfaces->pause_end, mu_clock_now());
         const int idle_ms = is_pausing ? PAUSE_MS : -1;
 
-        if ((interfaces->error && !is_pausing) ||
+        if (((interfaces->error || interfaces->has_stale_routes) && !is_pausing) ||
             poll(fds, is_pausing ? FD_ROUTES : MU_COUNT(fds),
                  interfaces->polled.count > 0 ? POLL_MS : idle_ms) != 0) {
             return;
@@ -106,17 +116,31 @@ work_run(struct mu_worker_item *work)
 {
     struct mu_interfaces *interfaces = (struct mu_interfaces *)work;
     struct copy *next = &interfaces->copies[!interfaces->current];
+    const struct mu_netlink_state *former = mu_interfaces_get(interfaces);
     eventfd_t count;
+    bool is_requested;
+    bool reads_routes;
 
     change_await(interfaces);
-    (void)eventfd_read(interfaces->fds[FD_WAKE], &count);
+    is_requested = eventfd_read(interfaces->fds[FD_WAKE], &count) == 0;
     (void)mu_netlink_drain(interfaces->fds[FD_LINKS]);
-    (void)mu_netlink_drain(interfaces->fds[FD_ROUTES]);
-    interfaces->error = copy_read(next);
+    interfaces->has_stale_routes |= mu_netlink_drain(interfaces->fds[FD_ROUTES]);
+    reads_routes = interfaces->has_stale_routes && !has_lost_any_carrier(interfaces) &&
+                   (is_requested || mu_instant_is_due(interfaces->pause_end, mu_clock_now()));
+    interfaces->error = copy_read(next, reads_routes ? NULL : former);
     /* Interfaces are read before addresses. An address that vanishes with its interface must not
      * appear to have been deleted from a working one. */
     if (has_lost_any_carrier(interfaces)) {
-        interfaces->error = copy_read(next);
+        interfaces->error = copy_read(next, former);
+        reads_routes = false;
+    }
+    if (interfaces->error || reads_routes) {
+        interfaces->pause_end = mu_instant_after(mu_clock_now(), PAUSE_MS);
+    }
+    if (!interfaces->error) {
+        interfaces->has_stale_routes =
+            !reads_routes &&
+            (interfaces->has_stale_routes || mu_netlink_may_have_lost_routes(former, &next->state));
     }
 }
 
@@ -204,7 +228,7 @@ mu_interfaces_new(const struct mu_interfaces_config *config)
         interfaces->worker =
             mu_worker_new(&(struct mu_worker_config){.loop = config->loop, .is_urgent = true});
     }
-    error = interfaces->worker ? -copy_read(&interfaces->copies[0]) : errno;
+    error = interfaces->worker ? -copy_read(&interfaces->copies[0], NULL) : errno;
     if (error || !interfaces->worker) {
         mu_interfaces_free(interfaces);
         errno = error;

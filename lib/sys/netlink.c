@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fnmatch.h>
 #include <libmnl/libmnl.h>
+#include <linux/filter.h>
 #include <linux/if.h>
 #include <linux/if_arp.h>
 #include <linux/if_bridge.h>
@@ -227,6 +228,7 @@ route_parse(const struct nlmsghdr *message, void *context)
     const struct attributes all = attributes_get(message, sizeof(*header));
     struct mu_netlink_route route = {.prefix = header->rtm_dst_len};
     bool is_main = header->rtm_table == RT_TABLE_MAIN;
+    const struct attributes via = attribute_find(all, RTA_VIA); /* A gateway of the other family. */
     uint32_t metric = 0;
 
     if (header->rtm_type != RTN_UNICAST || (header->rtm_flags & RTM_F_CLONED) ||
@@ -240,7 +242,8 @@ route_parse(const struct nlmsghdr *message, void *context)
     route.rank = (is_main ? 0 : UINT64_C(1) << 32) + metric;
     if (route.prefix == 0 && route.link == 0) {
         next_hops_add(reader, all, route);
-    } else if (route.prefix == 0 || (is_main && route.link > 0 && route.gateway.size == 0)) {
+    } else if (route.prefix == 0 || (is_main && route.link > 0 && route.gateway.size == 0 &&
+                                     via.start == via.end && !mu_ip_is_link_local(&route.subnet))) {
         *mu_vec_add(reader->arena, &reader->state->routes) = route;
     }
     return count_check(reader->state->routes.count);
@@ -587,6 +590,68 @@ mu_netlink_promote_secondaries(uint32_t link)
     return change_run(message);
 }
 
+#define LOAD_FIELD(name) \
+    BPF_STMT(BPF_LD | BPF_B | BPF_ABS, NLMSG_LENGTH(offsetof(struct rtmsg, name)))
+/* Loads the offset of the attribute, or 0. */
+#define LOAD_ATTRIBUTE(type) \
+    BPF_STMT(BPF_LD | BPF_IMM, NLMSG_SPACE(sizeof(struct rtmsg))), \
+        BPF_STMT(BPF_LDX | BPF_IMM, type), \
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_NLATTR))
+#define RETURN_IF(value, size) \
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, 1), BPF_STMT(BPF_RET | BPF_K, size)
+#define DROP_UNLESS(value) \
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0), BPF_STMT(BPF_RET | BPF_K, 0)
+
+/* Drops the events of routes that route_parse() ignores. In the kernel, so that a routing daemon
+ * cannot overflow the socket. A failure only costs time. */
+static void
+route_filter_attach(int fd)
+{
+    struct sock_filter code[] = {
+        LOAD_FIELD(rtm_dst_len),
+        RETURN_IF(0, UINT32_MAX),
+        LOAD_FIELD(rtm_table),
+        DROP_UNLESS(RT_TABLE_MAIN),
+        LOAD_FIELD(rtm_type),
+        DROP_UNLESS(RTN_UNICAST),
+        LOAD_ATTRIBUTE(RTA_GATEWAY),
+        DROP_UNLESS(0),
+        LOAD_ATTRIBUTE(RTA_VIA),
+        DROP_UNLESS(0),
+        LOAD_ATTRIBUTE(RTA_OIF),
+        RETURN_IF(0, 0),
+        LOAD_ATTRIBUTE(RTA_DST),
+        BPF_STMT(BPF_MISC | BPF_TAX, 0),
+        BPF_STMT(BPF_LD | BPF_H | BPF_IND, sizeof(struct nlattr)),
+        RETURN_IF(0xfe80, 0), /* Every new interface gets this route. */
+        BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+    };
+    struct sock_fprog program;
+
+    memset(&program, 0, sizeof(program));
+    program.len = MU_COUNT(code);
+    program.filter = code;
+    (void)setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
+}
+
+bool
+mu_netlink_may_have_lost_routes(const struct mu_netlink_state *before,
+                                const struct mu_netlink_state *now)
+{
+    for (size_t i = 0; i < before->routes.count; i++) {
+        const uint32_t index = before->routes.items[i].link;
+        const struct mu_netlink_link *old = mu_netlink_get_link(before, index);
+        const struct mu_netlink_link *link = mu_netlink_get_link(now, index);
+
+        if (old && (!link || link->is_up != old->is_up)) {
+            return true;
+        }
+    }
+    return MU_ANY(one, before->addresses.items, before->addresses.count,
+                  one->ip.size == MU_IP_V4_SIZE && !one->is_secondary &&
+                      !mu_netlink_find_address(now, one->link, &one->ip));
+}
+
 int
 mu_netlink_subscribe(unsigned parts)
 {
@@ -600,6 +665,9 @@ mu_netlink_subscribe(unsigned parts)
     local.nl_groups |=
         (parts & MU_NETLINK_ADDRESSES) ? RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR : 0U;
     local.nl_groups |= (parts & MU_NETLINK_ROUTES) ? RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE : 0U;
+    if (parts == MU_NETLINK_ROUTES) {
+        route_filter_attach(fd);
+    }
     if (bind(fd, (const struct sockaddr *)&local, sizeof(local)) < 0) {
         int error = errno;
 

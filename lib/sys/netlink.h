@@ -62,7 +62,8 @@ struct mu_netlink_address {
     uint32_t created_cs; /* Hundredths of a second since the boot. */
 };
 
-/* A default route of any table, or a route of the main table without a gateway. */
+/* A default route of any table, or a route of the main table without a gateway that is not
+ * link-local. */
 struct mu_netlink_route {
     uint32_t link;
     struct mu_ip subnet;
@@ -140,9 +141,15 @@ MU_NODISCARD int mu_netlink_delete_address(const struct mu_netlink_address *addr
  * with the primary address. */
 MU_NODISCARD int mu_netlink_promote_secondaries(uint32_t link);
 
+/* The kernel deletes IPv4 routes with their interface or address, and sends no event for them.
+ * Returns whether that can have happened. The routes of 'now' are not used. */
+bool mu_netlink_may_have_lost_routes(const struct mu_netlink_state *before,
+                                     const struct mu_netlink_state *now);
+
 /* Returns a non-blocking descriptor that is readable after a change of 'parts'. Subscribe before
  * the first mu_netlink_read(). The kernel can delay the event of a carrier by up to a second if
- * another link has just changed. */
+ * another link has just changed. With MU_NETLINK_ROUTES alone, only the routes that
+ * mu_netlink_read() lists cause events. */
 MU_NODISCARD int mu_netlink_subscribe(unsigned parts);
 
 /* Discards pending events. Returns whether the state must be read again, as also after an
