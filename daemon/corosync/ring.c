@@ -13,6 +13,7 @@
 #include <corosync/quorum.h>
 
 #include "base/text.h"
+#include "daemon/corosync/ring_lock.h"
 #include "daemon/corosync/ring_pings.h"
 #include "daemon/corosync/ring_queue.h"
 #include "daemon/corosync/ring_site.h"
@@ -250,22 +251,22 @@ ring_close(struct mu_ring *ring)
 {
     if (ring->cpg_fd >= 0) {
         mu_loop_fd_remove(ring->loop, ring->cpg_fd);
-        (void)cpg_finalize(ring->cpg);
+        (void)MU_RING_LOCKED(cpg_finalize(ring->cpg));
         ring->cpg_fd = -1;
     }
     if (ring->quorum_fd >= 0) {
         mu_loop_fd_remove(ring->loop, ring->quorum_fd);
-        (void)quorum_finalize(ring->quorum);
+        (void)MU_RING_LOCKED(quorum_finalize(ring->quorum));
         ring->quorum_fd = -1;
     }
     if (ring->cmap_fd >= 0) {
         mu_loop_fd_remove(ring->loop, ring->cmap_fd);
-        (void)cmap_finalize(ring->cmap);
+        (void)MU_RING_LOCKED(cmap_finalize(ring->cmap));
         ring->cmap_fd = -1;
     }
     if (ring->cfg_fd >= 0) {
         mu_loop_fd_remove(ring->loop, ring->cfg_fd);
-        (void)corosync_cfg_finalize(ring->cfg);
+        (void)MU_RING_LOCKED(corosync_cfg_finalize(ring->cfg));
         ring->cfg_fd = -1;
     }
     mu_ring_pings_close(&ring->pings);
@@ -431,10 +432,10 @@ open_cmap(struct mu_ring *ring)
     static const char *const prefixes[] = {"nodelist.", "quorum.device.net.algorithm",
                                            "quorum.last_man_standing",
                                            "config.totemconfig_reload_in_progress"};
-    cs_error_t error = cmap_initialize(&ring->cmap);
+    cs_error_t error = MU_RING_LOCKED(cmap_initialize(&ring->cmap));
 
     if (error == CS_OK && cmap_fd_get(ring->cmap, &ring->cmap_fd) != CS_OK) {
-        (void)cmap_finalize(ring->cmap);
+        (void)MU_RING_LOCKED(cmap_finalize(ring->cmap));
         ring->cmap_fd = -1;
         error = CS_ERR_LIBRARY;
     }
@@ -444,10 +445,10 @@ open_cmap(struct mu_ring *ring)
     for (size_t i = 0; error == CS_OK && i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         cmap_track_handle_t track;
 
-        error = cmap_track_add(ring->cmap, prefixes[i],
-                               CMAP_TRACK_ADD | CMAP_TRACK_DELETE |
-                                   CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX,
-                               on_map, ring, &track);
+        error = MU_RING_LOCKED(cmap_track_add(ring->cmap, prefixes[i],
+                                              CMAP_TRACK_ADD | CMAP_TRACK_DELETE |
+                                                  CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX,
+                                              on_map, ring, &track));
     }
     return error;
 }
@@ -462,11 +463,11 @@ open_cpg(struct mu_ring *ring)
         .cpg_totem_confchg_fn = on_totem_confchg,
         .flags = CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF,
     };
-    cs_error_t error = cpg_model_initialize(&ring->cpg, CPG_MODEL_V1,
-                                            (cpg_model_data_t *)&model, ring);
+    cs_error_t error = MU_RING_LOCKED(cpg_model_initialize(&ring->cpg, CPG_MODEL_V1,
+                                                           (cpg_model_data_t *)&model, ring));
 
     if (error == CS_OK && cpg_fd_get(ring->cpg, &ring->cpg_fd) != CS_OK) {
-        (void)cpg_finalize(ring->cpg);
+        (void)MU_RING_LOCKED(cpg_finalize(ring->cpg));
         ring->cpg_fd = -1;
         error = CS_ERR_LIBRARY;
     }
@@ -489,12 +490,12 @@ open_quorum(struct mu_ring *ring)
     };
     uint32_t type = QUORUM_FREE;
     cs_error_t error =
-        quorum_model_initialize(&ring->quorum, QUORUM_MODEL_V1,
-                                (quorum_model_data_t *)&model, &type, ring);
+        MU_RING_LOCKED(quorum_model_initialize(&ring->quorum, QUORUM_MODEL_V1,
+                                               (quorum_model_data_t *)&model, &type, ring));
 
     if (error == CS_OK &&
         quorum_fd_get(ring->quorum, &ring->quorum_fd) != CS_OK) {
-        (void)quorum_finalize(ring->quorum);
+        (void)MU_RING_LOCKED(quorum_finalize(ring->quorum));
         ring->quorum_fd = -1;
         error = CS_ERR_LIBRARY;
     }
@@ -516,11 +517,11 @@ open_cfg(struct mu_ring *ring)
 {
     const corosync_cfg_callbacks_t callbacks = {
         .corosync_cfg_shutdown_callback = on_shutdown};
-    cs_error_t error = corosync_cfg_initialize(&ring->cfg, &callbacks);
+    cs_error_t error = MU_RING_LOCKED(corosync_cfg_initialize(&ring->cfg, &callbacks));
 
     if (error == CS_OK &&
         corosync_cfg_fd_get(ring->cfg, &ring->cfg_fd) != CS_OK) {
-        (void)corosync_cfg_finalize(ring->cfg);
+        (void)MU_RING_LOCKED(corosync_cfg_finalize(ring->cfg));
         ring->cfg_fd = -1;
         error = CS_ERR_LIBRARY;
     }
@@ -846,13 +847,13 @@ mu_ring_evict(struct mu_ring *ring, uint32_t node_id)
 {
     corosync_cfg_handle_t handle;
     const corosync_cfg_callbacks_t callbacks = {0};
-    cs_error_t error = corosync_cfg_initialize(&handle, &callbacks);
+    cs_error_t error = MU_RING_LOCKED(corosync_cfg_initialize(&handle, &callbacks));
 
     (void)ring;
     if (error == CS_OK) {
         error = corosync_cfg_kill_node(handle, node_id,
                                        "fenced by Muster, but still a member");
-        (void)corosync_cfg_finalize(handle);
+        (void)MU_RING_LOCKED(corosync_cfg_finalize(handle));
     }
     if (error == CS_OK) {
         mu_log(MU_TRACE_WARNING,

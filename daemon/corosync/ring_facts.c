@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/corosync/ring_lock.h"
 #include "daemon/corosync/ring_map.h"
 #include "sys/worker.h"
 
@@ -107,7 +108,7 @@ faulty_links_mark(const struct members *members, uint32_t node_id, bool faulty[C
     struct corosync_cfg_node_status_v1 *status = calloc(1, sizeof(*status));
     corosync_cfg_handle_t handle;
 
-    if (!status || corosync_cfg_initialize(&handle, NULL) != CS_OK) {
+    if (!status || MU_RING_LOCKED(corosync_cfg_initialize(&handle, NULL)) != CS_OK) {
         free(status);
         return;
     }
@@ -122,7 +123,7 @@ faulty_links_mark(const struct members *members, uint32_t node_id, bool faulty[C
                                             !status->link_status[link].connected);
         }
     }
-    (void)corosync_cfg_finalize(handle);
+    (void)MU_RING_LOCKED(corosync_cfg_finalize(handle));
     free(status);
 }
 
@@ -153,7 +154,7 @@ links_build(const struct members *members, uint32_t node_id)
     cmap_handle_t map;
     int position;
 
-    if (cmap_initialize(&map) != CS_OK) {
+    if (MU_RING_LOCKED(cmap_initialize(&map)) != CS_OK) {
         return links;
     }
     faulty_links_mark(members, node_id, faulty);
@@ -169,7 +170,7 @@ links_build(const struct members *members, uint32_t node_id)
             free(address);
         }
     }
-    (void)cmap_finalize(map);
+    (void)MU_RING_LOCKED(cmap_finalize(map));
     return links;
 }
 
@@ -194,11 +195,11 @@ facts_query(uint32_t node_id)
     votequorum_handle_t handle;
     json_t *facts = NULL;
 
-    if (members && votequorum_initialize(&handle, &callbacks) == CS_OK) {
+    if (members && MU_RING_LOCKED(votequorum_initialize(&handle, &callbacks)) == CS_OK) {
         if (members_fetch(handle, members)) {
             facts = facts_build(handle, members, node_id);
         }
-        (void)votequorum_finalize(handle);
+        (void)MU_RING_LOCKED(votequorum_finalize(handle));
     }
     free(members);
     return facts;
@@ -213,7 +214,7 @@ linked_nodes_count(const struct mu_ring_map *nodes, uint32_t node_id)
     corosync_cfg_handle_t handle;
     uint32_t count = 1;
 
-    if (!status || corosync_cfg_initialize(&handle, NULL) != CS_OK) {
+    if (!status || MU_RING_LOCKED(corosync_cfg_initialize(&handle, NULL)) != CS_OK) {
         free(status);
         return count;
     }
@@ -223,7 +224,7 @@ linked_nodes_count(const struct mu_ring_map *nodes, uint32_t node_id)
                                               status) == CS_OK &&
                  status->reachable;
     }
-    (void)corosync_cfg_finalize(handle);
+    (void)MU_RING_LOCKED(corosync_cfg_finalize(handle));
     free(status);
     return count;
 }
@@ -235,14 +236,14 @@ linked_nodes_count_query(uint32_t node_id)
     cmap_handle_t map;
     json_t *reach = NULL;
 
-    if (cmap_initialize(&map) != CS_OK) {
+    if (MU_RING_LOCKED(cmap_initialize(&map)) != CS_OK) {
         return NULL;
     }
     if (mu_ring_map_read(map, &nodes) == 0) {
         reach = json_integer(linked_nodes_count(&nodes, node_id));
         mu_ring_map_done(&nodes);
     }
-    (void)cmap_finalize(map);
+    (void)MU_RING_LOCKED(cmap_finalize(map));
     return reach;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/field.h"
 #include "base/text.h"
+#include "daemon/corosync/ring_lock.h"
 #include "sys/clock.h"
 
 enum { GRACE_MS = 2000, ARENA_SIZE_MAX = 1 << 20 };
@@ -78,7 +79,8 @@ mu_ring_links_read_dead(struct mu_ring_links *links, const json_t *votes, uint32
         mu_ring_links_close(links);
         return json_string("");
     }
-    links->is_open = links->is_open || corosync_cfg_initialize(&links->handle, NULL) == CS_OK;
+    links->is_open =
+        links->is_open || MU_RING_LOCKED(corosync_cfg_initialize(&links->handle, NULL)) == CS_OK;
     if (!links->is_open) {
         return NULL;
     }
@@ -104,7 +106,7 @@ void
 mu_ring_links_close(struct mu_ring_links *links)
 {
     if (links->is_open) {
-        (void)corosync_cfg_finalize(links->handle);
+        (void)MU_RING_LOCKED(corosync_cfg_finalize(links->handle));
     }
     json_decref(links->known);
     *links = (struct mu_ring_links){0};

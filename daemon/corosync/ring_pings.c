@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "daemon/corosync/ring_lock.h"
 
 enum {
     /* After this a link has its normal timeout, which is shorter than the
@@ -78,14 +79,14 @@ has_node(const struct mu_event_ring *ring, uint32_t node_id)
 void
 mu_ring_pings_open(struct mu_ring_pings *pings)
 {
-    pings->is_open = cmap_initialize_map(&pings->stats, CMAP_MAP_STATS) == CS_OK;
+    pings->is_open = MU_RING_LOCKED(cmap_initialize_map(&pings->stats, CMAP_MAP_STATS)) == CS_OK;
 }
 
 void
 mu_ring_pings_close(struct mu_ring_pings *pings)
 {
     if (pings->is_open) {
-        (void)cmap_finalize(pings->stats);
+        (void)MU_RING_LOCKED(cmap_finalize(pings->stats));
     }
     *pings = (struct mu_ring_pings){0};
 }

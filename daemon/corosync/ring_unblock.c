@@ -7,6 +7,7 @@
 #include <corosync/votequorum.h>
 #include <unistd.h>
 
+#include "daemon/corosync/ring_lock.h"
 #include "sys/log.h"
 #include "sys/spawn.h"
 
@@ -14,11 +15,11 @@ static cs_error_t
 cmap_key_set(const char *key, const void *value, size_t size, cmap_value_types_t type)
 {
     cmap_handle_t map;
-    cs_error_t error = cmap_initialize(&map);
+    cs_error_t error = MU_RING_LOCKED(cmap_initialize(&map));
 
     if (error == CS_OK) {
         error = cmap_set(map, key, value, size, type);
-        (void)cmap_finalize(map);
+        (void)MU_RING_LOCKED(cmap_finalize(map));
     }
     return error;
 }
@@ -73,11 +74,11 @@ void
 mu_ring_unblock_quorum(uint32_t node_id, uint32_t *device_votes)
 {
     votequorum_handle_t handle;
-    cs_error_t error = votequorum_initialize(&handle, NULL);
+    cs_error_t error = MU_RING_LOCKED(votequorum_initialize(&handle, NULL));
 
     if (error == CS_OK) {
         error = quorum_force(handle, node_id, device_votes);
-        (void)votequorum_finalize(handle);
+        (void)MU_RING_LOCKED(votequorum_finalize(handle));
     }
     if (error != CS_OK) {
         mu_log(MU_TRACE_ERROR, "cannot make Corosync quorate: %s; run \"corosync-quorumtool -s\"",

@@ -17,6 +17,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/corosync/ring_links.h"
+#include "daemon/corosync/ring_lock.h"
 #include "daemon/corosync/ring_map.h"
 #include "sys/thread.h"
 
@@ -166,8 +167,8 @@ connection_close(struct connection *connection)
 {
     if (connection->is_open) {
         mu_ring_links_close(&connection->links);
-        (void)votequorum_finalize(connection->quorum);
-        (void)cmap_finalize(connection->map);
+        (void)MU_RING_LOCKED(votequorum_finalize(connection->quorum));
+        (void)MU_RING_LOCKED(cmap_finalize(connection->map));
         connection->is_open = false;
     }
 }
@@ -175,10 +176,11 @@ connection_close(struct connection *connection)
 static bool
 connection_open(struct connection *connection)
 {
-    if (!connection->is_open && cmap_initialize(&connection->map) == CS_OK) {
-        connection->is_open = votequorum_initialize(&connection->quorum, NULL) == CS_OK;
+    if (!connection->is_open && MU_RING_LOCKED(cmap_initialize(&connection->map)) == CS_OK) {
+        connection->is_open =
+            MU_RING_LOCKED(votequorum_initialize(&connection->quorum, NULL)) == CS_OK;
         if (!connection->is_open) {
-            (void)cmap_finalize(connection->map);
+            (void)MU_RING_LOCKED(cmap_finalize(connection->map));
         }
     }
     return connection->is_open;

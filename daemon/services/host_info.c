@@ -18,6 +18,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "daemon/corosync/nodelist.h"
+#include "daemon/corosync/ring_lock.h"
 #include "sys/agent.h"
 #include "daemon/services/host_facts.h"
 #include "daemon/services/host_guard.h"
@@ -57,7 +58,7 @@ round_trip_find(void)
     char key[CMAP_KEYNAME_MAXLEN + 1];
     uint32_t longest_us = 0;
 
-    if (cmap_initialize_map(&handle, CMAP_MAP_STATS) != CS_OK) {
+    if (MU_RING_LOCKED(cmap_initialize_map(&handle, CMAP_MAP_STATS)) != CS_OK) {
         return 0;
     }
     if (cmap_iter_init(handle, "stats.knet.node", &iter) == CS_OK) {
@@ -75,7 +76,7 @@ round_trip_find(void)
         }
         (void)cmap_iter_finalize(handle, iter);
     }
-    (void)cmap_finalize(handle);
+    (void)MU_RING_LOCKED(cmap_finalize(handle));
     return longest_us;
 }
 
@@ -168,7 +169,7 @@ quorum_build(cmap_handle_t map, uint32_t node_id)
     char *algorithm = NULL;
     char *model = NULL;
 
-    if (votequorum_initialize(&handle, NULL) != CS_OK) {
+    if (MU_RING_LOCKED(votequorum_initialize(&handle, NULL)) != CS_OK) {
         return json_null();
     }
     (void)mu_ring_map_get_string(map, "quorum.device.model", &model);
@@ -184,7 +185,7 @@ quorum_build(cmap_handle_t map, uint32_t node_id)
                 (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) &&
                 info.qdevice_votes > 0);
     }
-    (void)votequorum_finalize(handle);
+    (void)MU_RING_LOCKED(votequorum_finalize(handle));
     free(algorithm);
     free(model);
     return quorum ? quorum : json_null();
@@ -198,7 +199,7 @@ ring_add(json_t *facts, uint32_t node_id)
     uint32_t token_ms;
     char *failover;
 
-    if (cmap_initialize(&handle) != CS_OK) {
+    if (MU_RING_LOCKED(cmap_initialize(&handle)) != CS_OK) {
         return;
     }
     if (cmap_get_uint32(handle, "runtime.config.totem.token", &token_ms) ==
@@ -215,7 +216,7 @@ ring_add(json_t *facts, uint32_t node_id)
                               json_integer((json_int_t)round_trip_find()));
     (void)json_object_set_new(facts, "links", links_build(handle, node_id));
     (void)json_object_set_new(facts, "quorum", quorum_build(handle, node_id));
-    (void)cmap_finalize(handle);
+    (void)MU_RING_LOCKED(cmap_finalize(handle));
 }
 
 /* musterd's unit wants muster-guard, so only masking keeps that from starting. */
