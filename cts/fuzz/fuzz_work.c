@@ -61,9 +61,9 @@ payload_check(struct mu_ledger *ledger, struct mu_arena *arena, struct mu_span b
     if (!mu_work_decode(bytes, arena, &work)) {
         return;
     }
-    mu_assert(
-        mu_work_is_from_remote(bytes) ==
-        (work.type == MU_WORK_END || work.type == MU_WORK_LOAD || work.type == MU_WORK_REPLY));
+    mu_assert(mu_work_is_from_remote(bytes) ==
+              (work.type == MU_WORK_END || work.type == MU_WORK_LOAD ||
+               work.type == MU_WORK_REPLY || work.type == MU_WORK_CARRIERS));
     first = mu_work_encode(&work, arena);
     mu_assert(mu_work_decode(first, arena, &again));
     same_check(first, mu_work_encode(&again, arena));

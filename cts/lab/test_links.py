@@ -198,5 +198,39 @@ ip link set guest up""")
         self.expect("healthy")
 
 
+class RemoteLinks(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, remote=1, token_ms=3000)
+
+    def expect_on(self, node):
+        self.lab.wait(lambda: [one for one in ("node1", "remote1") if f" {ADDRESS}/" in
+                               self.lab.shell(one, "ip -o address")] == [node],
+                      f"the address is on {node}")
+        self.settle()
+        return [one["text"] for one in self.status()["problems"] if one["code"] == "link"]
+
+    def test_an_address_follows_the_carrier(self):
+        lost = ['remote1 cannot take over vip: interface "svc" has no carrier']
+        self.lab.wait_remotes()
+        for node in "node1", "remote1":
+            self.lab.shell(node, "ip link add svc up type veth peer name switch")
+        self.lab.shell("node1", "ip link set switch up")
+        self.good("configure", "load", "update", "-",
+                  text=f"primitive vip ocf:muster:ip params ip={ADDRESS} cidr_netmask=24 nic=svc"
+                       " op monitor interval=1h\nlocation home vip inf: remote1\n")
+        self.assertEqual(self.expect_on("node1"), lost)
+        self.lab.shell("remote1", "test ! -e /run/muster-ip")  # It has never started there.
+        self.lab.shell("remote1", "ip link set switch up")
+        self.assertEqual(self.expect_on("remote1"), [])
+        self.lab.shell("remote1", "ip link set switch down")
+        self.assertEqual(self.expect_on("node1"), lost)
+        self.good("resource", "restart", "remote1")
+        self.lab.wait_remotes()
+        self.assertEqual(self.expect_on("node1"), lost)
+        self.good("configure", "delete", "--force", "home", "vip")
+        self.lab.wait(lambda: "#links" not in self.lab.nodes_told("node1")["remote1"]["attributes"], "no report")
+
+
 if __name__ == "__main__":
     run_tests()

@@ -38,6 +38,7 @@ static struct peer {
     struct mu_span held_result; /* Of the start, with 'holds_start'. */
     uint32_t targets_count;     /* The resources that it is to measure. */
     unsigned opens_count;
+    bool is_upgraded;
     bool holds_start;
     bool is_unresolved;
     bool is_silent;
@@ -133,9 +134,12 @@ peer_receive(struct mu_span bytes)
     if (frame.type == MU_LINK_TAKE && peer->refusal) {
         peer_send((struct mu_link_frame){.type = MU_LINK_REFUSED, .text = peer->refusal});
     } else if (frame.type == MU_LINK_TAKE) {
-        peer_send((struct mu_link_frame){
-            .type = MU_LINK_WELCOME,
-            .welcome = {.version = 1, .boot_id = "b", .incarnation = 7, .processors = 1}});
+        peer_send(
+            (struct mu_link_frame){.type = MU_LINK_WELCOME,
+                                   .welcome = {.version = peer->is_upgraded ? MU_LINK_VERSION : 1,
+                                               .boot_id = "b",
+                                               .incarnation = 7,
+                                               .processors = 1}});
     } else if (frame.type == MU_LINK_BEAT) {
         peer->received_count++;
         peer->grant = frame.beat;
@@ -367,6 +371,28 @@ START_TEST(secrets_go_only_where_the_resource_may_run)
     configure(NULL, "100");
     pass(5000);
     ck_assert_pstr_eq(peer->started_password, "hunter2");
+}
+END_TEST
+
+START_TEST(only_the_links_of_configured_addresses_are_published)
+{
+    peer->is_upgraded = _i;
+    xml_apply("<configuration><crm_config><cluster_property_set id='o'>"
+              "<nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set>"
+              "</crm_config><nodes><node id='1' uname='n1'/></nodes><resources>"
+              "<primitive id='r1' class='ocf' provider='pacemaker' type='remote'>"
+              "<instance_attributes id='i'><nvpair id='s' name='server' value='r1.example'/>"
+              "</instance_attributes></primitive>"
+              "<primitive id='db-ip' class='ocf' provider='muster' type='ip'>"
+              "<instance_attributes id='j'><nvpair id='p' name='ip' value='192.0.2.1'/>"
+              "</instance_attributes></primitive></resources><constraints/></configuration>");
+    pass(3000);
+    if (peer->is_upgraded) {
+        peer_send_work((struct mu_work){.type = MU_WORK_CARRIERS, .text = "down eth1 other db-ip"});
+    }
+    pass(100);
+    ck_assert_pstr_eq(mu_state_get_attribute(row(), "#links"),
+                      _i ? "down eth1 db-ip" : "unmonitored");
 }
 END_TEST
 
@@ -844,6 +870,7 @@ main(void)
     tcase_add_loop_test(tcase, secrets_go_only_where_the_resource_may_run, 0, 2);
     tcase_add_loop_test(tcase, a_violation_closes_the_link_and_the_node_is_connected_again, 0, 7);
     tcase_add_loop_test(tcase, a_stop_that_fails_without_secrets_has_a_way_out, 0, 2);
+    tcase_add_loop_test(tcase, only_the_links_of_configured_addresses_are_published, 0, 2);
     tcase_add_test(tcase, a_resource_that_starts_slowly_is_measured);
     tcase_add_test(tcase, an_exit_reason_is_recorded_without_control_characters);
     tcase_add_test(tcase, only_the_present_executor_passes_on_a_change);

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "daemon/exec/exec.h"
 #include "daemon/job/remote_worker.h"
+#include "daemon/remote/addresses.h"
 #include "daemon/remote/binding.h"
 #include "daemon/remote/lease.h"
 #include "daemon/remote/listener.h"
@@ -37,6 +38,7 @@ struct host {
     struct mu_remoted_listener *listener;
     struct mu_remoted_relay *relay;
     struct mu_remote_worker *worker;
+    struct mu_remoted_addresses *addresses;
     struct mu_remoted_lease lease;
     struct mu_remoted_binding binding;
     struct mu_notify notify;
@@ -68,6 +70,7 @@ executor_attach(struct host *host, const struct mu_link_take *take)
 {
     mu_exec_node_set(host->exec, take->node, take->node_id);
     mu_remoted_relay_on_connected(host->relay);
+    mu_remoted_addresses_on_connected(host->addresses);
     mu_remote_worker_clear_inbox(host->worker);
     mu_notify_status(&host->notify, "node \"%s\", connected to \"%s\"", take->node, take->executor);
     host->is_connected = true;
@@ -97,7 +100,9 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
         executor_attach(host, &effect->taken);
         break;
     case MU_REMOTE_EFFECT_JOB:
-        mu_remote_worker_receive(host->worker, effect->call.bytes);
+        if (!mu_remoted_addresses_receive(host->addresses, effect->call.bytes)) {
+            mu_remote_worker_receive(host->worker, effect->call.bytes);
+        }
         break;
     case MU_REMOTE_EFFECT_ANSWER:
         mu_remoted_relay_receive(host->relay, &effect->call);
@@ -343,6 +348,8 @@ host_serve(struct host *host)
                                           .check_test = on_watchdog_test_check,
                                           .start_test = on_watchdog_test_start,
                                           .user = host});
+    host->addresses = mu_remoted_addresses_new(&(struct mu_remoted_addresses_config){
+        host->loop, on_job_payload, on_resource_changed, host});
     server_boot(host);
     mu_notify_ready(&host->notify);
     mu_notify_status(&host->notify, "waiting for the cluster");
@@ -376,6 +383,7 @@ mu_remoted_host_run(const struct mu_remoted_config *config)
         mu_notify_init(&host.notify, host.loop);
         host_serve(&host);
     }
+    mu_remoted_addresses_free(host.addresses);
     mu_remote_worker_free(host.worker);
     mu_remoted_relay_free(host.relay);
     mu_remoted_listener_free(host.listener);

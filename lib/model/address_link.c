@@ -12,7 +12,8 @@ static const struct {
 } STATES[] = {
     [MU_ADDRESS_LINK_UP] = {"up", "is up", NULL},
     [MU_ADDRESS_LINK_CHECKING] = {"checking", "has not reached its gateway yet", NULL},
-    [MU_ADDRESS_LINK_UNKNOWN] = {"unknown", NULL, "for the cause, run \"journalctl -u musterd\""},
+    [MU_ADDRESS_LINK_UNKNOWN] = {"unknown", NULL,
+                                 "for the cause, run \"journalctl -u musterd -u muster-remoted\""},
     [MU_ADDRESS_LINK_HELD] = {"held", "is in hold-down after a loss of its link",
                               "wait up to 10 s for the hold-down to expire"},
     [MU_ADDRESS_LINK_FLAPPING] =

@@ -11,6 +11,8 @@
 
 /* Groups of "STATE INTERFACE RESOURCE...", separated by " / ". An unknown interface is "-". */
 #define MU_ADDRESS_LINK_ATTRIBUTE "#links"
+/* Its value for a remote node of release 0.3. */
+#define MU_ADDRESS_LINK_UNMONITORED "unmonitored"
 /* "LINK:NODEID ...": the Corosync links by which the node does not reach another member. */
 #define MU_ADDRESS_LINK_COROSYNC_ATTRIBUTE "#corosync-links"
 

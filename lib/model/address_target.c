@@ -64,3 +64,15 @@ mu_address_target_list(struct mu_arena *arena, struct mu_params_context context)
     }
     return all;
 }
+
+bool
+mu_address_target_is_unmonitored(const struct mu_snapshot *snapshot, uint32_t resource,
+                                 uint32_t node)
+{
+    const struct mu_status_node *one = &snapshot->status->nodes[node];
+    const char *report =
+        mu_pair_find(one->attributes, one->attributes_count, MU_ADDRESS_LINK_ATTRIBUTE);
+
+    return one->is_remote && (mu_text_equal_or_null(report, MU_ADDRESS_LINK_UNMONITORED) ||
+                              mu_config_bundle_of(snapshot->config, resource) != MU_CONFIG_NONE);
+}

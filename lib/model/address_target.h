@@ -27,6 +27,10 @@ struct mu_address_targets {
     struct mu_instant next_change; /* By the wall clock. */
 };
 
+/* Returns whether an address is on a remote node that cannot report its link. */
+bool mu_address_target_is_unmonitored(const struct mu_snapshot *snapshot, uint32_t resource,
+                                      uint32_t node);
+
 /* Lists the targets on the node of 'context', whose configuration can be null and is borrowed. */
 struct mu_address_targets mu_address_target_list(struct mu_arena *arena,
                                                  struct mu_params_context context);

@@ -94,6 +94,7 @@ mu_remote_work_on_link_change(struct mu_core *core, uint32_t node_id)
         node->unread_size = 0;
         node->is_pinging = false;
         node->askers_count = 0;
+        mu_remote_addresses_reset(&node->addresses, &core->remote_work.arena);
         node_force_resync(core, node);
     }
     node_wake(core, node);
@@ -340,6 +341,11 @@ mu_remote_work_receive(struct mu_core *core, uint32_t node_id, struct mu_span pa
     if (!node || node->session == 0) {
         return NULL;
     }
+    if (work.type == MU_WORK_CARRIERS) {
+        mu_remote_addresses_store_report(&node->addresses, work.text);
+        node_wake(core, node);
+        return NULL;
+    }
     if (work.type == MU_WORK_LOAD) {
         return mu_remote_loads_store_report(core, node_id, work.bytes)
                    ? NULL
@@ -478,6 +484,14 @@ mu_remote_work_process_due(struct mu_core *core)
         all->unquorate_since.ms = core->state.is_quorate ? 0 : core->now.ms;
     }
     run_lists_refresh(core);
+    /* The report on a new address must precede the result of its probe. */
+    if (!mu_digest_is_equal(all->config_digest, core->state.config_digest)) {
+        all->config_digest = core->state.config_digest;
+        for (size_t i = 0; i < all->nodes.count; i++) {
+            mu_remote_addresses_reconcile(core, &all->nodes.items[i]->addresses,
+                                          all->nodes.items[i]->runs.node_id);
+        }
+    }
     if (mu_instant_is_due(all->tick, core->now)) {
         periodic_housekeeping(core);
     }
@@ -489,6 +503,7 @@ mu_remote_work_process_due(struct mu_core *core)
         struct mu_remote_work_node *node = all->nodes.items[i];
 
         if (mu_instant_is_due(node->due, core->now)) {
+            mu_remote_addresses_reconcile(core, &node->addresses, node->runs.node_id);
             node_runs_reconcile(core, node);
         }
         all->due = mu_instant_min(all->due, node->due);

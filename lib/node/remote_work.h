@@ -9,6 +9,7 @@
  * report only on its own runs, and reply only to what it was asked. */
 
 #include "node/load_attributes.h"
+#include "node/remote_addresses.h"
 #include "node/runs.h"
 #include "remote/work.h"
 
@@ -30,6 +31,7 @@ struct mu_remote_work_node {
     bool is_pinging;
     uint64_t measure_sum; /* Of the last MEASURE; 0: none was sent. */
     struct mu_load_publisher publisher;
+    struct mu_remote_addresses addresses;
     struct mu_remote_work_asker askers[MU_REMOTE_WORK_QUERIES_MAX + 1]; /* Oldest first. */
     uint32_t askers_count;
 };
@@ -38,6 +40,7 @@ struct mu_core_remote_work {
     struct mu_arena arena;
     MU_VEC(struct mu_remote_work_node *) nodes;  /* Sorted by node ID. */
     MU_VEC(struct mu_remote_work_node *) spares; /* Unused, with the memory of their vectors. */
+    struct mu_digest config_digest;              /* At the last visit of all nodes. */
     struct mu_runs_stamp seen;
     bool had_runs;                     /* The job table had runs at 'seen'. */
     struct mu_instant due;             /* The earliest of the nodes. */

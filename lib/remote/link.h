@@ -25,6 +25,7 @@ enum {
     /* From this version on, a request can have an open timeout. */
     MU_LINK_VERSION_OPEN_TIMEOUT = 2,
     MU_LINK_VERSION_HEALTH_CHECK = 2, /* A request can be a health check. */
+    MU_LINK_VERSION_ADDRESSES = 2,    /* The node monitors the links of addresses. */
     MU_LINK_PORT = 3121,
     MU_LINK_SIZE_MAX = 4 << 20,        /* From an executor. */
     MU_LINK_REMOTE_SIZE_MAX = 1 << 20, /* From a remote daemon. */

@@ -70,6 +70,39 @@ query_visit(struct mu_archive *archive, struct mu_work_query *query)
     query->resources = rows;
 }
 
+static void
+ip_visit(struct mu_archive *archive, struct mu_ip *ip)
+{
+    const struct mu_ip_text formatted = ip->size > 0 ? mu_ip_format(ip) : (struct mu_ip_text){""};
+    const char *text = formatted.text;
+
+    mu_archive_text(archive, &text);
+    if (archive->reader) {
+        (void)mu_ip_parse(text, ip);
+    }
+}
+
+static void
+addresses_visit(struct mu_archive *archive, struct mu_address_targets *targets)
+{
+    uint32_t count = (uint32_t)targets->list.count;
+
+    mu_archive_count(archive, &count);
+    for (uint32_t i = 0; i < count && !(archive->reader && archive->reader->has_failed); i++) {
+        struct mu_address_target *one =
+            archive->reader ? mu_vec_add(archive->arena, &targets->list) : &targets->list.items[i];
+
+        mu_archive_text(archive, &one->resource);
+        one->kind =
+            (enum mu_address_kind)mu_archive_enum(archive, one->kind, MU_ADDRESS_FOLLOWING + 1);
+        ip_visit(archive, &one->ip);
+        mu_archive_u32(archive, &one->prefix);
+        mu_archive_text(archive, &one->nic);
+        ip_visit(archive, &one->gateway);
+        mu_archive_bool(archive, &one->has_auto_gateway);
+    }
+}
+
 static enum mu_work_type
 type_visit(struct mu_archive *archive, enum mu_work_type type)
 {
@@ -105,6 +138,10 @@ work_visit(struct mu_archive *archive, struct mu_work *work)
     case MU_WORK_QUERY:
         query_visit(archive, &work->query);
         break;
+    case MU_WORK_ADDRESSES:
+        addresses_visit(archive, &work->addresses);
+        break;
+    case MU_WORK_CARRIERS:
     case MU_WORK_REPLY:
         mu_archive_text(archive, &work->text);
         break;
@@ -135,13 +172,22 @@ mu_work_decode(struct mu_span bytes, struct mu_arena *arena, struct mu_work *ret
     return !reader.has_failed;
 }
 
-bool
-mu_work_is_from_remote(struct mu_span bytes)
+enum mu_work_type
+mu_work_decode_type(struct mu_span bytes)
 {
     struct mu_reader reader;
     enum mu_work_type type;
 
     mu_reader_init(&reader, bytes);
     type = type_visit(&(struct mu_archive){.reader = &reader}, MU_WORK_SYNC);
-    return type == MU_WORK_END || type == MU_WORK_LOAD || type == MU_WORK_REPLY;
+    return reader.has_failed ? MU_WORK_TYPES_COUNT : type;
+}
+
+bool
+mu_work_is_from_remote(struct mu_span bytes)
+{
+    const enum mu_work_type type = mu_work_decode_type(bytes);
+
+    return type == MU_WORK_CARRIERS || type == MU_WORK_END || type == MU_WORK_LOAD ||
+           type == MU_WORK_REPLY;
 }

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "explain/why.h"
 #include "model/address_link.h"
+#include "model/address_target.h"
 #include "model/names.h"
 #include "replica/feature.h"
 #include "replica/remotes.h"
@@ -176,9 +177,10 @@ unmonitored_add(const struct mu_status_context *context, struct mu_diagnostics *
         const struct mu_plan_placement *one = &context->plan->before[i];
 
         if (one->node != MU_PLAN_NONE &&
-            (!is_supported || context->snapshot->status->nodes[one->node].is_remote) &&
             mu_address_link_classify(context->snapshot->config, one->primitive) ==
-                MU_ADDRESS_FOLLOWING) {
+                MU_ADDRESS_FOLLOWING &&
+            (!is_supported ||
+             mu_address_target_is_unmonitored(context->snapshot, one->primitive, one->node))) {
             names_add(list->arena, &names, one->resource);
         }
     }
@@ -190,12 +192,11 @@ unmonitored_add(const struct mu_status_context *context, struct mu_diagnostics *
             .message =
                 mu_text_make(list->arena, "the carrier and gateway of %s are not monitored: %s",
                              names_format(list->arena, &names),
-                             is_supported ? "remote nodes do not report their links"
+                             is_supported ? "bundles and older remote nodes do not report links"
                                           : "a node runs an older version of Muster"),
             .remedies.advice =
-                is_supported
-                    ? "run the address on cluster members, or use ocf:muster:ping with a location rule"
-                    : "upgrade all nodes"};
+                is_supported ? "upgrade the remote node, or run the address outside the bundle"
+                             : "upgrade all nodes"};
     }
 }
 
