@@ -12,6 +12,7 @@
 #include "explain/why.h"
 #include "model/cib_status.h"
 #include "model/update_mark.h"
+#include "procedure/drill_step.h"
 #include "sched/sched.h"
 #include "whatif/audit.h"
 #include "whatif/inject.h"
@@ -112,6 +113,32 @@ scores_set(const char *first, const char *second, const char *third)
     attributes_set("master-db", first, second, third);
     settle();
 }
+
+START_TEST(a_hold_time_does_not_use_up_the_timeout_of_a_live_drill)
+{
+    struct mu_drill_service service = {.id = "web", .top = "web"};
+    struct mu_drill_record drill = {.method = MU_DRILL_MOVE,
+                                    .resource = "web",
+                                    .origin = "n1",
+                                    .timeout_ms = 10000,
+                                    .services = &service,
+                                    .services_count = 1,
+                                    .progress = {.stage = MU_DRILL_RETURNING,
+                                                 .since_ms = 1000000,
+                                                 .until_ms = 9000000,
+                                                 .is_applied = true}};
+    struct mu_snapshot now;
+
+    cluster_start(1, "primitive web ocf:heartbeat:Dummy meta hold-time=60s\n");
+    /* The cluster never becomes idle. */
+    for (now = *input.snapshot; drill.progress.stage == MU_DRILL_RETURNING; now.now_ms += 1000) {
+        ck_assert_int_le(now.now_ms, 1070000);
+        (void)mu_drill_step(&arena, &(struct mu_drill_step_input){.snapshot = &now}, &drill);
+    }
+    ck_assert_int_eq(drill.progress.outcomes[MU_DRILL_RETURNING].cause, MU_DRILL_CAUSE_TIMEOUT);
+    ck_assert_int_ge(now.now_ms, 1065000);
+}
+END_TEST
 
 /* Returns the forecast as "n2; n1 web>n2; end", with "!" in the place of an obstacle. */
 static const char *
@@ -764,6 +791,7 @@ main(void)
     tcase_add_test(tcase, a_failure_in_a_guest_does_not_fail_its_host);
     tcase_add_loop_test(tcase, stickiness_is_no_remedy_for_a_failback, 0, 2);
     tcase_add_test(tcase, only_a_drained_node_is_in_standby_for_the_update);
+    tcase_add_test(tcase, a_hold_time_does_not_use_up_the_timeout_of_a_live_drill);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -15,6 +15,7 @@ enum {
     START_GRACE_MS = 5000,      /* For a service that is down in an idle cluster. */
     PROMOTION_GRACE_MS = 30000, /* Agents can need several monitors to set a promotion score. */
     FENCING_GRACE_MS = 30000,   /* For the client to request the fencing. */
+    STORE_GAP_MS_MIN = 500,
 };
 
 struct stepping {
@@ -356,11 +357,13 @@ has_lost_tolerance(const struct stepping *work, enum mu_drill_wait wait)
 {
     const struct mu_drill_record *drill = work->drill;
     const struct mu_drill_progress *progress = work->progress;
+    const int64_t planned_ms = progress->outcomes[MU_DRILL_PLANNED].ended_ms;
+    const int64_t started_ms = planned_ms < progress->since_ms ? planned_ms : progress->since_ms;
 
     return progress->stage == MU_DRILL_LEAVING && progress->tolerance > 0 &&
            !progress->has_failure && work->input->is_idle && !work->down &&
            ((wait != MU_DRILL_WAIT_NONE &&
-             work->snapshot->now_ms - progress->since_ms >= PROMOTION_GRACE_MS) ||
+             work->snapshot->now_ms - started_ms >= PROMOTION_GRACE_MS) ||
             !MU_ANY(one, drill->services, drill->services_count, one->is_promoted)) &&
            tolerance_measure(work) < progress->tolerance;
 }
@@ -482,6 +485,16 @@ progress_record(const struct stepping *work)
            progress->down_ms != old.down_ms || progress->since_ms != old.since_ms;
 }
 
+/* A hold time must leave half of the timeout to the waits that interrupt or follow it. */
+static bool
+needs_new_timeout(const struct stepping *work, enum mu_drill_wait wait)
+{
+    const int64_t used_ms = work->snapshot->now_ms - work->progress->since_ms;
+
+    return wait == MU_DRILL_WAIT_HOLD && used_ms >= work->drill->timeout_ms / 2 &&
+           used_ms >= STORE_GAP_MS_MIN;
+}
+
 static enum mu_drill_step
 stage_advance(const struct stepping *work)
 {
@@ -519,9 +532,14 @@ stage_advance(const struct stepping *work)
     if (outcome.cause != MU_DRILL_CAUSE_NONE) {
         return stage_finish(work, outcome);
     }
-    return progress->until_ms - work->snapshot->now_ms < MU_DRILL_LIFETIME_MS / 2
-               ? overrides_renew(work)
-               : MU_DRILL_STEP_WAIT;
+    if (progress->until_ms - work->snapshot->now_ms < MU_DRILL_LIFETIME_MS / 2) {
+        return overrides_renew(work);
+    }
+    if (needs_new_timeout(work, outcome.wait)) {
+        progress->since_ms = work->snapshot->now_ms;
+        return MU_DRILL_STEP_STORE;
+    }
+    return MU_DRILL_STEP_WAIT;
 }
 
 enum mu_drill_step
