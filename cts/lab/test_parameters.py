@@ -48,6 +48,22 @@ class Change(LabTest):
         self.lab.wait(lambda: self.states() == ["/run/db-c:master", "/run/db-c:slave"],
                       "only the new instances run")
 
+        self.good("resource", "unmanage", "dbs")
+        self.good("resource", "param", "db", "set", "state", "/run/db-d")
+        self.lab.shell(self.lab.remotes[0], "rm /run/db-c")
+        self.refresh_and_manage("d")
+        self.good("resource", "unmanage", "dbs")
+        self.good("resource", "param", "db", "set", "state", "/run/db-e")
+        self.refresh_and_manage("e")
+
+    def refresh_and_manage(self, name):
+        for _ in range(2):
+            self.good("resource", "refresh", "db")
+            self.settle()
+        self.good("resource", "manage", "dbs")
+        self.lab.wait(lambda: self.states() == [f"/run/db-{name}:master", f"/run/db-{name}:slave"],
+                      "the refresh has not lost the former instances")
+
     def calls_after(self, *words):
         self.lab.shell("node1", ": >/run/calls")
         self.good("--wait", "resource", *words)
@@ -66,6 +82,12 @@ class Change(LabTest):
         self.assertEqual(self.calls_after("param", "tuned", "set", "size", "2"), ["reload-agent a"])
         self.assertEqual(self.calls_after("param", "tuned", "set", "place", "b"),
                          ["stop a force", "start b"])
+
+        # A probe that finds the instance with the new parameters adopts it.
+        self.calls_after("unmanage", "all-tuned")
+        self.calls_after("param", "tuned", "set", "place", "c")
+        self.calls_after("refresh", "tuned")
+        self.assertEqual(self.calls_after("manage", "all-tuned"), [])
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
+#include "replica/former_params.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 
@@ -227,17 +228,6 @@ has_run_with(const struct mu_state_history *row, const struct mu_params *params)
     return mu_text_equal(digest, row->params_digest);
 }
 
-/* After a failed stop or probe, a change of the parameters is probably the user's correction. */
-static bool
-has_active_params(const struct mu_state_history *row)
-{
-    if (mu_text_equal(row->op.name, "monitor")) {
-        return row->rc == MU_RC_OK || row->rc == MU_RC_PROMOTED || row->rc == MU_RC_DEGRADED ||
-               row->rc == MU_RC_DEGRADED_PROMOTED;
-    }
-    return !mu_text_equal(row->op.name, "stop");
-}
-
 static bool
 cached_params_find(struct mu_core *core, const struct mu_agents *agents,
                    const struct mu_state_history *row, struct mu_params *ret_params)
@@ -282,12 +272,15 @@ active_params_restore(struct mu_core *core, const struct mu_agents *agents,
                       struct mu_exec_request *request)
 {
     const struct mu_state_history *row =
-        mu_evidence_find_last_op(&core->state, agents->node_id, request->op.resource);
+        mu_text_equal(request->op.name, "monitor")
+            ? mu_former_params_find(&core->scratch, &core->state, agents->node_id,
+                                    request->op.resource)
+            : mu_evidence_find_last_op(&core->state, agents->node_id, request->op.resource);
     char digest[MU_CORE_DIGEST_SIZE];
     struct mu_params params;
 
     if (!row || !*row->params_digest || mu_text_equal(row->params_digest, exec->params_digest) ||
-        !has_active_params(row)) {
+        !mu_former_params_are_active(row)) {
         return;
     }
     params = mu_agents_resolve_params(core, agents->node_id, primitive, row->op);
@@ -419,7 +412,7 @@ mu_agents_prepare_request(struct mu_core *core, struct mu_agents *agents, struct
         return run;
     }
     request_fill_from_config(core, agents, exec, primitive, request);
-    if (exec->op.interval_ms == 0 && mu_names_is_among(exec->op.name, "stop demote")) {
+    if (exec->op.interval_ms == 0 && mu_names_is_among(exec->op.name, "stop demote monitor")) {
         active_params_restore(core, agents, exec, primitive, request);
     }
     if (agents->link) {

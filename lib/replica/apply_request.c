@@ -12,10 +12,10 @@
 #include "model/failcount.h"
 #include "replica/apply.h"
 #include "replica/drained_role.h"
-#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
 #include "replica/former_agent.h"
+#include "replica/former_params.h"
 #include "replica/guest_record.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
@@ -158,6 +158,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
     if (is_all) {
         mu_former_agent_on_refresh(state, node->id, resource);
     }
+    mu_former_params_save(apply, node, filter.resource);
     node->remote.is_unprobed |=
         node->is_remote && mu_safety_hold(state, node, resource) == MU_HOLD_YES;
     (void)mu_apply_moves_doubt(state, node, filter.resource);

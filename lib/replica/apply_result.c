@@ -15,6 +15,7 @@
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
+#include "replica/former_params.h"
 #include "replica/guest_record.h"
 #include "replica/runner.h"
 
@@ -368,7 +369,7 @@ result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
     } else if (mu_former_agent_is_probe(apply->state, flight) &&
                mu_former_agent_probe_found_inactive(result)) {
         mu_former_agent_on_result(apply, flight, result);
-    } else {
+    } else if (!mu_former_params_on_result(apply, flight, result)) {
         return false;
     }
     mu_state_remove_pending_op(apply->state, flight->op_id);
