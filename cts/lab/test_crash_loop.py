@@ -136,6 +136,21 @@ class CrashLoop(LabTest):
         self.lab.wait(lambda: len(self.lab.both("/run/peer")) == 2, "both instances run")
         self.good("resource", "stop", "peers", "--wait")
 
+    def test_a_block_after_three_fencings_names_the_ways_out(self):
+        self.lab.install_agent("Stuck", PEERS.replace("rm -f", "! test -e").replace("/peer", "/stuck"))
+        self.good("configure", "load", "update", "-", "--wait", text="""
+            primitive stuck ocf:lab:Stuck meta failure-backoff=10s
+            location stuck-home stuck inf: node1""")
+        self.good("node", "status-attr", "node1", "set", "#failed-stops-stuck",
+                  "3,9999999999999,0,0,0,0,0,0,0,0")
+        self.good("resource", "stop", "stuck")
+        self.lab.wait(lambda: "fence node1 --action off" in str(self.status()), "it is blocked")
+        self.assertIn("muster resource cleanup stuck",
+                      " ".join(self.tool("cluster", "stop", "--dry-run").stderr.split()))
+        self.lab.run("node1", "rm", "/run/stuck")
+        self.good("resource", "cleanup", "stuck", "--wait")
+        self.await_health("healthy", 1)
+
     def start_drill(self, node, words):
         self.lab.shell(node, f"rm -rf /run/code /run/first; (muster drill --live {words} --yes --output"
                        " /run/first; echo $? >/run/new; mv /run/new /run/code) >/run/drill.log 2>&1 &")

@@ -559,6 +559,9 @@ static const char *
 promotion_text(const struct mu_why *why, const struct mu_plan_reason *reason,
                int32_t score)
 {
+    if (reason->numbers[0]) { /* See mu_retry_bars_promotion(). */
+        return "it was retried after failures and might have outdated data, which a cleanup accepts";
+    }
     if (!reason->detail) {
         return mu_text_make(why->arena,
                             "its agent has not set a promotion score (attribute master-%s)",

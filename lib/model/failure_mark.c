@@ -7,6 +7,7 @@
 #include "model/lookup.h"
 
 enum { DELAY_MS_MAX = 300000, FIELDS_COUNT = 10 };
+enum { DATA_PRIMARY = 1 << 0, DATA_STALE = 1 << 1 }; /* The last field. */
 
 static const char *const PREFIXES[] = {MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
                                        MU_FAILURE_MARK_DRILL};
@@ -56,7 +57,8 @@ mu_failure_mark_parse(const struct mu_pair *attribute)
                                             .uptime_ms = fields[6],
                                             .is_here = fields[7] != 0,
                                             .is_loop = fields[8] != 0,
-                                            .was_primary = fields[9] != 0};
+                                            .was_primary = (fields[9] & DATA_PRIMARY) != 0,
+                                            .is_stale = (fields[9] & DATA_STALE) != 0};
         }
     }
     return (struct mu_failure_mark){.resource = ""};
@@ -72,7 +74,8 @@ mu_failure_mark_format(struct mu_arena *arena, const struct mu_failure_mark *mar
             arena,
             "%" PRId64 ",%" PRId64 ",%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%" PRId64 ",%d,%d,%d",
             mark->count, mark->last_ms, mark->until_ms, (int)mark->phase, mark->retries,
-            mark->started_ms, mark->uptime_ms, mark->is_here, mark->is_loop, mark->was_primary);
+            mark->started_ms, mark->uptime_ms, mark->is_here, mark->is_loop,
+            (mark->was_primary ? DATA_PRIMARY : 0) | (mark->is_stale ? DATA_STALE : 0));
     }
     return pair;
 }
@@ -121,6 +124,21 @@ mu_failure_backoff_ms(const struct mu_config *config, uint32_t primitive, int64_
         mu_value_duration_ms(mu_lookup_meta(config, primitive, now_ms, "failure-backoff"), 0);
 
     return backoff_ms > 0 && backoff_ms <= INT32_MAX ? backoff_ms : 0;
+}
+
+bool
+mu_failure_retries_any_replica(const struct mu_config *config, uint32_t primitive, int64_t now_ms)
+{
+    return mu_value_bool(mu_lookup_meta(config, primitive, now_ms, "retry-any-replica"), false);
+}
+
+const char *
+mu_failure_describe_block(struct mu_arena *arena, const char *resource, const char *node)
+{
+    return mu_text_make(
+        arena,
+        "blocked after three fencings: no node that might run it can shut down; stop it on %s, fix the cause, and run \"muster resource cleanup %.*s\"; or run \"muster node fence %s --action off\"",
+        node, (int)strcspn(resource, ":"), resource, node);
 }
 
 int64_t

@@ -42,6 +42,7 @@ struct mu_failure_mark {
     bool is_here;       /* That start was on the node of the mark. */
     bool is_loop;       /* The failures on other nodes count for this too. */
     bool was_primary;   /* No other node has been promoted after this one. */
+    bool is_stale;      /* It was retried as a replica, and might not have caught up. */
 };
 
 bool mu_failure_mark_is_name(const char *name);
@@ -62,6 +63,14 @@ bool mu_failure_mark_next(const struct mu_pair *attributes, uint32_t count, uint
 
 /* Returns the failure-backoff of 'primitive', or 0. */
 int64_t mu_failure_backoff_ms(const struct mu_config *config, uint32_t primitive, int64_t now_ms);
+
+/* Returns whether the agent of 'primitive' refuses to promote outdated data (retry-any-replica). */
+bool mu_failure_retries_any_replica(const struct mu_config *config, uint32_t primitive,
+                                    int64_t now_ms);
+
+/* Returns the effect of the block that follows three fencings of 'node', and the ways out. */
+const char *mu_failure_describe_block(struct mu_arena *arena, const char *resource,
+                                      const char *node);
 
 /* Returns how long a retry waits after so many 'retries' have failed. */
 int64_t mu_failure_delay_ms(int64_t backoff_ms, int64_t retries);

@@ -531,6 +531,7 @@ entry_apply(struct mu_apply *apply, const struct mu_body_link *entry)
             state, node, "shutdown",
             mu_text_make(apply->scratch, "%lld", (long long)(state->wall_ms / 1000)));
         mu_apply_node_state(apply, node, MU_NODE_STATE_LEAVING, "shutdown was requested");
+        mu_failure_record_on_shutdown(apply, node);
     }
 }
 

@@ -12,6 +12,7 @@
 #include "model/failcount.h"
 #include "replica/apply.h"
 #include "replica/drained_role.h"
+#include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
 #include "replica/former_agent.h"
@@ -474,6 +475,7 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
         node->state == MU_NODE_STATE_ACTIVE) {
         mu_apply_node_state(apply, node, MU_NODE_STATE_LEAVING,
                             "shutdown was requested");
+        mu_failure_record_on_shutdown(apply, node);
         if (!state->config) {
             struct mu_errbuf ignored;
 

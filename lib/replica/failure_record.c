@@ -5,7 +5,9 @@
 #include "base/vec.h"
 #include "model/hold_time.h"
 #include "model/lookup.h"
+#include "model/stateless.h"
 #include "replica/remotes.h"
+#include "replica/safety.h"
 
 enum {
     SERIES_GAP_MS = 600000, /* A resource that has run for so long has ended its series. */
@@ -109,6 +111,139 @@ failcount_expire(struct mu_state *state, struct mu_state_node *node, uint32_t pr
     }
 }
 
+/* ---- Replicas ------------------------------------------------------------------------- */
+
+static bool
+is_same_service(const struct mu_config *config, uint32_t primitive, const char *resource)
+{
+    const uint32_t other = mu_state_find_primitive(config, resource);
+
+    return other != MU_CONFIG_NONE &&
+           mu_config_outermost(config, other) == mu_config_outermost(config, primitive);
+}
+
+static uint32_t
+host_id(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+    const char *container = node && node->remote.kind == MU_REMOTE_KIND_BUNDLE
+                                ? mu_remotes_find_container(state, node)
+                                : NULL;
+    const struct mu_state_node *host =
+        container ? MU_FIND(one, state->nodes, state->nodes_count,
+                            mu_safety_hold(state, one, container) == MU_HOLD_YES)
+                  : NULL;
+
+    return host ? host->id : node_id;
+}
+
+/* Returns whether the service of 'primitive' has a primary, and none on 'node'. */
+static bool
+is_promoted_elsewhere(const struct mu_state *state, const struct mu_state_node *node,
+                      uint32_t primitive)
+{
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+    bool is_found = false;
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (row->slot != MU_SLOT_FAILURE &&
+            (row->rc == MU_RC_PROMOTED || row->rc == MU_RC_DEGRADED_PROMOTED ||
+             mu_text_equal(row->op.name, "promote")) &&
+            is_same_service(state->config, primitive, row->op.resource)) {
+            if (row->node_id == node->id || host_id(state, row->node_id) == node->id) {
+                return false;
+            }
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+/* The data of a bundle stays on the host, so a promotion is recorded for the container too. */
+static void
+host_promotion_record(struct mu_apply *apply, uint32_t guest_id, uint32_t primitive)
+{
+    struct mu_state *state = apply->state;
+    const uint32_t host = host_id(state, guest_id);
+
+    if (host == guest_id) {
+        return;
+    }
+    mu_state_measure(
+        state, &(struct mu_state_duration){
+                   .name = mu_remotes_find_container(state, mu_state_find_node(state, guest_id)),
+                   .task = MU_TASK_PROMOTE,
+                   .node_id = host,
+                   .call_id = state->next_call_id - 1});
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+        struct mu_failure_mark mark;
+        uint32_t at = 0;
+
+        while (node->id != guest_id &&
+               mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+            if (mark.kind == MU_MARK_SERIES &&
+                is_same_service(state->config, primitive, mark.resource)) {
+                mark.was_primary &= node->id == host;
+                mark.is_stale &= node->id != host;
+                mark_write(apply, node, &mark);
+            }
+        }
+    }
+}
+
+static bool
+is_last_primary_host(const struct mu_state *state, const struct mu_state_node *node,
+                     uint32_t primitive)
+{
+    int32_t here = -1;
+    int32_t last = 0;
+
+    for (uint32_t i = 0; i < state->durations_count; i++) {
+        const struct mu_state_duration *one = &state->durations[i];
+
+        if (one->task == MU_TASK_PROMOTE && is_same_service(state->config, primitive, one->name)) {
+            last = one->call_id > last ? one->call_id : last;
+            here = one->node_id == node->id && one->call_id > here ? one->call_id : here;
+        }
+    }
+    return here == last && !is_promoted_elsewhere(state, node, primitive);
+}
+
+/* Any later score is the agent's verdict on the data as it is now. */
+static void
+promotion_scores_delete(struct mu_state *state, struct mu_state_node *node, uint32_t primitive)
+{
+    static const char PREFIX[] = "master-";
+
+    for (uint32_t i = node->attributes_count; i-- > 0;) {
+        const char *name = node->attributes[i].name;
+
+        if (strncmp(name, PREFIX, strlen(PREFIX)) == 0 &&
+            mu_value_score(node->attributes[i].value, 0) > 0 &&
+            is_same_service(state->config, primitive, name + strlen(PREFIX))) {
+            (void)mu_state_set_attribute(state, node, name, NULL);
+        }
+    }
+}
+
+/* Returns whether a retry or a promotion still depends on a series that is due to end. */
+static bool
+is_needed_by_replica(const struct mu_state *state, const struct mu_state_node *node,
+                     uint32_t primitive, const struct mu_failure_mark *mark)
+{
+    const bool is_down = mu_safety_hold(state, node, mark->resource) != MU_HOLD_YES;
+
+    if (mu_failure_backoff_ms(state->config, primitive, state->wall_ms) == 0) {
+        return false;
+    }
+    return mark->is_stale ? is_down || !is_promoted_elsewhere(state, node, primitive)
+                          : is_down && !mark->is_here &&
+                                (mark->was_primary ||
+                                 mu_params_is_promotable(state->config, primitive, state->wall_ms));
+}
+
 /* ---- Series --------------------------------------------------------------------------- */
 
 static bool
@@ -193,9 +328,11 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
     mark.is_here = false;
     mark.is_loop = total >= MU_FAILURE_LOOP_COUNT;
     mark.was_primary =
-        mu_params_is_promotable(state->config, primitive, state->wall_ms) &&
-        is_last_primary(state, node, primitive,
-                        mark.was_primary || (op->interval_ms > 0 && role == MU_ROLE_PROMOTED));
+        mu_params_is_promotable(state->config, primitive, state->wall_ms)
+            ? !mark.is_stale && is_last_primary(state, node, primitive,
+                                                mark.was_primary || (op->interval_ms > 0 &&
+                                                                     role == MU_ROLE_PROMOTED))
+            : is_last_primary_host(state, node, primitive);
     mark_write(apply, node, &mark);
 }
 
@@ -227,6 +364,70 @@ series_advance(const struct mu_apply *apply, uint32_t primitive, struct mu_failu
     mark->count = 0;
 }
 
+/* Keeps 'mark' for another gap, in the phase that does not affect the health. */
+static void
+series_prolong(const struct mu_apply *apply, uint32_t primitive, struct mu_failure_mark *mark)
+{
+    mark->count = mark->count > 0 ? mark->count : 1;
+    mark->phase = MU_SERIES_STABLE;
+    mark->started_ms = apply->state->wall_ms;
+    series_advance(apply, primitive, mark);
+}
+
+/* A failed probe is no crash, but its retry needs a delay and, for a replica, the last primary. */
+static void
+probe_failure_record(struct mu_apply *apply, struct mu_state_node *node, uint32_t primitive,
+                     const char *resource)
+{
+    const struct mu_state *state = apply->state;
+    struct mu_failure_mark mark = mark_find(node, MU_MARK_SERIES, resource);
+
+    if (mu_failure_backoff_ms(state->config, primitive, state->wall_ms) == 0 ||
+        (mark.count > 0 && mark.phase != MU_SERIES_STABLE)) {
+        return;
+    }
+    if (mark.count > 0) {
+        mark.retries++;
+    } else if (mu_params_is_promotable(state->config, primitive, state->wall_ms)) {
+        mark.was_primary = is_last_primary(state, node, primitive, false);
+    } else {
+        return; /* Many nodes lack the software on purpose, and are never retried. */
+    }
+    mark.last_ms = state->wall_ms;
+    series_prolong(apply, primitive, &mark);
+    mark_write(apply, node, &mark);
+}
+
+void
+mu_failure_record_on_clear(struct mu_apply *apply, struct mu_state_node *node, const char *resource)
+{
+    struct mu_state *state = apply->state;
+    const uint32_t primitive = node && is_enabled(state)
+                                   ? mu_state_find_primitive(state->config, resource)
+                                   : MU_CONFIG_NONE;
+    struct mu_failure_mark mark;
+
+    if (primitive == MU_CONFIG_NONE ||
+        mu_failure_backoff_ms(state->config, primitive, state->wall_ms) == 0 ||
+        mu_remotes_find_by_connection(state, resource) ||
+        mu_safety_hold(state, node, resource) == MU_HOLD_YES) {
+        return;
+    }
+    mark = mark_find(node, MU_MARK_SERIES, resource);
+    if (!mu_failure_retries_any_replica(state->config, primitive, state->wall_ms) &&
+        is_promoted_elsewhere(state, node, primitive)) {
+        mark.is_stale = true;
+        mark.was_primary = false;
+        promotion_scores_delete(state, node, primitive);
+    }
+    /* Only a probe fails without a fail count. */
+    if (mark.count == 0 && (mark.is_stale || failcount_sum(node, resource) == 0)) {
+        mark.last_ms = state->wall_ms;
+        series_prolong(apply, primitive, &mark);
+    }
+    mark_write(apply, node, &mark);
+}
+
 void
 mu_failure_record_on_success(struct mu_apply *apply, const struct mu_pending_op *operation)
 {
@@ -238,6 +439,9 @@ mu_failure_record_on_success(struct mu_apply *apply, const struct mu_pending_op 
                                    ? mu_state_find_primitive(state->config, resource)
                                    : MU_CONFIG_NONE;
 
+    if (primitive != MU_CONFIG_NONE && operation->task == MU_TASK_PROMOTE) {
+        host_promotion_record(apply, operation->node_id, primitive);
+    }
     for (uint32_t i = 0; primitive != MU_CONFIG_NONE && i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
         struct mu_failure_mark mark = mark_find(node, MU_MARK_SERIES, resource);
@@ -255,7 +459,11 @@ mu_failure_record_on_success(struct mu_apply *apply, const struct mu_pending_op 
         }
         mark.is_here = is_here || (mark.is_here && is_copy);
         mark.was_primary &= is_here || operation->task != MU_TASK_PROMOTE;
+        mark.is_stale &= !is_here || operation->task != MU_TASK_PROMOTE;
         series_advance(apply, primitive, &mark);
+        if (mark.count == 0 && is_needed_by_replica(state, node, primitive, &mark)) {
+            series_prolong(apply, primitive, &mark);
+        }
         mark_write(apply, node, &mark);
     }
 }
@@ -278,8 +486,27 @@ mark_expire(struct mu_apply *apply, struct mu_state_node *node, struct mu_failur
     series_advance(apply, primitive, mark);
     if (mark->count == 0) {
         failcount_expire(state, node, primitive, mark->resource);
+        if (is_needed_by_replica(state, node, primitive, mark)) {
+            series_prolong(apply, primitive, mark);
+        }
     }
     return true;
+}
+
+/* A probe can fail before that of another node finds the primary. */
+static bool
+primary_revise(struct mu_apply *apply, struct mu_state_node *node, struct mu_failure_mark *mark)
+{
+    const uint32_t primitive =
+        mark->was_primary && mark->phase == MU_SERIES_STABLE && !mark->is_here
+            ? mu_state_find_primitive(apply->state->config, mark->resource)
+            : MU_CONFIG_NONE;
+
+    if (primitive == MU_CONFIG_NONE) {
+        return false;
+    }
+    mark->was_primary = is_last_primary(apply->state, node, primitive, true);
+    return !mark->was_primary;
 }
 
 void
@@ -287,6 +514,7 @@ mu_failure_record_on_tick(struct mu_apply *apply)
 {
     if (is_enabled(apply->state)) {
         marks_update(apply, mark_expire);
+        marks_update(apply, primary_revise);
     }
 }
 
@@ -404,6 +632,8 @@ mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *node,
         if (mu_procedure_has_drill(&state->jobs.procedures)) {
             drill_failure_record(apply, node, op->resource);
         }
+    } else if (mu_text_equal(op->name, "monitor")) {
+        probe_failure_record(apply, node, context.resource, op->resource);
     } else if (mu_text_equal(op->name, "stop") &&
                mu_failure_backoff_ms(state->config, context.resource, state->wall_ms) > 0) {
         struct mu_failure_mark mark = mark_find(node, MU_MARK_STOPS, op->resource);
@@ -412,6 +642,40 @@ mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *node,
         mark.last_ms = state->wall_ms;
         mark.until_ms = mark.count < MU_FAILURE_LOOP_COUNT ? state->wall_ms + STOPS_GAP_MS : 0;
         mark_write(apply, node, &mark);
+    }
+}
+
+const char *
+mu_failure_record_find_block(struct mu_arena *arena, const struct mu_state *state,
+                             const struct mu_state_node *leaving)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        struct mu_failure_mark mark;
+        uint32_t at = 0;
+
+        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+            if (mark.kind == MU_MARK_STOPS && mark.count >= MU_FAILURE_LOOP_COUNT &&
+                mu_safety_hold(state, node, mark.resource) == MU_HOLD_YES &&
+                mu_safety_hold(state, leaving, mark.resource) == MU_HOLD_YES &&
+                !mu_stateless_retries_stop(state->config,
+                                           mu_state_find_primitive(state->config, mark.resource),
+                                           state->wall_ms, arena)) {
+                return mu_text_make(arena, "resource \"%s\" is %s", mark.resource,
+                                    mu_failure_describe_block(arena, mark.resource, node->name));
+            }
+        }
+    }
+    return NULL;
+}
+
+void
+mu_failure_record_on_shutdown(struct mu_apply *apply, const struct mu_state_node *leaving)
+{
+    const char *text = mu_failure_record_find_block(apply->scratch, apply->state, leaving);
+
+    if (text) {
+        mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_RELEASE, NULL, "%s", text);
     }
 }
 

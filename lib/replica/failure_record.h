@@ -5,7 +5,8 @@
 /* Failure record: maintains the marks of model/failure_mark.h.
  *
  * Invariants: below MU_FEATURE_CRASH_LOOP there are no marks. Every mark belongs to a configured
- * resource. Fail counts are changed only for a resource with a failure-backoff. */
+ * resource. Fail counts and promotion scores are changed only for a resource with a
+ * failure-backoff. */
 
 #include "model/failure_mark.h"
 #include "replica/apply.h"
@@ -15,6 +16,18 @@ void mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *
                                   const struct mu_op *op);
 
 void mu_failure_record_on_success(struct mu_apply *apply, const struct mu_pending_op *operation);
+
+/* Call it before a plan clears the failures of 'resource' on 'node', which can be null. */
+void mu_failure_record_on_clear(struct mu_apply *apply, struct mu_state_node *node,
+                                const char *resource);
+
+/* Returns the ways out if a resource that keeps failing to stop holds up the shutdown of 'leaving',
+ * or else null. */
+const char *mu_failure_record_find_block(struct mu_arena *arena, const struct mu_state *state,
+                                         const struct mu_state_node *leaving);
+
+/* Logs them. */
+void mu_failure_record_on_shutdown(struct mu_apply *apply, const struct mu_state_node *leaving);
 
 /* Ends the phases and the marks that are due. */
 void mu_failure_record_on_tick(struct mu_apply *apply);

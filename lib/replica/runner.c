@@ -9,6 +9,7 @@
 #include "replica/apply_link.h"
 #include "replica/drained_role.h"
 #include "replica/evidence.h"
+#include "replica/failure_record.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
@@ -557,6 +558,7 @@ release_node(struct mu_apply *apply, uint32_t index)
     struct mu_state_node *node = mu_state_get_node(state, action->node_id);
 
     if (action->task == MU_TASK_CLEAR_FAILCOUNT) {
+        mu_failure_record_on_clear(apply, node, action->op.resource);
         failcount_clear(apply, action);
     } else if (action->task == MU_TASK_LRM_DELETE ||
                action->task == MU_TASK_DELETE) {

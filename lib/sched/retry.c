@@ -6,11 +6,14 @@
 #include "model/failcount.h"
 #include "model/failure_mark.h"
 #include "model/lookup.h"
+#include "sched/action.h"
 #include "sched/bundle.h"
 #include "sched/change.h"
 #include "sched/failure.h"
 #include "sched/history.h"
+#include "sched/instance.h"
 #include "sched/node_state.h"
+#include "sched/order.h"
 #include "sched/score.h"
 
 enum { CLOCK_SLACK_MS = 60000 };
@@ -148,15 +151,78 @@ location_score(const struct mu_sched_resource *resource, uint32_t node)
     return constraints_sum(resource, node, MU_ROLE_PROMOTED);
 }
 
+static const char *
+score_name(struct mu_sched *sched, const struct mu_sched_resource *part)
+{
+    return mu_text_make(sched->arena, "master-%s", part->name);
+}
+
+static int32_t /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
+agent_score(struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
+{
+    const uint32_t owner =
+        node == MU_STATE_NONE ? node : mu_bundle_attribute_node(sched, part, node, false);
+    int32_t sum =
+        owner == MU_STATE_NONE
+            ? 0
+            : mu_value_score(mu_node_state_attribute(sched, owner, score_name(sched, part)), 0);
+
+    for (uint32_t i = 0; i < part->children_count; i++) {
+        sum = mu_score_add(sum, agent_score(sched, part->children[i], node));
+    }
+    return sum;
+}
+
 /* What speaks for a promotion on 'node' before the agent has looked at the data there. */
 static int32_t
 promotion_score(struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
 {
-    const char *name = mu_text_make(sched->arena, "master-%s", part->name);
-    const uint32_t owner = mu_bundle_attribute_node(sched, part, node, false);
-    const char *value = owner == MU_STATE_NONE ? NULL : mu_node_state_attribute(sched, owner, name);
+    return mu_score_add(constraints_sum(part, node, MU_ROLE_UNPROMOTED),
+                        agent_score(sched, part, node));
+}
 
-    return mu_score_add(constraints_sum(part, node, MU_ROLE_UNPROMOTED), mu_value_score(value, 0));
+static bool
+is_stale(const struct mu_sched *sched, const struct mu_sched_resource *part)
+{
+    return part->assigned != MU_STATE_NONE && part->config != MU_STATE_NONE &&
+           series_find(sched, part, part->assigned).is_stale &&
+           mu_failure_backoff_ms(sched->config, part->config, sched->now_ms) > 0 &&
+           !mu_failure_retries_any_replica(sched->config, part->config, sched->now_ms);
+}
+
+bool
+mu_retry_bars_promotion(struct mu_sched *sched, const struct mu_sched_resource *instance)
+{
+    const struct mu_sched_resource *clone = instance->parent;
+    int32_t score;
+
+    if (!(is_stale(sched, instance) ||
+          MU_ANY(part, instance->children, instance->children_count, is_stale(sched, *part)) ||
+          (instance->replica && is_stale(sched, instance->replica->container))) ||
+        mu_order_state_of(instance, true) == MU_ROLE_PROMOTED) {
+        return false;
+    }
+    score = agent_score(sched, instance, mu_instance_node_of(instance));
+    return score <= 0 || mu_order_state_of(instance, true) <= MU_ROLE_STOPPED ||
+           (clone->traits->promoted_max == 1 &&
+            MU_ANY(other, clone->children, clone->children_count,
+                   mu_order_state_of(*other, true) == MU_ROLE_PROMOTED && !(*other)->is_failed &&
+                       agent_score(sched, *other, mu_instance_node_of(*other)) > score));
+}
+
+/* Returns whether mu_retry_bars_promotion() will apply after a retry of 'part' on 'node'. That
+ * needs a mark, and the retry can delete the old score only if it is transient. */
+static bool
+will_bar_promotion(const struct service *service, const struct mu_sched_resource *part,
+                   uint32_t node)
+{
+    struct mu_sched *sched = service->sched;
+    const struct mu_sched_resource *source = service->source;
+
+    return source->role == MU_ROLE_PROMOTED && series_find(sched, part, node).count > 0 &&
+           (agent_score(sched, source, node) <= 0 ||
+            agent_score(sched, source, node) < agent_score(sched, source, source->assigned) ||
+            mu_lookup_transient(sched->nodes[node].status, score_name(sched, source)));
 }
 
 static bool
@@ -170,7 +236,8 @@ may_have_newer_data(const struct service *service, const struct mu_sched_node *h
                    series_find(service->sched, *container, host->index).count > 0));
 }
 
-/* The data of a promotable bundle stays on the hosts, and nothing records which was the primary. */
+/* The data of a promotable bundle stays on the hosts. After an adoption, none is known as the
+ * primary. */
 static bool
 is_stale_host(const struct service *service, uint32_t node)
 {
@@ -179,6 +246,8 @@ is_stale_host(const struct service *service, uint32_t node)
 
     return clone && clone->traits->promoted_max == 1 &&
            !is_placed(clone, MU_STATE_NONE, MU_ROLE_PROMOTED) &&
+           !MU_ANY(container, bundle->children, bundle->children_count,
+                   series_find(service->sched, *container, node).was_primary) &&
            MU_ANY(other, service->sched->nodes, service->sched->nodes_count,
                   other->index != node && may_have_newer_data(service, other));
 }
@@ -189,9 +258,14 @@ risks_data(const struct service *service, const struct mu_sched_resource *part, 
 {
     const struct mu_sched_resource *source = service->source;
 
+    if (mu_failure_retries_any_replica(service->sched->config, part->config,
+                                       service->sched->now_ms)) {
+        return false;
+    }
     if (source) {
-        return promotion_score(service->sched, source, node) >
-               promotion_score(service->sched, source, source->assigned);
+        return !will_bar_promotion(service, part, node) &&
+               promotion_score(service->sched, source, node) >
+                   promotion_score(service->sched, source, source->assigned);
     }
     return is_stale_host(service, node) ||
            is_placed(service->top, MU_STATE_NONE, MU_ROLE_PROMOTED) ||
@@ -245,7 +319,25 @@ is_hard(const struct mu_status_op *failure)
     return failure->rc >= MU_RC_INVALID_PARAM && failure->rc <= MU_RC_NOT_CONFIGURED;
 }
 
+static bool
+has_found_no_software(const struct mu_status_op *op)
+{
+    return op->task == MU_OP_TASK_MONITOR && op->key.interval_ms == 0 &&
+           (op->rc == MU_RC_NOT_INSTALLED || op->rc == MU_RC_INVALID_PARAM);
+}
+
 /* The result of a probe that has found no software stays in the history after a clearing. */
+static const struct mu_status_op *
+failure_find(const struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
+{
+    const struct mu_status_resource *history =
+        mu_history_find(sched->nodes[node].status, part->name);
+
+    return history ? MU_FIND(op, history->ops, history->ops_count,
+                             op->is_failure || has_found_no_software(op))
+                   : NULL;
+}
+
 static bool
 needs_cleanup(struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node,
               const struct mu_status_op *failure)
@@ -253,21 +345,15 @@ needs_cleanup(struct mu_sched *sched, const struct mu_sched_resource *part, uint
     const char *stops = mu_failcount_name(sched->arena, &(struct mu_op){part->name, "stop", 0});
 
     return !part->is_managed || mu_lookup_transient(sched->nodes[node].status, stops) ||
-           (failure &&
-            (failure->task == MU_OP_TASK_STOP ||
-             mu_failure_choose_recovery(sched, part, node, failure) > MU_ANSWER_BAN ||
-             (failure->task == MU_OP_TASK_MONITOR && failure->key.interval_ms == 0 &&
-              (failure->rc == MU_RC_NOT_INSTALLED || failure->rc == MU_RC_INVALID_PARAM))));
+           (failure && (failure->task == MU_OP_TASK_STOP ||
+                        mu_failure_choose_recovery(sched, part, node, failure) > MU_ANSWER_BAN));
 }
 
 static struct ban
 ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t node)
 {
     struct mu_sched *sched = service->sched;
-    const struct mu_status_node *status = sched->nodes[node].status;
-    const struct mu_status_resource *history = mu_history_find(status, part->name);
-    const struct mu_status_op *failure =
-        history ? MU_FIND(op, history->ops, history->ops_count, op->is_failure) : NULL;
+    const struct mu_status_op *failure = failure_find(sched, part, node);
     struct ban ban = {.due_ms = INT64_MAX};
     const struct mu_failure_mark mark = series_find(sched, part, node);
     int64_t backoff_ms;
@@ -332,6 +418,12 @@ bans_merge(const struct service *service, uint32_t node)
 static void
 failures_clear(struct mu_sched *sched, struct mu_sched_resource *part, uint32_t node)
 {
+    const struct mu_status_op *failure = failure_find(sched, part, node);
+
+    if (failure && has_found_no_software(failure)) {
+        mu_explain_set_cause(sched, mu_action_get(sched, part, mu_key(MU_VERB_DELETE), node, true),
+                             "its software might be installed by now (failure-backoff)");
+    }
     mu_explain_set_cause(sched, mu_change_schedule_failcount_clear(sched, part, node),
                          "it has no other node, and is retried (failure-backoff)");
     for (size_t i = 0; i < part->launched.count; i++) {

@@ -6,12 +6,16 @@
  * node after a delay, so that the next plan starts the resource there.
  *
  * Invariants: nothing is cleared for a service that is complete and has its links. A replica is
- * retried only beside an instance with the newest data, which it would not displace. A failed stop
- * is never cleared, nor is a failure whose on-fail forbids a restart. */
+ * retried only beside an instance with the newest data, which it does not displace, unless the user
+ * has set retry-any-replica. A failed stop is never cleared, nor is a failure whose on-fail forbids
+ * a restart. */
 
 #include "sched/state.h"
 
 /* Call it after the placement. */
 void mu_retry_run(struct mu_sched *sched);
+
+/* Returns whether the placed 'instance' is a retried replica that might not have caught up. */
+bool mu_retry_bars_promotion(struct mu_sched *sched, const struct mu_sched_resource *instance);
 
 #endif /* MU_SCHED_RETRY_H */

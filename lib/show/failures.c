@@ -329,6 +329,11 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                mu_stateless_retries_stop(report->sight->state->config, instance->index,
                                          report->sight->wall_ms, arena)) {
         problem.detail = "the resource might still be running on this node; the stop is retried";
+    } else if (instance && instance->is_blocked &&
+               mu_failure_mark_find(node->attributes, node->attributes_count, MU_MARK_STOPS,
+                                    failure->op.resource)
+                       .count >= MU_FAILURE_LOOP_COUNT) {
+        problem.detail = mu_failure_describe_block(arena, failure->op.resource, node->name);
     } else if (instance && instance->is_blocked) {
         problem.detail = "blocked: the cluster takes no further action on the resource until you "
                          "clean up the failure";

@@ -6,19 +6,45 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
+#include "base/field.h"
+#include "replica/failure_record.h"
 #include "sys/spawn.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
+#include "tools/common/client/snapshot.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/common/preview/lease_preview.h"
 #include "tools/common/preview/no_primary.h"
 #include "tools/muster/commands.h"
 
-enum { STARTUP_MS = 60000, PAUSE_US = 200000 };
+enum { STARTUP_MS = 60000, PAUSE_US = 200000, FETCH_MS = 2000 };
 
 static mu_tool_function startup_wait;
+
+/* Otherwise systemctl would wait for shutdown-escalation without a message. */
+static void
+block_warn(struct mu_tool *tool)
+{
+    const struct mu_state_node *node;
+    json_auto_t *nodes = NULL;
+    struct mu_state *state;
+    uint32_t coordinator;
+    const char *text;
+
+    if (!mu_snapshot_try(tool, FETCH_MS, &state, &coordinator) ||
+        !MU_ANY(one, state->nodes, state->nodes_count, mu_failure_record_find_block(&tool->arena, state, one)) ||
+        mu_client_get(tool, "nodes", &nodes)) {
+        return;
+    }
+    node = MU_FIND(one, state->nodes, state->nodes_count, mu_field_text_equals(nodes, "local", one->name));
+    text = node ? mu_failure_record_find_block(&tool->arena, state, node) : NULL;
+    if (text) {
+        mu_tool_warn(tool, "%s; during the shutdown, use another node for that", text);
+    }
+}
 
 static int
 service_control(struct mu_tool *tool, int argc, char **argv)
@@ -39,6 +65,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
                             argv[0], argv[0], tool->program, verb);
     }
     if (is_leaving) {
+        block_warn(tool);
         code = mu_no_primary_check_shutdown(tool);
     }
     if (code) {
