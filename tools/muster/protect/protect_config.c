@@ -317,7 +317,6 @@ static int
 members_create(const struct mu_protect *protect, struct mu_cib_edit *edit)
 {
     const char *name = protect->name;
-    const struct mu_config *config = protect->snapshot->config;
     bool adds_address = protect->takeover.address && !object_find(edit->doc, protect->address_id);
     bool adds_unit = protect->takeover.unit && !object_find(edit->doc, protect->unit_id);
     struct mu_text_buffer text;
@@ -339,7 +338,7 @@ members_create(const struct mu_protect *protect, struct mu_cib_edit *edit)
                            "failure-backoff=10s\n",
                            name, adds_address ? protect->address_id : "",
                            adds_unit ? protect->unit_id : "");
-        if (!config->options.symmetric_cluster) {
+        if (!protect->snapshot->config->options.symmetric_cluster) {
             mu_text_buffer_add(&text, "location %s-anywhere %s rule 0: defined #uname\n", name,
                                name);
         }
@@ -348,12 +347,6 @@ members_create(const struct mu_protect *protect, struct mu_cib_edit *edit)
                            protect->unit_id);
     } else if (adds_unit) {
         mu_text_buffer_add(&text, "modgroup %s add %s\n", name, protect->unit_id);
-    }
-    /* Remote nodes do not report the link of an address. */
-    if (adds_address &&
-        MU_ANY(node, config->nodes, config->nodes_count, node->kind == MU_NODE_REMOTE)) {
-        mu_text_buffer_add(&text, "location %s-on-members %s rule 50: #kind eq cluster\n", name,
-                           name);
     }
     return text.length > 0 ? mu_protect_apply_crm(edit, "%s", text.data) : MU_TOOL_OK;
 }
