@@ -78,6 +78,7 @@ class Helper(unittest.TestCase):
                 ("200/split", "x" * 200, missing), ("500/split", "Welcome", (1, "HTTP status 500")),
                 ("200", "x" * 201, (126, "health-check-text is too long; shorten it"))):
             self.assertEqual(check(f"{url}/{path}", MUSTER_CHECK_TEXT=text), result, text)
+        self.assertEqual(check(url.replace("http", "tcp"), MUSTER_CHECK_TEXT="Welcome"), PASSED)
 
     def test_closed_and_silent_port(self):
         with socket.socket() as server:

@@ -193,7 +193,8 @@ result_report(const struct check *check, CURLcode code)
         (void)fprintf(stderr, "HTTP status %ld\n", status);
     } else if (code == CURLE_OK ||
                (status >= 200 && error == 0 && has_ended_by_close(check, code))) {
-        if (!*check->missing_text) {
+        /* A rule can give a text to a TCP check, which reads no body. */
+        if (check->is_tcp || !*check->missing_text) {
             return EXIT_SUCCESS;
         }
         (void)fprintf(stderr, "HTTP status %ld without the expected text (health-check-text)\n",
