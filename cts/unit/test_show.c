@@ -316,7 +316,7 @@ END_TEST
 START_TEST(an_outdated_verdict_is_not_shown)
 {
     struct mu_resilience_answer outlook = {.text = "tolerates 1 node failure",
-                                        .tolerates = 1};
+                                        .tolerates = 1, .is_unverified = true};
 
     sight.outlook = &outlook;
     for (int round = 0; round < 3; round++) {
@@ -331,6 +331,7 @@ START_TEST(an_outdated_verdict_is_not_shown)
         ck_assert_int_eq(json_integer_value(json_object_get(cluster, "tolerates")),
                          round == 0);
         ck_assert(json_is_string(json_object_get(cluster, "survives")));
+        ck_assert(json_is_true(json_object_get(cluster, "tolerance_unverified")) == (round == 0));
         json_decref(answer);
     }
 }

@@ -167,7 +167,9 @@ START_TEST(the_service_behind_an_address_is_unverified)
     cluster(3, POWER CHECKED("muster", "ip"), "");
     ck_assert_str_eq(verdict()->text, "tolerates 1 node failure (unverified: the service behind a "
                                       "is checked on one node only)");
+    ck_assert(verdict()->is_unverified);
     cluster(3, POWER CHECKED("heartbeat", "nginx"), "");
+    ck_assert(!verdict()->is_unverified);
     ck_assert_str_eq(verdict()->text, "tolerates 1 node failure");
 }
 END_TEST

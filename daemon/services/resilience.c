@@ -43,6 +43,7 @@ answer_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                                          .nodes = audit->members,
                                          .lost_nodes = summary.lost_nodes,
                                          .lost_pairs = summary.lost_pairs,
+                                         .is_unverified = summary.verdict->is_unverified,
                                          .is_current = true};
     (void)mu_text_format(answer->text, sizeof(answer->text), "%s",
                          summary.verdict->text);

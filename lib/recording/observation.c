@@ -50,13 +50,14 @@ mu_observation_make_role_json(const struct mu_status_context *context)
 static json_t *
 tolerance_json(const struct mu_resilience_answer *answer)
 {
-    return !answer
-               ? json_null()
-               : json_pack("{s:o, s:o, s:I, s:I, s:I, s:I, s:b}", "text", text_json(answer->text),
-                           "figure", text_json(answer->figure), "tolerates",
-                           (json_int_t)answer->tolerates, "nodes", (json_int_t)answer->nodes,
-                           "lost_nodes", (json_int_t)answer->lost_nodes, "lost_pairs",
-                           (json_int_t)answer->lost_pairs, "current", answer->is_current);
+    return !answer ? json_null()
+                   : json_pack("{s:o, s:o, s:I, s:I, s:I, s:I, s:b, s:o*}", "text",
+                               text_json(answer->text), "figure", text_json(answer->figure),
+                               "tolerates", (json_int_t)answer->tolerates, "nodes",
+                               (json_int_t)answer->nodes, "lost_nodes",
+                               (json_int_t)answer->lost_nodes, "lost_pairs",
+                               (json_int_t)answer->lost_pairs, "current", answer->is_current,
+                               "unverified", answer->is_unverified ? json_true() : NULL);
 }
 
 json_t *
@@ -150,6 +151,7 @@ read_tolerance(const json_t *json, struct mu_arena *arena)
     answer->lost_nodes = (uint32_t)mu_field_number(json, "lost_nodes");
     answer->lost_pairs = (uint32_t)mu_field_number(json, "lost_pairs");
     answer->is_current = json_is_true(json_object_get(json, "current"));
+    answer->is_unverified = json_is_true(json_object_get(json, "unverified"));
     return answer;
 }
 

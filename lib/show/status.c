@@ -92,7 +92,8 @@ verdict_build(const struct mu_status_context *sight, const json_t *down, struct 
     if (is_current && outlook->tolerates > 0 && json_array_size(down) > 0) {
         fault = mu_text_make(arena, "%s is already down", json_string_value(json_array_get(down, 0)));
     } else if (is_current) {
-        return json_pack("{s:I, s:s, s:s}", "tolerates", (json_int_t)outlook->tolerates,
+        return json_pack("{s:I, s:o*, s:s, s:s}", "tolerates", (json_int_t)outlook->tolerates,
+                         "tolerance_unverified", outlook->is_unverified ? json_true() : NULL,
                          "verdict", mu_show_clean(mu_arena_strdup(arena, outlook->text)),
                          "survives",
                          mu_show_clean(mu_arena_strdup(arena, outlook->figure)));

@@ -26,6 +26,7 @@ struct mu_resilience_answer {
     uint32_t lost_nodes; /* Nodes whose failure is not tolerated. */
     uint32_t lost_pairs; /* Pairs whose failure is not tolerated. */
     bool is_current;     /* Nothing has changed since it was computed. */
+    bool is_unverified;  /* See struct mu_verdict. */
 };
 
 /* What the daemon measures outside the replicated state. Null: unknown. */

@@ -228,7 +228,8 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
     verdict->text = cause ? mu_verdict_format_no_tolerance(arena, cause)
                           : mu_text_make(arena, "tolerates %u node failure%s%s", verdict->tolerates,
                                          verdict->tolerates == 1 ? "" : "s", caveat_text(audit));
-    if (!cause && address) {
+    verdict->is_unverified = !cause && address;
+    if (verdict->is_unverified) {
         verdict->text = mu_text_make(
             arena, "%s (unverified: the service behind %s is checked on one node only)",
             verdict->text, address);

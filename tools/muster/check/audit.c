@@ -110,6 +110,9 @@ print_json(const struct report *report)
                        "survives", report->run->summary.figure, "nodes",
                        (int)report->run->audit->members, "votes",
                        (int)report->run->audit->votes, "events", events);
+    if (report->run->summary.verdict->is_unverified) {
+        (void)json_object_set_new(answer, "tolerance_unverified", json_true());
+    }
     (void)json_object_set_new(answer, "warnings",
                               mu_diagnostic_list_to_json(report->warnings.items,
                                                       report->warnings.count, MU_DIAGNOSTIC_FINDING));

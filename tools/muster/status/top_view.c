@@ -107,8 +107,9 @@ add_header(struct screen *screen)
     if (json_is_integer(json_object_get(cluster, "tolerates"))) {
         int64_t count = mu_field_number(cluster, "tolerates");
 
-        mu_text_buffer_add(&text, "   tolerates %lld node failure%s", (long long)count,
-                           count == 1 ? "" : "s");
+        mu_text_buffer_add(&text, "   tolerates %lld node failure%s%s", (long long)count,
+                           count == 1 ? "" : "s",
+                           mu_field_is_true(cluster, "tolerance_unverified") ? " (unverified)" : "");
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         mu_text_buffer_add(&text, "   fencing disabled");
