@@ -8,6 +8,8 @@
 /* The slowest disk of a healthy cluster is behind for a moment after each change. */
 static const int64_t SLOW_DISK_MS = 1000;
 
+static const uint64_t PROVISIONAL_INDEX = UINT64_MAX;
+
 static void
 fallback_visit(struct mu_archive *archive, struct mu_core_fallback *fallback)
 {
@@ -49,6 +51,26 @@ fallback_record_encode(struct mu_core *core)
     mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = bytes;
 }
 
+void
+mu_fallback_set_provisional(struct mu_core *core, bool is_set)
+{
+    struct mu_core_fallback *fallback = &core->fallback;
+    struct mu_span bytes = {0};
+
+    fallback->record = fallback->kept = bytes;
+    fallback->index = is_set ? PROVISIONAL_INDEX : 0;
+    if (is_set) {
+        bytes = mu_body_encode(&core->scratch, fallback_visit, fallback);
+    }
+    mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = bytes;
+}
+
+bool
+mu_fallback_is_provisional(const struct mu_core *core)
+{
+    return core->fallback.index == PROVISIONAL_INDEX;
+}
+
 /* The indexes of different generations cannot be compared. */
 static bool
 is_disk_behind(const struct mu_core *core, uint64_t index)
@@ -81,6 +103,9 @@ mu_fallback_save_if_due(struct mu_core *core)
 
     if (core->phase != MU_CORE_ACTIVE) {
         return;
+    }
+    if (core->membership.is_hot && mu_fallback_is_provisional(core)) {
+        mu_fallback_set_provisional(core, false);
     }
     if (fallback->config_index != core->state.config_index) {
         if (!is_disk_behind(core, fallback->needed_index)) {

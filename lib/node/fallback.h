@@ -33,4 +33,9 @@ void mu_fallback_save_if_due(struct mu_core *core);
 /* Returns the record if it is valid and newer than the disk; otherwise an empty span. */
 struct mu_span mu_fallback_get_if_newer(const struct mu_core *core);
 
+/* The marker tells the daemons of this boot that a provisional view might have started resources.
+ * It is a fallback without a record, and is deleted when this node is in a real view. */
+void mu_fallback_set_provisional(struct mu_core *core, bool is_set);
+bool mu_fallback_is_provisional(const struct mu_core *core);
+
 #endif /* MU_NODE_FALLBACK_H */

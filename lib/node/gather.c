@@ -548,9 +548,8 @@ mu_gather_is_blocked_by(const struct mu_core *core, uint32_t node_id)
     return false;
 }
 
-/* Users see the stored configuration while this node waits; no decision rests on it. */
-static void
-stored_show(struct mu_core *core)
+void
+mu_gather_show_stored(struct mu_core *core)
 {
     core->is_changed = true;
     if (core->membership.is_hot || core->membership.shows_stored) {
@@ -590,7 +589,7 @@ mu_gather_consider(struct mu_core *core)
                 "determine which configuration is the latest",
                 core->membership.hellos_count, core->nodelist_count,
                 is_anybody_damaged(core) ? " (some with corrupt state)" : "");
-            stored_show(core);
+            mu_gather_show_stored(core);
         }
         core->membership.is_waiting_logged = true;
         /* A HELLO that was lost is said again, however often: without ours the

@@ -123,6 +123,8 @@ void mu_gather_hello(struct mu_core *core);
 /* Sends HELLO again, unless this ring has a view already. */
 void mu_gather_repeat_hello(struct mu_core *core);
 void mu_gather_consider(struct mu_core *core);
+/* Loads the stored configuration, which users see while this node waits. */
+void mu_gather_show_stored(struct mu_core *core);
 struct mu_instant mu_gather_deadline(const struct mu_core *core);
 bool mu_gather_has_same_state(const struct mu_body_hello *a, const struct mu_body_hello *b);
 /* Records the members of a view that excludes this node, because only they can admit it; and

@@ -5,6 +5,7 @@
 #include "model/lease.h"
 #include "model/stateless.h"
 #include "node/core_private.h"
+#include "replica/evidence.h"
 #include "replica/safety.h"
 
 /* Machines that boot together find each other within this time. */
@@ -55,6 +56,7 @@ mu_provisional_enter_if_due(struct mu_core *core)
                   "configuration, which is read-only until that node joins");
     view.members = mu_arena_new(&core->scratch, struct mu_body_view_member, 2);
     mu_view_add_member(&view, own, false);
+    mu_fallback_set_provisional(core, true);
     mu_view_enter_provisional(core, &view);
 }
 
@@ -74,19 +76,12 @@ is_outdated(const struct mu_core *core, const struct mu_body_hello *peer)
            mu_state_epoch_generation(peer->durable_epoch) > mu_state_epoch_generation(own.epoch);
 }
 
-void
-mu_provisional_stop_if_outdated(struct mu_core *core, const struct mu_body_hello *peer)
+static void
+resources_stop(struct mu_core *core, const struct mu_state_node *self)
 {
     const struct mu_state *state = &core->state;
-    const struct mu_state_node *self = mu_state_find_node(state, core->node_id);
     const struct mu_state_node_history *history = mu_state_node_history(state, core->node_id);
 
-    if (!core->membership.is_provisional || !self || !is_outdated(core, peer)) {
-        return;
-    }
-    mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                  "the other node has a newer configuration; stopping the resources that this "
-                  "node has run alone");
     for (uint32_t i = history->count; i-- > 0;) {
         const struct mu_state_history *row = &history->rows[i];
 
@@ -95,5 +90,36 @@ mu_provisional_stop_if_outdated(struct mu_core *core, const struct mu_body_hello
             (void)mu_recurring_stop_stateless(core, row->op.resource);
         }
     }
+    /* An earlier daemon might have started what this one has not probed. */
+    for (uint32_t i = state->config ? state->config->resources_count : 0; i-- > 0;) {
+        const struct mu_config_resource *one = &state->config->resources[i];
+
+        if (one->kind == MU_RESOURCE_PRIMITIVE &&
+            !mu_evidence_find_last_op(state, core->node_id, one->id) &&
+            mu_safety_may_probe(state, state->config, i, self)) {
+            (void)mu_recurring_stop_stateless(core, one->id);
+        }
+    }
+}
+
+void
+mu_provisional_stop_if_outdated(struct mu_core *core, const struct mu_body_hello *peer)
+{
+    const struct mu_state_node *self;
+
+    if (!mu_fallback_is_provisional(core) || core->membership.is_hot ||
+        core->phase == MU_CORE_SYNCING || (peer && !is_outdated(core, peer))) {
+        return;
+    }
+    mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
+                  "the other node %s a newer configuration; stopping the resources that this "
+                  "node has run alone",
+                  peer ? "has" : "might have");
+    mu_gather_show_stored(core);
+    self = mu_state_find_node(&core->state, core->node_id);
+    if (self) {
+        resources_stop(core, self);
+    }
+    mu_fallback_set_provisional(core, false);
     mu_view_discard_provisional(core);
 }

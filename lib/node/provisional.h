@@ -22,7 +22,8 @@ void mu_provisional_enter_if_due(struct mu_core *core);
 bool mu_provisional_is_active(const struct mu_core *core);
 
 /* Stops the resources of a provisional view if 'peer' has a newer configuration. That one might
- * lack them or have other parameters, and then no probe would find them. */
+ * lack them or have other parameters, and then no probe would find them. The view can be that of
+ * an earlier daemon. 'peer' is null if its configuration is unknown. */
 void mu_provisional_stop_if_outdated(struct mu_core *core, const struct mu_body_hello *peer);
 
 #endif /* MU_NODE_PROVISIONAL_H */

@@ -841,6 +841,9 @@ mu_view_announced(struct mu_core *core, uint64_t sequence, struct mu_span body)
     core->membership.is_view_sent = false;
     mu_outbox_reset(core);
     mu_coordination_reset(core);
+    if (view.source_id != core->node_id && !mu_view_has_hello(core, view.source_id)) {
+        mu_provisional_stop_if_outdated(core, NULL);
+    }
     hellos_learn(core, &view);
     if (view_refuse(core, &view)) {
         return;
