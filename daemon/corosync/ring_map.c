@@ -140,11 +140,13 @@ static bool
 is_two_node(cmap_handle_t handle)
 {
     char device[MU_NAME_SIZE_MAX];
+    uint8_t has_tie_breaker = 0; /* With it, Corosync disables two_node. */
     uint8_t is_on = 0;
 
     text_read(handle, "quorum.device.model", "", device);
     (void)cmap_get_uint8(handle, "quorum.two_node", &is_on);
-    return is_on && device[0] == '\0';
+    (void)cmap_get_uint8(handle, "quorum.auto_tie_breaker", &has_tie_breaker);
+    return is_on && !has_tie_breaker && device[0] == '\0';
 }
 
 int
