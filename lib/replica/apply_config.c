@@ -13,6 +13,7 @@
 #include "doc/doc.h"
 #include "model/health_check.h"
 #include "model/lease.h"
+#include "model/stateless.h"
 #include "replica/apply_link.h"
 #include "replica/apply_writers.h"
 #include "replica/difference.h"
@@ -71,6 +72,47 @@ health_checks_validate(const struct mu_apply *apply, const struct mu_config *con
     return fault ? -EBADMSG : 0;
 }
 
+/* Returns the absent node of a pair with stateless resources, or null; see node/provisional.h. */
+static const struct mu_state_node *
+absent_stateless_peer_find(const struct mu_state *state)
+{
+    if (!state->config || state->members_count != 1 || mu_state_count_voters(state) != 2 ||
+        mu_state_level(state) < MU_FEATURE_STATELESS) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        if (mu_stateless_applies(state->config, i, state->wall_ms)) {
+            return MU_FIND(node, state->nodes, state->nodes_count,
+                           mu_state_is_voter(node) && !mu_state_find_member(state, node->id));
+        }
+    }
+    return NULL;
+}
+
+/* A fence device is no exception: the absent node might not know of it. */
+static int
+stateless_check(const struct mu_state *state, const struct mu_config *config, struct mu_errbuf *err)
+{
+    const struct mu_state_node *peer = absent_stateless_peer_find(state);
+
+    for (uint32_t i = 0; peer && i < config->resources_count; i++) {
+        const char *id = config->resources[i].id;
+
+        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+            !mu_stateless_applies(config, i, state->wall_ms) &&
+            mu_stateless_applies(state->config, mu_state_find_primitive(state->config, id),
+                                 state->wall_ms)) {
+            mu_errbuf_set(err,
+                          "resource \"%s\" must stay stateless: node \"%s\" is offline, and might "
+                          "start it from its stored configuration; start that node first, or "
+                          "remove it from the cluster",
+                          id, peer->name);
+            return -EBADMSG;
+        }
+    }
+    return 0;
+}
+
 /* Reads the configuration in 'body', and keeps what was read for when it comes into
  * force. Sets '*ret_doc', which the caller frees, if it has parsed the whole text. */
 static int
@@ -92,6 +134,7 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
         draft->incarnation = apply->sender_incarnation;
         draft->request = body->request;
         draft->has_part =
+            !absent_stateless_peer_find(state) &&
             mu_state_find_part(state, &draft->arena, body->xml, &draft->part);
         if (draft->has_part) {
             return 0;
@@ -112,6 +155,9 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
     }
     if (r == 0) {
         r = health_checks_validate(apply, config, err);
+    }
+    if (r == 0) {
+        r = stateless_check(state, config, err);
     }
     if (r == 0 && mu_state_level(state) >= MU_FEATURE_RULES_0_3 &&
         (!mu_remotes_check_config(state, config, apply->scratch, err) ||
