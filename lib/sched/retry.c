@@ -435,6 +435,28 @@ failures_clear(struct mu_sched *sched, struct mu_sched_resource *part, uint32_t 
     }
 }
 
+static void
+node_retry(const struct service *service, uint32_t node)
+{
+    for (size_t i = 0; i < service->parts.count; i++) {
+        if (ban_find(service, service->parts.items[i].resource, node).due_ms > 0) {
+            failures_clear(service->sched, service->parts.items[i].resource, node);
+        }
+    }
+}
+
+/* After a cold start, any node might have been the primary. They are retried together, because one
+ * that starts alone is promoted whatever its data. */
+static bool
+is_possible_primary(const struct service *service, uint32_t node)
+{
+    return !service->source && mu_state_is_well(&service->sched->nodes[node]) &&
+           MU_ANY(part, service->parts.items, service->parts.count,
+                  promotable_find(part->resource) &&
+                      series_find(service->sched, part->resource, node).was_primary) &&
+           is_usable(service, node) && bans_merge(service, node).due_ms != INT64_MAX;
+}
+
 /* A ban from all nodes goes first, because no other retry can succeed beside it. */
 static void
 service_retry(const struct service *service)
@@ -465,9 +487,9 @@ service_retry(const struct service *service)
         sched->next_change = mu_instant_min(sched->next_change, (struct mu_instant){best.due_ms});
         return;
     }
-    for (size_t i = 0; !(sched->flags & MU_SCHED_AHEAD) && i < service->parts.count; i++) {
-        if (ban_find(service, service->parts.items[i].resource, chosen).due_ms > 0) {
-            failures_clear(sched, service->parts.items[i].resource, chosen);
+    for (uint32_t node = 0; !(sched->flags & MU_SCHED_AHEAD) && node < sched->nodes_count; node++) {
+        if (node == chosen || is_possible_primary(service, node)) {
+            node_retry(service, node);
         }
     }
 }
