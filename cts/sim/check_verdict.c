@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cts/sim/sim.h"
+#include "model/stateless.h"
 #include "replica/state.h"
 #include "whatif/verdict.h"
 
@@ -68,6 +69,18 @@ running_mask(const struct mu_sim *sim, bool is_promoted)
     return mask;
 }
 
+/* If all resources are stateless, the verdict promises their recovery, but no fencing. */
+static bool
+is_recovery_complete(struct mu_sim *sim, uint32_t node)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+
+    return mu_core_is_at_rest(sim->nodes[node].core) ||
+           (state->config && state->is_quorate && state->fences_count > 0 &&
+            state->pending_ops_count == 0 &&
+            mu_stateless_applies_to_all(state->config, mu_sim_node_wall_ms(sim, node)));
+}
+
 static void
 on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
 {
@@ -75,8 +88,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     uint64_t lost = (self->active_mask & ~running_mask(sim, false)) |
                     (self->promoted_mask & ~running_mask(sim, true));
     uint32_t node = draw_node(sim);
-    bool is_settled = mu_sim_node_is_active(sim, node) &&
-                      mu_core_is_at_rest(sim->nodes[node].core) &&
+    bool is_settled = mu_sim_node_is_active(sim, node) && is_recovery_complete(sim, node) &&
                       mu_core_get_state(sim->nodes[node].core)->members_count == event->tag;
 
     if (lost != 0 || !is_settled) {
