@@ -259,7 +259,7 @@ struct trial {
     const struct mu_audit *audit;
     const struct mu_snapshot *snapshot; /* After the event. */
     const struct mu_leases *leases;     /* Likewise; or null. */
-    const struct mu_plan *plan;
+    const struct mu_plan *plan; /* Null if a device, an arbiter or the network fails. */
     const char **obstacles; /* Per action: what it waits for in vain, or null. */
     uint32_t unfenceable; /* A node that cannot be fenced, or NONE. */
     const uint32_t *lost; /* The nodes that crash. */
@@ -909,7 +909,7 @@ lost_text(struct trial *trial, uint32_t primitive)
     const struct mu_snapshot *snapshot = trial->snapshot;
     uint32_t bundle = mu_config_bundle_of(snapshot->config, primitive);
     const char *drilled = failed_drill_node(trial, snapshot->config->resources[primitive].id);
-    const char *unlinked = mu_link_loss_explain(trial->arena, snapshot, trial->plan, primitive);
+    const char *unlinked;
 
     if (trial->outcome->resets.count > 0) {
         return trial->outcome->resets.text;
@@ -925,6 +925,7 @@ lost_text(struct trial *trial, uint32_t primitive)
     if (trial->unfenceable != MU_PLAN_NONE) {
         return fence_fault(trial, trial->unfenceable);
     }
+    unlinked = mu_link_loss_explain(trial->arena, snapshot, trial->plan, primitive);
     if (unlinked) {
         return unlinked;
     }
@@ -1175,15 +1176,26 @@ node_name(const struct mu_audit *audit, uint32_t node)
     return audit->snapshot->status->nodes[node].name;
 }
 
+/* The lease of a remote node is longer than that of a member. */
 static const char *
-network_text(struct mu_arena *arena, const struct mu_leases *leases)
+network_text(struct mu_arena *arena, const struct mu_audit *audit)
 {
+    const struct mu_leases *leases = audit->leases;
+    const struct mu_resets resets = mu_resets_predict_if_isolated(arena, leases, audit->plan);
+    const uint32_t *remote =
+        MU_FIND(node, resets.nodes, resets.count, !is_voter(audit->snapshot, *node));
+    const char *remote_outage =
+        remote ? mu_seconds_format(arena, mu_leases_get_times(leases, *remote).outage_ms) : NULL;
     int64_t outage_ms = mu_leases_get_times(leases, MU_CONFIG_NONE).outage_ms;
 
-    return mu_text_make(arena, "the whole network%s for more than %s",
+    if (remote && !MU_ANY(node, resets.nodes, resets.count, is_voter(audit->snapshot, *node))) {
+        return mu_text_make(arena, "the whole network fails for more than %s", remote_outage);
+    }
+    return mu_text_make(arena, "the whole network%s for more than %s%s",
                         leases->terms->disks_count > 0 ? " and the SBD disks fail" : " fails",
                         outage_ms > 0 ? mu_seconds_format(arena, outage_ms)
-                                      : "self-fencing-outage");
+                                      : "self-fencing-outage",
+                        remote ? mu_text_make(arena, " (remote nodes: %s)", remote_outage) : "");
 }
 
 const char *
@@ -1212,7 +1224,7 @@ mu_audit_event_text(struct mu_arena *arena, const struct mu_audit *audit,
     case MU_AUDIT_ARBITER:
         return mu_text_make(arena, "%s fails", audit->leases->arbiters[event.first].title);
     case MU_AUDIT_NETWORK:
-        return network_text(arena, audit->leases);
+        return network_text(arena, audit);
     }
     mu_unreachable();
 }

@@ -3,9 +3,12 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "whatif/audit_remote.h"
 #include "whatif/inject.h"
 
-/* A fence device is no work. */
+enum { NAMES_MAX = 16 };
+
+/* Fence devices and connections are no work; see node/work.c. */
 static bool
 runs_resources(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t node)
 {
@@ -14,13 +17,24 @@ runs_resources(const struct mu_leases *leases, const struct mu_plan *plan, uint3
     return MU_ANY(place, plan->after, plan->after_count,
                   place->node == node && place->role > MU_ROLE_STOPPED &&
                       (place->primitive == MU_CONFIG_NONE ||
-                       config->resources[place->primitive].agent_class != MU_AGENT_FENCE));
+                       (config->resources[place->primitive].agent_class != MU_AGENT_FENCE &&
+                        config->resources[place->primitive].remote_node == MU_CONFIG_NONE)));
 }
 
 static bool
 can_reset(const struct mu_leases *leases, const struct mu_plan *plan, uint32_t node)
 {
     return leases->nodes[node].is_member && leases->nodes[node].is_bound &&
+           runs_resources(leases, plan, node);
+}
+
+static bool
+can_remote_reset(struct mu_arena *arena, const struct mu_leases *leases, const struct mu_plan *plan,
+                 uint32_t node)
+{
+    return leases->snapshot->status->nodes[node].is_remote &&
+           mu_audit_remote_is_machine(leases->snapshot, node) &&
+           !mu_leases_explain_unfenceable(leases, node, arena) &&
            runs_resources(leases, plan, node);
 }
 
@@ -31,9 +45,12 @@ resets_make(struct mu_arena *arena, const struct mu_leases *leases, const uint32
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, arena);
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < count && i < NAMES_MAX; i++) {
         mu_text_buffer_add(&text, "%s%s", i > 0 ? ", " : "",
                            leases->snapshot->status->nodes[nodes[i]].name);
+    }
+    if (count > NAMES_MAX) {
+        mu_text_buffer_add(&text, " and %u more", count - NAMES_MAX);
     }
     if (count > 0) {
         mu_text_buffer_add(&text, count == 1 ? " loses its lease and resets itself"
@@ -76,7 +93,7 @@ mu_resets_predict_if_isolated(struct mu_arena *arena, const struct mu_leases *le
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < nodes_count; i++) {
-        if (can_reset(leases, plan, i)) {
+        if (can_reset(leases, plan, i) || can_remote_reset(arena, leases, plan, i)) {
             reset[count++] = i;
         }
     }
