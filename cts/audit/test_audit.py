@@ -7,6 +7,7 @@ a change which leaves a service a single node is told before it is made.
 usage: test_audit.py [--update] [NAME...], in the build folder"""
 
 import glob
+import json
 import os
 import re
 import shutil
@@ -117,6 +118,26 @@ def many_remotes_test():
     return is_good
 
 
+def unknown_test():
+    """A limit on file sizes ends each worker after a few rows. The other rows are unaffected."""
+    def audit(limit, *options):
+        return subprocess.check_output(
+            ["prlimit", "--core=0", f"--fsize={limit}", MUSTER, *options, "audit",
+             f"{HERE}/remote.xml"], text=True, timeout=DEADLINE_S,
+            env={**os.environ, "GCOV_PREFIX": os.devnull})
+
+    whole, part = (json.loads(audit(limit, "--format", "json"))["events"]
+                   for limit in (1 << 20, 600))
+    known = [row for row in part if row["level"] != "unknown"]
+    said = audit(0)
+    is_good = (0 < len(known) < len(part) == len(whole) and all(row in whole for row in known) and
+               said.startswith("it is unknown") and "The outcome is unknown if" in said and
+               "remain available" not in said)
+    if not is_good:
+        print(f"FAIL unknown: it says\n{part}\n{said}")
+    return is_good
+
+
 def main():
     words = sys.argv[1:]
     is_update = "--update" in words
@@ -143,6 +164,7 @@ def main():
         failed += not alarm_test()
         failed += not advice_test(paths)
         failed += not many_remotes_test()
+        failed += not unknown_test()
     print(f"{len(paths)} audits, {failed} failed")
     return 1 if failed or not paths else 0
 

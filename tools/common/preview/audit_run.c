@@ -153,34 +153,28 @@ row_make(const struct mu_audit *audit, const struct mu_audit_outcome *outcome,
 
 /* Every 'share[1]'th event, from 'share[0]' on. */
 static void
-worker_run(const struct mu_audit *audit, unsigned kinds,
-           const unsigned share[2], FILE *out)
+worker_run(const struct mu_audit *audit, const unsigned share[2], FILE *out)
 {
     struct mu_arena arena;
-    unsigned number = 0;
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
-    for (uint32_t i = 0; i < audit->events_count; i++) {
+    for (uint32_t i = share[0]; i < audit->events_count && !ferror(out); i += share[1]) {
         json_t *row;
 
-        if (!((kinds >> audit->events[i].kind) & 1) ||
-            number++ % share[1] != share[0]) {
-            continue;
-        }
         mu_arena_reset(&arena);
         row = row_make(audit, mu_audit_run(&arena, audit, audit->events[i]),
                        &arena);
         (void)json_object_set_new(row, "index", json_integer(i));
         (void)json_dumpf(row, out, JSON_COMPACT);
         (void)fputc('\n', out);
+        (void)fflush(out); /* The next event might end this process. */
         json_decref(row);
     }
     mu_arena_done(&arena);
 }
 
 static int
-worker_start(const struct mu_audit *audit, unsigned kinds,
-             const unsigned share[2], struct worker *ret_worker)
+worker_start(const struct mu_audit *audit, const unsigned share[2], struct worker *ret_worker)
 {
     FILE *out;
 
@@ -201,7 +195,7 @@ worker_start(const struct mu_audit *audit, unsigned kinds,
     if (!out) {
         _exit(EXIT_FAILURE);
     }
-    worker_run(audit, kinds, share, out);
+    worker_run(audit, share, out);
     _exit(fclose(out) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
@@ -252,9 +246,43 @@ worker_read(struct mu_tool *tool, struct mu_audit_run *run,
         row_take(tool, run, row);
     }
     (void)fclose(in);
-    return WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SUCCESS
-               ? 0
-               : -ETIMEDOUT;
+    return WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM ? -ETIMEDOUT : 0;
+}
+
+static void
+unknown_row_add(struct mu_tool *tool, struct mu_audit_run *run, uint32_t index, bool is_late)
+{
+    const struct mu_audit_outcome outcome = {
+        .event = run->audit->events[index],
+        .cause = is_late ? "the simulation ran out of time" : "the simulation ended abnormally"};
+    json_t *row = row_make(run->audit, &outcome, &tool->arena);
+
+    (void)json_object_update_new(
+        row, json_pack("{s:i, s:s, s:s}", "index", (int)index, "level", "unknown", "advice",
+                       "if this happens again, report it as a bug"));
+    row_take(tool, run, row);
+    run->is_verdict_unknown |= (MU_AUDIT_RUN_NODES >> outcome.event.kind) & 1;
+}
+
+/* Gives each event of 'share' a row. If the worker has died, another one continues after the event
+ * at which that happened, unless the time is up. */
+static int
+share_finish(struct mu_tool *tool, struct mu_audit_run *run, const unsigned share[2],
+             struct worker *worker)
+{
+    int error = worker_read(tool, run, worker);
+
+    for (uint32_t i = share[0]; i < run->audit->events_count; i += share[1]) {
+        if (run->rows[i]) {
+            continue;
+        }
+        unknown_row_add(tool, run, i, error == -ETIMEDOUT);
+        if (!error) {
+            error = worker_start(run->audit, (unsigned[2]){i + share[1], share[1]}, worker);
+            error = error ? error : worker_read(tool, run, worker);
+        }
+    }
+    return error == -ETIMEDOUT ? 0 : error;
 }
 
 int
@@ -280,12 +308,12 @@ mu_audit_run_start(struct mu_tool *tool, const struct mu_snapshot *snapshot,
                                (size_t)audit->events_count + 1)};
     (void)fflush(stdout);
     while (started < count && error == 0) {
-        error = worker_start(audit, kinds, (unsigned[2]){started, count},
+        error = worker_start(audit, (unsigned[2]){started, count},
                              &workers[started]);
         started += error == 0;
     }
     for (unsigned i = 0; i < started; i++) {
-        int result = worker_read(tool, ret_run, &workers[i]);
+        int result = share_finish(tool, ret_run, (unsigned[2]){i, count}, &workers[i]);
 
         error = error ? error : result;
     }
@@ -293,6 +321,14 @@ mu_audit_run_start(struct mu_tool *tool, const struct mu_snapshot *snapshot,
         mu_audit_run_done(ret_run);
         return mu_tool_fail(tool, "cannot complete the audit: %s; try again",
                             strerror(-error));
+    }
+    if (ret_run->is_verdict_unknown) {
+        /* A verdict would repeat that simulation in this process. */
+        static const struct mu_verdict unknown = {
+            .text = "it is unknown how many node failures are tolerated"};
+
+        ret_run->summary = (struct mu_verdict_summary){.verdict = &unknown, .figure = unknown.text};
+        return MU_TOOL_OK;
     }
     for (uint32_t i = 0; i < audit->events_count; i++) {
         known[i] = ret_run->rows[i] && !mu_field_text(ret_run->rows[i], "cause");

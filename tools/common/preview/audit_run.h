@@ -5,7 +5,8 @@
 /* Audit run: the events of an audit, shared out to all processors.
  *
  * Each worker is a child process that sees the audit as it was made and writes
- * its outcomes as lines of JSON. What the outcomes mean is whatif/audit.h's. */
+ * its outcomes as lines of JSON. What the outcomes mean is whatif/audit.h's.
+ * An event whose simulation does not finish gets a row with the level "unknown". */
 
 #include <jansson.h>
 
@@ -16,9 +17,8 @@
 /* Which kinds of events: 1 << enum mu_audit_kind. */
 enum {
     MU_AUDIT_RUN_NODES = 1 << MU_AUDIT_NODE | 1 << MU_AUDIT_PAIR,
-    MU_AUDIT_RUN_ALL = MU_AUDIT_RUN_NODES | 1 << MU_AUDIT_RESOURCE |
-                       1 << MU_AUDIT_DEVICE | 1 << MU_AUDIT_MAINTENANCE |
-                       1 << MU_AUDIT_ARBITER | 1 << MU_AUDIT_NETWORK,
+    MU_AUDIT_RUN_ALL = MU_AUDIT_RUN_NODES | 1 << MU_AUDIT_RESOURCE | 1 << MU_AUDIT_DEVICE |
+                       1 << MU_AUDIT_MAINTENANCE | 1 << MU_AUDIT_ARBITER | 1 << MU_AUDIT_NETWORK,
 };
 
 struct mu_audit_run {
@@ -28,13 +28,13 @@ struct mu_audit_run {
     json_t **rows;                            /* The same for people. */
     enum mu_audit_level *levels;
     struct mu_verdict_summary summary;
+    bool is_verdict_unknown; /* The simulation of a node failure did not finish. */
 };
 
 /* Lets all events happen to the cluster of 'snapshot' and 'facts'. The result is
  * on the tool's arena, the rows to be released with mu_audit_run_done(). Returns
  * an exit code and says itself what is wrong. */
-MU_NODISCARD int mu_audit_run_start(struct mu_tool *tool,
-                                    const struct mu_snapshot *snapshot,
+MU_NODISCARD int mu_audit_run_start(struct mu_tool *tool, const struct mu_snapshot *snapshot,
                                     const struct mu_audit_facts *facts,
                                     struct mu_audit_run *ret_run);
 

@@ -133,6 +133,12 @@ is_node_lost(const struct mu_audit_run *run, uint32_t node)
     return false;
 }
 
+static bool
+is_unknown(const json_t *row)
+{
+    return mu_text_equal(mu_field_text(row, "level"), "unknown");
+}
+
 /* What a pair loses because one of the two is lost is told there already; and
  * what breaks and goes elsewhere is what everybody expects. */
 static bool
@@ -140,7 +146,7 @@ is_folded(const struct report *report, uint32_t index)
 {
     const struct mu_audit_outcome *outcome = report->run->outcomes[index];
 
-    if (report->tool->is_full) {
+    if (report->tool->is_full || is_unknown(report->run->rows[index])) {
         return false;
     }
     if (outcome->event.kind == MU_AUDIT_PAIR) {
@@ -227,6 +233,7 @@ write_event(struct report *report, uint32_t index)
     mu_table_paint(report->tool->is_color,
                    outcome->level == MU_AUDIT_LOST       ? MU_TABLE_RED
                    : outcome->level == MU_AUDIT_DEGRADED ? MU_TABLE_YELLOW
+                   : is_unknown(row)                     ? MU_TABLE_YELLOW
                                                          : MU_TABLE_GREEN,
                    mu_field_text(row, "event"), &report->text);
     if (outcome->lost_count > 0) {
@@ -249,8 +256,8 @@ write_event(struct report *report, uint32_t index)
     mu_text_buffer_add(&report->text, "\n");
     write_losses(report, json_object_get(row, "losses"));
     if (outcome->level != MU_AUDIT_LOST && mu_field_text(row, "cause")) {
-        mu_text_buffer_add(&report->text, "%*snot tolerated: %s\n", INDENT, "",
-                           mu_field_text(row, "cause"));
+        mu_text_buffer_add(&report->text, "%*s%s%s\n", INDENT, "",
+                           is_unknown(row) ? "" : "not tolerated: ", mu_field_text(row, "cause"));
     }
     mu_job_loss_write(json_object_get(row, "jobs"), "    ", &report->text);
     if (mu_field_text(row, "advice")) {
@@ -261,7 +268,14 @@ write_event(struct report *report, uint32_t index)
     }
 }
 
-enum section { SECTION_LOST, SECTION_DEGRADED, SECTION_UNSURE, SECTION_KEPT, SECTIONS_COUNT };
+enum section {
+    SECTION_LOST,
+    SECTION_DEGRADED,
+    SECTION_UNSURE,
+    SECTION_UNKNOWN,
+    SECTION_KEPT,
+    SECTIONS_COUNT,
+};
 
 static enum section
 section_of(const struct report *report, uint32_t index)
@@ -270,6 +284,7 @@ section_of(const struct report *report, uint32_t index)
 
     return level == MU_AUDIT_LOST                             ? SECTION_LOST
            : level == MU_AUDIT_DEGRADED                       ? SECTION_DEGRADED
+           : is_unknown(report->run->rows[index])             ? SECTION_UNKNOWN
            : mu_field_text(report->run->rows[index], "cause") ? SECTION_UNSURE
                                                               : SECTION_KEPT;
 }
@@ -328,6 +343,7 @@ write_text(struct report *report)
         [SECTION_LOST] = "Resources go down if",
         [SECTION_DEGRADED] = "The cluster is degraded if",
         [SECTION_UNSURE] = "Recovery is not guaranteed if",
+        [SECTION_UNKNOWN] = "The outcome is unknown if",
         [SECTION_KEPT] = verdict->has_fault
                              ? "These events would cause no additional resource outage:"
                              : "All resources remain available if",
@@ -355,7 +371,9 @@ write_text(struct report *report)
             write_event(report, index);
         }
     }
-    write_site_loss(report);
+    if (!report->run->is_verdict_unknown) {
+        write_site_loss(report);
+    }
     write_warnings(report);
     if (report->folded > 0) {
         mu_text_buffer_add(&report->text,
