@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/check_problems.h"
 
+#include "base/value.h"
 #include "model/health_check.h"
+#include "model/lookup.h"
 #include "node/outside_check.h"
+#include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/job_context.h"
 
 static void
 warning_add(struct mu_diagnostics *list, const struct mu_diagnostic *problem)
@@ -60,6 +64,17 @@ reachability_add(struct mu_diagnostics *list, const char *observer, const struct
     *mu_vec_add(arena, list) = problem;
 }
 
+/* Maintenance cancels the monitors; is-managed=false does not. */
+static bool
+is_paused(const struct mu_state *state, const struct mu_state_node *node, const char *resource)
+{
+    uint32_t primitive = mu_state_find_primitive(state->config, resource);
+
+    return mu_job_context_is_in_maintenance(state, node) ||
+           mu_value_bool(mu_lookup_meta(state->config, primitive, state->wall_ms, "maintenance"),
+                         false);
+}
+
 static void
 node_problems_add(struct mu_diagnostics *list, const struct mu_state *state,
                   const struct mu_state_node *node)
@@ -84,6 +99,17 @@ node_problems_add(struct mu_diagnostics *list, const struct mu_state *state,
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
+        if (row->slot == MU_SLOT_LAST && mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
+            has_check(state, row->op.resource) && is_paused(state, node, row->op.resource)) {
+            *mu_vec_add(list->arena, list) = (struct mu_diagnostic){
+                .code = MU_CODE_HEALTH_CHECK,
+                .severity = MU_SEVERITY_NOTICE,
+                .object = row->op.resource,
+                .node = node->name,
+                .message = "state unknown: the health check is paused during maintenance",
+                .detail =
+                    "the last known state is shown; to resume the check, end the maintenance"};
+        }
         /* With on-fail=ignore, no other problem shows that the failure lasts. */
         if (row->slot == MU_SLOT_RECURRING && row->rc == MU_RC_HEALTH_CHECK &&
             has_check(state, row->op.resource)) {

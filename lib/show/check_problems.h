@@ -5,8 +5,9 @@
 /* Check problems: lists the resources whose health check does not confirm that they serve clients.
  * degraded.h lists the checks that cannot be run, or that fail within their grace period.
  *
- * Invariant: every entry is a warning, so the cluster is not shown as healthy. Only unknown
- * reachability is a notice, because servers are often not allowed to connect to the service. */
+ * Invariant: every entry is a warning, so the cluster is not shown as healthy. The only notices are
+ * a check that maintenance has paused, and unknown reachability, because servers are often not
+ * allowed to connect to the service. */
 
 #include "base/diagnostic.h"
 #include "replica/state.h"
