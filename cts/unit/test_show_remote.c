@@ -11,6 +11,7 @@
 #include "explain/annotate.h"
 #include "explain/why.h"
 #include "replica/feature.h"
+#include "show/hazard.h"
 #include "show/notes.h"
 #include "show/show.h"
 #include "tools/common/cli/field.h"
@@ -28,6 +29,7 @@ static struct mu_state state;
 static struct mu_state_member members[MEMBERS];
 static struct mu_alert_queue book;
 static const struct mu_zone zone;
+static const char *device;
 
 static const char *
 worker(unsigned number)
@@ -77,9 +79,9 @@ configure(const char *properties, const char *more)
         "name='enable-startup-probes' value='false'/>%s</cluster_property_set></crm_config>"
         "<nodes/><rsc_defaults><meta_attributes id='d'><nvpair id='d1' "
         "name='resource-stickiness' value='100'/></meta_attributes></rsc_defaults>"
-        "<resources><primitive id='power' class='stonith' type='fence_lab'/>"
+        "<resources>%s"
         "<clone id='agents'><primitive id='agent' class='lsb' type='x'/></clone>",
-        properties);
+        properties, device);
     for (unsigned i = 1; i <= WORKERS; i++) {
         mu_text_buffer_add(&xml,
                            "<primitive id='w%u' class='ocf' provider='pacemaker' "
@@ -108,6 +110,7 @@ setup(void)
     }
     mu_state_init(&state, &arenas[1], &arenas[2]);
     mu_alert_queue_init(&book, &arenas[3]);
+    device = "<primitive id='power' class='stonith' type='fence_lab'/>";
     configure("", "");
     for (unsigned i = 1; i <= MEMBERS; i++) {
         const char *name = mu_text_make(arena, "n%u", i);
@@ -445,6 +448,34 @@ START_TEST(the_summary_of_self_fencing_covers_remote_nodes)
 }
 END_TEST
 
+START_TEST(maintenance_is_named_as_the_cause_of_a_disarmed_node)
+{
+    struct mu_status_context context;
+    const struct mu_leases *leases;
+    json_t *status;
+    char *text;
+
+    device = "";
+    configure(mu_text_make(arena,
+                           "<nvpair id='o2' name='self-fencing' value='true'/>"
+                           "<nvpair id='o3' name='maintenance-mode' value='%d'/>",
+                           _i),
+              "");
+    (void)mu_state_set_attribute(&state, node_named("w1"), "maintenance", _i ? NULL : "true");
+    context = context_make();
+    leases = mu_hazard_make_leases(&context, arena);
+    ck_assert_str_eq(mu_leases_explain_unfenceable(
+                         leases, mu_status_find_node(context.snapshot->status, "w1"), arena),
+                     MU_LEASES_SUSPENDED);
+    status = status_get();
+    text = json_dumps(json_object_get(status, "problems"), 0);
+    assert_has(text, MU_LEASES_SUSPENDED);
+    ck_assert_int_eq(strstr(text, "give it a watchdog") == NULL, _i);
+    free(text);
+    json_decref(status);
+}
+END_TEST
+
 START_TEST(a_guest_that_never_answers_is_a_problem)
 {
     struct mu_state_history *row;
@@ -629,6 +660,7 @@ main(void)
     tcase_add_test(tcase, an_operation_in_flight_names_its_resource);
     tcase_add_test(tcase, a_service_is_unknown_until_the_remote_nodes_have_been_connected);
     tcase_add_test(tcase, the_summary_of_self_fencing_covers_remote_nodes);
+    tcase_add_loop_test(tcase, maintenance_is_named_as_the_cause_of_a_disarmed_node, 0, 2);
     tcase_add_test(tcase, a_guest_that_never_answers_is_a_problem);
     tcase_add_test(tcase, connections_are_summarized_before_their_nodes_are_known);
     tcase_add_test(tcase, the_fencing_pause_comes_first);

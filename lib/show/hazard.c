@@ -304,15 +304,20 @@ node_hazards_add(const struct mu_status_context *context, const struct mu_leases
         *mu_vec_add(arena, list) = lease;
     }
     if (are_devices_due && fencing.fault && (fencing.device || fencing.covered == MU_CONFIG_NONE)) {
+        bool is_suspended = fault.fencing == no_device && leases &&
+                            mu_leases_is_suspended(
+                                leases, mu_status_find_node(leases->snapshot->status, node->name));
+
         *mu_vec_add(arena, list) = (struct mu_diagnostic){
             .code = MU_CODE_FENCING,
             .severity = MU_SEVERITY_WARNING,
             .object = "fencing",
             .node = fault.node,
-            .message =
-                mu_text_make(arena, "%s cannot currently be fenced: %s", fault.node, fault.fencing),
+            .message = mu_text_make(arena, "%s cannot currently be fenced: %s", fault.node,
+                                    is_suspended ? MU_LEASES_SUSPENDED : fault.fencing),
             .remedies.advice =
-                fault.fencing == no_device && !leases
+                is_suspended ? MU_LEASES_SUSPENDED_REMEDY
+                : fault.fencing == no_device && !leases
                     ? "if the node fails, its resources will not be recovered; add a fence "
                       "device for it, or run: muster configure property self-fencing=true"
                 : fault.fencing == no_device && !mu_state_is_voter(node)

@@ -95,6 +95,11 @@ judge_remote_fencing(const struct mu_finding_view *view, uint32_t index,
     if (view->leases && entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
         node->remote_state == MU_REMOTE_STATE_ONLINE &&
         !mu_fenceable_can_fence_node(&means, index, findings->arena)) {
+        if (mu_leases_is_suspended(view->leases, index)) {
+            mu_finding_add(findings, MU_SEVERITY_ERROR, node->name, MU_LEASES_SUSPENDED_REMEDY,
+                           "the node cannot currently be fenced: " MU_LEASES_SUSPENDED);
+            return;
+        }
         mu_finding_add(findings, MU_SEVERITY_ERROR, node->name,
                        "give the node a watchdog or a fence device; for the cause, run: muster "
                        "fence check",

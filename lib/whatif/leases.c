@@ -3,6 +3,7 @@
 
 #include "base/seconds.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "model/remote_lease.h"
 
@@ -301,6 +302,25 @@ unarmed_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *
     return mu_guard_has_third_voter(leases->terms) ? NULL : MU_LEASES_NO_THIRD_VOTER;
 }
 
+/* The conditions are those of replica/apply_remote.c. */
+bool
+mu_leases_is_suspended(const struct mu_leases *leases, uint32_t node)
+{
+    const struct mu_snapshot *snapshot = leases->snapshot;
+    struct mu_params_context context = {.config = snapshot->config, .now_ms = snapshot->now_ms};
+
+    if (node == MU_CONFIG_NONE || !snapshot->status->nodes[node].is_remote) {
+        return false;
+    }
+    context.node = &snapshot->status->nodes[node];
+    context.resource = mu_config_find_resource(snapshot->config, context.node->name);
+    return context.resource != MU_CONFIG_NONE &&
+           (!mu_value_bool(mu_params_meta(&context, "is-managed", NULL), true) ||
+            mu_value_bool(mu_params_meta(&context, "maintenance", NULL),
+                          snapshot->config->options.maintenance_mode) ||
+            mu_value_bool(mu_params_node_attribute(&context, "maintenance", NULL), false));
+}
+
 static const char *
 remote_unfenceable_explain(const struct mu_leases *leases, uint32_t node, struct mu_arena *arena)
 {
@@ -311,6 +331,9 @@ remote_unfenceable_explain(const struct mu_leases *leases, uint32_t node, struct
 
     if (!mu_lease_covers_node(arena, &context)) {
         return "self-fencing does not apply to it";
+    }
+    if (mu_leases_is_suspended(leases, node)) {
+        return MU_LEASES_SUSPENDED;
     }
     return context.node->is_armed || leases->is_assumed ? NULL : "it is not armed";
 }

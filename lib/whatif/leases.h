@@ -67,6 +67,15 @@ struct mu_leases *mu_leases_copy_for_snapshot(struct mu_arena *arena,
 /* Returns whether the voters and disks that are left would grant the lease of 'node'. */
 bool mu_leases_would_be_granted(const struct mu_leases *leases, uint32_t node);
 
+#define MU_LEASES_SUSPENDED "self-fencing of a remote node is suspended during maintenance"
+#define MU_LEASES_SUSPENDED_REMEDY \
+    "end the maintenance, or manage the node's connection again; if the node fails before that, " \
+    "power it off and run \"muster node clearstate\""
+
+/* Returns whether 'node' (or NONE) is a remote node that gets no lease because it is in maintenance
+ * or its connection is unmanaged. */
+bool mu_leases_is_suspended(const struct mu_leases *leases, uint32_t node);
+
 /* Returns why the other members could not fence 'node' by its lease, or null if they could. */
 const char *mu_leases_explain_unfenceable(const struct mu_leases *leases, uint32_t node,
                                           struct mu_arena *arena);
