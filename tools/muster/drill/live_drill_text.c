@@ -32,6 +32,20 @@ nodes_format(const char *nodes)
     return *nodes ? nodes : "(down)";
 }
 
+static const char *
+destination_format(struct mu_arena *arena, const json_t *service)
+{
+    const char *to = mu_field_text(service, "to");
+    const char *predicted = mu_field_text(service, "predicted_to");
+
+    if (!to || !*to || !mu_field_text_equals(service, "from", to)) {
+        return nodes_format(to);
+    }
+    return predicted && *predicted && !mu_text_equal(predicted, to)
+               ? mu_text_make(arena, "(not moved to %s)", predicted)
+               : "(not moved)";
+}
+
 static void
 services_add(struct mu_text_buffer *text, const json_t *services, bool is_preview)
 {
@@ -57,7 +71,8 @@ services_add(struct mu_text_buffer *text, const json_t *services, bool is_previe
             mu_text_make(arena, "%s%s", mu_field_text(one, "resource"),
                          mu_field_text_equals(one, "role", "Promoted") ? " (promoted)" : "");
         row->cells[1].text = nodes_format(mu_field_text(one, "from"));
-        row->cells[2].text = nodes_format(mu_field_text(one, is_preview ? "predicted_to" : "to"));
+        row->cells[2].text = is_preview ? nodes_format(mu_field_text(one, "predicted_to"))
+                                        : destination_format(arena, one);
         row->cells[3].text = duration_format(arena, json_object_get(one, "predicted_ms"),
                                              mu_field_is_true(one, "predicted_at_most"));
         row->cells[4].text = duration_format(arena, json_object_get(one, "measured_ms"), false);
