@@ -219,5 +219,68 @@ class CrashLoop(LabTest):
                       "the update has stopped")
 
 
+class Unreachable(LabTest):
+    """A routing rule drops the replies of a real nginx to all other nodes."""
+
+    RULE = "from 198.51.100.9 blackhole"
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(3)
+
+    def said(self, *words):
+        done = self.tool(*words)
+        self.assertNotEqual(done.returncode, 0, done)
+        return " ".join((done.stdout + done.stderr).split())
+
+    def await_status(self, text):
+        self.lab.wait(lambda: text in str(self.status()), f"the status has {text}")
+
+    def test_updates_drills_and_recovery(self):
+        for node in self.lab.nodes:
+            self.lab.write(node, "/run/web.conf", """pid /run/web.pid; events {}
+                http { access_log off; server { listen 8080; return 200; } }""")
+            self.lab.shell(node, f"ip address add 198.51.100.{node[-1]}/24 dev eth0;"
+                           " /usr/sbin/nginx -e /run/web.log -c /run/web.conf")
+        self.lab.shell("node1", f"ip rule add {self.RULE}")
+        self.good("--wait", "configure", "load", "replace", "-", text=f"""
+            primitive power stonith:fence_lab op monitor interval=60s
+            primitive vip ocf:muster:ip params ip=198.51.100.9 op monitor interval=1h
+            primitive web {DUMMY} params state={STATE} op monitor interval=1h \\
+                meta health-check=http://198.51.100.9:8080/ health-check-interval=1s \\
+                health-check-timeout=1s health-check-failures=2
+            group shop vip web meta hold-time=0 resource-stickiness=0
+            location home shop 50: node1
+            location never shop -inf: node3""")
+        self.await_status("reachability from outside is unknown")  # That blocks nothing.
+        self.good("cluster", "update", "--yes", "--node", "node3", "--", "true")
+        self.lab.shell("node1", f"ip rule del {self.RULE}")
+        self.await_status("#reach-passed-web")
+
+        self.lab.shell("node2", f"ip rule add {self.RULE}")
+        self.assertIn('"web" has not passed its health check',
+                      self.said("drill", "--live", "shop", "--yes", "--output", "/run/first"))
+        self.assertEqual(self.resource("web")["nodes"], ["node1"])
+        self.await_status("node2 could not take over web")
+        self.lab.wait(lambda: self.status()["cluster"]["tolerates"] == 0, "the tolerance falls")
+        self.lab.shell("node2", f"ip rule del {self.RULE}")
+        self.good("resource", "cleanup", "--wait")
+
+        self.assertIn('answers on node "node1", but not from', self.said(
+            "cluster", "update", "--yes", "--node", "node1", "--", "ip", "rule", "add",
+            *self.RULE.split()))
+        self.good("resource", "fail", "web", "node1", "--wait")
+        self.await_status("running on node1, but not reachable")
+        self.lab.shell("node1", f"ip rule del {self.RULE}")
+        self.await_status("recovered")
+        self.good("resource", "cleanup", "--wait")
+        self.good("cluster", "update", "--resume")
+
+        self.lab.shell("node2", f"ln -s /missing/state {STATE}")
+        report = self.said("drill", "--live", "shop", "--yes", "--output", "/run/second")
+        self.assertIn("muster why web", report)
+        self.assertNotIn("node1 node1", report)
+
+
 if __name__ == "__main__":
     run_tests()

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "model/hold_time.h"
 
+#include <string.h>
+
+#include "base/text.h"
 #include "base/value.h"
 #include "model/health_check.h"
 #include "model/lookup.h"
@@ -9,6 +12,7 @@ enum {
     DEFAULT_MS = 5000,
     DEFAULT_MONITOR_MS_MAX = 30000, /* A slower monitor is awaited only on request. */
     CLOCK_SLACK_MS = 60000,
+    OBSERVER_LAG_MS = 1500, /* To notice a start, and to publish the verdict. */
 };
 
 /* Each role has its own monitors, of which the fastest counts. */
@@ -97,4 +101,38 @@ mu_hold_time_find_end(const struct mu_hold_time *hold, const struct mu_status_re
                    now_ms < started_ms + hold->wait_ms + exec_ms
                ? started_ms + hold->wait_ms + exec_ms
                : 0;
+}
+
+struct mu_hold_time_outside
+mu_hold_time_read_outside(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                          uint32_t primitive, const char *holder)
+{
+    const int64_t check_ms =
+        detection_ms(mu_health_check_read(snapshot->config, primitive, snapshot->now_ms));
+    const size_t length = strlen(holder);
+    struct mu_hold_time_outside outside = {0};
+    const char *passed;
+    const char *lost;
+
+    if (check_ms == 0) {
+        return outside;
+    }
+    passed = mu_text_make(arena, "#reach-passed-%s", snapshot->config->resources[primitive].id);
+    lost = mu_text_make(arena, "#reach-lost-%s", snapshot->config->resources[primitive].id);
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+        const char *value = mu_pair_find(node->attributes, node->attributes_count, lost);
+
+        if (!node->is_member) {
+            continue;
+        }
+        if (mu_pair_find(node->attributes, node->attributes_count, passed)) {
+            outside.wait_ms = check_ms + OBSERVER_LAG_MS;
+        }
+        if (value && strncmp(value, holder, length) == 0 && value[length] == ' ') {
+            outside.observer = node->name;
+            outside.cause = mu_text_clean(arena, value + length + 1, MU_TEXT_LINE);
+        }
+    }
+    return outside;
 }

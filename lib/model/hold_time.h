@@ -22,4 +22,15 @@ struct mu_hold_time mu_hold_time_read(struct mu_arena *arena, const struct mu_co
 int64_t mu_hold_time_find_end(const struct mu_hold_time *hold,
                               const struct mu_status_resource *history, int64_t now_ms);
 
+/* What the outside check (node/outside_check.h) says about a resource on one node. */
+struct mu_hold_time_outside {
+    int64_t wait_ms;      /* For a verdict, after the last operation; 0: it has never passed. */
+    const char *observer; /* The member from which it fails after an earlier pass, or null. */
+    const char *cause;
+};
+
+struct mu_hold_time_outside mu_hold_time_read_outside(struct mu_arena *arena,
+                                                      const struct mu_snapshot *snapshot,
+                                                      uint32_t primitive, const char *holder);
+
 #endif /* MU_MODEL_HOLD_TIME_H */

@@ -84,6 +84,55 @@ evidence_describe(struct mu_arena *arena, const char *id, const char *node,
         id, node, reason && *reason ? reason : "its monitor is degraded");
 }
 
+/* The observer starts anew after each operation in the group of 'primitive'. */
+static int64_t
+group_change_ms(const struct mu_snapshot *snapshot, const struct mu_status_node *node,
+                uint32_t primitive)
+{
+    const struct mu_config *config = snapshot->config;
+    int64_t last_ms = 0;
+
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        const uint32_t other = mu_state_find_primitive(config, node->resources[i].id);
+        const int64_t own_ms = evidence_read(&node->resources[i]).operation_ms;
+
+        if (other != MU_CONFIG_NONE && own_ms > last_ms &&
+            own_ms <= snapshot->now_ms + CLOCK_SLACK_MS &&
+            mu_config_outermost(config, other) == mu_config_outermost(config, primitive)) {
+            last_ms = own_ms;
+        }
+    }
+    return last_ms;
+}
+
+/* An early failure is not final, because a new observer reports even a single one. */
+static struct mu_check_wait
+outside_evaluate(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                 const struct mu_status_node *node, const char *id)
+{
+    const uint32_t primitive = mu_state_find_primitive(snapshot->config, id);
+    const struct mu_hold_time_outside outside =
+        mu_hold_time_read_outside(arena, snapshot, primitive, node->name);
+
+    if (outside.wait_ms > 0 &&
+        snapshot->now_ms < group_change_ms(snapshot, node, primitive) + outside.wait_ms) {
+        return (struct mu_check_wait){
+            MU_CHECK_WAIT_PENDING,
+            mu_text_make(arena, "resource \"%s\" on node \"%s\" is being checked from another node",
+                         id, node->name)};
+    }
+    if (!outside.observer) {
+        return (struct mu_check_wait){0};
+    }
+    return (struct mu_check_wait){
+        MU_CHECK_WAIT_UNREACHABLE,
+        mu_text_make(arena,
+                     "resource \"%s\" answers on node \"%s\", but not from node \"%s\" (%s); "
+                     "first fix the firewall or the network between them, or move the service "
+                     "with \"muster resource move\"",
+                     id, node->name, outside.observer, outside.cause)};
+}
+
 struct mu_check_wait
 mu_check_wait_find(struct mu_arena *arena, const struct mu_snapshot *snapshot, const char *id,
                    int64_t since_ms)
@@ -106,6 +155,12 @@ mu_check_wait_find(struct mu_arena *arena, const struct mu_snapshot *snapshot, c
             if (state > worst.state) {
                 worst = (struct mu_check_wait){
                     state, evidence_describe(arena, history->id, node->name, &found)};
+            }
+            if (found.monitor_ms != 0) {
+                const struct mu_check_wait outside =
+                    outside_evaluate(arena, snapshot, node, history->id);
+
+                worst = outside.state > worst.state ? outside : worst;
             }
         }
     }

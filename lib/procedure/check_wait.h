@@ -6,9 +6,10 @@
  *
  * A completed operation is no proof: only a start waits for the check, and not if the check cannot
  * be run or the daemon restarts. The proof is a monitor that has not been degraded for the hold
- * time.
+ * time. An outside check that has ever passed must also have had time to fail, and must not fail.
  *
- * Invariant: a wait ends within the grace period and the hold time after the last operation. */
+ * Invariant: a wait ends within the grace period and the hold time after the last operation,
+ * or within the time for an outside verdict after the last operation of the group. */
 
 #include "model/snapshot.h"
 
@@ -16,6 +17,7 @@ enum mu_check_wait_state {
     MU_CHECK_WAIT_PASSED, /* Also without a check. */
     MU_CHECK_WAIT_PENDING,
     MU_CHECK_WAIT_OVERDUE,
+    MU_CHECK_WAIT_UNREACHABLE, /* The outside check fails, no matter since when. */
 };
 
 struct mu_check_wait {

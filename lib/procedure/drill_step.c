@@ -287,6 +287,13 @@ wait_reason_find(const struct stepping *work)
     if (work->input->is_idle && work->input->is_occupied && mu_drill_record_is_draining(drill)) {
         return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_EMPTY};
     }
+    /* A failed check must not wait for the hold time of another service. */
+    for (uint32_t i = 0; i < drill->services_count; i++) {
+        if (health_check_state(work, drill->services[i].id) >= MU_CHECK_WAIT_OVERDUE) {
+            return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_HOLD,
+                                             .service = drill->services[i].id};
+        }
+    }
     for (uint32_t i = 0; i < drill->services_count; i++) {
         if (is_holding(work, &drill->services[i]) ||
             health_check_state(work, drill->services[i].id) != MU_CHECK_WAIT_PASSED) {
@@ -368,6 +375,17 @@ has_lost_tolerance(const struct stepping *work, enum mu_drill_wait wait)
            tolerance_measure(work) < progress->tolerance;
 }
 
+/* The service that a stage awaits, which can be null, need not be the one that has failed. */
+static const char *
+failed_service_find(const struct stepping *work, const char *awaited)
+{
+    const struct mu_drill_service *failed =
+        MU_FIND(one, work->drill->services, work->drill->services_count,
+                op_history_summarize(work, one->id).failure > work->progress->call_id);
+
+    return failed && awaited ? failed->id : awaited;
+}
+
 /* An idle cluster can still reach the goal, when a node boots or a replica catches up. That is not
  * awaited if the overrides might keep a service down. */
 static struct mu_drill_outcome
@@ -388,8 +406,9 @@ stage_outcome_find(const struct stepping *work)
     } else if ((is_stuck || is_moving || outcome.wait == MU_DRILL_WAIT_HOLD) &&
                progress->has_failure) {
         outcome.cause = MU_DRILL_CAUSE_FAILURE;
+        outcome.service = failed_service_find(work, outcome.service);
     } else if (outcome.wait == MU_DRILL_WAIT_HOLD &&
-               health_check_state(work, outcome.service) == MU_CHECK_WAIT_OVERDUE) {
+               health_check_state(work, outcome.service) >= MU_CHECK_WAIT_OVERDUE) {
         outcome.cause = MU_DRILL_CAUSE_DOWN;
     } else if (is_stuck && work->down &&
                now_ms - progress->down_ms >=

@@ -23,12 +23,12 @@ mu_update_review_find_warning(const struct mu_state *state)
 
 static const char *
 health_check_describe(struct mu_arena *arena, const struct mu_procedure_input *input,
-                      enum mu_check_wait_state wanted)
+                      enum mu_check_wait_state least)
 {
     const struct mu_check_wait wait = mu_check_wait_find(
         arena, input->snapshot, NULL, input->state->jobs.update.baseline.since_ms);
 
-    return wait.state == wanted ? wait.text : NULL;
+    return wait.state >= least ? wait.text : NULL;
 }
 
 const char *
@@ -191,6 +191,8 @@ mu_update_review_before_batch(struct mu_arena *arena, const struct mu_procedure_
         baseline->since_ms = state->wall_ms;
     } else if (has_pending) {
         failure = mu_update_review_find_incident(arena, input);
+    } else {
+        failure = health_check_describe(arena, input, MU_CHECK_WAIT_UNREACHABLE);
     }
     if (failure) {
         mu_update_review_pause(next, failure);

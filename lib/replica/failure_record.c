@@ -582,6 +582,26 @@ drill_mark_clear(struct mu_apply *apply, struct mu_state_node *node, struct mu_f
     return mark->count == 0;
 }
 
+/* A health check can fail a stage without a failed operation. */
+static void
+drill_check_record(struct mu_apply *apply, enum mu_drill_stage stage)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_drill_record *drill = &state->jobs.procedures.drill;
+    const struct mu_drill_outcome *outcome = &drill->progress.outcomes[stage];
+    const struct mu_drill_service *service =
+        MU_FIND(one, drill->services, drill->services_count,
+                outcome->wait == MU_DRILL_WAIT_HOLD && outcome->cause == MU_DRILL_CAUSE_DOWN &&
+                    mu_text_equal(one->id, outcome->service));
+
+    for (uint32_t i = 0; service && i < state->nodes_count; i++) {
+        if (has_node(stage == MU_DRILL_LEAVING ? service->away : service->home,
+                     state->nodes[i].name)) {
+            drill_failure_record(apply, &state->nodes[i], service->id);
+        }
+    }
+}
+
 void
 mu_failure_record_on_drill_step(struct mu_apply *apply, enum mu_drill_stage before)
 {
@@ -597,6 +617,7 @@ mu_failure_record_on_drill_step(struct mu_apply *apply, enum mu_drill_stage befo
                one->cause == MU_DRILL_CAUSE_COMPLETED)) {
         marks_update(apply, drill_mark_clear);
     }
+    drill_check_record(apply, before);
     /* A start that hangs has no failure yet. */
     target = mu_state_find_node_by_name(state, drill->target);
     if (before == MU_DRILL_LEAVING && target && failover->wait == MU_DRILL_WAIT_SERVICE &&

@@ -223,6 +223,17 @@ is_well(const struct report *report, const struct mu_tree_item *instance,
            !lacks_copy(report, instance->resource, node->name);
 }
 
+/* Returns the member that can no longer reach the running 'instance', or null. */
+static const char *
+failing_observer_find(const struct report *report, const struct mu_tree_item *instance)
+{
+    const struct mu_snapshot *snapshot = report->sight->snapshot;
+
+    return mu_hold_time_read_outside(report->arena, snapshot, instance->index,
+                                     snapshot->status->nodes[instance->nodes[0]].name)
+        .observer;
+}
+
 /* Returns whether the series 'mark' degrades the health although 'instance' runs. */
 static bool
 is_unrecovered(const struct report *report, const struct mu_tree_item *instance,
@@ -230,6 +241,9 @@ is_unrecovered(const struct report *report, const struct mu_tree_item *instance,
 {
     const struct mu_snapshot *snapshot = report->sight->snapshot;
 
+    if (mark->count > 0 && failing_observer_find(report, instance)) {
+        return true;
+    }
     return (mark->phase == MU_SERIES_HOLDING || mark->phase == MU_SERIES_SUSPECT) &&
            instance->index != MU_CONFIG_NONE &&
            (mark->is_loop ||
@@ -245,9 +259,13 @@ recovery_describe(const struct report *report, const struct mu_tree_item *instan
     const char *place = mu_text_make(report->arena, "%s on %s",
                                      instance->role == MU_ROLE_PROMOTED ? "promoted" : "running",
                                      snapshot->status->nodes[instance->nodes[0]].name);
+    const char *observer = failing_observer_find(report, instance);
     const char *remedy = "";
     char end[MU_TIME_SIZE];
 
+    if (observer) {
+        return mu_text_make(report->arena, "%s, but not reachable from %s", place, observer);
+    }
     if (mark->phase != MU_SERIES_HOLDING && mark->phase != MU_SERIES_SUSPECT) {
         return mu_text_make(report->arena, "recovered: %s", place);
     }

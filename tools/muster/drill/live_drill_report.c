@@ -68,7 +68,9 @@ mu_live_drill_describe_outcome(const struct mu_live_drill *drill, enum mu_drill_
                             drill->record.origin);
     } else if (outcome->wait == MU_DRILL_WAIT_HOLD && outcome->cause == MU_DRILL_CAUSE_DOWN) {
         text = mu_text_make(
-            arena, "resource \"%s\" has not passed its health check; run \"muster history\"",
+            arena,
+            "resource \"%s\" has not passed its health check, on its node or from another; "
+            "run \"muster history\", and check the firewall and routes of that node",
             outcome->service);
     } else if (outcome->wait == MU_DRILL_WAIT_HOLD) {
         text = mu_text_make(arena,
