@@ -251,7 +251,7 @@ class Unreachable(LabTest):
                 health-check-timeout=1s health-check-failures=2
             group shop vip web meta hold-time=0 resource-stickiness=0
             location home shop 50: node1
-            location never shop -inf: node3""")
+            location next shop 20: node2""")
         self.await_status("reachability from outside is unknown")  # That blocks nothing.
         self.good("cluster", "update", "--yes", "--node", "node3", "--", "true")
         self.lab.shell("node1", f"ip rule del {self.RULE}")
@@ -276,6 +276,7 @@ class Unreachable(LabTest):
         self.good("resource", "cleanup", "--wait")
         self.good("cluster", "update", "--resume")
 
+        self.good("configure", "location", "never", "shop", "-inf:", "node3", "--wait")
         self.lab.shell("node2", f"ln -s /missing/state {STATE}")
         report = self.said("drill", "--live", "shop", "--yes", "--output", "/run/second")
         self.assertIn("muster why web", report)

@@ -34,7 +34,8 @@ struct mu_failure_mark {
     int64_t count;    /* Of failures; 0: there is no mark. */
     int64_t last_ms;  /* Wall clock of the last failure. */
     int64_t until_ms; /* Wall clock at which the phase or the mark ends; 0: never. */
-    /* Only for a series: */
+    /* Only for a series, except that a drill has 'is_here' if no operation has failed, so that the
+     * cluster would not try another node: */
     enum mu_failure_phase phase;
     int64_t retries;    /* How many retries have failed. */
     int64_t started_ms; /* Wall clock of the start after the last failure. */

@@ -539,19 +539,22 @@ is_part_of(const struct mu_config *config, const char *resource,
 }
 
 static void
-drill_mark_write(struct mu_apply *apply, struct mu_state_node *node, const char *resource)
+drill_mark_write(struct mu_apply *apply, struct mu_state_node *node, const char *resource,
+                 bool does_stay)
 {
     mark_write(apply, node,
                &(struct mu_failure_mark){.kind = MU_MARK_DRILL,
                                          .resource = resource,
                                          .count = 1,
+                                         .is_here = does_stay,
                                          .last_ms = apply->state->wall_ms});
     mu_apply_touch(apply);
 }
 
 /* A failure counts on a node that has to take the service over. */
 static void
-drill_failure_record(struct mu_apply *apply, struct mu_state_node *node, const char *resource)
+drill_failure_record(struct mu_apply *apply, struct mu_state_node *node, const char *resource,
+                     bool does_stay)
 {
     struct mu_state *state = apply->state;
     const struct mu_drill_record *drill = &state->jobs.procedures.drill;
@@ -564,7 +567,7 @@ drill_failure_record(struct mu_apply *apply, struct mu_state_node *node, const c
                        is_part_of(state->config, resource, one) &&
                            (!has_node(one->home, node->name) ||
                             (!one->has_copies && drill->progress.stage > MU_DRILL_AWAY)))) {
-        drill_mark_write(apply, node, resource);
+        drill_mark_write(apply, node, resource, does_stay);
     }
 }
 
@@ -597,7 +600,7 @@ drill_check_record(struct mu_apply *apply, enum mu_drill_stage stage)
     for (uint32_t i = 0; service && i < state->nodes_count; i++) {
         if (has_node(stage == MU_DRILL_LEAVING ? service->away : service->home,
                      state->nodes[i].name)) {
-            drill_failure_record(apply, &state->nodes[i], service->id);
+            drill_failure_record(apply, &state->nodes[i], service->id, true);
         }
     }
 }
@@ -622,7 +625,7 @@ mu_failure_record_on_drill_step(struct mu_apply *apply, enum mu_drill_stage befo
     target = mu_state_find_node_by_name(state, drill->target);
     if (before == MU_DRILL_LEAVING && target && failover->wait == MU_DRILL_WAIT_SERVICE &&
         (failover->cause == MU_DRILL_CAUSE_TIMEOUT || failover->cause == MU_DRILL_CAUSE_DOWN)) {
-        drill_mark_write(apply, mu_state_get_node(state, target->id), failover->service);
+        drill_mark_write(apply, mu_state_get_node(state, target->id), failover->service, false);
     }
 }
 
@@ -651,7 +654,7 @@ mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *node,
     if (op->interval_ms > 0 || mu_names_is_among(op->name, "start promote asyncmon")) {
         series_extend(apply, node, context.resource, op, params.role);
         if (mu_procedure_has_drill(&state->jobs.procedures)) {
-            drill_failure_record(apply, node, op->resource);
+            drill_failure_record(apply, node, op->resource, false);
         }
     } else if (mu_text_equal(op->name, "monitor")) {
         probe_failure_record(apply, node, context.resource, op->resource);

@@ -216,7 +216,8 @@ marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
                 (mark.kind == MU_MARK_SERIES && mark.count >= MU_FAILURE_LOOP_COUNT)) {
                 *mu_vec_add(arena, &all) = (struct mu_audit_obstacle){
                     .resource = mu_arena_strndup(arena, mark.resource, strcspn(mark.resource, ":")),
-                    .node = node->name};
+                    .node = node->name,
+                    .is_fatal = mark.kind == MU_MARK_DRILL && mark.is_here};
             }
         }
     }
