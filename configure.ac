@@ -117,6 +117,8 @@ dnl Addresses and links.
 PKG_CHECK_MODULES([MNL], [libmnl >= 1.0.4])
 dnl Health checks by HTTP and HTTPS.
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.68])
+dnl The agent for PostgreSQL.
+PKG_CHECK_MODULES([PQ], [libpq >= 14])
 dnl The full screen of muster top.
 PKG_CHECK_MODULES([NCURSES], [ncursesw >= 6.0])
 dnl The shell of the operator's command.

@@ -1,0 +1,546 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/pg/policy.h"
+
+enum { STALLED_MS = 15000, FAILED_STARTS_MAX = 3 };
+
+static struct mu_pg_step
+step_make(enum mu_pg_action action, mu_pg_nodes nodes)
+{
+    return (struct mu_pg_step){.action = action, .nodes = nodes};
+}
+
+static struct mu_pg_step
+record_store(struct mu_pg_record record)
+{
+    record.serial++;
+    return (struct mu_pg_step){.action = MU_PG_STORE, .record = record};
+}
+
+/* The serial stays, so that a newer record of another member still replaces this one. */
+static struct mu_pg_step
+doubt_store(struct mu_pg_record record)
+{
+    record.is_doubtful = true;
+    return (struct mu_pg_step){.action = MU_PG_STORE, .record = record};
+}
+
+static struct mu_pg_step
+holders_store(const struct mu_pg_facts *facts, mu_pg_nodes holders)
+{
+    struct mu_pg_record record = facts->cluster.record;
+
+    record.holders = holders;
+    return record_store(record);
+}
+
+static struct mu_pg_step
+local_save(struct mu_pg_local local)
+{
+    return (struct mu_pg_step){.action = MU_PG_SAVE, .local = local};
+}
+
+mu_pg_nodes
+mu_pg_policy_select_nodes(const struct mu_pg_facts *facts, enum mu_pg_phase phase)
+{
+    mu_pg_nodes nodes = 0;
+
+    for (mu_pg_nodes rest = facts->cluster.online & ~facts->self; rest; rest &= rest - 1) {
+        if (facts->cluster.reports[__builtin_ctzll(rest)].phase >= phase) {
+            nodes |= rest & -rest;
+        }
+    }
+    return nodes;
+}
+
+mu_pg_nodes
+mu_pg_policy_select_unconfirmed(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    mu_pg_nodes nodes = record->members & ~facts->self;
+
+    for (mu_pg_nodes rest = mu_pg_policy_select_nodes(facts, MU_PG_PHASE_UNAVAILABLE); rest;
+         rest &= rest - 1) {
+        const struct mu_pg_report *report = &facts->cluster.reports[__builtin_ctzll(rest)];
+
+        if (!mu_pg_record_is_older(record, report->term, report->serial)) {
+            nodes &= ~(rest & -rest);
+        }
+    }
+    return nodes;
+}
+
+bool
+mu_pg_policy_has_source(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+
+    return (record->primary & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_PRIMARY)) &&
+           facts->cluster.reports[__builtin_ctzll(record->primary)].term == record->term;
+}
+
+/* The record was deleted, or the cluster runs an older configuration. */
+static bool
+is_record_outdated(const struct mu_pg_facts *facts)
+{
+    return mu_pg_record_is_older(&facts->cluster.record, facts->local.stored.term,
+                                 facts->local.stored.serial);
+}
+
+bool
+mu_pg_policy_is_authorized(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record =
+        is_record_outdated(facts) ? &facts->local.stored : &facts->cluster.record;
+
+    return facts->local.may_write && record->primary == facts->self &&
+           record->term == facts->local.term;
+}
+
+static bool
+has_usable_data(const struct mu_pg_facts *facts)
+{
+    return facts->server.system_id == facts->cluster.record.system_id &&
+           facts->local.data < MU_PG_FORKED;
+}
+
+static bool
+is_foreign(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_server_facts *server = &facts->server;
+
+    return server->directory == MU_PG_FILES
+               ? facts->local.data < MU_PG_REWINDING
+               : server->directory == MU_PG_DATABASE &&
+                     server->system_id != facts->cluster.record.system_id;
+}
+
+static bool
+is_stalled(const struct mu_pg_facts *facts)
+{
+    return facts->server.stalled_ms >= STALLED_MS;
+}
+
+/* A forced start can run on an old configuration. */
+static bool
+is_in_doubt(const struct mu_pg_facts *facts)
+{
+    return facts->cluster.is_forced_start && !mu_pg_policy_has_source(facts) &&
+           mu_pg_policy_select_unconfirmed(facts);
+}
+
+enum mu_pg_obstacle
+mu_pg_policy_find_obstacle(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_server_facts *server = &facts->server;
+
+    if (record->term == 0) {
+        return MU_PG_NO_RECORD;
+    }
+    if (is_foreign(facts)) {
+        return MU_PG_FOREIGN;
+    }
+    if (server->role == MU_PG_PRIMARY || facts->local.data == MU_PG_FORKED) {
+        return MU_PG_PROMOTED_BY_HAND;
+    }
+    if (server->role == MU_PG_STOPPED && server->is_expected) {
+        return MU_PG_EXITED;
+    }
+    if (server->is_paused) {
+        return MU_PG_PAUSED;
+    }
+    if (record->is_doubtful || is_in_doubt(facts) || is_record_outdated(facts)) {
+        return MU_PG_DOUBTFUL;
+    }
+    if (!(record->holders & facts->self)) {
+        return MU_PG_NO_HOLDER;
+    }
+    if (!has_usable_data(facts) || facts->local.term == 0) {
+        return MU_PG_ALTERED;
+    }
+    if (!server->is_responding) {
+        /* After a crash amid many subtransactions, a standby opens only when it is promoted. */
+        return is_stalled(facts) && facts->local.data == MU_PG_INTACT ? MU_PG_ELIGIBLE
+                                                                      : MU_PG_NOT_READY;
+    }
+    if (server->position < facts->local.floor) {
+        return server->is_replayed ? MU_PG_ALTERED : MU_PG_NOT_READY;
+    }
+    return MU_PG_ELIGIBLE;
+}
+
+/* ---- The primary ---- */
+
+/* Returns the nodes without which this server acknowledges no commit. */
+static mu_pg_nodes
+covered_select(const struct mu_pg_facts *facts)
+{
+    const mu_pg_nodes awaited = facts->server.is_commit_weak ? 0 : facts->server.awaited;
+
+    return awaited & MU_PG_NOBODY ? ~UINT64_C(0) : awaited | facts->self;
+}
+
+/* Returns those of 'standbys' that are worth waiting for. One that is starting is, if it is the
+ * last; if writes must block, even a lost one is, because it stays promotable. */
+static mu_pg_nodes
+standbys_select(const struct mu_pg_facts *facts, mu_pg_nodes standbys)
+{
+    const mu_pg_nodes alive = standbys & ~facts->peers.lost;
+    mu_pg_nodes kept = alive & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY);
+
+    kept = kept ? kept : alive & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING);
+    return kept || !facts->settings.blocks ? kept : standbys & ~facts->self;
+}
+
+static mu_pg_nodes
+candidates_select(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_server_facts *server = &facts->server;
+
+    if (server->is_commit_weak && !facts->cluster.record.is_async) {
+        return 0;
+    }
+    return (server->awaited | (server->is_applied ? facts->peers.near : 0)) & ~facts->peers.lost &
+           mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY);
+}
+
+static mu_pg_nodes
+awaited_select(const struct mu_pg_facts *facts, mu_pg_nodes candidates)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const mu_pg_nodes standbys = (record->holders & ~facts->self) | candidates;
+
+    if (record->is_async) {
+        return 0;
+    }
+    return !standbys && facts->settings.blocks && record->has_replicated ? MU_PG_NOBODY : standbys;
+}
+
+static struct mu_pg_record
+record_update(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    struct mu_pg_record next = *record;
+    mu_pg_nodes standbys = record->holders;
+
+    if (record->is_async) {
+        standbys = facts->settings.is_async ? standbys | candidates_select(facts) : 0;
+    } else {
+        if (facts->server.is_applied && facts->progress.barrier_serial == record->serial) {
+            standbys |= facts->peers.at_barrier & facts->server.awaited;
+        }
+        standbys &= covered_select(facts);
+    }
+    next.holders = standbys_select(facts, standbys) | facts->self;
+    next.members = (record->members & facts->cluster.known) | next.holders |
+                   mu_pg_policy_select_nodes(facts, MU_PG_PHASE_UNAVAILABLE);
+    next.has_replicated |= next.holders != facts->self;
+    next.timeline = facts->server.timeline;
+    next.is_async = facts->settings.is_async;
+    next.is_doubtful = false;
+    return next;
+}
+
+/* Backends learn from the checkpointer whether there are synchronous standbys at all, so the
+ * barrier of the first one follows a checkpoint. pg_rewind needs one on the new timeline. */
+static struct mu_pg_step
+barrier_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_server_facts *server = &facts->server;
+    const bool needs_barrier = (server->awaited & ~record->holders & ~MU_PG_NOBODY) &&
+                               facts->progress.barrier_serial != record->serial;
+
+    if (!server->is_applied) {
+        return step_make(MU_PG_WAIT, 0);
+    }
+    if (needs_barrier && (record->holders != facts->self || facts->progress.is_checkpointed)) {
+        return step_make(MU_PG_SET_BARRIER, 0);
+    }
+    if ((needs_barrier || server->checkpoint_timeline != server->timeline) &&
+        !facts->progress.is_checkpointing) {
+        return step_make(MU_PG_CHECKPOINT, 0);
+    }
+    return step_make(MU_PG_WAIT, 0);
+}
+
+static struct mu_pg_step
+primary_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_server_facts *server = &facts->server;
+    const struct mu_pg_record next = record_update(facts);
+    const mu_pg_nodes leaving = record->holders & ~next.holders;
+    const mu_pg_nodes slots = record->members & ~facts->self & ~facts->peers.oversized;
+    const mu_pg_nodes awaited = awaited_select(facts, candidates_select(facts));
+
+    if (server->slots & facts->peers.oversized) {
+        return step_make(MU_PG_SET_SLOTS, server->slots & ~facts->peers.oversized);
+    }
+    /* The lag must not grow while the cluster could still promote them. */
+    if (record->is_async && (leaving & ~server->awaited)) {
+        return step_make(MU_PG_AWAIT, leaving);
+    }
+    /* A record that another node has written might not be on a majority of disks yet. */
+    if (!mu_pg_record_is_equal(&next, record) ||
+        !mu_pg_record_is_equal(record, &facts->local.stored)) {
+        return record_store(next);
+    }
+    if (server->awaited != awaited || server->is_edited) {
+        return step_make(MU_PG_AWAIT, awaited);
+    }
+    if (server->slots != slots || server->has_old_slots) {
+        return step_make(MU_PG_SET_SLOTS, slots);
+    }
+    return barrier_decide(facts);
+}
+
+/* ---- Promotion ---- */
+
+static struct mu_pg_step
+term_claim(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    struct mu_pg_step step = record_store(*record);
+
+    step.action = MU_PG_CLAIM;
+    step.record.term++;
+    step.record.primary = facts->self;
+    step.record.holders = standbys_select(facts, record->holders) | facts->self;
+    step.record.timeline =
+        (facts->server.is_responding ? facts->server.timeline : record->timeline) + 1;
+    if (record->primary != facts->self && record->is_async) {
+        step.record.lossy_term = step.record.term;
+    }
+    /* This server has not seen the last timeline, and so can reuse its number. */
+    if (record->primary != facts->self && facts->server.timeline != record->timeline) {
+        step.record.copy_term = step.record.term;
+        step.record.holders = facts->self;
+    }
+    return step;
+}
+
+static struct mu_pg_step
+promotion_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_server_facts *server = &facts->server;
+    const mu_pg_nodes slots = record->members & ~facts->self;
+    struct mu_pg_local local = facts->local;
+
+    if (facts->progress.claimed_term != record->term || record->primary != facts->self) {
+        if (server->is_responding && server->timeline != record->timeline && !server->is_replayed) {
+            return step_make(server->followed_term ? MU_PG_DETACH : MU_PG_WAIT, 0);
+        }
+        return term_claim(facts);
+    }
+    if (!mu_pg_record_is_equal(record, &local.stored)) {
+        return record_store(*record);
+    }
+    if (server->awaited != awaited_select(facts, 0) || server->followed_term) {
+        return step_make(MU_PG_AWAIT, awaited_select(facts, 0));
+    }
+    if (server->is_responding && (server->slots != slots || server->has_old_slots)) {
+        return step_make(MU_PG_SET_SLOTS, slots);
+    }
+    if (!mu_pg_policy_is_authorized(facts)) {
+        return local_save((struct mu_pg_local){
+            .stored = local.stored, .term = record->term, .floor = local.floor, .may_write = true});
+    }
+    return step_make(server->is_applied || !server->is_responding ? MU_PG_PROMOTE : MU_PG_WAIT, 0);
+}
+
+/* The clock puts the term above those that this node cannot know. */
+static struct mu_pg_step
+force_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_server_facts *server = &facts->server;
+    const uint64_t term = facts->wall_s > record->term ? facts->wall_s : record->term + 1;
+    const struct mu_pg_record next = {.term = term,
+                                      .serial = record->serial + 1,
+                                      .system_id = server->system_id,
+                                      .timeline = server->checkpoint_timeline,
+                                      .lossy_term = term,
+                                      .copy_term = record->term ? term : 0,
+                                      .primary = facts->self,
+                                      .holders = facts->self,
+                                      .members = facts->self,
+                                      .is_async = facts->settings.is_async};
+
+    if (mu_pg_policy_has_source(facts) || server->directory < MU_PG_UNUSED ||
+        (server->role == MU_PG_PRIMARY && mu_pg_policy_is_authorized(facts)) ||
+        (facts->local.data == MU_PG_REWINDING && facts->local.mark == server->checkpoint)) {
+        return step_make(MU_PG_DISMISS, 0);
+    }
+    return (struct mu_pg_step){
+        .action = MU_PG_FORCE,
+        .record = next,
+        .local = {.stored = next, .term = term, .may_write = !server->has_signal}};
+}
+
+/* ---- A standby ---- */
+
+static struct mu_pg_step
+repair_decide(const struct mu_pg_facts *facts, enum mu_pg_action action)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_local *local = &facts->local;
+    struct mu_pg_step step = {.local = {.stored = local->stored, .term = record->term}};
+
+    if (record->holders & facts->self) {
+        return holders_store(facts, record->holders & ~facts->self);
+    }
+    step.keeps_data = local->has_own_commits || local->term < record->lossy_term;
+    step.action = step.keeps_data ? MU_PG_COPY : action;
+    step.local.data = step.action == MU_PG_COPY ? MU_PG_COPIED : MU_PG_REWOUND;
+    return step.action == MU_PG_COPY || facts->source.is_checkpointed ? step
+                                                                      : step_make(MU_PG_WAIT, 0);
+}
+
+static struct mu_pg_step
+source_follow(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_local *local = &facts->local;
+
+    if ((record->holders & facts->self) &&
+        (local->term == 0 || facts->server.position < local->floor)) {
+        return holders_store(facts, record->holders & ~facts->self);
+    }
+    return (struct mu_pg_step){.action = MU_PG_FOLLOW,
+                               .local = {.stored = local->stored,
+                                         .term = record->term,
+                                         .floor = facts->server.position,
+                                         .data = local->data}};
+}
+
+static bool
+needs_copy(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+
+    return !has_usable_data(facts) ||
+           (facts->local.term < record->copy_term && !(record->holders & facts->self)) ||
+           (facts->server.failed_starts >= FAILED_STARTS_MAX && facts->local.data != MU_PG_COPIED);
+}
+
+static struct mu_pg_step
+rejoin_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_server_facts *server = &facts->server;
+    const bool is_same_term = facts->local.term == facts->cluster.record.term;
+
+    if (server->followed_term) {
+        return is_stalled(facts) && !facts->source.is_slot_active ? repair_decide(facts, MU_PG_COPY)
+                                                                  : step_make(MU_PG_WAIT, 0);
+    }
+    /* A rewound server can need the primary's WAL before it accepts connections. */
+    if (!server->is_responding) {
+        if (is_same_term && (facts->local.data == MU_PG_REWOUND || is_stalled(facts))) {
+            return source_follow(facts);
+        }
+        return is_stalled(facts) ? repair_decide(facts, MU_PG_COPY) : step_make(MU_PG_WAIT, 0);
+    }
+    if (!server->is_replayed) {
+        return step_make(MU_PG_WAIT, 0);
+    }
+    if (server->position > facts->source.fork) {
+        return repair_decide(facts, is_same_term ? MU_PG_COPY : MU_PG_REWIND);
+    }
+    return source_follow(facts);
+}
+
+static struct mu_pg_step
+standby_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_server_facts *server = &facts->server;
+    const enum mu_pg_obstacle obstacle = mu_pg_policy_find_obstacle(facts);
+    const bool has_source = facts->source.is_reachable && !facts->cluster.record.is_doubtful;
+    struct mu_pg_local local = facts->local;
+
+    if (facts->is_promoting && obstacle != MU_PG_NOT_READY) {
+        return obstacle ? step_make(MU_PG_REFUSE, 0) : promotion_decide(facts);
+    }
+    if (!facts->cluster.is_managed || obstacle == MU_PG_FOREIGN || obstacle == MU_PG_EXITED) {
+        return step_make(MU_PG_WAIT, 0);
+    }
+    if (has_source && needs_copy(facts)) {
+        return repair_decide(facts, MU_PG_COPY);
+    }
+    if (server->role == MU_PG_STOPPED) {
+        return step_make(has_usable_data(facts) ? MU_PG_START : MU_PG_WAIT, 0);
+    }
+    if (server->followed_term ? server->followed_term != facts->cluster.record.term
+                              : server->awaited != MU_PG_NOBODY) {
+        return step_make(MU_PG_DETACH, 0);
+    }
+    if (!server->is_streaming) {
+        return has_source ? rejoin_decide(facts) : step_make(MU_PG_WAIT, 0);
+    }
+    if (local.data == MU_PG_REWOUND || local.data == MU_PG_COPIED) {
+        local.data = MU_PG_INTACT;
+        return local_save(local);
+    }
+    return step_make(server->slots || server->has_old_slots ? MU_PG_SET_SLOTS : MU_PG_WAIT, 0);
+}
+
+/* The data has no standby.signal, and its server is stopped or has no right to be a primary. */
+static struct mu_pg_step
+writable_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    struct mu_pg_local local = facts->local;
+    const bool is_uncovered =
+        !local.stored.is_async && (local.stored.holders & ~covered_select(facts));
+
+    if (is_uncovered && mu_pg_policy_is_authorized(facts) && record->holders != facts->self &&
+        facts->server.checkpoint >= local.floor) {
+        return holders_store(facts, facts->self);
+    }
+    if (!local.may_write ||
+        (!local.has_own_commits && (is_uncovered || facts->server.role == MU_PG_PRIMARY))) {
+        local.data = local.may_write ? local.data : MU_PG_FORKED;
+        local.has_own_commits = true;
+        return local_save(local);
+    }
+    if (facts->server.role == MU_PG_STOPPED && facts->cluster.is_managed) {
+        return step_make(MU_PG_SEAL, 0);
+    }
+    return step_make(facts->is_promoting ? MU_PG_REFUSE : MU_PG_WAIT, 0);
+}
+
+struct mu_pg_step
+mu_pg_policy_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_server_facts *server = &facts->server;
+    struct mu_pg_record record = facts->cluster.record;
+
+    if (is_record_outdated(facts)) {
+        return doubt_store(facts->local.stored);
+    }
+    if (facts->cluster.is_promotion_forced) {
+        return force_decide(facts);
+    }
+    if (server->role == MU_PG_PRIMARY && mu_pg_policy_is_authorized(facts)) {
+        return server->is_responding ? primary_decide(facts) : step_make(MU_PG_WAIT, 0);
+    }
+    if (!record.is_doubtful && is_in_doubt(facts)) {
+        return doubt_store(record);
+    }
+    if (record.is_doubtful && !mu_pg_policy_select_unconfirmed(facts)) {
+        record.is_doubtful = false;
+        return record_store(record);
+    }
+    if (record.term && has_usable_data(facts) && !server->has_signal &&
+        server->role != MU_PG_STANDBY) {
+        return writable_decide(facts);
+    }
+    if (record.term == 0 || server->role == MU_PG_PRIMARY) {
+        return step_make(facts->is_promoting ? MU_PG_REFUSE : MU_PG_WAIT, 0);
+    }
+    if (facts->local.may_write && server->has_signal && !facts->is_promoting) {
+        return step_make(MU_PG_SEAL, 0);
+    }
+    return standby_decide(facts);
+}
