@@ -4,7 +4,7 @@
 
     sudo MUSTER_TREE=DIR cts/chaos/database.py --seed 1 --commands 200
 
-The configuration is that of doc/recipes/postgresql.md. A round mixes ten commands with
+The agent is ocf:heartbeat:pgsql. A round mixes ten commands with
 replication breaks and power cuts. Then the operator ends all overrides, and repairs the
 nodes as muster-recovery(7) describes. No command is forced. The seed determines the
 steps; the nodes and revisions that they select also depend on timing. A power cut of
@@ -26,10 +26,26 @@ from typing import Callable
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../lab")
-import guide  # noqa: E402
-from lab import DUMMY, HERE, Lab, LabError, kernel  # noqa: E402
+from lab import DUMMY, Lab, LabError  # noqa: E402
+from postgresql import Client, RowsLost, require_rows  # noqa: E402
 from test_database import ADDRESS, COPY, DATA, MAKE, PROGRAMS, SETTINGS  # noqa: E402
 
+CONFIGURATION = f"""\
+primitive db ocf:heartbeat:pgsql \\
+    params pgctl={PROGRAMS}/pg_ctl pgdata={DATA} \\
+        socketdir=/run/postgresql logfile=/var/lib/pgsql/log rep_mode=sync repuser=replicator \\
+        node_list="node1 node2 node3" master_ip={ADDRESS} xlog_check_count=1 \\
+    op start timeout=120s op stop timeout=120s \\
+    op promote timeout=120s op demote timeout=120s op notify timeout=90s \\
+    op monitor interval=2s timeout=60s role=Promoted \\
+    op monitor interval=3s timeout=60s role=Unpromoted \\
+    meta migration-threshold=3 resource-stickiness=100
+clone databases db meta promotable=true notify=true
+primitive db-ip ocf:muster:ip params ip={ADDRESS} op monitor interval=10s
+colocation ip-with-primary inf: db-ip databases:Promoted
+order ip-after-promote Mandatory: databases:promote db-ip:start symmetrical=false
+order ip-after-demote Optional: databases:demote db-ip:stop symmetrical=false
+"""
 LOCK = "/var/lib/pgsql/tmp/PGSQL.lock"
 FILE = "/run/cluster.crm"
 ROUND_COMMANDS = 10
@@ -45,10 +61,6 @@ DECK = {"apply-old": 3, "apply-new": 2, "rollback-last": 2, "rollback-old": 3, "
         "clear": 1}
 
 
-class RowsLost(Exception):
-    """A primary lacks rows that the client was told are committed."""
-
-
 def log(text: str) -> None:
     print(time.strftime("%H:%M:%S"), text, flush=True)
 
@@ -62,12 +74,8 @@ def poll(condition: Callable[[], object], timeout_s: float) -> bool:
     return True
 
 
-class Database:
+class Database(Client):
     """The servers and their client. Asks PostgreSQL, and never the cluster, about the data."""
-
-    def __init__(self, lab: Lab) -> None:
-        self.lab = lab
-        self.path = f"{lab.places.run}/acknowledged"
 
     def create(self) -> None:
         lab = self.lab
@@ -80,16 +88,7 @@ class Database:
         lab.muster("node1", "configure", "load", "update", "-", text=(
             'primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"\n'
             "property stonith-enabled=true\n"))
-        steps = guide.steps(kernel.read_text(f"{guide.DOC}/recipes/postgresql.md"))
-        recipe = next(one.command for one in steps if one.command.startswith("muster configure <<"))
-        lab.shell("node1", recipe.replace("192.0.2.11", ADDRESS)
-                  .replace("/usr/lib/postgresql/15/bin", PROGRAMS))
-
-    def start_client(self) -> "subprocess.Popen[bytes]":
-        return subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "--", "nsenter", "--net", "--target",
-             str(self.lab.node("client")["pid"]), sys.executable, f"{HERE}/sql_writer.py",
-             self.path, ADDRESS])
+        lab.muster("node1", "configure", text=CONFIGURATION)
 
     def shell(self, node: str, script: str) -> str | None:
         """Return the output, or None if the script fails or the node is off."""
@@ -112,22 +111,17 @@ class Database:
         return self.query("select application_name from pg_stat_replication"
                           f" where state = 'streaming' and sync_state like '{sync_state}'")
 
-    def acknowledged(self) -> list[str]:
-        return [line.split()[0] for line in kernel.read_text(self.path).split("\n")[:-1]]
-
     def wait_for_writes(self, timeout_s: float) -> bool:
-        size = len(kernel.read_text(self.path))
-        return poll(lambda: len(kernel.read_text(self.path)) > size, timeout_s)
+        size = self.log_size()
+        return poll(lambda: self.log_size() > size, timeout_s)
 
     def verify(self) -> bool:
         """Return whether a primary has answered. Raise RowsLost if it lacks a row."""
-        expected = set(self.acknowledged())
+        expected = self.acknowledged()
         rows = self.query("select pg_is_in_recovery(); select number from written")
         if rows[:1] != ["f"]:
             return False
-        if lost := sorted(map(int, expected - set(rows))):
-            raise RowsLost(f"the primary {self.find_primary()} lacks {len(lost)} of"
-                           f" {len(expected)} acknowledged rows, from {lost[0]} to {lost[-1]}")
+        require_rows(self.find_primary(), expected, rows)
         return True
 
     def is_locked_out(self, node: str) -> bool:
@@ -345,12 +339,11 @@ def main() -> int:
     parser.add_argument("--token", type=int, default=3000, metavar="MS",
                         help="Corosync's token timeout (default: 3000)")
     options = parser.parse_args()
-    with Lab(3, "--boot-delay", "500", token_ms=options.token) as lab:
+    with Lab(3, "--boot-delay", "500", token_ms=options.token) as lab, Database(lab) as database:
         lab.wait_online()
-        database = Database(lab)
         database.create()
         operator = Operator(database, options.seed)
-        client = database.start_client()
+        database.start_client()
         try:
             operator.soak(options.commands)
         except (RowsLost, LabError) as error:
@@ -359,8 +352,6 @@ def main() -> int:
             lab.keep_logs()
             return 1 if isinstance(error, RowsLost) else 2
         finally:
-            client.kill()
-            client.wait()
             operator.summarize()
     print(f"PASS: seed {options.seed}: no acknowledged row was lost")
     return 0

@@ -205,16 +205,20 @@ class Database(Client):
             return primary if all(float(scores.get(node) or 0) > 0 for node in wanted) else None
         return str(self.lab.wait(find, f"full redundancy on {', '.join(sorted(wanted))}", timeout_s, 0.5))
 
+    def read_rows(self, node: str, condition: str) -> list[str]:
+        """Return [] unless the server satisfies the SQL condition; [""] if the table is empty."""
+        reply = self.query(node, f"select {condition}; select string_agg(number::text, ' ') from written")
+        return reply[1].split(" ") if reply[:1] == ["t"] else []
+
     def verify(self) -> int:
         """Wait for a primary, and return the number of acknowledged rows, or raise RowsLost."""
         expected = self.acknowledged()
 
         def compare() -> bool:
             primary = self.find_primary()
-            rows = self.query(primary, "select pg_is_in_recovery(); select number from written") if primary else []
-            if rows[:1] == ["f"]:
+            if rows := self.read_rows(primary, "not pg_is_in_recovery()") if primary else []:
                 require_rows(primary, expected, rows)
-            return rows[:1] == ["f"]
+            return bool(rows)
         self.lab.wait(compare, "exactly one primary responds", pause_s=0.5)
         return len(expected)
 

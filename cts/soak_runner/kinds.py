@@ -116,6 +116,11 @@ KINDS = [
     Kind("postgresql", "a killed primary and lost nodes lose no PostgreSQL row", 180, ["installation"],
          IN_LAB + "bench/databases --database pgsql --engine muster --rounds 1",
          programs=[*LAB, "pg_ctlcluster"], needs_root=True),
+    Kind("replication", "ocf:muster:postgresql loses no row and repairs itself", 480, ["installation"],
+         IN_LAB + "chaos/postgresql.py {case} --seed {seeds}", ANY,
+         cases=lambda: [f"--shape {shape} --without-standby {policy}"
+                        for policy in ("continue", "block") for shape in ("power", "witness", "watchdog")],
+         programs=[*LAB, "nft", "pg_ctlcluster"], needs_root=True),
     Kind("thousand", "the cluster simulator with 1,000 remote nodes", 120, ["cts/sim/sim"],
          "cts/sim/sim --brief --with thousand --without force,verdict,agents --seeds {seeds}", ANY),
     Kind("database", "random commands and faults lose no PostgreSQL row", 1200, ["installation"],
