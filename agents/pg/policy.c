@@ -264,6 +264,18 @@ barrier_decide(const struct mu_pg_facts *facts)
     return step_make(MU_PG_WAIT, 0);
 }
 
+/* A change can take effect although its writer never learns that. With the new holders saved
+ * first, the primary keeps waiting for them until the cluster acknowledges another change. */
+static struct mu_pg_step
+update_store(const struct mu_pg_facts *facts, struct mu_pg_record next)
+{
+    struct mu_pg_local local = facts->local;
+
+    local.stored.holders |= next.holders;
+    return local.stored.holders == facts->local.stored.holders ? record_store(next)
+                                                               : local_save(local);
+}
+
 static struct mu_pg_step
 primary_decide(const struct mu_pg_facts *facts)
 {
@@ -284,7 +296,7 @@ primary_decide(const struct mu_pg_facts *facts)
     /* A record that another node has written might not be on a majority of disks yet. */
     if (!mu_pg_record_is_equal(&next, record) ||
         !mu_pg_record_is_equal(record, &facts->local.stored)) {
-        return record_store(next);
+        return update_store(facts, next);
     }
     if (server->awaited != awaited || server->is_edited) {
         return step_make(MU_PG_AWAIT, awaited);
