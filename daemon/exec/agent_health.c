@@ -5,11 +5,6 @@
 
 #include "model/health_check.h"
 
-/* The build defines it; cts/lint does not. */
-#ifndef MU_CHECK_PROGRAM
-#define MU_CHECK_PROGRAM "/usr/libexec/muster/muster-check"
-#endif
-
 #define CONSENT_FILE "/etc/muster/allow-check-commands"
 
 /* A syntax error says nothing about the service. The exit reason is read from stderr. */
