@@ -17,7 +17,10 @@ enum {
     OCF_ERR_INSTALLED = 5,
     OCF_ERR_CONFIGURED = 6,
     OCF_NOT_RUNNING = 7,
+    OCF_PROMOTED = 8,
+    OCF_FAILED_PROMOTED = 9,
     OCF_DEGRADED = 190,
+    OCF_DEGRADED_PROMOTED = 191,
 };
 
 /* Returns 'code'. */

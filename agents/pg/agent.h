@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_AGENTS_PG_AGENT_H
+#define MU_AGENTS_PG_AGENT_H
+
+/* Agent: the adapters of ocf:muster:postgresql, which collect facts and perform the steps of
+ * policy.h. A function that returns false or null has set 'error', unless it only tests something.
+ *
+ * Invariants: the effective user is the database's, who controls all files that are used here; only
+ * the connection to musterd and the search for processes are root's. One process at a time performs
+ * steps: the supervisor, or an action that has killed it. */
+
+#include <libpq-fe.h>
+#include <poll.h>
+
+#include "agents/pg/params.h"
+#include "agents/pg/peers.h"
+#include "agents/pg/summary.h"
+#include "agents/pg/syntax.h"
+#include "muster/client.h"
+#include "sys/clock.h"
+#include "sys/spawn.h"
+
+#define MU_PG_ROLE "muster_replication"
+#define MU_PG_OWN_SLOT "slot_type = 'physical' AND slot_name ~ '^muster_.+_[0-9]+$'"
+
+enum { MU_PG_QUERY_MS = 10000, MU_PG_TOOL_MS = 60000, MU_PG_ARENA_SIZE = 256 << 20 };
+
+/* From postmaster.pid. */
+struct mu_pg_postmaster {
+    pid_t pid; /* 0: it is not running. */
+    uint64_t port;
+    char host[256]; /* The directory of its socket. */
+    bool is_ready;
+};
+
+struct mu_pg_agent {
+    struct mu_arena *arena; /* Reset before each observation. */
+    struct mu_pg_params params;
+    const char *id, *node, *state_directory, *run_directory;
+    struct mu_spawn_user user;
+    struct mu_pg_names names;
+    struct mu_pg_facts facts;
+    struct mu_errbuf error;
+    /* Optional: called during long waits, which end if it returns false. */
+    bool (*on_wait)(struct mu_pg_agent *agent);
+
+    /* cluster.c */
+    struct muster *requests, *events;
+    struct muster_value *nodes, *cib;
+    struct mu_pg_cluster_facts view; /* The latest; 'facts' has that of the last observation. */
+    bool is_deleted;                 /* The resource is no longer in the configuration. */
+    int64_t active_ms;               /* When something last happened. */
+    int64_t status_ms;               /* When the status was last read. */
+    int64_t lag_ms;                  /* When the lag was last published. */
+
+    /* server.c */
+    struct mu_pg_postmaster postmaster;
+    struct mu_pg_standbys standbys;
+    pid_t started_pid; /* Until it accepts connections. */
+    off_t log_offset;  /* At its start. */
+    uint64_t free_bytes;
+
+    /* observe.c */
+    PGconn *sql, *checkpoint, *source;
+    struct mu_pg_peer peers[MU_PG_NODES_MAX];
+    uint64_t timeline, timeline_position; /* The last answer of a standby. */
+    uint64_t replay_mark;
+    int64_t observed_ms, reloaded_ms;
+
+    /* repair.c */
+    const char *repair_state; /* While a rewind or a copy runs. */
+    int percent;
+};
+
+/* agent.c */
+
+/* Sets 'error', and returns false. */
+MU_PRINTF(2, 3) bool mu_pg_fail(struct mu_pg_agent *agent, const char *format, ...);
+/* To syslog, and between the server's own messages. */
+MU_PRINTF(2, 3) void mu_pg_log(struct mu_pg_agent *agent, const char *format, ...);
+void mu_pg_set_privileged(const struct mu_pg_agent *agent, bool is_privileged);
+char *mu_pg_make_path(const struct mu_pg_agent *agent, const char *directory, const char *name);
+bool mu_pg_has_file(const struct mu_pg_agent *agent, const char *directory, const char *name);
+/* A missing file is empty. */
+char *mu_pg_read_file(struct mu_pg_agent *agent, const char *directory, const char *name);
+/* Atomically and durably. */
+bool mu_pg_write_file(struct mu_pg_agent *agent, const char *directory, const char *name,
+                      const char *text);
+/* Creates or deletes an empty file in the run directory. */
+void mu_pg_set_flag(const struct mu_pg_agent *agent, const char *name, bool is_set);
+bool mu_pg_load_local(struct mu_pg_agent *agent);
+bool mu_pg_save_local(struct mu_pg_agent *agent, const struct mu_pg_local *local);
+/* Returns whether 'input' became ready in time. */
+bool mu_pg_wait(struct mu_pg_agent *agent, struct pollfd input, int64_t deadline_ms);
+/* Describes a program of bindir that runs as the user, and dies with this process. */
+struct mu_spawn mu_pg_prepare_tool(struct mu_pg_agent *agent, const char *const *argv);
+/* Returns the output of a program that succeeds. */
+const char *mu_pg_run_tool(struct mu_pg_agent *agent, const char *const *argv);
+struct mu_pg_summary_context mu_pg_make_context(const struct mu_pg_agent *agent);
+
+/* cluster.c */
+
+/* Renews 'view'. */
+bool mu_pg_cluster_read(struct mu_pg_agent *agent);
+/* Fails if the configuration has changed since it was read. */
+bool mu_pg_cluster_store(struct mu_pg_agent *agent, const struct mu_pg_record *record);
+/* Sets the transient attribute PREFIX-ID of this node, unless it has that value. */
+bool mu_pg_cluster_set(struct mu_pg_agent *agent, const char *prefix, const char *value);
+bool mu_pg_cluster_publish(struct mu_pg_agent *agent, const struct mu_pg_summary *summary);
+/* Ends early if an event concerns the resource. */
+void mu_pg_cluster_sleep(struct mu_pg_agent *agent, int64_t duration_ms);
+void mu_pg_cluster_close(struct mu_pg_agent *agent);
+
+/* process.c */
+
+void mu_pg_process_find_postmaster(struct mu_pg_agent *agent);
+/* Returns a number for the WAL segment at which recovery sleeps, or 0. */
+uint64_t mu_pg_process_find_idle_segment(struct mu_pg_agent *agent);
+/* Kills the tools that an earlier supervisor has left. */
+bool mu_pg_process_kill_tools(struct mu_pg_agent *agent);
+/* Shuts the server down, and after 'grace_ms' kills what is left of it. */
+bool mu_pg_process_stop_server(struct mu_pg_agent *agent, int64_t grace_ms);
+
+/* server.c */
+
+bool mu_pg_server_is_empty(const char *directory);
+/* Returns UINT64_MAX if it is unknown. */
+uint64_t mu_pg_server_get_free_bytes(const char *directory);
+/* Returns the output of pg_controldata, and sets the facts from it. */
+const char *mu_pg_server_read_control(struct mu_pg_agent *agent);
+/* Sets the facts that need no connection. */
+bool mu_pg_server_inspect(struct mu_pg_agent *agent);
+/* Returns the major version of the programs, or 0. */
+int mu_pg_server_get_version(struct mu_pg_agent *agent);
+const char *mu_pg_server_make_conninfo(struct mu_pg_agent *agent);
+bool mu_pg_server_configure(struct mu_pg_agent *agent, mu_pg_nodes awaited, bool follows);
+/* Makes the stopped server a standby that follows no primary. */
+bool mu_pg_server_seal(struct mu_pg_agent *agent);
+bool mu_pg_server_start(struct mu_pg_agent *agent);
+/* Returns false once if the started server has exited before it accepted connections. */
+bool mu_pg_server_check_start(struct mu_pg_agent *agent);
+bool mu_pg_server_promote(struct mu_pg_agent *agent);
+
+/* sql.c */
+
+struct mu_pg_rows {
+    const char ***items; /* By row and column; NULL is "". Null after a failure. */
+    int count;
+};
+
+PGconn *mu_pg_sql_connect(struct mu_pg_agent *agent, const char *conninfo, const char *more);
+const char *mu_pg_sql_make_local_conninfo(struct mu_pg_agent *agent);
+/* Returns the rows of the last statement. A failure closes the connection; a null one fails. */
+MU_PRINTF(4, 5)
+struct mu_pg_rows mu_pg_sql_query(struct mu_pg_agent *agent, PGconn **connection,
+                                  int64_t timeout_ms, const char *format, ...);
+void mu_pg_sql_close(PGconn **connection);
+bool mu_pg_sql_set_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes);
+bool mu_pg_sql_ensure_role(struct mu_pg_agent *agent);
+
+/* observe.c */
+
+/* Renews all facts. Returns false if none may be used; 'error' can also explain missing ones. */
+bool mu_pg_observe(struct mu_pg_agent *agent);
+
+/* repair.c */
+
+bool mu_pg_repair_rewind(struct mu_pg_agent *agent, const struct mu_pg_step *step);
+bool mu_pg_repair_copy(struct mu_pg_agent *agent, const struct mu_pg_step *step);
+/* Returns a notice about data that was kept, or null. */
+const char *mu_pg_repair_describe_saved(struct mu_pg_agent *agent);
+
+/* supervisor.c */
+
+/* Returns whether a supervisor runs, and is not stuck. */
+bool mu_pg_supervisor_is_alive(struct mu_pg_agent *agent);
+bool mu_pg_supervisor_stop(struct mu_pg_agent *agent);
+/* Replaces a running one. */
+bool mu_pg_supervisor_start(struct mu_pg_agent *agent);
+/* Performs the steps of a promotion in this process. */
+bool mu_pg_supervisor_promote(struct mu_pg_agent *agent, int64_t timeout_ms);
+
+#endif /* MU_AGENTS_PG_AGENT_H */

@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The agent ocf:muster:postgresql; see muster-postgresql(7).
+ *
+ * An instance is started while its supervisor or its server runs, so no action waits for a recovery
+ * or a copy. A probe or a stop never fails because of a parameter, a full disk or musterd. */
+
+#include <errno.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "agents/exit_reason.h"
+#include "agents/pg/agent.h"
+#include "base/array.h"
+#include "base/value.h"
+#include "sys/nss.h"
+
+enum { VERSION_MIN = 15, DEFAULT_TIMEOUT_MS = 20000 };
+
+static struct {
+    int64_t timeout_ms;
+    bool is_probe;
+    bool is_promotable;       /* With one primary. */
+    struct mu_errbuf invalid; /* Empty if the parameters are valid. */
+} operation;
+
+static int
+error_report(const struct mu_pg_agent *agent, int code)
+{
+    return exit_reason_print(code, "%s", agent->error.text);
+}
+
+static void
+directory_create(const struct mu_pg_agent *agent, const char *path, mode_t mode)
+{
+    mu_pg_set_privileged(agent, true);
+    (void)mkdir(dirname(mu_arena_strdup(agent->arena, path)), 0755);
+    if (mkdir(path, mode) == 0 || mode == 0700) {
+        (void)!lchown(path, agent->user.uid, agent->user.gid);
+    }
+    mu_pg_set_privileged(agent, false);
+}
+
+static bool
+supervisor_launch(struct mu_pg_agent *agent)
+{
+    if (*operation.invalid.text) {
+        return mu_pg_fail(agent, "%s", operation.invalid.text);
+    }
+    directory_create(agent, agent->state_directory, 0700);
+    directory_create(agent, agent->run_directory, 0700);
+    directory_create(agent, "/run/postgresql", 0755);
+    return mu_pg_supervisor_start(agent);
+}
+
+static void
+state_publish(struct mu_pg_agent *agent, enum mu_pg_phase phase, const char *state)
+{
+    const struct mu_pg_record *stored = &agent->facts.local.stored;
+    const bool is_loaded = mu_pg_load_local(agent);
+
+    (void)mu_pg_cluster_publish(
+        agent, &(struct mu_pg_summary){.report = {.phase = is_loaded ? phase : MU_PG_PHASE_ABSENT,
+                                                  .term = stored->term,
+                                                  .serial = stored->serial},
+                                       .score = state ? MU_PG_SCORE_NEVER : NULL,
+                                       .state = state});
+}
+
+/* A server that has no free connection, or rejects the user, still responds. */
+static bool
+is_responding(struct mu_pg_agent *agent, int64_t timeout_ms)
+{
+    return PQping(mu_text_make(agent->arena, "%s connect_timeout=%" PRId64,
+                               mu_pg_sql_make_local_conninfo(agent),
+                               timeout_ms < 2000 ? 2 : timeout_ms / 1000)) == PQPING_OK;
+}
+
+static int
+validate(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_params *params = &agent->params;
+    const int version = mu_pg_server_get_version(agent);
+    const char *text = version ? mu_pg_read_file(agent, params->pgdata, "PG_VERSION") : NULL;
+
+    if (!text) {
+        return exit_reason_print(OCF_ERR_INSTALLED,
+                                 "%s; install PostgreSQL, or correct the parameters",
+                                 agent->error.text);
+    }
+    if (version < VERSION_MIN) {
+        return exit_reason_print(OCF_ERR_INSTALLED,
+                                 "PostgreSQL %d is not supported; use version %d "
+                                 "or later, or the agent ocf:heartbeat:pgsql",
+                                 version, VERSION_MIN);
+    }
+    if (*text && strtol(text, NULL, 10) != version) {
+        return exit_reason_print(OCF_ERR_INSTALLED,
+                                 "%s has data of PostgreSQL %ld, but %s has "
+                                 "version %d; correct bindir, or move the data away",
+                                 params->pgdata, strtol(text, NULL, 10), params->bindir, version);
+    }
+    return OCF_SUCCESS;
+}
+
+static int
+start(struct mu_pg_agent *agent)
+{
+    const int rc = validate(agent);
+
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    if (!operation.is_promotable) {
+        return exit_reason_print(OCF_ERR_CONFIGURED,
+                                 "the agent needs a clone with promotable=true, "
+                                 "promoted-max=1 and globally-unique=false");
+    }
+    if (!agent->facts.self) {
+        return exit_reason_print(OCF_ERR_INSTALLED,
+                                 "PostgreSQL cannot use the node name; use one "
+                                 "of at most 63 characters, without spaces, commas or quotes");
+    }
+    /* A server that was started by hand since the probe might be writable. */
+    if (!mu_pg_supervisor_stop(agent) ||
+        !mu_pg_process_stop_server(agent, operation.timeout_ms / 2)) {
+        return error_report(agent, OCF_ERR_GENERIC);
+    }
+    state_publish(agent, MU_PG_PHASE_STARTING, "starting");
+    return supervisor_launch(agent) ? OCF_SUCCESS : error_report(agent, OCF_ERR_GENERIC);
+}
+
+static int
+reload(struct mu_pg_agent *agent)
+{
+    return supervisor_launch(agent) ? OCF_SUCCESS : error_report(agent, OCF_ERR_GENERIC);
+}
+
+/* Returns how long a shutdown may take. A frozen server gets no time. */
+static int64_t
+grace_choose(struct mu_pg_agent *agent)
+{
+    const bool has_failed = mu_pg_has_file(agent, agent->run_directory, "unresponsive");
+
+    mu_pg_set_flag(agent, "unresponsive", false);
+    mu_pg_process_find_postmaster(agent);
+    return agent->postmaster.is_ready &&
+                   (has_failed || !is_responding(agent, operation.timeout_ms / 12))
+               ? 0
+               : operation.timeout_ms / 2;
+}
+
+static int
+stop(struct mu_pg_agent *agent)
+{
+    if (!mu_pg_supervisor_stop(agent)) {
+        return error_report(agent, OCF_ERR_GENERIC);
+    }
+    /* First, so that the primary stops waiting for this standby. */
+    state_publish(agent, MU_PG_PHASE_ABSENT, NULL);
+    return mu_pg_process_stop_server(agent, grace_choose(agent))
+               ? OCF_SUCCESS
+               : error_report(agent, OCF_ERR_GENERIC);
+}
+
+static int
+promote(struct mu_pg_agent *agent)
+{
+    if (mu_pg_supervisor_stop(agent) &&
+        mu_pg_supervisor_promote(agent, operation.timeout_ms * 9 / 10) &&
+        supervisor_launch(agent)) {
+        return OCF_SUCCESS;
+    }
+    (void)error_report(agent, OCF_ERR_GENERIC);
+    state_publish(agent, MU_PG_PHASE_UNAVAILABLE, "failed");
+    return OCF_ERR_GENERIC;
+}
+
+static int
+demote(struct mu_pg_agent *agent)
+{
+    const int64_t grace_ms = grace_choose(agent);
+
+    /* Clients are still served during this checkpoint, which shortens that of the shutdown. */
+    if (grace_ms > 0 && agent->postmaster.is_ready) {
+        agent->sql = mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "");
+        (void)mu_pg_sql_query(agent, &agent->sql, operation.timeout_ms / 4, "CHECKPOINT");
+    }
+    if (!mu_pg_supervisor_stop(agent) || !mu_pg_process_stop_server(agent, grace_ms)) {
+        return error_report(agent, OCF_ERR_GENERIC);
+    }
+    state_publish(agent, MU_PG_PHASE_STARTING, "starting");
+    return supervisor_launch(agent) ? OCF_SUCCESS : error_report(agent, OCF_ERR_GENERIC);
+}
+
+/* Returns the failure of a server that should accept connections, or null. */
+static const char *
+failure_find(struct mu_pg_agent *agent)
+{
+    bool is_served;
+
+    if (!mu_pg_has_file(agent, agent->run_directory, "expected")) {
+        return NULL;
+    }
+    mu_pg_process_find_postmaster(agent);
+    is_served = agent->postmaster.pid > 0 && is_responding(agent, operation.timeout_ms * 7 / 10);
+    /* The supervisor removes the flag before it stops the server. */
+    is_served = is_served || !mu_pg_has_file(agent, agent->run_directory, "expected");
+    mu_pg_set_flag(agent, "unresponsive", !is_served);
+    return is_served ? NULL : agent->postmaster.pid > 0 ? "accepts no connections" : "has exited";
+}
+
+static int
+monitor(struct mu_pg_agent *agent)
+{
+    const char *failure = failure_find(agent);
+    const bool is_supervised = mu_pg_supervisor_is_alive(agent);
+    bool is_writable;
+
+    mu_pg_process_find_postmaster(agent);
+    is_writable = !mu_pg_has_file(agent, agent->params.pgdata, "standby.signal");
+    if (failure) {
+        (void)mu_pg_cluster_set(agent, "master", MU_PG_SCORE_NEVER);
+        return exit_reason_print(is_writable ? OCF_FAILED_PROMOTED : OCF_ERR_GENERIC,
+                                 "the server %s; see %s", failure, agent->params.logfile);
+    }
+    if (agent->postmaster.pid == 0) {
+        return is_supervised ? OCF_SUCCESS : OCF_NOT_RUNNING;
+    }
+    /* Without a score, the plan that follows the probe would demote a healthy primary. */
+    if (operation.is_probe && is_writable && mu_pg_cluster_read(agent) && mu_pg_load_local(agent)) {
+        agent->facts.cluster = agent->view;
+        (void)mu_pg_cluster_set(agent, "master",
+                                mu_pg_policy_is_authorized(&agent->facts) ? MU_PG_SCORE_PRIMARY
+                                                                          : MU_PG_SCORE_NEVER);
+    }
+    if (!is_supervised && !operation.is_probe && !supervisor_launch(agent)) {
+        return error_report(agent, is_writable ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED);
+    }
+    return is_writable ? OCF_PROMOTED : OCF_SUCCESS;
+}
+
+static const struct action {
+    const char *name;
+    int (*run)(struct mu_pg_agent *);
+    int rc_without_user;
+} actions[] = {
+    {"start", start, OCF_ERR_INSTALLED},
+    {"promote", promote, OCF_ERR_INSTALLED},
+    {"reload-agent", reload, OCF_ERR_INSTALLED},
+    {"validate-all", validate, OCF_ERR_INSTALLED},
+    {"monitor", monitor, OCF_NOT_RUNNING},
+    {"demote", demote, OCF_SUCCESS},
+    {"stop", stop, OCF_SUCCESS},
+};
+
+static const char *
+variable_copy(struct mu_arena *arena, const char *name, const char *fallback)
+{
+    const char *value = getenv(name);
+
+    return mu_arena_strdup(arena, value ? value : fallback);
+}
+
+static void
+environment_read(struct mu_pg_agent *agent, struct mu_arena *arena)
+{
+    operation.timeout_ms =
+        mu_value_number(getenv("OCF_RESKEY_CRM_meta_timeout"), DEFAULT_TIMEOUT_MS);
+    operation.is_probe = mu_value_number(getenv("OCF_RESKEY_CRM_meta_interval"), 0) == 0;
+    operation.is_promotable = mu_value_number(getenv("OCF_RESKEY_CRM_meta_promoted_max"), 0) == 1 &&
+                              !mu_value_bool(getenv("OCF_RESKEY_CRM_meta_globally_unique"), false);
+    (void)mu_pg_params_read(arena, &agent->params, &operation.invalid);
+    agent->id = variable_copy(arena, "OCF_RESOURCE_INSTANCE", "postgresql");
+    agent->node = variable_copy(arena, "OCF_RESKEY_CRM_meta_on_node", "");
+    agent->state_directory = mu_text_make(arena, "/var/lib/muster-postgresql/%s", agent->id);
+    agent->run_directory = mu_text_make(arena, "/run/muster-postgresql/%s", agent->id);
+    if (!*agent->params.logfile) {
+        agent->params.logfile = mu_text_make(arena, "%s/log", agent->state_directory);
+    }
+    agent->facts.settings = agent->params.settings;
+    agent->facts.self = mu_pg_names_add(&agent->names, agent->node);
+}
+
+/* The server must not inherit the password, and the output of the tools must be in English. */
+static bool
+user_switch(struct mu_pg_agent *agent, const struct mu_nss_user *user)
+{
+    agent->user = (struct mu_spawn_user){user->uid, user->gid};
+    (void)umask(022);
+    return unsetenv("OCF_RESKEY_replication_password") == 0 && unsetenv("LANGUAGE") == 0 &&
+           unsetenv("LC_ALL") == 0 && setenv("LC_MESSAGES", "C", 1) == 0 &&
+           setenv("HOME", user->home, 1) == 0 && initgroups(user->name, user->gid) == 0 &&
+           setgid(user->gid) == 0 && seteuid(user->uid) == 0;
+}
+
+/* While the name service is down, the server might still run, so the data's owner stands in. */
+static bool
+user_find(const struct mu_pg_agent *agent, const struct action *action, struct mu_nss_user *user)
+{
+    struct stat status;
+
+    if (mu_nss_find_user(agent->params.user, user) && user->uid != 0) {
+        return true;
+    }
+    if (action->rc_without_user == OCF_ERR_INSTALLED || stat(agent->params.pgdata, &status) < 0) {
+        return false;
+    }
+    *user = (struct mu_nss_user){agent->params.user, status.st_uid, status.st_gid, "/", ""};
+    return status.st_uid != 0;
+}
+
+int
+main(int argc, char **argv)
+{
+    static struct mu_arena lasting;
+    static struct mu_arena scratch;
+    static struct mu_pg_agent agent = {.arena = &scratch};
+    const char *name = argc == 2 ? argv[1] : "";
+    const struct action *action =
+        MU_FIND(one, actions, MU_COUNT(actions), mu_text_equal(one->name, name));
+    struct mu_nss_user user;
+
+    if (mu_text_equal(name, "meta-data")) {
+        mu_pg_params_print_metadata();
+        return OCF_SUCCESS;
+    }
+    if (!action) {
+        (void)fputs(
+            "usage: postgresql start|stop|promote|demote|monitor|reload-agent|validate-all|meta-data\n",
+            stderr);
+        return OCF_ERR_UNIMPLEMENTED;
+    }
+    mu_arena_init(&lasting, MU_PG_ARENA_SIZE);
+    mu_arena_init(&scratch, MU_PG_ARENA_SIZE);
+    environment_read(&agent, &lasting);
+    if (*operation.invalid.text && action->rc_without_user == OCF_ERR_INSTALLED) {
+        return exit_reason_print(OCF_ERR_CONFIGURED, "%s", operation.invalid.text);
+    }
+    if (!user_find(&agent, action, &user)) {
+        return exit_reason_print(action->rc_without_user,
+                                 "user \"%s\" is missing or is root; "
+                                 "install PostgreSQL, or correct the parameter user",
+                                 agent.params.user);
+    }
+    openlog("muster-postgresql", LOG_PID, LOG_DAEMON);
+    (void)signal(SIGPIPE, SIG_IGN);
+    if (!user_switch(&agent, &user)) {
+        return exit_reason_print(OCF_ERR_PERM,
+                                 "cannot act as user \"%s\": %s; run the agent as root",
+                                 agent.params.user, strerror(errno));
+    }
+    return action->run(&agent);
+}

@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Collects the facts from the local server, its WAL senders and the primary. */
+
+#include <inttypes.h>
+#include <signal.h>
+
+#include "agents/pg/agent.h"
+#include "base/array.h"
+
+enum {
+    RECOVERY,
+    NAMES,
+    WEAK,
+    CHECKPOINT,
+    CHECKPOINT_TIMELINE,
+    POSITION,
+    TIMELINE,
+    RECEIVED,
+    LAG,
+    PAUSED,
+    WAITING,
+    RECEIVER
+};
+enum { SLOT, INVALID, RETAINED, APPLICATION, STREAMING, PRIORITY, FLUSHED };
+
+/* Prepared once, because planning would cost more than the execution. */
+static const char statements[] =
+    "PREPARE server AS SELECT r, current_setting('synchronous_standby_names'),"
+    " current_setting('synchronous_commit') NOT IN ('on', 'remote_apply'),"
+    " checkpoint_lsn - '0/0', timeline_id,"
+    " CASE WHEN r THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0',"
+    " CASE WHEN NOT r THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END,"
+    " greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0',"
+    " (SELECT greatest(latest_end_lsn - pg_last_wal_replay_lsn(), 0) FROM pg_stat_wal_receiver"
+    "  WHERE status = 'streaming'),"
+    " CASE WHEN r THEN pg_is_wal_replay_paused() END, waits, receives"
+    " FROM pg_is_in_recovery() r, pg_control_checkpoint(),"
+    " (SELECT bool_or(wait_event = 'RecoveryRetrieveRetryInterval') waits,"
+    "  bool_or(backend_type = 'walreceiver') receives FROM pg_stat_get_activity(NULL)) a;"
+    "PREPARE slots AS SELECT slot_name, restart_lsn IS NULL,"
+    " greatest((SELECT redo_lsn FROM pg_control_checkpoint()) - restart_lsn, 0),"
+    " application_name, state = 'streaming', sync_priority, flush_lsn - '0/0'"
+    " FROM pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid"
+    " WHERE " MU_PG_OWN_SLOT;
+
+static uint64_t
+number_parse(const char *text)
+{
+    return strtoull(text, NULL, 10);
+}
+
+/* Returns whether all WAL senders have the priorities of the configured list. */
+static bool
+slots_note(struct mu_pg_agent *agent, struct mu_pg_rows rows)
+{
+    struct mu_pg_facts *facts = &agent->facts;
+    const struct mu_pg_standbys *list = &agent->standbys;
+    bool is_applied = true;
+
+    for (unsigned i = 0; i < agent->names.count; i++) {
+        const char *node = agent->names.items[i];
+        const char *slot = mu_pg_syntax_make_slot(agent->arena, node, facts->cluster.record.term);
+        const char ***found =
+            MU_FIND(one, rows.items, rows.count, mu_text_equal((*one)[SLOT], slot));
+        const char **row = found ? *found : NULL;
+        const unsigned char *place = memchr(list->order, (int)i, list->count);
+        const bool is_sender = row && mu_text_equal(row[APPLICATION], node);
+        struct mu_pg_peer *peer = &agent->peers[i];
+
+        facts->server.slots |= (uint64_t)(row != NULL) << i;
+        peer->is_slot_invalid = row && *row[INVALID] == 't';
+        peer->retained = row ? number_parse(row[RETAINED]) : 0;
+        peer->flushed = is_sender ? number_parse(row[FLUSHED]) : 0;
+        peer->is_connected = peer->flushed > 0;
+        peer->is_streaming = row && peer->is_connected && *row[STREAMING] == 't';
+        is_applied &= !is_sender || number_parse(row[PRIORITY]) ==
+                                        (place ? (uint64_t)(place - list->order) + 1 : 0);
+    }
+    facts->server.has_old_slots = __builtin_popcountll(facts->server.slots) < rows.count;
+    return is_applied;
+}
+
+/* SQL does not show the timeline that a standby replays. */
+static bool
+timeline_read(struct mu_pg_agent *agent, uint64_t position)
+{
+    struct mu_pg_rows rows;
+    PGconn *connection;
+
+    if (agent->timeline != 0 && (agent->timeline == agent->facts.cluster.record.timeline ||
+                                 agent->timeline_position == position)) {
+        return true;
+    }
+    connection =
+        mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "replication=database");
+    rows = mu_pg_sql_query(agent, &connection, MU_PG_QUERY_MS, "IDENTIFY_SYSTEM");
+    mu_pg_sql_close(&connection);
+    agent->timeline = rows.count > 0 ? number_parse(rows.items[0][1]) : 0;
+    agent->timeline_position = position;
+    return agent->timeline != 0;
+}
+
+static void
+row_note(struct mu_pg_agent *agent, const char **row)
+{
+    struct mu_pg_server_facts *server = &agent->facts.server;
+
+    server->is_responding = true;
+    server->role = *row[RECOVERY] == 't' ? MU_PG_STANDBY : MU_PG_PRIMARY;
+    server->is_commit_weak = *row[WEAK] == 't';
+    server->checkpoint = number_parse(row[CHECKPOINT]);
+    server->checkpoint_timeline = number_parse(row[CHECKPOINT_TIMELINE]);
+    server->position = number_parse(row[POSITION]);
+    server->timeline = *row[TIMELINE] ? strtoull(row[TIMELINE], NULL, 16) : agent->timeline;
+    server->received = number_parse(row[RECEIVED]);
+    server->lag = number_parse(row[LAG]);
+    server->is_streaming = *row[LAG];
+    server->is_paused = *row[PAUSED] == 't';
+    server->is_replayed = *row[WAITING] == 't' && *row[RECEIVER] != 't';
+    if (!mu_text_equal(row[NAMES],
+                       mu_pg_syntax_format_standbys(agent->arena, &agent->names, &agent->standbys,
+                                                    server->awaited))) {
+        server->is_applied = false;
+        (void)mu_pg_fail(agent, "the server does not reload its configuration; see %s",
+                         agent->params.logfile);
+        if (mu_clock_now().ms - agent->reloaded_ms > 1000) {
+            agent->reloaded_ms = mu_clock_now().ms;
+            (void)kill(agent->postmaster.pid, SIGHUP);
+        }
+    }
+}
+
+/* The position is read after the priorities, so that it can serve as the barrier. */
+static void
+server_query(struct mu_pg_agent *agent)
+{
+    struct mu_pg_rows slots;
+    struct mu_pg_rows rows;
+
+    if (!agent->sql) {
+        agent->timeline = 0;
+        agent->sql = mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "");
+        (void)mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "%s", statements);
+    }
+    slots = mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "EXECUTE slots");
+    rows = mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "EXECUTE server");
+    if (rows.count > 0 &&
+        (*rows.items[0][TIMELINE] || timeline_read(agent, number_parse(rows.items[0][POSITION])))) {
+        agent->facts.server.is_applied = slots_note(agent, slots);
+        row_note(agent, rows.items[0]);
+    }
+}
+
+static void
+checkpoint_poll(struct mu_pg_agent *agent)
+{
+    struct mu_pg_progress *progress = &agent->facts.progress;
+    PGresult *result = NULL;
+
+    if (PQconsumeInput(agent->checkpoint)) {
+        if (PQisBusy(agent->checkpoint)) {
+            return;
+        }
+        result = PQgetResult(agent->checkpoint);
+    }
+    progress->is_checkpointed = PQresultStatus(result) == PGRES_COMMAND_OK;
+    progress->is_checkpointing = progress->is_checkpointed;
+    PQclear(result);
+    mu_pg_sql_close(&agent->checkpoint);
+}
+
+/* The node's slot proves that the server is the primary of the record's term. */
+static void
+source_query(struct mu_pg_agent *agent)
+{
+    struct mu_pg_facts *facts = &agent->facts;
+    const char *conninfo = mu_pg_server_make_conninfo(agent);
+    struct mu_pg_rows rows;
+    const char **row;
+
+    if (!agent->source) {
+        agent->source = mu_pg_sql_connect(
+            agent, conninfo, "options='-csearch_path=pg_catalog -cstatement_timeout=0'");
+    }
+    rows = mu_pg_sql_query(
+        agent, &agent->source, MU_PG_QUERY_MS,
+        "SELECT active, pg_current_wal_flush_lsn() - '0/0', t, timeline_id,"
+        " encode(pg_read_binary_file('pg_wal/' || t || '.history', 0, 1000000, true), 'escape')"
+        " FROM pg_replication_slots, pg_control_checkpoint(), pg_control_system(),"
+        " left(pg_walfile_name(pg_current_wal_lsn()), 8) t"
+        " WHERE slot_name = '%s' AND system_identifier = %" PRId64,
+        mu_pg_syntax_make_slot(agent->arena, agent->node, facts->cluster.record.term),
+        (int64_t)facts->cluster.record.system_id);
+    if (rows.count == 0) {
+        (void)mu_pg_fail(agent, "cannot replicate: %s",
+                         rows.items ? "the primary has no slot for this node" : agent->error.text);
+        return;
+    }
+    row = rows.items[0];
+    /* A standby that may not stream needs no repair. */
+    if (facts->server.followed_term && facts->server.stalled_ms > 1000) {
+        PGconn *connection = mu_pg_sql_connect(agent, conninfo, "replication=true");
+
+        if (!connection) {
+            (void)mu_pg_fail(agent, "cannot replicate: %s", agent->error.text);
+            return;
+        }
+        PQfinish(connection);
+    }
+    facts->source = (struct mu_pg_source_facts){
+        .is_reachable = true,
+        .is_slot_active = *row[0] == 't',
+        .position = number_parse(row[1]),
+        .is_checkpointed = strtoull(row[2], NULL, 16) == number_parse(row[3]),
+        .fork = strtoull(row[2], NULL, 16) == facts->server.timeline
+                    ? number_parse(row[1])
+                    : mu_pg_syntax_find_fork(row[4], facts->server.timeline)};
+}
+
+static void
+stall_measure(struct mu_pg_agent *agent)
+{
+    struct mu_pg_server_facts *server = &agent->facts.server;
+    const struct mu_pg_source_facts *source = &agent->facts.source;
+    const int64_t elapsed_ms = mu_clock_now().ms - agent->observed_ms;
+    const bool is_opening = server->role == MU_PG_STANDBY && !server->is_expected;
+    const uint64_t mark = is_opening ? mu_pg_process_find_idle_segment(agent) : server->position;
+
+    if (mark == 0 || mark != agent->replay_mark) {
+        server->stalled_ms = 0;
+    } else if (is_opening || (server->is_replayed && !source->is_slot_active &&
+                              source->position > server->position)) {
+        server->stalled_ms += elapsed_ms < 1000 ? elapsed_ms : 1000;
+    }
+    agent->replay_mark = mark;
+    agent->observed_ms += elapsed_ms;
+}
+
+bool
+mu_pg_observe(struct mu_pg_agent *agent)
+{
+    struct mu_pg_facts *facts = &agent->facts;
+    struct mu_pg_server_facts *server = &facts->server;
+    const size_t kept = offsetof(struct mu_pg_server_facts, is_responding);
+
+    memset((char *)server + kept, 0, sizeof(*server) - kept);
+    facts->source = (struct mu_pg_source_facts){0};
+    facts->peers = (struct mu_pg_peer_facts){0};
+    facts->wall_s = (uint64_t)mu_clock_wall_ms() / 1000;
+    if (!mu_pg_cluster_read(agent)) {
+        return false;
+    }
+    if (agent->view.record.term != facts->cluster.record.term) {
+        mu_pg_sql_close(&agent->source);
+    }
+    facts->cluster = agent->view;
+    if (!mu_pg_load_local(agent) || !mu_pg_server_inspect(agent)) {
+        return false;
+    }
+    if (agent->checkpoint) {
+        checkpoint_poll(agent);
+    }
+    if (agent->postmaster.is_ready) {
+        server_query(agent);
+    }
+    if (server->role == MU_PG_PRIMARY && server->is_responding) {
+        facts->peers = mu_pg_peers_judge(agent->peers, facts, agent->free_bytes, mu_clock_now().ms);
+    }
+    if (mu_pg_policy_has_source(facts) && !server->is_streaming && !facts->is_promoting) {
+        source_query(agent);
+    } else {
+        mu_pg_sql_close(&agent->source);
+    }
+    stall_measure(agent);
+    return agent->view.record.term == facts->cluster.record.term;
+}

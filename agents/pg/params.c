@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/pg/params.h"
+
+#include "agents/metadata.h"
+#include "base/array.h"
+#include "base/value.h"
+
+enum {
+    PGDATA,
+    BINDIR,
+    CONFIG,
+    LOGFILE,
+    USER,
+    PASSWORD,
+    HOSTS,
+    MODE,
+    WITHOUT_STANDBY,
+    MAX_LAG,
+    MAX_SLOT_SIZE,
+    STANDBY_TIMEOUT,
+    PARAMS_COUNT
+};
+
+static const struct row {
+    const char *name;
+    const char *fallback; /* Null: required. */
+    const char *summary;
+    const char *expected;
+} rows[PARAMS_COUNT + 1] = {
+    [PGDATA] = {"pgdata", NULL, "Data directory", "an absolute path"},
+    [BINDIR] = {"bindir", NULL, "Directory of postgres and pg_rewind", "an absolute path"},
+    [CONFIG] = {"config", "", "postgresql.conf, if it is outside pgdata", "an absolute path"},
+    [LOGFILE] = {"logfile", "", "File for the server's standard error", "an absolute path"},
+    [USER] = {"user", "postgres", "Owner of the data, and superuser", "a user name"},
+    [PASSWORD] = {"replication_password", NULL, "Password of the role muster_replication",
+                  "one line of text"},
+    [HOSTS] = {"hosts", "", "Addresses for replication, instead of the node names",
+               "NODE=ADDRESS pairs, separated by spaces"},
+    [MODE] = {"mode", "sync", "Whether commits wait for the standbys", "sync or async"},
+    [WITHOUT_STANDBY] = {"without_standby", "continue", "What commits do when no standby is left",
+                         "continue or, with mode=sync, block"},
+    [MAX_LAG] = {"max_lag", "16MB", "Lag up to which a standby is current",
+                 "a size with kB, MB, GB or TB"},
+    [MAX_SLOT_SIZE] = {"max_slot_size", "", "WAL that is kept for a standby",
+                       "a size with kB, MB, GB or TB"},
+    [STANDBY_TIMEOUT] = {"standby_timeout", "5s", "Time after which a silent standby is lost",
+                         "a duration from 1s to 1h"},
+};
+
+/* Returns 0 if 'text' is invalid. */
+static uint64_t
+size_parse(const char *text)
+{
+    static const char *const units[] = {"kB", "MB", "GB", "TB"};
+    char *unit;
+    const uint64_t number = strtoull(text, &unit, 10);
+    const size_t at = MU_FIND_INDEX(one, units, MU_COUNT(units), MU_COUNT(units),
+                                    mu_text_casecmp(*one, unit) == 0);
+
+    return at < MU_COUNT(units) && number < (1 << 23) ? number << (10 * (at + 1)) : 0;
+}
+
+static bool
+are_hosts_valid(struct mu_arena *arena, const char *text)
+{
+    char *rest = mu_arena_strdup(arena, text);
+
+    for (const char *pair; (pair = strsep(&rest, " "));) {
+        const char *host = strchr(pair, '=');
+
+        if (*pair && (!host || host == pair || !host[1] || strpbrk(host + 1, "=,/'\\\t"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+is_valid(struct mu_arena *arena, const struct mu_pg_settings *settings, int index, const char *text)
+{
+    if (!*text || strpbrk(text, "\r\n")) {
+        return !*text && rows[index].fallback;
+    }
+    switch (index) {
+    case HOSTS:
+        return are_hosts_valid(arena, text);
+    case MODE:
+        return settings->is_async || mu_text_equal(text, "sync");
+    case WITHOUT_STANDBY:
+        return settings->blocks ? !settings->is_async : mu_text_equal(text, "continue");
+    case MAX_LAG:
+    case MAX_SLOT_SIZE:
+        return size_parse(text) > 0;
+    case STANDBY_TIMEOUT:
+        return settings->standby_timeout_ms >= 1000 && settings->standby_timeout_ms <= 3600000;
+    default:
+        return index > LOGFILE || *text == '/';
+    }
+}
+
+bool
+mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struct mu_errbuf *err)
+{
+    char *values[PARAMS_COUNT];
+
+    for (int i = 0; i < PARAMS_COUNT; i++) {
+        const char *text = getenv(mu_text_make(arena, "OCF_RESKEY_%s", rows[i].name));
+
+        text = text && *text ? text : rows[i].fallback;
+        values[i] = mu_arena_strdup(arena, text ? text : "");
+    }
+    for (size_t end = strlen(values[PGDATA]); end > 0 && values[PGDATA][end - 1] == '/';) {
+        values[PGDATA][--end] = '\0';
+    }
+    *ret_params = (struct mu_pg_params){
+        .pgdata = values[PGDATA],
+        .bindir = values[BINDIR],
+        .config = values[CONFIG],
+        .logfile = values[LOGFILE],
+        .user = values[USER],
+        .password = values[PASSWORD],
+        .hosts = values[HOSTS],
+        .settings = {.is_async = mu_text_equal(values[MODE], "async"),
+                     .blocks = mu_text_equal(values[WITHOUT_STANDBY], "block"),
+                     .max_lag = size_parse(values[MAX_LAG]),
+                     .max_slot_size = size_parse(values[MAX_SLOT_SIZE]),
+                     .standby_timeout_ms = mu_value_duration_ms(values[STANDBY_TIMEOUT], 0)}};
+    for (int i = 0; i < PARAMS_COUNT; i++) {
+        if (!is_valid(arena, &ret_params->settings, i, values[i])) {
+            mu_errbuf_set(err, "parameter %s is %s; specify %s", rows[i].name,
+                          *values[i] ? "invalid" : "missing", rows[i].expected);
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *
+mu_pg_params_find_host(struct mu_arena *arena, const struct mu_pg_params *params, const char *node)
+{
+    char *rest = mu_arena_strdup(arena, params->hosts);
+
+    for (char *host; (host = strsep(&rest, " "));) {
+        if (mu_text_equal(strsep(&host, "="), node) && host) {
+            return host;
+        }
+    }
+    return node;
+}
+
+static struct mu_metadata_parameter
+parameter_describe(size_t index)
+{
+    static char description[256];
+    const struct row *row = &rows[index];
+
+    if (row->name) {
+        (void)mu_text_format(description, sizeof(description), "%s: %s.", row->summary,
+                             row->expected);
+    }
+    return (struct mu_metadata_parameter){
+        .name = row->name,
+        .type = "string",
+        .fallback = row->fallback && *row->fallback ? row->fallback : NULL,
+        .summary = row->summary,
+        .description = description,
+        .unique_group = index == PGDATA ? "data" : NULL,
+        .is_required = !row->fallback,
+        .is_reloadable = index >= PASSWORD};
+}
+
+void
+mu_pg_params_print_metadata(void)
+{
+    static const struct mu_metadata_action actions[] = {
+        {.name = "start", .timeout_s = 60},
+        {.name = "stop", .timeout_s = 120},
+        {.name = "promote", .timeout_s = 300},
+        {.name = "demote", .timeout_s = 120},
+        {.name = "monitor", .timeout_s = 10, .interval_s = 1, .role = "Promoted"},
+        {.name = "monitor", .timeout_s = 10, .interval_s = 2, .role = "Unpromoted"},
+        {.name = "reload-agent", .timeout_s = 20},
+        {.name = "validate-all", .timeout_s = 20},
+        {0},
+    };
+    static const struct mu_metadata metadata = {
+        .name = "postgresql",
+        .summary = "PostgreSQL with streaming replication",
+        .description = "Runs PostgreSQL as a promotable clone. It promotes only a standby that has "
+                       "every acknowledged commit, and creates, rewinds and copies standbys by "
+                       "itself. See muster-postgresql(7).",
+        .get_parameter = parameter_describe,
+        .actions = actions,
+    };
+
+    mu_metadata_print(&metadata, stdout);
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/pg/peers.h"
+
+static uint64_t
+lag_get(const struct mu_pg_peer *peer, const struct mu_pg_facts *facts)
+{
+    const uint64_t position = facts->server.position;
+
+    return position > peer->last_flushed ? position - peer->last_flushed : 0;
+}
+
+/* Returns whether the standby is lost. */
+static bool
+peer_update(struct mu_pg_peer *peer, const struct mu_pg_facts *facts, bool is_holder,
+            int64_t now_ms)
+{
+    const struct mu_pg_settings *settings = &facts->settings;
+
+    if (peer->alive_ms == 0) {
+        peer->alive_ms = now_ms;
+        peer->last_flushed = facts->server.position;
+    }
+    if (peer->is_connected &&
+        (peer->flushed != peer->last_flushed || peer->flushed >= facts->server.position)) {
+        peer->alive_ms = now_ms;
+        peer->last_flushed = peer->flushed;
+    }
+    /* The pause bounds the number of records during a burst of writes. */
+    if (settings->is_async && is_holder && lag_get(peer, facts) > settings->max_lag) {
+        peer->excluded_until_ms = now_ms + settings->standby_timeout_ms;
+    }
+    return now_ms - peer->alive_ms >= settings->standby_timeout_ms ||
+           now_ms < peer->excluded_until_ms;
+}
+
+struct mu_pg_peer_facts
+mu_pg_peers_judge(struct mu_pg_peer peers[MU_PG_NODES_MAX], const struct mu_pg_facts *facts,
+                  uint64_t free_bytes, int64_t now_ms)
+{
+    const uint64_t size_max = facts->settings.max_slot_size;
+    struct mu_pg_peer_facts result = {0};
+
+    for (mu_pg_nodes rest = facts->cluster.record.members & ~facts->self; rest; rest &= rest - 1) {
+        struct mu_pg_peer *peer = &peers[__builtin_ctzll(rest)];
+        const mu_pg_nodes node = rest & -rest;
+
+        if (peer_update(peer, facts, facts->cluster.record.holders & node, now_ms)) {
+            result.lost |= node;
+        }
+        if (peer->is_streaming && lag_get(peer, facts) <= facts->settings.max_lag) {
+            result.near |= node;
+        }
+        if (peer->is_streaming && peer->flushed >= facts->progress.barrier) {
+            result.at_barrier |= node;
+        }
+        if (peer->is_slot_invalid || peer->retained > free_bytes ||
+            (size_max > 0 && peer->retained > size_max)) {
+            result.oversized |= node;
+        }
+    }
+    return result;
+}

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds and ends the processes of the server. They have no common session or parent once the
+ * postmaster has died, but all of them work in the data directory. */
+
+#include <dirent.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "agents/pg/agent.h"
+#include "base/array.h"
+#include "base/digest.h"
+#include "base/value.h"
+#include "base/vec.h"
+#include "sys/file_io.h"
+
+enum { KILL_MS = 20000, KILL_POLL_MS = 10, SEGMENT_NAME_LENGTH = 24 };
+enum { PID_LINE, PORT_LINE = 3, SOCKET_LINE, STATUS_LINE = 7, LINES_COUNT };
+
+typedef MU_VEC(pid_t) pid_list;
+
+struct entry {
+    char text[256];
+};
+
+static struct entry
+entry_read(pid_t pid, const char *name)
+{
+    struct entry entry = {""};
+    char path[64];
+
+    (void)mu_text_format(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
+    (void)mu_file_read(path, 0, entry.text, sizeof(entry.text) - 1);
+    return entry;
+}
+
+static bool
+is_working_in(struct mu_pg_agent *agent, pid_t pid, const char *directory)
+{
+    static const char *const names[] = {"postgres\n", "postmaster\n", "pg_basebackup\n",
+                                        "pg_rewind\n"};
+    const struct entry name = entry_read(pid, "comm");
+    struct stat wanted;
+    struct stat found;
+    int rc;
+
+    if (!MU_ANY(one, names, MU_COUNT(names), mu_text_equal(*one, name.text)) ||
+        stat(directory, &wanted) < 0) {
+        return false;
+    }
+    mu_pg_set_privileged(agent, true);
+    rc = stat(mu_text_make(agent->arena, "/proc/%d/cwd", (int)pid), &found);
+    mu_pg_set_privileged(agent, false);
+    return rc == 0 && found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino;
+}
+
+static pid_list
+processes_list(struct mu_pg_agent *agent, const char *directory)
+{
+    DIR *proc = opendir("/proc");
+    pid_list pids = {0};
+
+    for (const struct dirent *one; proc && (one = readdir(proc));) {
+        const pid_t pid = (pid_t)mu_value_number(one->d_name, 0);
+
+        if (pid > 0 && is_working_in(agent, pid, directory)) {
+            *mu_vec_add(agent->arena, &pids) = pid;
+        }
+    }
+    if (proc) {
+        (void)closedir(proc);
+    }
+    return pids;
+}
+
+static bool
+processes_kill(struct mu_pg_agent *agent, const char *directory)
+{
+    const int64_t deadline_ms = mu_clock_now().ms + KILL_MS;
+
+    for (pid_list pids; (pids = processes_list(agent, directory)).count > 0;) {
+        if (mu_clock_now().ms > deadline_ms) {
+            return mu_pg_fail(agent, "process %d does not exit after SIGKILL; check the storage",
+                              (int)pids.items[0]);
+        }
+        for (size_t i = 0; i < pids.count; i++) {
+            (void)kill(pids.items[i], SIGKILL);
+        }
+        (void)poll(NULL, 0, KILL_POLL_MS);
+    }
+    return true;
+}
+
+void
+mu_pg_process_find_postmaster(struct mu_pg_agent *agent)
+{
+    struct mu_pg_postmaster *found = &agent->postmaster;
+    char *rest = mu_pg_read_file(agent, agent->params.pgdata, "postmaster.pid");
+    const char *lines[LINES_COUNT];
+
+    for (size_t i = 0; i < LINES_COUNT; i++) {
+        lines[i] = rest ? strsep(&rest, "\n") : "";
+    }
+    *found = (struct mu_pg_postmaster){
+        .pid = (pid_t)mu_value_number(lines[PID_LINE], 0),
+        .port = (uint64_t)mu_value_number(lines[PORT_LINE], 0),
+        .is_ready = strncmp(lines[STATUS_LINE], "ready", strlen("ready")) == 0};
+    (void)mu_text_format(found->host, sizeof(found->host), "%s",
+                         *lines[SOCKET_LINE] ? lines[SOCKET_LINE] : "localhost");
+    if (found->pid <= 0 || !is_working_in(agent, found->pid, agent->params.pgdata)) {
+        *found = (struct mu_pg_postmaster){0};
+    }
+}
+
+/* Before a server accepts connections, only the title of its startup process shows progress. */
+uint64_t
+mu_pg_process_find_idle_segment(struct mu_pg_agent *agent)
+{
+    const pid_list pids = processes_list(agent, agent->params.pgdata);
+
+    for (size_t i = 0; i < pids.count; i++) {
+        const struct entry title = entry_read(pids.items[i], "cmdline");
+        const struct entry status = entry_read(pids.items[i], "stat");
+        const char *startup = strstr(title.text, ": startup ");
+        const char *name = startup ? strstr(startup, " 0") : NULL;
+
+        if (name && strspn(name + 1, "0123456789ABCDEF") == SEGMENT_NAME_LENGTH &&
+            strstr(status.text, ") S ")) {
+            return mu_digest_of(name + 1, SEGMENT_NAME_LENGTH).low | 1;
+        }
+    }
+    return 0;
+}
+
+bool
+mu_pg_process_kill_tools(struct mu_pg_agent *agent)
+{
+    return processes_kill(agent, agent->run_directory);
+}
+
+bool
+mu_pg_process_stop_server(struct mu_pg_agent *agent, int64_t grace_ms)
+{
+    int fd;
+
+    mu_pg_set_flag(agent, "expected", false);
+    mu_pg_sql_close(&agent->sql);
+    mu_pg_process_find_postmaster(agent);
+    agent->started_pid = 0;
+    fd = agent->postmaster.pid > 0 && grace_ms > 0 ? mu_spawn_pidfd(agent->postmaster.pid) : -1;
+    if (fd >= 0) {
+        (void)kill(agent->postmaster.pid, SIGINT);
+        (void)mu_pg_wait(agent, (struct pollfd){fd, POLLIN, 0}, mu_clock_now().ms + grace_ms);
+        (void)close(fd);
+    }
+    agent->postmaster = (struct mu_pg_postmaster){0};
+    return processes_kill(agent, agent->params.pgdata);
+}

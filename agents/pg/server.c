@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The data directory and the settings of the server, its start and its promotion. */
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <sys/statvfs.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "agents/pg/agent.h"
+#include "base/array.h"
+#include "sys/file_io.h"
+
+#define SETTINGS_FILE "postgresql.auto.conf"
+
+enum { FIRST_USER_OID = 16384, FULL_BYTES = 16 << 20, LOG_TAIL_SIZE = 8192 };
+
+bool
+mu_pg_server_is_empty(const char *directory)
+{
+    DIR *stream = opendir(directory);
+    int count = 0;
+
+    if (!stream) {
+        return errno == ENOENT;
+    }
+    for (const struct dirent *one; count == 0 && (one = readdir(stream));) {
+        count += !mu_text_equal(one->d_name, ".") && !mu_text_equal(one->d_name, "..");
+    }
+    (void)closedir(stream);
+    return count == 0;
+}
+
+uint64_t
+mu_pg_server_get_free_bytes(const char *directory)
+{
+    struct statvfs status;
+
+    return statvfs(directory, &status) < 0 || status.f_blocks == 0
+               ? UINT64_MAX
+               : (uint64_t)status.f_bavail * status.f_frsize;
+}
+
+static uint64_t
+control_get(const char *control, const char *label)
+{
+    return strtoull(mu_pg_syntax_find_control(control, label), NULL, 10);
+}
+
+const char *
+mu_pg_server_read_control(struct mu_pg_agent *agent)
+{
+    struct mu_pg_server_facts *server = &agent->facts.server;
+    const char *const argv[] = {"pg_controldata", agent->params.pgdata, NULL};
+    const char *text = mu_pg_has_file(agent, agent->params.pgdata, "global/pg_control")
+                           ? mu_pg_run_tool(agent, argv)
+                           : "";
+
+    if (!text) {
+        return NULL;
+    }
+    /* A warning about the checksum or the version precedes the first line. */
+    text = strncmp(text, "pg_control version", strlen("pg_control version")) == 0 ? text : "";
+    server->system_id = control_get(text, "Database system identifier");
+    server->checkpoint_timeline = control_get(text, "Latest checkpoint's TimeLineID");
+    server->checkpoint =
+        mu_pg_syntax_parse_position(mu_pg_syntax_find_control(text, "Latest checkpoint location"));
+    if (server->system_id == 0) {
+        server->directory = mu_pg_server_is_empty(agent->params.pgdata) ? MU_PG_EMPTY : MU_PG_FILES;
+    } else if (strstr(text, " shut down\n") &&
+               control_get(text, "Latest checkpoint's NextOID") < FIRST_USER_OID) {
+        server->directory = MU_PG_UNUSED;
+    } else {
+        server->directory = MU_PG_DATABASE;
+    }
+    return text;
+}
+
+static bool
+settings_read(struct mu_pg_agent *agent)
+{
+    struct mu_pg_server_facts *server = &agent->facts.server;
+    struct mu_arena *arena = agent->arena;
+    const char *file = mu_pg_read_file(agent, agent->params.pgdata, SETTINGS_FILE);
+    const char *slot = file ? mu_pg_syntax_get_setting(arena, file, "primary_slot_name") : "";
+    const char *term = strrchr(slot, '_');
+
+    if (!file) {
+        return false;
+    }
+    server->is_edited = !mu_pg_syntax_parse_standbys(
+        arena, &agent->names, mu_pg_syntax_get_setting(arena, file, "synchronous_standby_names"),
+        &agent->standbys);
+    server->awaited = agent->standbys.nodes;
+    server->followed_term = term ? strtoull(term + 1, NULL, 10) : 0;
+    if (!*mu_pg_syntax_get_setting(arena, file, "primary_conninfo")) {
+        server->followed_term = 0;
+    } else if (!mu_text_equal(slot,
+                              mu_pg_syntax_make_slot(arena, agent->node, server->followed_term)) ||
+               (mu_pg_policy_has_source(&agent->facts) &&
+                !strstr(file, mu_pg_server_make_conninfo(agent)))) {
+        server->followed_term = UINT64_MAX;
+    }
+    return true;
+}
+
+bool
+mu_pg_server_inspect(struct mu_pg_agent *agent)
+{
+    struct mu_pg_server_facts *server = &agent->facts.server;
+    const char *pgdata = agent->params.pgdata;
+
+    mu_pg_process_find_postmaster(agent);
+    server->has_signal = mu_pg_has_file(agent, pgdata, "standby.signal");
+    server->role = !agent->postmaster.pid && !agent->started_pid ? MU_PG_STOPPED
+                   : server->has_signal                          ? MU_PG_STANDBY
+                                                                 : MU_PG_PRIMARY;
+    if (agent->postmaster.is_ready) {
+        mu_pg_set_flag(agent, "expected", true);
+        agent->started_pid = 0;
+        server->failed_starts = 0;
+    }
+    server->is_expected = mu_pg_has_file(agent, agent->run_directory, "expected");
+    agent->free_bytes = mu_pg_server_get_free_bytes(mu_pg_make_path(agent, pgdata, "pg_wal"));
+    server->is_disk_full =
+        agent->free_bytes < FULL_BYTES || mu_pg_server_get_free_bytes(pgdata) < FULL_BYTES;
+    return settings_read(agent) && ((server->role != MU_PG_STOPPED && server->system_id != 0) ||
+                                    mu_pg_server_read_control(agent));
+}
+
+int
+mu_pg_server_get_version(struct mu_pg_agent *agent)
+{
+    const char *text = mu_pg_run_tool(agent, (const char *[]){"pg_controldata", "--version", NULL});
+
+    return text ? (int)strtol(text + strcspn(text, "0123456789"), NULL, 10) : 0;
+}
+
+/* The text needs no quotes. The timeouts free the slot and the receiver after a network failure. */
+const char *
+mu_pg_server_make_conninfo(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_cluster_facts *cluster = &agent->facts.cluster;
+    const int primary = __builtin_ctzll(cluster->record.primary);
+    const int64_t timeout_ms = 2 * agent->params.settings.standby_timeout_ms;
+
+    return mu_text_make(
+        agent->arena,
+        "host=%s port=%" PRIu64 " user=" MU_PG_ROLE " dbname=postgres"
+        " passfile=%s/pgpass keepalives_idle=1 keepalives_interval=1"
+        " tcp_user_timeout=%" PRId64,
+        mu_pg_params_find_host(agent->arena, &agent->params, agent->names.items[primary]),
+        cluster->reports[primary].port, agent->run_directory, timeout_ms);
+}
+
+bool
+mu_pg_server_configure(struct mu_pg_agent *agent, mu_pg_nodes awaited, bool follows)
+{
+    struct mu_arena *arena = agent->arena;
+    const char *before = mu_pg_read_file(agent, agent->params.pgdata, SETTINGS_FILE);
+    const char *conninfo = "";
+    const char *slot = "";
+    const char *file;
+
+    if (!before) {
+        return false;
+    }
+    if (follows) {
+        conninfo =
+            mu_text_make(arena, "%s application_name=%s options=-cwal_sender_timeout=%" PRId64,
+                         mu_pg_server_make_conninfo(agent), agent->node,
+                         2 * agent->params.settings.standby_timeout_ms);
+        slot = mu_pg_syntax_make_slot(arena, agent->node, agent->facts.local.term);
+    }
+    file = mu_pg_syntax_set_setting(
+        arena, before, "synchronous_standby_names",
+        mu_pg_syntax_format_standbys(arena, &agent->names, &agent->standbys, awaited));
+    file = mu_pg_syntax_set_setting(arena, file, "primary_conninfo", conninfo);
+    file = mu_pg_syntax_set_setting(arena, file, "primary_slot_name", slot);
+    if (!mu_text_equal(file, before) &&
+        !mu_pg_write_file(agent, agent->params.pgdata, SETTINGS_FILE, file)) {
+        return false;
+    }
+    if (agent->postmaster.pid > 0) {
+        (void)kill(agent->postmaster.pid, SIGHUP);
+    }
+    agent->facts.server.stalled_ms = 0;
+    return true;
+}
+
+bool
+mu_pg_server_seal(struct mu_pg_agent *agent)
+{
+    const char *pgdata = agent->params.pgdata;
+
+    return mu_pg_server_configure(agent, MU_PG_NOBODY, false) &&
+           (mu_pg_has_file(agent, pgdata, "standby.signal") ||
+            mu_pg_write_file(agent, pgdata, "standby.signal", ""));
+}
+
+static const char *
+config_option_make(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_params *params = &agent->params;
+
+    return mu_text_make(agent->arena, "--config-file=%s",
+                        *params->config
+                            ? params->config
+                            : mu_pg_make_path(agent, params->pgdata, "postgresql.conf"));
+}
+
+bool
+mu_pg_server_start(struct mu_pg_agent *agent)
+{
+    const char *pgdata = agent->params.pgdata;
+    const char *argv[] = {"postgres",
+                          "-D",
+                          pgdata,
+                          config_option_make(agent),
+                          mu_text_make(agent->arena, "--data-directory=%s", pgdata),
+                          "--hot-standby=on",
+                          "--wal-log-hints=on",
+                          "--restart-after-crash=off",
+                          "--wal-retrieve-retry-interval=1s",
+                          "--recovery-target-timeline=latest",
+                          NULL};
+    struct mu_spawn spawn = mu_pg_prepare_tool(agent, argv);
+    pid_t pid;
+    int fd;
+
+    if (!mu_pg_process_stop_server(agent, 0) || !mu_pg_server_seal(agent)) {
+        return false;
+    }
+    /* After a reboot, its process ID can belong to another process of the user. */
+    (void)unlink(mu_pg_make_path(agent, pgdata, "postmaster.pid"));
+    fd = open(agent->params.logfile, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    if (fd < 0) {
+        return mu_pg_fail(agent, "cannot open %s: %s; correct the parameter logfile",
+                          agent->params.logfile, strerror(errno));
+    }
+    spawn.options.group = MU_SPAWN_NEW_SESSION;
+    spawn.options.stdout_fd = fd;
+    spawn.options.directory = pgdata;
+    spawn.options.parent_death_signal = 0;
+    agent->log_offset = lseek(fd, 0, SEEK_END);
+    pid = mu_spawn_start(&spawn, NULL);
+    (void)close(fd);
+    agent->started_pid = pid > 0 ? pid : 0;
+    return pid > 0 || mu_pg_fail(agent, "cannot run %s: %s", spawn.path, strerror(-pid));
+}
+
+/* A standby needs at least the primary's limits, which its control file has. */
+static bool
+configuration_check(struct mu_pg_agent *agent)
+{
+    static const char *const limits[][2] = {
+        {"max_connections", "max_connections setting"},
+        {"max_worker_processes", "max_worker_processes setting"},
+        {"max_wal_senders", "max_wal_senders setting"},
+        {"max_prepared_transactions", "max_prepared_xacts setting"},
+        {"max_locks_per_transaction", "max_locks_per_xact setting"},
+    };
+    const char *control = mu_pg_server_read_control(agent);
+
+    for (size_t i = 0; control && i < MU_COUNT(limits); i++) {
+        const char *const argv[] = {
+            "postgres", "-C", limits[i][0], "-D", agent->params.pgdata, config_option_make(agent),
+            NULL};
+        const char *value = mu_pg_run_tool(agent, argv);
+        const uint64_t needed = control_get(control, limits[i][1]);
+
+        if (!value) {
+            return false;
+        }
+        if (strtoull(value, NULL, 10) < needed) {
+            return mu_pg_fail(agent, "%s is lower than on the last primary; set it to %" PRIu64,
+                              limits[i][0], needed);
+        }
+    }
+    return control;
+}
+
+/* Only for display: the messages can be in any language. */
+static const char *
+fatal_message_find(struct mu_pg_agent *agent)
+{
+    char *text = mu_arena_new(agent->arena, char, LOG_TAIL_SIZE + 1);
+    const int fd = open(agent->params.logfile, O_RDONLY | O_CLOEXEC);
+    const char *found;
+
+    if (fd >= 0) {
+        (void)!pread(fd, text, LOG_TAIL_SIZE, agent->log_offset);
+        (void)close(fd);
+    }
+    found = strstr(text, "PANIC: ");
+    found = found ? found : strstr(text, "FATAL: ");
+    return found ? mu_text_make(agent->arena, " (%.*s)", (int)strcspn(found, "\n"), found) : "";
+}
+
+bool
+mu_pg_server_check_start(struct mu_pg_agent *agent)
+{
+    bool has_failed = false;
+
+    for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;) {
+        has_failed |= pid == agent->started_pid;
+    }
+    if (!has_failed) {
+        return true;
+    }
+    agent->started_pid = 0;
+    if (!configuration_check(agent)) {
+        agent->facts.server.failed_starts = 1;
+        return false;
+    }
+    agent->facts.server.failed_starts++;
+    return mu_pg_fail(agent, "the server does not start%s; see %s", fatal_message_find(agent),
+                      agent->params.logfile);
+}
+
+bool
+mu_pg_server_promote(struct mu_pg_agent *agent)
+{
+    return mu_pg_run_tool(agent, (const char *[]){"pg_ctl", "promote", "--no-wait", "-D",
+                                                  agent->params.pgdata, NULL});
+}
