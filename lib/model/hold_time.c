@@ -7,6 +7,7 @@
 #include "base/value.h"
 #include "model/health_check.h"
 #include "model/lookup.h"
+#include "model/outside_mark.h"
 
 enum {
     DEFAULT_MS = 5000,
@@ -117,8 +118,10 @@ mu_hold_time_read_outside(struct mu_arena *arena, const struct mu_snapshot *snap
     if (check_ms == 0) {
         return outside;
     }
-    passed = mu_text_make(arena, "#reach-passed-%s", snapshot->config->resources[primitive].id);
-    lost = mu_text_make(arena, "#reach-lost-%s", snapshot->config->resources[primitive].id);
+    passed = mu_text_make(arena, MU_OUTSIDE_CHECK_PASSED "%s",
+                          snapshot->config->resources[primitive].id);
+    lost =
+        mu_text_make(arena, MU_OUTSIDE_CHECK_LOST "%s", snapshot->config->resources[primitive].id);
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const struct mu_status_node *node = &snapshot->status->nodes[i];
         const char *value = mu_pair_find(node->attributes, node->attributes_count, lost);

@@ -8,6 +8,7 @@
 #include "model/health_policy.h"
 #include "model/health_target.h"
 #include "model/lookup.h"
+#include "model/outside_mark.h"
 #include "model/secret.h"
 #include "node/core_private.h"
 #include "replica/evidence.h"

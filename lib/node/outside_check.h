@@ -5,20 +5,12 @@
 /* Outside check: repeats a health check that connects to a cluster address on one other member, the
  * observer, because the check of the address's holder never crosses the network.
  *
- * Invariants: the only outcomes are transient attributes. The observer has a finding only if the
- * check fails while the service is managed, settled and healthy on the holder. No command is run.
+ * Invariants: the only outcomes are transient attributes (model/outside_mark.h). The observer has a
+ * finding only if the check fails while the service is managed, settled and healthy on the holder.
+ * No command is run.
  */
 
 #include "node/agents.h"
-
-/* Each is followed by the id of the resource. The value is "HOLDER CAUSE". */
-#define MU_OUTSIDE_CHECK_PREFIX "#reach-"
-#define MU_OUTSIDE_CHECK_LOST MU_OUTSIDE_CHECK_PREFIX "lost-"       /* It has passed before. */
-#define MU_OUTSIDE_CHECK_UNKNOWN MU_OUTSIDE_CHECK_PREFIX "unknown-" /* Never, or cannot be run. */
-
-/* The check has passed on an observer. Every member copies this attribute, so it lasts as long as
- * the cluster runs. The value identifies the target. */
-#define MU_OUTSIDE_CHECK_PASSED MU_OUTSIDE_CHECK_PREFIX "passed-"
 
 struct mu_core_outside_checks {
     MU_VEC(struct mu_outside_check) entries; /* On the boot arena. */

@@ -4,7 +4,7 @@
 #include "base/value.h"
 #include "model/health_check.h"
 #include "model/lookup.h"
-#include "node/outside_check.h"
+#include "model/outside_mark.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/job_context.h"
