@@ -8,6 +8,7 @@
 #include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/replication_mark.h"
 #include "replica/evidence.h"
 
 /* Attributes are in the state of every member. */
@@ -59,6 +60,7 @@ static bool
 is_container_host_attribute(const struct mu_state *state, const char *asker,
                             const struct mu_state_node *host, const char *name)
 {
+    static const char *const marks[] = {MU_REPLICATION_MARKS};
     const struct mu_config *config = state->config;
     uint32_t index = mu_state_find_configured(state, asker);
     struct mu_params_context context = {.config = config, .now_ms = state->wall_ms};
@@ -83,6 +85,12 @@ is_container_host_attribute(const struct mu_state *state, const char *asker,
     length = strlen(id);
     if (strncmp(name, "master-", strlen("master-")) == 0) {
         return mu_text_is_instance(name + strlen("master-"), id);
+    }
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+        if (strncmp(name, marks[i], strlen(marks[i])) == 0 &&
+            strcmp(name + strlen(marks[i]), id) == 0) {
+            return true;
+        }
     }
     return strncmp(name, id, length) == 0 && (name[length] == '-' || name[length] == '_');
 }

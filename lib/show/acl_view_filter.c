@@ -14,6 +14,7 @@
 #include "model/failure_mark.h"
 #include "model/names.h"
 #include "model/outside_mark.h"
+#include "model/replication_mark.h"
 #include "model/update_mark.h"
 #include "show/acl_history.h"
 #include "show/acl_view.h"
@@ -28,11 +29,11 @@ static size_t
 attribute_prefix_length(const char *text, size_t length)
 {
     static const char *const prefixes[] = {
-        "fail-count-",          "last-failure-",        "master-",
-        MU_DRAIN_MARK,          MU_DRAIN_MARK_DEMOTED,  MU_DRAIN_MARK_REPLACED,
-        MU_UPDATE_MARK_RETURN,  MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
-        MU_FAILURE_MARK_DRILL,  MU_OUTSIDE_CHECK_LOST,  MU_OUTSIDE_CHECK_UNKNOWN,
-        MU_OUTSIDE_CHECK_PASSED};
+        "fail-count-",           "last-failure-",        "master-",
+        MU_DRAIN_MARK,           MU_DRAIN_MARK_DEMOTED,  MU_DRAIN_MARK_REPLACED,
+        MU_UPDATE_MARK_RETURN,   MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
+        MU_FAILURE_MARK_DRILL,   MU_OUTSIDE_CHECK_LOST,  MU_OUTSIDE_CHECK_UNKNOWN,
+        MU_OUTSIDE_CHECK_PASSED, MU_REPLICATION_MARKS};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) && strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
@@ -106,7 +107,8 @@ static bool
 is_free_text(const char *key, const char *text)
 {
     return strpbrk(text, " /") ||
-           (key && mu_names_is_among(key, "text reason exit_reason exit-reason message"));
+           (key &&
+            mu_names_is_among(key, "text reason exit_reason exit-reason message problem notice"));
 }
 
 /* Where a string comes from, which decides whether the values of secrets are masked in it. */
@@ -208,6 +210,7 @@ refers_to_hidden(const struct mu_acl_view *view, const json_t *part)
 {
     static const char *const keys[] = {"id",     "name",   "what", "resource",
                                        "target", "device", "node", "alert"};
+    const char *attribute = json_object_get(part, "what") ? mu_field_text(part, "attribute") : NULL;
 
     if (json_is_string(part)) {
         return is_hidden(view, part);
@@ -220,7 +223,8 @@ refers_to_hidden(const struct mu_acl_view *view, const json_t *part)
             return true;
         }
     }
-    return is_hidden_event(view, part);
+    return is_hidden_event(view, part) ||
+           (attribute && mu_index_find(&view->attributes, attribute) != MU_INDEX_NONE);
 }
 
 bool
@@ -253,6 +257,7 @@ status_redact(const struct mu_acl_view *view, struct mu_doc *doc, struct mu_aren
             mu_doc_remove(one);
         } else if (value &&
                    (strcmp(name, MU_ADDRESS_LINK_ATTRIBUTE) == 0 ||
+                    strncmp(name, MU_REPLICATION_MARK, strlen(MU_REPLICATION_MARK)) == 0 ||
                     strncmp(name, MU_OUTSIDE_CHECK_PREFIX, strlen(MU_OUTSIDE_CHECK_PREFIX)) == 0)) {
             json_auto_t *visible = text_redact(view, name, value, ORIGIN_ATTRIBUTES);
 
@@ -396,6 +401,22 @@ hidden_nodes_mark(const struct mu_acl_view *view, json_t *object)
     }
 }
 
+/* The field "replication" of a resource repeats node attributes. */
+static void
+replication_redact(const struct mu_acl_view *view, json_t *object, struct mu_arena *arena)
+{
+    static const char *const prefixes[] = {MU_REPLICATION_MARKS};
+    const char *id = json_object_get(object, "replication") ? mu_field_text(object, "id") : NULL;
+
+    for (size_t i = 0; id && i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        const char *name = mu_text_make(arena, "%s%.*s", prefixes[i], (int)strcspn(id, ":"), id);
+
+        if (mu_index_find(&view->attributes, name) != MU_INDEX_NONE) {
+            (void)json_object_del(object, "replication");
+        }
+    }
+}
+
 static void
 object_redact(struct mu_acl_view *view, struct part outer, struct mu_arena *arena, part_vec *left)
 {
@@ -407,6 +428,7 @@ object_redact(struct mu_acl_view *view, struct part outer, struct mu_arena *aren
     if (!view->is_open) {
         revision_message_redact(view, object);
         hidden_nodes_mark(view, object);
+        replication_redact(view, object, arena);
         if (json_is_string(json_object_get(object, "xml"))) {
             (void)json_object_set_new(object, "partial", json_true());
             (void)json_object_set_new(object, "status_hidden",

@@ -31,11 +31,11 @@ problem_to_json(const struct mu_diagnostic *one)
     char since[MU_TIME_SIZE];
 
     mu_time_format(one->since_ms, since);
-    return json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s?, s:s*, s:s?}", "what", one->object, "node",
-                     one->node, "severity", severities[one->severity], "text", one->message, "next",
-                     one->detail ? one->detail : one->remedies.advice, "clear",
+    return json_pack("{s:s, s:s?, s:s, s:s, s:s?, s:s?, s:s*, s:s?, s:s*}", "what", one->object,
+                     "node", one->node, "severity", severities[one->severity], "text", one->message,
+                     "next", one->detail ? one->detail : one->remedies.advice, "clear",
                      one->remedies.command, "remedy", one->remedies.action, "since",
-                     one->since_ms != 0 ? since : NULL);
+                     one->since_ms != 0 ? since : NULL, "attribute", one->field);
 }
 
 static json_t *

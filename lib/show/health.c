@@ -7,6 +7,7 @@
 #include "model/failure_mark.h"
 #include "model/health_check.h"
 #include "model/names.h"
+#include "sched/replication.h"
 #include "show/history_index.h"
 #include "whatif/wanted.h"
 
@@ -117,10 +118,12 @@ mu_health_list_down_resources(const struct mu_status_context *context, const str
     struct mu_history_index histories = {.state = context->state, .arena = arena};
     json_t *down = json_array();
     const enum mu_role *roles;
+    mu_replications replicas;
 
     if (!context->snapshot) {
         return down;
     }
+    replicas = mu_replication_list(arena, context->snapshot, context->plan);
     roles = mu_wanted_roles(arena, context->snapshot, context->plan);
     for (uint32_t i = 0, end; i < tree->instances_count; i = end) {
         const struct mu_tree_item *first = tree->instances[i];
@@ -139,7 +142,8 @@ mu_health_list_down_resources(const struct mu_status_context *context, const str
         }
         if (wanted > MU_ROLE_STOPPED && !first->is_connection &&
             !context->snapshot->config->resources[index].is_implied &&
-            is_down(context, &histories, &tree->instances[i], end - i, wanted)) {
+            (mu_replication_is_blocked(&replicas, index) ||
+             is_down(context, &histories, &tree->instances[i], end - i, wanted))) {
             (void)json_array_append_new(
                 down, json_string(context->snapshot->config->resources[index].id));
         }

@@ -31,6 +31,7 @@
 #include "show/links.h"
 #include "show/outdated.h"
 #include "show/remote.h"
+#include "show/replication.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
 #include "show/stateless.h"
@@ -980,6 +981,7 @@ problems_collect(struct report *report)
         add_all(report, mu_failures_list(sight, report->tree, report->arena));
         add_unplaced(report);
         add_vacant(report);
+        add_all(report, mu_show_replication_problems(sight->snapshot, sight->plan, report->arena));
         add_lost_tickets(report);
         add_held(report);
         add_all(report, mu_check_problems_list(sight->state, report->arena));

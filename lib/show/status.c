@@ -20,6 +20,7 @@
 #include "show/history_index.h"
 #include "show/job_status.h"
 #include "show/remote.h"
+#include "show/replication.h"
 #include "show/self_fencing.h"
 #include "show/update.h"
 #include "whatif/verdict.h"
@@ -32,6 +33,7 @@ struct build {
     uint32_t *listed_for; /* By node: the last call of places_build() that has listed it. */
     const struct mu_procedure_work *work; /* By node. */
     bool is_paused;       /* The fencing of remote nodes. */
+    mu_replications replicas;
     json_t *down; /* See show/health.h. */
     const struct mu_leases *leases; /* Null: self-fencing is off. */
 };
@@ -409,6 +411,10 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
     const struct mu_status *status = build->sight->snapshot->status;
     json_t *nodes = json_array();
     const char *target = "Started";
+    const struct mu_replication *replica =
+        item->nodes_count == 1 && !item->is_unknown
+            ? mu_replication_find(&build->replicas, item->index, item->nodes[0])
+            : NULL;
     json_t *entry;
 
     for (uint32_t i = 0; i < item->nodes_count; i++) {
@@ -431,6 +437,9 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
         item->reason, "state", state_word(item->role, item->is_failed, item->is_unknown));
     if (mu_health_is_in_transition(build->sight->snapshot->config, item)) {
         (void)json_object_set_new(entry, "serving", json_false());
+    }
+    if (replica) {
+        (void)json_object_set_new(entry, "replication", mu_show_replication(replica, build->arena));
     }
     if (item->is_connection) {
         (void)json_object_set_new(entry, "remote_node", json_string(item->id));
@@ -651,6 +660,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
     if (sight->snapshot) {
         mu_tree_make(&build.tree, scratch, sight->snapshot, sight->plan);
         build.work = mu_procedure_list_node_workloads(scratch, sight->state, sight->snapshot, sight->plan);
+        build.replicas = mu_replication_list(scratch, sight->snapshot, sight->plan);
         build.listed_for =
             mu_arena_new(scratch, uint32_t, (size_t)sight->snapshot->status->nodes_count + 1);
         /* What is active more than once is listed in the order of the nodes. */

@@ -19,6 +19,7 @@
 #include "model/failure_mark.h"
 #include "model/params.h"
 #include "model/stateless.h"
+#include "sched/replication.h"
 #include "sched/sched.h"
 #include "whatif/audit_bundle.h"
 #include "whatif/fenceable.h"
@@ -947,6 +948,27 @@ lost_text(struct trial *trial, uint32_t primitive)
     return audit_reason(trial, primitive);
 }
 
+/* Returns whether fewer current standbys remain than the primary requires. */
+static bool
+lacks_standbys(const struct trial *trial, uint32_t primitive)
+{
+    const mu_replications replicas =
+        mu_replication_list(trial->arena, trial->audit->snapshot, trial->audit->plan);
+    const struct mu_replication *strict =
+        MU_FIND(one, replicas.items, replicas.count,
+                one->place->primitive == primitive && one->required > 0);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; strict && i < trial->plan->after_count; i++) {
+        const struct mu_plan_placement *place = &trial->plan->after[i];
+        const struct mu_replication *one = mu_replication_find(&replicas, primitive, place->node);
+
+        count += place->primitive == primitive && one && one->is_promotable &&
+                 is_up(trial->snapshot, trial->plan, place);
+    }
+    return strict && count <= strict->required;
+}
+
 static void
 part_compare(struct trial *trial, uint32_t primitive)
 {
@@ -959,6 +981,9 @@ part_compare(struct trial *trial, uint32_t primitive)
     } else if (old->promoted[primitive] > 0 &&
                trial->tally.promoted[primitive] == 0) {
         loss_add(trial, MU_AUDIT_LOST, primitive, "no instance is promoted");
+    } else if (has < had && old->promoted[primitive] > 0 && lacks_standbys(trial, primitive)) {
+        loss_add(trial, MU_AUDIT_LOST, primitive,
+                 "the primary has too few standbys to acknowledge writes");
     } else if (has < had) {
         loss_add(
             trial, MU_AUDIT_DEGRADED, primitive,

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "model/address_link.h"
 #include "model/health_check.h"
+#include "sched/replication.h"
 #include "whatif/audit_bundle.h"
 #include "whatif/wanted.h"
 
@@ -47,6 +48,7 @@ down_service_describe(struct mu_arena *arena, const struct mu_audit *audit)
 {
     const struct mu_config *config = audit->snapshot->config;
     const enum mu_role *roles = mu_wanted_roles(arena, audit->snapshot, audit->plan);
+    const mu_replications replicas = mu_replication_list(arena, audit->snapshot, audit->plan);
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         uint32_t bundle = mu_audit_bundle_of_container(config, i);
@@ -58,6 +60,9 @@ down_service_describe(struct mu_arena *arena, const struct mu_audit *audit)
         }
         if (roles[i] > MU_ROLE_STOPPED && audit->tally.running[counted] == 0) {
             return mu_text_make(arena, "%s is already down", config->resources[counted].id);
+        }
+        if (mu_replication_is_blocked(&replicas, i)) {
+            return mu_text_make(arena, "%s acknowledges no writes", config->resources[i].id);
         }
         if (roles[i] == MU_ROLE_PROMOTED && audit->tally.promoted[i] == 0) {
             return mu_text_make(arena, "%s has no promoted instance", config->resources[i].id);

@@ -61,6 +61,54 @@ add_down_resources(const json_t *status, struct mu_text_buffer *text)
     }
 }
 
+/* Writes one field of "replication". What is unknown has no sample. */
+static void
+add_replication_field(const json_t *status, const char *field, const char *name, const char *help,
+                      struct mu_text_buffer *text)
+{
+    bool has_header = false;
+
+    mu_field_foreach(one, status, "resources")
+    {
+        const json_t *value = json_object_get(json_object_get(one, "replication"), field);
+        const char *node = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
+        const char *id = mu_field_text_or(one, "id", "");
+
+        if (!value || json_is_null(value)) {
+            continue;
+        }
+        if (!has_header) {
+            mu_metric_write_header(text, name, "gauge", help);
+            has_header = true;
+        }
+        id = mu_arena_strndup(text->arena, id, strcspn(id, ":"));
+        if (json_is_string(value)) {
+            mu_metric_write(
+                text, name,
+                MU_METRIC_LABELS("resource", id, "node", node, field, json_string_value(value)),
+                "1");
+        } else {
+            mu_metric_write(text, name, MU_METRIC_LABELS("resource", id, "node", node), "%lld",
+                            json_is_true(value) ? 1 : json_integer_value(value));
+        }
+    }
+}
+
+static void
+add_replication(const json_t *status, struct mu_text_buffer *text)
+{
+    add_replication_field(status, "state", "muster_replication_state",
+                          "Replication state of each instance", text);
+    add_replication_field(status, "healthy", "muster_replication_healthy",
+                          "Whether an instance is current and reports no problem", text);
+    add_replication_field(status, "promotable", "muster_replication_promotable",
+                          "Whether an instance has a positive promotion score", text);
+    add_replication_field(status, "lag_bytes", "muster_replication_lag_bytes",
+                          "How far a standby is behind its primary", text);
+    add_replication_field(status, "progress", "muster_replication_progress_percent",
+                          "Progress of a copy or rewind", text);
+}
+
 static void
 add_overrides(const json_t *status, struct mu_text_buffer *text)
 {
@@ -244,6 +292,7 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
     add_remote_nodes(status, text);
     add_resources(status, text);
     add_down_resources(status, text);
+    add_replication(status, text);
     add_overrides(status, text);
     mu_metrics_job_add_status(status, text);
     mu_metric_write_header(text, "muster_revision_info", "gauge", "Current configuration revision");

@@ -887,6 +887,41 @@ write_resources(struct page *page)
 }
 
 static void
+write_replication(const struct page *page)
+{
+    struct mu_table table = {.arena = page->text->arena,
+                             .columns_count = 3,
+                             .dispensable = 3,
+                             .width = page->view->width,
+                             .is_color = page->view->is_color};
+
+    mu_field_foreach(one, page->whole, "resources") {
+        const json_t *replica = json_object_get(one, "replication");
+        const bool is_healthy = mu_field_is_true(replica, "healthy");
+        const char *id = mu_field_text_or(one, "id", "?");
+        struct mu_table_row *row;
+
+        if (!replica ||
+            (is_healthy && page->status != page->whole && table.rows.count >= ROWS_UNFOLDED_MAX)) {
+            continue;
+        }
+        row = mu_table_add(&table);
+        row->indent = 2;
+        row->cells[0].text = mu_arena_strndup(table.arena, id, strcspn(id, ":"));
+        row->cells[1].text = json_string_value(json_array_get(json_object_get(one, "nodes"), 0));
+        row->cells[2].text =
+            mu_text_make(table.arena, "%s %s", is_healthy ? symbol(page, "●", "*") : "!",
+                         mu_field_text_or(replica, "text", "unknown"));
+        row->cells[2].color = is_healthy ? MU_TABLE_GREEN : MU_TABLE_YELLOW;
+    }
+    if (table.rows.count > 0) {
+        mu_table_paint(page->view->is_color, MU_TABLE_BOLD, "REPLICATION", page->text);
+        mu_text_buffer_append(page->text, "\n", 1);
+        mu_table_write(&table, page->text);
+    }
+}
+
+static void
 write_drill(const struct page *page)
 {
     const json_t *drill = json_object_get(json_object_get(page->status, "cluster"), "drill");
@@ -924,6 +959,7 @@ mu_muster_status_render(const json_t *status,
         write_nodes(&page);
     }
     write_resources(&page);
+    write_replication(&page);
     write_jobs(&page);
     write_drill(&page);
     if (view->is_full && !view->is_quiet) {

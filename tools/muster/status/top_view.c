@@ -220,6 +220,7 @@ note_of(struct screen *screen, const json_t *resource)
 {
     const char *pending = mu_field_text(resource, "pending");
     const char *reason = mu_field_text(resource, "reason");
+    const char *replication = mu_field_text(json_object_get(resource, "replication"), "text");
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, screen->arena);
@@ -234,6 +235,9 @@ note_of(struct screen *screen, const json_t *resource)
     }
     if (reason) {
         mu_text_buffer_add(&text, "%s%s", text.length ? ", " : "", reason);
+    }
+    if (replication) {
+        mu_text_buffer_add(&text, "%s%s", text.length ? ", " : "", replication);
     }
     if (mu_field_text(resource, "names") && text.length > 0) {
         mu_text_buffer_add(&text, "; %s", mu_field_text(resource, "names"));
@@ -328,6 +332,8 @@ add_resource_row(struct screen *screen, const json_t *resource)
 {
     const json_t *nodes = json_object_get(screen->input->status, "nodes");
     const char *note = note_of(screen, resource);
+    const bool is_well = mu_status_fold_is_healthy(resource) &&
+                         mu_field_is_true(json_object_get(resource, "replication"), "healthy");
     const char *since = age(screen, resource, "since");
     struct mu_text_buffer text;
 
@@ -353,8 +359,8 @@ add_resource_row(struct screen *screen, const json_t *resource)
             mu_field_is_true(resource, "failed") ||
                     mu_field_is_true(resource, "blocked")
                 ? MU_TABLE_RED
-            : note ? MU_TABLE_YELLOW
-                   : MU_TABLE_PLAIN,
+            : note && !is_well ? MU_TABLE_YELLOW
+                               : MU_TABLE_PLAIN,
             text.data);
 }
 

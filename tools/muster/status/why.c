@@ -14,6 +14,7 @@
 #include "explain/why_bundle.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
+#include "show/replication.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/line_fold.h"
@@ -590,6 +591,26 @@ write_balance(struct answer *answer, const struct mu_plan_instance *about, json_
     }
 }
 
+static void
+write_replication(struct answer *answer, const char *id, json_t *object)
+{
+    struct mu_arena *arena = &answer->tool->arena;
+    const struct mu_plan *plan = answer->plan;
+    const struct mu_plan_placement *place = find_placement(plan->before, plan->before_count, id);
+    const struct mu_replication replica =
+        place ? mu_replication_read(arena, answer->snapshot, plan, place)
+              : (struct mu_replication){0};
+
+    if (replica.state != MU_REPLICATION_NONE) {
+        json_t *json = mu_show_replication(&replica, arena);
+
+        mu_text_buffer_add(&answer->text, "  replication: %s\n", mu_field_text(json, "text"));
+        write_steps(answer, mu_field_text(json, "problem"));
+        write_steps(answer, mu_field_text(json, "notice"));
+        (void)json_object_set_new(object, "replication", json);
+    }
+}
+
 /* A drill changes no score, so the table of nodes lists such a node as possible. */
 static void
 write_failed_drills(struct answer *answer, const char *id)
@@ -682,6 +703,7 @@ answer_instance(struct answer *answer, uint32_t instance)
     write_steps(answer, rest);
     (void)json_object_set_new(object, "sentence", json_string(sentence));
     write_balance(answer, about, object);
+    write_replication(answer, about->id, object);
     write_nodes(answer, instance, object);
     write_failed_drills(answer, about->id);
     write_cost(answer, about->id, object);

@@ -7,7 +7,8 @@ const PENDING = {
 };
 
 export const isHealthy = one =>
-  one.state !== "unknown" && !one.reason && !one.pending && !one.failed && !one.blocked && one.managed !== false;
+  one.state !== "unknown" && !one.reason && !one.pending && !one.failed && !one.blocked && one.managed !== false &&
+  one.replication?.healthy !== false;
 
 export const isRemote = node => Boolean(node.kind) && node.kind !== "member";
 
@@ -37,6 +38,7 @@ export function tallyOf(item, tally = {count: 0, active: 0, promoted: 0, healthy
   tally.active += isKnown && one.serving !== false && one.nodes.length > 0;
   if (isKnown && one.role === "Promoted") {
     tally.promoted++;
+    if (one.replication?.state === "blocked") tally.isBlocked = true;
     one.nodes.forEach(node => tally.promotedNodes.add(node));
   }
   tally.healthy += isHealthy(one);
@@ -52,6 +54,7 @@ export function stateOf(one, tally) {
   if (one.state === "unknown") return ["bad", "?", "unknown"];
   if (one.pending) return ["warn", "◌", PENDING[one.pending] || one.pending];
   if (one.failed) return ["bad", "✗", "failed"];
+  if (tally.isBlocked) return ["bad", "✗", "writes blocked"];
   if (tally.promoted) return ["good", "◉", "promoted"];
   if (!tally.active) return ["warn", "○", "stopped"];
   return [tally.healthy < tally.count ? "warn" : "good", "●",
@@ -62,7 +65,8 @@ export function noteOf(one) {
   /* A group, clone or bundle has the reason of one of its parts. */
   const part = one.nodes.length > 0 && {group: "member", clone: "instance", bundle: "replica"}[one.kind];
   const reason = one.reason && part ? `for at least one ${part}, ${one.reason}` : one.reason;
-  return [one.blocked && "blocked", one.managed === false && "unmanaged", reason].filter(text => text).join(", ");
+  return [one.blocked && "blocked", one.managed === false && "unmanaged", reason, one.replication?.text]
+    .filter(text => text).join(", ");
 }
 
 export function nodeState(node) {

@@ -24,7 +24,7 @@ function findItem(id) {
   if (!below.length) return exact;
   const {one, top} = below[0];
   const isAny = key => below.some(item => item.one[key]);
-  return {top, below, one: {...one, id, parent: top.one.id, state: "", reason: null, pending: null,
+  return {top, below, one: {...one, id, parent: top.one.id, state: "", reason: null, pending: null, replication: null,
                             failed: isAny("failed"), blocked: isAny("blocked")}};
 }
 

@@ -25,12 +25,13 @@ const isWell = item => {
 const memberLinks = ({one, below}) => el("ol", {class: "note ops-members", "aria-label": `Members of ${one.id}`},
   firstOf(below, MEMBERS_MAX, member => el("li", null, resourceLink(member.one.id)), pathTo("resource", one.id)));
 
-/* Healthy members and instances of 'item' have no row of their own. */
+/* Healthy members and instances of 'item' have no row of their own, unless they report replication. */
 function serviceRow(item) {
   const one = item.one;
   const tally = tallyOf(item);
   const kind = one.promotable ? "promotable" : one.kind;
-  const below = item.below.filter(child => !isWell(child));
+  const below = item.below.filter(child => !isWell(child))
+    .concat(item.below.filter(child => isWell(child) && child.one.replication));
   const isToldBelow = below.some(child => child.one.reason && child.one.reason === one.reason);
   const note = item.below.length && (tally.active === tally.count || isToldBelow) ? "" : noteOf(one);
   return el("li", {key: one.id},

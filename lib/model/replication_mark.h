@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_REPLICATION_MARK_H
+#define MU_MODEL_REPLICATION_MARK_H
+
+/* Names the transient attributes in which an agent reports replication; see REPLICATION in
+ * muster-agents(7). Each name ends with the ID of the primitive. */
+
+#define MU_REPLICATION_MARK "replication-"
+#define MU_REPLICATION_MARK_STATE MU_REPLICATION_MARK "state-"
+#define MU_REPLICATION_MARK_LAG MU_REPLICATION_MARK "lag-"
+#define MU_REPLICATION_MARK_PROGRESS MU_REPLICATION_MARK "progress-"
+#define MU_REPLICATION_MARK_PROBLEM MU_REPLICATION_MARK "problem-"
+#define MU_REPLICATION_MARK_NOTICE MU_REPLICATION_MARK "notice-"
+#define MU_REPLICATION_MARK_REQUIRED MU_REPLICATION_MARK "required-"
+
+/* For the initializer of an array. */
+#define MU_REPLICATION_MARKS \
+    MU_REPLICATION_MARK_STATE, MU_REPLICATION_MARK_LAG, MU_REPLICATION_MARK_PROGRESS, \
+        MU_REPLICATION_MARK_PROBLEM, MU_REPLICATION_MARK_NOTICE, MU_REPLICATION_MARK_REQUIRED
+
+#endif /* MU_MODEL_REPLICATION_MARK_H */
