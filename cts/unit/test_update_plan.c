@@ -13,6 +13,8 @@
 #include "model/cib_status.h"
 #include "model/update_mark.h"
 #include "procedure/drill_step.h"
+#include "procedure/tolerance.h"
+#include "sched/replication.h"
 #include "sched/sched.h"
 #include "whatif/audit.h"
 #include "whatif/inject.h"
@@ -326,6 +328,97 @@ START_TEST(pgsql_needs_a_synchronous_standby_but_only_one)
     input.may_stop = true;
     ck_assert_str_eq(course(), "n2; n1; !");
     assert_contains(forecast->obstacle, "no replica can be promoted");
+}
+END_TEST
+
+static void
+replication_start(unsigned members, const char *state, const char *score)
+{
+    cluster_start(members, DATABASE("any:Agent"));
+    attributes_set("replication-state-db", "primary", state, "sync");
+    scores_set("1000", score, "100");
+}
+
+static uint32_t
+tolerance(void)
+{
+    return mu_tolerance_measure(&arena, input.snapshot, &(struct mu_audit_facts){0}, NULL)
+        ->tolerates;
+}
+
+START_TEST(an_update_waits_for_a_rejoining_replica)
+{
+    replication_start(3, "copying", "-INFINITY");
+    assert_contains(return_check("n2").text, "\"copying\"");
+    assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle, "\"copying\"");
+    ck_assert_str_eq(course(), "n2; n3; n1 db>n3; end");
+    replication_start(3, "starting", "100");
+    ck_assert_int_eq(return_check("n2").state, MU_UPDATE_PLAN_WAITING);
+    ck_assert_int_eq(return_check("n3").state, MU_UPDATE_PLAN_READY);
+    attributes_set("replication-problem-db", NULL, "no space", NULL);
+    assert_contains(course(), "!");
+}
+END_TEST
+
+START_TEST(only_promotable_standbys_count)
+{
+    replication_start(3, "copying", "-INFINITY");
+    ck_assert_uint_eq(tolerance(), 1);
+    ck_assert_ptr_null(mu_replication_check_drain(&arena, input.snapshot, "n1").harm);
+    attributes_set("replication-required-db", "1", NULL, NULL);
+    ck_assert_uint_eq(tolerance(), 0);
+    ck_assert(mu_replication_check_drain(&arena, input.snapshot, "n3").is_temporary);
+    ck_assert_ptr_null(mu_replication_check_drain(&arena, input.snapshot, "n2").harm);
+    attributes_set("replication-required-db", NULL, NULL, NULL);
+    scores_set("1000", "-INFINITY", "-INFINITY");
+    ck_assert_uint_eq(tolerance(), 0);
+    ck_assert(mu_replication_check_drain(&arena, input.snapshot, "n1").is_temporary);
+    replication_start(1, NULL, NULL);
+    assert_contains(mu_replication_check_drain(&arena, input.snapshot, "n1").harm, "too few");
+    replication_start(3, "sync", "100");
+    attributes_set("replication-state-db", "blocked", "sync", "sync");
+    ck_assert_uint_eq(tolerance(), 0);
+}
+END_TEST
+
+START_TEST(reports_of_stopped_instances_and_lost_nodes_are_ignored)
+{
+    replication_start(3, NULL, "100");
+    ck_assert_uint_eq(mu_replication_list(&arena, input.snapshot, NULL).count, 3);
+    assert_contains(return_check("n2").text, "\"unknown\"");
+    input.snapshot = mu_inject_node_standby(&arena, input.snapshot, 2);
+    settle();
+    ck_assert_uint_eq(mu_replication_list(&arena, input.snapshot, NULL).count, 2);
+    input.snapshot = mu_inject_node_lost(&arena, input.snapshot, 0);
+    ck_assert_uint_eq(mu_replication_list(&arena, input.snapshot, NULL).count, 0);
+}
+END_TEST
+
+START_TEST(only_a_copy_extends_the_wait_for_a_failback)
+{
+    const int64_t limit_ms = _i ? MU_REPLICATION_COPY_MS_MAX : 3600000;
+    struct mu_drill_service service = {
+        .id = "db", .top = "dbs", .is_promoted = true, .home = {&(struct mu_pair){"n2", "n2"}, 1}};
+    struct mu_drill_record drill = {.method = MU_DRILL_MOVE,
+                                    .resource = "dbs",
+                                    .origin = "n2",
+                                    .timeout_ms = 3600000,
+                                    .services = &service,
+                                    .services_count = 1,
+                                    .progress = {.stage = MU_DRILL_AWAY,
+                                                 .since_ms = 1000000,
+                                                 .until_ms = INT32_MAX,
+                                                 .is_applied = true}};
+    struct mu_snapshot now;
+
+    replication_start(2, _i ? "copying" : "waiting", "100");
+    for (now = *input.snapshot; drill.progress.stage == MU_DRILL_AWAY; now.now_ms += 900000) {
+        ck_assert_int_le(now.now_ms, limit_ms + 7200000);
+        (void)mu_drill_step(
+            &arena, &(struct mu_drill_step_input){.snapshot = &now, .is_idle = true}, &drill);
+    }
+    ck_assert_int_eq(drill.progress.outcomes[MU_DRILL_AWAY].cause, MU_DRILL_CAUSE_TIMEOUT);
+    ck_assert_int_ge(now.now_ms, limit_ms);
 }
 END_TEST
 
@@ -792,6 +885,10 @@ main(void)
     tcase_add_loop_test(tcase, stickiness_is_no_remedy_for_a_failback, 0, 2);
     tcase_add_test(tcase, only_a_drained_node_is_in_standby_for_the_update);
     tcase_add_test(tcase, a_hold_time_does_not_use_up_the_timeout_of_a_live_drill);
+    tcase_add_test(tcase, an_update_waits_for_a_rejoining_replica);
+    tcase_add_test(tcase, only_promotable_standbys_count);
+    tcase_add_test(tcase, reports_of_stopped_instances_and_lost_nodes_are_ignored);
+    tcase_add_loop_test(tcase, only_a_copy_extends_the_wait_for_a_failback, 0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -5,6 +5,7 @@
 #include "drill/evaluate.h"
 #include "drill/json.h"
 #include "drill/results.h"
+#include "sched/replication.h"
 
 enum {
     PAUSE_MIN_MS = 40,
@@ -219,6 +220,31 @@ bans_report(const struct mu_drill_collector *drill, uint32_t resource, json_t *t
     }
 }
 
+/* Adds a finding to 'test' if its standby is not current. Like a ban, that is not published. */
+static void
+replication_report(const struct mu_drill_collector *drill, const mu_replications *replicas,
+                   json_t *test)
+{
+    const struct mu_snapshot *snapshot = drill->scope->snapshot;
+    struct mu_arena *arena = drill->scope->arena;
+    const struct mu_replication *replica = mu_replication_find(
+        replicas, mu_config_find_resource(snapshot->config, mu_drill_get_text(test, "resource")),
+        mu_status_find_node(snapshot->status, mu_drill_get_text(test, "node")));
+    const char *obstacle = replica ? mu_replication_find_obstacle(arena, replica) : NULL;
+
+    if (!obstacle || mu_drill_field_equals(test, "result", "not tested")) {
+        return;
+    }
+    (void)json_array_append_new(json_object_get(test, "checks"),
+                                json_pack("{s:s, s:s, s:s, s:s+, s:n}", "check", "replication",
+                                          "subject", "", "result", "warning", "text",
+                                          "the standby is not ready to take over: ", obstacle,
+                                          "detail"));
+    if (!mu_drill_field_equals(test, "result", "failed")) {
+        mu_drill_set_text(test, "result", "warning");
+    }
+}
+
 static int
 resource_test(struct mu_drill_collector *drill, uint32_t resource, json_t *rows)
 {
@@ -287,6 +313,8 @@ mu_drill_collect_results(struct mu_drill_collector *collector, const struct mu_s
     const struct mu_config *config = collector->scope->snapshot->config;
     const struct mu_status *status = collector->scope->snapshot->status;
     struct mu_arena *arena = collector->scope->arena;
+    const mu_replications replicas = mu_replication_list(arena, collector->scope->snapshot, NULL);
+    const json_t *tests = json_object_get(collector->report, "tests");
     json_t *rows = json_object();
     int code = 0;
 
@@ -308,6 +336,9 @@ mu_drill_collect_results(struct mu_drill_collector *collector, const struct mu_s
             (json_object_size(rows) >= BATCH_ROWS_COUNT || i + 1 == config->resources_count)) {
             code = mu_drill_collect_publish(&collector->io, rows);
         }
+    }
+    for (size_t i = 0; replicas.count > 0 && i < json_array_size(tests); i++) {
+        replication_report(collector, &replicas, json_array_get(tests, i));
     }
     json_decref(rows);
     return code;

@@ -9,6 +9,7 @@
 #include "procedure/drill_override.h"
 #include "procedure/tolerance.h"
 #include "sched/intent.h"
+#include "sched/replication.h"
 #include "sched/sched.h"
 
 enum {
@@ -26,6 +27,7 @@ struct stepping {
     struct mu_drill_record *drill;
     struct mu_drill_progress *progress;
     struct mu_overrides overrides;
+    mu_replications replicas;
     struct mu_drill_nodes *nodes;        /* By service. */
     uint32_t origin;                     /* Can be MU_CONFIG_NONE. */
     bool has_removal;                    /* The origin or a service no longer exists. */
@@ -197,6 +199,19 @@ overrides_find(const struct stepping *work, const char *top)
 
 /* ---- Goals ---------------------------------------------------------------------------- */
 
+/* A promotion is complete when writes are acknowledged, and a failback needs a current standby. */
+static bool
+awaits_replication(const struct stepping *work, const struct mu_drill_service *service)
+{
+    return service->is_promoted &&
+           MU_ANY(one, work->replicas.items, work->replicas.count,
+                  mu_text_equal(one->id, service->id) &&
+                      (work->progress->stage == MU_DRILL_AWAY
+                           ? mu_drill_record_find_host(service->home, one->node) &&
+                                 mu_replication_find_obstacle(work->arena, one)
+                           : one->is_outage));
+}
+
 static bool
 is_service_at_destination(const struct stepping *work, const struct mu_drill_service *service,
                           struct mu_drill_nodes nodes)
@@ -279,7 +294,8 @@ wait_reason_find(const struct stepping *work)
         return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_ORIGIN};
     }
     for (uint32_t i = 0; i < drill->services_count; i++) {
-        if (!is_service_at_destination(work, &drill->services[i], work->nodes[i])) {
+        if (!is_service_at_destination(work, &drill->services[i], work->nodes[i]) ||
+            awaits_replication(work, &drill->services[i])) {
             return (struct mu_drill_outcome){.wait = MU_DRILL_WAIT_SERVICE,
                                              .service = drill->services[i].id};
         }
@@ -384,6 +400,15 @@ failed_service_find(const struct stepping *work, const char *awaited)
                 op_history_summarize(work, one->id).failure > work->progress->call_id);
 
     return failed && awaited ? failed->id : awaited;
+}
+
+static bool
+awaits_copy(const struct stepping *work)
+{
+    return work->progress->stage == MU_DRILL_AWAY &&
+           work->snapshot->now_ms - work->progress->outcomes[MU_DRILL_LEAVING].ended_ms <
+               MU_REPLICATION_COPY_MS_MAX &&
+           MU_ANY(one, work->replicas.items, work->replicas.count, one->is_copying);
 }
 
 /* An idle cluster can still reach the goal, when a node boots or a replica catches up. That is not
@@ -504,14 +529,14 @@ progress_record(const struct stepping *work)
            progress->down_ms != old.down_ms || progress->since_ms != old.since_ms;
 }
 
-/* A hold time must leave half of the timeout to the waits that interrupt or follow it. */
+/* A hold time or a copy must leave half of the timeout to the waits that interrupt or follow it. */
 static bool
 needs_new_timeout(const struct stepping *work, enum mu_drill_wait wait)
 {
     const int64_t used_ms = work->snapshot->now_ms - work->progress->since_ms;
 
-    return wait == MU_DRILL_WAIT_HOLD && used_ms >= work->drill->timeout_ms / 2 &&
-           used_ms >= STORE_GAP_MS_MIN;
+    return (wait == MU_DRILL_WAIT_HOLD || awaits_copy(work)) &&
+           used_ms >= work->drill->timeout_ms / 2 && used_ms >= STORE_GAP_MS_MIN;
 }
 
 static enum mu_drill_step
@@ -577,6 +602,7 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
         .nodes = mu_arena_new(arena, struct mu_drill_nodes, drill->services_count + 1),
         .origin = mu_status_find_node(snapshot->status, drill->origin)};
 
+    work.replicas = mu_replication_list(arena, snapshot, work.plan);
     work.has_removal = work.origin == MU_CONFIG_NONE;
     for (uint32_t i = 0; i < drill->services_count; i++) {
         const struct mu_drill_service *service = &drill->services[i];
@@ -586,7 +612,9 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
         work.has_removal |=
             mu_config_find_resource(snapshot->config, service->id) == MU_CONFIG_NONE;
         /* A service can be down because it waits for a promotion, which has the longer grace. */
-        if (work.nodes[i].count == 0 && (!work.down || service->is_promoted) &&
+        if ((work.nodes[i].count == 0 ||
+             (drill->progress.stage != MU_DRILL_AWAY && awaits_replication(&work, service))) &&
+            (!work.down || service->is_promoted) &&
             (!service->is_stopping || drill->progress.stage > MU_DRILL_AWAY)) {
             work.down = service;
         }

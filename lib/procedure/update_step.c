@@ -13,6 +13,7 @@
 #include "replica/fence_lease.h"
 #include "replica/job_context.h"
 #include "replica/safety.h"
+#include "sched/replication.h"
 #include "sched/sched.h"
 #include "whatif/update_failback.h"
 #include "whatif/update_return.h"
@@ -824,6 +825,23 @@ update_continue(struct stepping *work)
     }
 }
 
+/* The copy of a replica must leave half of --wait-timeout to the waits that follow it. */
+static void
+timeout_renew_for_copy(struct stepping *work)
+{
+    struct mu_update *next = &work->next;
+    const int64_t wall_ms = work->state->wall_ms;
+    const int64_t oldest_ms = wall_ms - MU_REPLICATION_COPY_MS_MAX;
+
+    if (next->state <= MU_UPDATE_PAUSED && !next->baseline.is_violated &&
+        wall_ms - next->changed_ms >= next->options.wait_timeout_ms / 2 &&
+        (next->started_ms > oldest_ms ||
+         MU_ANY(node, next->nodes, next->nodes_count, node->since_ms > oldest_ms)) &&
+        mu_replication_has_copy(work->arena, work->input->snapshot)) {
+        next->changed_ms = wall_ms;
+    }
+}
+
 static void
 update_advance(struct stepping *work)
 {
@@ -832,6 +850,7 @@ update_advance(struct stepping *work)
     bool is_changed = false;
 
     next->waiting = next->baseline.is_violated ? next->waiting : "";
+    timeout_renew_for_copy(work);
     for (uint32_t i = 0; i < next->nodes_count; i++) {
         struct mu_update_node *node = &next->nodes[i];
 

@@ -237,6 +237,7 @@ run_until_idle(struct simulation *simulation, struct mu_update_forecast_step *st
 
         simulation->plan = now.plan;
         if (mu_plan_is_empty(now.plan) || round == ROUNDS_MAX) {
+            simulation->snapshot = mu_update_replica_inject_rejoined(&now);
             return;
         }
         if (step) {
@@ -346,6 +347,9 @@ all_steps_simulate(struct simulation *simulation, struct mu_update_plan_input re
     const char **names = mu_arena_copy(arena, rest.nodes, rest.nodes_count * sizeof(*names));
 
     rest.nodes = names;
+    rest.snapshot = mu_update_replica_inject_rejoined(&(struct mu_update_replicas){
+        &simulation->scratch, rest.snapshot,
+        mu_sched_plan(&simulation->scratch, rest.snapshot, MU_SCHED_STATE)});
     while (rest.nodes_count > 0) {
         struct mu_update_forecast_step *step = mu_vec_add(arena, &simulation->forecast->steps);
         struct mu_update_plan_step *plan = &step->plan;

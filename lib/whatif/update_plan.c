@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "model/update_mark.h"
+#include "sched/replication.h"
 #include "sched/sched.h"
 #include "whatif/audit.h"
 #include "whatif/audit_bundle.h"
@@ -369,6 +370,10 @@ replica_lag_obstacle_find(const struct planning *planning, uint32_t count)
                                 "have its newest data; recover or stop the resource",
                                 places[i].resource, one->name);
         }
+        /* A drain would discard the work of a copy. */
+        if (mu_replication_read(now->arena, now->snapshot, now->plan, &places[i]).is_rejoining) {
+            return mu_update_replica_describe_lag(now, &places[i]);
+        }
         if (mu_update_replica_lag_evidence(now, &places[i])) {
             continue;
         }
@@ -378,7 +383,11 @@ replica_lag_obstacle_find(const struct planning *planning, uint32_t count)
                                    : NULL;
 
             if (text) {
-                return mu_text_make(now->arena, "%s; repair the replica, or drain its node", text);
+                return mu_replication_read(now->arena, now->snapshot, now->plan, &places[k])
+                               .is_rejoining
+                           ? text
+                           : mu_text_make(now->arena, "%s; repair the replica, or drain its node",
+                                          text);
             }
         }
     }

@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/replication_mark.h"
 #include "model/update_mark.h"
+#include "sched/replication.h"
 #include "whatif/inject.h"
 
 enum {
@@ -211,10 +213,16 @@ mu_update_replica_lag_evidence(const struct mu_update_replicas *replicas,
 {
     const struct mu_plan_placement *primary = promoted_instance_find(replicas->plan, place);
     const char *score = node_attribute_get(replicas, place, score_attribute_name(replicas, place));
+    const struct mu_replication reported =
+        mu_replication_read(replicas->arena, replicas->snapshot, replicas->plan, place);
     int64_t needed = 1;
 
     if (mu_update_replica_lacks_primary(replicas, place)) {
         return "no instance is promoted";
+    }
+    if (primary && reported.state != MU_REPLICATION_NONE) {
+        return reported.is_outage ? "it acknowledges no writes"
+                                  : mu_replication_find_obstacle(replicas->arena, &reported);
     }
     if (!primary || has_agent_type(replicas, place, "mariadb")) {
         return NULL;
@@ -244,7 +252,9 @@ mu_update_replica_warning(const struct mu_update_replicas *replicas,
 {
     const char *text = NULL;
 
-    if (place != promoted_instance_find(replicas->plan, place)) {
+    if (place != promoted_instance_find(replicas->plan, place) ||
+        mu_replication_read(replicas->arena, replicas->snapshot, replicas->plan, place).state !=
+            MU_REPLICATION_NONE) {
         return NULL;
     }
     if (has_agent_type(replicas, place, "pgsql")) {
@@ -273,6 +283,38 @@ attribute_inject(const struct mu_update_replicas *replicas, const struct mu_snap
         (uint32_t)(params_context_make(replicas, place).node - replicas->snapshot->status->nodes);
 
     return mu_inject_attribute(replicas->arena, snapshot, node, attribute.name, attribute.value);
+}
+
+static const struct mu_snapshot *
+state_inject(const struct mu_update_replicas *replicas, const struct mu_snapshot *snapshot,
+             const struct mu_plan_placement *place, enum mu_replication_state state)
+{
+    const char *name = mu_text_make(replicas->arena, MU_REPLICATION_MARK_STATE "%s",
+                                    primitive_id(replicas, place));
+
+    return attribute_inject(replicas, snapshot, place,
+                            (struct mu_pair){name, mu_replication_state_name(state)});
+}
+
+const struct mu_snapshot *
+mu_update_replica_inject_rejoined(const struct mu_update_replicas *replicas)
+{
+    const struct mu_snapshot *snapshot = replicas->snapshot;
+    const mu_replications list = mu_replication_list(replicas->arena, snapshot, replicas->plan);
+
+    for (size_t i = 0; i < list.count; i++) {
+        const struct mu_replication *one = &list.items[i];
+
+        if (one->is_rejoining) {
+            snapshot = state_inject(replicas, snapshot, one->place, MU_REPLICATION_SYNC);
+        }
+        if (one->is_rejoining && !one->is_promotable) {
+            snapshot =
+                attribute_inject(replicas, snapshot, one->place,
+                                 (struct mu_pair){score_attribute_name(replicas, one->place), "1"});
+        }
+    }
+    return snapshot;
 }
 
 /* Gives each replica of 'pair' what the agent has published about the other. */

@@ -5,8 +5,9 @@
 /* Reads the state of a replica from the node attributes that its agent publishes.
  *
  * A replica is an active instance of a promotable clone. OCF has no operation that reports
- * replication lag, so this module knows the common agents; for any other, a positive promotion
- * score means that the replica has caught up. Placements are those of plan->before. */
+ * replication lag, so this module knows the common agents, and those that follow
+ * sched/replication.h. For any other, a positive promotion score means that the replica has caught
+ * up. Placements are those of plan->before. */
 
 #include "sched/plan.h"
 
@@ -52,6 +53,10 @@ const char *mu_update_replica_warning(const struct mu_update_replicas *replicas,
  * pass from the replicas on those nodes to others. */
 const struct mu_snapshot *mu_update_replica_inject_drain(const struct mu_update_replicas *replicas,
                                                          const struct mu_snapshot *drained);
+
+/* Returns the snapshot once the standbys that are rejoining have caught up. */
+const struct mu_snapshot *
+mu_update_replica_inject_rejoined(const struct mu_update_replicas *replicas);
 
 /* Returns 'after', the snapshot once replicas->plan has run, with the scores that the agents
  * will have set after the plan's switchovers. */

@@ -10,12 +10,14 @@
 #include "drill/collect.h"
 #include "drill/json.h"
 #include "model/stateless.h"
+#include "sched/replication.h"
 #include "show/show.h"
 #include "sys/clock.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/machines.h"
+#include "tools/common/client/replica_wait.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/muster/commands.h"
@@ -224,6 +226,23 @@ tests_run(struct drill *drill)
     return code ? code : fencing_test(drill);
 }
 
+/* Gives a restarted standby the time to catch up. A long copy is reported instead. */
+static int
+snapshot_await(struct drill *drill)
+{
+    enum { REJOIN_MS = 30000 };
+    struct mu_tool *tool = drill->tool;
+    const int64_t half_ms = mu_tool_timeout_ms(tool, MU_DRILL_TIMEOUT_MS) / 2;
+    int code = mu_snapshot_get(tool, &drill->snapshot);
+
+    if (code || tool->is_dry_run ||
+        mu_replication_list(&tool->arena, drill->snapshot, NULL).count == 0) {
+        return code;
+    }
+    code = mu_replica_wait_run(tool, half_ms < REJOIN_MS ? half_ms : REJOIN_MS);
+    return code ? code : mu_snapshot_get(tool, &drill->snapshot);
+}
+
 int
 mu_muster_drill_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -248,7 +267,7 @@ mu_muster_drill_run(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     code = mu_drill_collect_publish(&drill.collector.io, NULL);
-    code = code ? code : mu_snapshot_get(tool, &drill.snapshot);
+    code = code ? code : snapshot_await(&drill);
     for (int i = 0; !code && i < argc; i++) {
         code = resource_or_node_select(&drill, argv[i]);
     }

@@ -13,10 +13,13 @@
 
 #include "api/drill_field.h"
 #include "base/time.h"
+#include "crm/preserve.h"
 #include "procedure/drill_override.h"
 #include "replica/body.h"
+#include "sched/replication.h"
 #include "sched/sched.h"
 #include "show/hazard.h"
+#include "show/writers.h"
 #include "sys/atomic_file.h"
 #include "sys/clock.h"
 #include "tools/common/cli/arguments.h"
@@ -26,6 +29,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
+#include "tools/common/client/replica_wait.h"
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_edit.h"
@@ -176,6 +180,30 @@ config_digest_make(const struct mu_doc *cib, bool has_attributes)
     return digest;
 }
 
+/* The values that agents have written since the preview are no change. */
+static bool
+matches_original(const struct mu_live_drill *drill, const struct mu_cib_edit *edit,
+                 bool has_attributes)
+{
+    const struct mu_digest current = config_digest_make(edit->doc, has_attributes);
+    struct mu_doc *original = mu_doc_copy(drill->original);
+    bool is_equal = mu_digest_is_equal(config_digest_make(original, has_attributes), current);
+
+    if (!is_equal && edit->has_writers) {
+        json_auto_t *writers = mu_client_try("writers");
+
+        (void)mu_preserve_merge_into_proposal(
+            &edit->tool->arena,
+            &(struct mu_preserve){.proposed = original,
+                                  .current = edit->doc,
+                                  .writers = mu_show_writers_read(writers, &edit->tool->arena),
+                                  .scope = MU_PRESERVE_OVERRIDES});
+        is_equal = mu_digest_is_equal(config_digest_make(original, has_attributes), current);
+    }
+    mu_doc_free(original);
+    return is_equal;
+}
+
 static bool
 is_config_unchanged(const struct mu_live_drill *drill, bool has_attributes)
 {
@@ -185,8 +213,7 @@ is_config_unchanged(const struct mu_live_drill *drill, bool has_attributes)
     if (mu_cib_edit_open(drill->tool, false, &edit)) {
         return false;
     }
-    is_equal = mu_digest_is_equal(config_digest_make(drill->original, has_attributes),
-                                  config_digest_make(edit.doc, has_attributes));
+    is_equal = matches_original(drill, &edit, has_attributes);
     mu_cib_edit_close(&edit);
     return is_equal;
 }
@@ -335,8 +362,7 @@ overrides_apply(struct mu_cib_edit *edit, void *context)
 
     /* Without a stored admission, this lets only one of two simultaneous drills start. */
     if (!drill->has_started && drill->record.progress.stage == MU_DRILL_LEAVING &&
-        !mu_digest_is_equal(config_digest_make(drill->original, true),
-                            config_digest_make(edit->doc, true))) {
+        !matches_original(drill, edit, true)) {
         return mu_tool_fail(edit->tool, "%s", CHANGED);
     }
     mu_report_init(&report, &edit->tool->arena);
@@ -563,13 +589,18 @@ drill_run(struct mu_live_drill *drill)
 static void
 failback_finish(struct mu_live_drill *drill)
 {
-    const struct mu_instant deadline = mu_instant_after(mu_clock_now(), drill->record.timeout_ms);
+    const struct mu_instant copy_end = mu_instant_after(mu_clock_now(), MU_REPLICATION_COPY_MS_MAX);
+    struct mu_instant deadline = mu_instant_after(mu_clock_now(), drill->record.timeout_ms);
     const struct mu_drill_progress *progress = &drill->record.progress;
     struct mu_live_drill_phase *phase = &drill->phases[MU_LIVE_DRILL_FAILBACK];
     const struct mu_drill_nodes *nodes;
 
     while (!(status_poll(drill) && mu_live_drill_is_cluster_healthy(drill)) && !is_interrupted &&
            !progress->is_aborted && json_array_size(drill->findings) == 0) {
+        if (mu_replica_wait_has_copy(drill->status) &&
+            !mu_instant_is_due(copy_end, mu_clock_now())) {
+            deadline = mu_instant_after(mu_clock_now(), drill->record.timeout_ms);
+        }
         if (mu_instant_is_due(deadline, mu_clock_now())) {
             finding_add(drill, "the cluster is not healthy after --timeout; run \"muster status\"");
         }
@@ -670,8 +701,10 @@ static int
 drill_prepare(struct mu_live_drill *drill, const char *name)
 {
     struct mu_cib_edit edit;
-    int code = mu_cib_edit_open(drill->tool, false, &edit);
+    int code = drill->tool->is_dry_run ? MU_TOOL_OK
+                                       : mu_replica_wait_run(drill->tool, drill->record.timeout_ms);
 
+    code = code ? code : mu_cib_edit_open(drill->tool, false, &edit);
     if (code) {
         return code;
     }

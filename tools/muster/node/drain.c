@@ -7,19 +7,21 @@
 
 #include "base/time.h"
 #include "crm/edit.h"
+#include "sched/replication.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/admission.h"
 #include "tools/common/client/live.h"
+#include "tools/common/client/replica_wait.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/muster/check/tolerance_watch.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/node/drain_role.h"
 #include "whatif/link_loss.h"
 
-enum { DEADLINE_MS = 600000, STATE_WAIT_MS = 30000 };
+enum { DEADLINE_MS = 600000, STATE_WAIT_MS = 30000, REPLICA_WAIT_MS = 30000 };
 
 /* What is being waited for. */
 struct drain {
@@ -34,6 +36,7 @@ struct drain {
     struct mu_tolerance_watch tolerance;
     bool is_removal; /* An incident stops the drain. */
     int64_t visible_ms; /* From then on, the status must show the standby. */
+    int64_t idle_ms; /* When the cluster was first idle with the standby; or 0. */
     bool is_cancelled; /* The standby has ended before the drain. */
 };
 
@@ -57,14 +60,25 @@ local_name(struct mu_tool *tool, const char **ret_node)
 }
 
 static int
-links_check(struct mu_tool *tool, const char *node)
+outage_check(struct mu_tool *tool, const char *node)
 {
     struct mu_state *state;
     uint32_t coordinator;
     const struct mu_snapshot *snapshot =
         mu_snapshot_try(tool, mu_tool_timeout_ms(tool, STATE_WAIT_MS), &state, &coordinator);
     const char *loss = mu_link_loss_check_drain(&tool->arena, snapshot, node, MU_ADDRESS_REPORTED);
+    const struct mu_replication_drain replicas =
+        snapshot ? mu_replication_check_drain(&tool->arena, snapshot, node)
+                 : (struct mu_replication_drain){0};
 
+    if (replicas.harm && !replicas.is_temporary) {
+        return mu_tool_fail(tool, "cannot drain node \"%s\": %s; bring another node online, or run "
+                                  "\"muster node standby %s\" to accept the outage",
+                            node, replicas.harm, node);
+    }
+    if (replicas.harm && tool->is_dry_run) {
+        mu_tool_warn(tool, "%s; the drain would wait for the standby", replicas.harm);
+    }
     /* Release 0.3 drained such an address regardless of its link. */
     if (loss) {
         mu_tool_warn(tool, "%s; repair the link", loss);
@@ -154,6 +168,17 @@ review_start(struct drain *drain)
                              mu_snapshot_try(drain->tool, STATE_WAIT_MS, &state, &coordinator));
 }
 
+/* After a switchover, the other standbys need a moment to follow the new primary. */
+static bool
+awaits_replicas(struct drain *drain, const json_t *status, bool is_idle)
+{
+    if (is_idle && drain->idle_ms == 0) {
+        drain->idle_ms = mu_tool_now_ms();
+    }
+    return (drain->idle_ms == 0 || mu_tool_now_ms() - drain->idle_ms < REPLICA_WAIT_MS) &&
+           !mu_replica_wait_has_recovered(drain->before, status);
+}
+
 /* The node is empty, or nothing more is going to happen. A job would wait for itself. */
 static bool
 is_enough(const json_t *status, void *context)
@@ -180,6 +205,9 @@ is_enough(const json_t *status, void *context)
     }
     drain->tasks_count = tasks_count;
     drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
+    if (mu_field_is_true(node, "standby") && awaits_replicas(drain, status, is_idle)) {
+        return false;
+    }
     if (!drain->incident) {
         drain->incident = mu_admission_find_new_incident(drain->tool, &drain->admission);
         if (!drain->incident) {
@@ -197,6 +225,32 @@ is_enough(const json_t *status, void *context)
            (is_idle || (drain->is_empty && has_settled(drain, status)));
 }
 
+/* Returns why the drain must wait for a replica on another node, or null. */
+static const char *
+replica_obstacle_find(const struct drain *drain, const json_t *status)
+{
+    struct mu_tool scratch = *drain->tool;
+    const struct mu_snapshot *snapshot = NULL;
+    struct mu_replication_drain check = {0};
+    struct mu_state *state;
+    uint32_t coordinator;
+    const char *obstacle;
+
+    mu_arena_init(&scratch.arena, (size_t)1 << 32);
+    mu_field_foreach(one, status, "resources") {
+        if (json_object_get(one, "replication")) {
+            snapshot = mu_snapshot_try(&scratch, STATE_WAIT_MS, &state, &coordinator);
+            break;
+        }
+    }
+    if (snapshot) {
+        check = mu_replication_check_drain(&scratch.arena, snapshot, drain->admission.node);
+    }
+    obstacle = check.is_temporary ? mu_arena_strdup(&drain->tool->arena, check.harm) : NULL;
+    mu_arena_done(&scratch.arena);
+    return obstacle;
+}
+
 /* The standby of a node that is not online disrupts nothing. Without quorum, the record might be
  * outdated, and the standby reports the real obstacle. */
 static bool
@@ -207,10 +261,14 @@ is_admitted(const json_t *status, void *context)
     const bool was_waiting = drain->conflict != NULL;
 
     drain->admission.node = mu_arena_strdup(&drain->tool->arena, mu_field_text(node, "name"));
-    drain->conflict = mu_field_is_true(node, "online") &&
-                              mu_field_is_true(json_object_get(status, "cluster"), "quorate")
-                          ? mu_admission_start_procedure(drain->tool, &drain->admission)
-                          : NULL;
+    drain->conflict = NULL;
+    if (mu_field_is_true(node, "online") &&
+        mu_field_is_true(json_object_get(status, "cluster"), "quorate")) {
+        const char *obstacle = replica_obstacle_find(drain, status);
+
+        drain->conflict =
+            obstacle ? obstacle : mu_admission_start_procedure(drain->tool, &drain->admission);
+    }
     if (drain->conflict && !was_waiting) {
         mu_tool_say(drain->tool, "waiting: %s", drain->conflict);
     }
@@ -343,7 +401,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     }
     drain.node = argc == 1 ? argv[0] : NULL;
     code = drain.node ? MU_TOOL_OK : local_name(tool, &drain.node);
-    code = code || tool->file ? code : links_check(tool, drain.node);
+    code = code || tool->file ? code : outage_check(tool, drain.node);
     if (code || tool->is_dry_run) {
         return code ? code : set_standby(tool, drain.node);
     }

@@ -9,6 +9,7 @@
 
 #include "crm/edit.h"
 #include "sched/intent.h"
+#include "sched/replication.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
@@ -283,6 +284,7 @@ score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const stru
 
     for (uint32_t i = 0; i < now.plan->before_count; i++) {
         const struct mu_plan_placement *one = &now.plan->before[i];
+        struct mu_replication replica;
         int32_t score;
 
         if (!mu_update_replica_is_replica(&now, one) || one->role == MU_ROLE_PROMOTED ||
@@ -290,6 +292,17 @@ score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const stru
             strcmp(snapshot->status->nodes[mu_update_replica_host(&now, one->node)].name,
                    place->node) != 0) {
             continue;
+        }
+        replica = mu_replication_read(now.arena, snapshot, now.plan, one);
+        if (replica.state != MU_REPLICATION_NONE && !(replica.is_current && replica.is_promotable)) {
+            return mu_tool_fail(tool,
+                                "cannot promote resource \"%s\" on node \"%s\": the instance is not "
+                                "current (%s); %s",
+                                place->resource, place->node,
+                                mu_replication_describe(now.arena, &replica),
+                                replica.problem ? replica.problem
+                                                : "try again when \"muster status\" shows that it "
+                                                  "has caught up");
         }
         score = mu_update_replica_score(&now, one);
         if (score < 0 && score > -MU_SCORE_INFINITY) {
