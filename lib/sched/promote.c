@@ -13,8 +13,8 @@
 #include "sched/location.h"
 #include "sched/node_state.h"
 #include "sched/order.h"
-#include "sched/retry.h"
 #include "sched/score.h"
+#include "sched/stale.h"
 
 /* A score counts where the instance is known, or while nothing is known
  * anywhere. Instances of anonymous clones share what is known. */
@@ -297,7 +297,7 @@ promotion_own_set(struct mu_sched *sched, struct mu_sched_resource *instance)
     case MU_ROLE_STARTED:
     case MU_ROLE_UNKNOWN:
         instance->promotion_own = score_of(sched, instance, node, &is_set);
-        if (mu_retry_bars_promotion(sched, instance)) {
+        if (mu_stale_bars_promotion(sched, instance)) {
             instance->promotion_own = -MU_SCORE_INFINITY;
             promotion_note(sched, instance, instance->promotion_own,
                            &(struct mu_plan_reason){.kind = MU_REASON_PROMOTION, .numbers = {1}});

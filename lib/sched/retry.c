@@ -15,6 +15,7 @@
 #include "sched/node_state.h"
 #include "sched/order.h"
 #include "sched/score.h"
+#include "sched/stale.h"
 
 enum { CLOCK_SLACK_MS = 60000 };
 
@@ -56,15 +57,6 @@ is_down(const struct mu_sched *sched, const struct mu_sched_resource *resource)
                                                 : lacks_link(sched, resource, resource->assigned));
 }
 
-static struct mu_failure_mark
-series_find(const struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
-{
-    const struct mu_status_node *status = sched->nodes[node].status;
-
-    return mu_failure_mark_find(status->attributes, status->attributes_count, MU_MARK_SERIES,
-                                part->name);
-}
-
 static const struct mu_sched_resource *
 promotable_find(const struct mu_sched_resource *part)
 {
@@ -85,7 +77,7 @@ is_source(const struct mu_sched *sched, const struct mu_sched_resource *resource
            resource->role == resource->next_role &&
            (resource->role == MU_ROLE_PROMOTED ||
             (clone->traits->promoted_max > 1 &&
-             series_find(sched, resource, resource->assigned).was_primary));
+             mu_stale_find_series(sched, resource, resource->assigned).was_primary));
 }
 
 /* Returns whether a user has stopped 'resource', and so the rest of its group. */
@@ -151,66 +143,15 @@ location_score(const struct mu_sched_resource *resource, uint32_t node)
     return constraints_sum(resource, node, MU_ROLE_PROMOTED);
 }
 
-static const char *
-score_name(struct mu_sched *sched, const struct mu_sched_resource *part)
-{
-    return mu_text_make(sched->arena, "master-%s", part->name);
-}
-
-static int32_t /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
-agent_score(struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
-{
-    const uint32_t owner =
-        node == MU_STATE_NONE ? node : mu_bundle_attribute_node(sched, part, node, false);
-    int32_t sum =
-        owner == MU_STATE_NONE
-            ? 0
-            : mu_value_score(mu_node_state_attribute(sched, owner, score_name(sched, part)), 0);
-
-    for (uint32_t i = 0; i < part->children_count; i++) {
-        sum = mu_score_add(sum, agent_score(sched, part->children[i], node));
-    }
-    return sum;
-}
-
 /* What speaks for a promotion on 'node' before the agent has looked at the data there. */
 static int32_t
 promotion_score(struct mu_sched *sched, const struct mu_sched_resource *part, uint32_t node)
 {
     return mu_score_add(constraints_sum(part, node, MU_ROLE_UNPROMOTED),
-                        agent_score(sched, part, node));
+                        mu_stale_get_agent_score(sched, part, node));
 }
 
-static bool
-is_stale(const struct mu_sched *sched, const struct mu_sched_resource *part)
-{
-    return part->assigned != MU_STATE_NONE && part->config != MU_STATE_NONE &&
-           series_find(sched, part, part->assigned).is_stale &&
-           mu_failure_backoff_ms(sched->config, part->config, sched->now_ms) > 0 &&
-           !mu_failure_retries_any_replica(sched->config, part->config, sched->now_ms);
-}
-
-bool
-mu_retry_bars_promotion(struct mu_sched *sched, const struct mu_sched_resource *instance)
-{
-    const struct mu_sched_resource *clone = instance->parent;
-    int32_t score;
-
-    if (!(is_stale(sched, instance) ||
-          MU_ANY(part, instance->children, instance->children_count, is_stale(sched, *part)) ||
-          (instance->replica && is_stale(sched, instance->replica->container))) ||
-        mu_order_state_of(instance, true) == MU_ROLE_PROMOTED) {
-        return false;
-    }
-    score = agent_score(sched, instance, mu_instance_node_of(instance));
-    return score <= 0 || mu_order_state_of(instance, true) <= MU_ROLE_STOPPED ||
-           (clone->traits->promoted_max == 1 &&
-            MU_ANY(other, clone->children, clone->children_count,
-                   mu_order_state_of(*other, true) == MU_ROLE_PROMOTED && !(*other)->is_failed &&
-                       agent_score(sched, *other, mu_instance_node_of(*other)) > score));
-}
-
-/* Returns whether mu_retry_bars_promotion() will apply after a retry of 'part' on 'node'. That
+/* Returns whether mu_stale_bars_promotion() will apply after a retry of 'part' on 'node'. That
  * needs a mark, and the retry can delete the old score only if it is transient. */
 static bool
 will_bar_promotion(const struct service *service, const struct mu_sched_resource *part,
@@ -219,10 +160,12 @@ will_bar_promotion(const struct service *service, const struct mu_sched_resource
     struct mu_sched *sched = service->sched;
     const struct mu_sched_resource *source = service->source;
 
-    return source->role == MU_ROLE_PROMOTED && series_find(sched, part, node).count > 0 &&
-           (agent_score(sched, source, node) <= 0 ||
-            agent_score(sched, source, node) < agent_score(sched, source, source->assigned) ||
-            mu_lookup_transient(sched->nodes[node].status, score_name(sched, source)));
+    return source->role == MU_ROLE_PROMOTED && mu_stale_find_series(sched, part, node).count > 0 &&
+           (mu_stale_get_agent_score(sched, source, node) <= 0 ||
+            mu_stale_get_agent_score(sched, source, node) <
+                mu_stale_get_agent_score(sched, source, source->assigned) ||
+            mu_lookup_transient(sched->nodes[node].status,
+                                mu_stale_make_score_name(sched, source)));
 }
 
 static bool
@@ -233,7 +176,7 @@ may_have_newer_data(const struct service *service, const struct mu_sched_node *h
     return !host->is_guest &&
            (!mu_state_is_well(host) ||
             MU_ANY(container, bundle->children, bundle->children_count,
-                   series_find(service->sched, *container, host->index).count > 0));
+                   mu_stale_find_series(service->sched, *container, host->index).count > 0));
 }
 
 /* The data of a promotable bundle stays on the hosts. After an adoption, none is known as the
@@ -247,7 +190,7 @@ is_stale_host(const struct service *service, uint32_t node)
     return clone && clone->traits->promoted_max == 1 &&
            !is_placed(clone, MU_STATE_NONE, MU_ROLE_PROMOTED) &&
            !MU_ANY(container, bundle->children, bundle->children_count,
-                   series_find(service->sched, *container, node).was_primary) &&
+                   mu_stale_find_series(service->sched, *container, node).was_primary) &&
            MU_ANY(other, service->sched->nodes, service->sched->nodes_count,
                   other->index != node && may_have_newer_data(service, other));
 }
@@ -269,7 +212,7 @@ risks_data(const struct service *service, const struct mu_sched_resource *part, 
     }
     return is_stale_host(service, node) ||
            is_placed(service->top, MU_STATE_NONE, MU_ROLE_PROMOTED) ||
-           (promotable_find(part) && !series_find(service->sched, part, node).was_primary);
+           (promotable_find(part) && !mu_stale_find_series(service->sched, part, node).was_primary);
 }
 
 /* Returns whether each retry on 'node' would move a service that works. */
@@ -355,7 +298,7 @@ ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t
     struct mu_sched *sched = service->sched;
     const struct mu_status_op *failure = failure_find(sched, part, node);
     struct ban ban = {.due_ms = INT64_MAX};
-    const struct mu_failure_mark mark = series_find(sched, part, node);
+    const struct mu_failure_mark mark = mu_stale_find_series(sched, part, node);
     int64_t backoff_ms;
     int64_t last_ms;
 
@@ -453,7 +396,7 @@ is_possible_primary(const struct service *service, uint32_t node)
     return !service->source && mu_state_is_well(&service->sched->nodes[node]) &&
            MU_ANY(part, service->parts.items, service->parts.count,
                   promotable_find(part->resource) &&
-                      series_find(service->sched, part->resource, node).was_primary) &&
+                      mu_stale_find_series(service->sched, part->resource, node).was_primary) &&
            is_usable(service, node) && bans_merge(service, node).due_ms != INT64_MAX;
 }
 

@@ -15,7 +15,4 @@
 /* Call it after the placement. */
 void mu_retry_run(struct mu_sched *sched);
 
-/* Returns whether the placed 'instance' is a retried replica that might not have caught up. */
-bool mu_retry_bars_promotion(struct mu_sched *sched, const struct mu_sched_resource *instance);
-
 #endif /* MU_SCHED_RETRY_H */
