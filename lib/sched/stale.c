@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/stale.h"
 
+#include "base/array.h"
 #include "base/value.h"
 #include "sched/bundle.h"
 #include "sched/instance.h"
