@@ -4,7 +4,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -14,10 +16,12 @@
 #include "daemon/exec/agent_unit.h"
 #include "model/health_check.h"
 #include "model/names.h"
+#include "model/ringconf.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 #include "sys/neighbor.h"
 
-enum { PROBES_COUNT = 3, PROBE_MS = 100 };
+enum { PROBES_COUNT = 3, PROBE_MS = 100, REPLY_SIZE_MAX = 1 << 20 };
 
 static const char drop_in_directory[] = "/run/systemd/system";
 
@@ -348,6 +352,34 @@ gateway_inspect(struct step *step, const struct mu_netlink_state *state)
     }
 }
 
+/* Prefers the address of Corosync's first link, then that of the node's name. */
+static const char *
+host_choose(struct step *step, const json_t *addresses)
+{
+    const char *text = mu_inventory_read_file(step->inventory, "/etc/corosync/corosync.conf", NULL);
+    const char *name = mu_drill_get_text(step->inventory->task, "node");
+    const char *host = json_string_value(json_array_get(addresses, 0));
+    const struct mu_ringconf_node *node;
+    struct addrinfo *found = NULL;
+    struct mu_ringconf conf;
+    char number[MU_IP_TEXT_SIZE] = "";
+
+    mu_ringconf_read(step->arena, text ? text : "", &conf);
+    node = mu_ringconf_find_node(&conf, name);
+    if (getaddrinfo(node && node->addresses[0] ? node->addresses[0] : name, NULL, NULL, &found) ==
+        0) {
+        (void)getnameinfo(found->ai_addr, found->ai_addrlen, number, sizeof(number), NULL, 0,
+                          NI_NUMERICHOST);
+        freeaddrinfo(found);
+    }
+    for (size_t i = 0; i < json_array_size(addresses); i++) {
+        const char *one = json_string_value(json_array_get(addresses, i));
+
+        host = mu_text_equal(one, number) ? one : host;
+    }
+    return host;
+}
+
 static void
 node_inspect(struct step *step)
 {
@@ -369,6 +401,8 @@ node_inspect(struct step *step)
     mu_field_set(step->reply, "addresses", addresses);
     if (*step->unit) {
         unit_inspect(step);
+    } else {
+        mu_drill_set_text(step->reply, "host", host_choose(step, addresses));
     }
     if (step->ip.size > 0) {
         address_inspect(step, &state);
@@ -503,6 +537,40 @@ unit_release(struct step *step)
     }
 }
 
+/* Passes the task to setup-AGENT, which comes with an agent, and returns its reply. */
+static void
+setup_run(struct step *step)
+{
+    json_t *task = json_object_get(step->inventory->task, "setup");
+    const char *agent = mu_drill_get_text(task, "agent");
+    const char *const argv[] = {mu_text_make(step->arena, MU_SETUP_DIRECTORY "/setup-%s", agent),
+                                NULL};
+    const struct mu_spawn_limits limits = {mu_field_number(step->inventory->task, "timeout_ms"),
+                                           REPLY_SIZE_MAX, false};
+    struct mu_spawn spawn = {
+        .argv = argv, .options = {.group = MU_SPAWN_NEW_GROUP, .parent_death_signal = SIGKILL}};
+    struct mu_text_buffer output;
+    char *text;
+    int status = -ENOMEM;
+
+    mu_drill_set_text(task, "node", mu_drill_get_text(step->inventory->task, "node"));
+    text = json_dumps(task, JSON_COMPACT);
+    spawn.options.stdin_fd = text ? mu_file_open_memory(text, strlen(text)) : -1;
+    free(text);
+    mu_text_buffer_init(&output, step->arena);
+    if (spawn.options.stdin_fd >= 0) {
+        status = mu_text_is_id(agent) ? mu_spawn_capture(&spawn, &limits, &output) : -EINVAL;
+        (void)close(spawn.options.stdin_fd);
+    }
+    if (status == -ENOENT) {
+        step_fail(step, NULL, "%s not found; install the package muster-%s", argv[0], agent);
+    } else if (status != 0 ||
+               json_object_update_new(step->reply, json_loads(output.data, 0, NULL)) < 0) {
+        step_fail(step, NULL, "%s failed: %s", argv[0],
+                  status < 0 ? strerror(-status) : "see the log of the node");
+    }
+}
+
 json_t *
 mu_inventory_run_protect_step(struct mu_inventory *inventory)
 {
@@ -514,7 +582,7 @@ mu_inventory_run_protect_step(struct mu_inventory *inventory)
         {"add-address", address_add}, {"remove-address", address_remove},
         {"check", check_run},         {"stop", unit_stop},
         {"disable", unit_disable},    {"enable", unit_enable},
-        {"release", unit_release},
+        {"release", unit_release},    {"setup", setup_run},
     };
     const struct row *row = MU_FIND(one, rows, MU_COUNT(rows),
                                     mu_drill_field_equals(inventory->task, "step", one->name));

@@ -130,9 +130,9 @@ mu_takeover_find_longest_ms(const struct mu_takeover *takeover, const char *name
     return longest_ms;
 }
 
-static void
-node_reject(struct mu_takeover *takeover, struct mu_takeover_node *node, const char *option,
-            const char *fault)
+void
+mu_takeover_reject_node(struct mu_takeover *takeover, struct mu_takeover_node *node,
+                        const char *option, const char *fault)
 {
     bool is_hopeless;
 
@@ -277,8 +277,8 @@ unit_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
     }
     unit_starter_review(takeover, node);
     if (fault) {
-        node_reject(takeover, node, "unit",
-                    mu_text_make(takeover->arena, "unit \"%s\" %s", unit, fault));
+        mu_takeover_reject_node(takeover, node, "unit",
+                                mu_text_make(takeover->arena, "unit \"%s\" %s", unit, fault));
     }
 }
 
@@ -298,7 +298,7 @@ address_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
         mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "--ip", "node \"%s\": %s",
                                 node->name, mu_drill_get_text(facts, "fault"));
     } else if (mu_field_text(facts, "fault")) {
-        node_reject(takeover, node, "--ip", mu_field_text(facts, "fault"));
+        mu_takeover_reject_node(takeover, node, "--ip", mu_field_text(facts, "fault"));
     } else if (!takeover->is_address_new || !mu_takeover_has_address(node)) {
         return;
     } else if (takeover->holder && node != takeover->holder) {
@@ -417,8 +417,8 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
                          mu_drill_get_text(one, "subject"), mu_drill_get_text(one, "text"));
 
         if (mu_drill_field_equals(one, "result", "failed")) {
-            node_reject(takeover, node, "unit",
-                        mu_text_make(takeover->arena, "%s; correct that", text));
+            mu_takeover_reject_node(takeover, node, "unit",
+                                    mu_text_make(takeover->arena, "%s; correct that", text));
         } else if (mu_drill_field_equals(one, "result", "warning")) {
             mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, NULL, "node \"%s\": %s",
                                     node->name, text);
@@ -471,7 +471,8 @@ mu_takeover_review_instances(struct mu_takeover *takeover)
 }
 
 void
-mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapshot *snapshot)
+mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapshot *snapshot,
+                           bool can_be_stateless)
 {
     const struct mu_config *config = snapshot->config;
     const struct mu_params_context context = {.config = config, .now_ms = snapshot->now_ms};
@@ -491,8 +492,9 @@ mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapsho
             return;
         }
     }
-    mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "--stateless",
-                            "the cluster has no fencing, so it could not recover the service; "
-                            "configure a fence device or self-fencing (see muster-fence(8)) or, if "
-                            "two instances at once can do no harm, use --stateless");
+    mu_takeover_add_finding(
+        takeover, MU_TAKEOVER_REFUSAL, can_be_stateless ? "--stateless" : NULL,
+        "the cluster has no fencing, so it could not recover the service; "
+        "configure a fence device or self-fencing (see muster-fence(8))%s",
+        can_be_stateless ? " or, if two instances at once can do no harm, use --stateless" : "");
 }

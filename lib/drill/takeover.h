@@ -13,6 +13,7 @@
  *                starter (a unit that depends on the service even if that is disabled)
  *   address      assigned, prefix, nic, fault (why it cannot be used), fatal (on any node)
  *   addresses    the primary addresses of the node, but for those of the loopback interface
+ *   host         the address at which the other nodes reach it
  *   keepalived   that service is active
  *   silent_gateway  the gateway of the address, if it does not answer
  *
@@ -60,6 +61,10 @@ MU_PRINTF(4, 5)
 void mu_takeover_add_finding(struct mu_takeover *takeover, enum mu_takeover_level level,
                              const char *option, const char *format, ...);
 
+/* Records why 'node' cannot run the service. */
+void mu_takeover_reject_node(struct mu_takeover *takeover, struct mu_takeover_node *node,
+                             const char *option, const char *fault);
+
 /* Returns whether the cluster or the access to its nodes needs 'unit' on every node. */
 bool mu_takeover_is_essential_unit(const char *unit);
 
@@ -74,7 +79,8 @@ void mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeov
 void mu_takeover_review_instances(struct mu_takeover *takeover);
 
 /* Checks that the cluster can recover a service that is not stateless. */
-void mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapshot *snapshot);
+void mu_takeover_review_fencing(struct mu_takeover *takeover, const struct mu_snapshot *snapshot,
+                                bool can_be_stateless);
 
 bool mu_takeover_is_running(const struct mu_takeover_node *node);
 bool mu_takeover_is_enabled(const struct mu_takeover_node *node);

@@ -56,8 +56,8 @@ unit_parse(struct mu_protect *protect, const char *text)
     return MU_TOOL_OK;
 }
 
-static int
-address_parse(struct mu_protect *protect, const char *text)
+int
+mu_protect_set_address(struct mu_protect *protect, const char *option, const char *text)
 {
     char *rest = mu_arena_strdup(&protect->tool->arena, text);
     int64_t length = 0;
@@ -67,7 +67,7 @@ address_parse(struct mu_protect *protect, const char *text)
     if (!protect->takeover.address ||
         (rest && (mu_text_parse_int64(rest, &length) < 0 || length < 1 ||
                   length > (strchr(text, ':') ? 128 : 32)))) {
-        return mu_error_invalid_value(protect->tool, text, "--ip",
+        return mu_error_invalid_value(protect->tool, text, option,
                                       "a unicast address, such as 192.0.2.10 or 2001:db8::10/64");
     }
     return MU_TOOL_OK;
@@ -81,6 +81,8 @@ repetition_refuse(struct mu_tool *tool)
     } rows[] = {
         {"--ip",
          "protect the service with one address, and add each other one with \"muster configure primitive ID ocf:muster:ip params ip=ADDRESS op monitor interval=5s\" and \"muster configure modgroup NAME add ID\""},
+        {"--read-ip", "a database has one address for reading"},
+        {"--pgdata", "protect each database with its own --name"},
         {"--check", "to combine several checks, specify a script that runs them"},
         {"--check-text", "a check expects one text"},
         {"--gateway", "an address has one gateway"},
@@ -113,7 +115,7 @@ arguments_parse(struct mu_protect *protect, const char *unit)
     protect->check = mu_arguments_text(tool, "--check");
     protect->check_text = mu_arguments_text(tool, "--check-text");
     protect->is_stateless = mu_arguments_has(tool, "--stateless");
-    if (!unit && !address && !name) {
+    if (!unit && !address && !name && !protect->name) {
         return mu_error_missing_argument(tool, "UNIT or --ip ADDRESS");
     }
     if (name && !mu_text_is_id(name)) {
@@ -136,7 +138,7 @@ arguments_parse(struct mu_protect *protect, const char *unit)
                                       "an http:// or https:// URL, tcp://HOST:PORT, a command with "
                                       "an absolute path, or none");
     }
-    return code || !address ? code : address_parse(protect, address);
+    return code || !address ? code : mu_protect_set_address(protect, "--ip", address);
 }
 
 static bool
@@ -165,6 +167,14 @@ is_prober(const struct mu_takeover *takeover, const struct mu_takeover_node *nod
         first = one->fault || json_object_get(one->facts, "error") ? NULL : one;
     }
     return node == first;
+}
+
+int
+mu_protect_probe_address(struct mu_protect *protect)
+{
+    return protect->takeover.is_address_new
+               ? mu_protect_run_step(protect, "probe-address", is_prober)
+               : MU_TOOL_OK;
 }
 
 static bool
@@ -224,7 +234,7 @@ nodes_review(struct mu_protect *protect, const struct mu_doc *cib)
     }
     mu_takeover_review_facts(takeover);
     if (!protect->is_stateless && (takeover->is_unit_new || takeover->is_address_new)) {
-        mu_takeover_review_fencing(takeover, protect->snapshot);
+        mu_takeover_review_fencing(takeover, protect->snapshot, true);
         mu_takeover_review_instances(takeover);
     }
     if (!protect->check) {
@@ -235,10 +245,7 @@ nodes_review(struct mu_protect *protect, const struct mu_doc *cib)
     }
     code = takeover->unit ? mu_protect_compare_nodes(protect) : MU_TOOL_OK;
     code = code ? code : mu_protect_report_findings(protect);
-    if (!code && takeover->is_address_new) {
-        code = mu_protect_run_step(protect, "probe-address", is_prober);
-    }
-    return code;
+    return code ? code : mu_protect_probe_address(protect);
 }
 
 static void
@@ -545,12 +552,38 @@ service_protect(struct mu_cib_edit *edit, void *context)
     return code ? code : result_await(protect);
 }
 
+static int
+foreign_options_refuse(struct mu_tool *tool, bool is_database)
+{
+    static const char *const of_unit[] = {"--check", "--check-text", "--stateless", NULL};
+    static const char *const of_database[] = {"--read-ip", "--mode",   "--without-standby",
+                                              "--max-lag", "--pgdata", NULL};
+
+    for (const char *const *name = is_database ? of_unit : of_database; *name; name++) {
+        if (mu_arguments_has(tool, *name)) {
+            return mu_tool_reject(
+                tool, MU_TOOL_USAGE, *name, "%s %s", *name,
+                is_database
+                    ? "does not apply to a replicated database; omit it or, for a plain unit, specify postgresql.service"
+                    : "applies only to \"muster protect postgresql\"");
+        }
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_muster_protect_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_protect protect = {.tool = tool, .takeover.arena = &tool->arena};
+    bool is_database = argc > 0 && mu_text_equal(argv[0], "postgresql");
     int code = repetition_refuse(tool);
 
-    code = code ? code : arguments_parse(&protect, argc > 0 ? argv[0] : NULL);
-    return code ? code : mu_protect_run_command(&protect, service_protect);
+    if (is_database) {
+        mu_protect_set_name(&protect, argv[0]);
+    }
+    code = code ? code : foreign_options_refuse(tool, is_database);
+    code = code ? code : arguments_parse(&protect, argc > 0 && !is_database ? argv[0] : NULL);
+    return code ? code
+                : mu_protect_run_command(&protect,
+                                         is_database ? mu_protect_take_database : service_protect);
 }

@@ -30,12 +30,37 @@ struct mu_protect {
     struct mu_health_check health; /* The check with the settings that it will have. */
     bool is_stateless;
     bool is_address_replaced; /* The group has another address now. */
+    const char *pgdata;       /* The option, resolved, or null. */
+    json_t *setup;            /* The task of the step "setup", for an agent's program. */
     json_t *replies;          /* Owns all replies of the nodes. */
     json_t *steps;            /* For the preview: what happens outside the configuration. */
 };
 
+/* protect.c */
+
+/* Parses 'text', the value of 'option'. */
+MU_NODISCARD int mu_protect_set_address(struct mu_protect *protect, const char *option,
+                                        const char *text);
+/* Refuses a new address that another host has. */
+MU_NODISCARD int mu_protect_probe_address(struct mu_protect *protect);
+
+/* database.c and database_config.c */
+
+/* The two commands for PostgreSQL; 'context' is the struct mu_protect. */
+mu_cib_edit_change mu_protect_take_database, mu_protect_release_database;
+bool mu_protect_is_database(const struct mu_protect *protect, const struct mu_doc *cib);
+/* Returns the canonical path, or else 'path', which may be null. */
+const char *mu_protect_resolve_path(struct mu_arena *arena, const char *path);
+
 /* protect_config.c */
 
+const struct mu_doc_element *mu_protect_find_object(const struct mu_doc *cib, const char *id);
+/* Completes the options from the primitive 'id', and refuses the address of another resource. */
+MU_NODISCARD int mu_protect_read_address(struct mu_protect *protect, const struct mu_doc *cib,
+                                         const char *id);
+/* Excludes the unsuitable nodes, admits the repaired ones, and adds a new cluster's defaults. */
+MU_NODISCARD int mu_protect_write_exclusions(struct mu_cib_edit *edit,
+                                             const struct mu_protect *protect);
 void mu_protect_set_name(struct mu_protect *protect, const char *name);
 /* Reads what the group has and the options leave open, and determines what is new. */
 MU_NODISCARD int mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib);
@@ -68,6 +93,11 @@ MU_NODISCARD int mu_protect_compare_nodes(struct mu_protect *protect);
 /* Runs a step of daemon/drill/protect.c on the nodes that 'filter' selects, in parallel. */
 MU_NODISCARD int mu_protect_run_step(struct mu_protect *protect, const char *step,
                                      mu_protect_filter *filter);
+/* The same, but leaves the replies, by node name, to the caller. */
+MU_NODISCARD int mu_protect_collect_step(struct mu_protect *protect, const char *step,
+                                         mu_protect_filter *filter, json_t *replies);
+/* Hands 'value' over to 'protect', and returns it. */
+json_t *mu_protect_keep_json(struct mu_protect *protect, json_t *value);
 /* Adds "NODES: TEXT" to the preview, unless 'filter' selects no node. */
 void mu_protect_announce_step(struct mu_protect *protect, const char *step,
                               mu_protect_filter *filter, const char *text);

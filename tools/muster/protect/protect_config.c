@@ -58,8 +58,8 @@ mu_protect_set_name(struct mu_protect *protect, const char *name)
     protect->release_id = mu_text_make(arena, "%s-unprotect", name);
 }
 
-static const struct mu_doc_element *
-object_find(const struct mu_doc *cib, const char *id)
+const struct mu_doc_element *
+mu_protect_find_object(const struct mu_doc *cib, const char *id)
 {
     return mu_doc_find(mu_cib_request_find_section(cib, "configuration"), id);
 }
@@ -107,10 +107,9 @@ check_read(struct mu_protect *protect, const struct mu_doc *cib, const char *id)
 }
 
 static void
-address_read(struct mu_protect *protect, const struct mu_doc *cib)
+address_read(struct mu_protect *protect, const struct mu_doc *cib, const char *id)
 {
     struct mu_takeover *takeover = &protect->takeover;
-    const char *id = protect->address_id;
     const char *old =
         mu_protect_parse_address(takeover->arena, mu_edit_get(cib, id, MU_EDIT_PARAMS, "ip"));
     bool is_changed = option_merge(protect, &takeover->address, old);
@@ -131,9 +130,9 @@ int
 mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib)
 {
     struct mu_takeover *takeover = &protect->takeover;
-    const struct mu_doc_element *group = object_find(cib, protect->name);
-    const struct mu_doc_element *address = object_find(cib, protect->address_id);
-    const struct mu_doc_element *unit = object_find(cib, protect->unit_id);
+    const struct mu_doc_element *group = mu_protect_find_object(cib, protect->name);
+    const struct mu_doc_element *address = mu_protect_find_object(cib, protect->address_id);
+    const struct mu_doc_element *unit = mu_protect_find_object(cib, protect->unit_id);
     const char *old_unit = unit_name_make(takeover->arena, mu_doc_get(unit, "type"));
     const char *stateless = mu_edit_get(cib, protect->name, MU_EDIT_META, "stateless");
     bool was_stateless = false;
@@ -156,7 +155,7 @@ mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib)
                             "and name, or run \"muster unprotect %s\"",
                             protect->name, old_unit, protect->name);
     }
-    address_read(protect, cib);
+    address_read(protect, cib, protect->address_id);
     check_read(protect, cib, unit ? protect->unit_id : protect->address_id);
     if (stateless && mu_text_parse_bool(stateless, &was_stateless) == 0 && was_stateless) {
         if (takeover->is_unit_new && !protect->is_stateless) {
@@ -213,6 +212,30 @@ claim_find(const struct mu_protect *protect, uint32_t index)
                : NULL;
 }
 
+static int
+claim_refuse(const struct mu_protect *protect, const char *claim, const char *id)
+{
+    bool is_unit = claim == protect->takeover.unit;
+
+    return mu_tool_reject(protect->tool, MU_TOOL_FAILED, is_unit ? "unit" : "--ip",
+                          "%s %s is in use by resource \"%s\"; see \"muster configure show %s\"",
+                          is_unit ? "unit" : "address", claim, id, id);
+}
+
+int
+mu_protect_read_address(struct mu_protect *protect, const struct mu_doc *cib, const char *id)
+{
+    const struct mu_config *config = protect->snapshot->config;
+
+    address_read(protect, cib, id);
+    for (uint32_t i = 0; protect->takeover.is_address_new && i < config->resources_count; i++) {
+        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE && claim_find(protect, i)) {
+            return claim_refuse(protect, protect->takeover.address, config->resources[i].id);
+        }
+    }
+    return MU_TOOL_OK;
+}
+
 const char *
 mu_protect_find_owner(const struct mu_protect *protect, const char *text)
 {
@@ -252,10 +275,7 @@ mu_protect_find_group(struct mu_protect *protect, const struct mu_doc *cib)
         }
         if (claim &&
             !mu_text_equal_or_null(one->id, is_unit ? protect->unit_id : protect->address_id)) {
-            return mu_tool_reject(protect->tool, MU_TOOL_FAILED, is_unit ? "unit" : "--ip",
-                                  "%s %s is in use by resource \"%s\"; see \"muster configure show "
-                                  "%s\"",
-                                  is_unit ? "unit" : "address", claim, one->id, one->id);
+            return claim_refuse(protect, claim, one->id);
         }
     }
     if (!protect->name) {
@@ -266,7 +286,7 @@ mu_protect_find_group(struct mu_protect *protect, const struct mu_doc *cib)
         mu_protect_set_name(
             protect, mu_text_is_id(name) ? name : mu_text_make(takeover->arena, "unit-%s", name));
     }
-    if (object_find(cib, protect->release_id)) {
+    if (mu_protect_find_object(cib, protect->release_id)) {
         return mu_tool_fail(protect->tool,
                             "the removal of group \"%s\" is incomplete; first run \"muster "
                             "unprotect %s\"",
@@ -317,8 +337,9 @@ static int
 members_create(const struct mu_protect *protect, struct mu_cib_edit *edit)
 {
     const char *name = protect->name;
-    bool adds_address = protect->takeover.address && !object_find(edit->doc, protect->address_id);
-    bool adds_unit = protect->takeover.unit && !object_find(edit->doc, protect->unit_id);
+    bool adds_address =
+        protect->takeover.address && !mu_protect_find_object(edit->doc, protect->address_id);
+    bool adds_unit = protect->takeover.unit && !mu_protect_find_object(edit->doc, protect->unit_id);
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, &edit->tool->arena);
@@ -332,7 +353,7 @@ members_create(const struct mu_protect *protect, struct mu_cib_edit *edit)
                            protect->unit_id, unit_stem(protect),
                            timeouts_format(protect, edit->doc));
     }
-    if (!object_find(edit->doc, name)) {
+    if (!mu_protect_find_object(edit->doc, name)) {
         mu_text_buffer_add(&text,
                            "group %s %s %s meta resource-stickiness=100 migration-threshold=3 "
                            "failure-backoff=10s\n",
@@ -426,19 +447,27 @@ mu_protect_write_group(struct mu_cib_edit *edit, void *context)
 {
     const struct mu_protect *protect = context;
     int code = members_create(protect, edit);
-    struct mu_tool_voice voice;
 
     code = code ? code : address_recovery_write(protect, edit);
     code = code ? code : attributes_write(protect, edit);
+    return code ? code : mu_protect_write_exclusions(edit, protect);
+}
+
+int
+mu_protect_write_exclusions(struct mu_cib_edit *edit, const struct mu_protect *protect)
+{
+    struct mu_tool_voice voice;
+    int code = MU_TOOL_OK;
+
     for (size_t i = 0; !code && i < protect->takeover.nodes.count; i++) {
         const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
         const char *id = mu_protect_make_ban_id(protect, node->name);
 
-        if (node->fault && !object_find(edit->doc, id)) {
+        if (node->fault && !mu_protect_find_object(edit->doc, id)) {
             code = mu_protect_apply_crm(edit, "location %s %s -inf: %s", id, protect->name,
                                         node->name);
         } else if (!node->fault && !json_object_get(node->facts, "error") &&
-                   object_find(edit->doc, id)) {
+                   mu_protect_find_object(edit->doc, id)) {
             code = mu_protect_apply_crm(edit, "delete %s", id);
         }
     }

@@ -23,7 +23,7 @@
 #include "tools/common/preview/preview.h"
 #include "tools/muster/protect/protect.h"
 
-enum { STEP_MS = 60000, PAUSE_MIN_MS = 30, PAUSE_MAX_MS = 1000 };
+enum { STEP_MS = 60000, SETUP_MS = 660000, PAUSE_MIN_MS = 30, PAUSE_MAX_MS = 1000 };
 
 bool
 mu_protect_is_holder(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
@@ -70,9 +70,8 @@ mu_protect_run_command(struct mu_protect *protect, mu_cib_edit_change *run)
     return code;
 }
 
-/* Hands 'value' over to 'protect'. */
-static json_t *
-json_keep(struct mu_protect *protect, json_t *value)
+json_t *
+mu_protect_keep_json(struct mu_protect *protect, json_t *value)
 {
     (void)json_array_append_new(protect->replies, value);
     return value;
@@ -91,13 +90,13 @@ task_make(struct mu_protect *protect, const char *step)
     int64_t timeout_ms =
         STEP_MS + mu_params_unit_advice_ms(0, mu_takeover_find_longest_ms(takeover, "stop_ms"));
 
-    return json_keep(protect,
-                     json_pack("{s:s, s:s*, s:s, s:s*, s:s, s:o, s:I, s:{s:s*, s:s*, s:s*, s:s*}}",
-                               "id", id, "step", step, "class", "systemd", "type", takeover->unit,
-                               "resource", takeover->unit ? protect->unit_id : protect->address_id,
-                               "check", check, "timeout_ms", (json_int_t)timeout_ms, "params", "ip",
-                               takeover->address, "cidr_netmask", protect->prefix, "nic",
-                               protect->nic, "gateway", protect->gateway));
+    return mu_protect_keep_json(
+        protect, json_pack("{s:s, s:s*, s:s, s:s*, s:s, s:o, s:I, s:{s:s*, s:s*, s:s*, s:s*}}",
+                           "id", id, "step", step, "class", "systemd", "type", takeover->unit,
+                           "resource", takeover->unit ? protect->unit_id : protect->address_id,
+                           "check", check, "timeout_ms", (json_int_t)timeout_ms, "params", "ip",
+                           takeover->address, "cidr_netmask", protect->prefix, "nic", protect->nic,
+                           "gateway", protect->gateway));
 }
 
 /* Starts the task, or polls it if 'replies' has an entry for the node. */
@@ -122,9 +121,11 @@ node_ask(struct mu_protect *protect, const struct mu_takeover_node *node, json_t
     free(text);
     reply = json_object_get(mu_field_find(machines, "node", node->name), "facts");
     if (!json_is_object(reply)) {
-        reply = json_keep(protect, json_pack("{s:s}", "error", "the node did not reply"));
+        reply =
+            mu_protect_keep_json(protect, json_pack("{s:s}", "error", "the node did not reply"));
     } else if (json_object_get(task, "step") && json_object_get(reply, "inventory")) {
-        reply = json_keep(protect, json_pack("{s:s}", "error", "its muster-remoted is too old"));
+        reply = mu_protect_keep_json(protect,
+                                     json_pack("{s:s}", "error", "its muster-remoted is too old"));
     }
     mu_field_set(replies, node->name, json_incref(reply));
     return code;
@@ -161,10 +162,23 @@ task_run(struct mu_protect *protect, json_t *task, mu_protect_filter *filter, js
 }
 
 int
+mu_protect_collect_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter,
+                        json_t *replies)
+{
+    json_t *task = task_make(protect, step);
+
+    if (mu_text_equal(step, "setup")) {
+        mu_field_set(task, "setup", json_incref(protect->setup));
+        mu_field_set(task, "timeout_ms", json_integer(SETUP_MS));
+    }
+    return task_run(protect, task, filter, replies);
+}
+
+int
 mu_protect_run_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter)
 {
     json_auto_t *replies = json_object();
-    int code = task_run(protect, task_make(protect, step), filter, replies);
+    int code = mu_protect_collect_step(protect, step, filter, replies);
     const char *node;
     json_t *reply;
 
@@ -203,9 +217,10 @@ nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *s
         }
         *mu_vec_add(takeover->arena, &takeover->nodes) = (struct mu_takeover_node){
             .name = name,
-            .facts = state->is_online && !state->is_unclean
-                         ? NULL
-                         : json_keep(protect, json_pack("{s:s}", "error", "it is offline")),
+            .facts =
+                state->is_online && !state->is_unclean
+                    ? NULL
+                    : mu_protect_keep_json(protect, json_pack("{s:s}", "error", "it is offline")),
             .is_local = mu_field_text_equals(json_object_get(status, "cluster"), "local", name),
             .is_standby = state->is_standby,
             .is_in_maintenance =
@@ -219,7 +234,7 @@ int
 mu_protect_examine_nodes(struct mu_protect *protect, const struct mu_doc *cib)
 {
     struct mu_takeover *takeover = &protect->takeover;
-    json_t *replies = json_keep(protect, json_object());
+    json_t *replies = mu_protect_keep_json(protect, json_object());
     json_auto_t *status = NULL;
     const char *places;
     int code = mu_live_status(protect->tool, &status);

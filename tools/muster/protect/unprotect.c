@@ -222,6 +222,13 @@ service_unprotect(struct mu_cib_edit *edit, void *context)
     return code || tool->is_dry_run ? code : group_release(protect, was_enabled);
 }
 
+static int
+resource_unprotect(struct mu_cib_edit *edit, void *context)
+{
+    return mu_protect_is_database(context, edit->doc) ? mu_protect_release_database(edit, context)
+                                                      : service_unprotect(edit, context);
+}
+
 int
 mu_muster_unprotect_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -229,5 +236,5 @@ mu_muster_unprotect_run(struct mu_tool *tool, int argc, char **argv)
 
     (void)argc;
     mu_protect_set_name(&protect, argv[0]);
-    return mu_protect_run_command(&protect, service_unprotect);
+    return mu_protect_run_command(&protect, resource_unprotect);
 }

@@ -9,14 +9,19 @@ import {fieldOf} from "../core/rejection.js";
 import {state} from "../core/state.js";
 import {button, heading, linkButton} from "../core/widgets.js";
 
-const TEXTS = ["unit", "ip", "check", "check-text", "gateway", "nic", "name"];
+const TEXTS = ["unit", "ip", "gateway", "nic", "name"];
+const UNIT_TEXTS = ["check", "check-text"];
+const DATABASE_TEXTS = ["read-ip", "mode", "without-standby", "max-lag", "pgdata"];
+
+const isDatabase = values => values.unit?.trim() === "postgresql";
 
 const describe = answer => answer?.steps?.length > 0 && el("section", {class: "change-section"},
   el("h3", null, "On the nodes"), el("ol", {class: "change-steps"}, answer.steps.map(step => el("li", null, step.text))));
 
-/* Only for a group that has the members of a protected service. */
+/* Only for a group or clone that has the members of a protected service. */
 export const unprotectButton = ({id, tagName, children}) =>
-  tagName === "group" && may("new-resource") && [...children].some(one => [`${id}-ip`, `${id}-service`].includes(one.id)) &&
+  may("new-resource") && [...children].some(one => tagName === "group" ? [`${id}-ip`, `${id}-service`].includes(one.id)
+    : one.id === `${id}-db` && one.getAttribute("type") === "postgresql") &&
   button("Unprotect", async () => goAfter(
     await propose(`Unprotect ${id}`, {do: "unprotect", name: id}, {message: `unprotect ${id}`, describe}), "resources"));
 
@@ -24,23 +29,39 @@ export default function open() {
   const form = new Form();
 
   const onSubmit = async values => {
-    const fields = Object.fromEntries(TEXTS.map(name => [name, values[name]?.trim() || null]));
+    const names = [...TEXTS, ...(isDatabase(values) ? DATABASE_TEXTS : UNIT_TEXTS)];
+    const stateless = Boolean(values.stateless) && !isDatabase(values);
+    const fields = Object.fromEntries(names.map(name => [name, values[name]?.trim() || null]));
     const subject = fields.unit ?? fields.ip ?? fields.name;
     if (!subject) return form.reject("specify a unit, an address, or both", "unit");
-    const result = await propose(`Protect ${subject}`, {do: "protect", ...fields, stateless: Boolean(values.stateless)},
+    const result = await propose(`Protect ${subject}`, {do: "protect", ...fields, stateless},
       {message: `protect ${subject}`, describe, onRejected: error => form.reject(error.message, fieldOf(error)?.toLowerCase())});
     goAfter(result, "resource", result?.answer?.name);
   };
 
-  const drawForm = () => form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "resources")},
-    form.field("unit", "Systemd unit", {help: "Such as nginx. It must be installed on every node. One running instance " +
-      "is taken over without a restart; the others are stopped."}),
-    form.field("ip", "Virtual IP address", {help: "An unused address that moves with the service, such as 192.0.2.10."}),
+  const drawUnitFields = () => [
     form.field("check", "Health check", {help: "Such as http://localhost/, tcp://localhost:25 or a command with an " +
       "absolute path. Without a check, a service that hangs is not detected."}),
     form.field("check-text", "Expected text", {help: "An HTTP check fails unless the page contains this text."}),
     form.field("stateless", "Stateless", {type: "checkbox",
       help: "Fail over without fencing or a third voter. If the network splits, the service can run on both sides."}),
+  ];
+
+  const drawDatabaseFields = () => [
+    form.field("read-ip", "Address for reading", {help: "A second unused address, which follows a current standby."}),
+    form.field("mode", "Replication", {choices: [["", "as configured, or synchronous"], ["sync", "synchronous"], ["async", "asynchronous"]],
+      help: "With asynchronous replication, a failover can lose the last commits."}),
+    form.field("without-standby", "Without a standby", {
+      choices: [["", "as configured, or continue"], ["continue", "continue alone"], ["block", "block writes"]]}),
+    form.field("max-lag", "Maximum lag", {placeholder: "16MB"}),
+    form.field("pgdata", "Data directory", {placeholder: "that of the running server"}),
+  ];
+
+  const drawForm = () => form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "resources")},
+    form.field("unit", "Systemd unit", {help: "Such as nginx. It must be installed on every node. One running instance " +
+      "is taken over without a restart; the others are stopped. Enter postgresql to replicate the database of this node."}),
+    form.field("ip", "Virtual IP address", {help: "An unused address that moves with the service, such as 192.0.2.10."}),
+    isDatabase(form.values) ? drawDatabaseFields() : drawUnitFields(),
     el("div", {class: "job-fields"},
       form.field("gateway", "Gateway", {suggestions: ["auto"], help: "The address leaves a node that cannot reach it."}),
       form.field("nic", "Interface", {placeholder: "that of the subnet"}),

@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds the database, and checks that a node can run it. Changes nothing. */
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "agents/pg/setup.h"
+#include "base/array.h"
+#include "sys/file_io.h"
+#include "sys/nss.h"
+
+enum { VERSION_MIN = 15, FIRST_USER_OID = 16384, PROC_SIZE = 1024, MB = 1 << 20 };
+
+/* Returns what follows 'prefix' in 'text', up to one of 'ends', or "". */
+static char *
+value_extract(struct mu_pg_setup *setup, const char *text, const char *prefix, const char *ends)
+{
+    const char *at = strstr(text, prefix);
+
+    at = at ? at + strlen(prefix) : "";
+    at += strspn(at, " \t");
+    return mu_arena_strndup(setup->arena, at, strcspn(at, ends));
+}
+
+static const char *
+path_resolve(struct mu_pg_setup *setup, const char *path)
+{
+    char *target = mu_arena_new(setup->arena, char, PATH_MAX);
+
+    return realpath(path, target) ? target : path;
+}
+
+static char *
+process_read(struct mu_pg_setup *setup, const char *pid, const char *name)
+{
+    char *text = mu_arena_new(setup->arena, char, PROC_SIZE);
+
+    (void)mu_file_read(mu_text_make(setup->arena, "/proc/%s/%s", pid, name), 0, text,
+                       PROC_SIZE - 1);
+    return text;
+}
+
+/* Backends change their title to "postgres: ...". A server in a container is not this node's. */
+static bool
+is_postmaster(struct mu_pg_setup *setup, const char *pid)
+{
+    static const char pattern[] = "?(*/)@(postgres|postmaster)";
+    const char *parent;
+
+    if (fnmatch(pattern, process_read(setup, pid, "cmdline"), FNM_EXTMATCH) != 0) {
+        return false;
+    }
+    parent = value_extract(setup, process_read(setup, pid, "status"), "PPid:", "\n");
+    return fnmatch(pattern, process_read(setup, parent, "cmdline"), FNM_EXTMATCH) != 0 &&
+           !strchr(value_extract(setup, process_read(setup, pid, "status"), "NSpid:", "\n"), '\t');
+}
+
+static const char *
+owner_find(struct mu_pg_setup *setup, const char *path)
+{
+    struct mu_nss_user user;
+    struct stat status;
+
+    return stat(path, &status) == 0 && status.st_uid != 0 && mu_nss_find_uid(status.st_uid, &user)
+               ? mu_arena_strdup(setup->arena, user.name)
+               : NULL;
+}
+
+static void
+unit_find(struct mu_pg_setup *setup, const char *pid)
+{
+    const char *unit =
+        basename(value_extract(setup, process_read(setup, pid, "cgroup"), "0::", "\n"));
+
+    if (access("/run/systemd/system", F_OK) == 0 && fnmatch("*.service", unit, 0) == 0 &&
+        mu_text_equal(pid,
+                      MU_PG_RUN(setup, "systemctl", "show", "--value", "-pMainPID", "--", unit))) {
+        setup->unit = unit;
+        setup->is_run_by_unit = true;
+    }
+}
+
+void
+mu_pg_setup_find_server(struct mu_pg_setup *setup)
+{
+    const char *wanted = setup->pgdata ? path_resolve(setup, setup->pgdata) : NULL;
+
+    setup->user = !setup->user && wanted ? owner_find(setup, wanted) : setup->user;
+    setup->user = setup->user ? setup->user : "postgres";
+    for (char **path = mu_pg_glob(setup, "/proc", "[1-9]*"); *path; path++) {
+        const char *pid = basename(*path);
+        const char *directory =
+            is_postmaster(setup, pid) ? path_resolve(setup, mu_pg_join(setup, *path, "cwd")) : "";
+
+        if (!*directory || (wanted && !mu_text_equal(wanted, directory)) ||
+            !mu_text_equal_or_null(owner_find(setup, *path), setup->user)) {
+            continue;
+        }
+        if (!wanted && setup->pid > 0) {
+            MU_PG_FAIL(setup, "several servers are running (%s, %s); choose one with --pgdata",
+                       setup->pgdata, directory);
+        }
+        setup->pid = (pid_t)strtol(pid, NULL, 10);
+        setup->pgdata = wanted ? setup->pgdata : directory;
+        unit_find(setup, pid);
+    }
+}
+
+/* Debian's directories in /etc are the only list of stopped databases. */
+static void
+debian_find(struct mu_pg_setup *setup)
+{
+    char **paths = mu_pg_glob(setup, "/etc/postgresql", "*/*/postgresql.conf");
+
+    for (char **path = paths; *path && (setup->pgdata || !paths[1]); path++) {
+        const char *text = access(*path, R_OK) == 0 ? mu_pg_load(setup, *path) : "";
+        const char *line = value_extract(setup, text, "\ndata_directory", "\n");
+        const char *pgdata = path_resolve(setup, value_extract(setup, line, "'", "'"));
+
+        if (*pgdata && (!setup->pgdata || mu_text_equal(setup->pgdata, pgdata))) {
+            setup->pgdata = pgdata;
+            setup->config = *path;
+        }
+    }
+}
+
+static int64_t
+version_read(struct mu_pg_setup *setup)
+{
+    return strtol(mu_pg_load(setup, MU_PG_DATA(setup, "PG_VERSION")), NULL, 10);
+}
+
+static void
+paths_find(struct mu_pg_setup *setup)
+{
+    const char *options;
+
+    setup->pgdata = setup->pgdata ? path_resolve(setup, setup->pgdata) : NULL;
+    debian_find(setup);
+    if (!setup->pgdata) {
+        MU_PG_FAIL(setup, "no PostgreSQL server is running; start it, or specify --pgdata");
+    }
+    if (version_read(setup) < VERSION_MIN) {
+        MU_PG_FAIL(
+            setup,
+            "%s is not a data directory of PostgreSQL %d or later; correct --pgdata, or upgrade the database",
+            setup->pgdata, VERSION_MIN);
+    }
+    options = mu_pg_load(setup, MU_PG_DATA(setup, "postmaster.opts"));
+    setup->bindir =
+        *options == '/'
+            ? mu_pg_dirname(setup, value_extract(setup, options, "", "\"\n"))
+            : mu_text_make(setup->arena, "/usr/lib/postgresql/%d/bin", (int)version_read(setup));
+    if (setup->pid > 0) {
+        setup->config = mu_pg_query(setup, "SHOW config_file");
+    } else if (!setup->config && strstr(options, "config_file=")) {
+        setup->config = value_extract(setup, options, "config_file=", "\"");
+    }
+    if (setup->config &&
+        mu_text_equal(path_resolve(setup, setup->config), MU_PG_DATA(setup, "postgresql.conf"))) {
+        setup->config = NULL;
+    }
+    if (mu_pg_is_debian(setup)) {
+        const char *name = mu_text_make(setup->arena, "%d-%s", (int)version_read(setup),
+                                        basename(mu_pg_dirname(setup, setup->config)));
+
+        setup->unit = mu_text_make(setup->arena, "postgresql@%s.service", name);
+        mu_field_set(setup->database, "logfile",
+                     json_sprintf("/var/log/postgresql/postgresql-%s.log", name));
+    } else if (!setup->unit && !setup->is_replicated) {
+        mu_pg_append(setup, "warnings",
+                     "no systemd unit runs %s; make sure that nothing starts it at boot",
+                     setup->pgdata);
+    }
+}
+
+static const char *
+control_read(struct mu_pg_setup *setup, const char *label)
+{
+    const char *program = mu_pg_join(setup, setup->bindir, "pg_controldata");
+    bool exists = mu_pg_exists(setup, "global/pg_control");
+
+    return value_extract(setup, exists ? MU_PG_RUN(setup, program, setup->pgdata) : "", label,
+                         "\n");
+}
+
+static int64_t
+number_read(struct mu_pg_setup *setup, const char *name)
+{
+    return strtol(mu_pg_show(setup, name), NULL, 10);
+}
+
+/* A copy takes two senders, and each promotion replaces the slots. */
+static void
+settings_check(struct mu_pg_setup *setup)
+{
+    static const char *const limits[] = {"max_wal_senders", "max_replication_slots"};
+    int64_t needed = 2 * ((int64_t)json_object_size(json_object_get(setup->task, "hosts")) - 1);
+    char *rest = NULL;
+
+    if (mu_text_equal(mu_pg_show(setup, "wal_level"), "minimal")) {
+        MU_PG_FAIL(setup, "wal_level = minimal allows no replication; set it to replica");
+    }
+    for (char **slot = mu_pg_glob(setup, setup->pgdata, "pg_replslot/*"); *slot; slot++) {
+        needed += fnmatch("@(muster|pg_basebackup)_*", basename(*slot), FNM_EXTMATCH) != 0;
+    }
+    for (size_t i = 0; i < MU_COUNT(limits); i++) {
+        if (number_read(setup, limits[i]) < needed) {
+            MU_PG_FAIL(setup, "%s is too low for the standbys; set it to at least %d", limits[i],
+                       (int)needed);
+        }
+    }
+    if (setup->pid > 0 && !setup->is_configured) {
+        rest = mu_pg_query(
+            setup,
+            "SELECT string_agg(name || '=' || setting, E'\\n') FROM pg_settings WHERE source = 'command line' OR name = 'port'");
+    }
+    for (char *value; (value = strsep(&rest, "\n")) && *value;) {
+        const char *name = strsep(&value, "=");
+
+        if (value && !mu_text_equal(mu_pg_show(setup, name), value)) {
+            MU_PG_FAIL(
+                setup,
+                "the server runs with %s = '%s', which the restart would lose; set it in postgresql.conf",
+                name, value);
+        }
+    }
+}
+
+static void
+clients_check(struct mu_pg_setup *setup)
+{
+    const char *path = mu_field_text(setup->database, "hba");
+    char *rest = mu_pg_load(setup, path);
+
+    for (char *line; (line = strsep(&rest, "\n"));) {
+        line += strspn(line, " \t");
+        line[strcspn(line, "#")] = '\0';
+        if (fnmatch("@(host|include)*", line, FNM_EXTMATCH) == 0 &&
+            fnmatch("*[ \t]@(127.|::1/|localhost|samehost|reject|?(muster_)replication[ \t])*",
+                    line, FNM_EXTMATCH) != 0) {
+            return;
+        }
+    }
+    mu_pg_append(
+        setup, "warnings",
+        "no line of %s admits clients from other machines; add one such as \"host all all samenet scram-sha-256\"%s",
+        path, setup->is_configured ? " on every node" : " first, or later on every node");
+}
+
+static json_int_t
+size_measure(struct mu_pg_setup *setup, const char *directory, const char *pattern)
+{
+    json_int_t size = 0;
+    struct stat status;
+
+    for (char **path = mu_pg_glob(setup, directory, pattern); *path; path++) {
+        size += stat(*path, &status) == 0 ? status.st_size : 0;
+    }
+    return size;
+}
+
+static void
+programs_check(struct mu_pg_setup *setup, int64_t version)
+{
+    const char *program = mu_pg_join(setup, setup->bindir, "postgres");
+    const char *own;
+
+    if (access(program, X_OK) < 0) {
+        MU_PG_FAIL(setup, "%s not found; install PostgreSQL %d, the major version of the database",
+                   program, (int)version);
+    }
+    own = value_extract(setup, MU_PG_RUN(setup, program, "-V"), ")", " ");
+    if (strtol(own, NULL, 10) != version) {
+        MU_PG_FAIL(setup,
+                   "%s has version %s; install PostgreSQL %d, the major version of the database",
+                   program, own, (int)version);
+    }
+}
+
+void
+mu_pg_setup_describe_source(struct mu_pg_setup *setup)
+{
+    static const char *const keys[] = {"ssl_cert_file", "ssl_key_file", "ssl_ca_file"};
+    json_t *tablespaces = json_object();
+    json_t *needed = json_object();
+
+    if (!setup->bindir || !setup->pgdata) {
+        paths_find(setup);
+    }
+    if (!setup->is_replicated &&
+        (mu_pg_exists(setup, "standby.signal") || mu_pg_exists(setup, "recovery.signal"))) {
+        MU_PG_FAIL(setup, "%s is a standby; run the command on the node of the primary",
+                   setup->pgdata);
+    }
+    programs_check(setup, version_read(setup));
+    settings_check(setup);
+    mu_pg_setup_export_files(setup);
+    clients_check(setup);
+    for (char **path = mu_pg_glob(setup, setup->pgdata, "pg_tblspc/*"); *path; path++) {
+        mu_field_set(tablespaces, path_resolve(setup, *path),
+                     json_integer(size_measure(setup, *path, "*/*/*")));
+    }
+    for (size_t i = 0; i < MU_COUNT(keys) && mu_text_equal(mu_pg_show(setup, "ssl"), "on"); i++) {
+        mu_field_set(needed, mu_pg_show(setup, keys[i]), json_string(keys[i]));
+    }
+    (void)json_object_update_new(
+        setup->database,
+        json_pack("{s:s, s:s, s:s*, s:s, s:s*, s:i, s:s, s:I, s:i, s:b, s:o, s:o}", "pgdata",
+                  setup->pgdata, "bindir", setup->bindir, "config", setup->config, "user",
+                  setup->user, "unit", setup->unit, "version", (int)version_read(setup),
+                  "system_id", control_read(setup, "identifier:"), "size",
+                  size_measure(setup, setup->pgdata, "{base/*,global,pg_xact}/*"), "port",
+                  (int)number_read(setup, "port"), "standby", mu_pg_exists(setup, "standby.signal"),
+                  "tablespaces", tablespaces, "needed", needed));
+    mu_field_set(setup->reply, "database", setup->database);
+}
+
+/* As the agent decides it after the stop: no user has ever created an object. */
+static bool
+is_unused(struct mu_pg_setup *setup)
+{
+    if (setup->pid > 0 && strtoll(control_read(setup, "NextOID:"), NULL, 10) < FIRST_USER_OID) {
+        (void)mu_pg_query(setup, "CHECKPOINT");
+    }
+    return (setup->pid > 0 || mu_text_equal(control_read(setup, "cluster state:"), "shut down")) &&
+           strtoll(control_read(setup, "NextOID:"), NULL, 10) < FIRST_USER_OID;
+}
+
+/* 'sums' has the bytes that each file system must take so far. */
+static void
+space_check(struct mu_pg_setup *setup, json_t *sums, const char *path, int64_t size)
+{
+    struct statvfs space;
+    const char *key;
+
+    while (statvfs(path, &space) < 0) {
+        if (strlen(path) <= 1) {
+            return;
+        }
+        path = mu_pg_dirname(setup, path);
+    }
+    key = mu_text_make(setup->arena, "%lu-%llu", space.f_fsid, (unsigned long long)space.f_blocks);
+    size += mu_field_number(sums, key);
+    mu_field_set(sums, key, json_integer(size));
+    if ((uint64_t)size > (uint64_t)space.f_bavail * space.f_frsize) {
+        MU_PG_FAIL(
+            setup,
+            "too little space in %s: the copy needs %lld MB, and %lld MB are free; enlarge the file system",
+            path, (long long)(size / MB),
+            (long long)space.f_bavail * (long long)space.f_frsize / MB);
+    }
+}
+
+static void
+copy_check(struct mu_pg_setup *setup)
+{
+    const int64_t size = mu_field_number(setup->database, "size");
+    json_auto_t *sums = json_object();
+    const char *path;
+    json_t *value;
+
+    space_check(setup, sums, setup->pgdata, size + size / 10 + (int64_t)64 * MB); /* For WAL. */
+    json_object_foreach(json_object_get(setup->database, "tablespaces"), path, value)
+    {
+        if (*mu_pg_glob(setup, path, "*")) {
+            MU_PG_FAIL(setup, "tablespace directory %s is not empty; move its content away", path);
+        }
+        space_check(setup, sums, path, json_integer_value(value));
+    }
+    mu_pg_append(setup, "changes", "%s: copy from the primary%s", setup->pgdata,
+                 version_read(setup) > 0 ? "; keep the unused database beside it, as *.unused-TIME"
+                                         : "");
+}
+
+static void
+standby_check(struct mu_pg_setup *setup)
+{
+    int64_t version = version_read(setup);
+
+    if (version > 0 && version != mu_field_number(setup->database, "version")) {
+        MU_PG_FAIL(setup, "%s has data of another major version, %d; move the directory away",
+                   setup->pgdata, (int)version);
+    }
+    if (mu_field_text_equals(setup->database, "system_id", control_read(setup, "identifier:")) &&
+        (setup->is_replicated || mu_pg_exists(setup, "standby.signal"))) {
+        if (!setup->is_configured) {
+            mu_pg_append(
+                setup, "changes",
+                "%s: follow the primary without a new copy if possible; diverged data is kept as *.saved-TIME",
+                setup->pgdata);
+        }
+    } else if (setup->is_configured && !mu_pg_exists(setup, "global/pg_control")) {
+        return; /* The agent might be copying, and reports its own problems. */
+    } else if (*mu_pg_glob(setup, setup->pgdata, "*") && !is_unused(setup)) {
+        MU_PG_FAIL(
+            setup,
+            "%s holds another database with user data, one that has crashed, or other files; run the command on the node with the right data, or move the directory away",
+            setup->pgdata);
+    } else {
+        copy_check(setup);
+    }
+}
+
+static void
+port_check(struct mu_pg_setup *setup)
+{
+    const uint16_t port = (uint16_t)mu_field_number(setup->database, "port");
+    const struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) {
+        return;
+    }
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0 && errno == EADDRINUSE) {
+        MU_PG_FAIL(setup, "port %u is in use by another server; stop and disable that server",
+                   port);
+    }
+    (void)close(fd);
+}
+
+/* Before a copy, the agent renames the old directory. */
+static void
+location_check(struct mu_pg_setup *setup, const char *path)
+{
+    struct statx status;
+
+    if (statx(AT_FDCWD, path, 0, 0, &status) == 0 &&
+        (status.stx_attributes & STATX_ATTR_MOUNT_ROOT)) {
+        MU_PG_FAIL(setup,
+                   "%s is a mount point, which cannot be renamed before a copy; use a subdirectory",
+                   path);
+    }
+    mu_pg_setup_require_writable(setup, path);
+    mu_pg_setup_require_writable(setup, mu_pg_dirname(setup, path_resolve(setup, path)));
+}
+
+/* The primary needs all this as well, when it returns as a standby. */
+void
+mu_pg_setup_check_node(struct mu_pg_setup *setup)
+{
+    const char *path;
+    json_t *value;
+
+    programs_check(setup, mu_field_number(setup->database, "version"));
+    location_check(setup, setup->pgdata);
+    json_object_foreach(json_object_get(setup->database, "tablespaces"), path, value)
+    {
+        if (fnmatch(MU_PG_DATA(setup, "*"), path, 0) == 0) {
+            MU_PG_FAIL(setup,
+                       "tablespace directory %s is inside the data directory; move the tablespace",
+                       path);
+        }
+        location_check(setup, path);
+    }
+    json_object_foreach(json_object_get(setup->database, "needed"), path, value)
+    {
+        if (*path == '/' && access(path, R_OK) < 0) {
+            MU_PG_FAIL(setup, "cannot read %s (%s): %s; install it as on the primary", path,
+                       json_string_value(value), strerror(errno));
+        }
+    }
+    if (setup->pid == 0 && !setup->is_configured) {
+        port_check(setup);
+    }
+    if (!setup->is_source) {
+        standby_check(setup);
+    }
+}

@@ -1,0 +1,166 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""muster protect postgresql and unprotect: in Debian's layout on machines with a real systemd,
+and in muster-lab, where the upstream layout is converted from the agent pgsql."""
+
+import json
+import os
+import re
+import shutil
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import test_database  # noqa: E402
+import test_protect  # noqa: E402
+from lab import SKIPPED, Lab, run_tests  # noqa: E402
+from test_database import ADDRESS, PROGRAMS  # noqa: E402
+
+VERSION = os.path.basename(os.path.dirname(PROGRAMS))
+DATA = f"/var/lib/postgresql/{VERSION}/main"
+ETC = f"/etc/postgresql/{VERSION}/main"
+UNIT = f"postgresql@{VERSION}-main"
+PSQL = f"cd /; runuser -u postgres -- {PROGRAMS}/psql -XAtq"
+PROTECT = "muster protect postgresql --yes"
+HELPER = "/usr/libexec/muster/setup-postgresql"
+CREATE = ("rm -rf /etc/postgresql/* /var/lib/postgresql/*;"
+          f" pg_createcluster --locale C.UTF-8 -o fsync=off {VERSION} main -- -N")
+VIP, READ_VIP = "192.0.2.10", "192.0.2.11"
+
+
+class Debian(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.network, (cls.one, cls.two) = test_protect.boot_cluster(2, cls.addClassCleanup)
+        cls.both(f"systemctl stop {UNIT}; {CREATE}; systemctl start {UNIT}")
+        cls.one.run(f"{PSQL} -c \"create role app login superuser password 'x'\""
+                    " -c 'create table t as select 1 n'")
+
+    @classmethod
+    def both(cls, command):
+        return [machine.run(command, check=False) for machine in (cls.one, cls.two)]
+
+    def refused(self, arguments, reason, machine=None):
+        self.assertIn(reason, (machine or self.one).run(f"! {PROTECT} {arguments} 2>&1"))
+
+    def ask(self, address, query):
+        return self.network.run(f"{PROGRAMS}/psql", "-XAtqc", query,
+                                f"postgresql://app:x@{address}/postgres").stdout.strip()
+
+    def test_1_bad_input_changes_nothing(self):
+        self.refused(f"--ip {VIP}", "has no fencing")
+        self.one.run("muster --force configure property fencing-enabled=false")
+        state = f"muster configure show; md5sum {ETC}/*.*; systemctl show -p MainPID {UNIT}"
+        before = self.both(state)
+        for arguments, reason in (
+                ("", "missing argument"), ("--stateless", "does not apply"),
+                ("--mode fast", "sync or async"), ("--max-lag much", "such as 16MB"),
+                (f"--ip {VIP} --read-ip {VIP}", "different"), ("--ip 192.0.2.2", "own address"),
+                (f"--ip {VIP} --read-ip 192.0.2.99", "in use by host"),
+                (f"--ip {VIP} --pgdata /srv", "not a data directory")):
+            with self.subTest(arguments):
+                self.refused(arguments, reason)
+        self.assertIn("applies only", self.one.run(
+            "! muster protect postgresql.service --mode sync 2>&1"))
+        self.refused(f"--ip {VIP}", "another database with user data", self.two)
+        parent, extra = os.path.dirname(DATA), f"{ETC}/conf.d/x.conf"
+        for machine, change, undo, reason in (
+                (self.two, f"mv {HELPER} /opt/x", f"mv /opt/x {HELPER}", "muster-postgresql"),
+                (self.two, f"mount -t tmpfs x {PROGRAMS}", f"umount {PROGRAMS}", "major version"),
+                (self.two, f"mount --bind {DATA} {DATA}", f"umount {DATA}", "mount point"),
+                (self.two, f"chown root: {parent}", f"chown postgres: {parent}", "not writable"),
+                (self.two, f"mount -t tmpfs -o size=9M x {parent}", f"umount {parent}",
+                 "too little space"),
+                (self.one, f"echo wal_level=minimal >{extra}", f"rm {extra}", "wal_level"),
+                (self.one, f"echo max_wal_senders=1 >{extra}", f"rm {extra}", "at least 2"),
+                (self.one, f"install -do postgres /srv/ts; {PSQL} -c \"create tablespace ts"
+                 " location '/srv/ts'\"", f"{PSQL} -c 'drop tablespace ts'", "/srv is not")):
+            machine.run(change)
+            with self.subTest(reason):
+                self.refused(f"--ip {VIP}", reason)
+            machine.run(undo)
+        preview = self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1")
+        for text in "admits clients", "start.conf", "postgresql.auto.conf", "restart the database":
+            self.assertIn(text, preview)
+        self.assertEqual(self.both(state), before)
+
+    def test_2_takeover_and_return(self):
+        self.one.run("muster --force configure property fencing-enabled=false;"
+                     f" sed -i '1i host all app samenet scram-sha-256\\nhost all,replication all"
+                     f" all reject' {ETC}/pg_hba.conf; echo work_mem=7MB >{ETC}/conf.d/own.conf")
+        output = self.one.run(f"{PROTECT} --ip {VIP} --read-ip {READ_VIP} 2>&1")
+        self.assertIn("runs on node1, with 1 current standby", output)
+        password = re.search("password='*(\\w+)", self.two.run(f"cat {DATA}/postgresql.auto.conf"))
+        self.assertNotIn(password[1], output + self.one.run("muster log; journalctl"))
+        self.assertEqual(self.ask(READ_VIP, "select pg_is_in_recovery(), n,"
+                                  " current_setting('work_mem') from t"), "t|1|7MB")
+        self.two.run(f"test -s {ETC}/pg_hba.conf.before-muster")
+        self.assertEqual(self.both(f"systemctl restart postgresql; systemctl is-active {UNIT}"),
+                         ["inactive"] * 2)
+        started = self.ask(VIP, "select pg_postmaster_start_time()")
+        self.assertIn("nothing to change", self.two.run(f"{PROTECT} 2>&1"))
+        self.two.run(f"{PROTECT} --without-standby block --max-lag 1MB --read-ip none")
+        self.assertEqual(self.ask(VIP, "select pg_postmaster_start_time()"), started)
+
+        self.one.run("muster --wait resource move postgresql node2")
+        self.ask(VIP, "insert into t values (2)")
+        self.one.run("muster unprotect postgresql --yes --wait")
+        self.assertEqual(self.ask(VIP, "insert into t values (3); select sum(n) from t"), "6")
+        self.assertEqual(self.ask(VIP, "select count(*) from pg_replication_slots"), "0")
+        self.assertEqual(self.both(f"systemctl is-active {UNIT}"), ["inactive", "active"])
+        self.assertNotIn("postgresql", self.one.run("muster configure show"))
+        self.assertEqual(self.both("ls /var/lib/muster-postgresql"), ["", ""])
+        self.refused(f"--ip {VIP}", "is a standby")
+        self.assertIn("runs on node2, with 1", self.two.run(f"{PROTECT} --ip {VIP} 2>&1"))
+
+
+class InLab(test_database.DatabaseTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, token_ms=5000)
+
+    def prepare_lab(self):
+        self.done("configure", *test_database.CONFIGURATION.splitlines()[0].split(maxsplit=4))
+
+    def protect(self, arguments=""):
+        result = json.loads(self.lab.shell("node1", f"{PROTECT} --format json {arguments}",
+                                           timeout_s=180))
+        return result["node"], result["standbys"]
+
+    def test_stopped_database_and_new_node(self):
+        self.lab.shell("node1", CREATE)
+        self.lab.shell("node3", "rm -rf /etc/postgresql/* /var/lib/postgresql/*")
+        self.lab.halt("node3")
+        self.assertEqual(self.protect(f"--ip {ADDRESS} --force"), ("node1", 1))
+        process = self.lab.shell("node1", f"head -1 {DATA}/postmaster.pid")
+        self.lab.boot("node3")
+        self.lab.wait_online()
+        self.assertEqual(self.protect(), ("node1", 2))
+        self.assertEqual(self.lab.shell("node1", f"head -1 {DATA}/postmaster.pid"), process)
+
+    def test_conversion(self):
+        def inodes():
+            return [self.lab.shell(node, f"stat -c %i,%w {test_database.DATA}/PG_VERSION")
+                    for node in self.lab.nodes]
+
+        self.make_database("node2")
+        self.done("configure", "load", "update", "-", text=test_database.CONFIGURATION)
+        client = self.begin_client()
+        self.wait_for_replica(self.wait_for_writes("at first"))
+        before = inodes()
+        self.assertEqual(self.protect(), ("node2", 2))
+        self.assertEqual(self.wait_for_writes("after the conversion"), "node2")
+        self.assertEqual(inodes(), before)
+        self.assertNotRegex(self.good("configure", "show"), "heartbeat:pgsql|data-status")
+        self.done("unprotect", "postgresql", "--yes")
+        self.assertEqual(self.wait_for_writes("after the release"), "node2")
+        self.end_client(client)
+        self.assert_nothing_lost("node2")
+
+
+if __name__ == "__main__":
+    if not PROGRAMS or not shutil.which("systemd-nspawn"):
+        print("postgresql or systemd-nspawn is not installed")
+        sys.exit(SKIPPED)
+    run_tests()

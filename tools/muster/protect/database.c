@@ -1,0 +1,423 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* "muster protect postgresql" and its "muster unprotect".
+ *
+ * Whatever can fail is done while the database still runs; the primary stops last. */
+#include "tools/muster/protect/database.h"
+
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/random.h>
+
+#include "base/array.h"
+#include "base/ip.h"
+#include "crm/edit.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/client/client.h"
+#include "tools/common/client/request.h"
+#include "tools/common/client/snapshot.h"
+#include "tools/common/config/precondition.h"
+
+const char *
+mu_protect_resolve_path(struct mu_arena *arena, const char *path)
+{
+    char *target = mu_arena_new(arena, char, PATH_MAX);
+
+    return path && realpath(path, target) ? target : path;
+}
+
+static int
+options_check(struct mu_protect *protect)
+{
+    struct mu_tool *tool = protect->tool;
+    const char *mode = mu_arguments_text(tool, "--mode");
+    const char *alone = mu_arguments_text(tool, "--without-standby");
+    const char *lag = mu_arguments_text(tool, "--max-lag");
+    size_t digits = lag ? strspn(lag, "0123456789") : 0;
+
+    protect->pgdata = mu_protect_resolve_path(&tool->arena, mu_arguments_text(tool, "--pgdata"));
+    if (protect->pgdata && (*protect->pgdata != '/' || !mu_doc_can_hold(protect->pgdata))) {
+        return mu_error_invalid_value(tool, protect->pgdata, "--pgdata", "a data directory");
+    }
+    if (mode && !mu_tool_is_one_of(mode, "sync async")) {
+        return mu_error_invalid_value(tool, mode, "--mode", "sync or async");
+    }
+    if (alone && !mu_tool_is_one_of(alone, "continue block")) {
+        return mu_error_invalid_value(tool, alone, "--without-standby", "continue or block");
+    }
+    if (lag && (digits == 0 || digits > 6 || *lag == '0' || !lag[digits] ||
+                !mu_tool_is_one_of(lag + digits, "kB MB GB"))) {
+        return mu_error_invalid_value(tool, lag, "--max-lag",
+                                      "a size in kB, MB or GB, such as 16MB");
+    }
+    return MU_TOOL_OK;
+}
+
+static int
+addresses_read(struct mu_database *database, const struct mu_doc *cib)
+{
+    struct mu_protect *protect = database->protect;
+    struct mu_protect *reader = &database->reader;
+    const char *text = mu_arguments_text(database->tool, "--read-ip");
+    int code = MU_TOOL_OK;
+
+    reader->takeover.address = text;
+    reader->nic = protect->nic;
+    reader->gateway = protect->gateway;
+    if (text && !mu_text_equal(text, "none")) {
+        code = mu_protect_set_address(reader, "--read-ip", text);
+    }
+    code = code ? code
+                : mu_protect_read_address(protect, cib,
+                                          database->old_address ? database->old_address
+                                                                : protect->address_id);
+    code = code ? code : mu_protect_read_address(reader, cib, reader->address_id);
+    if (!code && !protect->takeover.address) {
+        return mu_error_missing_argument(database->tool, "--ip ADDRESS");
+    }
+    if (!code && mu_text_equal_or_null(protect->takeover.address, reader->takeover.address)) {
+        return mu_tool_reject(database->tool, MU_TOOL_USAGE, "--read-ip",
+                              "--ip and --read-ip must be different addresses");
+    }
+    return code;
+}
+
+/* A configured address stays while its node has it: it can be that of a separate network. */
+static void
+hosts_choose(struct mu_database *database)
+{
+    const struct mu_takeover *takeover = &database->protect->takeover;
+    json_t *hosts = mu_protect_keep_json(database->protect, json_object());
+
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const char *host = mu_field_text(database->hosts, node->name);
+        struct mu_ip ip;
+
+        if (!host || (mu_ip_parse(host, &ip) &&
+                      !mu_field_contains(json_object_get(node->facts, "addresses"), host))) {
+            host = mu_field_text_or(node->facts, "host", host);
+        }
+        mu_field_set(hosts, node->name, json_string(host));
+    }
+    database->hosts = hosts;
+}
+
+static int
+source_describe(struct mu_database *database)
+{
+    int code = mu_database_preview_action(database, "find", mu_protect_is_holder);
+    uint64_t random[2];
+
+    database->facts =
+        json_object_get(json_object_get(database->replies, database->source), "database");
+    if (code || database->is_configured) {
+        return code;
+    }
+    /* The record of a deleted resource is valid only until a server is made writable by hand. */
+    database->has_record &= !database->old_id && mu_field_is_true(database->facts, "standby");
+    if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
+        return mu_tool_fail(database->tool, "cannot generate a password: getrandom() failed");
+    }
+    database->password = mu_text_make(database->arena, "%016llx%016llx",
+                                      (unsigned long long)random[0], (unsigned long long)random[1]);
+    return MU_TOOL_OK;
+}
+
+static void
+cluster_review(struct mu_database *database)
+{
+    struct mu_takeover *takeover = &database->protect->takeover;
+
+    mu_takeover_review_fencing(takeover, database->protect->snapshot, false);
+    if (takeover->holder->is_standby) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_REFUSAL, NULL,
+            "node \"%s\" is in standby, so the database would stay stopped; run \"muster node online %s\"",
+            database->source, database->source);
+    }
+    if (database->protect->snapshot->config->options.stop_all_resources) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_REFUSAL, NULL,
+            "the database would stay stopped; run \"muster configure property stop-all-resources=false\"");
+    }
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        struct mu_takeover_node *node = &takeover->nodes.items[i];
+
+        node->fault = node->fault ? node->fault : mu_field_text(node->facts, "error");
+    }
+}
+
+static int
+reader_review(struct mu_protect *reader, const struct mu_doc *cib)
+{
+    int code = mu_protect_examine_nodes(reader, cib);
+
+    if (code) {
+        return code;
+    }
+    reader->takeover.holder = NULL;
+    mu_takeover_review_facts(&reader->takeover);
+    code = mu_protect_report_findings(reader);
+    return code ? code : mu_protect_probe_address(reader);
+}
+
+/* Changes nothing. */
+static int
+nodes_review(struct mu_database *database, const struct mu_doc *cib)
+{
+    struct mu_protect *protect = database->protect;
+    int code = mu_protect_examine_nodes(protect, cib);
+
+    if (database->is_configured && !database->has_record) {
+        database->source = mu_database_find_marked(database);
+    } else if (database->is_configured || database->old_id) {
+        database->source = mu_database_find_primary(database, cib);
+    }
+    code = code ? code : mu_database_choose_holder(database);
+    code = code || !database->old_id ? code : mu_database_check_managed(database);
+    if (code) {
+        return code;
+    }
+    protect->takeover.is_unit_new = !database->is_configured;
+    mu_takeover_review_facts(&protect->takeover);
+    if (!database->is_configured) {
+        cluster_review(database);
+    }
+    hosts_choose(database);
+    code = source_describe(database);
+    code = code ? code : mu_database_preview_action(database, "inspect", mu_database_is_usable);
+    code = code ? code : mu_protect_report_findings(protect);
+    code = code ? code : mu_protect_probe_address(protect);
+    if (!code && database->reader.takeover.address &&
+        database->reader.takeover.is_address_changed) {
+        code = reader_review(&database->reader, cib);
+    }
+    return code;
+}
+
+static bool
+is_standby(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return node != takeover->holder && mu_database_is_usable(takeover, node);
+}
+
+static bool
+is_repaired(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return node->lacked_unit && is_standby(takeover, node);
+}
+
+static void
+steps_announce(struct mu_database *database)
+{
+    struct mu_protect *protect = database->protect;
+
+    mu_protect_announce_step(protect, "probe", is_repaired, "probe the database again");
+    if (!database->is_configured) {
+        mu_protect_announce_step(protect, "backup", mu_database_is_usable,
+                                 "keep each changed file as FILE.before-muster");
+        mu_protect_announce_step(
+            protect, "agent", mu_database_is_usable,
+            "from now on, manage standby.signal and, in postgresql.auto.conf, synchronous_standby_names, primary_conninfo and primary_slot_name");
+        mu_protect_announce_step(
+            protect, "agent", mu_database_is_usable,
+            "run the server with hot_standby=on, wal_log_hints=on and restart_after_crash=off");
+        mu_protect_announce_step(
+            protect, "agent", mu_protect_is_holder,
+            "create the role muster_replication with a generated password, and a replication slot for each standby");
+    }
+    if (!database->has_record) {
+        mu_protect_announce_step(
+            protect, "restart", mu_protect_is_holder,
+            "restart the database once, as the primary; clients are disconnected");
+    }
+}
+
+/* A new node was probed before it was ready. */
+static int
+nodes_refresh(struct mu_database *database)
+{
+    const struct mu_takeover *takeover = &database->protect->takeover;
+    struct mu_tool_voice voice = mu_tool_hush(database->tool);
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; !code && i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+
+        if (is_standby(takeover, node) && json_array_size(database->protect->steps) > 0) {
+            code = mu_request_send(
+                database->tool, node->lacked_unit ? "refresh" : "cleanup",
+                (const char *[]){"resource", database->id, "node", node->name, NULL});
+        }
+    }
+    mu_tool_speak(database->tool, voice);
+    return code;
+}
+
+static int
+takeover_run(struct mu_database *database)
+{
+    int code = database->old_id ? mu_database_stop_clone(database) : MU_TOOL_OK;
+
+    if (!code && !database->has_record && !database->is_configured) {
+        code = mu_database_run_action(database, "clear", mu_database_is_usable);
+    }
+    code = code ? code : mu_database_run_action(database, "claim", is_standby);
+    code = code ? code : mu_database_run_action(database, "stop", is_standby);
+    code =
+        code || database->has_record ? code : mu_database_mark_primary(database, database->source);
+    code = code ? code : mu_database_run_action(database, "claim", mu_protect_is_holder);
+    code = code ? code : mu_database_run_action(database, "stop", mu_protect_is_holder);
+    code = code ? code : mu_cib_edit_run(database->tool, mu_database_write, database);
+    code = code || !database->is_configured ? code : nodes_refresh(database);
+    if (code) {
+        mu_tool_warn(
+            database->tool,
+            "the takeover is incomplete, and the database might be stopped; repeat the command with --pgdata %s",
+            mu_field_text(database->facts, "pgdata"));
+    }
+    return code;
+}
+
+/* Neither Ctrl-C nor a lost terminal may leave the database stopped. */
+static int
+signals_defer(struct mu_database *database, int (*run)(struct mu_database *database))
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+    const bool is_waiting = database->tool->is_waiting;
+    sigset_t blocked;
+    sigset_t before;
+    int code;
+
+    (void)sigemptyset(&blocked);
+    for (size_t i = 0; i < MU_COUNT(numbers); i++) {
+        (void)sigaddset(&blocked, numbers[i]);
+    }
+    (void)sigprocmask(SIG_BLOCK, &blocked, &before);
+    database->tool->is_waiting = false;
+    code = run(database);
+    database->tool->is_waiting = is_waiting;
+    (void)fflush(stdout);
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    return code;
+}
+
+static int
+change_apply(struct mu_database *database, struct mu_cib_edit *edit)
+{
+    struct mu_snapshot *after = NULL;
+    int code = mu_snapshot_foretell(edit->tool, edit->doc, &after);
+
+    code = code ? code : mu_protect_confirm(database->protect, edit, after);
+    if (code || edit->tool->is_dry_run) {
+        return code;
+    }
+    code = mu_precondition_check_current(edit->tool);
+    code = code ? code : mu_database_run_action(database, "prepare", mu_database_is_usable);
+    (void)json_object_del(database->facts, "files");
+    return code ? code : signals_defer(database, takeover_run);
+}
+
+int
+mu_protect_take_database(struct mu_cib_edit *edit, void *context)
+{
+    struct mu_protect *protect = context;
+    struct mu_tool *tool = edit->tool;
+    struct mu_database database = {0};
+    int code = options_check(protect);
+
+    code = code ? code : mu_database_read(&database, protect, edit->doc);
+    protect->unit_id = database.id;
+    code = code ? code : addresses_read(&database, edit->doc);
+    code = code ? code : nodes_review(&database, edit->doc);
+    code = code ? code : mu_database_write(edit, &database);
+    if (code) {
+        return code;
+    }
+    steps_announce(&database);
+    if (mu_cib_edit_has_changed(edit) || json_array_size(protect->steps) > 0) {
+        code = change_apply(&database, edit);
+    } else {
+        mu_cib_edit_report_unchanged(edit);
+        mu_tool_say(tool, "nothing to change");
+    }
+    if (code || tool->is_dry_run) {
+        return code;
+    }
+    if (mu_text_equal_or_null(mu_edit_get(edit->doc, protect->name, MU_EDIT_META, "target-role"),
+                              "Stopped")) {
+        mu_tool_say(tool, "%s stays stopped until \"muster resource start %s\"", protect->name,
+                    protect->name);
+        return MU_TOOL_OK;
+    }
+    return mu_database_await(&database);
+}
+
+static bool
+is_member(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return mu_database_is_usable(takeover, node) && !node->is_banned && !node->lacked_unit;
+}
+
+/* The resources are deleted last, because a repetition needs their parameters and the record. */
+static int
+release_run(struct mu_database *database)
+{
+    struct mu_protect *protect = database->protect;
+    int code = mu_database_stop_clone(database);
+
+    code = code ? code : mu_database_run_action(database, "release", mu_protect_is_holder);
+    code = code ? code : mu_database_run_action(database, "start", mu_protect_is_holder);
+    code = code ? code : mu_database_run_action(database, "clear", is_member);
+    code = code ? code : mu_database_mark_primary(database, NULL);
+    code = code ? code : mu_cib_edit_run(database->tool, mu_database_delete, database);
+    if (code) {
+        mu_tool_warn(
+            database->tool,
+            "the release is incomplete, and the database might be stopped; repeat the command");
+    } else if (protect->takeover.address) {
+        code = mu_protect_run_step(protect, "add-address", mu_protect_is_holder);
+    }
+    return code;
+}
+
+int
+mu_protect_release_database(struct mu_cib_edit *edit, void *context)
+{
+    struct mu_protect *protect = context;
+    struct mu_snapshot *after = NULL;
+    struct mu_database database;
+    int code = mu_database_read(&database, protect, edit->doc);
+
+    protect->unit_id = database.id;
+    database.source = database.has_record ? mu_database_find_primary(&database, edit->doc)
+                                          : mu_database_find_marked(&database);
+    code = code ? code : mu_protect_read_address(protect, edit->doc, protect->address_id);
+    code = code ? code : mu_database_check_managed(&database);
+    code = code ? code : mu_protect_examine_nodes(protect, edit->doc);
+    code = code ? code : mu_database_choose_holder(&database);
+    if (code) {
+        return code;
+    }
+    mu_protect_announce_step(protect, "stop", is_standby, "stop the standby, and keep its data");
+    mu_protect_announce_step(
+        protect, "restart", mu_protect_is_holder,
+        "restart the database once, writable and without failover; drop the role muster_replication and its slots");
+    code = mu_database_preview_action(&database, "inspect-release", mu_protect_is_holder);
+    if (protect->takeover.address) {
+        mu_protect_announce_step(
+            protect, "keep-address", mu_protect_is_holder,
+            mu_text_make(database.arena,
+                         "keep the address until the next boot or \"ip address flush to %s\"",
+                         protect->takeover.address));
+    }
+    code = code ? code : mu_database_delete(edit, &database);
+    code = code ? code : mu_snapshot_foretell(edit->tool, edit->doc, &after);
+    code = code ? code : mu_protect_confirm(protect, edit, after);
+    code = code || edit->tool->is_dry_run ? code : signals_defer(&database, release_run);
+    return code || edit->tool->is_dry_run ? code : mu_client_settle(edit->tool);
+}

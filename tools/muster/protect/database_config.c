@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads and writes the resources of a protected database. An update changes single attributes. */
+
+#include "base/array.h"
+#include "crm/edit.h"
+#include "model/cib_request.h"
+#include "model/names.h"
+#include "tools/common/cli/arguments.h"
+#include "tools/common/cli/diagnostic.h"
+#include "tools/common/config/xml.h"
+#include "tools/muster/protect/database.h"
+
+static const char *const path_params[] = {"pgdata", "bindir", "config", "user", "logfile"};
+
+static const char *
+param_get(const struct mu_database *database, const struct mu_doc *cib, const char *id,
+          const char *name)
+{
+    return mu_arena_strdup(database->arena, mu_edit_get(cib, id, MU_EDIT_PARAMS, name));
+}
+
+/* Adds the pairs of "key=value key=value" to 'object'. */
+static void
+pairs_parse(struct mu_arena *arena, const char *text, json_t *object)
+{
+    char *rest = mu_arena_strdup(arena, text);
+
+    for (char *value; (value = strsep(&rest, " "));) {
+        const char *key = strsep(&value, "=");
+
+        mu_field_set(object, key, json_string(value));
+    }
+}
+
+static bool
+is_native(const struct mu_doc_element *element)
+{
+    return mu_doc_attribute_equals(element, "provider", "muster") &&
+           mu_doc_attribute_equals(element, "type", "postgresql");
+}
+
+bool
+mu_protect_is_database(const struct mu_protect *protect, const struct mu_doc *cib)
+{
+    const struct mu_doc_element *primitive =
+        mu_protect_find_object(cib, mu_text_make(&protect->tool->arena, "%s-db", protect->name));
+
+    return primitive && is_native(primitive) &&
+           mu_doc_attribute_equals(mu_doc_parent(primitive), "id", protect->name);
+}
+
+static const char *
+old_attribute_name(const struct mu_database *database)
+{
+    return mu_text_make(database->arena, "%s-data-status", database->old_id);
+}
+
+const char *
+mu_database_find_primary(const struct mu_database *database, const struct mu_doc *cib)
+{
+    const struct mu_status *status = database->protect->snapshot->status;
+    json_auto_t *record = json_object();
+    const char *found = NULL;
+    char *holders;
+
+    for (uint32_t i = 0; database->old_id && i < status->nodes_count; i++) {
+        const char *name = status->nodes[i].name;
+
+        if (mu_text_equal_or_null(
+                mu_edit_get_of_node(cib, name, MU_EDIT_PARAMS, old_attribute_name(database)),
+                "LATEST")) {
+            if (found) {
+                return NULL;
+            }
+            found = name;
+        }
+    }
+    MU_DOC_FOREACH(pair, database->old_id ? NULL : mu_protect_find_object(cib, database->record_id))
+    {
+        pairs_parse(database->arena, mu_doc_get(pair, "value"), record);
+    }
+    holders = mu_arena_strdup(database->arena, mu_field_text(record, "holders"));
+    for (const char *name; (name = strsep(&holders, ","));) {
+        found = mu_field_text_equals(record, "primary", name) ? name : found;
+    }
+    return found;
+}
+
+static int
+old_read(struct mu_database *database, const struct mu_doc *cib,
+         const struct mu_doc_element *primitive)
+{
+    const struct mu_doc_element *resources = mu_cib_request_find_section(cib, "resources");
+    const char *id = mu_arena_strdup(database->arena, mu_doc_get(primitive, "id"));
+    const char *address = param_get(database, cib, id, "master_ip");
+    const char *pgdata = param_get(database, cib, id, "pgdata");
+
+    if (database->old_id || !address || !mu_doc_attribute_equals(primitive, "type", "pgsql") ||
+        !mu_names_is_among(mu_doc_name(mu_doc_parent(primitive)), "clone master")) {
+        return mu_tool_fail(
+            database->tool,
+            "resource \"%s\" already manages PostgreSQL; to change a protected database, specify its --name; for another database, specify --pgdata",
+            id);
+    }
+    database->old_id = id;
+    database->old_clone =
+        mu_arena_strdup(database->arena, mu_doc_get(mu_doc_parent(primitive), "id"));
+    mu_field_set(database->facts, "pgdata", json_string(pgdata ? pgdata : "/var/lib/pgsql/data"));
+    mu_field_set(database->facts, "logfile", json_string(param_get(database, cib, id, "logfile")));
+    MU_DOC_FOREACH_IN_TREE(one, resources)
+    {
+        if (mu_doc_is(one, "primitive") &&
+            mu_text_equal_or_null(param_get(database, cib, mu_doc_get(one, "id"), "ip"), address)) {
+            database->old_address = mu_arena_strdup(database->arena, mu_doc_get(one, "id"));
+        }
+    }
+    return MU_TOOL_OK;
+}
+
+/* Two resources must never manage one directory. */
+static int
+others_read(struct mu_database *database, const struct mu_doc *cib)
+{
+    const struct mu_doc_element *resources = mu_cib_request_find_section(cib, "resources");
+    const char *wanted = database->protect->pgdata;
+
+    MU_DOC_FOREACH_IN_TREE(one, resources)
+    {
+        const char *type = mu_doc_get_or(one, "type", "-");
+        const char *pgdata;
+
+        if (!mu_doc_is(one, "primitive") ||
+            (strncmp(type, "postgresql", strlen("postgresql")) != 0 &&
+             !mu_names_is_among(type, "pgsql pgsqlms"))) {
+            continue;
+        }
+        pgdata = param_get(database, cib, mu_doc_get(one, "id"), "pgdata");
+        if (!mu_doc_attribute_equals(one, "class", "ocf")) {
+            return mu_tool_fail(
+                database->tool,
+                "resource \"%s\" manages PostgreSQL as a unit; first release it with \"muster unprotect\", or delete it",
+                mu_doc_get(one, "id"));
+        }
+        if ((!wanted || !pgdata ||
+             mu_text_equal(mu_protect_resolve_path(database->arena, pgdata), wanted)) &&
+            old_read(database, cib, one)) {
+            return MU_TOOL_FAILED;
+        }
+    }
+    return MU_TOOL_OK;
+}
+
+static int
+names_check(const struct mu_database *database, const struct mu_doc *cib)
+{
+    const char *const rows[][2] = {
+        {database->protect->name, database->old_clone},
+        {database->id, database->old_id},
+        {database->protect->address_id, database->old_address},
+        {database->reader.address_id, NULL},
+    };
+
+    for (size_t i = 0; i < MU_COUNT(rows); i++) {
+        if (mu_protect_find_object(cib, rows[i][0]) &&
+            !mu_text_equal_or_null(rows[i][0], rows[i][1])) {
+            return mu_tool_reject(
+                database->tool, MU_TOOL_FAILED, "--name",
+                "object \"%s\" already exists; delete it, or specify another --name", rows[i][0]);
+        }
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_database_read(struct mu_database *database, struct mu_protect *protect, const struct mu_doc *cib)
+{
+    struct mu_arena *arena = &protect->tool->arena;
+    const char *id = mu_text_make(arena, "%s-db", protect->name);
+
+    *database = (struct mu_database){
+        .protect = protect,
+        .reader = {.tool = protect->tool,
+                   .takeover.arena = arena,
+                   .snapshot = protect->snapshot,
+                   .replies = protect->replies,
+                   .steps = protect->steps},
+        .tool = protect->tool,
+        .arena = arena,
+        .id = id,
+        .record_id = mu_text_make(arena, "%s-replication", id),
+        .facts = mu_protect_keep_json(protect, json_object()),
+        .hosts = mu_protect_keep_json(protect, json_object()),
+        .is_configured = mu_protect_is_database(protect, cib),
+    };
+    mu_protect_set_name(&database->reader, protect->name);
+    database->reader.address_id = mu_text_make(arena, "%s-read-ip", protect->name);
+    database->has_record = mu_protect_find_object(cib, database->record_id) != NULL;
+    if (!database->is_configured) {
+        mu_field_set(database->facts, "pgdata", json_string(protect->pgdata));
+        return others_read(database, cib) ? MU_TOOL_FAILED : names_check(database, cib);
+    }
+    for (size_t i = 0; i < MU_COUNT(path_params); i++) {
+        mu_field_set(database->facts, path_params[i],
+                     json_string(param_get(database, cib, id, path_params[i])));
+    }
+    mu_field_set(database->facts, "unit",
+                 json_string(mu_edit_get(cib, id, MU_EDIT_META, "former-unit")));
+    pairs_parse(arena, param_get(database, cib, id, "hosts"), database->hosts);
+    if (protect->pgdata && !mu_field_text_equals(database->facts, "pgdata", protect->pgdata)) {
+        return mu_tool_reject(
+            protect->tool, MU_TOOL_FAILED, "--pgdata",
+            "\"%s\" already protects another data directory; omit --pgdata, or specify another --name",
+            protect->name);
+    }
+    return MU_TOOL_OK;
+}
+
+static void
+object_remove(struct mu_cib_edit *edit, const char *id)
+{
+    const struct mu_doc_element *element = mu_protect_find_object(edit->doc, id);
+
+    if (element) {
+        mu_doc_remove(mu_doc_edit(edit->doc, element));
+    }
+}
+
+static int
+object_delete(struct mu_cib_edit *edit, const char *id)
+{
+    return mu_protect_find_object(edit->doc, id) ? mu_protect_apply_crm(edit, "delete %s", id)
+                                                 : MU_TOOL_OK;
+}
+
+/* The constraints follow the new names, so that what depends on the database still does. */
+static int
+old_replace(const struct mu_database *database, struct mu_cib_edit *edit)
+{
+    const struct mu_protect *protect = database->protect;
+    const char *const rows[][2] = {{database->old_clone, protect->name},
+                                   {database->old_id, database->id},
+                                   {database->old_address, protect->address_id}};
+    const struct mu_doc_element *nodes = mu_cib_request_find_section(edit->doc, "nodes");
+
+    for (const struct mu_doc_element *pair;
+         (pair = mu_xml_search(nodes, "nvpair", "name", old_attribute_name(database)));) {
+        mu_doc_remove(mu_doc_edit(edit->doc, pair));
+    }
+    for (size_t i = 0; i < MU_COUNT(rows); i++) {
+        if (rows[i][0] && !mu_text_equal(rows[i][0], rows[i][1]) &&
+            mu_protect_apply_crm(edit, "rename %s %s", rows[i][0], rows[i][1])) {
+            return MU_TOOL_FAILED;
+        }
+    }
+    object_remove(edit, protect->name);
+    return MU_TOOL_OK;
+}
+
+static int
+objects_create(const struct mu_database *database, struct mu_cib_edit *edit)
+{
+    const struct mu_protect *protect = database->protect;
+    const bool is_opt_in = !protect->snapshot->config->options.symmetric_cluster;
+    const char *name = protect->name;
+    const char *id = database->id;
+    const char *ip = protect->address_id;
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, database->arena);
+    if (!database->is_configured) {
+        mu_text_buffer_add(
+            &text,
+            "primitive %s ocf:muster:postgresql op monitor interval=1s timeout=10s role=Promoted "
+            "op monitor interval=2s timeout=10s role=Unpromoted op start timeout=60s "
+            "op stop timeout=120s op promote timeout=300s op demote timeout=120s\n"
+            "clone %s %s meta promotable=true retry-any-replica=true migration-threshold=3 "
+            "failure-backoff=10s resource-stickiness=100\n",
+            id, name, id);
+    }
+    if (!mu_protect_find_object(edit->doc, ip)) {
+        mu_text_buffer_add(
+            &text,
+            "primitive %s ocf:muster:ip op monitor interval=5s meta failure-backoff=10s\n"
+            "colocation %s-with-primary inf: %s %s:Promoted\n"
+            "order %s-after-promote Mandatory: %s:promote %s:start symmetrical=false\n"
+            "order %s-after-demote Optional: %s:demote %s:stop symmetrical=false\n",
+            ip, ip, ip, name, ip, name, ip, ip, name, ip);
+        if (is_opt_in && !database->is_configured) {
+            mu_text_buffer_add(&text, "location %s-anywhere { %s %s } rule 0: defined #uname\n",
+                               name, name, ip);
+        }
+    }
+    ip = database->reader.address_id;
+    if (database->reader.takeover.address && !mu_protect_find_object(edit->doc, ip)) {
+        mu_text_buffer_add(
+            &text,
+            "primitive %s ocf:muster:ip op monitor interval=5s meta resource-stickiness=100 failure-backoff=10s\n"
+            "location %s-readable %s rule -inf: not_defined readable-%s\n"
+            "location %s-on-standby %s rule readable-%s: defined readable-%s\n",
+            ip, ip, ip, id, ip, ip, id, id);
+    }
+    return text.length > 0 ? mu_protect_apply_crm(edit, "%s", text.data) : MU_TOOL_OK;
+}
+
+static int
+value_write(struct mu_cib_edit *edit, const char *id, struct mu_edit_value value)
+{
+    struct mu_report report;
+
+    mu_report_init(&report, &edit->tool->arena);
+    if (!mu_text_equal_or_null(mu_edit_get(edit->doc, id, value.set, value.name), value.value) &&
+        mu_edit_resource(edit->doc, id, &value, &report) < 0) {
+        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+        return MU_TOOL_FAILED;
+    }
+    return MU_TOOL_OK;
+}
+
+static int
+address_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
+{
+    const struct mu_edit_value values[] = {
+        {MU_EDIT_PARAMS, "ip", protect->takeover.address},
+        {MU_EDIT_PARAMS, "cidr_netmask", protect->prefix},
+        {MU_EDIT_PARAMS, "nic", protect->nic},
+        {MU_EDIT_PARAMS, "gateway", protect->gateway},
+    };
+    int code = MU_TOOL_OK;
+
+    if (!protect->takeover.address) {
+        return object_delete(edit, protect->address_id);
+    }
+    for (size_t i = 0; !code && protect->takeover.is_address_changed && i < MU_COUNT(values); i++) {
+        code = value_write(edit, protect->address_id, values[i]);
+    }
+    return code;
+}
+
+static const char *
+hosts_format(const struct mu_database *database)
+{
+    const char *text = "";
+    const char *node;
+    json_t *host;
+
+    json_object_foreach(database->hosts, node, host)
+    {
+        text = mu_text_make(database->arena, "%s%s%s=%s", text, *text ? " " : "", node,
+                            json_string_value(host));
+    }
+    return text;
+}
+
+static int
+params_write(const struct mu_database *database, struct mu_cib_edit *edit)
+{
+    const struct mu_edit_value values[] = {
+        {MU_EDIT_PARAMS, "hosts", hosts_format(database)},
+        {MU_EDIT_PARAMS, "replication_password", database->password},
+        {MU_EDIT_PARAMS, "mode", mu_arguments_text(database->tool, "--mode")},
+        {MU_EDIT_PARAMS, "without_standby", mu_arguments_text(database->tool, "--without-standby")},
+        {MU_EDIT_PARAMS, "max_lag", mu_arguments_text(database->tool, "--max-lag")},
+        {MU_EDIT_META, "former-unit", mu_field_text(database->facts, "unit")},
+    };
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; !code && !database->is_configured && i < MU_COUNT(path_params); i++) {
+        code = value_write(edit, database->id,
+                           (struct mu_edit_value){MU_EDIT_PARAMS, path_params[i],
+                                                  mu_field_text(database->facts, path_params[i])});
+    }
+    for (size_t i = 0; !code && i < MU_COUNT(values); i++) {
+        code = values[i].value ? value_write(edit, database->id, values[i]) : MU_TOOL_OK;
+    }
+    if (!code &&
+        mu_text_equal_or_null(param_get(database, edit->doc, database->id, "mode"), "async") &&
+        mu_text_equal_or_null(param_get(database, edit->doc, database->id, "without_standby"),
+                              "block")) {
+        return mu_tool_reject(
+            database->tool, MU_TOOL_USAGE, "--without-standby",
+            "asynchronous replication never blocks writes; use --mode sync or --without-standby continue");
+    }
+    return code;
+}
+
+int
+mu_database_write(struct mu_cib_edit *edit, void *context)
+{
+    const struct mu_database *database = context;
+    int code = database->old_id ? old_replace(database, edit) : MU_TOOL_OK;
+
+    if (!database->has_record && !database->is_configured) {
+        object_remove(edit, database->record_id);
+    }
+    code = code ? code : objects_create(database, edit);
+    code = code ? code : params_write(database, edit);
+    code = code ? code : address_write(database->protect, edit);
+    code = code ? code : address_write(&database->reader, edit);
+    return code ? code : mu_protect_write_exclusions(edit, database->protect);
+}
+
+int
+mu_database_delete(struct mu_cib_edit *edit, void *context)
+{
+    const struct mu_database *database = context;
+    const char *const ids[] = {database->reader.address_id, database->protect->address_id,
+                               database->protect->name, database->id};
+    int code = MU_TOOL_OK;
+
+    object_remove(edit, database->record_id);
+    for (size_t i = 0; !code && i < MU_COUNT(ids); i++) {
+        code = object_delete(edit, ids[i]);
+    }
+    return code;
+}
