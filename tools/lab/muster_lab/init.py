@@ -174,7 +174,7 @@ class NodeInit:
                  if os.path.isdir(f"{tree}/{name}")]
         mount("overlay", target, "overlay", 0,
               f"lowerdir={':'.join(lower + [target])},"
-              f"upperdir={layer}/upper,workdir={layer}/work")
+              f"upperdir={layer}/upper,workdir={layer}/work,redirect_dir=on")
 
     @staticmethod
     def hide_files(path, empty):
