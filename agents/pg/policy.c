@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/pg/policy.h"
 
-enum { STALLED_MS = 15000, FAILED_STARTS_MAX = 3 };
+enum { STALLED_MS = 15000, FAILED_STARTS_MAX = 3, SERIAL_GAP = 1000 };
 
 static struct mu_pg_step
 step_make(enum mu_pg_action action, mu_pg_nodes nodes)
@@ -238,6 +238,8 @@ record_update(const struct mu_pg_facts *facts)
     next.timeline = facts->server.timeline;
     next.is_async = facts->settings.is_async;
     next.is_doubtful = false;
+    /* What a standby has stored before the record was lost must not replace this one. */
+    next.serial += record->is_doubtful ? SERIAL_GAP : 0;
     return next;
 }
 
@@ -264,16 +266,18 @@ barrier_decide(const struct mu_pg_facts *facts)
     return step_make(MU_PG_WAIT, 0);
 }
 
-/* A change can take effect although its writer never learns that. With the new holders saved
- * first, the primary keeps waiting for them until the cluster acknowledges another change. */
+/* A change can take effect although its writer never learns that. With the doubt saved first, the
+ * primary keeps waiting for new holders until the cluster acknowledges another change. */
 static struct mu_pg_step
 update_store(const struct mu_pg_facts *facts, struct mu_pg_record next)
 {
     struct mu_pg_local local = facts->local;
 
-    local.stored.holders |= next.holders;
-    return local.stored.holders == facts->local.stored.holders ? record_store(next)
-                                                               : local_save(local);
+    if ((next.holders & ~local.stored.holders) && !local.stored.is_doubtful) {
+        local.stored.is_doubtful = true;
+        return local_save(local);
+    }
+    return record_store(next);
 }
 
 static struct mu_pg_step
@@ -540,7 +544,9 @@ mu_pg_policy_decide(const struct mu_pg_facts *facts)
     if (!record.is_doubtful && is_in_doubt(facts)) {
         return doubt_store(record);
     }
-    if (record.is_doubtful && !mu_pg_policy_select_unconfirmed(facts)) {
+    /* The report of a running primary can be older than its record, so it ends the doubt itself. */
+    if (record.is_doubtful && !mu_pg_policy_select_unconfirmed(facts) &&
+        !mu_pg_policy_select_nodes(facts, MU_PG_PHASE_PRIMARY)) {
         record.is_doubtful = false;
         return record_store(record);
     }
@@ -551,7 +557,8 @@ mu_pg_policy_decide(const struct mu_pg_facts *facts)
     if (record.term == 0 || server->role == MU_PG_PRIMARY) {
         return step_make(facts->is_promoting ? MU_PG_REFUSE : MU_PG_WAIT, 0);
     }
-    if (facts->local.may_write && server->has_signal && !facts->is_promoting) {
+    if (facts->local.may_write && server->has_signal &&
+        (!facts->is_promoting || server->role == MU_PG_STOPPED)) {
         return step_make(MU_PG_SEAL, 0);
     }
     return standby_decide(facts);
