@@ -90,13 +90,16 @@ bool
 mu_pg_write_file(struct mu_pg_agent *agent, const char *directory, const char *name,
                  const char *text)
 {
+    struct stat status;
     /* pg_basebackup and pg_rewind skip files with this prefix. */
-    const struct mu_atomic_file file = {.directory_fd =
-                                            open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-                                        .name = name,
-                                        .temporary_name = "pgsql_tmp.muster",
-                                        .mode = directory == agent->params.pgdata ? 0640 : 0600,
-                                        .sync = MU_ATOMIC_FILE_SYNC_DIRECTORY};
+    const struct mu_atomic_file file = {
+        .directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+        .name = name,
+        .temporary_name = "pgsql_tmp.muster",
+        .mode = stat(directory, &status) == 0 && (status.st_mode & S_IRGRP) && !strstr(name, "key")
+                    ? 0640
+                    : 0600,
+        .sync = MU_ATOMIC_FILE_SYNC_DIRECTORY};
     int rc = -errno;
 
     if (file.directory_fd >= 0) {

@@ -25,6 +25,9 @@
 
 enum { MU_PG_QUERY_MS = 10000, MU_PG_TOOL_MS = 60000, MU_PG_ARENA_SIZE = 256 << 20 };
 
+/* A killed process first completes its fsync, and a failed stop has the node fenced. */
+enum { MU_PG_KILL_MS = 600000 };
+
 /* From postmaster.pid. */
 struct mu_pg_postmaster {
     pid_t pid; /* 0: it is not running. */
@@ -65,7 +68,7 @@ struct mu_pg_agent {
     struct mu_pg_peer peers[MU_PG_NODES_MAX];
     uint64_t timeline, timeline_position; /* The last answer of a standby. */
     uint64_t replay_mark;
-    int64_t observed_ms, reloaded_ms;
+    int64_t observed_ms, reloaded_ms, checkpoint_failed_ms;
 
     /* repair.c */
     const char *repair_state; /* While a rewind or a copy runs. */
@@ -148,6 +151,11 @@ struct mu_pg_rows {
     int count;
 };
 
+/* What users have set up that the agent must not change. */
+struct mu_pg_hazards {
+    struct mu_errbuf problem, notice;
+};
+
 PGconn *mu_pg_sql_connect(struct mu_pg_agent *agent, const char *conninfo, const char *more);
 const char *mu_pg_sql_make_local_conninfo(struct mu_pg_agent *agent);
 /* Returns the rows of the last statement. A failure closes the connection; a null one fails. */
@@ -156,6 +164,7 @@ struct mu_pg_rows mu_pg_sql_query(struct mu_pg_agent *agent, PGconn **connection
                                   int64_t timeout_ms, const char *format, ...);
 void mu_pg_sql_close(PGconn **connection);
 bool mu_pg_sql_set_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes);
+void mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_hazards);
 bool mu_pg_sql_ensure_role(struct mu_pg_agent *agent);
 
 /* observe.c */
@@ -174,6 +183,7 @@ const char *mu_pg_repair_describe_saved(struct mu_pg_agent *agent);
 
 /* Returns whether a supervisor runs, and is not stuck. */
 bool mu_pg_supervisor_is_alive(struct mu_pg_agent *agent);
+void mu_pg_supervisor_write_heartbeat(void);
 bool mu_pg_supervisor_stop(struct mu_pg_agent *agent);
 /* Replaces a running one. */
 bool mu_pg_supervisor_start(struct mu_pg_agent *agent);

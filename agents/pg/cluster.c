@@ -334,6 +334,7 @@ mu_pg_cluster_publish(struct mu_pg_agent *agent, const struct mu_pg_summary *sum
            mu_pg_cluster_set(agent, "master", summary->score) &&
            mu_pg_cluster_set(agent, "readable", summary->readable) &&
            lag_publish(agent, summary->lag) &&
+           mu_pg_cluster_set(agent, "replication-required", summary->required) &&
            mu_pg_cluster_set(agent, "replication-problem", summary->problem) &&
            mu_pg_cluster_set(agent, "replication-notice", summary->notice) &&
            mu_pg_cluster_set(agent, "replication-progress", summary->progress) &&

@@ -19,7 +19,7 @@
 #include "base/value.h"
 #include "sys/nss.h"
 
-enum { VERSION_MIN = 15, DEFAULT_TIMEOUT_MS = 20000 };
+enum { VERSION_MIN = 15, DEFAULT_TIMEOUT_MS = 20000, PING_PAUSE_MS = 20 };
 
 static struct {
     int64_t timeout_ms;
@@ -75,9 +75,22 @@ state_publish(struct mu_pg_agent *agent, enum mu_pg_phase phase, const char *sta
 static bool
 is_responding(struct mu_pg_agent *agent, int64_t timeout_ms)
 {
-    return PQping(mu_text_make(agent->arena, "%s connect_timeout=%" PRId64,
-                               mu_pg_sql_make_local_conninfo(agent),
-                               timeout_ms < 2000 ? 2 : timeout_ms / 1000)) == PQPING_OK;
+    const int64_t deadline_ms = mu_clock_now().ms + timeout_ms;
+
+    /* While the backlog of the socket is full, a connection fails at once. */
+    for (int64_t left_ms = timeout_ms; left_ms > 0 && agent->postmaster.pid > 0;
+         left_ms = deadline_ms - mu_clock_now().ms) {
+        const PGPing result =
+            PQping(mu_text_make(agent->arena, "%s connect_timeout=%" PRId64,
+                                mu_pg_sql_make_local_conninfo(agent), left_ms / 1000 + 1));
+
+        if (result != PQPING_NO_RESPONSE) {
+            return result == PQPING_OK;
+        }
+        (void)poll(NULL, 0, PING_PAUSE_MS);
+        mu_pg_process_find_postmaster(agent);
+    }
+    return false;
 }
 
 static int
@@ -201,13 +214,14 @@ demote(struct mu_pg_agent *agent)
 static const char *
 failure_find(struct mu_pg_agent *agent)
 {
+    const bool is_expected = mu_pg_has_file(agent, agent->run_directory, "expected");
     bool is_served;
 
-    if (!mu_pg_has_file(agent, agent->run_directory, "expected")) {
+    mu_pg_process_find_postmaster(agent);
+    if (!is_expected) {
         return NULL;
     }
-    mu_pg_process_find_postmaster(agent);
-    is_served = agent->postmaster.pid > 0 && is_responding(agent, operation.timeout_ms * 7 / 10);
+    is_served = is_responding(agent, operation.timeout_ms * 6 / 10);
     /* The supervisor removes the flag before it stops the server. */
     is_served = is_served || !mu_pg_has_file(agent, agent->run_directory, "expected");
     mu_pg_set_flag(agent, "unresponsive", !is_served);
@@ -219,10 +233,8 @@ monitor(struct mu_pg_agent *agent)
 {
     const char *failure = failure_find(agent);
     const bool is_supervised = mu_pg_supervisor_is_alive(agent);
-    bool is_writable;
+    const bool is_writable = !mu_pg_has_file(agent, agent->params.pgdata, "standby.signal");
 
-    mu_pg_process_find_postmaster(agent);
-    is_writable = !mu_pg_has_file(agent, agent->params.pgdata, "standby.signal");
     if (failure) {
         (void)mu_pg_cluster_set(agent, "master", MU_PG_SCORE_NEVER);
         return exit_reason_print(is_writable ? OCF_FAILED_PROMOTED : OCF_ERR_GENERIC,

@@ -165,6 +165,7 @@ checkpoint_poll(struct mu_pg_agent *agent)
     }
     progress->is_checkpointed = PQresultStatus(result) == PGRES_COMMAND_OK;
     progress->is_checkpointing = progress->is_checkpointed;
+    agent->checkpoint_failed_ms = progress->is_checkpointed ? 0 : mu_clock_now().ms;
     PQclear(result);
     mu_pg_sql_close(&agent->checkpoint);
 }
@@ -179,8 +180,10 @@ source_query(struct mu_pg_agent *agent)
     const char **row;
 
     if (!agent->source) {
+        /* A WAL sender does not count against max_connections. */
         agent->source = mu_pg_sql_connect(
-            agent, conninfo, "options='-csearch_path=pg_catalog -cstatement_timeout=0'");
+            agent, conninfo,
+            "replication=database options='-csearch_path=pg_catalog -cstatement_timeout=0 -cjit=off'");
     }
     rows = mu_pg_sql_query(
         agent, &agent->source, MU_PG_QUERY_MS,

@@ -14,7 +14,7 @@
 #include "base/vec.h"
 #include "sys/file_io.h"
 
-enum { KILL_MS = 20000, KILL_POLL_MS = 10, SEGMENT_NAME_LENGTH = 24 };
+enum { QUIT_MS = 1000, KILL_POLL_MS = 10, SEGMENT_NAME_LENGTH = 24 };
 enum { PID_LINE, PORT_LINE = 3, SOCKET_LINE, STATUS_LINE = 7, LINES_COUNT };
 
 typedef MU_VEC(pid_t) pid_list;
@@ -76,7 +76,7 @@ processes_list(struct mu_pg_agent *agent, const char *directory)
 static bool
 processes_kill(struct mu_pg_agent *agent, const char *directory)
 {
-    const int64_t deadline_ms = mu_clock_now().ms + KILL_MS;
+    const int64_t deadline_ms = mu_clock_now().ms + MU_PG_KILL_MS;
 
     for (pid_list pids; (pids = processes_list(agent, directory)).count > 0;) {
         if (mu_clock_now().ms > deadline_ms) {
@@ -150,7 +150,11 @@ mu_pg_process_stop_server(struct mu_pg_agent *agent, int64_t grace_ms)
     fd = agent->postmaster.pid > 0 && grace_ms > 0 ? mu_spawn_pidfd(agent->postmaster.pid) : -1;
     if (fd >= 0) {
         (void)kill(agent->postmaster.pid, SIGINT);
-        (void)mu_pg_wait(agent, (struct pollfd){fd, POLLIN, 0}, mu_clock_now().ms + grace_ms);
+        if (!mu_pg_wait(agent, (struct pollfd){fd, POLLIN, 0}, mu_clock_now().ms + grace_ms)) {
+            /* Unlike SIGKILL, this also reaches archive_command. */
+            (void)kill(agent->postmaster.pid, SIGQUIT);
+            (void)poll(&(struct pollfd){fd, POLLIN, 0}, 1, QUIT_MS);
+        }
         (void)close(fd);
     }
     agent->postmaster = (struct mu_pg_postmaster){0};

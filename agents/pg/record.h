@@ -71,7 +71,7 @@ struct mu_pg_report {
     enum mu_pg_phase phase;
     uint64_t term; /* Of mu_pg_local.stored, like the serial. */
     uint64_t serial;
-    uint64_t position; /* Only while there is no primary. */
+    uint64_t position; /* Only of a holder that does not stream. */
     uint64_t port;
 };
 

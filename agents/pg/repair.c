@@ -29,15 +29,15 @@ enum { SHUTDOWN_MS = 600000, SILENCE_MS = 3600000, RESERVE_BYTES = 64 << 20 };
 /* The data directory, a tablespace, or a WAL directory. */
 struct location {
     const char *path;
-    uint64_t size;  /* On the primary. */
-    bool is_linked; /* The local data uses it. */
+    uint64_t size;    /* On the primary. */
+    bool is_linked;   /* The local data uses it. */
+    bool is_obsolete; /* The primary does not. */
 };
 
 struct copy {
     MU_VEC(struct location) locations; /* The data directory is the last. */
     const char *wal;                   /* Empty: within the data directory. */
-    uint64_t mark;
-    bool is_partial; /* The locations hold an incomplete copy. */
+    bool is_partial;                   /* The locations hold an incomplete copy. */
 };
 
 /* ---- The tools ---- */
@@ -129,24 +129,96 @@ data_mark(struct mu_pg_agent *agent, enum mu_pg_data data, uint64_t mark)
     return mu_pg_save_local(agent, &local);
 }
 
+/* Both tools replace the node's configuration and keys with the primary's. These wait in the
+ * state directory meanwhile. */
+static bool
+own_files_copy(struct mu_pg_agent *agent, const char *from, const char *to)
+{
+    const char *pattern = mu_pg_make_path(agent, mu_pg_syntax_escape(agent->arena, from, "*?[{"),
+                                          "*.{conf,crl,crt,key,pem}");
+    glob_t found = {0};
+    bool is_ok = true;
+
+    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    for (size_t i = 0; is_ok && i < found.gl_pathc; i++) {
+        char *path = found.gl_pathv[i];
+        const char *name = basename(path);
+        const char *text = mu_pg_read_file(agent, from, name);
+        struct stat status;
+
+        if (!text || mu_text_equal(name, "postgresql.auto.conf") || lstat(path, &status) < 0) {
+            continue;
+        }
+        is_ok = mu_pg_write_file(agent, to, name, text);
+        if (is_ok && from == agent->state_directory) {
+            (void)unlink(path);
+        } else if (S_ISREG(status.st_mode)) { /* pg_rewind fails at a read-only file. */
+            (void)chmod(path, status.st_mode | S_IWUSR);
+        }
+    }
+    globfree(&found);
+    return is_ok;
+}
+
+static bool
+repair_begin(struct mu_pg_agent *agent, enum mu_pg_data data, uint64_t mark)
+{
+    const struct mu_pg_facts *facts = &agent->facts;
+
+    return (facts->local.data >= MU_PG_REWINDING ||
+            facts->server.system_id != facts->cluster.record.system_id ||
+            own_files_copy(agent, agent->params.pgdata, agent->state_directory)) &&
+           data_mark(agent, data, mark);
+}
+
+static bool
+repair_finish(struct mu_pg_agent *agent, const struct mu_pg_step *step)
+{
+    return own_files_copy(agent, agent->state_directory, agent->params.pgdata) &&
+           mu_pg_server_seal(agent) && mu_pg_save_local(agent, &step->local);
+}
+
+/* The data is not touched for a repair that cannot begin. */
+static bool
+source_check(struct mu_pg_agent *agent, const char *options)
+{
+    PGconn *connection = mu_pg_sql_connect(agent, mu_pg_server_make_conninfo(agent), options);
+    const int remote = PQserverVersion(connection) / 10000;
+    const int local = connection ? mu_pg_server_get_version(agent) : 0;
+
+    PQfinish(connection);
+    if (local == 0) {
+        return mu_pg_fail(agent, "cannot replicate: %s", agent->error.text);
+    }
+    return local == remote ||
+           mu_pg_fail(agent,
+                      "the primary runs PostgreSQL %d, but %s has version %d; install "
+                      "version %d",
+                      remote, agent->params.bindir, local, remote);
+}
+
 /* ---- Rewind ---- */
 
 bool
 mu_pg_repair_rewind(struct mu_pg_agent *agent, const struct mu_pg_step *step)
 {
     const struct mu_pg_server_facts *server = &agent->facts.server;
-    const char *argv[] = {"pg_rewind",
-                          "--progress",
-                          "--no-ensure-shutdown",
-                          "-D",
-                          agent->params.pgdata,
-                          "--source-server",
-                          mu_pg_server_make_conninfo(agent),
-                          NULL};
+    const char *argv[] = {
+        "pg_rewind",
+        "--progress",
+        "--no-ensure-shutdown",
+        "-D",
+        agent->params.pgdata,
+        "--source-server",
+        mu_text_make(agent->arena, "%s options=-cjit=off", mu_pg_server_make_conninfo(agent)),
+        NULL};
     const bool reads_checkpoint_timeline = PQserverVersion(agent->sql) < 160000;
-    const char *control =
-        mu_pg_process_stop_server(agent, SHUTDOWN_MS) ? mu_pg_server_read_control(agent) : NULL;
+    const char *control;
 
+    if (!source_check(agent, "") || !mu_pg_process_stop_server(agent, SHUTDOWN_MS)) {
+        return false;
+    }
+    control = mu_pg_server_read_control(agent);
     if (!control || !strstr(control, " shut down")) {
         return mu_pg_fail(agent, "cannot rewind: the server has not shut down cleanly");
     }
@@ -156,9 +228,8 @@ mu_pg_repair_rewind(struct mu_pg_agent *agent, const struct mu_pg_step *step)
         copy.local.data = MU_PG_COPIED;
         return mu_pg_repair_copy(agent, &copy);
     }
-    return data_mark(agent, MU_PG_REWINDING, server->checkpoint) &&
-           tool_run(agent, "rewinding", argv) && mu_pg_server_seal(agent) &&
-           mu_pg_save_local(agent, &step->local);
+    return repair_begin(agent, MU_PG_REWINDING, server->checkpoint) &&
+           tool_run(agent, "rewinding", argv) && repair_finish(agent, step);
 }
 
 /* ---- Copy ---- */
@@ -203,6 +274,36 @@ wal_find(struct mu_pg_agent *agent, struct copy *copy)
     return copy->wal && mu_pg_write_file(agent, agent->state_directory, "waldir", copy->wal);
 }
 
+/* The inodes show whether an administrator has put other directories in their places. */
+static uint64_t
+mark_make(struct mu_pg_agent *agent, const struct copy *copy)
+{
+    const char *text = "";
+
+    for (size_t i = 0; i < copy->locations.count; i++) {
+        const struct location *one = &copy->locations.items[i];
+        struct stat status;
+
+        if (!one->is_obsolete && stat(one->path, &status) == 0) {
+            text =
+                mu_text_make(agent->arena, "%s%s %ju\n", text, one->path, (uintmax_t)status.st_ino);
+        }
+    }
+    return mu_digest_of(text, strlen(text)).low;
+}
+
+/* pg_basebackup writes the label first, and the control file last. */
+static bool
+is_partial(struct mu_pg_agent *agent, const struct copy *copy)
+{
+    const char *label = mu_pg_read_file(agent, agent->params.pgdata, "backup_label");
+
+    return agent->facts.local.data == MU_PG_COPYING &&
+           agent->facts.local.mark == mark_make(agent, copy) && label &&
+           (*label ? strstr(label, "LABEL: " LABEL "\n") != NULL
+                   : agent->facts.server.system_id == 0);
+}
+
 static bool
 locations_list(struct mu_pg_agent *agent, struct copy *copy)
 {
@@ -210,26 +311,21 @@ locations_list(struct mu_pg_agent *agent, struct copy *copy)
     const struct mu_pg_rows rows = mu_pg_sql_query(
         agent, &agent->source, SHUTDOWN_MS,
         "SELECT pg_tablespace_location(oid), pg_tablespace_size(oid) FROM pg_tablespace ORDER BY 1");
-    const char *label = mu_pg_read_file(agent, pgdata, "backup_label");
-    const char *paths = pgdata;
+
     uint64_t size = 0;
     glob_t links = {0};
 
     for (int i = 0; i < rows.count; i++) {
-        const struct location one = {rows.items[i][0], strtoull(rows.items[i][1], NULL, 10), false};
+        const struct location one = {rows.items[i][0], strtoull(rows.items[i][1], NULL, 10), false,
+                                     false};
 
         if (*one.path == '/') {
             location_add(agent, copy, one);
-            paths = mu_text_make(agent->arena, "%s\n%s", paths, one.path);
+
         } else {
             size += one.size;
         }
     }
-    copy->mark = mu_digest_of(paths, strlen(paths)).low;
-    copy->is_partial = agent->facts.local.data == MU_PG_COPYING &&
-                       agent->facts.local.mark == copy->mark && label &&
-                       (strstr(label, "LABEL: " LABEL "\n") || mu_pg_server_is_empty(pgdata) ||
-                        !mu_pg_has_file(agent, pgdata, "base"));
     (void)glob(mu_pg_make_path(agent, pgdata, "pg_tblspc/*"), 0, NULL, &links);
     for (size_t i = 0; i < links.gl_pathc; i++) {
         struct stat status;
@@ -238,14 +334,15 @@ locations_list(struct mu_pg_agent *agent, struct copy *copy)
             stat(links.gl_pathv[i], &status) == 0) {
             location_add(
                 agent, copy,
-                (struct location){mu_arena_strdup(agent->arena, links.gl_pathv[i]), 0, true});
+                (struct location){mu_arena_strdup(agent->arena, links.gl_pathv[i]), 0, true, true});
         }
     }
     globfree(&links);
     if (!rows.items || !wal_find(agent, copy)) {
         return false;
     }
-    location_add(agent, copy, (struct location){pgdata, size, true});
+    location_add(agent, copy, (struct location){pgdata, size, true, false});
+    copy->is_partial = is_partial(agent, copy);
     return true;
 }
 
@@ -254,6 +351,7 @@ entry_delete(const char *path, const struct stat *status, int type, struct FTW *
 {
     (void)status;
     (void)type;
+    mu_pg_supervisor_write_heartbeat();
     return walk->level > 0 ? remove(path) : 0;
 }
 
@@ -310,6 +408,18 @@ location_prepare(struct mu_pg_agent *agent, const struct copy *copy, const char 
 }
 
 static bool
+parent_sync(struct mu_pg_agent *agent, const char *path)
+{
+    const int fd = open(mu_pg_make_path(agent, path, ".."), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool is_synced = fd >= 0 && fsync(fd) == 0;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return is_synced;
+}
+
+static bool
 location_move(struct mu_pg_agent *agent, const char *path, const char *suffix)
 {
     const char *target = mu_text_make(agent->arena, "%s%s", path, suffix);
@@ -322,7 +432,7 @@ location_move(struct mu_pg_agent *agent, const char *path, const char *suffix)
     if (mu_text_equal(suffix, OLD_SUFFIX) && !directory_clear(agent, target)) {
         return false;
     }
-    return (rename(path, target) == 0 && mkdir(path, 0700) == 0) ||
+    return (rename(path, target) == 0 && mkdir(path, 0700) == 0 && parent_sync(agent, path)) ||
            mu_pg_fail(agent, "cannot rename %s: %s; move its contents away", path, strerror(errno));
 }
 
@@ -342,25 +452,6 @@ suffix_choose(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     return step->keeps_data || facts->local.data == MU_PG_COPYING
                ? mu_text_make(agent->arena, ".saved-%s", date)
                : OLD_SUFFIX;
-}
-
-/* Nothing is moved for a copy that cannot begin. */
-static bool
-source_check(struct mu_pg_agent *agent, const char *conninfo)
-{
-    PGconn *connection = mu_pg_sql_connect(agent, conninfo, "replication=true");
-    const int remote = PQserverVersion(connection) / 10000;
-    const int local = connection ? mu_pg_server_get_version(agent) : 0;
-
-    PQfinish(connection);
-    if (local == 0) {
-        return mu_pg_fail(agent, "cannot replicate: %s", agent->error.text);
-    }
-    return local == remote ||
-           mu_pg_fail(agent,
-                      "the primary runs PostgreSQL %d, but %s has version %d; install "
-                      "version %d",
-                      remote, agent->params.bindir, local, remote);
 }
 
 static bool
@@ -396,7 +487,7 @@ mu_pg_repair_copy(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     size_t count;
 
     agent->facts.server.failed_starts = 0;
-    if (!source_check(agent, conninfo) || !locations_list(agent, &copy)) {
+    if (!source_check(agent, "replication=true") || !locations_list(agent, &copy)) {
         return false;
     }
     items = copy.locations.items;
@@ -404,11 +495,11 @@ mu_pg_repair_copy(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     if ((copy.is_partial && !mu_pg_process_stop_server(agent, 0)) ||
         !MU_ALL(one, items, count, location_prepare(agent, &copy, one->path)) ||
         !MU_ALL(one, items, count, location_check(agent, &copy, one)) ||
-        !mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) || !data_mark(agent, MU_PG_COPYING, 0) ||
+        !mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) ||
+        !repair_begin(agent, MU_PG_COPYING, 0) ||
         !MU_ALL(one, items, count, location_move(agent, one->path, suffix)) ||
-        !data_mark(agent, MU_PG_COPYING, copy.mark) ||
-        !backup_run(agent, &copy, conninfo, step->local.term) || !mu_pg_server_seal(agent) ||
-        !mu_pg_save_local(agent, &step->local)) {
+        !data_mark(agent, MU_PG_COPYING, mark_make(agent, &copy)) ||
+        !backup_run(agent, &copy, conninfo, step->local.term) || !repair_finish(agent, step)) {
         return false;
     }
     for (size_t i = 0; i < count; i++) {

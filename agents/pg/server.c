@@ -126,6 +126,12 @@ mu_pg_server_inspect(struct mu_pg_agent *agent)
     agent->free_bytes = mu_pg_server_get_free_bytes(mu_pg_make_path(agent, pgdata, "pg_wal"));
     server->is_disk_full =
         agent->free_bytes < FULL_BYTES || mu_pg_server_get_free_bytes(pgdata) < FULL_BYTES;
+    if (mu_pg_has_file(agent, pgdata, "recovery.signal")) {
+        return mu_pg_fail(
+            agent,
+            "%s has recovery.signal; complete the recovery by hand while the resource is stopped",
+            pgdata);
+    }
     return settings_read(agent) && ((server->role != MU_PG_STOPPED && server->system_id != 0) ||
                                     mu_pg_server_read_control(agent));
 }
@@ -215,17 +221,15 @@ bool
 mu_pg_server_start(struct mu_pg_agent *agent)
 {
     const char *pgdata = agent->params.pgdata;
-    const char *argv[] = {"postgres",
-                          "-D",
-                          pgdata,
-                          config_option_make(agent),
-                          mu_text_make(agent->arena, "--data-directory=%s", pgdata),
-                          "--hot-standby=on",
-                          "--wal-log-hints=on",
-                          "--restart-after-crash=off",
-                          "--wal-retrieve-retry-interval=1s",
-                          "--recovery-target-timeline=latest",
-                          NULL};
+    const char *argv[] = {
+        "postgres", "-D", pgdata, config_option_make(agent),
+        mu_text_make(agent->arena, "--data-directory=%s", pgdata), "--hot-standby=on",
+        "--wal-log-hints=on", "--restart-after-crash=off", "--wal-retrieve-retry-interval=1s",
+        "--recovery-target-timeline=latest",
+        /* Only the agent decides which WAL a standby gets, and when its recovery ends. */
+        "--restore-command=", "--recovery-min-apply-delay=0",
+        "--recovery-target=", "--recovery-target-lsn=", "--recovery-target-name=",
+        "--recovery-target-time=", "--recovery-target-xid=", NULL};
     struct mu_spawn spawn = mu_pg_prepare_tool(agent, argv);
     pid_t pid;
     int fd;
@@ -235,6 +239,7 @@ mu_pg_server_start(struct mu_pg_agent *agent)
     }
     /* After a reboot, its process ID can belong to another process of the user. */
     (void)unlink(mu_pg_make_path(agent, pgdata, "postmaster.pid"));
+    (void)unlink(mu_pg_make_path(agent, pgdata, "postmaster.opts"));
     fd = open(agent->params.logfile, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
     if (fd < 0) {
         return mu_pg_fail(agent, "cannot open %s: %s; correct the parameter logfile",
@@ -282,7 +287,6 @@ configuration_check(struct mu_pg_agent *agent)
     return control;
 }
 
-/* Only for display: the messages can be in any language. */
 static const char *
 fatal_message_find(struct mu_pg_agent *agent)
 {
@@ -303,6 +307,7 @@ bool
 mu_pg_server_check_start(struct mu_pg_agent *agent)
 {
     bool has_failed = false;
+    const char *message;
 
     for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;) {
         has_failed |= pid == agent->started_pid;
@@ -315,9 +320,14 @@ mu_pg_server_check_start(struct mu_pg_agent *agent)
         agent->facts.server.failed_starts = 1;
         return false;
     }
+    /* The postmaster writes this file once it has its certificates, libraries and sockets. */
+    message = fatal_message_find(agent);
+    if (!mu_pg_has_file(agent, agent->params.pgdata, "postmaster.opts") ||
+        strstr(message, "pg_hba.conf")) {
+        agent->facts.server.failed_starts = 0;
+    }
     agent->facts.server.failed_starts++;
-    return mu_pg_fail(agent, "the server does not start%s; see %s", fatal_message_find(agent),
-                      agent->params.logfile);
+    return mu_pg_fail(agent, "the server does not start%s; see %s", message, agent->params.logfile);
 }
 
 bool

@@ -171,3 +171,28 @@ mu_pg_sql_ensure_role(struct mu_pg_agent *agent)
     return is_done ||
            mu_pg_fail(agent, "cannot set up the role " MU_PG_ROLE ": %s", agent->error.text);
 }
+
+void
+mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_hazards)
+{
+    const struct mu_pg_rows rows = mu_pg_sql_query(
+        agent, &agent->sql, MU_PG_QUERY_MS,
+        "SELECT (SELECT min(slot_name) FROM pg_replication_slots, pg_control_checkpoint()"
+        "  WHERE NOT (" MU_PG_OWN_SLOT ") AND redo_lsn - restart_lsn > %" PRIu64 "),"
+        " EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) one WHERE NOT pg_is_in_recovery()"
+        "  AND one ~* '^synchronous_commit=(off|false|no|0|local|remote_write)$')",
+        agent->free_bytes / 4);
+
+    *ret_hazards = (struct mu_pg_hazards){0};
+    if (rows.count > 0 && *rows.items[0][0]) {
+        mu_errbuf_set(
+            &ret_hazards->problem,
+            "replication slot \"%s\", which is not the cluster's, is filling the disk; drop it, or set max_slot_wal_keep_size",
+            rows.items[0][0]);
+    }
+    if (rows.count > 0 && *rows.items[0][1] == 't' && !agent->params.settings.is_async) {
+        mu_errbuf_set(
+            &ret_hazards->notice,
+            "a database or role lowers synchronous_commit, so a failover can lose its commits; see pg_db_role_setting");
+    }
+}

@@ -118,7 +118,7 @@ standby_summarize(const struct mu_pg_summary_context *context, const struct mu_p
         summary->state = "failed";
     } else if (server->is_responding) {
         summary->report.phase = MU_PG_PHASE_STANDBY;
-        summary->report.position = has_source || server->is_streaming ? 0 : server->received;
+        summary->report.position = obstacle || server->is_streaming ? 0 : server->received;
     } else if (server->role == MU_PG_STANDBY) {
         summary->report.phase = MU_PG_PHASE_STARTING;
         summary->state = "starting";
@@ -144,6 +144,7 @@ mu_pg_summary_make(const struct mu_pg_summary_context *context, const struct mu_
     struct mu_pg_summary summary = {.report = {.phase = MU_PG_PHASE_UNAVAILABLE,
                                                .term = facts->local.stored.term,
                                                .serial = facts->local.stored.serial},
+                                    .required = facts->settings.blocks ? "1" : NULL,
                                     .score = MU_PG_SCORE_NEVER};
 
     if (facts->server.role == MU_PG_PRIMARY && mu_pg_policy_is_authorized(facts)) {

@@ -18,6 +18,7 @@ struct mu_pg_summary {
     const char *score;
     const char *readable;
     const char *state;
+    const char *required;
     const char *lag;
     const char *progress;
     const char *problem;

@@ -20,6 +20,7 @@ enum {
     COPY_RETRY_MAX_MS = 600000,
     ERROR_DELAY_MS = 2000, /* Errors are normal during a switchover. */
     FLOOR_INTERVAL_MS = 10000,
+    REVIEW_INTERVAL_MS = 5000,
     HEARTBEAT_MAX_MS = 120000,
 };
 
@@ -30,7 +31,8 @@ static struct {
     struct mu_errbuf failure;
     int64_t retry_ms, retry_at_ms;
     int64_t error_since_ms;
-    int64_t floor_ms;
+    int64_t floor_ms, reviewed_ms;
+    struct mu_pg_hazards hazards;
     bool has_role;
     bool is_state_unwritable;
 } loop = {.lock_fd = -1};
@@ -66,6 +68,9 @@ record_store(struct mu_pg_agent *agent, const struct mu_pg_record *record)
 static bool
 checkpoint_begin(struct mu_pg_agent *agent)
 {
+    if (mu_clock_now().ms - agent->checkpoint_failed_ms < RETRY_MAX_MS) {
+        return mu_pg_fail(agent, "a checkpoint has failed; see %s", agent->params.logfile);
+    }
     agent->checkpoint = mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "");
     agent->facts.progress.is_checkpointing = PQsendQuery(agent->checkpoint, "CHECKPOINT");
     return agent->facts.progress.is_checkpointing;
@@ -144,11 +149,17 @@ summary_publish(struct mu_pg_agent *agent, const char *error)
     summary.report.port = summary.report.phase == MU_PG_PHASE_PRIMARY ? agent->postmaster.port : 0;
     summary.problem = error ? mu_arena_strdup(agent->arena, error) : summary.problem;
     summary.notice = mu_pg_repair_describe_saved(agent);
+    if (!summary.problem && *loop.hazards.problem.text) {
+        summary.problem = loop.hazards.problem.text;
+    }
+    if (!summary.notice && *loop.hazards.notice.text) {
+        summary.notice = loop.hazards.notice.text;
+    }
     (void)mu_pg_cluster_publish(agent, &summary);
 }
 
-static void
-heartbeat_write(void)
+void
+mu_pg_supervisor_write_heartbeat(void)
 {
     const int64_t now_ms = mu_clock_now().ms;
 
@@ -161,7 +172,7 @@ on_wait(struct mu_pg_agent *agent)
 {
     struct mu_arena *arena = agent->arena;
 
-    heartbeat_write();
+    mu_pg_supervisor_write_heartbeat();
     agent->arena = &loop.wait_arena;
     mu_arena_reset(agent->arena);
     if (mu_pg_cluster_read(agent) && agent->repair_state) {
@@ -184,7 +195,8 @@ failure_note(struct mu_pg_agent *agent, enum mu_pg_action action, int64_t durati
     loop.retry_ms = loop.retry_ms < RETRY_MAX_MS ? loop.retry_ms : RETRY_MAX_MS;
     loop.retry_at_ms = mu_clock_now().ms + loop.retry_ms;
     if (is_repeated && action == MU_PG_COPY) {
-        loop.retry_at_ms += duration_ms < COPY_RETRY_MAX_MS ? duration_ms : COPY_RETRY_MAX_MS;
+        loop.retry_at_ms +=
+            4 * duration_ms < COPY_RETRY_MAX_MS ? 4 * duration_ms : COPY_RETRY_MAX_MS;
     }
     loop.failed_action = action;
     loop.failure = agent->error;
@@ -214,6 +226,10 @@ housekeeping_run(struct mu_pg_agent *agent)
 
     if (is_primary && server->is_responding && !loop.has_role) {
         loop.has_role = mu_pg_sql_ensure_role(agent);
+    }
+    if (mu_clock_now().ms - loop.reviewed_ms >= REVIEW_INTERVAL_MS) {
+        loop.reviewed_ms = mu_clock_now().ms;
+        mu_pg_sql_find_hazards(agent, &loop.hazards);
     }
     if ((is_primary || server->is_streaming) && reached > local.floor &&
         mu_clock_now().ms - loop.floor_ms >= FLOOR_INTERVAL_MS) {
@@ -283,7 +299,7 @@ supervisor_run(struct mu_pg_agent *agent)
     agent->facts.progress = (struct mu_pg_progress){0};
     for (;;) {
         mu_arena_reset(agent->arena);
-        heartbeat_write();
+        mu_pg_supervisor_write_heartbeat();
         agent->facts.progress.is_new =
             mu_clock_now().ms - began_ms < agent->params.settings.standby_timeout_ms;
         if (!round_run(agent)) {
@@ -327,7 +343,7 @@ mu_pg_supervisor_is_alive(struct mu_pg_agent *agent)
 bool
 mu_pg_supervisor_stop(struct mu_pg_agent *agent)
 {
-    const int64_t deadline_ms = mu_clock_now().ms + MU_PG_TOOL_MS;
+    const int64_t deadline_ms = mu_clock_now().ms + MU_PG_KILL_MS;
     int64_t heartbeat_ms;
 
     for (pid_t pid; (pid = supervisor_find(agent, &heartbeat_ms)) > 0;) {
