@@ -76,6 +76,11 @@ class Package(unittest.TestCase):
                                *self.packages], capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_only_the_agent_for_postgresql_needs_libpq(self):
+        self.assertEqual([os.path.basename(path).split("_")[0] for path in self.packages
+                          if b"libpq" in subprocess.check_output(["dpkg-deb", "-f", path, "Depends"])],
+                         ["muster-postgresql"])
+
     def test_a_remote_node_needs_no_corosync_and_a_member_can_become_one(self):
         def ask(name, *words):
             package = next(path for path in self.packages if f"/{name}_" in path)
