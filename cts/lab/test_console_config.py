@@ -206,7 +206,8 @@ class Configuration(ConsoleTest):
             Object.entries(module.RECIPES).map(([name, {fields, write}]) =>
                 [name, write(Object.fromEntries(fields.map(one => [one[0], one[3]])))])"""))
         directory = f"{HERE}/../../doc/recipes"
-        self.assertEqual(sorted(f"{name}.md" for name in texts), sorted(os.listdir(directory)))
+        forms = self.console.evaluate("configuration/recipes.js", "FORMS && Object.keys(module.FORMS)")
+        self.assertEqual(sorted(f"{name}.md" for name in [*texts, *forms]), sorted(os.listdir(directory)))
         for name, text in texts.items():
             with open(f"{directory}/{name}.md", encoding="utf-8") as file:
                 recipe = re.search(r"configure <<END\n(.*?)^END", file.read(), re.S | re.M)[1]

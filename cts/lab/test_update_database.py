@@ -25,10 +25,11 @@ DATABASE, SITE = "192.0.2.11", "192.0.2.10"
 COMMAND = "--reboot -- sh -c 'patch-node && echo ran >>/root/updates'"
 TIMELINE = "select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)"
 UPDATE_S = 900
+NGINX, PGSQL = f"{guide.DOC}/recipes/nginx.md", f"{HERE}/pgsql.md"
 
 
-def recipe(name):
-    with open(f"{guide.DOC}/recipes/{name}.md", encoding="utf-8") as page:
+def recipe(path):
+    with open(path, encoding="utf-8") as page:
         return [step for step in guide.steps(page.read())
                 if step.command and not step.command.startswith("apt install")]
 
@@ -47,10 +48,9 @@ class Site(test_guides.Guides):
     def setUp(self):
         super().setUp()
         self.event_setup("cluster")
-        for name in "nginx", "postgresql":
-            for step in itertools.takewhile(lambda one: one.host != "client", recipe(name)):
+        for path in NGINX, PGSQL:
+            for step in itertools.takewhile(lambda one: one.host != "client", recipe(path)):
                 self.step_run(step)
-        self.step_run(next(step for step in recipe("postgresql") if "patch-node" in step.command))
         self.sql("create table written (number int primary key)")
         self.client_start("sql_writer.py", "db", DATABASE)
         self.client_start("http_poll.py", "nginx", "20", f"site={SITE}:80/")

@@ -259,7 +259,7 @@ mu_update_replica_warning(const struct mu_update_replicas *replicas,
     }
     if (has_agent_type(replicas, place, "pgsql")) {
         text = "the pgsql agent does not start a former primary while its PGSQL.lock exists; let "
-               "the update's command remove the file as the PostgreSQL recipe shows";
+               "the update's command remove the file as muster-agents(7) shows";
     } else if (has_agent_type(replicas, place, "mariadb")) {
         text = "the mariadb agent does not report replication lag, so the update waits only until "
                "a replica has started; the election of a new primary adds to the downtime";

@@ -18,6 +18,15 @@ const address = example => ["address", "address", "Virtual IP address", example,
 const NETMASK = ["netmask", "number", "Prefix length", "24"];
 const NODE = ["node", "node", "Preferred node", "node1", "The service starts there, but does not move back after a failover."];
 
+/* Recipes that also change the nodes, and so use another form instead of a template. */
+export const FORMS = {
+  "postgresql": {
+    title: "PostgreSQL",
+    summary: "A running database gets synchronous standbys and a virtual IP address. Enter postgresql as the unit.",
+    path: "protect",
+  },
+};
+
 export const RECIPES = {
   "nginx": {
     title: "Virtual IP with nginx",
@@ -63,40 +72,6 @@ clone ${v.clone} ${v.server}
 primitive ${v.ip} ocf:muster:ip params ip=${v.address} op monitor interval=10s
 primitive ${v.proxy} systemd:haproxy op monitor interval=10s
 group ${v.group} ${v.ip} ${v.proxy} meta resource-stickiness=100` + prefer(v.group, v.node),
-  },
-  "postgresql": {
-    title: "PostgreSQL",
-    summary: "A primary and standbys with synchronous replication. A virtual IP address follows the primary.",
-    prepare: [
-      "Install postgresql, and mask its systemd units.",
-      "Store the password of the replication user in ~postgres/.pgpass.",
-      "Create the database and the replication user on one node, and copy it to the others with pg_basebackup.",
-      "Stop PostgreSQL on all nodes.",
-    ],
-    fields: [
-      ["clone", "id", "Service name", "databases"], address("192.0.2.11"),
-      ["nodes", "nodes", "Nodes", "node1 node2 node3", "The nodes that have a copy of the database, separated by spaces."],
-      ["pgctl", "text", "Path of pg_ctl", "/usr/lib/postgresql/15/bin/pg_ctl"],
-      ["data", "text", "Data directory", "/var/lib/pgsql/data"], ["log", "text", "Log file", "/var/lib/pgsql/log"],
-      ["user", "text", "Replication user", "replicator"],
-      ["db", "id", "ID of the database", "db"], ["ip", "id", "ID of the address", "db-ip"],
-      ["prefix", "prefix", "Prefix of the constraint IDs", "ip"],
-    ],
-    write: v => crm`
-primitive ${v.db} ocf:heartbeat:pgsql
-  params pgctl=${v.pgctl} pgdata=${v.data}
-  socketdir=/run/postgresql logfile=${v.log} rep_mode=sync repuser=${v.user}
-  node_list=${v.nodes} master_ip=${v.address} xlog_check_count=1
-  op start timeout=120s op stop timeout=120s
-  op promote timeout=120s op demote timeout=120s op notify timeout=90s
-  op monitor interval=2s timeout=60s role=Promoted
-  op monitor interval=3s timeout=60s role=Unpromoted
-  meta migration-threshold=3 resource-stickiness=100
-clone ${v.clone} ${v.db} meta promotable=true notify=true
-primitive ${v.ip} ocf:muster:ip params ip=${v.address} op monitor interval=10s
-colocation ${v.prefix}-with-primary inf: ${v.ip} ${v.clone}:Promoted
-order ${v.prefix}-after-promote Mandatory: ${v.clone}:promote ${v.ip}:start symmetrical=false
-order ${v.prefix}-after-demote Optional: ${v.clone}:demote ${v.ip}:stop symmetrical=false`,
   },
   "nfs-drbd": {
     title: "NFS server on DRBD",

@@ -14,7 +14,7 @@ import {button, card, heading, link, loaded} from "../core/widgets.js";
 import {checkNewId} from "../core/xml.js";
 import {statementsOf} from "./crm.js";
 import {appendToDraft, fetchText} from "./draft.js";
-import {RECIPES} from "./recipes.js";
+import {FORMS, RECIPES} from "./recipes.js";
 
 const members = () => state.status.nodes.filter(node => !isRemote(node)).map(node => node.name);
 
@@ -32,13 +32,8 @@ const KINDS = {
   address: {initial: () => "", check: text => !isAddress(text) && "expected an IPv4 or IPv6 address, without a prefix length"},
   number: {check: text => !/^\d+$/.test(text) && "expected a whole number"},
   node: {initial: () => ""},
-  nodes: {
-    initial: () => members().join(" "),
-    check: text => text.split(/\s+/).filter(name => !members().includes(name)).map(name => `node "${name}" not found`)[0],
-  },
   id: {check: (text, root) => checkIds([text], root)},
   ids: {check: (text, root) => checkIds(text.split(/\s+/), root)},
-  prefix: {check: text => checkIds([text])},
 };
 
 function drawField(form, [name, kind, label, example, help], root) {
@@ -60,7 +55,7 @@ async function requestFor(text) {
 function openRecipe(name) {
   const {title, summary, prepare, fields, write} = RECIPES[name];
   const form = new Form(Object.fromEntries(fields.map(([key, kind, , example]) => [key, KINDS[kind].initial?.() ?? example])));
-  const isDetail = ([, kind], i) => i > 0 && ["id", "prefix"].includes(kind);
+  const isDetail = ([, kind], i) => i > 0 && kind === "id";
   const textOf = () => write(Object.fromEntries(Object.entries(form.values).map(([key, value]) => [key, value.trim()])));
   const onRejected = error => form.reject(error.message);
   const onSubmit = async () => {
@@ -92,8 +87,8 @@ function openRecipe(name) {
 const drawList = () => [
   heading("Templates"),
   el("p", null, "A template adds a complete service, configured as in a recipe of the manual."),
-  el("ul", {class: "template-list"}, Object.entries(RECIPES).map(([name, {title, summary}]) =>
-    el("li", {class: "card stack"}, el("h2", null, el("a", {href: `#/templates?name=${name}`}, title)),
+  el("ul", {class: "template-list"}, Object.entries({...RECIPES, ...FORMS}).map(([name, {title, summary, path}]) =>
+    el("li", {class: "card stack"}, el("h2", null, el("a", {href: path ? `#/${path}` : `#/templates?name=${name}`}, title)),
       el("p", {class: "dim"}, summary)))),
 ];
 
