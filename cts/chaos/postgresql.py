@@ -29,7 +29,7 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../lab")
 from database import log, poll  # noqa: E402
-from lab import Lab, LabError  # noqa: E402
+from lab import Lab, LabError, kernel  # noqa: E402
 from pg_machines import VOLUMES, Machines  # noqa: E402
 from pg_oracle import CheckedDatabase  # noqa: E402
 from postgresql import CLONE, PRIMITIVE  # noqa: E402
@@ -118,7 +118,7 @@ class Round:
     def freeze_server(self) -> bool:
         pattern = self.choose(SERVER, SERVER, POSTMASTER, "^postgres: .*wal(sender|receiver)")
         is_hit = self.machines.send(self.victim, pattern, signal.SIGSTOP)
-        if pattern == SERVER:
+        if pattern == SERVER or (pattern != POSTMASTER and not self.blocks):
             self.hold()
         else:
             time.sleep(self.random.uniform(3, 13))
@@ -170,7 +170,7 @@ class Round:
         for volume in self.choose(VOLUMES[0], " ".join(VOLUMES)).split():
             self.machines.fill(self.victim, volume)
         is_hit = poll(is_full, 10)
-        time.sleep(self.random.uniform(1, 7))
+        self.hold()
         return is_hit
 
     def interrupt(self, nodes: list[str], pattern: str) -> bool:
@@ -179,7 +179,8 @@ class Round:
         if not process:
             return False
         time.sleep(self.random.uniform(0, self.delays_s[pattern]))
-        is_hit = process.freeze()
+        # The supervisor keeps the command line of the action that has started it.
+        is_hit = process.freeze() and kernel.read_text(f"{process.path}/comm") != "muster-postgres\n"
         self.delays_s[pattern] *= 1.3 if is_hit else 0.4
         node = process.node
         others = [one for one in self.lab.nodes if one != node]
