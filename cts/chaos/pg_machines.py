@@ -88,7 +88,10 @@ class Machines:
         self.resize(node, volume, str(shutil.disk_usage(path).used + (32 << 20)))
         self.faults.callback(self.resize, node, volume, str(VOLUME_BYTES))
         self.faults.callback(os.unlink, f"{path}/filler")
-        with open(f"{path}/filler", "wb", 0) as filler, contextlib.suppress(OSError):
+        self.exhaust(node, volume)
+
+    def exhaust(self, node: str, volume: str) -> None:
+        with open(f"{self.disk}/{node}/{volume}/filler", "ab", 0) as filler, contextlib.suppress(OSError):
             while filler.write(bytes(1 << 20)):
                 pass
 

@@ -167,9 +167,15 @@ class Round:
                     return True
             return count_errors() > before or not self.database.query(self.victim, "select 1")
         before = count_errors()
-        for volume in self.choose(VOLUMES[0], " ".join(VOLUMES)).split():
+        volumes = self.choose(VOLUMES[0], " ".join(VOLUMES)).split()
+        for volume in volumes:
             self.machines.fill(self.victim, volume)
         is_hit = poll(is_full, 10)
+        # A failed statement frees space, and the server can outlive the first error.
+        for volume in volumes * 2:
+            self.machines.exhaust(self.victim, volume)
+            is_full()
+            time.sleep(0.5)
         self.hold()
         return is_hit
 
