@@ -354,6 +354,8 @@ class Faults:
                         pass
         victims = [node] if self.rng.random() < 0.6 else list(self.cluster.nodes)
         for name in victims:
+            with contextlib.suppress(OSError):  # Otherwise no change would be refused.
+                os.unlink(f"{self.cluster.state(name)}/reserve")
             fill(f"{self.cluster.state(name)}/ballast")
         if self.rng.random() < 0.5:
             self.cluster.kill(node, "musterd")

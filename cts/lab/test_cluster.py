@@ -376,7 +376,7 @@ class Cluster(LabTest):
         self.configure(service("one"))
         node = self.wait_active("one")
         for name in self.lab.nodes:
-            self.lab.shell(name, "cp -a /var/lib/muster /run/copy && mount -t"
+            self.lab.shell(name, "cp -a /var/lib/muster /run/copy && rm -f /run/copy/reserve && mount -t"
                            " tmpfs -o size=256k,mode=750 full /var/lib/muster"
                            " && cp -a /run/copy/. /var/lib/muster/ &&"
                            " head -c 1M /dev/zero >/var/lib/muster/ballast",

@@ -41,7 +41,7 @@ class Minority(LabTest):
     def fill_disk_of_node1(self):
         self.lab.stop_daemon("node1")
         self.lab.wait(lambda: not self.lab.processes("node1", "musterd"), "it exits")
-        self.lab.shell("node1", "cd /var/lib; cp -a muster /tmp/keep; "
+        self.lab.shell("node1", "cd /var/lib; rm -f muster/reserve; cp -a muster /tmp/keep; "
                                 "mount -t tmpfs -o size=2m full muster; cp -a /tmp/keep/. muster")
         self.lab.start_daemon("node1")
         self.lab.wait_online()

@@ -145,6 +145,7 @@ class TwoNodes(test_database.DatabaseTest):
             pkill -STOP -x musterd; cp -a {STATE}/. /run/small
             mount --bind /run/small {STATE}; pkill -KILL -x musterd""")
         self.wait_redundant("after the restart of the daemon")
+        self.lab.run("node1", "rm", f"{STATE}/reserve")  # As if it were used up.
         self.lab.run("node1", "cp", "/dev/zero", f"{STATE}/ballast", check=False)
         self.example("disk-repeat", [1])
         self.wait_shown("disk.*node1|node1.*disk")

@@ -578,6 +578,33 @@ START_TEST(full_disk_refuses_changes_and_keeps_promises)
 }
 END_TEST
 
+START_TEST(reserve_takes_revisions_while_the_disk_is_kept_full)
+{
+    static const char *const names[] = {"1-1", "1-2", "1-3", "1-4"};
+
+    close_store();
+    if (mount("tmpfs", folder, "tmpfs", 0, "size=16m") < 0) {
+        ck_assert_int_eq(errno, EPERM);
+        open_store();
+        return;
+    }
+    for (unsigned i = 0; i < 4; i++) {
+        open_store();
+        answers_count = 0;
+        persist(1, MU_PERSIST_CONFIG, names[i], "record");
+        wait_for(1);
+        ck_assert_int_eq(answers[0].error, 0);
+        close_store();
+        ck_assert(shell("! cat /dev/zero >>%s/filler 2>/dev/null", folder));
+    }
+    open_store();
+    ck_assert_str_eq(content.revision, "1-4");
+    close_store();
+    ck_assert_int_eq(umount(folder), 0);
+    open_store();
+}
+END_TEST
+
 int
 main(void)
 {
@@ -609,6 +636,7 @@ main(void)
     tcase_add_test(tcase, unfinished_file_of_a_crash_is_removed);
     tcase_add_test(tcase, second_daemon_is_refused);
     tcase_add_test(tcase, epoch_beyond_its_room_is_refused);
+    tcase_add_test(tcase, reserve_takes_revisions_while_the_disk_is_kept_full);
     tcase_add_test(tcase, full_disk_refuses_changes_and_keeps_promises);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);

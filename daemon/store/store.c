@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/heap.h"
@@ -23,6 +24,11 @@
 /* Each record holds the log of revisions; older ones are there for the case
  * that the newest is damaged. */
 enum { REVISIONS_KEPT_COUNT = 8 };
+
+/* Space for revisions on a full disk. A pair needs both disks for a change, and a database
+ * needs a change to continue without the node whose disk is full. */
+static const char reserve_name[] = "reserve";
+enum { RESERVE_BYTES = 4 << 20, RESERVE_RECORDS = 4, RESERVE_SLACK_BYTES = 8192 };
 
 /* Present from the moment something was set aside until a new epoch is on
  * disk: a crash in between must not make us look like a new node. */
@@ -238,6 +244,44 @@ revisions_prune(struct mu_store *store)
     free(names);
 }
 
+/* Never takes more than half of the free space. */
+static void
+reserve_fill(const struct mu_store *store, size_t record_size)
+{
+    const off_t wanted = RESERVE_BYTES + RESERVE_RECORDS * (off_t)record_size;
+    int fd = openat(store->folder_fd, reserve_name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
+                    0600);
+    struct statvfs space;
+    off_t size;
+
+    if (fd < 0) {
+        return;
+    }
+    size = lseek(fd, 0, SEEK_END);
+    if (size >= 0 && size < wanted && fstatvfs(fd, &space) == 0 &&
+        (uint64_t)space.f_bavail * space.f_frsize / 2 >= (uint64_t)(wanted - size)) {
+        (void)fallocate(fd, 0, 0, wanted);
+    }
+    (void)close(fd);
+}
+
+/* Returns whether any space was freed. Some file systems reuse it only after a sync. */
+static bool
+reserve_release(const struct mu_store *store, off_t amount)
+{
+    int fd = openat(store->folder_fd, reserve_name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+    bool is_freed;
+    off_t size;
+
+    if (fd < 0) {
+        return false;
+    }
+    size = lseek(fd, 0, SEEK_END);
+    is_freed = size > 0 && ftruncate(fd, size > amount ? size - amount : 0) == 0 && fsync(fd) == 0;
+    (void)close(fd);
+    return is_freed;
+}
+
 static void
 config_perform(struct mu_store *store, struct job *job)
 {
@@ -245,9 +289,15 @@ config_perform(struct mu_store *store, struct job *job)
     int error = mu_store_record_write(store->config_fd, job->revision, record,
                                       job->wall_ms);
 
+    /* In portions, because the program that has filled the disk takes what is left. */
+    for (off_t amount = (off_t)job->size + RESERVE_SLACK_BYTES;
+         error == -ENOSPC && reserve_release(store, amount); amount *= 2) {
+        error = mu_store_record_write(store->config_fd, job->revision, record, job->wall_ms);
+    }
     job_answer(store, job, error);
     if (error == 0) {
         revisions_prune(store);
+        reserve_fill(store, job->size);
     }
 }
 
