@@ -41,6 +41,7 @@ struct step {
 struct report {
     MU_VEC(struct step) steps; /* In the order of the plan, then of time. */
     json_int_t last_note;      /* Of the journal before the change. */
+    const char *alarm;         /* A loss of failure tolerance, or null. */
     const char *revision;      /* That was made. */
     bool has_settled;
     bool is_complete; /* The journal still held everything. */
@@ -54,7 +55,6 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
     struct mu_tool *tool = apply->tool;
     struct mu_snapshot *snapshot;
     const struct mu_plan *plan;
-    const char *alarm;
     int code;
 
     if (tool->is_status_hidden) {
@@ -65,10 +65,7 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
     if (code) {
         return code;
     }
-    alarm = mu_audit_run_alarm(tool, mu_cib_edit_before(edit), snapshot);
-    if (alarm) {
-        mu_tool_warn(tool, "%s", alarm);
-    }
+    report->alarm = mu_audit_run_alarm(tool, mu_cib_edit_before(edit), snapshot);
     plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
@@ -138,6 +135,10 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
     report->last_note = journal_last(notes);
     edit->is_silent = true;
     code = mu_cib_edit_commit(edit);
+    /* After a concurrent change, as by an agent, the audit has compared unrelated states. */
+    if (report->alarm && !edit->was_refused) {
+        mu_tool_warn(tool, "%s", report->alarm);
+    }
     report->revision = edit->revision;
     return code;
 }
