@@ -314,6 +314,14 @@ clone_drain_check(const struct reader *reader, const mu_replications *list,
                                          placed > primary->required};
 }
 
+static bool
+is_current_on(const mu_replications *list, uint32_t primitive, uint32_t host)
+{
+    return MU_ANY(one, list->items, list->count,
+                  one->place->primitive == primitive && one->host == host &&
+                      (one->is_current || one->is_promoted));
+}
+
 struct mu_replication_drain
 mu_replication_check_drain(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                            const char *node)
@@ -328,9 +336,7 @@ mu_replication_check_drain(struct mu_arena *arena, const struct mu_snapshot *sna
         const struct mu_replication *primary = &list.items[i];
 
         if (primary->is_promoted && primary->place->is_managed &&
-            MU_ANY(one, list.items, list.count,
-                   one->id == primary->id && one->host == index &&
-                       (one->is_current || one->is_promoted))) {
+            is_current_on(&list, primary->place->primitive, index)) {
             const struct mu_replication_drain own =
                 clone_drain_check(&reader, &list, primary, index);
 
