@@ -810,6 +810,27 @@ failure_clear(struct mu_history *history)
     }
 }
 
+/* A demote replaces the start that has recovered a failure, and the monitor that succeeded since
+ * is cancelled for the next promotion. Unlike in Pacemaker, that failure does not count again:
+ * an instance that failed while unpromoted was recovered before it could be demoted, and any
+ * instance was before its promotion began. */
+static bool
+was_recovered_before_demote(const struct mu_history *history)
+{
+    const struct mu_status_op *failure = history->last_failure;
+    const struct mu_status *status = history->sched->status;
+
+    if (history->answer != MU_ANSWER_RESTART || !failure || failure->key.interval_ms == 0 ||
+        failure->expected_rc != MU_RC_OK) {
+        return false;
+    }
+    return history->resource->role != MU_ROLE_PROMOTED ||
+           MU_ANY(one, status->flights, status->flights_count,
+                  one->node == history->node && one->op.resource &&
+                      strcmp(one->op.resource, history->known->id) == 0 &&
+                      mu_action_verb_of(one->op.name) == MU_VERB_PROMOTE);
+}
+
 static void
 op_done(struct mu_history *history, int32_t rc)
 {
@@ -843,7 +864,7 @@ op_done(struct mu_history *history, int32_t rc)
         resource->role = MU_ROLE_PROMOTED;
         is_clear = true;
     } else if (op->task == MU_OP_TASK_DEMOTE) {
-        is_clear = history->answer == MU_ANSWER_DEMOTE;
+        is_clear = history->answer == MU_ANSWER_DEMOTE || was_recovered_before_demote(history);
         resource->role = MU_ROLE_UNPROMOTED;
     } else if (op->task == MU_OP_TASK_MIGRATE_FROM) {
         resource->role = MU_ROLE_STARTED;
