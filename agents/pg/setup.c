@@ -129,7 +129,7 @@ privileges_drop(struct mu_pg_setup *setup)
     struct mu_nss_user user = user_find(setup);
 
     if (setenv("HOME", user.home, 1) < 0 || mu_nss_switch_user(&user) < 0) {
-        MU_PG_FAIL(setup, "cannot switch to user \"%s\"", setup->user);
+        MU_PG_FAIL(setup, "cannot run as user \"%s\"", setup->user);
     }
 }
 
@@ -139,16 +139,13 @@ has_systemd(void)
     return access("/run/systemd/system", F_OK) == 0;
 }
 
-static bool
-unit_has(struct mu_pg_setup *setup, const char *property, const char *value)
+bool
+mu_pg_unit_has(struct mu_pg_setup *setup, const char *unit, const char *property, const char *value)
 {
+    const char *const argv[] = {"systemctl", "show", "--value", "-p", property, "--", unit, NULL};
     char *text;
 
-    return setup->unit && has_systemd() &&
-           program_try(setup,
-                       (const char *[]){"systemctl", "show", "--value", "-p", property, "--",
-                                        setup->unit, NULL},
-                       &text) == 0 &&
+    return unit && has_systemd() && program_try(setup, argv, &text) == 0 &&
            mu_text_equal(text, value);
 }
 
@@ -171,13 +168,6 @@ units_reload(struct mu_pg_setup *setup)
 }
 
 static void
-server_control(struct mu_pg_setup *setup, const char *verb)
-{
-    (void)MU_PG_RUN(setup, mu_pg_join(setup, setup->bindir, "pg_ctl"), verb, "-swt300", "-D",
-                    setup->pgdata);
-}
-
-static void
 state_remove(struct mu_pg_setup *setup)
 {
     const char *id = mu_field_text_or(setup->task, "id", "");
@@ -192,7 +182,7 @@ static void
 unit_disable(struct mu_pg_setup *setup)
 {
     units_reload(setup);
-    if (unit_has(setup, "UnitFileState", "enabled")) {
+    if (mu_pg_unit_has(setup, setup->unit, "UnitFileState", "enabled")) {
         unit_control(setup, "disable");
     }
     if (setup->is_run_by_unit && !(setup->is_source && setup->is_configured)) {
@@ -206,7 +196,8 @@ server_stop(struct mu_pg_setup *setup)
     if (setup->pid > 0 && !setup->is_run_by_unit && !setup->is_configured) {
         mu_pg_append(setup, "changes", "stop the server of %s", setup->pgdata);
         if (!setup->is_preview) {
-            server_control(setup, "stop");
+            (void)MU_PG_RUN(setup, mu_pg_join(setup, setup->bindir, "pg_ctl"), "stop", "-swt300",
+                            "-D", setup->pgdata);
         }
     }
 }
@@ -247,7 +238,7 @@ server_start(struct mu_pg_setup *setup)
     /* clang-format on */
 
     units_reload(setup);
-    if (unit_has(setup, "LoadState", "loaded")) {
+    if (mu_pg_unit_has(setup, setup->unit, "LoadState", "loaded")) {
         if (!mu_pg_is_debian(setup)) {
             unit_control(setup, "enable");
         }
@@ -266,7 +257,8 @@ static void
 server_promote(struct mu_pg_setup *setup)
 {
     if (setup->is_replicated && mu_pg_exists(setup, "standby.signal")) {
-        server_control(setup, "promote");
+        (void)MU_PG_RUN(setup, mu_pg_join(setup, setup->bindir, "pg_ctl"), "promote", "-swt300",
+                        "-D", setup->pgdata);
     }
     (void)mu_pg_query(
         setup,

@@ -49,6 +49,8 @@ MU_PRINTF(3, 4)
 void mu_pg_append(struct mu_pg_setup *setup, const char *list, const char *format, ...);
 /* Returns the output of a program that has succeeded. */
 char *mu_pg_setup_run(struct mu_pg_setup *setup, const char *const *argv);
+bool mu_pg_unit_has(struct mu_pg_setup *setup, const char *unit, const char *property,
+                    const char *value);
 /* Returns the value that a setting will have at the next start. */
 char *mu_pg_show(struct mu_pg_setup *setup, const char *name);
 /* Returns the first value of the result, or "". */

@@ -269,11 +269,12 @@ mu_pg_setup_prepare_files(struct mu_pg_setup *setup)
     const char *path;
     json_t *value;
 
-    if (!setup->is_preview) {
+    if (!setup->is_preview && !is_kept) {
         path = mu_pg_is_debian(setup)
                    ? mu_pg_join(setup, mu_pg_dirname(setup, setup->config), "conf.d")
                    : NULL;
-        (void)MU_PG_RUN(setup, "mkdir", "-p", mu_pg_dirname(setup, setup->pgdata), path);
+        (void)MU_PG_RUN(setup, "mkdir", "-pm700", setup->pgdata);
+        (void)MU_PG_RUN(setup, "mkdir", "-p", path ? path : setup->pgdata);
     }
     json_object_foreach(setup->is_preview ? NULL : tablespaces, path, value)
     {

@@ -71,20 +71,6 @@ owner_find(struct mu_pg_setup *setup, const char *path)
                : NULL;
 }
 
-static void
-unit_find(struct mu_pg_setup *setup, const char *pid)
-{
-    const char *unit =
-        basename(value_extract(setup, process_read(setup, pid, "cgroup"), "0::", "\n"));
-
-    if (access("/run/systemd/system", F_OK) == 0 && fnmatch("*.service", unit, 0) == 0 &&
-        mu_text_equal(pid,
-                      MU_PG_RUN(setup, "systemctl", "show", "--value", "-pMainPID", "--", unit))) {
-        setup->unit = unit;
-        setup->is_run_by_unit = true;
-    }
-}
-
 void
 mu_pg_setup_find_server(struct mu_pg_setup *setup)
 {
@@ -94,6 +80,7 @@ mu_pg_setup_find_server(struct mu_pg_setup *setup)
     setup->user = setup->user ? setup->user : "postgres";
     for (char **path = mu_pg_glob(setup, "/proc", "[1-9]*"); *path; path++) {
         const char *pid = basename(*path);
+        const char *unit;
         const char *directory =
             is_postmaster(setup, pid) ? path_resolve(setup, mu_pg_join(setup, *path, "cwd")) : "";
 
@@ -107,7 +94,9 @@ mu_pg_setup_find_server(struct mu_pg_setup *setup)
         }
         setup->pid = (pid_t)strtol(pid, NULL, 10);
         setup->pgdata = wanted ? setup->pgdata : directory;
-        unit_find(setup, pid);
+        unit = basename(value_extract(setup, process_read(setup, pid, "cgroup"), "0::", "\n"));
+        setup->is_run_by_unit = mu_pg_unit_has(setup, unit, "MainPID", pid);
+        setup->unit = setup->is_run_by_unit ? unit : setup->unit;
     }
 }
 
@@ -146,10 +135,8 @@ paths_find(struct mu_pg_setup *setup)
         MU_PG_FAIL(setup, "no PostgreSQL server is running; start it, or specify --pgdata");
     }
     if (version_read(setup) < VERSION_MIN) {
-        MU_PG_FAIL(
-            setup,
-            "%s is not a data directory of PostgreSQL %d or later; correct --pgdata, or upgrade the database",
-            setup->pgdata, VERSION_MIN);
+        MU_PG_FAIL(setup, "%s is not a data directory of PostgreSQL %d or later; check --pgdata",
+                   setup->pgdata, VERSION_MIN);
     }
     options = mu_pg_load(setup, MU_PG_DATA(setup, "postmaster.opts"));
     setup->bindir =
@@ -173,8 +160,7 @@ paths_find(struct mu_pg_setup *setup)
         mu_field_set(setup->database, "logfile",
                      json_sprintf("/var/log/postgresql/postgresql-%s.log", name));
     } else if (!setup->unit && !setup->is_replicated) {
-        mu_pg_append(setup, "warnings",
-                     "no systemd unit runs %s; make sure that nothing starts it at boot",
+        mu_pg_append(setup, "warnings", "no known unit runs %s; disable its start at boot",
                      setup->pgdata);
     }
 }
@@ -187,12 +173,6 @@ control_read(struct mu_pg_setup *setup, const char *label)
 
     return value_extract(setup, exists ? MU_PG_RUN(setup, program, setup->pgdata) : "", label,
                          "\n");
-}
-
-static int64_t
-number_read(struct mu_pg_setup *setup, const char *name)
-{
-    return strtol(mu_pg_show(setup, name), NULL, 10);
 }
 
 /* A copy takes two senders, and each promotion replaces the slots. */
@@ -210,7 +190,7 @@ settings_check(struct mu_pg_setup *setup)
         needed += fnmatch("@(muster|pg_basebackup)_*", basename(*slot), FNM_EXTMATCH) != 0;
     }
     for (size_t i = 0; i < MU_COUNT(limits); i++) {
-        if (number_read(setup, limits[i]) < needed) {
+        if (strtol(mu_pg_show(setup, limits[i]), NULL, 10) < needed) {
             MU_PG_FAIL(setup, "%s is too low for the standbys; set it to at least %d", limits[i],
                        (int)needed);
         }
@@ -224,10 +204,8 @@ settings_check(struct mu_pg_setup *setup)
         const char *name = strsep(&value, "=");
 
         if (value && !mu_text_equal(mu_pg_show(setup, name), value)) {
-            MU_PG_FAIL(
-                setup,
-                "the server runs with %s = '%s', which the restart would lose; set it in postgresql.conf",
-                name, value);
+            MU_PG_FAIL(setup, "a restart would lose %s = '%s'; set it in postgresql.conf", name,
+                       value);
         }
     }
 }
@@ -269,17 +247,10 @@ static void
 programs_check(struct mu_pg_setup *setup, int64_t version)
 {
     const char *program = mu_pg_join(setup, setup->bindir, "postgres");
-    const char *own;
+    const char *own = access(program, X_OK) == 0 ? MU_PG_RUN(setup, program, "-V") : "not found";
 
-    if (access(program, X_OK) < 0) {
-        MU_PG_FAIL(setup, "%s not found; install PostgreSQL %d, the major version of the database",
-                   program, (int)version);
-    }
-    own = value_extract(setup, MU_PG_RUN(setup, program, "-V"), ")", " ");
-    if (strtol(own, NULL, 10) != version) {
-        MU_PG_FAIL(setup,
-                   "%s has version %s; install PostgreSQL %d, the major version of the database",
-                   program, own, (int)version);
+    if (strtol(value_extract(setup, own, ")", " "), NULL, 10) != version) {
+        MU_PG_FAIL(setup, "%s: %s; install major version %d", program, own, (int)version);
     }
 }
 
@@ -295,7 +266,7 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
     }
     if (!setup->is_replicated &&
         (mu_pg_exists(setup, "standby.signal") || mu_pg_exists(setup, "recovery.signal"))) {
-        MU_PG_FAIL(setup, "%s is a standby; run the command on the node of the primary",
+        MU_PG_FAIL(setup, "%s is a standby; run the command on the primary, or promote it",
                    setup->pgdata);
     }
     programs_check(setup, version_read(setup));
@@ -316,8 +287,9 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
                   setup->user, "unit", setup->unit, "version", (int)version_read(setup),
                   "system_id", control_read(setup, "identifier:"), "size",
                   size_measure(setup, setup->pgdata, "{base/*,global,pg_xact}/*"), "port",
-                  (int)number_read(setup, "port"), "standby", mu_pg_exists(setup, "standby.signal"),
-                  "tablespaces", tablespaces, "needed", needed));
+                  (int)strtol(mu_pg_show(setup, "port"), NULL, 10), "standby",
+                  mu_pg_exists(setup, "standby.signal"), "tablespaces", tablespaces, "needed",
+                  needed));
     mu_field_set(setup->reply, "database", setup->database);
 }
 
@@ -336,24 +308,18 @@ is_unused(struct mu_pg_setup *setup)
 static void
 space_check(struct mu_pg_setup *setup, json_t *sums, const char *path, int64_t size)
 {
-    struct statvfs space;
+    struct statvfs space = {0};
     const char *key;
 
-    while (statvfs(path, &space) < 0) {
-        if (strlen(path) <= 1) {
-            return;
-        }
+    while (statvfs(path, &space) < 0 && strlen(path) > 1) {
         path = mu_pg_dirname(setup, path);
     }
     key = mu_text_make(setup->arena, "%lu-%llu", space.f_fsid, (unsigned long long)space.f_blocks);
     size += mu_field_number(sums, key);
     mu_field_set(sums, key, json_integer(size));
     if ((uint64_t)size > (uint64_t)space.f_bavail * space.f_frsize) {
-        MU_PG_FAIL(
-            setup,
-            "too little space in %s: the copy needs %lld MB, and %lld MB are free; enlarge the file system",
-            path, (long long)(size / MB),
-            (long long)space.f_bavail * (long long)space.f_frsize / MB);
+        MU_PG_FAIL(setup, "too little space in %s: the copy needs %lld MB; enlarge the file system",
+                   path, (long long)(size / MB));
     }
 }
 
@@ -374,7 +340,7 @@ copy_check(struct mu_pg_setup *setup)
         space_check(setup, sums, path, json_integer_value(value));
     }
     mu_pg_append(setup, "changes", "%s: copy from the primary%s", setup->pgdata,
-                 version_read(setup) > 0 ? "; keep the unused database beside it, as *.unused-TIME"
+                 version_read(setup) > 0 ? "; keep the old one as *.unused-TIME or *.saved-TIME"
                                          : "");
 }
 
@@ -390,10 +356,8 @@ standby_check(struct mu_pg_setup *setup)
     if (mu_field_text_equals(setup->database, "system_id", control_read(setup, "identifier:")) &&
         (setup->is_replicated || mu_pg_exists(setup, "standby.signal"))) {
         if (!setup->is_configured) {
-            mu_pg_append(
-                setup, "changes",
-                "%s: follow the primary without a new copy if possible; diverged data is kept as *.saved-TIME",
-                setup->pgdata);
+            mu_pg_append(setup, "changes", "%s: reuse, or if diverged, keep as *.saved-TIME",
+                         setup->pgdata);
         }
     } else if (setup->is_configured && !mu_pg_exists(setup, "global/pg_control")) {
         return; /* The agent might be copying, and reports its own problems. */
@@ -419,8 +383,7 @@ port_check(struct mu_pg_setup *setup)
     }
     (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0 && errno == EADDRINUSE) {
-        MU_PG_FAIL(setup, "port %u is in use by another server; stop and disable that server",
-                   port);
+        MU_PG_FAIL(setup, "port %u is in use by another server; stop and disable it", port);
     }
     (void)close(fd);
 }
@@ -433,9 +396,7 @@ location_check(struct mu_pg_setup *setup, const char *path)
 
     if (statx(AT_FDCWD, path, 0, 0, &status) == 0 &&
         (status.stx_attributes & STATX_ATTR_MOUNT_ROOT)) {
-        MU_PG_FAIL(setup,
-                   "%s is a mount point, which cannot be renamed before a copy; use a subdirectory",
-                   path);
+        MU_PG_FAIL(setup, "%s is a mount point, and cannot be renamed; use a subdirectory", path);
     }
     mu_pg_setup_require_writable(setup, path);
     mu_pg_setup_require_writable(setup, mu_pg_dirname(setup, path_resolve(setup, path)));
@@ -453,9 +414,7 @@ mu_pg_setup_check_node(struct mu_pg_setup *setup)
     json_object_foreach(json_object_get(setup->database, "tablespaces"), path, value)
     {
         if (fnmatch(MU_PG_DATA(setup, "*"), path, 0) == 0) {
-            MU_PG_FAIL(setup,
-                       "tablespace directory %s is inside the data directory; move the tablespace",
-                       path);
+            MU_PG_FAIL(setup, "tablespace %s is inside the data directory; move it", path);
         }
         location_check(setup, path);
     }

@@ -70,8 +70,8 @@ class Debian(unittest.TestCase):
                 (self.two, f"mount -t tmpfs x {PROGRAMS}", f"umount {PROGRAMS}", "major version"),
                 (self.two, f"mount --bind {DATA} {DATA}", f"umount {DATA}", "mount point"),
                 (self.two, f"chown root: {parent}", f"chown postgres: {parent}", "not writable"),
-                (self.two, f"mount -t tmpfs -o size=9M x {parent}", f"umount {parent}",
-                 "too little space"),
+                (self.two, f"mount -t tmpfs -o size=9M x {parent}; install -do postgres {DATA}",
+                 f"umount {parent}", "too little space"),
                 (self.one, f"echo wal_level=minimal >{extra}", f"rm {extra}", "wal_level"),
                 (self.one, f"echo max_wal_senders=1 >{extra}", f"rm {extra}", "at least 2"),
                 (self.one, f"install -do postgres /srv/ts; {PSQL} -c \"create tablespace ts"
@@ -83,6 +83,7 @@ class Debian(unittest.TestCase):
         preview = self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1")
         for text in "admits clients", "start.conf", "postgresql.auto.conf", "restart the database":
             self.assertIn(text, preview)
+        self.assertRegex(preview, r"promote +postgresql-db\S* on node1")
         self.assertEqual(self.both(state), before)
 
     def test_2_takeover_and_return(self):
@@ -91,7 +92,8 @@ class Debian(unittest.TestCase):
                      f" all reject' {ETC}/pg_hba.conf; echo work_mem=7MB >{ETC}/conf.d/own.conf")
         output = self.one.run(f"{PROTECT} --ip {VIP} --read-ip {READ_VIP} 2>&1")
         self.assertIn("runs on node1, with 1 current standby", output)
-        password = re.search("password='*(\\w+)", self.two.run(f"cat {DATA}/postgresql.auto.conf"))
+        password = re.search(
+            r"replication_password=\W?(\w{32})", self.two.run("muster configure show"))
         self.assertNotIn(password[1], output + self.one.run("muster log; journalctl"))
         self.assertEqual(self.ask(READ_VIP, "select pg_is_in_recovery(), n,"
                                   " current_setting('work_mem') from t"), "t|1|7MB")
@@ -105,7 +107,8 @@ class Debian(unittest.TestCase):
 
         self.one.run("muster --wait resource move postgresql node2")
         self.ask(VIP, "insert into t values (2)")
-        self.one.run("muster unprotect postgresql --yes --wait")
+        self.assertNotIn("unknown", self.one.run("muster configure verify 2>&1", check=False))
+        self.assertNotIn("stays down", self.one.run("muster unprotect postgresql --yes --wait"))
         self.assertEqual(self.ask(VIP, "insert into t values (3); select sum(n) from t"), "6")
         self.assertEqual(self.ask(VIP, "select count(*) from pg_replication_slots"), "0")
         self.assertEqual(self.both(f"systemctl is-active {UNIT}"), ["inactive", "active"])
@@ -138,6 +141,9 @@ class InLab(test_database.DatabaseTest):
         self.lab.wait_online()
         self.assertEqual(self.protect(), ("node1", 2))
         self.assertEqual(self.lab.shell("node1", f"head -1 {DATA}/postmaster.pid"), process)
+        self.done("resource", "stop", "postgresql")  # As after an interrupted release.
+        self.done("unprotect", "postgresql", "--yes")
+        self.lab.shell("node1", f"{PSQL} -c 'create table t ()'")
 
     def test_conversion(self):
         def inodes():

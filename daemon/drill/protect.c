@@ -541,10 +541,12 @@ unit_release(struct step *step)
 static void
 setup_run(struct step *step)
 {
+    static const char own[] = MU_INVENTORY_PROGRAM;
     json_t *task = json_object_get(step->inventory->task, "setup");
     const char *agent = mu_drill_get_text(task, "agent");
-    const char *const argv[] = {mu_text_make(step->arena, MU_SETUP_DIRECTORY "/setup-%s", agent),
-                                NULL};
+    const char *const argv[] = {
+        mu_text_make(step->arena, "%.*s/setup-%s", (int)(strrchr(own, '/') - own), own, agent),
+        NULL};
     const struct mu_spawn_limits limits = {mu_field_number(step->inventory->task, "timeout_ms"),
                                            REPLY_SIZE_MAX, false};
     struct mu_spawn spawn = {

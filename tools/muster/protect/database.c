@@ -20,6 +20,7 @@
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/precondition.h"
+#include "whatif/inject.h"
 
 const char *
 mu_protect_resolve_path(struct mu_arena *arena, const char *path)
@@ -225,12 +226,12 @@ steps_announce(struct mu_database *database)
             "from now on, manage standby.signal and, in postgresql.auto.conf, synchronous_standby_names, primary_conninfo and primary_slot_name");
         mu_protect_announce_step(
             protect, "agent", mu_database_is_usable,
-            "run the server with hot_standby=on, wal_log_hints=on and restart_after_crash=off");
+            "run the server with hot_standby=on, wal_log_hints=on, restart_after_crash=off, wal_retrieve_retry_interval=1s and recovery_target_timeline=latest");
         mu_protect_announce_step(
             protect, "agent", mu_protect_is_holder,
             "create the role muster_replication with a generated password, and a replication slot for each standby");
     }
-    if (!database->has_record) {
+    if (!database->has_record && !(database->is_configured && mu_database_find_marked(database))) {
         mu_protect_announce_step(
             protect, "restart", mu_protect_is_holder,
             "restart the database once, as the primary; clients are disconnected");
@@ -306,12 +307,32 @@ signals_defer(struct mu_database *database, int (*run)(struct mu_database *datab
     return code;
 }
 
+/* The clone is stopped before the commit, so the commit itself stops nothing. */
+static void
+history_clear(const struct mu_database *database, const char *id, struct mu_snapshot *after)
+{
+    struct mu_snapshot before = *database->protect->snapshot;
+    uint32_t index = id ? mu_config_find_resource(before.config, id) : MU_CONFIG_NONE;
+
+    for (uint32_t i = 0; index != MU_CONFIG_NONE && i < after->status->nodes_count; i++) {
+        before.status = after->status;
+        after->status = mu_inject_cleanup(database->arena, &before, i, index, true)->status;
+    }
+}
+
 static int
 change_apply(struct mu_database *database, struct mu_cib_edit *edit)
 {
     struct mu_snapshot *after = NULL;
     int code = mu_snapshot_foretell(edit->tool, edit->doc, &after);
 
+    if (!code && !database->has_record) {
+        after = mu_inject_attribute(
+            database->arena, after, mu_status_find_node(after->status, database->source),
+            mu_text_make(database->arena, "master-%s", database->id), "1000");
+        history_clear(database, database->old_clone, after);
+        history_clear(database, database->old_address, after);
+    }
     code = code ? code : mu_protect_confirm(database->protect, edit, after);
     if (code || edit->tool->is_dry_run) {
         return code;
@@ -417,6 +438,10 @@ mu_protect_release_database(struct mu_cib_edit *edit, void *context)
     }
     code = code ? code : mu_database_delete(edit, &database);
     code = code ? code : mu_snapshot_foretell(edit->tool, edit->doc, &after);
+    if (!code) {
+        history_clear(&database, protect->name, after);
+        history_clear(&database, protect->address_id, after);
+    }
     code = code ? code : mu_protect_confirm(protect, edit, after);
     code = code || edit->tool->is_dry_run ? code : signals_defer(&database, release_run);
     return code || edit->tool->is_dry_run ? code : mu_client_settle(edit->tool);

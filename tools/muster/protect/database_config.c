@@ -330,6 +330,13 @@ address_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
     if (!protect->takeover.address) {
         return object_delete(edit, protect->address_id);
     }
+    if (protect->gateway &&
+        !mu_doc_attribute_equals(mu_protect_find_object(edit->doc, protect->address_id), "type",
+                                 "ip")) {
+        return mu_tool_reject(
+            edit->tool, MU_TOOL_FAILED, "--gateway",
+            "--gateway requires ocf:muster:ip; change the agent of the address with \"muster configure edit\"");
+    }
     for (size_t i = 0; !code && protect->takeover.is_address_changed && i < MU_COUNT(values); i++) {
         code = value_write(edit, protect->address_id, values[i]);
     }

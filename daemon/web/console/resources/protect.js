@@ -49,7 +49,8 @@ export default function open() {
 
   const drawDatabaseFields = () => [
     form.field("read-ip", "Address for reading", {help: "A second unused address, which follows a current standby."}),
-    form.field("mode", "Replication", {choices: [["", "as configured, or synchronous"], ["sync", "synchronous"], ["async", "asynchronous"]],
+    form.field("mode", "Replication", {
+      choices: [["", "as configured, or synchronous"], ["sync", "synchronous"], ["async", "asynchronous"]],
       help: "With asynchronous replication, a failover can lose the last commits."}),
     form.field("without-standby", "Without a standby", {
       choices: [["", "as configured, or continue"], ["continue", "continue alone"], ["block", "block writes"]]}),
