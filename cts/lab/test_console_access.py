@@ -41,7 +41,8 @@ SAMPLES = {
     "need": ["cpu=1"], "limit": "1h", "retries": "1", "at": "2h", "command": "true",
     "expression": "daily", "timezone": "UTC", "status.at": "1s", "why.at": "1s",
     "unit": "absent", "ip": "10.77.0.99", "check": "http://localhost/", "check-text": "ok",
-    "gateway": "auto", "nic": "eth0",
+    "gateway": "auto", "nic": "eth0", "read-ip": "10.77.0.98", "mode": "sync",
+    "without-standby": "block", "max-lag": "1MB", "pgdata": "/absent",
 }
 USAGE_ERROR = 2
 LISTS = ("NAMES", "OPTIONAL_NAMES", "VALUES")
@@ -110,7 +111,7 @@ class Access(ConsoleTest):
                          f"add these fields of {action.verb} to SAMPLES")
         least = {key: values[key] for key, macro in action.fields.items() if macro in REQUIRED}
         found = [least, *({**least, key: values[key]} for key, macro in action.fields.items()
-                          if macro in ("KEYWORD", "FLAG"))]
+                          if macro in ("KEYWORD", "FLAG") or key == "unit")]
         return [{"do": action.verb, **one} for one in found + [values] * (values not in found)]
 
     def readings(self):

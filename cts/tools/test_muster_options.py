@@ -146,6 +146,8 @@ class Options(OnFile):
                 text += source("tools/muster/configure/declare.c")
             if command == "drill":
                 text += source("tools/muster/drill/live_drill.c")
+            if command == "protect":
+                text += source("tools/muster/protect/database.c")
             if command == "report":
                 text += source("tools/muster/history/report_logs.c")
             if option["name"] != "--format":
