@@ -333,7 +333,7 @@ main(int argc, char **argv)
     }
     (void)umask(022);
     mu_arena_init(&arena, (size_t)1 << 30);
-    setup.reply = json_pack("{s:[], s:[], s:[]}", "errors", "changes", "warnings");
+    setup.reply = json_pack("{s:[], s:[], s:[], s:[]}", "errors", "risks", "changes", "warnings");
     action_run(&setup);
     mu_pg_setup_exit(&setup);
 }

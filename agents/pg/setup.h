@@ -14,7 +14,7 @@
  *   configured        the cluster has the resource
  *   replicated        an agent knows which node has the current data
  *
- * The reply has "error", or "changes" and "warnings" (sentences) and "database".
+ * The reply has "error", or "changes", "warnings", "risks" (need --force) and "database".
  *
  * Invariants: every action can be repeated. No data is deleted. Files and programs that the
  * database's user controls are opened and run only as that user. A preview comes from the code

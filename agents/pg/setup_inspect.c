@@ -187,7 +187,10 @@ settings_check(struct mu_pg_setup *setup)
         MU_PG_FAIL(setup, "wal_level = minimal allows no replication; set it to replica");
     }
     for (char **slot = mu_pg_glob(setup, setup->pgdata, "pg_replslot/*"); *slot; slot++) {
-        needed += fnmatch("@(muster|pg_basebackup)_*", basename(*slot), FNM_EXTMATCH) != 0;
+        if (fnmatch("@(muster|pg_basebackup)_*", basename(*slot), FNM_EXTMATCH) != 0) {
+            mu_pg_append(setup, "warnings", "slot \"%s\" does not fail over", basename(*slot));
+            needed++;
+        }
     }
     for (size_t i = 0; i < MU_COUNT(limits); i++) {
         if (strtol(mu_pg_show(setup, limits[i]), NULL, 10) < needed) {
@@ -229,6 +232,31 @@ clients_check(struct mu_pg_setup *setup)
         setup, "warnings",
         "no line of %s admits clients from other machines; add one such as \"host all all samenet scram-sha-256\"%s",
         path, setup->is_configured ? " on every node" : " first, or later on every node");
+}
+
+/* Only an unlogged relation has an "init" fork. */
+static void
+risks_check(struct mu_pg_setup *setup)
+{
+    for (char **path = mu_pg_glob(setup, setup->pgdata, "{base,pg_tblspc/*/*}/[0-9]*"); *path;
+         path++) {
+        long oid = strtol(basename(*path), NULL, 10);
+        const char *sql =
+            mu_text_make(setup->arena, "SELECT datname FROM pg_database WHERE oid = %ld", oid);
+
+        if (!setup->is_configured && *mu_pg_glob(setup, *path, "*_init")) {
+            mu_pg_append(
+                setup, "risks",
+                "database \"%s\" has unlogged tables (see \\dt+ in psql), which the takeover and every later restart empty; run ALTER TABLE ... SET LOGGED, or use --force",
+                setup->pid > 0 ? mu_pg_query(setup, sql) : *path);
+        }
+    }
+    if (mu_text_equal(mu_pg_show(setup, "fsync"), "off")) {
+        mu_pg_append(setup, "warnings", "with fsync = off, a power loss corrupts data; set it on");
+    }
+    if (mu_text_equal(mu_pg_show(setup, "archive_mode"), "on")) {
+        mu_pg_append(setup, "warnings", "archive_mode = on can miss WAL in a failover; use always");
+    }
 }
 
 static json_int_t
@@ -273,6 +301,7 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
     settings_check(setup);
     mu_pg_setup_export_files(setup);
     clients_check(setup);
+    risks_check(setup);
     for (char **path = mu_pg_glob(setup, setup->pgdata, "pg_tblspc/*"); *path; path++) {
         mu_field_set(tablespaces, path_resolve(setup, *path),
                      json_integer(size_measure(setup, *path, "*/*/*")));

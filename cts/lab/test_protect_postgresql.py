@@ -74,6 +74,8 @@ class Debian(unittest.TestCase):
                  f"umount {parent}", "too little space"),
                 (self.one, f"echo wal_level=minimal >{extra}", f"rm {extra}", "wal_level"),
                 (self.one, f"echo max_wal_senders=1 >{extra}", f"rm {extra}", "at least 2"),
+                (self.one, f"{PSQL} -c 'create unlogged table u ()'", f"{PSQL} -c 'drop table u'",
+                 '"postgres" has unlogged tables'),
                 (self.one, f"install -do postgres /srv/ts; {PSQL} -c \"create tablespace ts"
                  " location '/srv/ts'\"", f"{PSQL} -c 'drop tablespace ts'", "/srv is not")):
             machine.run(change)
@@ -81,7 +83,8 @@ class Debian(unittest.TestCase):
                 self.refused(f"--ip {VIP}", reason)
             machine.run(undo)
         preview = self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1")
-        for text in "admits clients", "start.conf", "postgresql.auto.conf", "restart the database":
+        for text in ("admits clients", "fsync = off", "start.conf", "postgresql.auto.conf",
+                     "restart the database"):
             self.assertIn(text, preview)
         self.assertRegex(preview, r"promote +postgresql-db\S* on node1")
         self.assertEqual(self.both(state), before)

@@ -89,6 +89,11 @@ mu_database_preview_action(struct mu_database *database, const char *action,
             mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, NULL, "%s",
                                     json_string_value(one));
         }
+        mu_field_foreach(one, reply, "risks")
+        {
+            mu_takeover_add_finding(takeover, MU_TAKEOVER_FORCIBLE, NULL, "%s",
+                                    json_string_value(one));
+        }
         mu_field_foreach(one, reply, "changes")
         {
             change_announce(database, node->name, json_string_value(one));
