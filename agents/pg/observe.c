@@ -49,6 +49,14 @@ number_parse(const char *text)
     return strtoull(text, NULL, 10);
 }
 
+static const char **
+slot_find(struct mu_pg_rows rows, const char *slot)
+{
+    const char ***found = MU_FIND(one, rows.items, rows.count, mu_text_equal((*one)[SLOT], slot));
+
+    return found ? *found : NULL;
+}
+
 /* Returns whether all WAL senders have the priorities of the configured list. */
 static bool
 slots_note(struct mu_pg_agent *agent, struct mu_pg_rows rows)
@@ -60,9 +68,7 @@ slots_note(struct mu_pg_agent *agent, struct mu_pg_rows rows)
     for (unsigned i = 0; i < agent->names.count; i++) {
         const char *node = agent->names.items[i];
         const char *slot = mu_pg_syntax_make_slot(agent->arena, node, facts->cluster.record.term);
-        const char ***found =
-            MU_FIND(one, rows.items, rows.count, mu_text_equal((*one)[SLOT], slot));
-        const char **row = found ? *found : NULL;
+        const char **row = slot_find(rows, slot);
         const unsigned char *place = memchr(list->order, (int)i, list->count);
         const bool is_sender = row && mu_text_equal(row[APPLICATION], node);
         struct mu_pg_peer *peer = &agent->peers[i];
@@ -267,7 +273,8 @@ mu_pg_observe(struct mu_pg_agent *agent)
         server_query(agent);
     }
     if (server->role == MU_PG_PRIMARY && server->is_responding) {
-        facts->peers = mu_pg_peers_judge(agent->peers, facts, agent->free_bytes, mu_clock_now().ms);
+        facts->peers =
+            mu_pg_peers_evaluate(agent->peers, facts, agent->free_bytes, mu_clock_now().ms);
     }
     if (mu_pg_policy_has_source(facts) && !server->is_streaming && !facts->is_promoting) {
         source_query(agent);

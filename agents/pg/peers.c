@@ -34,8 +34,8 @@ peer_update(struct mu_pg_peer *peer, const struct mu_pg_facts *facts, bool is_ho
 }
 
 struct mu_pg_peer_facts
-mu_pg_peers_judge(struct mu_pg_peer peers[MU_PG_NODES_MAX], const struct mu_pg_facts *facts,
-                  uint64_t free_bytes, int64_t now_ms)
+mu_pg_peers_evaluate(struct mu_pg_peer peers[MU_PG_NODES_MAX], const struct mu_pg_facts *facts,
+                     uint64_t free_bytes, int64_t now_ms)
 {
     const uint64_t size_max = facts->settings.max_slot_size;
     struct mu_pg_peer_facts result = {0};

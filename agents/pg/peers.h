@@ -2,7 +2,7 @@
 #ifndef MU_AGENTS_PG_PEERS_H
 #define MU_AGENTS_PG_PEERS_H
 
-/* Peers: judges the standbys from what the primary sees of them over time. Pure.
+/* Peers: evaluates the standbys from what the primary sees of them over time. Pure.
  *
  * A standby is lost after standby_timeout without a connection, or without progress while it is
  * behind. A slot may retain as much WAL as the disk still has free. */
@@ -16,14 +16,14 @@ struct mu_pg_peer {
     bool is_slot_invalid;
     uint64_t flushed;
     uint64_t retained; /* Beyond what the last checkpoint needs. */
-    /* Kept by mu_pg_peers_judge(). */
+    /* Kept by mu_pg_peers_evaluate(). */
     uint64_t last_flushed;
     int64_t alive_ms;
     int64_t excluded_until_ms;
 };
 
-struct mu_pg_peer_facts mu_pg_peers_judge(struct mu_pg_peer peers[MU_PG_NODES_MAX],
-                                          const struct mu_pg_facts *facts, uint64_t free_bytes,
-                                          int64_t now_ms);
+struct mu_pg_peer_facts mu_pg_peers_evaluate(struct mu_pg_peer peers[MU_PG_NODES_MAX],
+                                             const struct mu_pg_facts *facts, uint64_t free_bytes,
+                                             int64_t now_ms);
 
 #endif /* MU_AGENTS_PG_PEERS_H */

@@ -163,6 +163,13 @@ field_parse(const struct field *field, struct mu_pg_names *names, char *text, vo
     return true;
 }
 
+static const struct field *
+field_find(enum mu_pg_format format, const char *key)
+{
+    return MU_FIND(one, formats[format].fields, formats[format].count,
+                   mu_text_equal(one->key, key));
+}
+
 void
 mu_pg_decode(struct mu_arena *arena, struct mu_pg_names *names, enum mu_pg_format format,
              const char *text, void *ret_value)
@@ -172,8 +179,7 @@ mu_pg_decode(struct mu_arena *arena, struct mu_pg_names *names, enum mu_pg_forma
     memset(ret_value, 0, formats[format].size);
     for (char *value; (value = strsep(&rest, " \n"));) {
         const char *key = strsep(&value, "=");
-        const struct field *field = MU_FIND(one, formats[format].fields, formats[format].count,
-                                            mu_text_equal(one->key, key));
+        const struct field *field = field_find(format, key);
 
         if (field &&
             (!value || !field_parse(field, names, value, (char *)ret_value + field->offset))) {
