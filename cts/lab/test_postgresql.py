@@ -1,0 +1,284 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""ocf:muster:postgresql while a client writes: each way to rejoin, and each kind of bad input."""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import SKIPPED, Lab, LabTest, kernel, run_tests  # noqa: E402
+from postgresql import BINDIR, CLONE, DATA, PRIMITIVE, STATE, Database  # noqa: E402
+
+LOCAL = "set synchronous_commit = local;"
+# What a restore leaves in the configuration, where it does not affect a primary.
+LEFTOVERS = """restore_command = 'sleep 1; false'
+recovery_target = immediate
+recovery_target_action = promote"""
+
+
+class PostgresqlTest(LabTest):
+    """Each test begins and ends with full redundancy, and with all acknowledged rows."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(3)
+
+    @classmethod
+    def prepare_lab(cls):
+        cls.database = Database(cls.lab)
+        cls.addClassCleanup(cls.database.close)
+        cls.database.create(settings=LEFTOVERS)
+        cls.database.configure("standby_timeout=2s")
+        cls.database.start_client()
+
+    def setUp(self):
+        super().setUp()
+        self.recover()
+        self.good("resource", "cleanup", "--wait")
+        self.offsets = {node: len(self.read_log(node)) for node in self.lab.nodes}
+
+    def tearDown(self):
+        try:
+            self.recover()
+        finally:
+            if sys.exc_info()[0] or self.failed_count() > self.failed_before:
+                print(self.database.describe())
+
+    def recover(self, is_sync=True):
+        self.database.wait_for_writes()
+        self.primary = self.database.wait_for_redundancy(is_sync=is_sync)
+        self.standbys = [node for node in self.lab.nodes if node != self.primary]
+        self.database.verify()
+
+    def read_log(self, node):
+        return kernel.read_text(f"{self.lab.root(node)}{STATE}/log")
+
+    def repairs(self, node):
+        log = self.read_log(node)[self.offsets[node]:]
+        return [kind for kind in ("rewinding", "copying") if f"muster: {kind} the data" in log]
+
+    def as_postgres(self, node, script):
+        return self.lab.run(node, "runuser", "-u", "postgres", "--", "sh", "-ec",
+                            f"cd /; PATH={BINDIR}:$PATH; export PGDATA={DATA}; {script}").stdout
+
+    def await_attribute(self, node, name, text):
+        self.lab.wait(lambda: text in self.database.attributes(name, node).get(node, ""),
+                      f"{name} of {node} has {text}")
+
+    def parameter(self, name, value):
+        self.good("resource", "param", PRIMITIVE, "set", name, value, "--wait")
+
+    def standby(self, *nodes):
+        self.good("node", "standby", *nodes, "--wait")
+
+    def online(self, *nodes):
+        self.good("node", "online", *nodes, "--wait")
+
+    def crash_with_own_row(self, number):
+        """The primary dies with a row that no standby has."""
+        self.lab.shell(self.primary, "pkill -STOP -f '^postgres: walsender'")
+        self.database.execute(self.primary, f"{LOCAL} insert into written values ({number})")
+        self.lab.shell(self.primary, "pkill -KILL -x postgres")
+        self.lab.wait(lambda: self.database.find_primary() in self.standbys, "a failover")
+        return self.primary
+
+    def take_saved_rows(self, node):
+        self.await_attribute(node, "replication-notice", f"{DATA}.saved-")
+        return self.as_postgres(node, """export PGDATA=$(echo $PGDATA.saved-*); rm -f $PGDATA/standby.signal
+            echo 'select number from written where number < 0' | postgres --single app; rm -r $PGDATA""")
+
+
+class Rejoin(PostgresqlTest):
+    def test_a_switchover_and_a_restart_need_no_repair(self):
+        for node in self.standbys[0], self.primary:
+            self.good("resource", "move", CLONE, node)
+            self.recover()
+            self.assertEqual(self.primary, node)
+        self.good("resource", "restart", CLONE)
+        self.recover()
+        self.assertEqual([self.repairs(node) for node in self.lab.nodes], [[], [], []])
+
+    def test_a_diverged_primary_is_rewound(self):
+        self.database.execute(self.primary, "checkpoint")
+        for node in self.lab.nodes:
+            self.as_postgres(node, "umask 277; uname -n >$PGDATA/server.key")
+        old = self.crash_with_own_row(-1)
+        self.recover()
+        self.assertEqual(self.as_postgres(old, "cat $PGDATA/server.key"), f"{old}\n")
+        self.assertEqual(self.repairs(old), ["rewinding"])
+        self.assertEqual(self.database.execute(old, "select 1 from written where number = -1"), [])
+
+    def test_a_power_loss_of_all_nodes(self):
+        for action in self.lab.cut, self.lab.boot:
+            for node in self.lab.nodes:
+                action(node)
+        self.lab.wait_online()
+        self.recover()
+
+    def test_the_supervisor_and_the_record_return(self):
+        before = self.as_postgres(self.primary, "head -1 $PGDATA/postmaster.pid")
+        self.lab.shell(self.primary, "pkill -KILL -x muster-postgres")
+        self.good("configure", "delete", f"{PRIMITIVE}-replication", "--force")
+        self.standby(self.standbys[0])
+        self.database.wait_for_writes()
+        self.online(self.standbys[0])
+        self.recover()
+        self.assertEqual(self.as_postgres(self.primary, "head -1 $PGDATA/postmaster.pid"), before)
+
+    def test_a_slot_is_limited_and_its_standby_is_copied(self):
+        node = self.standbys[0]
+        self.parameter("max_slot_size", "2MB")
+        self.standby(node)
+        for statement in "alter system set wal_keep_size = 0", "select pg_reload_conf()":
+            self.database.execute(self.primary, statement)
+        needed = self.database.execute(self.primary, "select pg_walfile_name(pg_current_wal_lsn())")[0]
+        self.lab.wait(lambda: not self.database.execute(self.primary, f"""
+            do $$ begin perform pg_switch_wal(); end $$; checkpoint;
+            select 1 from pg_ls_waldir() where name = '{needed}'"""), "the WAL is removed")
+        for statement in "alter system reset wal_keep_size", "select pg_reload_conf()":
+            self.database.execute(self.primary, statement)
+        self.parameter("max_slot_size", "1GB")
+        self.online(node)
+        self.recover()
+        self.assertEqual(self.repairs(node), ["copying"])
+        self.lab.wait(lambda: not self.lab.files(node, f"{DATA}.*"), "the old data is deleted")
+
+
+class Modes(PostgresqlTest):
+    def test_writes_block_without_a_standby(self):
+        self.parameter("without_standby", "block")
+        self.standby(*self.standbys)
+        self.await_attribute(self.primary, "replication-problem", "commits wait for a standby")
+        with self.assertRaises(TimeoutError):
+            self.database.execute(self.primary, "insert into written values (-2)", 1)
+        self.parameter("without_standby", "continue")
+        self.database.wait_for_writes()
+        self.assertIn(f"holders={self.primary} ", self.good("configure", "show"))
+        self.online(*self.standbys)
+
+    def test_a_role_without_synchronous_commits_is_shown(self):
+        self.database.execute(self.primary, "create role hasty; alter role hasty set synchronous_commit = off")
+        self.await_attribute(self.primary, "replication-notice", "lowers synchronous_commit")
+        self.database.execute(self.primary, "drop role hasty")
+
+    def test_a_stale_standby_is_promoted_only_by_force(self):
+        old, (new, other) = self.primary, self.standbys
+        self.database.close()
+        self.standby(new, other)
+        self.database.execute(old, "insert into written values (-3)", 60)
+        self.standby(old)
+        self.online(new, other)
+        self.await_attribute(new, "replication-problem", f"only {old} can have all commits")
+        self.assertIsNone(self.database.find_primary())
+        self.good("node", "status-attr", new, "set", f"force-promote-{PRIMITIVE}", "true")
+        self.database.wait_for_redundancy([new, other])
+        self.online(old)
+        self.assertIn('"-3"', self.take_saved_rows(old))
+        self.assertNotIn('"-3"', self.take_saved_rows(other))
+        self.restart_client()
+
+    def test_an_asynchronous_failover_keeps_the_old_data(self):
+        self.parameter("mode", "async")
+        self.await_attribute(self.standbys[0], "replication-state", "async")
+        self.database.close()
+        for node in self.standbys:
+            self.lab.wait(lambda one=node: set(self.database.read_rows(one, "true"))
+                          >= set(self.database.acknowledged()), "the standby has all rows")
+        self.assertIn('"-4"', self.take_saved_rows(self.crash_with_own_row(-4)))
+        self.parameter("mode", "sync")
+        self.restart_client()
+
+    def restart_client(self):
+        self.database.verify()
+        self.database.execute(self.database.wait_for_redundancy(), "truncate written")
+        os.truncate(self.database.path, 0)
+        self.database.start_client()
+
+
+class BadInput(PostgresqlTest):
+    def test_another_database_is_left_alone(self):
+        node = self.standbys[0]
+        self.standby(node)
+        self.as_postgres(node, "rm -r $PGDATA; initdb -N; cp -a $PGDATA $PGDATA-unused;"
+                               "pg_ctl -l /dev/null start; psql -c 'create table mine ()'; pg_ctl stop")
+        digest = "tar c $PGDATA 2>/dev/null | cksum"
+        before = self.as_postgres(node, digest)
+        self.online(node)
+        self.await_attribute(node, "replication-problem", "contains another database")
+        self.assertEqual(self.as_postgres(node, digest), before)
+        self.standby(node)
+        self.as_postgres(node, "echo 14 >$PGDATA/PG_VERSION")
+        self.tool("node", "online", node, "--wait")
+        self.assertIn("has data of PostgreSQL 14", str(self.status()["problems"]))
+        self.as_postgres(node, "rm -r $PGDATA; mv $PGDATA-unused $PGDATA")
+        self.good("resource", "cleanup")
+        self.recover()
+        self.assertTrue(self.lab.files(node, f"{DATA}.unused-*/PG_VERSION"))
+
+    def test_a_tablespace_needs_its_directory_and_space(self):
+        node, space = self.standbys[0], f"{DATA}-space"
+        for one in self.lab.nodes:
+            self.as_postgres(one, f"mkdir {space}")
+        for statement in (f"create tablespace space location '{space}'",
+                          "create table spaced tablespace space as select 7"):
+            self.database.execute(self.primary, statement)
+        self.standby(node)
+        self.as_postgres(node, f"rm -r $PGDATA; touch {space}/mine")
+        self.online(node)
+        self.await_attribute(node, "replication-problem", f"{space} is not empty")
+        self.lab.shell(node, f"test -e {space}/mine && mount -t tmpfs -o size=1m,uid=postgres small {space}")
+        self.await_attribute(node, "replication-problem", "MB of free space")
+        self.lab.shell(node, f"umount {space}; rm -r {space}")
+        self.recover()
+        self.assertEqual(self.database.execute(node, "table spaced"), ["7"])
+        for statement in "drop table spaced", "drop tablespace space":
+            self.database.execute(self.primary, statement)
+        self.lab.wait(lambda: not self.lab.files(node, f"{space}/*"), "the tablespace is dropped")
+
+    def test_a_wrong_configuration_causes_no_copy(self):
+        node = self.standbys[0]
+        self.as_postgres(node, "echo 'shared_preload_libraries = typo' >>$PGDATA/postgresql.conf; pg_ctl stop -W")
+        self.await_attribute(node, "replication-problem", "typo")
+        self.lab.wait(lambda: self.read_log(node).count('FATAL:  could not access file "typo"\n') > 3, "four starts")
+        self.as_postgres(node, "sed -i /typo/d $PGDATA/postgresql.conf")
+        self.recover()
+        self.assertEqual(self.repairs(node), [])
+
+    def test_blocked_replication_is_shown(self):
+        self.as_postgres(self.primary, "sed -i '1i host replication all all reject' $PGDATA/pg_hba.conf;"
+                                       "pg_ctl reload")
+        self.lab.wait(lambda: not self.database.execute(
+            self.primary, "select pg_terminate_backend(pid) from pg_stat_replication"), "no standby")
+        self.await_attribute(self.standbys[0], "replication-problem", "pg_hba.conf")
+        self.database.wait_for_writes()
+        self.as_postgres(self.primary, "sed -i 1d $PGDATA/pg_hba.conf; pg_ctl reload")
+        self.recover()
+        self.assertEqual(self.repairs(self.standbys[0]), [])
+
+    def test_a_standby_that_is_promoted_by_hand_acknowledges_nothing(self):
+        node, primary = self.standbys[0], self.primary
+        self.good("resource", "maintenance", CLONE, "on", "--wait")
+        self.as_postgres(node, "pg_ctl promote")
+        with self.assertRaises(TimeoutError):
+            self.database.execute(node, "insert into written values (-5)", 1)
+        self.database.execute(node, f"{LOCAL} insert into written values (-6)")
+        self.good("resource", "maintenance", CLONE, "off")
+        self.recover()
+        self.assertEqual(self.primary, primary)
+        self.assertIn('"-6"', self.take_saved_rows(node))
+
+    def test_a_primary_that_is_restarted_by_hand_stays(self):
+        self.good("resource", "maintenance", CLONE, "on", "--wait")
+        before = self.as_postgres(self.primary, "pg_ctl -s -l /dev/null restart; head -1 $PGDATA/postmaster.pid")
+        self.good("resource", "maintenance", CLONE, "off", "--wait")
+        self.good("resource", "refresh", "--wait")
+        self.recover()
+        self.assertEqual(self.as_postgres(self.primary, "head -1 $PGDATA/postmaster.pid"), before)
+
+
+if __name__ == "__main__":
+    if not BINDIR:
+        print("PostgreSQL is not installed; cts/packages installs it")
+        sys.exit(SKIPPED)
+    run_tests()
