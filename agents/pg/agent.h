@@ -61,7 +61,7 @@ struct mu_pg_agent {
     struct mu_pg_standbys standbys;
     pid_t started_pid; /* Until it accepts connections. */
     off_t log_offset;  /* At its start. */
-    uint64_t free_bytes;
+    uint64_t free_bytes, segment_size;
 
     /* observe.c */
     PGconn *sql, *checkpoint, *source;
@@ -117,7 +117,7 @@ void mu_pg_cluster_close(struct mu_pg_agent *agent);
 /* process.c */
 
 void mu_pg_process_find_postmaster(struct mu_pg_agent *agent);
-/* Returns a number for the WAL segment at which recovery sleeps, or 0. */
+/* Returns the end of the WAL segment at which recovery sleeps, or 0. */
 uint64_t mu_pg_process_find_idle_segment(struct mu_pg_agent *agent);
 /* Kills the tools that an earlier supervisor has left. */
 bool mu_pg_process_kill_tools(struct mu_pg_agent *agent);
@@ -131,6 +131,8 @@ bool mu_pg_server_is_empty(const char *directory);
 uint64_t mu_pg_server_get_free_bytes(const char *directory);
 /* Returns the output of pg_controldata, and sets the facts from it. */
 const char *mu_pg_server_read_control(struct mu_pg_agent *agent);
+/* Saves the position of the stopped server, so that any older backup is recognized. */
+void mu_pg_server_raise_floor(struct mu_pg_agent *agent);
 /* Sets the facts that need no connection. */
 bool mu_pg_server_inspect(struct mu_pg_agent *agent);
 /* Returns the major version of the programs, or 0. */
@@ -165,6 +167,7 @@ struct mu_pg_rows mu_pg_sql_query(struct mu_pg_agent *agent, PGconn **connection
 void mu_pg_sql_close(PGconn **connection);
 bool mu_pg_sql_set_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes);
 void mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_hazards);
+void mu_pg_sql_release_commits(struct mu_pg_agent *agent);
 bool mu_pg_sql_ensure_role(struct mu_pg_agent *agent);
 
 /* observe.c */

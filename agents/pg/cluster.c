@@ -176,7 +176,7 @@ status_read(struct mu_pg_agent *agent)
     if (!request_send(agent, &agent->requests, muster_request("status"), &status)) {
         return false;
     }
-    cluster->is_forced_start = muster_is_true(status, "cluster.forced");
+    cluster->generation = (uint64_t)muster_number(status, "cluster.generation");
     cluster->is_managed = false;
     for (size_t i = 0; (one = item_get(status, "resources", i)); i++) {
         const char *id = muster_text(one, "id");

@@ -175,9 +175,11 @@ stop(struct mu_pg_agent *agent)
     }
     /* First, so that the primary stops waiting for this standby. */
     state_publish(agent, MU_PG_PHASE_ABSENT, NULL);
-    return mu_pg_process_stop_server(agent, grace_choose(agent))
-               ? OCF_SUCCESS
-               : error_report(agent, OCF_ERR_GENERIC);
+    if (!mu_pg_process_stop_server(agent, grace_choose(agent))) {
+        return error_report(agent, OCF_ERR_GENERIC);
+    }
+    mu_pg_server_raise_floor(agent);
+    return OCF_SUCCESS;
 }
 
 static int

@@ -241,7 +241,7 @@ stall_measure(struct mu_pg_agent *agent)
                               source->position > server->position)) {
         server->stalled_ms += elapsed_ms < 1000 ? elapsed_ms : 1000;
     }
-    agent->replay_mark = mark;
+    agent->replay_mark = server->stalled_before = mark;
     agent->observed_ms += elapsed_ms;
 }
 

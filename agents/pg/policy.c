@@ -96,11 +96,13 @@ mu_pg_policy_is_authorized(const struct mu_pg_facts *facts)
            record->term == facts->local.term;
 }
 
+/* Machines from one image have unused databases with the same system identifier. */
 static bool
 has_usable_data(const struct mu_pg_facts *facts)
 {
     return facts->server.system_id == facts->cluster.record.system_id &&
-           facts->local.data < MU_PG_FORKED;
+           facts->local.data < MU_PG_FORKED &&
+           (facts->server.directory != MU_PG_UNUSED || facts->local.term != 0);
 }
 
 static bool
@@ -124,8 +126,8 @@ is_stalled(const struct mu_pg_facts *facts)
 static bool
 is_in_doubt(const struct mu_pg_facts *facts)
 {
-    return facts->cluster.is_forced_start && !mu_pg_policy_has_source(facts) &&
-           mu_pg_policy_select_unconfirmed(facts);
+    return facts->cluster.generation != facts->cluster.record.generation &&
+           !mu_pg_policy_has_source(facts) && mu_pg_policy_select_unconfirmed(facts);
 }
 
 enum mu_pg_obstacle
@@ -156,6 +158,10 @@ mu_pg_policy_find_obstacle(const struct mu_pg_facts *facts)
         return MU_PG_NO_HOLDER;
     }
     if (!has_usable_data(facts) || facts->local.term == 0) {
+        return MU_PG_ALTERED;
+    }
+    if (!server->is_responding && is_stalled(facts) &&
+        server->stalled_before < facts->local.floor) {
         return MU_PG_ALTERED;
     }
     if (!server->is_responding) {
@@ -238,6 +244,7 @@ record_update(const struct mu_pg_facts *facts)
     next.timeline = facts->server.timeline;
     next.is_async = facts->settings.is_async;
     next.is_doubtful = false;
+    next.generation = facts->cluster.generation;
     /* What a standby has stored before the record was lost must not replace this one. */
     next.serial += record->is_doubtful ? SERIAL_GAP : 0;
     return next;
@@ -280,6 +287,22 @@ update_store(const struct mu_pg_facts *facts, struct mu_pg_record next)
     return record_store(next);
 }
 
+/* A WAL sender counts the others by their own priorities, which they reload one by one. It could
+ * take a new or removed standby for a second holder, so all priorities are withdrawn first. */
+static struct mu_pg_step
+awaited_change(const struct mu_pg_facts *facts, mu_pg_nodes awaited)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+
+    if (record->is_async || __builtin_popcountll(record->holders & ~facts->self) < 2) {
+        return step_make(MU_PG_AWAIT, awaited);
+    }
+    if (facts->server.awaited != MU_PG_NOBODY) {
+        return step_make(MU_PG_AWAIT, MU_PG_NOBODY);
+    }
+    return step_make(facts->server.is_applied ? MU_PG_AWAIT : MU_PG_WAIT, awaited);
+}
+
 static struct mu_pg_step
 primary_decide(const struct mu_pg_facts *facts)
 {
@@ -303,7 +326,7 @@ primary_decide(const struct mu_pg_facts *facts)
         return update_store(facts, next);
     }
     if (server->awaited != awaited || server->is_edited) {
-        return step_make(MU_PG_AWAIT, awaited);
+        return awaited_change(facts, awaited);
     }
     if (server->slots != slots || server->has_old_slots) {
         return step_make(MU_PG_SET_SLOTS, slots);
@@ -322,6 +345,7 @@ term_claim(const struct mu_pg_facts *facts)
     step.action = MU_PG_CLAIM;
     step.record.term++;
     step.record.primary = facts->self;
+    step.record.generation = facts->cluster.generation;
     step.record.holders = standbys_select(facts, record->holders) | facts->self;
     step.record.timeline =
         (facts->server.is_responding ? facts->server.timeline : record->timeline) + 1;
@@ -379,6 +403,7 @@ force_decide(const struct mu_pg_facts *facts)
                                       .timeline = server->checkpoint_timeline,
                                       .lossy_term = term,
                                       .copy_term = record->term ? term : 0,
+                                      .generation = facts->cluster.generation,
                                       .primary = facts->self,
                                       .holders = facts->self,
                                       .members = facts->self,
@@ -541,13 +566,12 @@ mu_pg_policy_decide(const struct mu_pg_facts *facts)
     if (server->role == MU_PG_PRIMARY && mu_pg_policy_is_authorized(facts)) {
         return server->is_responding ? primary_decide(facts) : step_make(MU_PG_WAIT, 0);
     }
-    if (!record.is_doubtful && is_in_doubt(facts)) {
-        return doubt_store(record);
-    }
+
     /* The report of a running primary can be older than its record, so it ends the doubt itself. */
     if (record.is_doubtful && !mu_pg_policy_select_unconfirmed(facts) &&
         !mu_pg_policy_select_nodes(facts, MU_PG_PHASE_PRIMARY)) {
         record.is_doubtful = false;
+        record.generation = facts->cluster.generation;
         return record_store(record);
     }
     if (record.term && has_usable_data(facts) && !server->has_signal &&

@@ -24,8 +24,8 @@ struct mu_pg_cluster_facts {
     mu_pg_nodes known; /* Are nodes of the cluster. */
     mu_pg_nodes online;
     struct mu_pg_report reports[MU_PG_NODES_MAX]; /* Of the other online nodes. */
+    uint64_t generation;                          /* Changes with each forced start. */
     bool is_managed;
-    bool is_forced_start;
     bool is_promotion_forced; /* On this node, by the operator. */
 };
 
@@ -50,9 +50,10 @@ struct mu_pg_server_facts {
     bool has_signal;        /* standby.signal */
     bool is_expected;       /* It has accepted connections, and the agent has not stopped it. */
     bool is_disk_full;
-    unsigned failed_starts; /* In a row, with a valid configuration. */
-    int64_t stalled_ms;     /* So long it has waited for WAL that it should have received. */
-    bool is_responding;     /* If not, all of the following are zero. */
+    unsigned failed_starts;  /* In a row, with a valid configuration. */
+    int64_t stalled_ms;      /* So long it has waited for WAL that it should have received. */
+    uint64_t stalled_before; /* Until it opens: the end of the segment in which it waits. */
+    bool is_responding;      /* If not, all of the following are zero. */
     bool is_streaming;
     bool is_replayed; /* It has replayed all its WAL, and receives none. */
     bool is_paused;
@@ -117,7 +118,7 @@ struct mu_pg_facts {
 enum mu_pg_action {
     MU_PG_WAIT,
     MU_PG_STORE,   /* Store 'record' in the cluster, then save it as local.stored. */
-    MU_PG_CLAIM,   /* The same, and set claimed_term. */
+    MU_PG_CLAIM,   /* Report its term, do the same, and set claimed_term. */
     MU_PG_FORCE,   /* The same as MU_PG_STORE, then MU_PG_SAVE and MU_PG_DISMISS. */
     MU_PG_DISMISS, /* Delete the operator's request for a promotion. */
     MU_PG_SAVE,    /* Save 'local'. */

@@ -9,12 +9,11 @@
 
 #include "agents/pg/agent.h"
 #include "base/array.h"
-#include "base/digest.h"
 #include "base/value.h"
 #include "base/vec.h"
 #include "sys/file_io.h"
 
-enum { QUIT_MS = 1000, KILL_POLL_MS = 10, SEGMENT_NAME_LENGTH = 24 };
+enum { QUIT_MS = 1000, KILL_POLL_MS = 10, SEGMENT_NAME_LENGTH = 24, TIMELINE_LENGTH = 8 };
 enum { PID_LINE, PORT_LINE = 3, SOCKET_LINE, STATUS_LINE = 7, LINES_COUNT };
 
 typedef MU_VEC(pid_t) pid_list;
@@ -126,7 +125,9 @@ mu_pg_process_find_idle_segment(struct mu_pg_agent *agent)
 
         if (name && strspn(name + 1, "0123456789ABCDEF") == SEGMENT_NAME_LENGTH &&
             strstr(status.text, ") S ")) {
-            return mu_digest_of(name + 1, SEGMENT_NAME_LENGTH).low | 1;
+            const uint64_t number = strtoull(name + 1 + TIMELINE_LENGTH, NULL, 16);
+
+            return (number >> 32 << 32) + ((number & UINT32_MAX) + 1) * agent->segment_size;
         }
     }
     return 0;

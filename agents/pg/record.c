@@ -19,7 +19,7 @@ static const char *const data_names[] = {"intact",    "rewound", "copied", "fork
 static const char *const phase_names[] = {"absent",  "unavailable", "starting",
                                           "standby", "primary",     NULL};
 
-enum { RECORD_FIELDS_COUNT = 12 };
+enum { RECORD_FIELDS_COUNT = 13 };
 
 _Static_assert(offsetof(struct mu_pg_local, stored) == 0, "the two formats share their fields");
 
@@ -33,6 +33,7 @@ static const struct field local_fields[] = {
     {"timeline", NUMBER, offsetof(struct mu_pg_record, timeline), NULL},
     {"lossy-term", NUMBER, offsetof(struct mu_pg_record, lossy_term), NULL},
     {"copy-term", NUMBER, offsetof(struct mu_pg_record, copy_term), NULL},
+    {"generation", NUMBER, offsetof(struct mu_pg_record, generation), NULL},
     {"async", FLAG, offsetof(struct mu_pg_record, is_async), NULL},
     {"doubtful", FLAG, offsetof(struct mu_pg_record, is_doubtful), NULL},
     {"replicated", FLAG, offsetof(struct mu_pg_record, has_replicated), NULL},

@@ -30,6 +30,7 @@ struct mu_pg_record {
     uint64_t timeline;   /* That the primary has, or is about to create. */
     uint64_t lossy_term; /* Data of earlier terms can have commits that the primary lacks. */
     uint64_t copy_term;  /* Data of earlier terms can have another timeline of the same number. */
+    uint64_t generation; /* The cluster's, when the record was last known to be the newest. */
     mu_pg_nodes primary;
     mu_pg_nodes holders; /* Have every acknowledged commit, or if is_async, all but max_lag. */
     mu_pg_nodes members; /* Have taken part; each has a slot. */

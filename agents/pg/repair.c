@@ -165,7 +165,7 @@ repair_begin(struct mu_pg_agent *agent, enum mu_pg_data data, uint64_t mark)
 {
     const struct mu_pg_facts *facts = &agent->facts;
 
-    return (facts->local.data >= MU_PG_REWINDING ||
+    return (facts->local.data >= MU_PG_REWINDING || facts->server.directory != MU_PG_DATABASE ||
             facts->server.system_id != facts->cluster.record.system_id ||
             own_files_copy(agent, agent->params.pgdata, agent->state_directory)) &&
            data_mark(agent, data, mark);
@@ -445,8 +445,7 @@ suffix_choose(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     char date[32];
 
     (void)strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &fields));
-    if (facts->server.directory == MU_PG_UNUSED &&
-        facts->server.system_id != facts->cluster.record.system_id) {
+    if (facts->server.directory == MU_PG_UNUSED) {
         return mu_text_make(agent->arena, ".unused-%s", date);
     }
     return step->keeps_data || facts->local.data == MU_PG_COPYING

@@ -63,6 +63,7 @@ mu_pg_server_read_control(struct mu_pg_agent *agent)
     }
     /* A warning about the checksum or the version precedes the first line. */
     text = strncmp(text, "pg_control version", strlen("pg_control version")) == 0 ? text : "";
+    agent->segment_size = control_get(text, "Bytes per WAL segment");
     server->system_id = control_get(text, "Database system identifier");
     server->checkpoint_timeline = control_get(text, "Latest checkpoint's TimeLineID");
     server->checkpoint =
@@ -76,6 +77,24 @@ mu_pg_server_read_control(struct mu_pg_agent *agent)
         server->directory = MU_PG_DATABASE;
     }
     return text;
+}
+
+void
+mu_pg_server_raise_floor(struct mu_pg_agent *agent)
+{
+    struct mu_pg_local local = agent->facts.local;
+    const char *control =
+        local.term && local.data == MU_PG_INTACT ? mu_pg_server_read_control(agent) : NULL;
+    const uint64_t checkpoint = agent->facts.server.checkpoint;
+
+    if (control) {
+        local.floor = mu_pg_syntax_parse_position(
+            mu_pg_syntax_find_control(control, "Minimum recovery ending location"));
+        local.floor = local.floor > checkpoint ? local.floor : checkpoint;
+    }
+    if (local.floor > agent->facts.local.floor) {
+        (void)mu_pg_save_local(agent, &local);
+    }
 }
 
 static bool

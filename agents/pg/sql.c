@@ -5,6 +5,8 @@
 
 #include "agents/pg/agent.h"
 
+#define BEGIN_LOCAL "BEGIN; SET LOCAL synchronous_commit = local; SET LOCAL lock_timeout = '1s';"
+
 void
 mu_pg_sql_close(PGconn **connection)
 {
@@ -153,23 +155,33 @@ mu_pg_sql_ensure_role(struct mu_pg_agent *agent)
         PQencryptPasswordConn(agent->sql, agent->params.password, MU_PG_ROLE, "scram-sha-256");
     const bool is_done =
         secret &&
-        mu_pg_sql_query(
-            agent, &agent->sql, MU_PG_QUERY_MS,
-            "BEGIN; SET LOCAL synchronous_commit = local; SET LOCAL lock_timeout = '1s';"
-            "DO $$ BEGIN IF to_regrole('" MU_PG_ROLE "') IS NULL THEN"
-            " CREATE ROLE " MU_PG_ROLE "; END IF; END $$;"
-            "ALTER ROLE " MU_PG_ROLE " LOGIN REPLICATION PASSWORD '%s';"
-            "GRANT CONNECT ON DATABASE postgres TO " MU_PG_ROLE ";"
-            "GRANT pg_read_all_stats TO " MU_PG_ROLE ";"
-            "GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean),"
-            " pg_stat_file(text, boolean), pg_read_binary_file(text),"
-            " pg_read_binary_file(text, bigint, bigint, boolean) TO " MU_PG_ROLE "; COMMIT",
-            secret)
+        mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS,
+                        BEGIN_LOCAL
+                        "DO $$ BEGIN IF to_regrole('" MU_PG_ROLE "') IS NULL THEN"
+                        " CREATE ROLE " MU_PG_ROLE "; END IF; END $$;"
+                        "ALTER ROLE " MU_PG_ROLE " LOGIN REPLICATION PASSWORD '%s';"
+                        "GRANT CONNECT ON DATABASE postgres TO " MU_PG_ROLE ";"
+                        "GRANT pg_read_all_stats TO " MU_PG_ROLE ";"
+                        "GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean),"
+                        " pg_stat_file(text, boolean), pg_read_binary_file(text),"
+                        " pg_read_binary_file(text, bigint, bigint, boolean) TO " MU_PG_ROLE
+                        "; COMMIT",
+                        secret)
             .items;
 
     PQfreemem(secret);
     return is_done ||
            mu_pg_fail(agent, "cannot set up the role " MU_PG_ROLE ": %s", agent->error.text);
+}
+
+/* After a standby was removed, waiting commits are released only by the next reply of another one.
+ * Any WAL causes that reply. */
+void
+mu_pg_sql_release_commits(struct mu_pg_agent *agent)
+{
+    (void)mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS,
+                          BEGIN_LOCAL "COMMENT ON ROLE " MU_PG_ROLE
+                                      " IS 'Managed by Muster'; COMMIT");
 }
 
 void

@@ -95,6 +95,12 @@ score_choose(const struct mu_pg_facts *facts)
     if (facts->server.is_disk_full) {
         return "5";
     }
+    /* All other nodes would need a new copy. */
+    if (facts->server.timeline != record->timeline && record->primary != facts->self) {
+        return record->primary & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING) & ~ready
+                   ? MU_PG_SCORE_NEVER
+                   : "500";
+    }
     for (mu_pg_nodes rest = record->holders & ready; rest; rest &= rest - 1) {
         if (facts->cluster.reports[__builtin_ctzll(rest)].position > facts->server.received) {
             return "990";
@@ -127,7 +133,7 @@ standby_summarize(const struct mu_pg_summary_context *context, const struct mu_p
         summary->score = score_choose(facts);
         summary->readable =
             server->is_responding && server->lag <= facts->settings.max_lag ? "1000" : NULL;
-    } else if (is_failed || !has_source) {
+    } else if (is_failed || !(has_source || facts->progress.is_new)) {
         summary->problem = mu_pg_summary_explain_obstacle(context, facts);
     }
     if (server->is_streaming && has_source && !is_failed) {

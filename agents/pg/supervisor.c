@@ -33,6 +33,7 @@ static struct {
     int64_t error_since_ms;
     int64_t floor_ms, reviewed_ms;
     struct mu_pg_hazards hazards;
+    int64_t awaited_ms; /* When the synchronous standbys were changed; 0: that has taken effect. */
     bool has_role;
     bool is_state_unwritable;
 } loop = {.lock_fd = -1};
@@ -65,6 +66,18 @@ record_store(struct mu_pg_agent *agent, const struct mu_pg_record *record)
     return !loop.is_state_unwritable;
 }
 
+/* If the record is lost, this node's old report must not confirm that of an earlier term. */
+static bool
+term_announce(struct mu_pg_agent *agent, uint64_t term)
+{
+    const struct mu_pg_summary_context context = mu_pg_make_context(agent);
+    struct mu_pg_report report = mu_pg_summary_make(&context, &agent->facts).report;
+
+    report.term = term;
+    return mu_pg_cluster_set(agent, "postgresql",
+                             mu_pg_encode(agent->arena, &agent->names, MU_PG_REPORT, &report));
+}
+
 static bool
 checkpoint_begin(struct mu_pg_agent *agent)
 {
@@ -89,7 +102,10 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     case MU_PG_STORE:
         return record_store(agent, &step->record);
     case MU_PG_CLAIM:
-        progress->claimed_term = record_store(agent, &step->record) ? step->record.term : 0;
+        progress->claimed_term =
+            term_announce(agent, step->record.term) && record_store(agent, &step->record)
+                ? step->record.term
+                : 0;
         return progress->claimed_term != 0;
     case MU_PG_FORCE:
         return record_store(agent, &step->record) && mu_pg_save_local(agent, &step->local) &&
@@ -117,6 +133,7 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     case MU_PG_AWAIT:
         *progress = (struct mu_pg_progress){.claimed_term = progress->claimed_term};
         mu_pg_sql_close(&agent->checkpoint);
+        loop.awaited_ms = mu_clock_now().ms;
         return mu_pg_server_configure(agent, step->nodes, false);
     case MU_PG_CHECKPOINT:
         return checkpoint_begin(agent);
@@ -227,6 +244,12 @@ housekeeping_run(struct mu_pg_agent *agent)
     if (is_primary && server->is_responding && !loop.has_role) {
         loop.has_role = mu_pg_sql_ensure_role(agent);
     }
+    if (loop.awaited_ms != 0 && server->is_applied) {
+        loop.awaited_ms = 0;
+        if (is_primary && loop.has_role && server->awaited) {
+            mu_pg_sql_release_commits(agent);
+        }
+    }
     if (mu_clock_now().ms - loop.reviewed_ms >= REVIEW_INTERVAL_MS) {
         loop.reviewed_ms = mu_clock_now().ms;
         mu_pg_sql_find_hazards(agent, &loop.hazards);
@@ -275,7 +298,9 @@ round_run(struct mu_pg_agent *agent)
         return true;
     }
     housekeeping_run(agent);
-    summary_publish(agent, error_select(agent));
+    if (began_ms - loop.awaited_ms >= ERROR_DELAY_MS) {
+        summary_publish(agent, error_select(agent));
+    }
     return false;
 }
 

@@ -17,7 +17,7 @@ cluster_read(struct node *node)
     node->view.known = world.all;
     node->view.online = 0;
     node->view.is_managed = !world.is_unmanaged;
-    node->view.is_forced_start = world.is_forced_start;
+    node->view.generation = world.generation;
     node->view.is_promotion_forced = node->is_promotion_forced;
     for (struct node *other = world.nodes; other < world.end; other++) {
         node->view.online |= is_online(other) ? other->bit : 0;
@@ -54,7 +54,9 @@ server_observe(const struct node *node)
                                        .is_edited = data->is_edited,
                                        .has_signal = data->has_signal,
                                        .is_expected = node->is_expected,
-                                       .stalled_ms = (int64_t)node->stalls * 1000};
+                                       .stalled_ms = (int64_t)node->stalls * 1000,
+                                       .stalled_before =
+                                           node->data.end ? node->data.end->position : 0};
 
     if (!data->end) {
         return facts;

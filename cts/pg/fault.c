@@ -219,7 +219,7 @@ start_force(struct node *node)
 {
     world.durable = node->disk;
     (void)power_cut_all(node);
-    world.is_forced_start = true;
+    world.generation++;
     node->is_on = true;
     node->is_split = false;
     cluster_read(node);
@@ -294,7 +294,6 @@ fault_repair(struct node *node)
         return;
     }
     /* The cluster reports a forced start only until the next node joins. */
-    world.is_forced_start &= !world.durable.is_doubtful;
     node->is_on = true;
     node->is_split = false;
     cluster_read(node);

@@ -57,7 +57,7 @@ MUTANTS = [
     mutant("forced-copy", ".copy_term = record->term ? term : 0,", ""),
     mutant("forced-torn", "facts->local.data == MU_PG_REWINDING"),
     # An old record.
-    mutant("forced-start", "facts->cluster.is_forced_start"),
+    mutant("forced-start", "facts->cluster.generation != facts->cluster.record.generation"),
     mutant("doubt", "record->is_doubtful || is_in_doubt", "is_in_doubt"),
     mutant("confirm", "!mu_pg_record_is_older(record, report->term, report->serial)", "true"),
     mutant("restore-in-doubt", "doubt_store(facts->local.stored)", "record_store(facts->local.stored)"),

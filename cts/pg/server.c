@@ -103,7 +103,7 @@ server_promote(struct node *node, uint64_t term)
 void
 holders_check(const struct mu_pg_record *record)
 {
-    if (record->is_async || record->is_doubtful || world.is_forced_start) {
+    if (record->is_async || record->is_doubtful || record->generation != world.generation) {
         return;
     }
     for (struct node *node = world.nodes; node < world.end; node++) {

@@ -98,7 +98,7 @@ struct world {
     struct mu_pg_settings settings;
     struct mu_pg_record record;
     struct mu_pg_record durable;
-    bool is_forced_start;
+    uint64_t generation;
     bool is_unmanaged;
     bool is_commit_weak;
     unsigned entries_count;

@@ -142,6 +142,10 @@ cluster_build(const struct mu_status_context *sight, const struct mu_leases *lea
         newest ? or_null(mu_revision_message(arena, &newest->author)) : NULL);
     fields_add(cluster, verdict_build(sight, down, arena));
     fields_add(cluster, mu_hazard_build_audit_facts(sight, arena));
+    if (state && mu_state_epoch_generation(state->epoch) != 0) {
+        (void)json_object_set_new(
+            cluster, "generation", json_integer((json_int_t)mu_state_epoch_generation(state->epoch)));
+    }
     if (state && state->is_forced && state->members_count < mu_state_count_voters(state)) {
         (void)json_object_set_new(cluster, "forced", json_true());
     }
