@@ -92,14 +92,14 @@ score_choose(const struct mu_pg_facts *facts)
                   (record->primary & facts->cluster.online & ~ready & ~facts->self)) {
         return MU_PG_SCORE_NEVER;
     }
-    if (facts->server.is_disk_full) {
-        return "5";
-    }
-    /* All other nodes would need a new copy. */
-    if (facts->server.timeline != record->timeline && record->primary != facts->self) {
-        return record->primary & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING) & ~ready
-                   ? MU_PG_SCORE_NEVER
-                   : "500";
+    /* A last resort: with an old timeline, all other nodes would need a new copy. */
+    if (facts->server.is_disk_full ||
+        (facts->server.timeline != record->timeline && record->primary != facts->self)) {
+        if (record->holders & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING) & ~ready &&
+            facts->server.is_responding) {
+            return MU_PG_SCORE_NEVER;
+        }
+        return facts->server.is_disk_full ? "5" : "500";
     }
     for (mu_pg_nodes rest = record->holders & ready; rest; rest &= rest - 1) {
         if (facts->cluster.reports[__builtin_ctzll(rest)].position > facts->server.received) {

@@ -79,8 +79,10 @@ class PostgresqlTest(LabTest):
         """The primary dies with a row that no standby has."""
         self.lab.shell(self.primary, "pkill -STOP -f '^postgres: walsender'")
         self.database.execute(self.primary, f"{LOCAL} insert into written values ({number})")
-        self.lab.shell(self.primary, "pkill -KILL -x postgres")
+        self.lab.cut(self.primary)
         self.lab.wait(lambda: self.database.find_primary() in self.standbys, "a failover")
+        self.lab.boot(self.primary)
+        self.lab.wait_online()
         return self.primary
 
     def take_saved_rows(self, node):
