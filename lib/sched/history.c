@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/failcount.h"
+#include "model/failure_mark.h"
 #include "model/names.h"
 #include "model/stateless.h"
 #include "sched/action.h"
@@ -810,22 +811,44 @@ failure_clear(struct mu_history *history)
     }
 }
 
-/* A demote replaces the start that has recovered a failure, and the monitor that succeeded since
- * is cancelled for the next promotion. Unlike in Pacemaker, that failure does not count again:
- * an instance that failed while unpromoted was recovered before it could be demoted, and any
- * instance was before its promotion began. */
+/* Returns whether the instance is known to have started since its last failure. */
+static bool
+has_restarted(const struct mu_history *history)
+{
+    const struct mu_status_op *failure = history->last_failure;
+    const struct mu_status_node *node = history->sched->nodes[history->node].status;
+    const struct mu_failure_mark series = mu_failure_mark_find(
+        node->attributes, node->attributes_count, MU_MARK_SERIES, history->known->id);
+
+    if (failure->key.interval_ms > 0 && failure->expected_rc == MU_RC_OK &&
+        history->resource->role != MU_ROLE_PROMOTED) {
+        return true; /* It failed while unpromoted, so the demote is not part of the recovery. */
+    }
+    if (failure->key.interval_ms == 0 && failure->task != MU_OP_TASK_PROMOTE &&
+        failure->task != MU_OP_TASK_DEMOTE) {
+        return false;
+    }
+    /* The fail count expires with the series. */
+    return series.count > 0 ? series.is_here
+                            : mu_failure_count(history->sched, history->resource, history->node,
+                                               false, NULL) == 0;
+}
+
+/* A demote replaces the start that has recovered a failure, which then counts again in Pacemaker.
+ * With a failure-backoff it does not. Nor does it during a promotion: Pacemaker would plan only
+ * after the result, which clears the failure. */
 static bool
 was_recovered_before_demote(const struct mu_history *history)
 {
-    const struct mu_status_op *failure = history->last_failure;
-    const struct mu_status *status = history->sched->status;
+    const struct mu_sched *sched = history->sched;
+    const uint32_t config = history->resource->config;
 
-    if (history->answer != MU_ANSWER_RESTART || !failure || failure->key.interval_ms == 0 ||
-        failure->expected_rc != MU_RC_OK) {
+    if (history->answer != MU_ANSWER_RESTART || !history->last_failure || config == MU_STATE_NONE) {
         return false;
     }
-    return history->resource->role != MU_ROLE_PROMOTED ||
-           MU_ANY(one, status->flights, status->flights_count,
+    return (mu_failure_backoff_ms(sched->config, config, sched->now_ms) > 0 &&
+            has_restarted(history)) ||
+           MU_ANY(one, sched->status->flights, sched->status->flights_count,
                   one->node == history->node && one->op.resource &&
                       strcmp(one->op.resource, history->known->id) == 0 &&
                       mu_action_verb_of(one->op.name) == MU_VERB_PROMOTE);
