@@ -42,8 +42,10 @@ START_TEST(state_moves_to_a_private_directory_each_time)
 
     mu_stage_make_folder(&stage, "config");
     mu_stage_write(&stage, "config/1", "one", 0600);
+    mu_stage_write(&stage, "reserve", "", 0600);
     ck_assert_int_eq(mu_retire_archive_state_dir(stage.folder, path, NULL), 0);
     ck_assert(has(path, "config/1") && !has(stage.folder, "config"));
+    ck_assert(!has(path, "reserve") && !has(stage.folder, "reserve"));
     ck_assert_int_eq(stat(path, &about), 0);
     ck_assert_uint_eq(about.st_mode & 0777, 0700);
 

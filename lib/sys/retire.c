@@ -105,6 +105,8 @@ entries_archive(const char *directory, struct dirent **entries, int count,
     if (state < 0) {
         return -errno;
     }
+    /* The reserve of the store holds no data, and a full disk needs its space for the archive. */
+    (void)unlinkat(state, "reserve", 0);
     rc = retired = directory_make(state, RETIRED);
     if (retired >= 0) {
         rc = entries_move(state, retired, entries, count);
