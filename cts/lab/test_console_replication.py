@@ -47,6 +47,20 @@ class Convention(ConsoleTest):
                                      for name, value in values.items())
                        + f"muster node status-attr {node} set master-db {score} && muster wait")
 
+    def test_alerts(self):
+        def sent():
+            return "".join(self.lab.shell(node, "cat /tmp/sent", check=False) for node in self.lab.nodes)
+
+        for node in self.lab.nodes:
+            self.lab.shell(node, "printf '#!/bin/sh\\nenv >>/tmp/sent\\n' >/tmp/note; chmod 755 /tmp/note")
+        self.good("configure", "alert", "note", "/tmp/note", "meta", "events=incidents")
+        self.addCleanup(self.good, "configure", "delete", "note")
+        self.publish("node2", "-INFINITY", state="failed", problem="rejected swordfish \x1b[2J")
+        self.publish("node1", 1000, state="blocked")
+        self.assertNotIn("\x1b", self.tool("resource", "move", "dbs", "node2").stderr)
+        self.lab.wait(lambda: "service:db" in sent() and "db on node2: rejected" in sent(), "both are reported")
+        self.assertNotIn("swordfish", sent())
+
     def test_states(self):
         self.assertIn("standby, sync, lag 0 B", self.good("status"))
         self.publish("node2", "-INFINITY", state="copying", progress=40, lag="much")
@@ -71,12 +85,15 @@ class Convention(ConsoleTest):
         self.assertEqual(self.tool("status").stdout.count("rejected"), 1)
         self.assertNotIn("\x1b", self.tool("status").stdout + self.good("why", "db"))
         self.console.wait_text("#problems", "<b>")
+        self.good("node", "status-attr", "node2", "set", "readable-db", "1")
         self.good("configure", "property", "enable-acl=true")
         for user in "daemon", "bin", "sys":
             shown = self.lab.shell("node1", f"runuser -u {user} -g muster -- sh -c"
                                    " 'muster status --format json; muster node show; muster why db'", check=False)
             self.assertIn("power", shown)
             self.assertNotIn("swordfish", shown)
+            if user == "daemon":
+                self.assertNotIn("readable-db", shown)
             self.assertEqual("rejected" in shown, user == "sys", f"{user}: {shown}")
         report = self.lab.shell(
             "node1", "muster report --local --output /run/report.tar.gz >&2; tar xzOf /run/report.tar.gz | strings")

@@ -616,6 +616,35 @@ START_TEST(a_lease_hazard_is_reported_only_if_it_lasts)
 }
 END_TEST
 
+START_TEST(a_primary_that_stays_blocked_is_critical)
+{
+    const struct mu_diagnostic blocked = {.code = MU_CODE_RESOURCE,
+                                          .severity = MU_SEVERITY_ERROR,
+                                          .object = "web",
+                                          .message = "no writes"};
+    const struct mu_alert_health bad = {.hazards = &blocked, .hazards_count = 1};
+
+    incident_setup(OURS, "timeout", "30s");
+    ck_assert_uint_eq(after(0, &bad), 0);
+    ck_assert_uint_eq(after(GATHER_MS - 1, &idle_stand), 0);
+    if (_i) {
+        set_node(OTHER, MU_NODE_STATE_UNCLEAN);
+    }
+    ck_assert_uint_eq(after(100, &bad), (unsigned)_i);
+    ck_assert(!_i || !strstr(variable_of(0, "CRM_alert_summary"), "no resource is down"));
+    ck_assert_uint_eq(after(1, &bad), 0);
+    ck_assert_int_eq(mu_alert_incident_next_update(&book.incidents, now).ms,
+                     now.ms + GATHER_MS - 1);
+    ck_assert_uint_eq(after(GATHER_MS - 1, &bad), 1);
+    assert_report("service:web", "begin", "critical");
+    ck_assert_uint_eq(after(1, &bad), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &bad), 0);
+    ck_assert_uint_eq(after(100, &idle_stand), 0);
+    ck_assert_uint_eq(after(QUIET_MS, &idle_stand), 1);
+    assert_report("service:web", "end", "critical");
+}
+END_TEST
+
 START_TEST(each_reset_of_a_node_is_one_incident)
 {
     struct mu_alert_reset reset = {"third", "its lease expired at noon"};
@@ -762,6 +791,7 @@ main(void)
     tcase_add_test(tcase, a_failure_lasts_while_its_resource_is_blocked);
     tcase_add_test(tcase, a_lost_node_without_a_fence_device_is_critical);
     tcase_add_test(tcase, a_lease_hazard_is_reported_only_if_it_lasts);
+    tcase_add_loop_test(tcase, a_primary_that_stays_blocked_is_critical, 0, 2);
     tcase_add_test(tcase, each_reset_of_a_node_is_one_incident);
     tcase_add_test(tcase, a_cluster_that_stays_busy_reports_in_time);
     tcase_add_test(tcase, every_event_is_available_on_request);

@@ -362,6 +362,20 @@ raise_resource_down_faults(struct update *update, const struct mu_alert_down *do
     }
 }
 
+/* The object of such a hazard is a resource that runs, but accepts no writes. */
+static bool
+is_outage(const struct mu_diagnostic *hazard)
+{
+    return hazard->code == MU_CODE_RESOURCE && hazard->severity == MU_SEVERITY_ERROR;
+}
+
+/* These can be normal steps, as of a switchover. */
+static bool
+must_last(const struct mu_diagnostic *hazard)
+{
+    return hazard->code == MU_CODE_SELF_FENCING || hazard->code == MU_CODE_RESOURCE;
+}
+
 /* The cause of a slow hazard can change before it is reported; the report has the newest. */
 static void
 raise_hazard(struct update *update, const struct mu_diagnostic *hazard)
@@ -370,13 +384,19 @@ raise_hazard(struct update *update, const struct mu_diagnostic *hazard)
     struct mu_alert_fault *slow;
 
     raise_simple_fault(update,
-                       hazard->code == MU_CODE_SELF_FENCING ? MU_ALERT_FAULT_SLOW_HAZARD
-                                                            : MU_ALERT_FAULT_HAZARD,
+                       must_last(hazard) ? MU_ALERT_FAULT_SLOW_HAZARD : MU_ALERT_FAULT_HAZARD,
                        hazard->object, hazard->message);
     slow = find_fault(update, MU_ALERT_FAULT_SLOW_HAZARD, hazard->object);
     if (slow && !*slow->summary && strcmp(slow->text, hazard->message) != 0) {
         set_fault_details(update, slow, hazard->message,
                           (struct mu_alert_event){.facts = &fact, .facts_count = 1});
+    }
+    /* The start of an incident resets 'since'. */
+    if (slow && is_outage(hazard) &&
+        (mu_instant_is_due(mu_instant_after(slow->since, GATHER_MS), update->input->now) ||
+         find_fault(update, MU_ALERT_FAULT_SERVICE, hazard->object))) {
+        raise_simple_fault(update, MU_ALERT_FAULT_SERVICE, hazard->object,
+                           mu_text_make(update->scratch, "%s accepts no writes", hazard->object));
     }
 }
 
@@ -660,6 +680,9 @@ describe_recovery(const struct update *update, const struct mu_alert_fault *lead
     if (health->is_busy || health->is_holding || health->no_primary_count > 0) {
         return "; recovery is not complete yet";
     }
+    if (MU_ANY(one, health->hazards, health->hazards_count, is_outage(one))) {
+        return "";
+    }
     return health->down_count + health->retried_count == 0 ? "; no resource is down now" : "";
 }
 
@@ -911,7 +934,7 @@ mu_alert_incident_filter_hazards(const struct mu_alert_incidents *incidents,
     settled.hazards = hazards;
     settled.hazards_count = 0;
     for (uint32_t i = 0; i < health->hazards_count; i++) {
-        if (health->hazards[i].code != MU_CODE_SELF_FENCING ||
+        if (!must_last(&health->hazards[i]) ||
             has_hazard_persisted(incidents, health->hazards[i].object, now)) {
             hazards[settled.hazards_count++] = health->hazards[i];
         }
@@ -926,8 +949,11 @@ mu_alert_incident_next_update(const struct mu_alert_incidents *incidents, struct
 
     for (uint32_t i = 0; i < incidents->faults_count; i++) {
         const struct mu_alert_fault *one = &incidents->faults[i];
+        /* A slow hazard that has joined an incident can still become an outage. */
+        const bool is_waiting = !*one->incident || (one->type == MU_ALERT_FAULT_SLOW_HAZARD &&
+                                                    one->cleared.ms == INT64_MAX);
         struct mu_instant due =
-            *one->incident ? fault_expiry(one) : mu_instant_after(one->since, GATHER_MS);
+            is_waiting ? mu_instant_after(one->since, GATHER_MS) : fault_expiry(one);
 
         next = due.ms > now.ms ? mu_instant_min(next, due) : next;
     }

@@ -1089,8 +1089,10 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
               size_t devices_count, struct mu_alert_health *stand)
 {
     struct mu_diagnostics list = mu_hazard_list(report->sight, report->arena);
-    struct mu_diagnostic *hazards =
-        mu_arena_new(report->arena, struct mu_diagnostic, list.count + devices_count + 2);
+    const struct mu_diagnostics replicas =
+        mu_show_replication_hazards(report->sight->snapshot, report->sight->plan, report->arena);
+    struct mu_diagnostic *hazards = mu_arena_new(report->arena, struct mu_diagnostic,
+                                                 list.count + replicas.count + devices_count + 2);
     const struct mu_update *update = &report->sight->state->jobs.update;
 
     for (uint32_t i = 0; i < list.count; i++) {
@@ -1108,6 +1110,9 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
         if (!is_of_lease || one.severity != MU_SEVERITY_NOTICE) {
             hazards[stand->hazards_count++] = one;
         }
+    }
+    for (size_t i = 0; i < replicas.count; i++) {
+        hazards[stand->hazards_count++] = replicas.items[i];
     }
     stand->hazards = hazards;
     if (mu_update_needs_user(update)) {

@@ -86,3 +86,34 @@ mu_show_replication_problems(const struct mu_snapshot *snapshot, const struct mu
     }
     return list;
 }
+
+struct mu_diagnostics
+mu_show_replication_hazards(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                            struct mu_arena *arena)
+{
+    const mu_replications replicas = mu_replication_list(arena, snapshot, plan);
+    struct mu_diagnostics list = {.arena = arena};
+
+    for (size_t i = 0; i < replicas.count; i++) {
+        const struct mu_replication *one = &replicas.items[i];
+
+        if (one->is_outage && mu_replication_is_blocked(&replicas, one->place->primitive)) {
+            *mu_vec_add(arena, &list) = (struct mu_diagnostic){
+                .code = MU_CODE_RESOURCE,
+                .severity = MU_SEVERITY_ERROR,
+                .object = one->id,
+                .message = mu_text_make(arena, "the primary of %s on %s blocks writes", one->id,
+                                        one->node)};
+        }
+        if (!one->place->is_failed && (one->problem || one->state == MU_REPLICATION_FAILED)) {
+            *mu_vec_add(arena, &list) = (struct mu_diagnostic){
+                .code = MU_CODE_RESOURCE,
+                .severity = MU_SEVERITY_WARNING,
+                .object = mu_text_make(arena, "replication %s %s", one->id, one->node),
+                .message = mu_text_make(arena, "%s on %s: %s", one->id, one->node,
+                                        one->problem ? text_clean(one->problem, arena)
+                                                     : "replication has failed")};
+        }
+    }
+    return list;
+}

@@ -19,4 +19,10 @@ struct mu_diagnostics mu_show_replication_problems(const struct mu_snapshot *sna
                                                    const struct mu_plan *plan,
                                                    struct mu_arena *arena);
 
+/* Returns the hazards for alerts: an error for a resource that acknowledges no writes, and a
+ * warning for each instance that needs an administrator. */
+struct mu_diagnostics mu_show_replication_hazards(const struct mu_snapshot *snapshot,
+                                                  const struct mu_plan *plan,
+                                                  struct mu_arena *arena);
+
 #endif /* MU_SHOW_REPLICATION_H */
