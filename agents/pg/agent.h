@@ -39,6 +39,7 @@ struct mu_pg_postmaster {
 struct mu_pg_agent {
     struct mu_arena *arena; /* Reset before each observation. */
     struct mu_pg_params params;
+    struct mu_errbuf invalid; /* Empty if the parameters are valid. */
     const char *id, *node, *state_directory, *run_directory;
     struct mu_spawn_user user;
     struct mu_pg_names names;

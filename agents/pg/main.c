@@ -24,8 +24,8 @@ enum { VERSION_MIN = 15, DEFAULT_TIMEOUT_MS = 20000, PING_PAUSE_MS = 20 };
 static struct {
     int64_t timeout_ms;
     bool is_probe;
-    bool is_promotable;       /* With one primary. */
-    struct mu_errbuf invalid; /* Empty if the parameters are valid. */
+    bool is_promotable; /* With one primary. */
+    bool has_usable_params;
 } operation;
 
 static int
@@ -48,8 +48,8 @@ directory_create(const struct mu_pg_agent *agent, const char *path, mode_t mode)
 static bool
 supervisor_launch(struct mu_pg_agent *agent)
 {
-    if (*operation.invalid.text) {
-        return mu_pg_fail(agent, "%s", operation.invalid.text);
+    if (!operation.has_usable_params) {
+        return mu_pg_fail(agent, "%s", agent->invalid.text);
     }
     directory_create(agent, agent->state_directory, 0700);
     directory_create(agent, agent->run_directory, 0700);
@@ -288,7 +288,7 @@ environment_read(struct mu_pg_agent *agent, struct mu_arena *arena)
     operation.is_probe = mu_value_number(getenv("OCF_RESKEY_CRM_meta_interval"), 0) == 0;
     operation.is_promotable = mu_value_number(getenv("OCF_RESKEY_CRM_meta_promoted_max"), 0) == 1 &&
                               !mu_value_bool(getenv("OCF_RESKEY_CRM_meta_globally_unique"), false);
-    (void)mu_pg_params_read(arena, &agent->params, &operation.invalid);
+    operation.has_usable_params = mu_pg_params_read(arena, &agent->params, &agent->invalid);
     agent->id = variable_copy(arena, "OCF_RESOURCE_INSTANCE", "postgresql");
     agent->node = variable_copy(arena, "OCF_RESKEY_CRM_meta_on_node", "");
     agent->state_directory = mu_text_make(arena, "/var/lib/muster-postgresql/%s", agent->id);
@@ -352,8 +352,10 @@ main(int argc, char **argv)
     mu_arena_init(&lasting, MU_PG_ARENA_SIZE);
     mu_arena_init(&scratch, MU_PG_ARENA_SIZE);
     environment_read(&agent, &lasting);
-    if (*operation.invalid.text && action->rc_without_user == OCF_ERR_INSTALLED) {
-        return exit_reason_print(OCF_ERR_CONFIGURED, "%s", operation.invalid.text);
+    if (action->run == validate
+            ? *agent.invalid.text != 0
+            : !operation.has_usable_params && action->rc_without_user == OCF_ERR_INSTALLED) {
+        return exit_reason_print(OCF_ERR_CONFIGURED, "%s", agent.invalid.text);
     }
     if (!user_find(&agent, action, &user)) {
         return exit_reason_print(action->rc_without_user,

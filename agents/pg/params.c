@@ -36,9 +36,10 @@ static const struct row {
                   "one line of text"},
     [HOSTS] = {"hosts", "", "Addresses for replication, instead of the node names",
                "NODE=ADDRESS pairs, separated by spaces"},
-    [MODE] = {"mode", "sync", "Whether commits wait for the standbys", "sync or async"},
+    [MODE] = {"mode", "sync", "Whether commits wait for the standbys",
+              "sync or, with without_standby=continue, async"},
     [WITHOUT_STANDBY] = {"without_standby", "continue", "What commits do when no standby is left",
-                         "continue or, with mode=sync, block"},
+                         "continue or block"},
     [MAX_LAG] = {"max_lag", "16MB", "Lag up to which a standby is current",
                  "a size with kB, MB, GB or TB"},
     [MAX_SLOT_SIZE] = {"max_slot_size", "", "WAL that is kept for a standby",
@@ -76,8 +77,10 @@ are_hosts_valid(struct mu_arena *arena, const char *text)
 }
 
 static bool
-is_valid(struct mu_arena *arena, const struct mu_pg_settings *settings, int index, const char *text)
+is_valid(struct mu_arena *arena, char *const *values, int index)
 {
+    const char *text = values[index];
+
     if (!*text || strpbrk(text, "\r\n")) {
         return !*text && rows[index].fallback;
     }
@@ -85,14 +88,15 @@ is_valid(struct mu_arena *arena, const struct mu_pg_settings *settings, int inde
     case HOSTS:
         return are_hosts_valid(arena, text);
     case MODE:
-        return settings->is_async || mu_text_equal(text, "sync");
+        return mu_text_equal(text, "sync") ||
+               (mu_text_equal(text, "async") && !mu_text_equal(values[WITHOUT_STANDBY], "block"));
     case WITHOUT_STANDBY:
-        return settings->blocks ? !settings->is_async : mu_text_equal(text, "continue");
+        return mu_text_equal(text, "block") || mu_text_equal(text, "continue");
     case MAX_LAG:
     case MAX_SLOT_SIZE:
         return size_parse(text) > 0;
     case STANDBY_TIMEOUT:
-        return settings->standby_timeout_ms >= 1000 && settings->standby_timeout_ms <= 3600000;
+        return mu_value_duration_ms(text, 0) >= 1000 && mu_value_duration_ms(text, 0) <= 3600000;
     default:
         return index > LOGFILE || *text == '/';
     }
@@ -102,6 +106,7 @@ bool
 mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struct mu_errbuf *err)
 {
     char *values[PARAMS_COUNT];
+    bool is_usable = true;
 
     for (int i = 0; i < PARAMS_COUNT; i++) {
         const char *text = getenv(mu_text_make(arena, "OCF_RESKEY_%s", rows[i].name));
@@ -111,6 +116,15 @@ mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struc
     }
     for (size_t end = strlen(values[PGDATA]); end > 0 && values[PGDATA][end - 1] == '/';) {
         values[PGDATA][--end] = '\0';
+    }
+    for (int i = 0; i < PARAMS_COUNT && is_usable; i++) {
+        if (!is_valid(arena, values, i)) {
+            is_usable = i > PASSWORD;
+            mu_errbuf_set(err, "parameter %s is %s%s; specify %s", rows[i].name,
+                          *values[i] ? "invalid" : "missing",
+                          is_usable ? ", so its default applies" : "", rows[i].expected);
+            values[i] = is_usable ? mu_arena_strdup(arena, rows[i].fallback) : values[i];
+        }
     }
     *ret_params = (struct mu_pg_params){
         .pgdata = values[PGDATA],
@@ -125,14 +139,7 @@ mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struc
                      .max_lag = size_parse(values[MAX_LAG]),
                      .max_slot_size = size_parse(values[MAX_SLOT_SIZE]),
                      .standby_timeout_ms = mu_value_duration_ms(values[STANDBY_TIMEOUT], 0)}};
-    for (int i = 0; i < PARAMS_COUNT; i++) {
-        if (!is_valid(arena, &ret_params->settings, i, values[i])) {
-            mu_errbuf_set(err, "parameter %s is %s; specify %s", rows[i].name,
-                          *values[i] ? "invalid" : "missing", rows[i].expected);
-            return false;
-        }
-    }
-    return true;
+    return is_usable;
 }
 
 const char *
