@@ -28,12 +28,15 @@ enum { MU_PG_QUERY_MS = 10000, MU_PG_TOOL_MS = 60000, MU_PG_ARENA_SIZE = 256 << 
 /* A killed process first completes its fsync, and a failed stop has the node fenced. */
 enum { MU_PG_KILL_MS = 600000 };
 
+enum { MU_PG_LIMITS_COUNT = 5 };
+
 /* From postmaster.pid. */
 struct mu_pg_postmaster {
     pid_t pid; /* 0: it is not running. */
     uint64_t port;
     char host[256]; /* The directory of its socket. */
     bool is_ready;
+    bool is_warm_standby; /* It runs without hot_standby. */
 };
 
 struct mu_pg_agent {
@@ -57,11 +60,12 @@ struct mu_pg_agent {
     int64_t status_ms;               /* When the status was last read. */
     int64_t lag_ms;                  /* When the lag was last published. */
 
-    /* server.c */
+    /* server.c and start.c */
     struct mu_pg_postmaster postmaster;
     struct mu_pg_standbys standbys;
-    pid_t started_pid; /* Until it accepts connections. */
-    off_t log_offset;  /* At its start. */
+    pid_t started_pid;                   /* Until it accepts connections. */
+    off_t log_offset;                    /* At its start. */
+    uint64_t limits[MU_PG_LIMITS_COUNT]; /* Needed, and above the configuration; or 0. */
     uint64_t free_bytes, segment_size;
 
     /* observe.c */
@@ -142,10 +146,14 @@ const char *mu_pg_server_make_conninfo(struct mu_pg_agent *agent);
 bool mu_pg_server_configure(struct mu_pg_agent *agent, mu_pg_nodes awaited, bool follows);
 /* Makes the stopped server a standby that follows no primary. */
 bool mu_pg_server_seal(struct mu_pg_agent *agent);
-bool mu_pg_server_start(struct mu_pg_agent *agent);
-/* Returns false once if the started server has exited before it accepted connections. */
-bool mu_pg_server_check_start(struct mu_pg_agent *agent);
 bool mu_pg_server_promote(struct mu_pg_agent *agent);
+
+/* start.c */
+
+bool mu_pg_start_server(struct mu_pg_agent *agent);
+/* Returns false once if the started server has exited before it accepted connections. */
+bool mu_pg_start_check_result(struct mu_pg_agent *agent);
+bool mu_pg_start_needs_higher_limits(struct mu_pg_agent *agent);
 
 /* sql.c */
 

@@ -237,6 +237,8 @@ stall_measure(struct mu_pg_agent *agent)
 
     if (mark == 0 || mark != agent->replay_mark) {
         server->stalled_ms = 0;
+    } else if (agent->postmaster.is_warm_standby) { /* It will never open. */
+        server->stalled_ms = INT32_MAX;
     } else if (is_opening || (server->is_replayed && !source->is_slot_active &&
                               source->position > server->position)) {
         server->stalled_ms += elapsed_ms < 1000 ? elapsed_ms : 1000;
@@ -282,5 +284,8 @@ mu_pg_observe(struct mu_pg_agent *agent)
         mu_pg_sql_close(&agent->source);
     }
     stall_measure(agent);
+    server->needs_restart = agent->postmaster.is_warm_standby
+                                ? facts->cluster.record.primary != facts->self
+                                : server->is_paused && mu_pg_start_needs_higher_limits(agent);
     return agent->view.record.term == facts->cluster.record.term;
 }

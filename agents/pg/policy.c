@@ -506,6 +506,9 @@ standby_decide(const struct mu_pg_facts *facts)
     if (!facts->cluster.is_managed || obstacle == MU_PG_FOREIGN || obstacle == MU_PG_EXITED) {
         return step_make(MU_PG_WAIT, 0);
     }
+    if (server->needs_restart && has_usable_data(facts)) {
+        return step_make(MU_PG_START, 0);
+    }
     if (has_source && needs_copy(facts)) {
         return repair_decide(facts, MU_PG_COPY);
     }

@@ -50,6 +50,7 @@ struct mu_pg_server_facts {
     bool has_signal;        /* standby.signal */
     bool is_expected;       /* It has accepted connections, and the agent has not stopped it. */
     bool is_disk_full;
+    bool needs_restart;      /* To follow the primary, it needs other settings. */
     unsigned failed_starts;  /* In a row, with a valid configuration. */
     int64_t stalled_ms;      /* So long it has waited for WAL that it should have received. */
     uint64_t stalled_before; /* Until it opens: the end of the segment in which it waits. */

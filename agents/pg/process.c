@@ -103,6 +103,7 @@ mu_pg_process_find_postmaster(struct mu_pg_agent *agent)
     *found = (struct mu_pg_postmaster){
         .pid = (pid_t)mu_value_number(lines[PID_LINE], 0),
         .port = (uint64_t)mu_value_number(lines[PORT_LINE], 0),
+        .is_warm_standby = strncmp(lines[STATUS_LINE], "standby", strlen("standby")) == 0,
         .is_ready = strncmp(lines[STATUS_LINE], "ready", strlen("ready")) == 0};
     (void)mu_text_format(found->host, sizeof(found->host), "%s",
                          *lines[SOCKET_LINE] ? lines[SOCKET_LINE] : "localhost");

@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The data directory and the settings of the server, its start and its promotion. */
+/* The data directory and the settings of the server, and its promotion. */
 
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
-#include "base/array.h"
-#include "sys/file_io.h"
 
 #define SETTINGS_FILE "postgresql.auto.conf"
 
-enum { FIRST_USER_OID = 16384, FULL_BYTES = 16 << 20, LOG_TAIL_SIZE = 8192 };
+enum { FIRST_USER_OID = 16384, FULL_BYTES = 16 << 20 };
 
 bool
 mu_pg_server_is_empty(const char *directory)
@@ -223,130 +221,6 @@ mu_pg_server_seal(struct mu_pg_agent *agent)
     return mu_pg_server_configure(agent, MU_PG_NOBODY, false) &&
            (mu_pg_has_file(agent, pgdata, "standby.signal") ||
             mu_pg_write_file(agent, pgdata, "standby.signal", ""));
-}
-
-static const char *
-config_option_make(struct mu_pg_agent *agent)
-{
-    const struct mu_pg_params *params = &agent->params;
-
-    return mu_text_make(agent->arena, "--config-file=%s",
-                        *params->config
-                            ? params->config
-                            : mu_pg_make_path(agent, params->pgdata, "postgresql.conf"));
-}
-
-bool
-mu_pg_server_start(struct mu_pg_agent *agent)
-{
-    const char *pgdata = agent->params.pgdata;
-    const char *argv[] = {
-        "postgres", "-D", pgdata, config_option_make(agent),
-        mu_text_make(agent->arena, "--data-directory=%s", pgdata), "--hot-standby=on",
-        "--wal-log-hints=on", "--restart-after-crash=off", "--wal-retrieve-retry-interval=1s",
-        "--recovery-target-timeline=latest",
-        /* Only the agent decides which WAL a standby gets, and when its recovery ends. */
-        "--restore-command=", "--recovery-min-apply-delay=0",
-        "--recovery-target=", "--recovery-target-lsn=", "--recovery-target-name=",
-        "--recovery-target-time=", "--recovery-target-xid=", NULL};
-    struct mu_spawn spawn = mu_pg_prepare_tool(agent, argv);
-    pid_t pid;
-    int fd;
-
-    if (!mu_pg_process_stop_server(agent, 0) || !mu_pg_server_seal(agent)) {
-        return false;
-    }
-    /* After a reboot, its process ID can belong to another process of the user. */
-    (void)unlink(mu_pg_make_path(agent, pgdata, "postmaster.pid"));
-    (void)unlink(mu_pg_make_path(agent, pgdata, "postmaster.opts"));
-    fd = open(agent->params.logfile, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
-    if (fd < 0) {
-        return mu_pg_fail(agent, "cannot open %s: %s; correct the parameter logfile",
-                          agent->params.logfile, strerror(errno));
-    }
-    spawn.options.group = MU_SPAWN_NEW_SESSION;
-    spawn.options.stdout_fd = fd;
-    spawn.options.directory = pgdata;
-    spawn.options.parent_death_signal = 0;
-    agent->log_offset = lseek(fd, 0, SEEK_END);
-    pid = mu_spawn_start(&spawn, NULL);
-    (void)close(fd);
-    agent->started_pid = pid > 0 ? pid : 0;
-    return pid > 0 || mu_pg_fail(agent, "cannot run %s: %s", spawn.path, strerror(-pid));
-}
-
-/* A standby needs at least the primary's limits, which its control file has. */
-static bool
-configuration_check(struct mu_pg_agent *agent)
-{
-    static const char *const limits[][2] = {
-        {"max_connections", "max_connections setting"},
-        {"max_worker_processes", "max_worker_processes setting"},
-        {"max_wal_senders", "max_wal_senders setting"},
-        {"max_prepared_transactions", "max_prepared_xacts setting"},
-        {"max_locks_per_transaction", "max_locks_per_xact setting"},
-    };
-    const char *control = mu_pg_server_read_control(agent);
-
-    for (size_t i = 0; control && i < MU_COUNT(limits); i++) {
-        const char *const argv[] = {
-            "postgres", "-C", limits[i][0], "-D", agent->params.pgdata, config_option_make(agent),
-            NULL};
-        const char *value = mu_pg_run_tool(agent, argv);
-        const uint64_t needed = control_get(control, limits[i][1]);
-
-        if (!value) {
-            return false;
-        }
-        if (strtoull(value, NULL, 10) < needed) {
-            return mu_pg_fail(agent, "%s is lower than on the last primary; set it to %" PRIu64,
-                              limits[i][0], needed);
-        }
-    }
-    return control;
-}
-
-static const char *
-fatal_message_find(struct mu_pg_agent *agent)
-{
-    char *text = mu_arena_new(agent->arena, char, LOG_TAIL_SIZE + 1);
-    const int fd = open(agent->params.logfile, O_RDONLY | O_CLOEXEC);
-    const char *found;
-
-    if (fd >= 0) {
-        (void)!pread(fd, text, LOG_TAIL_SIZE, agent->log_offset);
-        (void)close(fd);
-    }
-    found = strstr(text, "PANIC: ");
-    found = found ? found : strstr(text, "FATAL: ");
-    return found ? mu_text_make(agent->arena, " (%.*s)", (int)strcspn(found, "\n"), found) : "";
-}
-
-bool
-mu_pg_server_check_start(struct mu_pg_agent *agent)
-{
-    bool has_failed = false;
-    const char *message;
-
-    for (pid_t pid; (pid = waitpid(-1, NULL, WNOHANG)) > 0;) {
-        has_failed |= pid == agent->started_pid;
-    }
-    if (!has_failed) {
-        return true;
-    }
-    agent->started_pid = 0;
-    if (!configuration_check(agent)) {
-        agent->facts.server.failed_starts = 1;
-        return false;
-    }
-    /* The postmaster writes this file once it has its certificates, libraries and sockets. */
-    message = fatal_message_find(agent);
-    if (!mu_pg_has_file(agent, agent->params.pgdata, "postmaster.opts") ||
-        strstr(message, "pg_hba.conf")) {
-        agent->facts.server.failed_starts = 0;
-    }
-    agent->facts.server.failed_starts++;
-    return mu_pg_fail(agent, "the server does not start%s; see %s", message, agent->params.logfile);
 }
 
 bool

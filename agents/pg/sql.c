@@ -192,7 +192,8 @@ mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_haza
         "SELECT (SELECT min(slot_name) FROM pg_replication_slots, pg_control_checkpoint()"
         "  WHERE NOT (" MU_PG_OWN_SLOT ") AND redo_lsn - restart_lsn > %" PRIu64 "),"
         " EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) one WHERE NOT pg_is_in_recovery()"
-        "  AND one ~* '^synchronous_commit=(off|false|no|0|local|remote_write)$')",
+        "  AND one ~* '^synchronous_commit=(off|false|no|0|local|remote_write)$'),"
+        " (SELECT min(name) FROM pg_settings WHERE source = 'command line' AND name ~ '^max_')",
         agent->free_bytes / 4);
 
     *ret_hazards = (struct mu_pg_hazards){0};
@@ -201,6 +202,12 @@ mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_haza
             &ret_hazards->problem,
             "replication slot \"%s\", which is not the cluster's, is filling the disk; drop it, or set max_slot_wal_keep_size",
             rows.items[0][0]);
+    }
+    if (rows.count > 0 && *rows.items[0][2]) {
+        mu_errbuf_set(
+            &ret_hazards->notice,
+            "%s was raised to the value of a primary; set it alike on all nodes, and restart the database",
+            rows.items[0][2]);
     }
     if (rows.count > 0 && *rows.items[0][1] == 't' && !agent->params.settings.is_async) {
         mu_errbuf_set(

@@ -102,7 +102,8 @@ score_choose(const struct mu_pg_facts *facts)
         return facts->server.is_disk_full ? "5" : "500";
     }
     for (mu_pg_nodes rest = record->holders & ready; rest; rest &= rest - 1) {
-        if (facts->cluster.reports[__builtin_ctzll(rest)].position > facts->server.received) {
+        if (facts->server.is_responding &&
+            facts->cluster.reports[__builtin_ctzll(rest)].position > facts->server.received) {
             return "990";
         }
     }

@@ -118,7 +118,7 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
         local.may_write = false;
         return mu_pg_server_seal(agent) && mu_pg_save_local(agent, &local);
     case MU_PG_START:
-        return mu_pg_server_start(agent);
+        return mu_pg_start_server(agent);
     case MU_PG_DETACH:
         return mu_pg_server_configure(agent, MU_PG_NOBODY, false);
     case MU_PG_FOLLOW:
@@ -272,7 +272,7 @@ round_run(struct mu_pg_agent *agent)
     const int64_t began_ms = mu_clock_now().ms;
     struct mu_pg_step step;
 
-    if (!mu_pg_server_check_start(agent)) {
+    if (!mu_pg_start_check_result(agent)) {
         failure_note(agent, MU_PG_START, 0);
     }
     agent->error.text[0] = '\0';
@@ -435,7 +435,7 @@ mu_pg_supervisor_promote(struct mu_pg_agent *agent, int64_t timeout_ms)
 
         mu_arena_reset(agent->arena);
         agent->error.text[0] = '\0';
-        if (!mu_pg_server_check_start(agent)) {
+        if (!mu_pg_start_check_result(agent)) {
             return false;
         }
         if (mu_pg_observe(agent)) {

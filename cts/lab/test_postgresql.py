@@ -159,6 +159,26 @@ class Modes(PostgresqlTest):
         self.assertIn(f"holders={self.primary} ", self.good("configure", "show"))
         self.online(*self.standbys)
 
+    def test_a_mistyped_parameter_stops_nothing(self):
+        self.parameter("max_lag", "much")
+        self.await_attribute(self.primary, "replication-problem", "max_lag is invalid")
+        self.parameter("max_lag", "16MB")
+        self.assertNotIn("shutdown request", self.read_log(self.primary)[self.offsets[self.primary]:])
+
+    def test_a_limit_can_be_lowered_and_raised_on_the_primary(self):
+        self.parameter("standby_timeout", "60s")
+        for nodes, value in (self.lab.nodes, "50"), ([self.primary], "120"):
+            for node in nodes:
+                self.database.execute(node, f"alter system set max_connections = {value}")
+            self.good("resource", "restart", CLONE)
+            self.recover()
+            self.assertEqual(self.database.execute(self.primary, "show max_connections"), [value])
+        self.await_attribute(self.standbys[0], "replication-notice", "max_connections was raised")
+        self.assertEqual([self.repairs(node) for node in self.lab.nodes], [[], [], []])
+        for node in self.standbys:
+            self.database.execute(node, "alter system set max_connections = 120")
+        self.parameter("standby_timeout", "2s")
+
     def test_a_role_without_synchronous_commits_is_shown(self):
         self.database.execute(self.primary, "create role hasty; alter role hasty set synchronous_commit = off")
         self.await_attribute(self.primary, "replication-notice", "lowers synchronous_commit")
