@@ -305,7 +305,7 @@ def main() -> int:
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--system", choices=SYSTEMS, action="append")
-    parser.add_argument("--jobs", type=int, default=3, help="labs that run at once (default: 3)")
+    parser.add_argument("--jobs", type=int, default=3, help="Patroni's labs that run at once (default: 3)")
     parser.add_argument("--token", type=int, default=TOKEN_MS, metavar="MS")
     parser.add_argument("--trace", action="store_true", help="show the times of Muster's actions")
     parser.add_argument("--tree", metavar="DIR")
@@ -319,8 +319,12 @@ def main() -> int:
         return 77
     results = {}
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
-        runs = {system: [pool.submit(measure, system, phases, options)
-                         for phases in plan_labs(system, options.rounds)] for system in systems}
+        runs = {}
+        for system in sorted(systems, key=lambda name: name in TIMERS):
+            runs[system] = [pool.submit(measure, system, phases, options)
+                            for phases in plan_labs(system, options.rounds)]
+            if system not in TIMERS:  # Its switchover takes CPU time; Patroni's waits for timers.
+                concurrent.futures.wait(runs[system])
         for system, labs in runs.items():
             try:
                 results[system] = [times for lab in labs for times in lab.result()]
