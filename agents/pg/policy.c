@@ -122,6 +122,15 @@ is_stalled(const struct mu_pg_facts *facts)
     return facts->server.stalled_ms >= STALLED_MS;
 }
 
+/* The standby has followed a former primary through a promotion by hand, to a timeline whose number
+ * the cluster can use again. MU_PG_FOLLOW saves the timeline of the term as the mark. */
+static bool
+has_strayed(const struct mu_pg_facts *facts)
+{
+    return facts->local.mark != 0 && facts->server.timeline > facts->local.mark &&
+           facts->local.term != facts->cluster.record.term;
+}
+
 /* A forced start can run on an old configuration. */
 static bool
 is_in_doubt(const struct mu_pg_facts *facts)
@@ -230,7 +239,9 @@ record_update(const struct mu_pg_facts *facts)
     mu_pg_nodes standbys = record->holders;
 
     if (record->is_async) {
-        standbys = facts->settings.is_async ? standbys | candidates_select(facts) : 0;
+        /* One that has just left is still awaited, but need not be streaming. */
+        standbys |= candidates_select(facts) & facts->peers.near;
+        standbys = facts->settings.is_async ? standbys : 0;
     } else {
         if (facts->server.is_applied && facts->progress.barrier_serial == record->serial) {
             standbys |= facts->peers.at_barrier & facts->server.awaited;
@@ -288,19 +299,33 @@ update_store(const struct mu_pg_facts *facts, struct mu_pg_record next)
 }
 
 /* A WAL sender counts the others by their own priorities, which they reload one by one. It could
- * take a new or removed standby for a second holder, so all priorities are withdrawn first. */
+ * take a new or removed standby for a holder, so all priorities are withdrawn first. That needs
+ * three standbys: the holder, the one of the sender, and the one that is miscounted. */
 static struct mu_pg_step
 awaited_change(const struct mu_pg_facts *facts, mu_pg_nodes awaited)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
+    const mu_pg_nodes standbys =
+        (record->members | facts->server.awaited) & ~facts->self & ~MU_PG_NOBODY;
 
-    if (record->is_async || __builtin_popcountll(record->holders & ~facts->self) < 2) {
+    if (record->is_async || record->holders == facts->self || __builtin_popcountll(standbys) < 3) {
         return step_make(MU_PG_AWAIT, awaited);
     }
     if (facts->server.awaited != MU_PG_NOBODY) {
         return step_make(MU_PG_AWAIT, MU_PG_NOBODY);
     }
     return step_make(facts->server.is_applied ? MU_PG_AWAIT : MU_PG_WAIT, awaited);
+}
+
+static bool
+is_superseded(const struct mu_pg_facts *facts)
+{
+    for (mu_pg_nodes rest = facts->cluster.online & ~facts->self; rest; rest &= rest - 1) {
+        if (facts->cluster.reports[__builtin_ctzll(rest)].term > facts->cluster.record.term) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct mu_pg_step
@@ -313,11 +338,16 @@ primary_decide(const struct mu_pg_facts *facts)
     const mu_pg_nodes slots = record->members & ~facts->self & ~facts->peers.oversized;
     const mu_pg_nodes awaited = awaited_select(facts, candidates_select(facts));
 
+    /* The node with the later term is about to restore its own record. */
+    if (record->is_doubtful && is_superseded(facts)) {
+        return step_make(MU_PG_WAIT, 0);
+    }
     if (server->slots & facts->peers.oversized) {
         return step_make(MU_PG_SET_SLOTS, server->slots & ~facts->peers.oversized);
     }
-    /* The lag must not grow while the cluster could still promote them. */
-    if (record->is_async && (leaving & ~server->awaited)) {
+    /* The lag must not grow while the cluster could still promote them. A change of the mode that
+     * the cluster has not acknowledged can still be lost. */
+    if (record->is_async && facts->local.stored.is_async && (leaving & ~server->awaited)) {
         return step_make(MU_PG_AWAIT, leaving);
     }
     /* A record that another node has written might not be on a majority of disks yet. */
@@ -353,7 +383,8 @@ term_claim(const struct mu_pg_facts *facts)
         step.record.lossy_term = step.record.term;
     }
     /* This server has not seen the last timeline, and so can reuse its number. */
-    if (record->primary != facts->self && facts->server.timeline != record->timeline) {
+    if (record->primary != facts->self &&
+        (has_strayed(facts) || facts->server.timeline != record->timeline)) {
         step.record.copy_term = step.record.term;
         step.record.holders = facts->self;
     }
@@ -453,6 +484,7 @@ source_follow(const struct mu_pg_facts *facts)
                                .local = {.stored = local->stored,
                                          .term = record->term,
                                          .floor = facts->server.position,
+                                         .mark = record->timeline,
                                          .data = local->data}};
 }
 
@@ -485,6 +517,9 @@ rejoin_decide(const struct mu_pg_facts *facts)
     }
     if (!server->is_replayed) {
         return step_make(MU_PG_WAIT, 0);
+    }
+    if (has_strayed(facts)) {
+        return repair_decide(facts, MU_PG_COPY);
     }
     if (server->position > facts->source.fork) {
         return repair_decide(facts, is_same_term ? MU_PG_COPY : MU_PG_REWIND);
@@ -535,8 +570,11 @@ writable_decide(const struct mu_pg_facts *facts)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     struct mu_pg_local local = facts->local;
+    const mu_pg_nodes covered = covered_select(facts);
+    /* In doubt, the cluster can have a holder that this node has not saved. */
     const bool is_uncovered =
-        !local.stored.is_async && (local.stored.holders & ~covered_select(facts));
+        !local.stored.is_async &&
+        ((local.stored.holders & ~covered) || (local.stored.is_doubtful && covered == facts->self));
 
     if (is_uncovered && mu_pg_policy_is_authorized(facts) && record->holders != facts->self &&
         facts->server.checkpoint >= local.floor) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The formats of the PostgreSQL agent, and how it evaluates standbys. cts/pg tests its policy. */
+/* The formats of the PostgreSQL agent, how it evaluates standbys, and the rules of its policy whose
+ * harm is too rare for the simulator in cts/pg. pg_mutants.py there names these cases. */
 
 #include <check.h>
 #include <stdlib.h>
@@ -9,6 +10,7 @@
 
 static struct mu_arena arena;
 static struct mu_pg_names names;
+static struct mu_pg_facts node;
 
 static void
 setup(void)
@@ -106,6 +108,216 @@ START_TEST(standbys_are_evaluated_by_progress_lag_and_slot)
 }
 END_TEST
 
+enum { SELF = 1, OTHER = 2, THIRD = 4, FOURTH = 8 };
+
+/* A holder that has lost its primary, OTHER. */
+static void
+standby_init(void)
+{
+    const struct mu_pg_record record = {.term = 5,
+                                        .serial = 9,
+                                        .system_id = 7,
+                                        .timeline = 2,
+                                        .primary = OTHER,
+                                        .holders = SELF | OTHER,
+                                        .members = SELF | OTHER};
+
+    memset(&node, 0, sizeof(node));
+    node.self = SELF;
+    node.cluster.record = record;
+    node.cluster.known = node.cluster.online = SELF | OTHER | THIRD | FOURTH;
+    node.cluster.reports[1].phase = MU_PG_PHASE_STANDBY;
+    node.cluster.is_managed = true;
+    node.local = (struct mu_pg_local){.stored = record, .term = 5, .floor = 100};
+    node.server = (struct mu_pg_server_facts){.directory = MU_PG_DATABASE,
+                                              .role = MU_PG_STANDBY,
+                                              .system_id = 7,
+                                              .awaited = MU_PG_NOBODY,
+                                              .has_signal = true,
+                                              .is_responding = true,
+                                              .is_replayed = true,
+                                              .is_applied = true,
+                                              .timeline = 2,
+                                              .position = 100};
+}
+
+/* The same node before the last step of its promotion. */
+static void
+promotion_init(void)
+{
+    standby_init();
+    node.cluster.record.primary = node.local.stored.primary = SELF;
+    node.server.awaited = node.server.slots = OTHER;
+    node.local.may_write = node.is_promoting = true;
+    node.progress.claimed_term = 5;
+}
+
+static void
+primary_init(void)
+{
+    promotion_init();
+    node.server.role = MU_PG_PRIMARY;
+    node.server.has_signal = node.is_promoting = false;
+}
+
+static struct mu_pg_step
+step_expect(enum mu_pg_action action)
+{
+    const struct mu_pg_step step = mu_pg_policy_decide(&node);
+
+    ck_assert_int_eq(step.action, action);
+    return step;
+}
+
+START_TEST(a_promotion_stores_the_change_of_another_node_again)
+{
+    promotion_init();
+    step_expect(MU_PG_PROMOTE);
+    node.cluster.record.holders = SELF;
+    node.cluster.record.serial++;
+    node.cluster.record = node.local.stored = step_expect(MU_PG_STORE).record;
+    ck_assert_uint_eq(step_expect(MU_PG_AWAIT).nodes, 0);
+}
+END_TEST
+
+START_TEST(a_holder_leaves_before_its_repair)
+{
+    standby_init();
+    node.source = (struct mu_pg_source_facts){.is_reachable = true, .fork = 99};
+    node.cluster.record = step_expect(MU_PG_STORE).record;
+    ck_assert_uint_eq(node.cluster.record.holders, OTHER);
+    step_expect(MU_PG_COPY);
+}
+END_TEST
+
+START_TEST(a_promotion_seals_before_a_start)
+{
+    promotion_init();
+    node.server.role = MU_PG_STOPPED;
+    node.server.is_responding = false;
+    step_expect(MU_PG_SEAL);
+    node.local.may_write = false;
+    step_expect(MU_PG_START);
+}
+END_TEST
+
+START_TEST(a_restored_record_outranks_the_lost_changes)
+{
+    primary_init();
+    node.cluster.record = (struct mu_pg_record){0};
+    node.cluster.record = node.local.stored = step_expect(MU_PG_STORE).record;
+    /* Each standby can have left the holders. */
+    ck_assert_uint_gt(step_expect(MU_PG_STORE).record.serial, 9 + MU_PG_NODES_MAX);
+}
+END_TEST
+
+START_TEST(a_standby_leaves_a_doubt_to_the_primary)
+{
+    standby_init();
+    node.cluster.record.is_doubtful = true;
+    ck_assert(!step_expect(MU_PG_STORE).record.is_doubtful);
+    node.cluster.reports[1].phase = MU_PG_PHASE_PRIMARY;
+    step_expect(MU_PG_WAIT);
+}
+END_TEST
+
+START_TEST(a_closed_backup_is_not_promoted)
+{
+    standby_init();
+    node.is_promoting = true;
+    node.server.is_responding = false;
+    node.server.stalled_ms = 60000;
+    node.server.stalled_before = 100;
+    step_expect(MU_PG_CLAIM);
+    node.server.stalled_before = 99;
+    step_expect(MU_PG_REFUSE);
+}
+END_TEST
+
+START_TEST(an_unused_clone_is_replaced)
+{
+    standby_init();
+    node.cluster.record.holders = OTHER;
+    node.local = (struct mu_pg_local){0};
+    node.source = (struct mu_pg_source_facts){.is_reachable = true, .fork = 100};
+    step_expect(MU_PG_FOLLOW);
+    node.server.directory = MU_PG_UNUSED;
+    step_expect(MU_PG_COPY);
+}
+END_TEST
+
+START_TEST(a_timeline_from_a_promotion_by_hand_is_not_trusted)
+{
+    standby_init();
+    node.source = (struct mu_pg_source_facts){.is_reachable = true, .fork = 100};
+    node.local = step_expect(MU_PG_FOLLOW).local;
+    node.cluster.record.term = 6;
+    node.cluster.record.timeline = 3;
+    step_expect(MU_PG_FOLLOW);
+    node.server.timeline = 3;
+    node.is_promoting = true;
+    ck_assert_uint_eq(step_expect(MU_PG_CLAIM).record.copy_term, 7);
+    node.is_promoting = false;
+    node.cluster.record.holders = OTHER;
+    step_expect(MU_PG_COPY);
+}
+END_TEST
+
+START_TEST(priorities_are_withdrawn_among_three_standbys)
+{
+    primary_init();
+    node.cluster.record.members |= THIRD;
+    node.cluster.record.has_replicated = true;
+    node.local.stored = node.cluster.record;
+    node.server.awaited = OTHER | THIRD;
+    ck_assert_uint_eq(step_expect(MU_PG_AWAIT).nodes, OTHER);
+    node.local.stored.members = node.cluster.record.members |= FOURTH;
+    node.server.awaited = step_expect(MU_PG_AWAIT).nodes;
+    ck_assert_uint_eq(node.server.awaited, MU_PG_NOBODY);
+    node.server.is_applied = false;
+    step_expect(MU_PG_WAIT);
+    node.server.is_applied = true;
+    ck_assert_uint_eq(step_expect(MU_PG_AWAIT).nodes, OTHER);
+}
+END_TEST
+
+START_TEST(an_asynchronous_holder_returns_only_if_it_streams)
+{
+    primary_init();
+    node.settings.is_async = node.cluster.record.is_async = true;
+    node.cluster.record.holders = SELF;
+    ck_assert_uint_eq(step_expect(MU_PG_STORE).record.holders, SELF);
+    node.peers.near = OTHER;
+    ck_assert_uint_eq(step_expect(MU_PG_STORE).record.holders, SELF | OTHER);
+}
+END_TEST
+
+START_TEST(the_asynchronous_mode_is_used_only_once_it_is_stored)
+{
+    primary_init();
+    node.settings.is_async = node.cluster.record.is_async = true;
+    node.server.awaited = MU_PG_NOBODY;
+    node.peers.lost = OTHER;
+    step_expect(MU_PG_STORE);
+    node.local.stored = node.cluster.record;
+    ck_assert_uint_eq(step_expect(MU_PG_AWAIT).nodes, OTHER);
+}
+END_TEST
+
+START_TEST(commits_without_an_unconfirmed_holder_are_kept)
+{
+    primary_init();
+    node.cluster.record.term = 6;
+    node.cluster.record.primary = OTHER;
+    node.local.stored.holders = SELF;
+    node.local.stored.is_doubtful = true;
+    node.server.role = MU_PG_STOPPED;
+    step_expect(MU_PG_SEAL);
+    node.server.awaited = 0;
+    ck_assert(step_expect(MU_PG_SAVE).local.has_own_commits);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -121,6 +333,18 @@ main(void)
     tcase_add_test(tests, a_timeline_ends_at_the_earliest_later_fork);
     tcase_add_test(tests, similar_nodes_have_different_slots);
     tcase_add_test(tests, standbys_are_evaluated_by_progress_lag_and_slot);
+    tcase_add_test(tests, a_promotion_stores_the_change_of_another_node_again);
+    tcase_add_test(tests, a_holder_leaves_before_its_repair);
+    tcase_add_test(tests, a_promotion_seals_before_a_start);
+    tcase_add_test(tests, a_restored_record_outranks_the_lost_changes);
+    tcase_add_test(tests, a_standby_leaves_a_doubt_to_the_primary);
+    tcase_add_test(tests, a_closed_backup_is_not_promoted);
+    tcase_add_test(tests, an_unused_clone_is_replaced);
+    tcase_add_test(tests, a_timeline_from_a_promotion_by_hand_is_not_trusted);
+    tcase_add_test(tests, priorities_are_withdrawn_among_three_standbys);
+    tcase_add_test(tests, an_asynchronous_holder_returns_only_if_it_streams);
+    tcase_add_test(tests, the_asynchronous_mode_is_used_only_once_it_is_stored);
+    tcase_add_test(tests, commits_without_an_unconfirmed_holder_are_kept);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
