@@ -50,7 +50,7 @@ server_observe(const struct node *node)
                                        .role = server->role,
                                        .system_id = data->system_id,
                                        .followed_term = data->followed_term,
-                                       .awaited = data->awaited,
+                                       .awaited = data->awaited.nodes,
                                        .is_edited = data->is_edited,
                                        .has_signal = data->has_signal,
                                        .is_expected = node->is_expected,
@@ -81,7 +81,8 @@ server_observe(const struct node *node)
     for (struct node *other = world.nodes; other < world.end; other++) {
         const struct sender *sender = &server->senders[other->index];
 
-        facts.is_applied &= !sender->flushed || sender->awaited == data->awaited;
+        facts.is_applied &=
+            !sender->flushed || sender->priority == server_get_priority(node, other);
     }
     return facts;
 }
@@ -142,8 +143,8 @@ source_observe(struct node *node, struct mu_pg_facts *facts)
     }
 }
 
-static void
-report_publish(struct node *node, const struct mu_pg_facts *facts)
+static struct mu_pg_report
+report_make(const struct node *node, const struct mu_pg_facts *facts)
 {
     const enum mu_pg_obstacle obstacle = mu_pg_policy_find_obstacle(facts);
     enum mu_pg_phase phase = MU_PG_PHASE_UNAVAILABLE;
@@ -155,8 +156,7 @@ report_publish(struct node *node, const struct mu_pg_facts *facts)
     } else if (obstacle == MU_PG_NOT_READY) {
         phase = MU_PG_PHASE_STARTING;
     }
-    node->is_eligible = obstacle == MU_PG_ELIGIBLE;
-    node->report = (struct mu_pg_report){
+    return (struct mu_pg_report){
         .phase = phase, .term = node->local.stored.term, .serial = node->local.stored.serial};
 }
 
@@ -175,6 +175,17 @@ floor_raise(struct node *node, const struct mu_pg_server_facts *server)
 /* ---- The parts of steps. One that returns false ends its step. ---- */
 
 static bool
+term_announce(struct node *node)
+{
+    if (!is_online(node)) {
+        return false;
+    }
+    node->report = node->process.report;
+    node->report.term = node->process.step.record.term;
+    return true;
+}
+
+static bool
 record_swap(struct node *node)
 {
     const struct mu_pg_record *next = &node->process.step.record;
@@ -190,7 +201,11 @@ record_swap(struct node *node)
         world.guaranteed = 0;
         world.was_redundant = false;
     }
+    if (node->process.step.action != MU_PG_STORE) {
+        node->claimed_term = next->term;
+    }
     world.record = *next;
+    node->process.is_unconfirmed = true;
     story_print(node,
                 "record term=%" PRIu64 " serial=%" PRIu64 " primary=%" PRIx64 " holders=%" PRIx64
                 " members=%" PRIx64 " timeline=%" PRIu64 " lossy=%" PRIu64 " copy=%" PRIu64 "%s%s",
@@ -210,6 +225,7 @@ record_confirm(struct node *node)
     }
     cluster_flush(node);
     cluster_read(node);
+    process->is_unconfirmed = false;
     node->local.stored = process->step.record;
     if (process->step.action == MU_PG_CLAIM) {
         process->progress.claimed_term = process->step.record.term;
@@ -232,6 +248,21 @@ local_save(struct node *node)
     return true;
 }
 
+/* Safety depends on the order of the list, so the real code writes it. */
+static void
+awaited_write(struct mu_pg_standbys *list, mu_pg_nodes nodes)
+{
+    static struct mu_pg_names names = {{"n1", "n2", "n4", "n8"}, NODES_MAX};
+    struct mu_arena arena;
+
+    if (list->nodes != nodes) {
+        mu_arena_init(&arena, 1 << 20);
+        (void)mu_pg_syntax_parse_standbys(
+            &arena, &names, mu_pg_syntax_format_standbys(&arena, &names, list, nodes), list);
+        mu_arena_done(&arena);
+    }
+}
+
 static bool
 settings_write(struct node *node)
 {
@@ -240,7 +271,8 @@ settings_write(struct node *node)
 
     server_disconnect(node);
     node->stalls = follows || node->server.is_responding ? 0 : node->stalls;
-    node->data.awaited = process->step.action == MU_PG_AWAIT ? process->step.nodes : MU_PG_NOBODY;
+    awaited_write(&node->data.awaited,
+                  process->step.action == MU_PG_AWAIT ? process->step.nodes : MU_PG_NOBODY);
     node->data.is_edited = false;
     node->data.followed = follows ? primary_get(&process->base) : NULL;
     node->data.followed_term = follows ? process->base.term : 0;
@@ -384,7 +416,7 @@ static const struct {
     bool (*parts[5])(struct node *node);
 } actions[] = {
     [MU_PG_STORE] = {"store", {record_swap, record_confirm}},
-    [MU_PG_CLAIM] = {"claim", {record_swap, record_confirm}},
+    [MU_PG_CLAIM] = {"claim", {term_announce, record_swap, record_confirm}},
     [MU_PG_FORCE] = {"force", {record_swap, record_confirm, local_save, request_dismiss}},
     [MU_PG_DISMISS] = {"dismiss", {request_dismiss}},
     [MU_PG_SAVE] = {"save", {local_save}},
@@ -402,6 +434,23 @@ static const struct {
     [MU_PG_REFUSE] = {"refuse", {promotion_finish}},
 };
 
+/* The one case in which the model relies on fencing; see the README. */
+static bool
+needs_fencing(const struct node *node)
+{
+    const struct mu_pg_cluster_facts *view = &node->view;
+    bool has_successor = false;
+
+    if (!view->record.is_doubtful || node->server.role != MU_PG_PRIMARY) {
+        return false;
+    }
+    for (struct node *other = world.nodes; other < world.end; other++) {
+        has_successor |= other->claimed_term > view->record.term &&
+                         !((view->online & other->bit) && view->reports[other->index].phase);
+    }
+    return has_successor;
+}
+
 void
 agent_decide(struct node *node)
 {
@@ -409,6 +458,10 @@ agent_decide(struct node *node)
 
     if (process->step.action != MU_PG_WAIT) {
         return;
+    }
+    if (needs_fencing(node)) {
+        story_print(node, "is fenced");
+        server_stop(node);
     }
     process->is_promoting &= node->server.role != MU_PG_PRIMARY;
     struct mu_pg_facts facts = {.self = node->bit,
@@ -427,8 +480,11 @@ agent_decide(struct node *node)
     process->position = facts.server.position;
     process->step = mu_pg_policy_decide(&facts);
     process->part = 0;
+    process->is_unconfirmed = false;
+    process->report = report_make(node, &facts);
     if (process->step.action == MU_PG_WAIT && !process->is_promoting) {
-        report_publish(node, &facts);
+        node->report = process->report;
+        node->is_eligible = mu_pg_policy_find_obstacle(&facts) == MU_PG_ELIGIBLE;
         floor_raise(node, &facts.server);
     }
 }

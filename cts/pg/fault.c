@@ -38,7 +38,7 @@ record_revert(struct node *node)
     (void)node;
     world.record = world.durable;
     for (struct node *other = world.nodes; other < world.end; other++) {
-        if (other->process.step.action <= MU_PG_FORCE && other->process.part == 1) {
+        if (other->process.is_unconfirmed) {
             other->process.step.action = MU_PG_WAIT;
         }
         other->killed = (struct process){0};
@@ -174,7 +174,7 @@ setting_edit(struct node *node)
     if (node->server.role != MU_PG_PRIMARY || node->process.step.action != MU_PG_WAIT) {
         return false;
     }
-    node->data.awaited = 0;
+    node->data.awaited = (struct mu_pg_standbys){0};
     node->data.is_edited = true;
     world.was_redundant = false;
     return true;
@@ -186,11 +186,6 @@ manual_promote(struct node *node)
     if (node->server.role != MU_PG_STANDBY || node->process.step.action != MU_PG_WAIT) {
         return false;
     }
-    for (struct node *other = world.nodes; other < world.end; other++) {
-        if (other->data.followed == node && node->data.slots) {
-            return false;
-        }
-    }
     server_promote(node, 0);
     world.altered |= node->bit;
     return random_below(2) || setting_edit(node);
@@ -201,13 +196,6 @@ record_delete(struct node *node)
 {
     if (!is_online(node)) {
         return false;
-    }
-    for (struct node *other = world.nodes; other < world.end; other++) {
-        if ((other->bit != world.record.primary && other->server.role == MU_PG_PRIMARY) ||
-            other->process.is_promoting ||
-            (other->report.phase && other->report.term < other->local.stored.term)) {
-            return false;
-        }
     }
     world.record = (struct mu_pg_record){0};
     cluster_flush(node);
@@ -263,14 +251,25 @@ static const struct {
     {"forced promotion", promotion_force},
 };
 
-/* Any ordinary faults, and at most one kind of intervention. */
 uint64_t
-faults_choose(void)
+faults_find(const char *name)
+{
+    for (unsigned i = 0; i < MU_COUNT(faults); i++) {
+        if (mu_text_equal(faults[i].name, name)) {
+            return UINT64_C(1) << i;
+        }
+    }
+    return 0;
+}
+
+/* Any ordinary faults, and 'intervention' or else at most one random kind. */
+uint64_t
+faults_choose(uint64_t intervention)
 {
     const uint64_t ordinary = random_below(1U << ORDINARY_COUNT);
+    const unsigned kind = ORDINARY_COUNT - 2 + random_below(MU_COUNT(faults) - ORDINARY_COUNT + 2);
 
-    return ordinary | UINT64_C(1) << (ORDINARY_COUNT - 2 +
-                                      random_below(MU_COUNT(faults) - ORDINARY_COUNT + 2));
+    return ordinary | (intervention ? intervention : UINT64_C(1) << kind);
 }
 
 void
@@ -293,7 +292,6 @@ fault_repair(struct node *node)
     if (is_online(node)) {
         return;
     }
-    /* The cluster reports a forced start only until the next node joins. */
     node->is_on = true;
     node->is_split = false;
     cluster_read(node);

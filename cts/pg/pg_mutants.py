@@ -1,27 +1,34 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Test the simulator of the PostgreSQL agent: remove one safety rule at a time from its policy,
-and run seeds until one shows the harm.
+and run seeds until one shows the harm. If that is too rare, a case of cts/unit/test_pg.c must fail.
 
 Run it with "make check-pg-mutants". Without a compiler it only checks that each rule is still
 where it is expected.
 """
 
 import argparse
+import re
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("sim", "guard")]
-from guard_mutants import first_harm
-from mutants import Edit, Mutant, build, sources_of
+from mutants import STEP_S, Edit, Mutant, build, sources_of
 
 POLICY = "agents/pg/policy.c"
 UNSAFE = "(lost|overwritten|corrupt|alone)"
+BATCH = 100
 
 
-def mutant(name: str, old: str, new: str = "false") -> Mutant:
-    return Mutant(name, UNSAFE, [Edit(POLICY, old, new)])
+def mutant(name: str, old: str, new: str = "false", fault: str = "none") -> Mutant:
+    """Every seed includes 'fault', a name in fault.c."""
+    return Mutant(name, UNSAFE, [Edit(POLICY, old, new)], fault)
+
+
+def directed(name: str, case: str, old: str, new: str = "false") -> Mutant:
+    return Mutant(name, case, [Edit(POLICY, old, new)])
 
 
 MUTANTS = [
@@ -35,16 +42,18 @@ MUTANTS = [
         Edit(POLICY, "if (!server->is_applied)", "if (false)"),
         Edit(POLICY, "facts->server.is_applied &&", "")]),
     mutant("checkpointer-applied", "facts->progress.is_checkpointed", "true"),
-    mutant("covered", "standbys &= covered_select(facts);", ""),
+    mutant("covered", "standbys &= covered_select(facts);", "", fault="edit the setting"),
     mutant("block", "facts->settings.blocks && record->has_replicated"),
-    mutant("async-holders", "standbys | candidates_select(facts) : 0",
-           "standbys | candidates_select(facts) : standbys"),
+    mutant("async-holders", "is_async ? standbys : 0", "is_async ? standbys : standbys"),
+    mutant("withdraw", "return awaited_change(facts, awaited);", "return step_make(MU_PG_AWAIT, awaited);"),
+    mutant("withdraw-one-holder", "record->holders == facts->self",
+           "__builtin_popcountll(record->holders) < 3", fault="split"),
     mutant("authorized", "server->role == MU_PG_PRIMARY && mu_pg_policy_is_authorized(facts)) {",
            "server->role == MU_PG_PRIMARY) {"),
     # Promotion.
     mutant("holder", "if (!(record->holders & facts->self))", "if (false)"),
-    mutant("unknown-data", "|| facts->local.term == 0", ""),
-    mutant("floor", "server->position < facts->local.floor"),
+    mutant("unknown-data", "|| facts->local.term == 0", "", fault="reinstall"),
+    mutant("floor", "server->position < facts->local.floor", fault="restore"),
     mutant("new-term", "step.record.term++;", ""),
     mutant("own-claim", "facts->progress.claimed_term != record->term"),
     Mutant("await-first", UNSAFE, [
@@ -53,33 +62,80 @@ MUTANTS = [
     mutant("async-lossy", "step.record.lossy_term = step.record.term;", ""),
     mutant("timeline-copy", "step.record.copy_term = step.record.term;", ""),
     mutant("timeline-holders", "step.record.holders = facts->self;", ""),
-    mutant("forced-lossy", ".lossy_term = term,", ""),
-    mutant("forced-copy", ".copy_term = record->term ? term : 0,", ""),
-    mutant("forced-torn", "facts->local.data == MU_PG_REWINDING"),
+    mutant("forced-lossy", ".lossy_term = term,", "", fault="forced promotion"),
+    mutant("forced-copy", ".copy_term = record->term ? term : 0,", "", fault="forced promotion"),
+    mutant("forced-torn", "facts->local.data == MU_PG_REWINDING", fault="forced promotion"),
     # An old record.
-    mutant("forced-start", "facts->cluster.generation != facts->cluster.record.generation"),
-    mutant("doubt", "record->is_doubtful || is_in_doubt", "is_in_doubt"),
-    mutant("confirm", "!mu_pg_record_is_older(record, report->term, report->serial)", "true"),
-    mutant("restore-in-doubt", "doubt_store(facts->local.stored)", "record_store(facts->local.stored)"),
+    mutant("forced-start", "facts->cluster.generation != facts->cluster.record.generation",
+           fault="forced start"),
+    mutant("doubt", "record->is_doubtful || is_in_doubt", "is_in_doubt", fault="delete the record"),
+    mutant("confirm", "!mu_pg_record_is_older(record, report->term, report->serial)", "true",
+           fault="delete the record"),
+    mutant("restore-in-doubt", "doubt_store(facts->local.stored)", "record_store(facts->local.stored)",
+           fault="delete the record"),
+    mutant("superseded", "is_superseded(facts)", fault="delete the record"),
     # A standby.
-    mutant("leave-if-restored", "facts->server.position < local->floor"),
-    mutant("leave-if-unknown", "local->term == 0"),
-    mutant("keep-own-commits", "local->has_own_commits"),
+    mutant("leave-if-restored", "facts->server.position < local->floor", fault="restore"),
+    mutant("leave-if-unknown", "local->term == 0", fault="reinstall"),
+    mutant("keep-own-commits", "local->has_own_commits", fault="promote by hand"),
     mutant("keep-lossy", "local->term < record->lossy_term"),
     mutant("rewind-checkpoint", "facts->source.is_checkpointed", "true"),
     mutant("unfinished-repair", "facts->local.data < MU_PG_FORKED", "facts->local.data != MU_PG_FORKED"),
     mutant("foreign", "obstacle == MU_PG_FOREIGN"),
     mutant("prefix", "server->position > facts->source.fork"),
     mutant("replay-first", "if (!server->is_replayed)", "if (false)"),
-    mutant("promoted-by-hand", "!local.may_write ||", ""),
-    mutant("uncovered", "is_uncovered || ", ""),
+    mutant("promoted-by-hand", "!local.may_write ||", "", fault="promote by hand"),
+    mutant("uncovered", "is_uncovered || ", "", fault="edit the setting"),
+    # Too rare for the simulator, or another rule also prevents the harm.
+    directed("store-again", "a_promotion_stores_the_change_of_another_node_again",
+             "!mu_pg_record_is_equal(record, &local.stored)"),
+    directed("leave-before-repair", "a_holder_leaves_before_its_repair",
+             "if (record->holders & facts->self)", "if (false)"),
+    directed("seal-before-start", "a_promotion_seals_before_a_start",
+             "is_promoting || server->role == MU_PG_STOPPED", "is_promoting"),
+    directed("serial-gap", "a_restored_record_outranks_the_lost_changes", "? SERIAL_GAP", "? 0"),
+    directed("primary-ends-doubt", "a_standby_leaves_a_doubt_to_the_primary",
+             "!mu_pg_policy_select_nodes(facts, MU_PG_PHASE_PRIMARY)", "true"),
+    directed("stalled-before", "a_closed_backup_is_not_promoted",
+             "server->stalled_before < facts->local.floor"),
+    directed("unused-clone", "an_unused_clone_is_replaced", "facts->local.term != 0", "true"),
+    directed("strayed-copy", "a_timeline_from_a_promotion_by_hand_is_not_trusted",
+             "if (has_strayed(facts))", "if (false)"),
+    directed("strayed-claim", "a_timeline_from_a_promotion_by_hand_is_not_trusted",
+             "has_strayed(facts) ||", ""),
+    directed("withdraw-applied", "priorities_are_withdrawn_among_three_standbys",
+             "facts->server.is_applied ? MU_PG_AWAIT", "true ? MU_PG_AWAIT"),
+    directed("async-stored", "the_asynchronous_mode_is_used_only_once_it_is_stored",
+             "facts->local.stored.is_async", "true"),
+    directed("async-lag", "the_asynchronous_mode_is_used_only_once_it_is_stored",
+             "leaving & ~server->awaited"),
+    directed("uncovered-in-doubt", "commits_without_an_unconfirmed_holder_are_kept",
+             "covered == facts->self"),
+    directed("async-near", "an_asynchronous_holder_returns_only_if_it_streams", "& facts->peers.near", ""),
 ]
+
+
+def search(command: list[str], pattern: str) -> str | None:
+    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=STEP_S)
+    found = re.search(pattern, done.stdout, re.M)
+    return found[0] if found else None
+
+
+def first_harm(program: Path, each: Mutant, seeds_max: int) -> str | None:
+    if each.harm != UNSAFE:
+        return search([str(program)], rf"(?<=:F:all:){each.harm}")
+    command = [str(program)] + ([] if each.features == "none" else ["--with", each.features])
+    for first in range(1, seeds_max, BATCH):
+        if harm := search([*command, "--seeds", f"{first}-{first + BATCH - 1}"], rf"^seed \d+: {UNSAFE}.*"):
+            return harm
+    return None
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--compiler", help="the command, with its options")
     parser.add_argument("--parts", default="", help="the objects and libraries of the simulator")
+    parser.add_argument("--unit-parts", default="", help="the same of cts/unit/test_pg")
     parser.add_argument("--seeds-max", type=int, default=200000)
     parser.add_argument("names", nargs="*", help="only these mutants")
     options = parser.parse_args()
@@ -92,10 +148,11 @@ def main() -> int:
             sources_of(known[name])
             continue
         with tempfile.TemporaryDirectory(prefix="muster-mutant.") as directory:
-            program = build(known[name], options.compiler, options.parts, Path(directory))
-            harm = first_harm(program, known[name].harm, options.seeds_max)
+            parts = options.parts if known[name].harm == UNSAFE else options.unit_parts
+            program = build(known[name], options.compiler, parts, Path(directory))
+            harm = first_harm(program, known[name], options.seeds_max)
         failed += harm is None
-        print(f"{name:22}{harm or f'not found in {options.seeds_max} seeds'}", flush=True)
+        print(f"{name:22}{harm or 'NOT DETECTED'}", flush=True)
     return 1 if failed else 0
 
 

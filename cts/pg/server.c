@@ -53,10 +53,8 @@ server_start(struct node *node)
     invariant_check(!node->data.is_torn, node, "corrupt: starts after half a rewind");
     node->server = (struct server){.role = node->data.has_signal ? MU_PG_STANDBY : MU_PG_PRIMARY,
                                    .replayed = node->data.checkpoint,
-                                   .is_closed = world.seed % 7 == 0 &&
-                                                node->data.end->position >= node->local.floor &&
-                                                random_below(4) == 0,
-                                   .backends_wait = node->data.awaited != 0};
+                                   .is_closed = world.seed % 7 == 0 && random_below(4) == 0,
+                                   .backends_wait = node->data.awaited.nodes != 0};
 }
 
 void
@@ -178,7 +176,8 @@ receiver_connect(struct node *node, struct node *source)
                     "corrupt: streams the WAL of another history");
     node->server.upstream = source;
     node->stalls = 0;
-    source->server.senders[node->index] = (struct sender){data->end, source->data.awaited};
+    source->server.senders[node->index].flushed = data->end;
+    server_reload_sender(node);
 }
 
 void
@@ -210,9 +209,18 @@ server_replay(struct node *node)
     }
 }
 
-/* A WAL sender takes the number of standbys from its own copy of the setting, but each sender
- * decides by its copy whether it is one of them. With FIRST, unlike ANY, it always counts itself.
- */
+unsigned
+server_get_priority(const struct node *primary, const struct node *standby)
+{
+    const struct mu_pg_standbys *list = &primary->data.awaited;
+    const unsigned char *place = memchr(list->order, (int)standby->index, list->count);
+
+    return place ? (unsigned)(place - list->order) + 1 : 0;
+}
+
+/* As in PostgreSQL's syncrep.c, a WAL sender takes the number of standbys from its own copy of the
+ * setting, and selects them by the priority that each has taken from its copy. Ties are broken
+ * arbitrarily. It releases commits only if there are enough, and it is one of them. */
 void
 server_reply(struct node *node)
 {
@@ -222,19 +230,24 @@ server_reply(struct node *node)
         return;
     }
     struct sender *own = &primary->server.senders[node->index];
-    int missing = __builtin_popcountll(own->awaited) - 1;
-    commit_set flushed = commits_get(node);
+    const unsigned first = random_below(NODES_MAX);
+    unsigned missing = own->required;
+    commit_set flushed = primary->server.pending;
+    bool is_selected = false;
 
     own->flushed = node->data.end;
-    for (struct node *other = world.nodes; other < world.end; other++) {
-        const struct sender *sender = &primary->server.senders[other->index];
+    for (unsigned priority = 1; priority < NODES_MAX && flushed; priority++) {
+        for (unsigned i = 0; i < NODES_MAX && missing > 0; i++) {
+            const struct sender *sender = &primary->server.senders[(first + i) % NODES_MAX];
 
-        if (missing > 0 && other != node && (sender->awaited & other->bit)) {
-            flushed &= sender->flushed->commits;
-            missing--;
+            if (sender->priority == priority) {
+                flushed &= sender->flushed->commits;
+                is_selected |= sender == own;
+                missing--;
+            }
         }
     }
-    if (missing == 0 && (own->awaited & node->bit)) {
+    if (missing == 0 && is_selected) {
         commits_acknowledge(primary, flushed, false);
     }
 }
@@ -245,7 +258,8 @@ server_reload_sender(struct node *node)
     struct node *primary = node->server.upstream;
 
     if (primary) {
-        primary->server.senders[node->index].awaited = primary->data.awaited;
+        primary->server.senders[node->index].priority = server_get_priority(primary, node);
+        primary->server.senders[node->index].required = primary->data.awaited.count;
     }
 }
 
@@ -254,7 +268,7 @@ server_run_checkpointer(struct node *node)
 {
     struct mu_pg_progress *progress = &node->process.progress;
 
-    node->server.backends_wait = node->data.awaited != 0;
+    node->server.backends_wait = node->data.awaited.nodes != 0;
     if (!node->server.backends_wait) {
         commits_acknowledge(node, node->server.pending, true);
     }

@@ -15,6 +15,7 @@ enum { RELOAD_EVENTS = 3 << 7 }; /* The last two of event_run(). */
 
 struct world world;
 static bool prints_story;
+static uint64_t intervention;
 static bool combines; /* Two kinds of intervention in a run. */
 
 unsigned
@@ -120,7 +121,7 @@ calm_run(void)
 static void
 faults_run(void)
 {
-    const uint64_t kinds = faults_choose() | (combines ? faults_choose() : 0);
+    const uint64_t kinds = faults_choose(intervention) | (combines ? faults_choose(0) : 0);
     const unsigned interval = 4U << random_below(5);
 
     world.is_calm = false;
@@ -160,7 +161,7 @@ world_init(uint64_t seed)
     memset(&world, 0, sizeof(world));
     world.seed = seed;
     mu_prng_init(&world.prng, seed);
-    world.end = world.nodes + (random_below(3) ? 3 : 2);
+    world.end = world.nodes + 2 + random_below(NODES_MAX - 1);
     world.settings.is_async = random_below(6) == 0;
     world.settings.blocks = random_below(3) == 0;
     for (struct node *node = world.nodes; node < world.end; node++) {
@@ -217,12 +218,17 @@ main(int argc, char **argv)
             combines = true;
             continue;
         }
+        if (mu_text_equal(argv[i], "--with") && i + 1 < argc && faults_find(argv[i + 1])) {
+            intervention |= faults_find(argv[++i]);
+            continue;
+        }
         if (mu_text_equal(argv[i], "--seeds") && i + 1 < argc) {
             first = strtoull(argv[++i], &rest, 10);
             last = *rest == '-' ? strtoull(rest + 1, &rest, 10) : first;
         }
         if (*rest || last < first) {
-            (void)fputs("usage: sim [--story] [--combine] [--seeds FIRST[-LAST]]\n", stderr);
+            (void)fputs("usage: sim [--story] [--combine] [--with FAULT] [--seeds FIRST[-LAST]]\n",
+                        stderr);
             return 2;
         }
     }

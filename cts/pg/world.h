@@ -8,9 +8,10 @@
  * only positions and timeline numbers. cts/pg/README lists the invariants and the assumptions. */
 
 #include "agents/pg/policy.h"
+#include "agents/pg/syntax.h"
 #include "base/prng.h"
 
-enum { NODES_MAX = 3, ENTRIES_MAX = 2048, COMMITS_MAX = 64, SYSTEM_ID = 7 };
+enum { NODES_MAX = 4, ENTRIES_MAX = 2048, COMMITS_MAX = 64, SYSTEM_ID = 7 };
 
 typedef uint64_t commit_set;
 
@@ -30,7 +31,7 @@ struct data {
     uint64_t newest_timeline; /* Of its history files. */
     uint64_t followed_term;
     struct node *followed;
-    mu_pg_nodes awaited;
+    struct mu_pg_standbys awaited;
     mu_pg_nodes slots;
     uint64_t slots_term;
     bool is_edited;
@@ -40,7 +41,8 @@ struct data {
 
 struct sender {
     const struct entry *flushed; /* Null: not connected. */
-    mu_pg_nodes awaited;
+    unsigned priority;           /* 0: not synchronous. */
+    unsigned required;           /* The number of standbys in its copy of the setting. */
 };
 
 struct server {
@@ -62,6 +64,8 @@ struct process {
     struct mu_pg_record base; /* On which the step was decided. */
     uint64_t position;
     commit_set source_commits;
+    bool is_unconfirmed; /* The cluster has applied its record, but not acknowledged it. */
+    struct mu_pg_report report;
     bool is_promoting;
 };
 
@@ -73,6 +77,7 @@ struct node {
     bool is_expected;
     bool is_promotion_forced;
     bool is_eligible;
+    uint64_t claimed_term; /* The last that the cluster has applied. */
     unsigned stalls;
     uint64_t delayed; /* Events that are rare for now. */
     struct data data;
@@ -141,6 +146,7 @@ const struct entry *wal_truncate(const struct entry *end, uint64_t position);
 uint64_t wal_find_fork(const struct entry *end, uint64_t timeline);
 bool server_is_reachable(const struct node *from, const struct node *primary);
 void holders_check(const struct mu_pg_record *record);
+unsigned server_get_priority(const struct node *primary, const struct node *standby);
 void server_start(struct node *node);
 void server_stop(struct node *node);
 void server_promote(struct node *node, uint64_t term);
@@ -161,7 +167,8 @@ void agent_act(struct node *node);
 void agent_kill(struct node *node);
 
 /* fault.c */
-uint64_t faults_choose(void);
+uint64_t faults_find(const char *name);
+uint64_t faults_choose(uint64_t intervention);
 void fault_inject(struct node *node, uint64_t kinds);
 void fault_repair(struct node *node);
 void scheduler_run(struct node *node);
