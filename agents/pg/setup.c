@@ -227,7 +227,6 @@ node_prepare(struct mu_pg_setup *setup)
 static void
 server_start(struct mu_pg_setup *setup)
 {
-
     const char *log = mu_field_text_or(setup->database, "logfile", MU_PG_DATA(setup, "server.log"));
     /* clang-format off */
     const char *const argv[] = {

@@ -10,7 +10,7 @@
  *   source            the node of the primary
  *   hosts             the address of each node, by name
  *   database          pgdata, bindir, config, user, logfile, unit; "find" completes them, and adds
- *                     version, system_id, size, port, standby, tablespaces, needed and files
+ *                     version, system_id, wal, size, port, standby, tablespaces, needed and files
  *   configured        the cluster has the resource
  *   replicated        an agent knows which node has the current data
  *
@@ -79,6 +79,8 @@ void mu_pg_setup_release_files(struct mu_pg_setup *setup);
 
 /* As root: sets the user and, if the server runs, its process, paths and unit. */
 void mu_pg_setup_find_server(struct mu_pg_setup *setup);
+/* Refuses what a running server tolerates, but a start does not. */
+void mu_pg_setup_check_restart(struct mu_pg_setup *setup);
 void mu_pg_setup_describe_source(struct mu_pg_setup *setup);
 void mu_pg_setup_check_node(struct mu_pg_setup *setup);
 

@@ -160,16 +160,19 @@ lines_remove(struct mu_pg_setup *setup, const char *path, const char *pattern, c
     }
 }
 
-/* The first line that matches decides, so these lines come first. */
+/* The first line that matches decides, so these lines come first. A change to hostssl is kept. */
 static const char *
 hba_make(struct mu_pg_setup *setup, const char *path, const char **ret_summary)
 {
+    const char *rule = "hostssl replication,postgres muster_replication";
     const char *text = "";
     const char *node;
     json_t *value;
 
-    *ret_summary =
-        "begin with \"host replication,postgres muster_replication ADDRESS scram-sha-256\" for";
+    if (!*lines_filter(setup, path, "!(hostssl*" MARK "*)")) {
+        rule = "host replication,postgres muster_replication";
+    }
+    *ret_summary = mu_text_make(setup->arena, "begin with \"%s ADDRESS scram-sha-256\" for", rule);
     json_object_foreach(json_object_get(setup->task, "hosts"), node, value)
     {
         const char *host = json_string_value(value);
@@ -177,13 +180,10 @@ hba_make(struct mu_pg_setup *setup, const char *path, const char **ret_summary)
 
         host =
             mu_ip_parse(host, &ip) ? mu_text_make(setup->arena, "%s/%d", host, 8 * ip.size) : host;
-        text = mu_text_make(setup->arena,
-                            "%shost replication,postgres muster_replication %s scram-sha-256 " MARK
-                            "\n",
-                            text, host);
+        text = mu_text_make(setup->arena, "%s%s %s scram-sha-256 " MARK "\n", text, rule, host);
         *ret_summary = mu_text_make(setup->arena, "%s %s", *ret_summary, host);
     }
-    return mu_text_make(setup->arena, "%s%s", text, lines_filter(setup, path, "*" MARK));
+    return mu_text_make(setup->arena, "%s%s", text, lines_filter(setup, path, "*" MARK "*"));
 }
 
 static const char *
@@ -310,18 +310,33 @@ void
 mu_pg_setup_claim_files(struct mu_pg_setup *setup)
 {
     start_mode_write(setup, "disabled");
-    lines_remove(setup, mu_pg_get_config(setup), "*# added by pgsql RA",
+    lines_remove(setup, mu_pg_get_config(setup), "*([ \t])include *# added by pgsql RA*",
                  "remove the include lines of the agent pgsql");
 }
 
-/* Clients still need listen_addresses. */
+/* Clients still need listen_addresses. A setting that the agent has overridden would block every
+ * commit, or end the recovery early. */
 void
 mu_pg_setup_release_files(struct mu_pg_setup *setup)
 {
-    lines_remove(setup, mu_pg_show(setup, "hba_file"), "*" MARK,
+    static const char *const names[] = {"synchronous_standby_names", "recovery_target",
+                                        "recovery_target_lsn",       "recovery_target_name",
+                                        "recovery_target_time",      "recovery_target_xid"};
+    const char *path = MU_PG_DATA(setup, "postgresql.auto.conf");
+
+    mu_pg_setup_check_restart(setup);
+    lines_remove(setup, mu_pg_show(setup, "hba_file"), "*" MARK "*",
                  "remove the lines for muster_replication");
-    lines_remove(setup, MU_PG_DATA(setup, "postgresql.auto.conf"),
+    lines_remove(setup, path,
                  "@(synchronous_standby_names|primary_conninfo|primary_slot_name)[ =]*",
                  "remove synchronous_standby_names, primary_conninfo and primary_slot_name");
+    for (size_t i = 0; i < MU_COUNT(names); i++) {
+        if (*mu_pg_show(setup, names[i])) {
+            file_change(
+                setup, path,
+                mu_text_make(setup->arena, "%s\n%s = ''\n", mu_pg_load(setup, path), names[i]),
+                mu_text_make(setup->arena, "override any other %s", names[i]));
+        }
+    }
     start_mode_write(setup, "auto");
 }

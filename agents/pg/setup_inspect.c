@@ -76,7 +76,8 @@ mu_pg_setup_find_server(struct mu_pg_setup *setup)
 {
     const char *wanted = setup->pgdata ? path_resolve(setup, setup->pgdata) : NULL;
 
-    setup->user = !setup->user && wanted ? owner_find(setup, wanted) : setup->user;
+    setup->user =
+        !setup->user && wanted && !setup->is_configured ? owner_find(setup, wanted) : setup->user;
     setup->user = setup->user ? setup->user : "postgres";
     for (char **path = mu_pg_glob(setup, "/proc", "[1-9]*"); *path; path++) {
         const char *pid = basename(*path);
@@ -188,7 +189,10 @@ settings_check(struct mu_pg_setup *setup)
     }
     for (char **slot = mu_pg_glob(setup, setup->pgdata, "pg_replslot/*"); *slot; slot++) {
         if (fnmatch("@(muster|pg_basebackup)_*", basename(*slot), FNM_EXTMATCH) != 0) {
-            mu_pg_append(setup, "warnings", "slot \"%s\" does not fail over", basename(*slot));
+            mu_pg_append(
+                setup, "warnings",
+                "slot \"%s\" does not fail over; if a standby on these nodes used it, drop it afterwards, or it fills the disk",
+                basename(*slot));
             needed++;
         }
     }
@@ -213,20 +217,48 @@ settings_check(struct mu_pg_setup *setup)
     }
 }
 
+void
+mu_pg_setup_check_restart(struct mu_pg_setup *setup)
+{
+    const char *fault =
+        setup->pid > 0 && !mu_pg_exists(setup, "standby.signal")
+            ? mu_pg_query(setup, "SELECT line_number FROM pg_hba_file_rules WHERE type IS NULL")
+            : "";
+
+    if (*fault) {
+        MU_PG_FAIL(
+            setup,
+            "the server would not start again: line %s of pg_hba.conf is invalid; see the view pg_hba_file_rules",
+            fault);
+    }
+}
+
 static void
 clients_check(struct mu_pg_setup *setup)
 {
     const char *path = mu_field_text(setup->database, "hba");
+    const bool is_opened =
+        !setup->is_configured && !strchr(mu_pg_show(setup, "listen_addresses"), '*');
     char *rest = mu_pg_load(setup, path);
+    bool has_clients = false;
 
     for (char *line; (line = strsep(&rest, "\n"));) {
         line += strspn(line, " \t");
-        line[strcspn(line, "#")] = '\0';
-        if (fnmatch("@(host|include)*", line, FNM_EXTMATCH) == 0 &&
-            fnmatch("*[ \t]@(127.|::1/|localhost|samehost|reject|?(muster_)replication[ \t])*",
-                    line, FNM_EXTMATCH) != 0) {
-            return;
+        line[strcspn(line, "#\r")] = '\0';
+        if (fnmatch("@(host|include)*", line, FNM_EXTMATCH) != 0 ||
+            fnmatch("*[ \t]@(127.|::1/|localhost|samehost|reject)*", line, FNM_EXTMATCH) == 0) {
+            continue;
         }
+        has_clients |= fnmatch("*[ \t]?(muster_)replication[ \t]*", line, FNM_EXTMATCH) != 0;
+        if (is_opened && fnmatch("*[ \t]trust*([ \t])", line, FNM_EXTMATCH) == 0) {
+            mu_pg_append(
+                setup, "risks",
+                "the server will listen on every address, and \"%s\" in %s requires no password; change the line, or use --force",
+                line, path);
+        }
+    }
+    if (has_clients) {
+        return;
     }
     mu_pg_append(
         setup, "warnings",
@@ -299,6 +331,7 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
     }
     programs_check(setup, version_read(setup));
     settings_check(setup);
+    mu_pg_setup_check_restart(setup);
     mu_pg_setup_export_files(setup);
     clients_check(setup);
     risks_check(setup);
@@ -319,6 +352,7 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
                   (int)strtol(mu_pg_show(setup, "port"), NULL, 10), "standby",
                   mu_pg_exists(setup, "standby.signal"), "tablespaces", tablespaces, "needed",
                   needed));
+    mu_field_set(setup->database, "wal", json_string(control_read(setup, "REDO WAL file:")));
     mu_field_set(setup->reply, "database", setup->database);
 }
 
@@ -376,6 +410,7 @@ copy_check(struct mu_pg_setup *setup)
 static void
 standby_check(struct mu_pg_setup *setup)
 {
+    const bool is_managed = setup->is_configured && setup->is_replicated;
     int64_t version = version_read(setup);
 
     if (version > 0 && version != mu_field_number(setup->database, "version")) {
@@ -383,7 +418,17 @@ standby_check(struct mu_pg_setup *setup)
                    setup->pgdata, (int)version);
     }
     if (mu_field_text_equals(setup->database, "system_id", control_read(setup, "identifier:")) &&
-        (setup->is_replicated || mu_pg_exists(setup, "standby.signal"))) {
+        (is_managed || (setup->is_replicated && setup->pid == 0) ||
+         mu_pg_exists(setup, "standby.signal"))) {
+        /* The name of a WAL file sorts by timeline, then by position. */
+        if (!is_managed && !mu_field_is_true(setup->database, "standby") &&
+            strcmp(control_read(setup, "REDO WAL file:"),
+                   mu_field_text_or(setup->database, "wal", "")) > 0) {
+            mu_pg_append(
+                setup, "risks",
+                "node \"%s\" has newer data than the chosen primary; promote its server and run the command there, or use --force",
+                mu_field_text_or(setup->task, "node", ""));
+        }
         if (!setup->is_configured) {
             mu_pg_append(setup, "changes", "%s: reuse, or if diverged, keep as *.saved-TIME",
                          setup->pgdata);
@@ -435,10 +480,15 @@ location_check(struct mu_pg_setup *setup, const char *path)
 void
 mu_pg_setup_check_node(struct mu_pg_setup *setup)
 {
-    const char *path;
+    const char *path = mu_field_text(setup->database, "logfile");
     json_t *value;
 
     programs_check(setup, mu_field_number(setup->database, "version"));
+    if (path && access(path, W_OK) < 0 &&
+        (errno != ENOENT || access(mu_pg_dirname(setup, path), W_OK) < 0)) {
+        MU_PG_FAIL(setup, "user \"%s\" cannot write %s; create it with that owner", setup->user,
+                   path);
+    }
     location_check(setup, setup->pgdata);
     json_object_foreach(json_object_get(setup->database, "tablespaces"), path, value)
     {

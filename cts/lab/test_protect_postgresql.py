@@ -20,6 +20,7 @@ from test_database import ADDRESS, PROGRAMS  # noqa: E402
 VERSION = os.path.basename(os.path.dirname(PROGRAMS))
 DATA = f"/var/lib/postgresql/{VERSION}/main"
 ETC = f"/etc/postgresql/{VERSION}/main"
+HBA = f"{ETC}/pg_hba.conf"
 UNIT = f"postgresql@{VERSION}-main"
 PSQL = f"cd /; runuser -u postgres -- {PROGRAMS}/psql -XAtq"
 PROTECT = "muster protect postgresql --yes"
@@ -65,6 +66,7 @@ class Debian(unittest.TestCase):
             "! muster protect postgresql.service --mode sync 2>&1"))
         self.refused(f"--ip {VIP}", "another database with user data", self.two)
         parent, extra = os.path.dirname(DATA), f"{ETC}/conf.d/x.conf"
+        log = f"/var/log/postgresql/postgresql-{VERSION}-main.log"
         for machine, change, undo, reason in (
                 (self.two, f"mv {HELPER} /opt/x", f"mv /opt/x {HELPER}", "muster-postgresql"),
                 (self.two, f"mount -t tmpfs x {PROGRAMS}", f"umount {PROGRAMS}", "major version"),
@@ -72,6 +74,10 @@ class Debian(unittest.TestCase):
                 (self.two, f"chown root: {parent}", f"chown postgres: {parent}", "not writable"),
                 (self.two, f"mount -t tmpfs -o size=9M x {parent}; install -do postgres {DATA}",
                  f"umount {parent}", "too little space"),
+                (self.two, f"chown root {log}", f"chown postgres {log}", "cannot write"),
+                (self.one, f"echo hots >>{HBA}", f"sed -i '$d' {HBA}", "would not start again"),
+                (self.one, f"printf 'host all all all trust\\r' >>{HBA}", f"sed -i '$d' {HBA}",
+                 "requires no password"),
                 (self.one, f"echo wal_level=minimal >{extra}", f"rm {extra}", "wal_level"),
                 (self.one, f"echo max_wal_senders=1 >{extra}", f"rm {extra}", "at least 2"),
                 (self.one, f"{PSQL} -c 'create unlogged table u ()'", f"{PSQL} -c 'drop table u'",
@@ -105,13 +111,19 @@ class Debian(unittest.TestCase):
                          ["inactive"] * 2)
         started = self.ask(VIP, "select pg_postmaster_start_time()")
         self.assertIn("nothing to change", self.two.run(f"{PROTECT} 2>&1"))
+        self.both(f"sed -i '/by muster/s/^host/hostssl/; s/$/\\r/' {HBA}")
         self.two.run(f"{PROTECT} --without-standby block --max-lag 1MB --read-ip none")
+        self.assertEqual(self.both(f"awk '/by muster/ {{print $1}}' {HBA}"),
+                         ["hostssl\nhostssl"] * 2)
+        self.both(f"sed -i s/^hostssl/host/ {HBA}; {PSQL} -c 'select pg_reload_conf()'")  # No TLS.
         self.assertEqual(self.ask(VIP, "select pg_postmaster_start_time()"), started)
 
         self.one.run("muster --wait resource move postgresql node2")
         self.ask(VIP, "insert into t values (2)")
         self.assertNotIn("unknown", self.one.run("muster configure verify 2>&1", check=False))
+        self.two.run(f"echo synchronous_standby_names=old >>{ETC}/conf.d/own.conf")
         self.assertNotIn("stays down", self.one.run("muster unprotect postgresql --yes --wait"))
+        self.assertEqual(self.ask(VIP, "show synchronous_standby_names"), "")
         self.assertEqual(self.ask(VIP, "insert into t values (3); select sum(n) from t"), "6")
         self.assertEqual(self.ask(VIP, "select count(*) from pg_replication_slots"), "0")
         self.assertEqual(self.both(f"systemctl is-active {UNIT}"), ["inactive", "active"])
@@ -127,7 +139,8 @@ class InLab(test_database.DatabaseTest):
         return Lab(3, token_ms=5000)
 
     def prepare_lab(self):
-        self.done("configure", *test_database.CONFIGURATION.splitlines()[0].split(maxsplit=4))
+        self.done("configure", "load", "update", "-",
+                  text=test_database.CONFIGURATION.splitlines()[0])
 
     def protect(self, arguments=""):
         result = json.loads(self.lab.shell("node1", f"{PROTECT} --format json {arguments}",
@@ -137,16 +150,30 @@ class InLab(test_database.DatabaseTest):
     def test_stopped_database_and_new_node(self):
         self.lab.shell("node1", CREATE)
         self.lab.shell("node3", "rm -rf /etc/postgresql/* /var/lib/postgresql/*")
+        self.assertNotIn("tolerate", self.lab.shell(
+            "node1", f"{PROTECT} --ip {ADDRESS} --dry-run 2>&1"))
+        self.lab.shell("node1", f"cp -a {DATA} {DATA}.old")
         self.lab.halt("node3")
         self.assertEqual(self.protect(f"--ip {ADDRESS} --force"), ("node1", 1))
         process = self.lab.shell("node1", f"head -1 {DATA}/postmaster.pid")
         self.lab.boot("node3")
         self.lab.wait_online()
+        self.lab.shell("node3", f"{CREATE}; pg_ctlcluster {VERSION} main start")
+        self.done("--wait", "resource", "refresh", "postgresql", "node3")
+        self.lab.shell("node3", f"{PSQL} -c 'select 1' && pg_dropcluster --stop {VERSION} main")
         self.assertEqual(self.protect(), ("node1", 2))
         self.assertEqual(self.lab.shell("node1", f"head -1 {DATA}/postmaster.pid"), process)
-        self.done("resource", "stop", "postgresql")  # As after an interrupted release.
+        self.done("--wait", "resource", "stop", "postgresql")  # As after an interrupted release.
+        self.lab.halt("node3")
+        self.assertIn("offline node might", self.lab.shell(
+            "node1", "! muster unprotect postgresql --yes 2>&1"))
+        self.lab.boot("node3")
+        self.lab.wait_online()
         self.done("unprotect", "postgresql", "--yes")
         self.lab.shell("node1", f"{PSQL} -c 'create table t ()'")
+        self.lab.shell("node1", f"pg_ctlcluster {VERSION} main stop; rm -r {DATA};"
+                       f" mv {DATA}.old {DATA}")
+        self.assertIn("has newer data", self.lab.shell("node1", f"! {PROTECT} --ip {ADDRESS} 2>&1"))
 
     def test_conversion(self):
         def inodes():

@@ -320,6 +320,29 @@ history_clear(const struct mu_database *database, const char *id, struct mu_snap
     }
 }
 
+/* Adds the attributes that the agent publishes once the standbys are current. */
+static struct mu_snapshot *
+replicas_predict(const struct mu_database *database, struct mu_snapshot *after)
+{
+    const struct mu_takeover *takeover = &database->protect->takeover;
+    const char *score = mu_text_make(database->arena, "master-%s", database->id);
+    const char *readable = mu_text_make(database->arena, "readable-%s", database->id);
+
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const uint32_t index = mu_status_find_node(after->status, node->name);
+        const bool is_primary = node == takeover->holder;
+
+        if (index != MU_CONFIG_NONE && mu_database_is_usable(takeover, node)) {
+            after = mu_inject_attribute(database->arena, after, index, score,
+                                        is_primary ? "1000" : "1");
+            after = mu_inject_attribute(database->arena, after, index, readable,
+                                        is_primary ? "1" : "1000");
+        }
+    }
+    return after;
+}
+
 static int
 change_apply(struct mu_database *database, struct mu_cib_edit *edit)
 {
@@ -327,9 +350,7 @@ change_apply(struct mu_database *database, struct mu_cib_edit *edit)
     int code = mu_snapshot_foretell(edit->tool, edit->doc, &after);
 
     if (!code && !database->has_record) {
-        after = mu_inject_attribute(
-            database->arena, after, mu_status_find_node(after->status, database->source),
-            mu_text_make(database->arena, "master-%s", database->id), "1000");
+        after = replicas_predict(database, after);
         history_clear(database, database->old_clone, after);
         history_clear(database, database->old_address, after);
     }
@@ -384,6 +405,29 @@ is_member(const struct mu_takeover *takeover, const struct mu_takeover_node *nod
     return mu_database_is_usable(takeover, node) && !node->is_banned && !node->lacked_unit;
 }
 
+/* After a forced start, an absent node can have a newer record. */
+static int
+record_check(const struct mu_database *database)
+{
+    const struct mu_takeover *takeover = &database->protect->takeover;
+    const struct mu_status *status = database->protect->snapshot->status;
+    const struct mu_status_node *node =
+        &status->nodes[mu_status_find_node(status, database->source)];
+    const char *state =
+        mu_pair_find(node->attributes, node->attributes_count,
+                     mu_text_make(database->arena, "replication-state-%s", database->id));
+
+    if (database->tool->is_forced || (state && mu_tool_is_one_of(state, "primary blocked")) ||
+        !MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
+                !one->is_banned && !mu_database_is_usable(takeover, one))) {
+        return MU_TOOL_OK;
+    }
+    return mu_tool_fail(
+        database->tool,
+        "no primary is running, and an offline node might have newer data than \"%s\"; start that node, or use --force",
+        database->source);
+}
+
 /* The resources are deleted last, because a repetition needs their parameters and the record. */
 static int
 release_run(struct mu_database *database)
@@ -421,6 +465,7 @@ mu_protect_release_database(struct mu_cib_edit *edit, void *context)
     code = code ? code : mu_database_check_managed(&database);
     code = code ? code : mu_protect_examine_nodes(protect, edit->doc);
     code = code ? code : mu_database_choose_holder(&database);
+    code = code ? code : record_check(&database);
     if (code) {
         return code;
     }

@@ -17,12 +17,13 @@ struct mu_database {
     struct mu_protect reader; /* The second address. */
     struct mu_tool *tool;
     struct mu_arena *arena;
-    const char *id;                               /* Of the primitive. */
-    const char *record_id;                        /* Of the agent's property set. */
-    const char *source;                           /* The node with the current data. */
-    const char *password;                         /* Null: keep it. */
-    const char *old_id, *old_clone, *old_address; /* What the agent pgsql has, or null. */
-    json_t *facts;                                /* The "database" of agents/pg/setup.h. */
+    const char *id;        /* Of the primitive. */
+    const char *record_id; /* Of the agent's property set. */
+    const char *source;    /* The node with the current data. */
+    const char *password;  /* Null: keep it. */
+    const char *old_id, *old_clone, *old_address,
+        *old_mode; /* What the agent pgsql has, or null. */
+    json_t *facts; /* The "database" of agents/pg/setup.h. */
     json_t *hosts;
     json_t *replies; /* To the last preview, by node. */
     bool is_configured;

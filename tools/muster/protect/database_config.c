@@ -83,7 +83,7 @@ mu_database_find_primary(const struct mu_database *database, const struct mu_doc
     for (const char *name; (name = strsep(&holders, ","));) {
         found = mu_field_text_equals(record, "primary", name) ? name : found;
     }
-    return found;
+    return json_object_get(record, "doubtful") ? NULL : found;
 }
 
 static int
@@ -103,6 +103,8 @@ old_read(struct mu_database *database, const struct mu_doc *cib,
             id);
     }
     database->old_id = id;
+    database->old_mode =
+        mu_text_equal_or_null(param_get(database, cib, id, "rep_mode"), "async") ? "async" : NULL;
     database->old_clone =
         mu_arena_strdup(database->arena, mu_doc_get(mu_doc_parent(primitive), "id"));
     mu_field_set(database->facts, "pgdata", json_string(pgdata ? pgdata : "/var/lib/pgsql/data"));
@@ -361,10 +363,11 @@ hosts_format(const struct mu_database *database)
 static int
 params_write(const struct mu_database *database, struct mu_cib_edit *edit)
 {
+    const char *mode = mu_arguments_text(database->tool, "--mode");
     const struct mu_edit_value values[] = {
         {MU_EDIT_PARAMS, "hosts", hosts_format(database)},
         {MU_EDIT_PARAMS, "replication_password", database->password},
-        {MU_EDIT_PARAMS, "mode", mu_arguments_text(database->tool, "--mode")},
+        {MU_EDIT_PARAMS, "mode", mode ? mode : database->old_mode},
         {MU_EDIT_PARAMS, "without_standby", mu_arguments_text(database->tool, "--without-standby")},
         {MU_EDIT_PARAMS, "max_lag", mu_arguments_text(database->tool, "--max-lag")},
         {MU_EDIT_META, "former-unit", mu_field_text(database->facts, "unit")},

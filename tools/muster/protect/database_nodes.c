@@ -113,6 +113,11 @@ mu_database_choose_holder(struct mu_database *database)
             database->tool,
             "cannot determine which node has the current data; repeat the command when \"muster status\" shows a primary");
     }
+    if (!source && database->is_configured && !database->tool->is_forced) {
+        return mu_tool_fail(
+            database->tool,
+            "no primary is recorded; run the command with --force on the node that has the current data");
+    }
     takeover->holder = MU_FIND(node, takeover->nodes.items, takeover->nodes.count,
                                source ? mu_text_equal(node->name, source) : node->is_local);
     if (!takeover->holder || mu_field_text(takeover->holder->facts, "error")) {

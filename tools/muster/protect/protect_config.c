@@ -464,8 +464,11 @@ mu_protect_write_exclusions(struct mu_cib_edit *edit, const struct mu_protect *p
         const char *id = mu_protect_make_ban_id(protect, node->name);
 
         if (node->fault && !mu_protect_find_object(edit->doc, id)) {
-            code = mu_protect_apply_crm(edit, "location %s %s -inf: %s", id, protect->name,
-                                        node->name);
+            /* A probe would find the node's own database, and the cluster would stop it. */
+            const bool is_foreign = protect->setup && protect->takeover.is_unit_new;
+
+            code = mu_protect_apply_crm(edit, "location %s %s %s-inf: %s", id, protect->name,
+                                        is_foreign ? "resource-discovery=never " : "", node->name);
         } else if (!node->fault && !json_object_get(node->facts, "error") &&
                    mu_protect_find_object(edit->doc, id)) {
             code = mu_protect_apply_crm(edit, "delete %s", id);
