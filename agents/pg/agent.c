@@ -96,7 +96,8 @@ mu_pg_write_file(struct mu_pg_agent *agent, const char *directory, const char *n
         .directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
         .name = name,
         .temporary_name = "pgsql_tmp.muster",
-        .mode = stat(directory, &status) == 0 && (status.st_mode & S_IRGRP) && !strstr(name, "key")
+        .mode = stat(directory, &status) == 0 && (status.st_mode & S_IRGRP) &&
+                        !strstr(text, "PRIVATE KEY")
                     ? 0640
                     : 0600,
         .sync = MU_ATOMIC_FILE_SYNC_DIRECTORY};

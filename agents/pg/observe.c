@@ -21,6 +21,7 @@ enum {
     WAITING,
     RECEIVER
 };
+enum { WARM_STALLED_MS = 20000 }; /* Above the limit of the policy. */
 enum { SLOT, INVALID, RETAINED, APPLICATION, STREAMING, PRIORITY, FLUSHED };
 
 /* Prepared once, because planning would cost more than the execution. */
@@ -232,16 +233,20 @@ stall_measure(struct mu_pg_agent *agent)
     struct mu_pg_server_facts *server = &agent->facts.server;
     const struct mu_pg_source_facts *source = &agent->facts.source;
     const int64_t elapsed_ms = mu_clock_now().ms - agent->observed_ms;
+    const int64_t counted_ms = elapsed_ms < 1000 ? elapsed_ms : 1000;
     const bool is_opening = server->role == MU_PG_STANDBY && !server->is_expected;
     const uint64_t mark = is_opening ? mu_pg_process_find_idle_segment(agent) : server->position;
 
-    if (mark == 0 || mark != agent->replay_mark) {
+    if (server->role == MU_PG_PRIMARY) {
+        server->stalled_ms =
+            server->is_responding && !server->is_applied ? server->stalled_ms + counted_ms : 0;
+    } else if (mark == 0 || mark != agent->replay_mark) {
         server->stalled_ms = 0;
     } else if (agent->postmaster.is_warm_standby) { /* It will never open. */
-        server->stalled_ms = INT32_MAX;
+        server->stalled_ms = WARM_STALLED_MS;
     } else if (is_opening || (server->is_replayed && !source->is_slot_active &&
                               source->position > server->position)) {
-        server->stalled_ms += elapsed_ms < 1000 ? elapsed_ms : 1000;
+        server->stalled_ms += counted_ms;
     }
     agent->replay_mark = server->stalled_before = mark;
     agent->observed_ms += elapsed_ms;

@@ -62,6 +62,12 @@ size_parse(const char *text)
 }
 
 static bool
+is_host_valid(const char *host)
+{
+    return *host && !strpbrk(host, "=,/'\\\t\r\n");
+}
+
+static bool
 are_hosts_valid(struct mu_arena *arena, const char *text)
 {
     char *rest = mu_arena_strdup(arena, text);
@@ -69,7 +75,7 @@ are_hosts_valid(struct mu_arena *arena, const char *text)
     for (const char *pair; (pair = strsep(&rest, " "));) {
         const char *host = strchr(pair, '=');
 
-        if (*pair && (!host || host == pair || !host[1] || strpbrk(host + 1, "=,/'\\\t"))) {
+        if (*pair && (!host || host == pair || !is_host_valid(host + 1))) {
             return false;
         }
     }
@@ -102,6 +108,15 @@ is_valid(struct mu_arena *arena, char *const *values, int index)
     }
 }
 
+static const char *
+substitute_choose(char *const *values, int index)
+{
+    if (index == WITHOUT_STANDBY && mu_text_equal(values[MODE], "sync")) {
+        return "block";
+    }
+    return index == HOSTS ? values[HOSTS] : rows[index].fallback;
+}
+
 bool
 mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struct mu_errbuf *err)
 {
@@ -122,8 +137,9 @@ mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struc
             is_usable = i > PASSWORD;
             mu_errbuf_set(err, "parameter %s is %s%s; specify %s", rows[i].name,
                           *values[i] ? "invalid" : "missing",
-                          is_usable ? ", so its default applies" : "", rows[i].expected);
-            values[i] = is_usable ? mu_arena_strdup(arena, rows[i].fallback) : values[i];
+                          is_usable ? ", so a safe value applies" : "", rows[i].expected);
+            values[i] =
+                is_usable ? mu_arena_strdup(arena, substitute_choose(values, i)) : values[i];
         }
     }
     *ret_params = (struct mu_pg_params){
@@ -148,7 +164,7 @@ mu_pg_params_find_host(struct mu_arena *arena, const struct mu_pg_params *params
     char *rest = mu_arena_strdup(arena, params->hosts);
 
     for (char *host; (host = strsep(&rest, " "));) {
-        if (mu_text_equal(strsep(&host, "="), node) && host) {
+        if (mu_text_equal(strsep(&host, "="), node) && host && is_host_valid(host)) {
             return host;
         }
     }

@@ -13,8 +13,8 @@ struct mu_pg_params {
     struct mu_pg_settings settings;
 };
 
-/* Sets 'err' for an invalid value. A typing error must not stop a database, so the default applies
- * where that is safe; otherwise returns false. The texts are set even then, for a stop. */
+/* Sets 'err' for an invalid value. A typing error must not stop a database, so a safe value applies
+ * where there is one; otherwise returns false. The texts are set even then, for a stop. */
 bool mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params,
                        struct mu_errbuf *err);
 

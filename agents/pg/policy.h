@@ -52,7 +52,7 @@ struct mu_pg_server_facts {
     bool is_disk_full;
     bool needs_restart;      /* To follow the primary, it needs other settings. */
     unsigned failed_starts;  /* In a row, with a valid configuration. */
-    int64_t stalled_ms;      /* So long it has waited for WAL that it should have received. */
+    int64_t stalled_ms;      /* So long a standby has lacked WAL, or a primary is_applied. */
     uint64_t stalled_before; /* Until it opens: the end of the segment in which it waits. */
     bool is_responding;      /* If not, all of the following are zero. */
     bool is_streaming;

@@ -132,6 +132,28 @@ data_mark(struct mu_pg_agent *agent, enum mu_pg_data data, uint64_t mark)
 /* Both tools replace the node's configuration and keys with the primary's. These wait in the
  * state directory meanwhile. */
 static bool
+own_file_copy(struct mu_pg_agent *agent, const char *from, const char *name, const char *to)
+{
+    const char *path = mu_pg_make_path(agent, from, name);
+    char *target = mu_arena_new(agent->arena, char, PATH_MAX + 1);
+    struct stat status;
+    const char *text;
+
+    if (readlink(path, target, PATH_MAX) > 0) {
+        path = mu_pg_make_path(agent, to, name);
+        (void)unlink(path);
+        return symlink(target, path) == 0 ||
+               mu_pg_fail(agent, "cannot create %s: %s", path, strerror(errno));
+    }
+    if (stat(path, &status) == 0) { /* pg_rewind fails at a read-only file. */
+        (void)chmod(path, status.st_mode | S_IWUSR);
+    }
+    text = mu_pg_read_file(agent, from, name);
+    return !text || mu_pg_write_file(agent, to, name, text);
+}
+
+/* If 'to' is null, deletes them instead. */
+static bool
 own_files_copy(struct mu_pg_agent *agent, const char *from, const char *to)
 {
     const char *pattern = mu_pg_make_path(agent, mu_pg_syntax_escape(agent->arena, from, "*?[{"),
@@ -141,19 +163,12 @@ own_files_copy(struct mu_pg_agent *agent, const char *from, const char *to)
 
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; is_ok && i < found.gl_pathc; i++) {
-        char *path = found.gl_pathv[i];
-        const char *name = basename(path);
-        const char *text = mu_pg_read_file(agent, from, name);
-        struct stat status;
+        const char *name = basename(found.gl_pathv[i]);
 
-        if (!text || mu_text_equal(name, "postgresql.auto.conf") || lstat(path, &status) < 0) {
-            continue;
-        }
-        is_ok = mu_pg_write_file(agent, to, name, text);
-        if (is_ok && from == agent->state_directory) {
-            (void)unlink(path);
-        } else if (S_ISREG(status.st_mode)) { /* pg_rewind fails at a read-only file. */
-            (void)chmod(path, status.st_mode | S_IWUSR);
+        if (!to) {
+            (void)unlink(found.gl_pathv[i]);
+        } else if (!mu_text_equal(name, "postgresql.auto.conf")) {
+            is_ok = own_file_copy(agent, from, name, to);
         }
     }
     globfree(&found);
@@ -175,7 +190,8 @@ static bool
 repair_finish(struct mu_pg_agent *agent, const struct mu_pg_step *step)
 {
     return own_files_copy(agent, agent->state_directory, agent->params.pgdata) &&
-           mu_pg_server_seal(agent) && mu_pg_save_local(agent, &step->local);
+           mu_pg_server_seal(agent) && mu_pg_save_local(agent, &step->local) &&
+           own_files_copy(agent, agent->state_directory, NULL);
 }
 
 /* The data is not touched for a repair that cannot begin. */
@@ -292,7 +308,7 @@ mark_make(struct mu_pg_agent *agent, const struct copy *copy)
     return mu_digest_of(text, strlen(text)).low;
 }
 
-/* pg_basebackup writes the label first, and the control file last. */
+/* pg_basebackup writes the label first. */
 static bool
 is_partial(struct mu_pg_agent *agent, const struct copy *copy)
 {
@@ -301,7 +317,7 @@ is_partial(struct mu_pg_agent *agent, const struct copy *copy)
     return agent->facts.local.data == MU_PG_COPYING &&
            agent->facts.local.mark == mark_make(agent, copy) && label &&
            (*label ? strstr(label, "LABEL: " LABEL "\n") != NULL
-                   : agent->facts.server.system_id == 0);
+                   : !mu_pg_has_file(agent, agent->params.pgdata, "base"));
 }
 
 static bool
@@ -461,6 +477,7 @@ backup_run(struct mu_pg_agent *agent, const struct copy *copy, const char *conni
                           "--checkpoint=fast",
                           "--no-password",
                           "--no-manifest",
+                          "--no-clean",
                           "--label",
                           LABEL,
                           "-D",
@@ -492,7 +509,7 @@ mu_pg_repair_copy(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     items = copy.locations.items;
     count = copy.locations.count;
     if ((copy.is_partial && !mu_pg_process_stop_server(agent, 0)) ||
-        !MU_ALL(one, items, count, location_prepare(agent, &copy, one->path)) ||
+        !MU_ALL(one, items, count, one->is_obsolete || location_prepare(agent, &copy, one->path)) ||
         !MU_ALL(one, items, count, location_check(agent, &copy, one)) ||
         !mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) ||
         !repair_begin(agent, MU_PG_COPYING, 0) ||

@@ -82,10 +82,12 @@ mu_pg_server_raise_floor(struct mu_pg_agent *agent)
 {
     struct mu_pg_local local = agent->facts.local;
     const char *control =
-        local.term && local.data == MU_PG_INTACT ? mu_pg_server_read_control(agent) : NULL;
+        local.term && local.data == MU_PG_INTACT && agent->requests && mu_pg_cluster_read(agent)
+            ? mu_pg_server_read_control(agent)
+            : NULL;
     const uint64_t checkpoint = agent->facts.server.checkpoint;
 
-    if (control) {
+    if (control && agent->facts.server.system_id == agent->view.record.system_id) {
         local.floor = mu_pg_syntax_parse_position(
             mu_pg_syntax_find_control(control, "Minimum recovery ending location"));
         local.floor = local.floor > checkpoint ? local.floor : checkpoint;

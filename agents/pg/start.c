@@ -124,15 +124,14 @@ configuration_check(struct mu_pg_agent *agent, bool *ret_has_new_limit)
             "postgres", "-C", limits[i][0], "-D", agent->params.pgdata, config_option_make(agent),
             NULL};
         const char *value = mu_pg_run_tool(agent, argv);
-        const uint64_t needed = limit_get(control, i);
+        uint64_t needed = limit_get(control, i);
 
         if (!value) {
             return false;
         }
-        if (strtoull(value, NULL, 10) < needed) {
-            *ret_has_new_limit |= agent->limits[i] != needed;
-            agent->limits[i] = needed;
-        }
+        needed = mu_pg_syntax_parse_last_number(value) < needed ? needed : 0;
+        *ret_has_new_limit |= agent->limits[i] != needed;
+        agent->limits[i] = needed;
     }
     return control;
 }

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+enum { CHECKPOINT_SIZE_MAX = 256, UNAPPLIED_MS = 30000 };
+
 const char *
 mu_pg_summary_explain_obstacle(const struct mu_pg_summary_context *context,
                                const struct mu_pg_facts *facts)
@@ -64,7 +66,12 @@ primary_summarize(const struct mu_pg_summary_context *context, const struct mu_p
     summary->score = server->is_disk_full ? "10" : MU_PG_SCORE_PRIMARY;
     summary->readable = "1";
     summary->state = "primary";
-    if (server->awaited & ~usable) {
+    if (server->stalled_ms >= UNAPPLIED_MS) { /* Another holder should take over. */
+        summary->score = "10";
+        summary->state = "blocked";
+        summary->problem =
+            "the server or a WAL sender does not apply synchronous_standby_names; check the server's log, or restart the database";
+    } else if (server->awaited & ~usable) {
         summary->state = "blocked";
         summary->problem =
             facts->settings.blocks
@@ -85,6 +92,9 @@ score_choose(const struct mu_pg_facts *facts)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     const mu_pg_nodes ready = mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY);
+    const uint64_t position = facts->server.is_responding
+                                  ? facts->server.received
+                                  : facts->server.checkpoint + CHECKPOINT_SIZE_MAX;
 
     if (mu_pg_policy_has_source(facts)
             ? facts->server.timeline != record->timeline
@@ -95,15 +105,13 @@ score_choose(const struct mu_pg_facts *facts)
     /* A last resort: with an old timeline, all other nodes would need a new copy. */
     if (facts->server.is_disk_full ||
         (facts->server.timeline != record->timeline && record->primary != facts->self)) {
-        if (record->holders & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING) & ~ready &&
-            facts->server.is_responding) {
+        if (record->holders & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING) & ~ready) {
             return MU_PG_SCORE_NEVER;
         }
         return facts->server.is_disk_full ? "5" : "500";
     }
     for (mu_pg_nodes rest = record->holders & ready; rest; rest &= rest - 1) {
-        if (facts->server.is_responding &&
-            facts->cluster.reports[__builtin_ctzll(rest)].position > facts->server.received) {
+        if (facts->cluster.reports[__builtin_ctzll(rest)].position > position) {
             return "990";
         }
     }
@@ -127,7 +135,8 @@ standby_summarize(const struct mu_pg_summary_context *context, const struct mu_p
         summary->report.phase = MU_PG_PHASE_STANDBY;
         summary->report.position = obstacle || server->is_streaming ? 0 : server->received;
     } else if (server->role == MU_PG_STANDBY) {
-        summary->report.phase = MU_PG_PHASE_STARTING;
+        summary->report.phase =
+            obstacle == MU_PG_NOT_READY ? MU_PG_PHASE_STARTING : MU_PG_PHASE_UNAVAILABLE;
         summary->state = "starting";
     }
     if (obstacle == MU_PG_ELIGIBLE) {

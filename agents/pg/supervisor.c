@@ -166,7 +166,7 @@ summary_publish(struct mu_pg_agent *agent, const char *error)
     summary.report.port = summary.report.phase == MU_PG_PHASE_PRIMARY ? agent->postmaster.port : 0;
     summary.problem = error ? mu_arena_strdup(agent->arena, error) : summary.problem;
     summary.notice = mu_pg_repair_describe_saved(agent);
-    if (!summary.problem && *agent->invalid.text) {
+    if (*agent->invalid.text && (!summary.problem || error)) {
         summary.problem = agent->invalid.text;
     }
     if (!summary.problem && *loop.hazards.problem.text) {

@@ -26,6 +26,15 @@ mu_pg_syntax_parse_position(const char *text)
 }
 
 uint64_t
+mu_pg_syntax_parse_last_number(const char *output)
+{
+    for (const char *line = output; *line; line = line_skip(line)) {
+        output = *line == '\n' ? output : line;
+    }
+    return strtoull(output, NULL, 10);
+}
+
+uint64_t
 mu_pg_syntax_find_fork(const char *history, uint64_t timeline)
 {
     uint64_t fork = 0;

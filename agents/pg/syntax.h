@@ -16,6 +16,9 @@ struct mu_pg_standbys {
 /* Reads "16/B374D848" at the start of 'text'; returns 0 for anything else. */
 uint64_t mu_pg_syntax_parse_position(const char *text);
 
+/* Reads the last line that is not empty; log messages can precede it. */
+uint64_t mu_pg_syntax_parse_last_number(const char *output);
+
 /* Returns where 'timeline' ends according to a history file, or 0. */
 uint64_t mu_pg_syntax_find_fork(const char *history, uint64_t timeline);
 

@@ -13,6 +13,7 @@ from postgresql import BINDIR, CLONE, DATA, PRIMITIVE, STATE, Database  # noqa: 
 LOCAL = "set synchronous_commit = local;"
 # What a restore leaves in the configuration, where it does not affect a primary.
 LEFTOVERS = """restore_command = 'sleep 1; false'
+include_if_exists = 'missing.conf'
 recovery_target = immediate
 recovery_target_action = promote"""
 
@@ -104,10 +105,10 @@ class Rejoin(PostgresqlTest):
     def test_a_diverged_primary_is_rewound(self):
         self.database.execute(self.primary, "checkpoint")
         for node in self.lab.nodes:
-            self.as_postgres(node, "umask 277; uname -n >$PGDATA/server.key")
+            self.as_postgres(node, "umask 277; uname -n >$PGDATA/server.key; ln -s server.key $PGDATA/own.pem")
         old = self.crash_with_own_row(-1)
         self.recover()
-        self.assertEqual(self.as_postgres(old, "cat $PGDATA/server.key"), f"{old}\n")
+        self.assertEqual(self.as_postgres(old, "test -L $PGDATA/own.pem; cat $PGDATA/own.pem"), f"{old}\n")
         self.assertEqual(self.repairs(old), ["rewinding"])
         self.assertEqual(self.database.execute(old, "select 1 from written where number = -1"), [])
 
@@ -163,6 +164,9 @@ class Modes(PostgresqlTest):
         self.parameter("max_lag", "much")
         self.await_attribute(self.primary, "replication-problem", "max_lag is invalid")
         self.parameter("max_lag", "16MB")
+        self.parameter("without_standby", "blok")
+        self.await_attribute(self.primary, "replication-required", "1")
+        self.parameter("without_standby", "continue")
         self.assertNotIn("shutdown request", self.read_log(self.primary)[self.offsets[self.primary]:])
 
     def test_a_limit_can_be_lowered_and_raised_on_the_primary(self):
