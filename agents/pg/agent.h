@@ -63,8 +63,9 @@ struct mu_pg_agent {
     /* server.c and start.c */
     struct mu_pg_postmaster postmaster;
     struct mu_pg_standbys standbys;
-    pid_t started_pid;                   /* Until it accepts connections. */
-    off_t log_offset;                    /* At its start. */
+    pid_t started_pid; /* Until it accepts connections. */
+    pid_t reloaded_pid;
+    off_t log_offset;                    /* At the last start. */
     uint64_t limits[MU_PG_LIMITS_COUNT]; /* Needed, and above the configuration; or 0. */
     uint64_t free_bytes, segment_size;
 

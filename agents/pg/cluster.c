@@ -330,8 +330,9 @@ mu_pg_cluster_publish(struct mu_pg_agent *agent, const struct mu_pg_summary *sum
 {
     const char *report = mu_pg_encode(agent->arena, &agent->names, MU_PG_REPORT, &summary->report);
 
-    return mu_pg_cluster_set(agent, "postgresql", summary->report.phase ? report : NULL) &&
-           mu_pg_cluster_set(agent, "master", summary->score) &&
+    /* Other nodes wait for the report before they compete with this score. */
+    return mu_pg_cluster_set(agent, "master", summary->score) &&
+           mu_pg_cluster_set(agent, "postgresql", summary->report.phase ? report : NULL) &&
            mu_pg_cluster_set(agent, "readable", summary->readable) &&
            lag_publish(agent, summary->lag) &&
            mu_pg_cluster_set(agent, "replication-required", summary->required) &&

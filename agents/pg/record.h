@@ -53,7 +53,7 @@ struct mu_pg_local {
     struct mu_pg_record stored; /* The last record that the cluster acknowledged to this node. */
     uint64_t term;              /* The data belongs to the history of this term's primary. */
     uint64_t floor;             /* The data has reached this position; a restored backup has not. */
-    uint64_t mark;              /* Identifies the data that is being rewound or copied. */
+    uint64_t mark;              /* Identifies data under repair; else the timeline of 'term'. */
     enum mu_pg_data data;
     bool may_write;       /* From a promotion until standby.signal exists again. */
     bool has_own_commits; /* It might have acknowledged commits without its standbys. */

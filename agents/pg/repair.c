@@ -136,7 +136,6 @@ own_file_copy(struct mu_pg_agent *agent, const char *from, const char *name, con
 {
     const char *path = mu_pg_make_path(agent, from, name);
     char *target = mu_arena_new(agent->arena, char, PATH_MAX + 1);
-    struct stat status;
     const char *text;
 
     if (readlink(path, target, PATH_MAX) > 0) {
@@ -145,14 +144,12 @@ own_file_copy(struct mu_pg_agent *agent, const char *from, const char *name, con
         return symlink(target, path) == 0 ||
                mu_pg_fail(agent, "cannot create %s: %s", path, strerror(errno));
     }
-    if (stat(path, &status) == 0) { /* pg_rewind fails at a read-only file. */
-        (void)chmod(path, status.st_mode | S_IWUSR);
-    }
+
     text = mu_pg_read_file(agent, from, name);
     return !text || mu_pg_write_file(agent, to, name, text);
 }
 
-/* If 'to' is null, deletes them instead. */
+/* If 'to' is null, deletes those that the state directory has. */
 static bool
 own_files_copy(struct mu_pg_agent *agent, const char *from, const char *to)
 {
@@ -164,10 +161,11 @@ own_files_copy(struct mu_pg_agent *agent, const char *from, const char *to)
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; is_ok && i < found.gl_pathc; i++) {
         const char *name = basename(found.gl_pathv[i]);
+        struct stat status;
 
-        if (!to) {
+        if (!to && lstat(mu_pg_make_path(agent, agent->state_directory, name), &status) == 0) {
             (void)unlink(found.gl_pathv[i]);
-        } else if (!mu_text_equal(name, "postgresql.auto.conf")) {
+        } else if (to && !mu_text_equal(name, "postgresql.auto.conf")) {
             is_ok = own_file_copy(agent, from, name, to);
         }
     }
@@ -244,7 +242,9 @@ mu_pg_repair_rewind(struct mu_pg_agent *agent, const struct mu_pg_step *step)
         copy.local.data = MU_PG_COPIED;
         return mu_pg_repair_copy(agent, &copy);
     }
+    /* pg_rewind fails at a file that is read-only or a link. */
     return repair_begin(agent, MU_PG_REWINDING, server->checkpoint) &&
+           own_files_copy(agent, agent->params.pgdata, NULL) &&
            tool_run(agent, "rewinding", argv) && repair_finish(agent, step);
 }
 

@@ -132,6 +132,12 @@ mu_pg_server_inspect(struct mu_pg_agent *agent)
     const char *pgdata = agent->params.pgdata;
 
     mu_pg_process_find_postmaster(agent);
+    /* The settings can have changed without a signal: before the server had written its process ID,
+     * or just before the previous supervisor was killed. */
+    if (agent->postmaster.pid > 0 && agent->postmaster.pid != agent->reloaded_pid) {
+        agent->reloaded_pid = agent->postmaster.pid;
+        (void)kill(agent->postmaster.pid, SIGHUP);
+    }
     server->has_signal = mu_pg_has_file(agent, pgdata, "standby.signal");
     server->role = !agent->postmaster.pid && !agent->started_pid ? MU_PG_STOPPED
                    : server->has_signal                          ? MU_PG_STANDBY

@@ -109,7 +109,7 @@ class Rejoin(PostgresqlTest):
         old = self.crash_with_own_row(-1)
         self.recover()
         self.assertEqual(self.as_postgres(old, "test -L $PGDATA/own.pem; cat $PGDATA/own.pem"), f"{old}\n")
-        self.assertEqual(self.repairs(old), ["rewinding"])
+        self.assertEqual(self.repairs(old), ["rewinding"], self.read_log(old))
         self.assertEqual(self.database.execute(old, "select 1 from written where number = -1"), [])
 
     def test_a_power_loss_of_all_nodes(self):
