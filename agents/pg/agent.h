@@ -139,6 +139,8 @@ uint64_t mu_pg_server_get_free_bytes(const char *directory);
 const char *mu_pg_server_read_control(struct mu_pg_agent *agent);
 /* Saves the position of the stopped server, so that any older backup is recognized. */
 void mu_pg_server_raise_floor(struct mu_pg_agent *agent);
+/* A machine that joins the cluster can run a database of its own at the same path. */
+bool mu_pg_server_is_foreign(struct mu_pg_agent *agent);
 /* Sets the facts that need no connection. */
 bool mu_pg_server_inspect(struct mu_pg_agent *agent);
 /* Returns the major version of the programs, or 0. */

@@ -93,6 +93,13 @@ is_responding(struct mu_pg_agent *agent, int64_t timeout_ms)
     return false;
 }
 
+static bool
+is_foreign_server(struct mu_pg_agent *agent)
+{
+    mu_pg_process_find_postmaster(agent);
+    return mu_pg_load_local(agent) && mu_pg_server_is_foreign(agent);
+}
+
 static int
 validate(struct mu_pg_agent *agent)
 {
@@ -140,7 +147,8 @@ start(struct mu_pg_agent *agent)
     }
     /* A server that was started by hand since the probe might be writable. */
     if (!mu_pg_supervisor_stop(agent) ||
-        !mu_pg_process_stop_server(agent, operation.timeout_ms / 2)) {
+        (!is_foreign_server(agent) &&
+         !mu_pg_process_stop_server(agent, operation.timeout_ms / 2))) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
     state_publish(agent, MU_PG_PHASE_STARTING, "starting");
@@ -175,7 +183,7 @@ stop(struct mu_pg_agent *agent)
     }
     /* First, so that the primary stops waiting for this standby. */
     state_publish(agent, MU_PG_PHASE_ABSENT, NULL);
-    if (!mu_pg_process_stop_server(agent, grace_choose(agent))) {
+    if (!is_foreign_server(agent) && !mu_pg_process_stop_server(agent, grace_choose(agent))) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
     mu_pg_server_raise_floor(agent);
@@ -233,7 +241,8 @@ failure_find(struct mu_pg_agent *agent)
 static int
 monitor(struct mu_pg_agent *agent)
 {
-    const char *failure = failure_find(agent);
+    const bool is_foreign = is_foreign_server(agent);
+    const char *failure = is_foreign ? NULL : failure_find(agent);
     const bool is_supervised = mu_pg_supervisor_is_alive(agent);
     const bool is_writable = !mu_pg_has_file(agent, agent->params.pgdata, "standby.signal");
 
@@ -242,7 +251,7 @@ monitor(struct mu_pg_agent *agent)
         return exit_reason_print(is_writable ? OCF_FAILED_PROMOTED : OCF_ERR_GENERIC,
                                  "the server %s; see %s", failure, agent->params.logfile);
     }
-    if (agent->postmaster.pid == 0) {
+    if (agent->postmaster.pid == 0 || is_foreign) {
         return is_supervised ? OCF_SUCCESS : OCF_NOT_RUNNING;
     }
     /* Without a score, the plan that follows the probe would demote a healthy primary. */
@@ -295,6 +304,12 @@ environment_read(struct mu_pg_agent *agent, struct mu_arena *arena)
     agent->run_directory = mu_text_make(arena, "/run/muster-postgresql/%s", agent->id);
     if (!*agent->params.logfile) {
         agent->params.logfile = mu_text_make(arena, "%s/log", agent->state_directory);
+    }
+    if (!*agent->invalid.text && *agent->params.hosts && *agent->node &&
+        mu_pg_params_find_host(arena, &agent->params, agent->node) == agent->node) {
+        mu_errbuf_set(
+            &agent->invalid,
+            "parameter hosts lacks this node; add it, or repeat \"muster protect postgresql\"");
     }
     agent->facts.settings = agent->params.settings;
     agent->facts.self = mu_pg_names_add(&agent->names, agent->node);

@@ -18,7 +18,7 @@ struct mu_pg_params {
 bool mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params,
                        struct mu_errbuf *err);
 
-/* Returns the address or host name at which standbys reach 'node'. */
+/* Returns the address at which standbys reach 'node'; 'node' itself if hosts lacks it. */
 const char *mu_pg_params_find_host(struct mu_arena *arena, const struct mu_pg_params *params,
                                    const char *node);
 

@@ -126,12 +126,34 @@ settings_read(struct mu_pg_agent *agent)
 }
 
 bool
+mu_pg_server_is_foreign(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_record *record = &agent->view.record;
+
+    return agent->postmaster.pid > 0 && agent->facts.local.term == 0 &&
+           (agent->cib || mu_pg_cluster_read(agent)) && record->term != 0 &&
+           (agent->facts.server.system_id != 0 || mu_pg_server_read_control(agent)) &&
+           agent->facts.server.system_id != record->system_id;
+}
+
+bool
 mu_pg_server_inspect(struct mu_pg_agent *agent)
 {
     struct mu_pg_server_facts *server = &agent->facts.server;
     const char *pgdata = agent->params.pgdata;
 
     mu_pg_process_find_postmaster(agent);
+    if (((!agent->postmaster.pid && !agent->started_pid) || server->system_id == 0) &&
+        !mu_pg_server_read_control(agent)) {
+        return false;
+    }
+    if (mu_pg_server_is_foreign(agent)) {
+        server->directory = MU_PG_DATABASE;
+        return mu_pg_fail(
+            agent,
+            "another database runs in %s; repeat \"muster protect postgresql\", or stop it and move it away",
+            pgdata);
+    }
     /* The settings can have changed without a signal: before the server had written its process ID,
      * or just before the previous supervisor was killed. */
     if (agent->postmaster.pid > 0 && agent->postmaster.pid != agent->reloaded_pid) {
@@ -157,8 +179,7 @@ mu_pg_server_inspect(struct mu_pg_agent *agent)
             "%s has recovery.signal; complete the recovery by hand while the resource is stopped",
             pgdata);
     }
-    return settings_read(agent) && ((server->role != MU_PG_STOPPED && server->system_id != 0) ||
-                                    mu_pg_server_read_control(agent));
+    return settings_read(agent);
 }
 
 int

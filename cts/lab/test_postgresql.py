@@ -227,7 +227,13 @@ class BadInput(PostgresqlTest):
         node = self.standbys[0]
         self.standby(node)
         self.as_postgres(node, "rm -r $PGDATA; initdb -N; cp -a $PGDATA $PGDATA-unused;"
-                               "pg_ctl -l /dev/null start; psql -c 'create table mine ()'; pg_ctl stop")
+                               "pg_ctl -l /dev/null start; psql -c 'create table mine ()'")
+        self.lab.shell(node, f"rm {STATE}/state")
+        self.good("resource", "refresh", "--wait")
+        self.online(node)
+        self.await_attribute(node, "replication-problem", "another database runs")
+        self.standby(node)
+        self.as_postgres(node, "psql -c 'table mine'; pg_ctl stop")
         digest = "tar c $PGDATA 2>/dev/null | cksum"
         before = self.as_postgres(node, digest)
         self.online(node)
