@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/vec.h"
 #include "sched/sched.h"
 #include "tools/common/cli/arguments.h"
@@ -13,6 +14,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/client/client.h"
+#include "tools/common/client/live.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/preview/audit_run.h"
 #include "tools/common/preview/preview.h"
@@ -219,6 +221,7 @@ step_row(struct mu_tool *tool, const struct step *step, struct mu_table *table)
                                           : MU_TABLE_YELLOW;
     row->cells[2].text =
         !step->outcome ? "not run"
+        : step->ms < 0 ? step->outcome
                        : mu_text_make(&tool->arena, "%s, %lld ms%s%s",
                                       step->outcome, (long long)step->ms,
                                       *step->reason ? ": " : "", step->reason);
@@ -291,6 +294,44 @@ tell(struct apply *apply, const struct report *report)
                                   report->revision);
 }
 
+static bool
+is_undisturbed(const struct report *report, const struct step *step)
+{
+    return !MU_ANY(other, report->steps.items, report->steps.count,
+                   other->outcome && mu_text_equal(other->resource, step->resource) &&
+                       mu_text_equal(other->node, step->node) &&
+                       (mu_text_equal(other->task, "stop") ||
+                        mu_text_equal(other->outcome, "failed")));
+}
+
+/* The journal has only the reloads that failed. An idle cluster has reloaded every managed
+ * resource that kept running. */
+static int
+reloads_resolve(struct mu_tool *tool, struct report *report)
+{
+    json_auto_t *status = NULL;
+    int code = MU_TOOL_OK;
+
+    for (size_t i = 0; i < report->steps.count && !code; i++) {
+        struct step *step = &report->steps.items[i];
+
+        if (step->outcome || !mu_text_equal(step->task, mu_plan_task_name(MU_TASK_RELOAD_AGENT)) ||
+            !is_undisturbed(report, step)) {
+            continue;
+        }
+        code = status ? MU_TOOL_OK : mu_live_status(tool, &status);
+        mu_field_foreach(one, status, "resources") {
+            if (mu_live_is_below(status, one, step->resource) &&
+                mu_field_contains(json_object_get(one, "nodes"), step->node) &&
+                !json_is_false(json_object_get(one, "managed")) &&
+                !mu_field_is_true(one, "blocked")) {
+                step->outcome = "done";
+            }
+        }
+    }
+    return code;
+}
+
 static int
 follow(struct apply *apply, struct report *report)
 {
@@ -311,7 +352,8 @@ follow(struct apply *apply, struct report *report)
             note_take(apply, report, note);
         }
     }
-    return tell(apply, report);
+    code = report->has_settled && report->is_complete ? reloads_resolve(tool, report) : MU_TOOL_OK;
+    return code ? code : tell(apply, report);
 }
 
 static int
