@@ -17,12 +17,15 @@ enum {
     RESTART_LIMIT_MS = 3600000, /* It ends after that in any case. */
     RESTART_WAIT_MS = 600000,   /* So long it is followed. */
     SETTLE_WAIT_MS = 20000,     /* So long it may still be starting. */
+    PRIMARY_WAIT_MS = 30000,    /* For a promotion, while nothing is in progress. */
 };
 
 struct restart {
     char **ids;
     int count;
     const char *until;
+    const json_t *before; /* The status before the restart. */
+    int64_t progress_ms;  /* When the cluster or a replica was last seen working. */
 };
 
 /* Refuses to restart what does not run, or would not be stopped. */
@@ -151,6 +154,59 @@ is_enough(const json_t *status, void *context)
     return true;
 }
 
+static bool
+has_primary(const json_t *status, const char *id)
+{
+    mu_field_foreach(one, status, "resources") {
+        if (json_object_get(one, "replication") && mu_field_text_equals(one, "role", "Promoted") &&
+            mu_live_is_below(status, one, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+lacks_primary(const struct restart *restart, const json_t *status, const char *id)
+{
+    return has_primary(restart->before, id) && !has_primary(status, id);
+}
+
+static bool
+has_starting_replica(const json_t *status, const char *id)
+{
+    mu_field_foreach(one, status, "resources") {
+        const json_t *replica = json_object_get(one, "replication");
+
+        if (mu_field_text_equals(replica, "state", "starting") &&
+            !mu_field_text(replica, "problem") && mu_live_is_below(status, one, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Replicas get their promotion scores some time after the start, while the cluster is idle. */
+static bool
+is_over(const json_t *status, void *context)
+{
+    struct restart *restart = context;
+    bool is_working = !mu_field_is_true(json_object_get(status, "cluster"), "idle");
+    bool is_started = is_enough(status, context);
+    bool is_lacking = false;
+
+    for (int i = 0; i < restart->count; i++) {
+        if (lacks_primary(restart, status, restart->ids[i])) {
+            is_lacking = true;
+            is_working |= has_starting_replica(status, restart->ids[i]);
+        }
+    }
+    if (is_working || !is_started || restart->progress_ms == 0) {
+        restart->progress_ms = mu_tool_now_ms();
+    }
+    return is_started && (!is_lacking || mu_tool_now_ms() - restart->progress_ms > PRIMARY_WAIT_MS);
+}
+
 static int
 follow(struct mu_tool *tool, struct restart *restart)
 {
@@ -158,14 +214,15 @@ follow(struct mu_tool *tool, struct restart *restart)
     json_auto_t *status = NULL;
     json_auto_t *answer = json_array();
     bool is_done;
-    int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, RESTART_WAIT_MS), is_enough, restart,
+    int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, RESTART_WAIT_MS), is_over, restart,
                             &status, &is_done);
 
     for (int i = 0; i < restart->count && status; i++) {
         const char *id = restart->ids[i];
         const char *places = mu_live_places(tool, status, id);
         const char *reason = mu_live_reason(status, id);
-        bool is_well = is_done && runs_as_wanted(status, id);
+        bool is_lacking = lacks_primary(restart, status, id);
+        bool is_well = is_done && !is_lacking && runs_as_wanted(status, id);
 
         (void)json_array_append_new(
             answer, json_pack("{s:s, s:b, s:s}", "resource", id, "restarted",
@@ -173,6 +230,11 @@ follow(struct mu_tool *tool, struct restart *restart)
         if (is_well) {
             mu_tool_say(tool, "%s restarted on %s in %s", id, places,
                         mu_tool_format_span(&tool->arena, mu_tool_now_ms() - began_ms));
+        } else if (is_lacking && *places && is_enough(status, restart)) {
+            code = mu_tool_fail(tool,
+                                "resource \"%s\" has no primary after the restart%s%s; the "
+                                "cluster keeps trying; run \"muster status\"",
+                                id, reason ? ": " : "", reason ? reason : "");
         } else if (!is_done) {
             code = mu_tool_fail(tool,
                                 "timed out waiting for resource \"%s\" to "
@@ -196,18 +258,18 @@ follow(struct mu_tool *tool, struct restart *restart)
 /* What is just being started cannot be stopped in the same plan, and would be
  * refused: lets it come up first. */
 static int
-settle(struct mu_tool *tool, struct restart *restart)
+settle(struct mu_tool *tool, struct restart *restart, json_t **ret_status)
 {
-    json_auto_t *status = NULL;
     bool is_done;
 
-    return mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, &status, &is_done);
+    return mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, ret_status, &is_done);
 }
 
 int
 mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct restart restart = {.ids = argv, .count = argc};
+    json_auto_t *before = NULL;
     struct mu_tool_voice voice;
     int code;
 
@@ -222,7 +284,8 @@ mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
     }
     /* One answer at the end, about the restart and not about the revision. */
     voice = mu_tool_hush(tool);
-    code = settle(tool, &restart);
+    code = settle(tool, &restart, &before);
+    restart.before = before;
     if (!code) {
         code = mu_cib_edit_run_seeing(tool, change, &restart);
     }
