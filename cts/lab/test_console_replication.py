@@ -61,6 +61,28 @@ class Convention(ConsoleTest):
         self.lab.wait(lambda: "service:db" in sent() and "db on node2: rejected" in sent(), "both are reported")
         self.assertNotIn("swordfish", sent())
 
+    def test_last_standby(self):
+        def warns(*arguments):
+            return "would accept no writes" in self.tool("--dry-run", "node", "standby", *arguments).stderr
+
+        self.assertFalse(warns("node2", "node3"))
+        self.publish("node1", 1000, required=1)
+        self.addCleanup(self.publish, "node1", 1000, required=0)
+        self.assertFalse(warns("node2"))
+        self.assertTrue(warns("node2", "node3", "--yes"))
+        self.publish("node3", "-INFINITY", state="copying")
+        self.assertTrue(warns("node2", "reboot"))
+        self.assertFalse(warns("node3"))
+
+    def test_restart_without_primary(self):
+        self.good("resource", "restart", "dbs")
+        self.lab.install_agent("Peers", PEERS.replace(
+            "stop)", "stop) crm_attribute -l reboot -n master-db -v -INFINITY;"))
+        self.addCleanup(self.lab.install_agent, "Peers", PEERS)
+        done = self.tool("resource", "restart", "dbs", "--timeout", "6s")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("has no primary", done.stderr)
+
     def test_states(self):
         self.assertIn("standby, sync, lag 0 B", self.good("status"))
         self.publish("node2", "-INFINITY", state="copying", progress=40, lag="much")

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "replica/state.h"
+#include "sched/replication.h"
 #include "sched/sched.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
@@ -101,6 +102,55 @@ has_promoted(struct mu_tool *tool, const struct mu_snapshot *snapshot)
     return false;
 }
 
+/* Returns whether the plan leaves the primitive 'id' a primary with too few current standbys. */
+static bool
+would_block(struct mu_tool *tool, const struct mu_snapshot *snapshot, const char *id)
+{
+    const mu_replications list = mu_replication_list(&tool->arena, snapshot, NULL);
+    const struct mu_plan *plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
+    uint32_t required = 0;
+    uint32_t standbys = 0;
+
+    for (uint32_t i = 0; i < plan->after_count; i++) {
+        const struct mu_plan_placement *place = &plan->after[i];
+        const struct mu_replication *one =
+            mu_replication_find(&list, place->primitive, place->node);
+
+        if (!one || !mu_text_equal(one->id, id)) {
+            continue;
+        }
+        if (place->role == MU_ROLE_PROMOTED) {
+            required = one->required;
+        } else if (place->role >= MU_ROLE_STARTED && one->is_current) {
+            standbys++;
+        }
+    }
+    return standbys < required;
+}
+
+static int
+standbys_check(struct mu_tool *tool, const struct mu_snapshot *now, const struct mu_snapshot *then)
+{
+    const mu_replications list = mu_replication_list(&tool->arena, now, NULL);
+
+    for (size_t i = 0; i < list.count; i++) {
+        const struct mu_replication *one = &list.items[i];
+
+        if (!one->is_promoted || one->required == 0 || !would_block(tool, then, one->id) ||
+            would_block(tool, now, one->id)) {
+            continue;
+        }
+        mu_tool_warn(tool,
+                     "resource \"%s\" would accept no writes: too few current standbys would "
+                     "remain; bring another standby online",
+                     one->id);
+        if (!tool->is_dry_run && isatty(STDIN_FILENO) && !mu_tool_ask(tool, "Continue")) {
+            return mu_tool_fail(tool, "cancelled: resource \"%s\" keeps its standbys", one->id);
+        }
+    }
+    return MU_TOOL_OK;
+}
+
 /* Compares what would be with what would be without the change. */
 static int
 change_evaluate(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
@@ -109,10 +159,10 @@ change_evaluate(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
     const struct mu_config *config = then_snapshot->config;
     struct mu_forecast then;
     struct mu_forecast now = {0};
-    int code = MU_TOOL_OK;
+    int code = standbys_check(tool, now_snapshot, then_snapshot);
 
-    if (!has_promoted(tool, now_snapshot)) {
-        return MU_TOOL_OK;
+    if (code || tool->is_yes || !has_promoted(tool, now_snapshot)) {
+        return code;
     }
     then = forecast_make(tool, then_snapshot);
     for (uint32_t i = 0; i < then.plan->before_count && !code; i++) {
@@ -142,7 +192,7 @@ change_evaluate(struct mu_tool *tool, const struct mu_snapshot *now_snapshot,
 static bool
 should_warn(const struct mu_tool *tool)
 {
-    return !tool->is_peer && !tool->is_forced && !tool->is_yes && !tool->file;
+    return !tool->is_peer && !tool->is_forced && !tool->file;
 }
 
 /* Returns whether a plan for 'doc' could know the promoted role at all. */
@@ -183,7 +233,7 @@ mu_no_primary_check_request(struct mu_tool *tool, const json_t *request)
     struct mu_state *state;
     uint32_t coordinator;
 
-    if (!should_warn(tool)) {
+    if (!should_warn(tool) || tool->is_yes) {
         return MU_TOOL_OK;
     }
     now = mu_snapshot_try(tool, FETCH_MS, &state, &coordinator);
@@ -204,7 +254,7 @@ mu_no_primary_check_shutdown(struct mu_tool *tool)
     uint32_t coordinator;
     int code = MU_TOOL_OK;
 
-    if (should_warn(tool)) {
+    if (should_warn(tool) && !tool->is_yes) {
         now = mu_snapshot_try(tool, FETCH_MS, &state, &coordinator);
     }
     if (!now || mu_client_get(tool, "nodes", &nodes)) {

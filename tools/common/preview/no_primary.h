@@ -9,6 +9,9 @@
  * and continues. There is no warning for an explicit stop or demote, with --force or --yes, or from
  * Pacemaker's commands.
  *
+ * The same applies to a primary that would lose the standbys that it requires, except that a
+ * configuration change prints this warning with --yes too.
+ *
  * The check is advisory: it is skipped if the daemon does not return its state promptly. */
 
 #include <jansson.h>
