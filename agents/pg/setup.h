@@ -10,7 +10,8 @@
  *   source            the node of the primary
  *   hosts             the address of each node, by name
  *   database          pgdata, bindir, config, user, logfile, unit; "find" completes them, and adds
- *                     version, system_id, wal, size, port, standby, tablespaces, needed and files
+ *                     version, system_id, wal, size, port, standby, tablespaces, needed, files
+ *                     and modes
  *   configured        the cluster has the resource
  *   replicated        an agent knows which node has the current data
  *

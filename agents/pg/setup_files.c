@@ -105,7 +105,7 @@ file_write(struct mu_pg_setup *setup, const char *path, const char *text, mode_t
     }
 }
 
-/* Keeps a backup, and follows a symbolic link. */
+/* Keeps a backup, and follows a symbolic link. No file is more accessible than the primary's. */
 static void
 file_change(struct mu_pg_setup *setup, const char *path, const char *text, const char *summary)
 {
@@ -114,6 +114,7 @@ file_change(struct mu_pg_setup *setup, const char *path, const char *text, const
     const char *target = realpath(path, resolved) ? resolved : path;
     const char *parent = mu_pg_dirname(setup, target);
     const char *backup = mu_text_make(setup->arena, "%s.before-muster", target);
+    const json_t *mode = json_object_get(json_object_get(setup->database, "modes"), path);
     struct stat status = {
         .st_mode = fnmatch("*/@(postgresql|start).conf", path, FNM_EXTMATCH) == 0 ? 0644 : 0640};
 
@@ -132,7 +133,8 @@ file_change(struct mu_pg_setup *setup, const char *path, const char *text, const
         file_write(setup, backup, old, status.st_mode);
     }
     (void)MU_PG_RUN(setup, "mkdir", "-p", parent);
-    file_write(setup, target, text, status.st_mode);
+    file_write(setup, target, text,
+               status.st_mode & (mode ? (mode_t)json_integer_value(mode) | 0600 : 0666));
     (void)MU_PG_RUN(setup, "sync", parent);
 }
 
@@ -222,6 +224,12 @@ config_make(struct mu_pg_setup *setup, const char **ret_summary)
 static void
 file_export(struct mu_pg_setup *setup, json_t *files, const char *path, const char *text)
 {
+    struct stat status;
+
+    if (stat(path, &status) == 0) {
+        mu_field_set(json_object_get(setup->database, "modes"), path,
+                     json_integer(status.st_mode & 0666));
+    }
     if (json_object_set_new(files, path, json_string(text)) < 0 ||
         json_dumpb(files, NULL, 0, 0) > EXPORT_SIZE_MAX) {
         MU_PG_FAIL(
@@ -240,6 +248,7 @@ mu_pg_setup_export_files(struct mu_pg_setup *setup)
     const char *summary;
 
     mu_field_set(setup->database, "files", files);
+    mu_field_set(setup->database, "modes", json_object());
     mu_field_set(setup->database, "hba", json_string(hba));
     if (setup->config) {
         for (char **path = mu_pg_glob(setup, mu_pg_dirname(setup, setup->config),
