@@ -64,6 +64,9 @@ class Debian(unittest.TestCase):
                 self.refused(arguments, reason)
         self.assertIn("applies only", self.one.run(
             "! muster protect postgresql.service --mode sync 2>&1"))
+        for name in "postgres", "PostgreSQL", UNIT:
+            self.assertIn('run "muster protect postgresql"', self.one.run(
+                f"muster protect {name} --dry-run 2>&1", check=False))
         self.refused(f"--ip {VIP}", "another database with user data", self.two)
         parent, extra = os.path.dirname(DATA), f"{ETC}/conf.d/x.conf"
         log = f"/var/log/postgresql/postgresql-{VERSION}-main.log"
@@ -99,7 +102,13 @@ class Debian(unittest.TestCase):
         self.one.run("muster --force configure property fencing-enabled=false;"
                      f" sed -i '1i host all app samenet scram-sha-256\\nhost all,replication all"
                      f" all reject' {ETC}/pg_hba.conf; echo work_mem=7MB >{ETC}/conf.d/own.conf")
-        output = self.one.run(f"{PROTECT} --ip {VIP} --read-ip {READ_VIP} 2>&1")
+        self.one.run(f"chmod 600 {ETC}/postgresql.conf {ETC}/conf.d/own.conf;"
+                     f" chown postgres {ETC}/conf.d/own.conf")
+        output = self.one.run(f"{PROTECT} --ip {VIP} --read-ip {READ_VIP} --mode async 2>&1")
+        self.assertNotIn("stays stopped", output)
+        self.assertEqual(self.two.run(f"stat -c %a {ETC}/postgresql.conf {ETC}/conf.d/own.conf"),
+                         "600\n600")
+        self.assertIn("node2: sync", self.one.run(f"{PROTECT} --mode sync 2>&1"))
         self.assertIn("runs on node1, with 1 current standby", output)
         password = re.search(
             r"replication_password=\W?(\w{32})", self.two.run("muster configure show"))
@@ -118,6 +127,11 @@ class Debian(unittest.TestCase):
         self.both(f"sed -i s/^hostssl/host/ {HBA}; {PSQL} -c 'select pg_reload_conf()'")  # No TLS.
         self.assertEqual(self.ask(VIP, "select pg_postmaster_start_time()"), started)
 
+        self.assertRegex(self.one.run("muster configure show | sed s/=1MB/=2MB/ | muster apply -"),
+                         r"reload-agent .* on node2 +done")
+        self.one.run("muster resource restart postgresql; muster wait")
+        self.assertEqual(self.ask(VIP, "select pg_is_in_recovery()"), "f")
+        self.one.run(PROTECT)  # Waits for the standby.
         self.one.run("muster --wait resource move postgresql node2")
         self.ask(VIP, "insert into t values (2)")
         self.assertNotIn("unknown", self.one.run("muster configure verify 2>&1", check=False))
@@ -131,6 +145,12 @@ class Debian(unittest.TestCase):
         self.assertEqual(self.both("ls /var/lib/muster-postgresql"), ["", ""])
         self.refused(f"--ip {VIP}", "is a standby")
         self.assertIn("runs on node2, with 1", self.two.run(f"{PROTECT} --ip {VIP} 2>&1"))
+
+        self.two.run("muster --wait resource stop postgresql;"
+                     " muster --wait configure delete postgresql postgresql-db postgresql-ip")
+        self.assertIn("on the last primary", self.two.run("! muster unprotect postgresql 2>&1"))
+        self.assertNotIn("stays stopped", self.two.run(f"{PROTECT} --name postgresql --ip {VIP}"))
+        self.two.run(f"muster unprotect postgresql --yes && systemctl is-active {UNIT}")
 
 
 class InLab(test_database.DatabaseTest):

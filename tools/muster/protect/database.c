@@ -349,7 +349,7 @@ change_apply(struct mu_database *database, struct mu_cib_edit *edit)
     struct mu_snapshot *after = NULL;
     int code = mu_snapshot_foretell(edit->tool, edit->doc, &after);
 
-    if (!code && !database->has_record) {
+    if (!code && !(database->has_record && database->is_configured)) {
         after = replicas_predict(database, after);
         history_clear(database, database->old_clone, after);
         history_clear(database, database->old_address, after);

@@ -6,6 +6,7 @@
 #include "crm/edit.h"
 #include "model/names.h"
 #include "sys/clock.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/live.h"
@@ -277,6 +278,9 @@ replica_show(struct progress *progress, const json_t *node)
     if (mu_text_equal(state, "primary")) {
         progress->primary = name;
     } else if (*state && mu_names_is_among(state, "sync async")) {
+        const char *mode = mu_arguments_text(database->tool, "--mode");
+
+        progress->is_done &= !mode || mu_text_equal(state, mode);
         progress->current_count++;
     } else {
         progress->is_done = false;

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/array.h"
@@ -571,6 +572,13 @@ foreign_options_refuse(struct mu_tool *tool, bool is_database)
     return MU_TOOL_OK;
 }
 
+static bool
+resembles_database(const char *unit)
+{
+    return strcasecmp(unit, "postgres") == 0 || strcasecmp(unit, "postgresql") == 0 ||
+           strncasecmp(unit, "postgresql@", strlen("postgresql@")) == 0;
+}
+
 int
 mu_muster_protect_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -580,6 +588,11 @@ mu_muster_protect_run(struct mu_tool *tool, int argc, char **argv)
 
     if (is_database) {
         mu_protect_set_name(&protect, argv[0]);
+    } else if (argc > 0 && resembles_database(argv[0])) {
+        mu_tool_warn(
+            tool,
+            "\"%s\" is treated as a plain unit, which fails over without its data; to replicate the database, run \"muster protect postgresql\"",
+            argv[0]);
     }
     code = code ? code : foreign_options_refuse(tool, is_database);
     code = code ? code : arguments_parse(&protect, argc > 0 && !is_database ? argv[0] : NULL);

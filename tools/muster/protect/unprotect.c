@@ -180,6 +180,15 @@ group_check(struct mu_protect *protect, const struct mu_doc *cib, uint32_t index
             "\"%s\" is part of group \"%s\"; to release the whole group, run \"muster unprotect %s\"",
             protect->name, owner, owner);
     }
+    if (index == MU_CONFIG_NONE &&
+        (mu_text_equal(protect->name, "postgresql") ||
+         mu_protect_find_object(
+             cib, mu_text_make(takeover->arena, "%s-db-replication", protect->name)))) {
+        return mu_tool_fail(
+            protect->tool,
+            "resource \"%s\" not found; if a delete or a rollback has removed it, the database stays disabled; run \"muster protect postgresql --name %s --ip ADDRESS\" on the last primary, and then repeat this command; see muster-protect(8)",
+            protect->name, protect->name);
+    }
     code = index == MU_CONFIG_NONE ? mu_error_no_resource(protect->tool, protect->name)
                                    : mu_protect_read_group(protect, cib);
     if (!code && protect->snapshot->config->resources[index].children_count >
