@@ -431,7 +431,7 @@ mu_pg_supervisor_promote(struct mu_pg_agent *agent, int64_t timeout_ms)
 
     agent->facts.is_promoting = true;
     while (mu_clock_now().ms - began_ms < timeout_ms) {
-        struct mu_pg_step step = {MU_PG_WAIT};
+        struct mu_pg_step step = {.action = MU_PG_WAIT};
 
         mu_arena_reset(agent->arena);
         agent->error.text[0] = '\0';
