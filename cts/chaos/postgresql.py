@@ -241,7 +241,9 @@ class Round:
                 self.pause()
 
     def drain(self) -> None:
-        self.muster(f"node drain {self.victim}")
+        # A drain that would block the writes is refused.
+        verb = "standby" if self.blocks and len(self.lab.nodes) == 2 else "drain"
+        self.muster(f"node {verb} {self.victim}")
         self.hold()
         self.muster(f"node online {self.victim}")
 
