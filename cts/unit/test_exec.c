@@ -20,7 +20,6 @@
 #include "cts/unit/stage.h"
 #include "daemon/exec/exec.h"
 #include "daemon/exec/exec_replica.h"
-#include "daemon/exec/exit_watch.h"
 #include "sys/agent_lease.h"
 #include "sys/cgroup.h"
 #include "sys/clock.h"
@@ -1372,27 +1371,6 @@ START_TEST(exit_of_a_daemon_is_a_change)
 }
 END_TEST
 
-START_TEST(exit_before_the_first_scan_is_a_change)
-{
-    struct mu_exec_config config = make_config();
-    struct mu_exec_request request = {
-        .op = {"watched", "monitor", 0}, .agent_class = MU_AGENT_OCF, .type = "daemon"};
-    struct mu_exit_watch *watch;
-
-    changes_count = 0;
-    config.changed = on_changed;
-    watch = mu_exit_watch_new(&config);
-    mu_exit_watch_note_result(watch, &request, 0, (struct mu_instant){0});
-    request.op.interval_ms = 10000;
-    (void)mu_exit_watch_prepare_op(watch, &request);
-    for (int i = 0; changes_count == 0; i++) {
-        ck_assert_int_lt(i, MU_STAGE_WAIT_MS / 10);
-        idle(10);
-    }
-    mu_exit_watch_free(watch);
-}
-END_TEST
-
 int
 main(void)
 {
@@ -1427,7 +1405,6 @@ main(void)
     tcase_add_test(tcase, delayed_operation_waits_and_later_ones_with_it);
     tcase_add_test(tcase, agent_killed_by_a_signal_is_an_error);
     tcase_add_loop_test(tcase, exit_of_a_daemon_is_a_change, 0, 2);
-    tcase_add_test(tcase, exit_before_the_first_scan_is_a_change);
     tcase_add_test(tcase, fork_bomb_is_ended);
     tcase_add_test(tcase, survivor_of_a_crash_holds_its_turn);
     tcase_add_test(tcase, survivor_of_a_crash_is_killed_at_its_deadline);

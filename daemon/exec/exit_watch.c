@@ -44,8 +44,7 @@ struct resource {
     struct mu_exit_scan_result found;
     struct mu_instant scan_due;
     bool is_in_scan;
-    bool is_new;       /* The service might not have forked all its processes yet. */
-    bool is_monitored; /* A recurring monitor has begun. */
+    bool is_new; /* The service might not have forked all its processes yet. */
     int64_t delay_ms;
     struct mu_instant last_exit;
     struct mu_loop_timer repeat;
@@ -169,8 +168,7 @@ processes_replace(struct resource *resource, const struct mu_exit_scan_result *f
         resource->fds[i] = process_watch(resource, found->pids[i], i < found->main_count);
         has_exited |= resource->fds[i] == -ESRCH && i < found->main_count;
     }
-    /* The service might have crashed between its first monitor and this first scan. */
-    if (has_exited || (resource->is_new && resource->is_monitored && found->count == 0)) {
+    if (has_exited) {
         mu_loop_timer_arm(&resource->repeat, mu_clock_now());
     }
     if (has_exited || resource->is_new) {
@@ -319,15 +317,7 @@ is_activating(const struct mu_exec_request *request)
 uint32_t
 mu_exit_watch_prepare_op(struct mu_exit_watch *watch, const struct mu_exec_request *request)
 {
-    if (request->agent_class != MU_AGENT_OCF) {
-        return 0;
-    }
-    if (request->op.interval_ms > 0) {
-        struct resource *resource = *resource_find(watch, request->op.resource);
-
-        if (resource) {
-            resource->is_monitored = true;
-        }
+    if (request->agent_class != MU_AGENT_OCF || request->op.interval_ms > 0) {
         return 0;
     }
     if (is_activating(request) || mu_names_is_among(request->op.name, "stop migrate_to")) {
