@@ -301,8 +301,7 @@ mark_make(struct mu_pg_agent *agent, const struct copy *copy)
         struct stat status;
 
         if (!one->is_obsolete && stat(one->path, &status) == 0) {
-            text =
-                mu_text_make(agent->arena, "%s%s %ju\n", text, one->path, (uintmax_t)status.st_ino);
+            text = mu_text_make(agent->arena, "%s %ju", text, (uintmax_t)status.st_ino);
         }
     }
     return mu_digest_of(text, strlen(text)).low;

@@ -308,6 +308,8 @@ class Soak:
         for kind, times in self.recoveries_s.items():
             if len(times) >= MISSES_MAX and not self.hits[kind]:
                 raise LabError(f"{kind} has never hit")
+        if any(".saved-" in name for name in self.machines.list_leftovers()):
+            raise LabError("data was kept although it has no acknowledged commit of its own")
 
     def summarize(self) -> None:
         print(f"{'kind':18} passed  hits  redundant after: median  longest")
