@@ -14,6 +14,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
@@ -24,7 +25,7 @@
 #define LABEL "muster standby"
 #define OLD_SUFFIX ".replaced"
 
-enum { SHUTDOWN_MS = 600000, SILENCE_MS = 3600000, RESERVE_BYTES = 64 << 20 };
+enum { SHUTDOWN_MS = 600000, POLL_MS = 200, SILENCE_MS = 3600000, RESERVE_BYTES = 64 << 20 };
 
 /* The data directory, a tablespace, or a WAL directory. */
 struct location {
@@ -64,11 +65,34 @@ line_note(struct mu_pg_agent *agent, struct output *output)
     output->line[output->length = 0] = '\0';
 }
 
+/* The WAL receiver of a killed pg_basebackup lives on, and keeps the pipe open. */
+static bool
+output_await(struct mu_pg_agent *agent, int fd, pid_t pid)
+{
+    const int64_t deadline_ms = mu_clock_now().ms + SILENCE_MS;
+
+    while (poll(&(struct pollfd){fd, POLLIN, 0}, 1, POLL_MS) <= 0) {
+        siginfo_t child = {0};
+
+        if (waitid(P_PID, (id_t)pid, &child, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+            child.si_pid != 0) {
+            return mu_pg_process_kill_tools(agent);
+        }
+        if (!agent->on_wait(agent)) {
+            return mu_pg_fail(agent, "the primary has changed");
+        }
+        if (mu_clock_now().ms > deadline_ms) {
+            return mu_pg_fail(agent, "timed out");
+        }
+    }
+    return true;
+}
+
 /* Returns true at the end of the output. */
 static bool
-output_follow(struct mu_pg_agent *agent, int fd, struct output *output)
+output_follow(struct mu_pg_agent *agent, int fd, pid_t pid, struct output *output)
 {
-    while (mu_pg_wait(agent, (struct pollfd){fd, POLLIN, 0}, mu_clock_now().ms + SILENCE_MS)) {
+    while (output_await(agent, fd, pid)) {
         char chunk[256];
         const ssize_t size = read(fd, chunk, sizeof(chunk));
 
@@ -107,7 +131,7 @@ tool_run(struct mu_pg_agent *agent, const char *state, const char **argv)
     agent->percent = 0;
     pid = agent->on_wait(agent) ? mu_spawn_start(&spawn, NULL) : -ECANCELED;
     (void)close(fds[1]);
-    has_ended = output_follow(agent, fds[0], &output);
+    has_ended = output_follow(agent, fds[0], pid, &output);
     (void)close(fds[0]);
     status = mu_spawn_wait(pid, has_ended ? MU_PG_TOOL_MS : 1);
     agent->repair_state = NULL;
