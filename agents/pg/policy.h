@@ -32,7 +32,7 @@ struct mu_pg_cluster_facts {
 enum mu_pg_directory {
     MU_PG_EMPTY,
     MU_PG_FILES,  /* Has no readable control file. */
-    MU_PG_UNUSED, /* A database in which no object was ever created. */
+    MU_PG_UNUSED, /* A database without user data. */
     MU_PG_DATABASE,
 };
 

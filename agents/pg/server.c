@@ -10,10 +10,11 @@
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
+#include "agents/pg/unused.h"
 
 #define SETTINGS_FILE "postgresql.auto.conf"
 
-enum { FIRST_USER_OID = 16384, FULL_BYTES = 16 << 20 };
+enum { FULL_BYTES = 16 << 20 };
 
 bool
 mu_pg_server_is_empty(const char *directory)
@@ -69,7 +70,9 @@ mu_pg_server_read_control(struct mu_pg_agent *agent)
     if (server->system_id == 0) {
         server->directory = mu_pg_server_is_empty(agent->params.pgdata) ? MU_PG_EMPTY : MU_PG_FILES;
     } else if (strstr(text, " shut down\n") &&
-               control_get(text, "Latest checkpoint's NextOID") < FIRST_USER_OID) {
+               (agent->facts.local.term == 0 ||
+                server->system_id != agent->view.record.system_id) &&
+               mu_pg_unused_check_files(agent->arena, agent->params.pgdata)) {
         server->directory = MU_PG_UNUSED;
     } else {
         server->directory = MU_PG_DATABASE;

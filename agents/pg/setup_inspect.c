@@ -10,11 +10,12 @@
 #include <unistd.h>
 
 #include "agents/pg/setup.h"
+#include "agents/pg/unused.h"
 #include "base/array.h"
 #include "sys/file_io.h"
 #include "sys/nss.h"
 
-enum { VERSION_MIN = 15, FIRST_USER_OID = 16384, PROC_SIZE = 1024, MB = 1 << 20 };
+enum { VERSION_MIN = 15, PROC_SIZE = 1024, MB = 1 << 20 };
 
 /* Returns what follows 'prefix' in 'text', up to one of 'ends', or "". */
 static char *
@@ -356,15 +357,12 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
     mu_field_set(setup->reply, "database", setup->database);
 }
 
-/* As the agent decides it after the stop: no user has ever created an object. */
+/* As the agent decides it after the stop. */
 static bool
 is_unused(struct mu_pg_setup *setup)
 {
-    if (setup->pid > 0 && strtoll(control_read(setup, "NextOID:"), NULL, 10) < FIRST_USER_OID) {
-        (void)mu_pg_query(setup, "CHECKPOINT");
-    }
     return (setup->pid > 0 || mu_text_equal(control_read(setup, "cluster state:"), "shut down")) &&
-           strtoll(control_read(setup, "NextOID:"), NULL, 10) < FIRST_USER_OID;
+           mu_pg_unused_check_files(setup->arena, setup->pgdata);
 }
 
 /* 'sums' has the bytes that each file system must take so far. */

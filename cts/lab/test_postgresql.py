@@ -112,6 +112,20 @@ class Rejoin(PostgresqlTest):
         self.assertEqual(self.repairs(old), ["rewinding"], self.read_log(old))
         self.assertEqual(self.database.execute(old, "select 1 from written where number = -1"), [])
 
+    def test_a_killed_copy_is_repeated(self):
+        node = self.standbys[0]
+        self.standby(node)
+        self.as_postgres(node, "rm -r $PGDATA")
+        self.lab.write(node, "/run/slow", '#!/bin/sh\nexec /var/lib/pg_basebackup --max-rate=32k "$@"\n')
+        self.lab.shell(node, f"chmod 755 /run/slow; cp {BINDIR}/pg_basebackup /var/lib;"
+                             f"mount --bind /run/slow {BINDIR}/pg_basebackup")
+        self.online(node)
+        self.lab.wait(lambda: self.lab.shell(node, "pgrep -cx pg_basebackup", check=False).strip() == "2",
+                      "the copy receives WAL")
+        self.lab.shell(node, f"umount -l {BINDIR}/pg_basebackup; pkill -KILL --oldest -x pg_basebackup")
+        self.recover()
+        self.assertFalse(self.lab.files(node, f"{DATA}.saved-*"))
+
     def test_a_power_loss_of_all_nodes(self):
         for action in self.lab.cut, self.lab.boot:
             for node in self.lab.nodes:
@@ -226,7 +240,8 @@ class BadInput(PostgresqlTest):
     def test_another_database_is_left_alone(self):
         node = self.standbys[0]
         self.standby(node)
-        self.as_postgres(node, "rm -r $PGDATA; initdb -N; cp -a $PGDATA $PGDATA-unused;"
+        self.as_postgres(node, "rm -r $PGDATA; initdb -N; pg_ctl -l /dev/null start; psql -c analyze;"
+                               "pg_ctl stop; cp -a $PGDATA $PGDATA-unused;"
                                "pg_ctl -l /dev/null start; psql -c 'create table mine ()'")
         self.lab.shell(node, f"rm {STATE}/state")
         self.good("resource", "refresh", "--wait")
@@ -272,7 +287,7 @@ class BadInput(PostgresqlTest):
         node = self.standbys[0]
         self.as_postgres(node, "echo 'shared_preload_libraries = typo' >>$PGDATA/postgresql.conf; pg_ctl stop -W")
         self.await_attribute(node, "replication-problem", "typo")
-        self.lab.wait(lambda: self.read_log(node).count('FATAL:  could not access file "typo"\n') > 3, "four starts")
+        self.lab.wait(lambda: self.read_log(node).count('] FATAL:  could not access file "typo"') > 3, "four starts")
         self.as_postgres(node, "sed -i /typo/d $PGDATA/postgresql.conf")
         self.recover()
         self.assertEqual(self.repairs(node), [])

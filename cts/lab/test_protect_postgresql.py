@@ -99,6 +99,7 @@ class Debian(unittest.TestCase):
         self.assertEqual(self.both(state), before)
 
     def test_2_takeover_and_return(self):
+        self.two.run("cd /; runuser -u postgres -- psql -c analyze template1")  # As autovacuum does.
         self.one.run("muster --force configure property fencing-enabled=false;"
                      f" sed -i '1i host all app samenet scram-sha-256\\nhost all,replication all"
                      f" all reject' {ETC}/pg_hba.conf; echo work_mem=7MB >{ETC}/conf.d/own.conf")
