@@ -7,15 +7,13 @@ Run it with "make check-guard-mutants". Without a compiler it only checks that e
 where it is expected.
 """
 
-import argparse
 import re
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "sim"))
-from mutants import STEP_S, Edit, Mutant, build, sources_of
+from mutants import STEP_S, Edit, Mutant, main
 
 BATCH = 100
 UNSAFE = "unsafe"
@@ -67,38 +65,15 @@ MUTANTS = [
 ]
 
 
-def first_harm(program: Path, harm: str, seeds_max: int) -> str | None:
+def first_harm(program: Path, each: Mutant, seeds_max: int) -> str | None:
     for first in range(1, seeds_max, BATCH):
         done = subprocess.run([program, "--seeds", f"{first}-{first + BATCH - 1}"],
                               capture_output=True, text=True, check=False, timeout=STEP_S)
-        found = re.search(rf"^seed \d+: {harm}.*", done.stdout, re.M)
+        found = re.search(rf"^seed \d+: {each.harm}.*", done.stdout, re.M)
         if found:
             return found[0]
     return None
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--compiler", help="the command, with its options")
-    parser.add_argument("--parts", default="", help="the objects and libraries of the simulator")
-    parser.add_argument("--seeds-max", type=int, default=20000)
-    parser.add_argument("names", nargs="*", help="only these mutants")
-    options = parser.parse_args()
-    known = {each.name: each for each in MUTANTS}
-    if not set(options.names) <= set(known):
-        parser.error("the names are " + ", ".join(known))
-    failed = 0
-    for name in options.names or known:
-        if not options.compiler:
-            sources_of(known[name])
-            continue
-        with tempfile.TemporaryDirectory(prefix="muster-mutant.") as directory:
-            program = build(known[name], options.compiler, options.parts, Path(directory))
-            harm = first_harm(program, known[name].harm, options.seeds_max)
-        failed += harm is None
-        print(f"{name:22}{harm or f'not found in {options.seeds_max} seeds'}", flush=True)
-    return 1 if failed else 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(__doc__, MUTANTS, first_harm, 20000))

@@ -7,15 +7,13 @@ Run it with "make check-pg-mutants". Without a compiler it only checks that each
 where it is expected.
 """
 
-import argparse
 import re
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("sim", "guard")]
-from mutants import STEP_S, Edit, Mutant, build, sources_of
+from mutants import STEP_S, Edit, Mutant, main
 
 POLICY = "agents/pg/policy.c"
 UNSAFE = "(lost|overwritten|corrupt|alone)"
@@ -28,7 +26,7 @@ def mutant(name: str, old: str, new: str = "false", fault: str = "none") -> Muta
 
 
 def directed(name: str, case: str, old: str, new: str = "false") -> Mutant:
-    return Mutant(name, case, [Edit(POLICY, old, new)])
+    return Mutant(name, case, [Edit(POLICY, old, new)], has_unit_test=True)
 
 
 MUTANTS = [
@@ -122,7 +120,7 @@ def search(command: list[str], pattern: str) -> str | None:
 
 
 def first_harm(program: Path, each: Mutant, seeds_max: int) -> str | None:
-    if each.harm != UNSAFE:
+    if each.has_unit_test:
         return search([str(program)], rf"(?<=:F:all:){each.harm}")
     command = [str(program)] + ([] if each.features == "none" else ["--with", each.features])
     for first in range(1, seeds_max, BATCH):
@@ -131,30 +129,5 @@ def first_harm(program: Path, each: Mutant, seeds_max: int) -> str | None:
     return None
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--compiler", help="the command, with its options")
-    parser.add_argument("--parts", default="", help="the objects and libraries of the simulator")
-    parser.add_argument("--unit-parts", default="", help="the same of cts/unit/test_pg")
-    parser.add_argument("--seeds-max", type=int, default=200000)
-    parser.add_argument("names", nargs="*", help="only these mutants")
-    options = parser.parse_args()
-    known = {each.name: each for each in MUTANTS}
-    if not set(options.names) <= set(known):
-        parser.error("the names are " + ", ".join(known))
-    failed = 0
-    for name in options.names or known:
-        if not options.compiler:
-            sources_of(known[name])
-            continue
-        with tempfile.TemporaryDirectory(prefix="muster-mutant.") as directory:
-            parts = options.parts if known[name].harm == UNSAFE else options.unit_parts
-            program = build(known[name], options.compiler, parts, Path(directory))
-            harm = first_harm(program, known[name], options.seeds_max)
-        failed += harm is None
-        print(f"{name:22}{harm or 'NOT DETECTED'}", flush=True)
-    return 1 if failed else 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(__doc__, MUTANTS, first_harm, 200000))

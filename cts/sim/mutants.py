@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
-from typing import NamedTuple
+from typing import Callable, NamedTuple
 
 SOURCE = Path(__file__).resolve().parents[2]
 BATCH = 10
@@ -33,6 +33,7 @@ class Mutant(NamedTuple):
     edits: list[Edit]
     features: str = "none"  # Exactly these are on; see sim_feature.h.
     first_seed: int = 1
+    has_unit_test: bool = False
 
 
 KEEP_STRAYS = Edit("lib/node/storage.c", "? STANDING_STRAY", "? STANDING_PROPOSED")
@@ -149,14 +150,16 @@ def first_harm(program: Path, mutant: Mutant, seeds_max: int) -> str | None:
     return None
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
+def main(description: str, mutants: list[Mutant], find_harm: Callable[[Path, Mutant, int], str | None],
+         seeds_max: int) -> int:
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--compiler", help="the command, with its options")
     parser.add_argument("--parts", default="", help="what the simulator is linked of")
-    parser.add_argument("--seeds-max", type=int, default=5000)
+    parser.add_argument("--unit-parts", default="", help="the same for mutants that a unit test detects")
+    parser.add_argument("--seeds-max", type=int, default=seeds_max)
     parser.add_argument("names", nargs="*", help="only these")
     options = parser.parse_args()
-    known = {mutant.name: mutant for mutant in MUTANTS}
+    known = {mutant.name: mutant for mutant in mutants}
     if not set(options.names) <= set(known):
         parser.error("the names are " + ", ".join(known))
     chosen = [known[name] for name in options.names or known]
@@ -166,8 +169,9 @@ def main() -> int:
             sources_of(mutant)
             continue
         with tempfile.TemporaryDirectory(prefix="muster-mutant.") as folder:
-            program = build(mutant, options.compiler, options.parts, Path(folder))
-            harm = first_harm(program, mutant, options.seeds_max)
+            parts = options.unit_parts if mutant.has_unit_test else options.parts
+            program = build(mutant, options.compiler, parts, Path(folder))
+            harm = find_harm(program, mutant, options.seeds_max)
         failed += harm is None
         print(f"{mutant.name:24}{harm or f'not found in {options.seeds_max} seeds'}", flush=True)
     print(f"{len(chosen) - failed} passed, {failed} failed")
@@ -175,4 +179,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(__doc__, MUTANTS, first_harm, 5000))
