@@ -72,7 +72,8 @@ class MariaDB(Server):
     configuration = CONFIGURATION % (
         'ocf:heartbeat:mariadb params node_list="node1 node2 node3" binary=/usr/sbin/mariadbd'
         f" config=/etc/mysql/ha.cnf datadir=/srv/mysql pid={pid_file} test_table=app.written"
-        " replication_user=agent replication_passwd=secret test_user=agent test_passwd=secret")
+        " replication_user=agent replication_passwd=secret test_user=agent test_passwd=secret"
+        " meta migration-threshold=1")
     client = ("mariadb", "-uagent", "-psecret", "-Dapp", "-Ne")
     SETTINGS = """\
 [mysqld]
@@ -114,6 +115,10 @@ mariadbd $options --bootstrap
 
     def is_writable(self, node: str) -> bool:
         return self.query(node, "select @@read_only") == ["0"]
+
+    def repair(self, node: str, primary: str) -> bool:
+        self.manager.settle()
+        return not self.query(node, "select 1")
 
 
 class Redis(Server):

@@ -817,6 +817,7 @@ START_TEST(verify_names_settings_of_agents_that_cost_data)
 {
     static const char *const expected[] = {
         "\"my\": binary is mysqld_safe: ",
+        "\"my\": migration-threshold is INFINITY: ",
         "\"safe\": binary is /usr/bin/mariadbd-safe: ",
         "\"pg\": migration-threshold is 1: "};
     struct mu_verify_options options = {0};
@@ -828,9 +829,9 @@ START_TEST(verify_names_settings_of_agents_that_cost_data)
               "clone my-clone my meta promotable=true\n"
               "primitive safe ocf:heartbeat:mariadb params "
               "binary=/usr/bin/mariadbd-safe\n"
-              "clone safe-clone safe meta promotable=true\n"
+              "clone safe-clone safe meta promotable=true migration-threshold=1\n"
               "primitive good ocf:heartbeat:mariadb params binary=/usr/sbin/mariadbd\n"
-              "clone good-clone good meta promotable=true\n"
+              "clone good-clone good meta promotable=true migration-threshold=1\n"
               "primitive alone ocf:heartbeat:mariadb\n"
               "primitive pg ocf:heartbeat:pgsql\n"
               "clone pg-clone pg meta promotable=true migration-threshold=1\n"

@@ -12,7 +12,7 @@ static const struct {
     const char *type;
     const char *name;    /* Parameter or meta attribute. */
     const char *value;   /* When it is not set. */
-    const char *harmful; /* Space-separated values; for a path, its suffix. */
+    const char *harmful; /* Space-separated values; for a path, its suffix. Null: all but 'remedy'. */
     const char *consequence;
     const char *remedy;
     bool is_meta;
@@ -25,6 +25,13 @@ static const struct {
                     "cluster detects the failure, so committed rows might be "
                     "lost",
      .remedy = "the path of the server, such as /usr/sbin/mariadbd"},
+    {.type = "mariadb",
+     .name = "migration-threshold",
+     .value = "INFINITY",
+     .consequence = "a crashed primary restarts at once, and can be elected "
+                    "without its last commit",
+     .remedy = "1",
+     .is_meta = true},
     {.type = "pgsql",
      .name = "migration-threshold",
      .value = "INFINITY",
@@ -105,7 +112,8 @@ mu_agent_check_settings(const struct mu_config *config, int64_t now_ms, struct m
                                     : resource_param_get(&context, rows[k].name, report->arena);
             value = value ? value : rows[k].value;
             end = strrchr(value, '/');
-            if (mu_names_is_among(end ? end + 1 : value, rows[k].harmful)) {
+            if (rows[k].harmful ? mu_names_is_among(end ? end + 1 : value, rows[k].harmful)
+                                : !mu_text_equal(value, rows[k].remedy)) {
                 mu_report_warning(report, NULL, resource->id,
                                   "resource \"%.80s\": %s is %.80s: %s; set it "
                                   "to %s",
