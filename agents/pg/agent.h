@@ -143,6 +143,7 @@ void mu_pg_server_raise_floor(struct mu_pg_agent *agent);
 bool mu_pg_server_is_foreign(struct mu_pg_agent *agent);
 /* Sets the facts that need no connection. */
 bool mu_pg_server_inspect(struct mu_pg_agent *agent);
+bool mu_pg_server_has_unlogged_tables(struct mu_pg_agent *agent);
 /* Returns the major version of the programs, or 0. */
 int mu_pg_server_get_version(struct mu_pg_agent *agent);
 const char *mu_pg_server_make_conninfo(struct mu_pg_agent *agent);

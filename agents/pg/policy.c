@@ -192,7 +192,7 @@ covered_select(const struct mu_pg_facts *facts)
 {
     const mu_pg_nodes awaited = facts->server.is_commit_weak ? 0 : facts->server.awaited;
 
-    return awaited & MU_PG_NOBODY ? ~UINT64_C(0) : awaited | facts->self;
+    return awaited & MU_PG_SENTINEL ? ~UINT64_C(0) : awaited | facts->self;
 }
 
 /* Returns those of 'standbys' that are worth waiting for. One that is starting is, if it is the
@@ -228,7 +228,8 @@ awaited_select(const struct mu_pg_facts *facts, mu_pg_nodes candidates)
     if (record->is_async) {
         return 0;
     }
-    return !standbys && facts->settings.blocks && record->has_replicated ? MU_PG_NOBODY : standbys;
+    return !standbys && facts->settings.blocks && record->has_replicated ? MU_PG_SENTINEL
+                                                                         : standbys;
 }
 
 static struct mu_pg_record
@@ -268,7 +269,7 @@ barrier_decide(const struct mu_pg_facts *facts)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     const struct mu_pg_server_facts *server = &facts->server;
-    const bool needs_barrier = (server->awaited & ~record->holders & ~MU_PG_NOBODY) &&
+    const bool needs_barrier = (server->awaited & ~record->holders & ~MU_PG_SENTINEL) &&
                                facts->progress.barrier_serial != record->serial;
 
     if (!server->is_applied) {
@@ -306,13 +307,13 @@ awaited_change(const struct mu_pg_facts *facts, mu_pg_nodes awaited)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     const mu_pg_nodes standbys =
-        (record->members | facts->server.awaited) & ~facts->self & ~MU_PG_NOBODY;
+        (record->members | facts->server.awaited) & ~facts->self & ~MU_PG_SENTINEL;
 
     if (record->is_async || record->holders == facts->self || __builtin_popcountll(standbys) < 3) {
         return step_make(MU_PG_AWAIT, awaited);
     }
-    if (facts->server.awaited != MU_PG_NOBODY) {
-        return step_make(MU_PG_AWAIT, MU_PG_NOBODY);
+    if (facts->server.awaited != MU_PG_SENTINEL) {
+        return step_make(MU_PG_AWAIT, MU_PG_SENTINEL);
     }
     return step_make(facts->server.is_applied ? MU_PG_AWAIT : MU_PG_WAIT, awaited);
 }
@@ -551,7 +552,7 @@ standby_decide(const struct mu_pg_facts *facts)
         return step_make(has_usable_data(facts) ? MU_PG_START : MU_PG_WAIT, 0);
     }
     if (server->followed_term ? server->followed_term != facts->cluster.record.term
-                              : server->awaited != MU_PG_NOBODY) {
+                              : server->awaited != MU_PG_SENTINEL) {
         return step_make(MU_PG_DETACH, 0);
     }
     if (!server->is_streaming) {

@@ -123,7 +123,7 @@ enum mu_pg_action {
     MU_PG_FORCE,   /* The same as MU_PG_STORE, then MU_PG_SAVE and MU_PG_DISMISS. */
     MU_PG_DISMISS, /* Delete the operator's request for a promotion. */
     MU_PG_SAVE,    /* Save 'local'. */
-    MU_PG_SEAL,    /* Await MU_PG_NOBODY, create standby.signal, then clear may_write. */
+    MU_PG_SEAL,    /* Await MU_PG_SENTINEL, create standby.signal, then clear may_write. */
     MU_PG_START,   /* As a standby that follows no primary. */
     MU_PG_DETACH,
     MU_PG_FOLLOW,     /* Save 'local', then stream from the slot of the record's term. */

@@ -14,7 +14,7 @@ enum { MU_PG_NODES_MAX = 63, MU_PG_NAME_SIZE = 64 }; /* The size is that of appl
 typedef uint64_t mu_pg_nodes;
 
 /* A standby that never connects. A primary that waits for it acknowledges no commit. */
-#define MU_PG_NOBODY (UINT64_C(1) << MU_PG_NODES_MAX)
+#define MU_PG_SENTINEL (UINT64_C(1) << MU_PG_NODES_MAX)
 
 /* Only grows, so a set stays valid for the life of a process. */
 struct mu_pg_names {

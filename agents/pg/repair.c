@@ -58,7 +58,7 @@ line_note(struct mu_pg_agent *agent, struct output *output)
         agent->percent = (int)strtol(percent + strlen(" kB ("), NULL, 10);
     } else if (output->length > 0) {
         mu_pg_log(agent, "%s", output->line);
-        if (!strstr(output->error, "error: ")) {
+        if (!strstr(output->error, "error: ") && !strstr(output->line, "waiting for checkpoint")) {
             memcpy(output->error, output->line, sizeof(output->error));
         }
     }
@@ -350,7 +350,6 @@ locations_list(struct mu_pg_agent *agent, struct copy *copy)
     const struct mu_pg_rows rows = mu_pg_sql_query(
         agent, &agent->source, SHUTDOWN_MS,
         "SELECT pg_tablespace_location(oid), pg_tablespace_size(oid) FROM pg_tablespace ORDER BY 1");
-
     uint64_t size = 0;
     glob_t links = {0};
 
@@ -360,7 +359,6 @@ locations_list(struct mu_pg_agent *agent, struct copy *copy)
 
         if (*one.path == '/') {
             location_add(agent, copy, one);
-
         } else {
             size += one.size;
         }

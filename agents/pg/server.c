@@ -185,6 +185,19 @@ mu_pg_server_inspect(struct mu_pg_agent *agent)
     return settings_read(agent);
 }
 
+bool
+mu_pg_server_has_unlogged_tables(struct mu_pg_agent *agent)
+{
+    const char *pattern =
+        mu_pg_make_path(agent, mu_pg_syntax_escape(agent->arena, agent->params.pgdata, "*?[{"),
+                        MU_PG_DATABASES_GLOB "/" MU_PG_UNLOGGED_GLOB);
+    glob_t found = {0};
+    const bool has_match = glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0;
+
+    globfree(&found);
+    return has_match;
+}
+
 int
 mu_pg_server_get_version(struct mu_pg_agent *agent)
 {
@@ -250,7 +263,7 @@ mu_pg_server_seal(struct mu_pg_agent *agent)
 {
     const char *pgdata = agent->params.pgdata;
 
-    return mu_pg_server_configure(agent, MU_PG_NOBODY, false) &&
+    return mu_pg_server_configure(agent, MU_PG_SENTINEL, false) &&
            (mu_pg_has_file(agent, pgdata, "standby.signal") ||
             mu_pg_write_file(agent, pgdata, "standby.signal", ""));
 }

@@ -21,6 +21,7 @@ enum {
     ERROR_DELAY_MS = 2000, /* Errors are normal during a switchover. */
     FLOOR_INTERVAL_MS = 10000,
     REVIEW_INTERVAL_MS = 5000,
+    SCAN_PAUSE_FACTOR = 200, /* Of its duration: a database can have a million files. */
     HEARTBEAT_MAX_MS = 120000,
 };
 
@@ -31,7 +32,8 @@ static struct {
     struct mu_errbuf failure;
     int64_t retry_ms, retry_at_ms;
     int64_t error_since_ms;
-    int64_t floor_ms, reviewed_ms;
+    int64_t floor_ms, reviewed_ms, scan_at_ms;
+    bool has_unlogged_tables;
     struct mu_pg_hazards hazards;
     int64_t awaited_ms; /* When the synchronous standbys were changed; 0: that has taken effect. */
     bool has_role;
@@ -120,10 +122,10 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     case MU_PG_START:
         return mu_pg_start_server(agent);
     case MU_PG_DETACH:
-        return mu_pg_server_configure(agent, MU_PG_NOBODY, false);
+        return mu_pg_server_configure(agent, MU_PG_SENTINEL, false);
     case MU_PG_FOLLOW:
         return mu_pg_save_local(agent, &step->local) &&
-               mu_pg_server_configure(agent, MU_PG_NOBODY, true);
+               mu_pg_server_configure(agent, MU_PG_SENTINEL, true);
     case MU_PG_REWIND:
         return mu_pg_repair_rewind(agent, step);
     case MU_PG_COPY:
@@ -174,6 +176,10 @@ summary_publish(struct mu_pg_agent *agent, const char *error)
     }
     if (!summary.notice && *loop.hazards.notice.text) {
         summary.notice = loop.hazards.notice.text;
+    }
+    if (!summary.notice && loop.has_unlogged_tables) {
+        summary.notice =
+            "unlogged tables are not replicated, and every failover or restart empties them; to keep one, run ALTER TABLE ... SET LOGGED";
     }
     (void)mu_pg_cluster_publish(agent, &summary);
 }
@@ -236,6 +242,17 @@ error_select(const struct mu_pg_agent *agent)
 }
 
 static void
+files_scan(struct mu_pg_agent *agent)
+{
+    const int64_t began_ms = mu_clock_now().ms;
+
+    if (began_ms >= loop.scan_at_ms) {
+        loop.has_unlogged_tables = mu_pg_server_has_unlogged_tables(agent);
+        loop.scan_at_ms = began_ms + SCAN_PAUSE_FACTOR * (mu_clock_now().ms - began_ms);
+    }
+}
+
+static void
 housekeeping_run(struct mu_pg_agent *agent)
 {
     const struct mu_pg_server_facts *server = &agent->facts.server;
@@ -256,6 +273,9 @@ housekeeping_run(struct mu_pg_agent *agent)
     if (mu_clock_now().ms - loop.reviewed_ms >= REVIEW_INTERVAL_MS) {
         loop.reviewed_ms = mu_clock_now().ms;
         mu_pg_sql_find_hazards(agent, &loop.hazards);
+        if (is_primary && !agent->facts.progress.is_new) {
+            files_scan(agent);
+        }
     }
     if ((is_primary || server->is_streaming) && reached > local.floor &&
         mu_clock_now().ms - loop.floor_ms >= FLOOR_INTERVAL_MS) {

@@ -7,7 +7,7 @@
 
 #include "base/digest.h"
 
-static const char nobody[] = "muster: no standby";
+static const char sentinel[] = "muster: no standby";
 
 static const char *
 line_skip(const char *line)
@@ -127,7 +127,7 @@ static const char *
 name_append(struct mu_arena *arena, const char *text, const struct mu_pg_names *names, unsigned at)
 {
     return mu_text_make(arena, "%s%s\"%s\"", text, *text ? ", " : "",
-                        at < MU_PG_NODES_MAX ? names->items[at] : nobody);
+                        at < MU_PG_NODES_MAX ? names->items[at] : sentinel);
 }
 
 const char *
@@ -157,7 +157,7 @@ mu_pg_syntax_parse_standbys(struct mu_arena *arena, struct mu_pg_names *names, c
     *ret_list = list;
     for (const char *name; strsep(&rest, "\"") && (name = strsep(&rest, "\""));) {
         const mu_pg_nodes node =
-            mu_text_equal(name, nobody) ? MU_PG_NOBODY : mu_pg_names_add(names, name);
+            mu_text_equal(name, sentinel) ? MU_PG_SENTINEL : mu_pg_names_add(names, name);
 
         if (!(node & ~list.nodes)) {
             return false;

@@ -6,6 +6,9 @@
 
 #include "agents/pg/record.h"
 
+#define MU_PG_DATABASES_GLOB "{base,pg_tblspc/*/*}/[0-9]*"
+#define MU_PG_UNLOGGED_GLOB "*_init" /* Only an unlogged relation has this fork. */
+
 /* synchronous_standby_names. The priority of a standby is its index plus 1. */
 struct mu_pg_standbys {
     unsigned char order[MU_PG_NODES_MAX + 1];

@@ -202,6 +202,11 @@ class Modes(PostgresqlTest):
         self.await_attribute(self.primary, "replication-notice", "lowers synchronous_commit")
         self.database.execute(self.primary, "drop role hasty")
 
+    def test_an_unlogged_table_is_shown(self):
+        self.database.execute(self.primary, "create unlogged table cache ()")
+        self.await_attribute(self.primary, "replication-notice", "unlogged tables are not replicated")
+        self.database.execute(self.primary, "drop table cache")
+
     def test_a_stale_standby_is_promoted_only_by_force(self):
         old, (new, other) = self.primary, self.standbys
         self.database.close()

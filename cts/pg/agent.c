@@ -272,7 +272,7 @@ settings_write(struct node *node)
     server_disconnect(node);
     node->stalls = follows || node->server.is_responding ? 0 : node->stalls;
     awaited_write(&node->data.awaited,
-                  process->step.action == MU_PG_AWAIT ? process->step.nodes : MU_PG_NOBODY);
+                  process->step.action == MU_PG_AWAIT ? process->step.nodes : MU_PG_SENTINEL);
     node->data.is_edited = false;
     node->data.followed = follows ? primary_get(&process->base) : NULL;
     node->data.followed_term = follows ? process->base.term : 0;

@@ -132,7 +132,7 @@ standby_init(void)
     node.server = (struct mu_pg_server_facts){.directory = MU_PG_DATABASE,
                                               .role = MU_PG_STANDBY,
                                               .system_id = 7,
-                                              .awaited = MU_PG_NOBODY,
+                                              .awaited = MU_PG_SENTINEL,
                                               .has_signal = true,
                                               .is_responding = true,
                                               .is_replayed = true,
@@ -273,7 +273,7 @@ START_TEST(priorities_are_withdrawn_among_three_standbys)
     ck_assert_uint_eq(step_expect(MU_PG_AWAIT).nodes, OTHER);
     node.local.stored.members = node.cluster.record.members |= FOURTH;
     node.server.awaited = step_expect(MU_PG_AWAIT).nodes;
-    ck_assert_uint_eq(node.server.awaited, MU_PG_NOBODY);
+    ck_assert_uint_eq(node.server.awaited, MU_PG_SENTINEL);
     node.server.is_applied = false;
     step_expect(MU_PG_WAIT);
     node.server.is_applied = true;
@@ -296,7 +296,7 @@ START_TEST(the_asynchronous_mode_is_used_only_once_it_is_stored)
 {
     primary_init();
     node.settings.is_async = node.cluster.record.is_async = true;
-    node.server.awaited = MU_PG_NOBODY;
+    node.server.awaited = MU_PG_SENTINEL;
     node.peers.lost = OTHER;
     step_expect(MU_PG_STORE);
     node.local.stored = node.cluster.record;
