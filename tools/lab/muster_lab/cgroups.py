@@ -6,6 +6,8 @@ its namespace. Its processes run in LAB/NODE/system, because cgroup v2 allows no
 cgroup that passes controllers on. A lab without limits also works without any cgroup.
 """
 
+from __future__ import annotations
+
 import contextlib
 import json
 import math
@@ -56,7 +58,7 @@ def parse_limits(option: str, text: str | None, names: list[str]) -> dict[str, f
         if word != "max" and not (re.fullmatch(pattern, word) and least <= float(word) < 1e8):
             raise LabError(f'invalid value "{word}" for {option}: expected a number of'
                            f' {unit}, at least {least}, or "max"')
-    return {node: float(word) for node, word in zip(names, words * count, strict=False)
+    return {node: float(word) for node, word in zip(names, words * count)
             if word != "max"}
 
 

@@ -5,6 +5,8 @@ A path is a FUSE file system whose root is one uncached file. One real-time proc
 serves all paths from memory; the structures are those of <linux/fuse.h>, version 7.26.
 """
 
+from __future__ import annotations
+
 import contextlib
 import dataclasses
 import errno

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Self-fencing inside a node: its devices, and muster-guard as its unit would run it."""
 
+from __future__ import annotations
+
 import os
 import signal
 import stat

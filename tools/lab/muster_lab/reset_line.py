@@ -5,6 +5,8 @@ Each boot has a real-time process outside the node, so a reset is punctual while
 node is frozen, the keeper is busy, or the machine is saturated.
 """
 
+from __future__ import annotations
+
 import contextlib
 import json
 import os

@@ -7,6 +7,8 @@ changes nothing. This module needs only the standard library, and never touches 
 watchdog: its caller cuts the power.
 """
 
+from __future__ import annotations
+
 import contextlib
 import os
 import select
@@ -122,23 +124,24 @@ class StandIn:
             self.paused_at = None
 
     def answer(self, command: list[str]) -> str:
-        match command:
-            case ["timeout", seconds] if seconds.isdecimal() and int(seconds) > 0:
-                self.timeout_s = min(int(seconds), TIMEOUT_S_MAX)
-                # The kernel sends a keepalive when the timeout of a running device is set.
-                if self.due is not None:
-                    self.due = time.monotonic() + self.timeout_s
-                return f"ok {self.timeout_s}"
-            case ["get"]:
-                return f"ok {self.timeout_s}"
-            case ["fires"]:
-                return f"ok {(self.timeout_s + self.late_s()) * 1000}"
-            case ["feed"]:
+        text = " ".join(command)
+        name, _, seconds = text.partition(" ")
+        if name == "timeout" and seconds.isdecimal() and int(seconds) > 0:
+            self.timeout_s = min(int(seconds), TIMEOUT_S_MAX)
+            # The kernel sends a keepalive when the timeout of a running device is set.
+            if self.due is not None:
                 self.due = time.monotonic() + self.timeout_s
-            case ["stop"]:
-                self.due = None
-            case [action] if action in ACTIONS:
-                self.cause = action
-            case _:
-                return "error invalid command"
+            return f"ok {self.timeout_s}"
+        if text == "get":
+            return f"ok {self.timeout_s}"
+        if text == "fires":
+            return f"ok {(self.timeout_s + self.late_s()) * 1000}"
+        if text == "feed":
+            self.due = time.monotonic() + self.timeout_s
+        elif text == "stop":
+            self.due = None
+        elif text in ACTIONS:
+            self.cause = text
+        else:
+            return "error invalid command"
         return "ok"
