@@ -79,11 +79,17 @@ def texts(path: pathlib.Path) -> Iterator[tuple[int, str]]:
             yield number, text.replace("\\n", " ")
 
 
+def is_text(path: pathlib.Path) -> bool:
+    """A build in the source tree adds programs, objects and empty stamp files."""
+    content = path.read_bytes()
+    return bool(content) and b"\0" not in content
+
+
 def main() -> int:
     paths = [pathlib.Path(name).resolve() for name in sys.argv[1:]] or sorted(
         {path for pattern in SOURCES for path in TOP.glob(pattern)
          if path.is_file() and not path.is_relative_to(TOP / "tools/pcmk")
-         and path.suffix not in (".o", ".am")})
+         and path.suffix not in (".am", ".log", ".trs") and is_text(path)})
     patterns = {re.compile(rf"(?<![\w/.=-])(?:{words})(?![\w/=(-])", re.I): terms
                 for words, terms in PARAPHRASES.items()}
     count = 0

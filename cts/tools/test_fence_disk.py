@@ -58,7 +58,7 @@ class FenceDisk(unittest.TestCase):
         self.put(65536, b"precious")
         self.assertIn("it has data; use --force",
                       self.run_disk("create", self.other, self.disk, code=1))
-        self.assertIn("same disk", self.run_disk("create", self.other, f"./{self.other}", code=1))
+        self.assertIn("same disk", self.run_disk("create", self.other, f"{self.other.parent}/./b", code=1))
         self.assertFalse(any(self.other.read_bytes()))
         self.run_disk("create", self.disk, "--force")
         self.put(512, b"\1alpha")
