@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cts/sim/sim_story.h"
 
+#include <endian.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
@@ -28,7 +29,7 @@ mu_sim_story_mix_bytes(struct mu_sim_story *story, struct mu_span bytes)
         uint64_t word;
 
         memcpy(&word, bytes.data + i, 8);
-        mu_sim_story_mix(story, word);
+        mu_sim_story_mix(story, le64toh(word));
     }
     for (; i < bytes.size; i++) {
         mu_sim_story_mix(story, bytes.data[i]);
