@@ -110,20 +110,55 @@ lines_to_json(const struct stream *stream, json_t **ret_error)
     return lines;
 }
 
+/* Arrays are joined, true replaces false, and otherwise the first value stays. */
+static void
+fields_merge(json_t *into, json_t *fields)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(fields, key, value)
+    {
+        json_t *old = json_object_get(into, key);
+
+        (void)(old && !json_is_false(old) ? json_array_extend(old, value)
+                                          : json_object_set(into, key, value));
+    }
+}
+
+/* Returns the fields of mu_result_add(). */
+static json_t *
+fields_collect(const struct stream *stream)
+{
+    const char *at = stream->text.length > 0 ? stream->text.data : "";
+    json_t *fields = json_object();
+
+    while ((at = strchr(at, MU_TOOL_RECORD_SEPARATOR))) {
+        json_auto_t *record = json_loads(++at, JSON_DISABLE_EOF_CHECK, NULL);
+
+        fields_merge(fields, record);
+    }
+    return fields;
+}
+
 static void
 result_print(struct mu_tool *tool, const struct stream streams[STREAMS_COUNT], int code)
 {
     json_t *record = NULL;
     json_t *warnings = lines_to_json(&streams[ERR], code ? &record : NULL);
     const char *error = mu_field_text(record, "text");
+    json_auto_t *fields = fields_collect(&streams[OUT]);
+    json_t *result;
 
     /* clang-format off */
-    (void)mu_tool_answer(
-        tool, json_pack("{s:b, s:s*, s:O*, s:o, s:o}", "ok", code == MU_TOOL_OK,
-                        "error", code && !error ? "the command failed" : error,
-                        "diagnostic", mu_field_text(record, "name") ? record : NULL,
-                        "messages", lines_to_json(&streams[OUT], NULL), "warnings", warnings));
+    result = json_pack("{s:b, s:b, s:s*, s:O*, s:o, s:o}", "ok", code == MU_TOOL_OK,
+                       "changed", code == MU_TOOL_OK,
+                       "error", code && !error ? "the command failed" : error,
+                       "diagnostic", mu_field_text(record, "name") ? record : NULL,
+                       "messages", lines_to_json(&streams[OUT], NULL), "warnings", warnings);
     /* clang-format on */
+    (void)json_object_update(result, fields);
+    (void)mu_tool_answer(tool, result);
     json_decref(record);
 }
 
@@ -164,7 +199,7 @@ error_build(const struct stream *stream)
     return line_to_json(stream->text.data);
 }
 
-/* Moves the annotations among 'documents' into 'extra'. Arrays are joined. */
+/* Moves the annotations among 'documents' into 'extra'. */
 static void
 annotations_extract(json_t *documents, json_t *extra)
 {
@@ -173,20 +208,13 @@ annotations_extract(json_t *documents, json_t *extra)
     for (size_t i = 0; i < json_array_size(documents);) {
         json_t *document = json_array_get(documents, i);
         json_t *annotation = json_object_get(document, MU_DIAGNOSTIC_ANNOTATION);
-        const char *key;
-        json_t *value;
 
         if (!annotation) {
             plans_count += json_object_get(document, "plan") != NULL;
             i++;
             continue;
         }
-        json_object_foreach(annotation, key, value)
-        {
-            json_t *old = json_object_get(extra, key);
-
-            (void)(old ? json_array_extend(old, value) : json_object_set(extra, key, value));
-        }
+        fields_merge(extra, annotation);
         (void)json_array_remove(documents, i);
     }
     if (plans_count > 1) { /* Only the first of them is printed. */

@@ -13,7 +13,8 @@
 
 /* For commands that only print messages: runs 'run' in text mode and prints
  * {"ok", "messages", "warnings"}, with "error" if it has failed. The error comes from a
- * record ('is_collected' of the tool), not from the printed text. Returns its exit code. */
+ * record ('is_collected' of the tool), not from the printed text. It adds the fields of
+ * common/cli/result.h; "changed" defaults to "ok". Returns its exit code. */
 int mu_json_result_run_text_command(struct mu_tool *tool, mu_tool_function *run, int argc,
                                     char **argv);
 
