@@ -154,9 +154,9 @@ class Cluster:
     def command_sample(self, name: str) -> Sample:
         return sample("muster", callgrind.count(self.profiles("command", name)))
 
-    def next_change(self) -> list[str]:
+    def next_change(self, resource: str = "app0") -> list[str]:
         self.changes += 1
-        return ["resource", "param", "app0", "set", "port", str(self.changes)]
+        return ["resource", "param", resource, "set", "port", str(self.changes)]
 
     def change(self) -> Sample:
         """Change a parameter, which restarts one resource on the coordinator."""
@@ -167,7 +167,8 @@ class Cluster:
 
     def status(self) -> Sample:
         """Show the status after a change, so that no cache has the response."""
-        self.lab.muster(OBSERVER, *self.next_change())
+        # On another node: some time after a start, a daemon searches for the resource's processes.
+        self.lab.muster(OBSERVER, *self.next_change("app1"))
         self.settle()
         self.begin()
         run_status(self.lab, MEASURED)
