@@ -127,6 +127,10 @@ standby_summarize(const struct mu_pg_summary_context *context, const struct mu_p
     const bool has_source = mu_pg_policy_has_source(facts);
     const bool is_failed = obstacle == MU_PG_FOREIGN || obstacle == MU_PG_PROMOTED_BY_HAND ||
                            obstacle == MU_PG_EXITED || obstacle == MU_PG_PAUSED;
+    /* Advice to accept a loss would be wrong while the complete data is starting. */
+    const bool awaits_holder =
+        obstacle == MU_PG_NO_HOLDER &&
+        (facts->cluster.record.holders & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING));
 
     summary->state = "waiting";
     if (is_failed || server->failed_starts > 0) {
@@ -143,7 +147,7 @@ standby_summarize(const struct mu_pg_summary_context *context, const struct mu_p
         summary->score = score_choose(facts);
         summary->readable =
             server->is_responding && server->lag <= facts->settings.max_lag ? "1000" : NULL;
-    } else if (is_failed || !(has_source || facts->progress.is_new)) {
+    } else if (is_failed || !(has_source || awaits_holder || facts->progress.is_new)) {
         summary->problem = mu_pg_summary_explain_obstacle(context, facts);
     }
     if (server->is_streaming && has_source && !is_failed) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "agents/pg/peers.h"
+#include "agents/pg/summary.h"
 #include "agents/pg/syntax.h"
 
 static struct mu_arena arena;
@@ -180,6 +181,22 @@ START_TEST(a_promotion_stores_the_change_of_another_node_again)
 }
 END_TEST
 
+START_TEST(no_loss_is_advised_while_a_holder_starts)
+{
+    const struct mu_pg_summary_context context = {&arena, &names, "db", "/data"};
+    struct mu_pg_report *report = &node.cluster.reports[__builtin_ctzll(OTHER)];
+
+    (void)mu_pg_names_add(&names, "a");
+    (void)mu_pg_names_add(&names, "b");
+    standby_init();
+    node.cluster.online = node.cluster.record.holders = OTHER;
+    report->phase = MU_PG_PHASE_STARTING;
+    ck_assert_ptr_null(mu_pg_summary_make(&context, &node).problem);
+    report->phase = MU_PG_PHASE_UNAVAILABLE;
+    ck_assert_ptr_nonnull(mu_pg_summary_make(&context, &node).problem);
+}
+END_TEST
+
 START_TEST(a_holder_leaves_before_its_repair)
 {
     standby_init();
@@ -334,6 +351,7 @@ main(void)
     tcase_add_test(tests, similar_nodes_have_different_slots);
     tcase_add_test(tests, standbys_are_evaluated_by_progress_lag_and_slot);
     tcase_add_test(tests, a_promotion_stores_the_change_of_another_node_again);
+    tcase_add_test(tests, no_loss_is_advised_while_a_holder_starts);
     tcase_add_test(tests, a_holder_leaves_before_its_repair);
     tcase_add_test(tests, a_promotion_seals_before_a_start);
     tcase_add_test(tests, a_restored_record_outranks_the_lost_changes);
