@@ -162,7 +162,7 @@ lines_remove(struct mu_pg_setup *setup, const char *path, const char *pattern, c
     }
 }
 
-/* The first line that matches decides, so these lines come first. A change to hostssl is kept. */
+/* The first line that matches decides, so these lines come first. A demand for TLS is kept. */
 static const char *
 hba_make(struct mu_pg_setup *setup, const char *path, const char **ret_summary)
 {
@@ -171,7 +171,7 @@ hba_make(struct mu_pg_setup *setup, const char *path, const char **ret_summary)
     const char *node;
     json_t *value;
 
-    if (!*lines_filter(setup, path, "!(hostssl*" MARK "*)")) {
+    if (!*lines_filter(setup, path, "!(hostssl*" MARK "*|hostnossl*reject*)")) {
         rule = "host replication,postgres muster_replication";
     }
     *ret_summary = mu_text_make(setup->arena, "begin with \"%s ADDRESS scram-sha-256\" for", rule);

@@ -267,17 +267,15 @@ clients_check(struct mu_pg_setup *setup)
         path, setup->is_configured ? " on every node" : " first, or later on every node");
 }
 
-/* Only an unlogged relation has an "init" fork. */
 static void
 risks_check(struct mu_pg_setup *setup)
 {
-    for (char **path = mu_pg_glob(setup, setup->pgdata, "{base,pg_tblspc/*/*}/[0-9]*"); *path;
-         path++) {
+    for (char **path = mu_pg_glob(setup, setup->pgdata, MU_PG_DATABASES_GLOB); *path; path++) {
         long oid = strtol(basename(*path), NULL, 10);
         const char *sql =
             mu_text_make(setup->arena, "SELECT datname FROM pg_database WHERE oid = %ld", oid);
 
-        if (!setup->is_configured && *mu_pg_glob(setup, *path, "*_init")) {
+        if (!setup->is_configured && *mu_pg_glob(setup, *path, MU_PG_UNLOGGED_GLOB)) {
             mu_pg_append(
                 setup, "risks",
                 "database \"%s\" has unlogged tables (see \\dt+ in psql), which the takeover and every later restart empty; run ALTER TABLE ... SET LOGGED, or use --force",

@@ -91,6 +91,9 @@ class Debian(unittest.TestCase):
             with self.subTest(reason):
                 self.refused(f"--ip {VIP}", reason)
             machine.run(undo)
+        self.one.run(f"echo hostnossl all all all reject >>{HBA}")
+        self.assertIn('begin with "hostssl', self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1"))
+        self.one.run(f"sed -i '$d' {HBA}")
         preview = self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1")
         for text in ("admits clients", "fsync = off", "start.conf", "postgresql.auto.conf",
                      "restart the database"):
