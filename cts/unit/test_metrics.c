@@ -83,6 +83,18 @@ START_TEST(without_quorum_a_schedule_is_not_called_punctual)
 }
 END_TEST
 
+START_TEST(an_unverified_tolerance_is_marked)
+{
+    json_t *status = json_pack("{s:{s:i, s:o*}}", "cluster", "tolerates", 1, "tolerance_unverified",
+                               _i ? json_true() : NULL);
+
+    mu_metrics_live_add_status(status, &text);
+    json_decref(status);
+    has("muster_tolerated_node_failures 1\n");
+    has(_i ? "muster_tolerance_unverified 1\n" : "muster_tolerance_unverified 0\n");
+}
+END_TEST
+
 START_TEST(steps_add_up)
 {
     static struct mu_counts counts;
@@ -123,6 +135,7 @@ main(void)
     tcase_add_test(all, moving_is_not_broken);
     tcase_add_test(all, an_unknown_result_of_a_schedule_has_no_sample);
     tcase_add_test(all, without_quorum_a_schedule_is_not_called_punctual);
+    tcase_add_loop_test(all, an_unverified_tolerance_is_marked, 0, 2);
     tcase_add_test(all, steps_add_up);
     suite_add_tcase(suite, all);
     runner = srunner_create(suite);
