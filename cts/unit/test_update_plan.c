@@ -19,6 +19,7 @@
 #include "whatif/audit.h"
 #include "whatif/inject.h"
 #include "whatif/rebalance.h"
+#include "whatif/update_failback.h"
 #include "whatif/update_forecast.h"
 #include "whatif/update_return.h"
 
@@ -357,6 +358,36 @@ START_TEST(an_update_waits_for_a_rejoining_replica)
     ck_assert_int_eq(return_check("n3").state, MU_UPDATE_PLAN_READY);
     attributes_set("replication-problem-db", NULL, "no space", NULL);
     assert_contains(course(), "!");
+}
+END_TEST
+
+START_TEST(a_copy_concerns_only_the_nodes_of_its_resource)
+{
+    mu_replications list;
+
+    cluster_start(3, DATABASE("any:Agent") "location l dbs -inf: n3\n");
+    attributes_set("replication-state-db", "primary", "copying", NULL);
+    scores_set("1000", "-INFINITY", NULL);
+    list = mu_replication_list(&arena, input.snapshot, NULL);
+    ck_assert(mu_replication_has_copy(&list, 0) && mu_replication_has_copy(&list, 1));
+    ck_assert(!mu_replication_has_copy(&list, 2));
+}
+END_TEST
+
+START_TEST(the_address_of_a_primary_is_not_expected_back)
+{
+    struct mu_update_replicas now = {.arena = &arena};
+    struct mu_update_services returns;
+
+    cluster_start(2, DATABASE("any:Agent") DUMMY("a")
+                         DUMMY("b") "colocation c inf: a dbs:Promoted\nlocation l b inf: n1\n");
+    scores_set("10", "5", NULL);
+    now.snapshot = input.snapshot;
+    now.plan = mu_sched_plan(&arena, input.snapshot, MU_SCHED_STATE);
+    returns = mu_update_failback_list_services(&now, 0);
+    ck_assert_uint_eq(returns.list.count, 2);
+    ck_assert_str_eq(mu_update_failback_describe_remaining(&now, "n2", &returns),
+                     "not moved back: b");
 }
 END_TEST
 
@@ -886,6 +917,8 @@ main(void)
     tcase_add_test(tcase, only_a_drained_node_is_in_standby_for_the_update);
     tcase_add_test(tcase, a_hold_time_does_not_use_up_the_timeout_of_a_live_drill);
     tcase_add_test(tcase, an_update_waits_for_a_rejoining_replica);
+    tcase_add_test(tcase, a_copy_concerns_only_the_nodes_of_its_resource);
+    tcase_add_test(tcase, the_address_of_a_primary_is_not_expected_back);
     tcase_add_test(tcase, only_promotable_standbys_count);
     tcase_add_test(tcase, reports_of_stopped_instances_and_lost_nodes_are_ignored);
     tcase_add_loop_test(tcase, only_a_copy_extends_the_wait_for_a_failback, 0, 2);

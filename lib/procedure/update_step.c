@@ -825,6 +825,21 @@ update_continue(struct stepping *work)
     }
 }
 
+/* A batch waits only for its own nodes. Between batches, any node of the update can matter. */
+static bool
+awaits_copy(const struct stepping *work)
+{
+    const struct mu_snapshot *snapshot = work->input->snapshot;
+    const mu_replications list = mu_replication_list(work->arena, snapshot, NULL);
+    const bool has_batch = mu_update_has_active_node(&work->next);
+
+    return MU_ANY(
+        node, work->next.nodes, work->next.nodes_count,
+        (!has_batch ||
+         (node->phase > MU_UPDATE_NODE_PENDING && node->phase < MU_UPDATE_NODE_DONE)) &&
+            mu_replication_has_copy(&list, mu_status_find_node(snapshot->status, node->name)));
+}
+
 /* The copy of a replica must leave half of --wait-timeout to the waits that follow it. */
 static void
 timeout_renew_for_copy(struct stepping *work)
@@ -837,7 +852,7 @@ timeout_renew_for_copy(struct stepping *work)
         wall_ms - next->changed_ms >= next->options.wait_timeout_ms / 2 &&
         (next->started_ms > oldest_ms ||
          MU_ANY(node, next->nodes, next->nodes_count, node->since_ms > oldest_ms)) &&
-        mu_replication_has_copy(work->arena, work->input->snapshot)) {
+        awaits_copy(work)) {
         next->changed_ms = wall_ms;
     }
 }

@@ -217,12 +217,19 @@ mu_replication_is_blocked(const mu_replications *list, uint32_t primitive)
                    one->place->primitive == primitive && one->is_promoted && !one->is_outage);
 }
 
-bool
-mu_replication_has_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+static bool
+is_being_copied(const mu_replications *list, uint32_t primitive)
 {
-    const mu_replications list = mu_replication_list(arena, snapshot, NULL);
+    return MU_ANY(one, list->items, list->count,
+                  one->is_copying && one->place->primitive == primitive);
+}
 
-    return MU_ANY(one, list.items, list.count, one->is_copying);
+bool
+mu_replication_has_copy(const mu_replications *list, uint32_t node)
+{
+    return MU_ANY(one, list->items, list->count,
+                  (one->host == node || one->place->node == node) &&
+                      is_being_copied(list, one->place->primitive));
 }
 
 const char *

@@ -67,8 +67,8 @@ const struct mu_replication *mu_replication_find(const mu_replications *list, ui
 /* Returns whether the primitive is promoted, and no promoted instance acknowledges writes. */
 bool mu_replication_is_blocked(const mu_replications *list, uint32_t primitive);
 
-/* Returns whether any instance is_copying. */
-bool mu_replication_has_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot);
+/* Returns whether an instance on 'node', or another instance of its primitive, is_copying. */
+bool mu_replication_has_copy(const mu_replications *list, uint32_t node);
 
 const char *mu_replication_state_name(enum mu_replication_state state);
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/name_ranges.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -127,6 +128,17 @@ mu_update_failback_find_obstacle(struct mu_arena *arena, const struct mu_update_
                : NULL;
 }
 
+/* A promoted role does not return, so such a resource is where it belongs. */
+static bool
+follows_promoted_role(const struct mu_config *config, uint32_t primitive)
+{
+    return primitive != MU_CONFIG_NONE &&
+           MU_ANY(one, config->colocations, config->colocations_count,
+                  (one->dependent == primitive ||
+                   one->dependent == mu_config_outermost(config, primitive)) &&
+                      one->primary_role == MU_ROLE_PROMOTED && one->score >= MU_SCORE_INFINITY);
+}
+
 const char *
 mu_update_failback_describe_remaining(const struct mu_update_replicas *now, const char *name,
                                       const struct mu_update_services *returns)
@@ -138,7 +150,8 @@ mu_update_failback_describe_remaining(const struct mu_update_replicas *now, cons
         const struct mu_plan_placement *place = &now->plan->before[i];
 
         if (place->node != node && place->node != MU_PLAN_NONE &&
-            is_listed(returns, place->resource)) {
+            is_listed(returns, place->resource) &&
+            !follows_promoted_role(now->snapshot->config, place->primitive)) {
             *mu_vec_add(now->arena, &ids) = place->resource;
         }
     }

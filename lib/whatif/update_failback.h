@@ -30,7 +30,8 @@ const char *mu_update_failback_find_obstacle(struct mu_arena *arena,
                                              const struct mu_update_plan_input *input,
                                              const struct mu_update_services *returns);
 
-/* Describes those of 'returns' that run on another node than 'name'; empty if none does. */
+/* Describes those of 'returns' that run on another node than 'name', and need not follow a
+ * promoted role; empty if there are none. */
 const char *mu_update_failback_describe_remaining(const struct mu_update_replicas *now,
                                                   const char *name,
                                                   const struct mu_update_services *returns);
