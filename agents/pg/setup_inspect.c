@@ -290,6 +290,27 @@ risks_check(struct mu_pg_setup *setup)
     }
 }
 
+/* See mu_pg_start_server(). A value is not shown, because a command can contain a password. */
+static void
+overrides_check(struct mu_pg_setup *setup)
+{
+    static const char *const rows[][2] = {
+        {"restore_command", ""},      {"recovery_min_apply_delay", "0"},
+        {"recovery_target", ""},      {"recovery_target_lsn", ""},
+        {"recovery_target_name", ""}, {"recovery_target_time", ""},
+        {"recovery_target_xid", ""},  {"recovery_target_timeline", "latest"},
+    };
+
+    for (size_t i = 0; !setup->is_configured && i < MU_COUNT(rows); i++) {
+        if (!mu_text_equal(mu_pg_show(setup, rows[i][0]), rows[i][1])) {
+            mu_pg_append(
+                setup, "warnings",
+                "the agent overrides %s with '%s', because standbys must follow the primary; if you need the setting, use a standby outside the cluster",
+                rows[i][0], rows[i][1]);
+        }
+    }
+}
+
 static json_int_t
 size_measure(struct mu_pg_setup *setup, const char *directory, const char *pattern)
 {
@@ -334,6 +355,7 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
     mu_pg_setup_export_files(setup);
     clients_check(setup);
     risks_check(setup);
+    overrides_check(setup);
     for (char **path = mu_pg_glob(setup, setup->pgdata, "pg_tblspc/*"); *path; path++) {
         mu_field_set(tablespaces, path_resolve(setup, *path),
                      json_integer(size_measure(setup, *path, "*/*/*")));
