@@ -171,11 +171,20 @@ class InLab(test_database.DatabaseTest):
                                            timeout_s=180))
         return result["node"], result["standbys"]
 
+    def store_record(self, text):
+        self.done("--force", "configure", "property", "postgresql-db-replication:",
+                  f"postgresql-db-record={text}")
+        self.assertIn(f'"{text}"', self.good("configure", "show"))
+
     def test_stopped_database_and_new_node(self):
         self.lab.shell("node1", CREATE)
         self.lab.shell("node3", "rm -rf /etc/postgresql/* /var/lib/postgresql/*")
-        self.assertNotIn("tolerate", self.lab.shell(
-            "node1", f"{PROTECT} --ip {ADDRESS} --dry-run 2>&1"))
+        self.lab.shell("node1", "printf '%s\\n' restore_command=false recovery_min_apply_delay=1h"
+                       f" >{ETC}/conf.d/own.conf")
+        preview = self.lab.shell("node1", f"{PROTECT} --ip {ADDRESS} --dry-run 2>&1")
+        self.assertNotIn("tolerate", preview)
+        self.assertEqual(re.findall(r"agent overrides (\w+)", preview),
+                         ["restore_command", "recovery_min_apply_delay"])
         self.lab.shell("node1", f"cp -a {DATA} {DATA}.old")
         self.lab.halt("node3")
         self.assertEqual(self.protect(f"--ip {ADDRESS} --force"), ("node1", 1))
@@ -193,6 +202,11 @@ class InLab(test_database.DatabaseTest):
             "node1", "! muster unprotect postgresql --yes 2>&1"))
         self.lab.boot("node3")
         self.lab.wait_online()
+        record = re.search(r'-record="(.*)"', self.good("configure", "show"))[1]
+        self.store_record(f"{record} generation=7")
+        self.assertIn("forced start", self.lab.shell(
+            "node1", "! muster unprotect postgresql --yes 2>&1"))
+        self.store_record(record)
         self.done("unprotect", "postgresql", "--yes")
         self.lab.shell("node1", f"{PSQL} -c 'create table t ()'")
         self.lab.shell("node1", f"pg_ctlcluster {VERSION} main stop; rm -r {DATA};"

@@ -3,6 +3,7 @@
  *
  * Whatever can fail is done while the database still runs; the primary stops last. */
 #include "tools/muster/protect/database.h"
+#include "tools/common/client/live.h"
 
 #include <limits.h>
 #include <signal.h>
@@ -405,9 +406,26 @@ is_member(const struct mu_takeover *takeover, const struct mu_takeover_node *nod
     return mu_database_is_usable(takeover, node) && !node->is_banned && !node->lacked_unit;
 }
 
-/* After a forced start, an absent node can have a newer record. */
 static int
-record_check(const struct mu_database *database)
+generation_check(const struct mu_database *database, const struct mu_doc *cib)
+{
+    json_auto_t *status = NULL;
+    int code = mu_live_status(database->tool, &status);
+
+    if (code || mu_database_read_generation(database, cib) ==
+                    (uint64_t)mu_field_number(json_object_get(status, "cluster"), "generation")) {
+        return code;
+    }
+    return mu_tool_fail(
+        database->tool,
+        "after the forced start of the cluster, another node might have newer data than \"%s\"; run \"muster resource start %s\" and wait for a primary, or use --force",
+        database->source, database->protect->name);
+}
+
+/* After a forced start, a node can have a newer record on its disk. Only running agents compare
+ * them. */
+static int
+record_check(const struct mu_database *database, const struct mu_doc *cib)
 {
     const struct mu_takeover *takeover = &database->protect->takeover;
     const struct mu_status *status = database->protect->snapshot->status;
@@ -417,10 +435,12 @@ record_check(const struct mu_database *database)
         mu_pair_find(node->attributes, node->attributes_count,
                      mu_text_make(database->arena, "replication-state-%s", database->id));
 
-    if (database->tool->is_forced || (state && mu_tool_is_one_of(state, "primary blocked")) ||
-        !MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
-                !one->is_banned && !mu_database_is_usable(takeover, one))) {
+    if (database->tool->is_forced || (state && mu_tool_is_one_of(state, "primary blocked"))) {
         return MU_TOOL_OK;
+    }
+    if (!MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
+                !one->is_banned && !mu_database_is_usable(takeover, one))) {
+        return database->has_record ? generation_check(database, cib) : MU_TOOL_OK;
     }
     return mu_tool_fail(
         database->tool,
@@ -465,7 +485,7 @@ mu_protect_release_database(struct mu_cib_edit *edit, void *context)
     code = code ? code : mu_database_check_managed(&database);
     code = code ? code : mu_protect_examine_nodes(protect, edit->doc);
     code = code ? code : mu_database_choose_holder(&database);
-    code = code ? code : record_check(&database);
+    code = code ? code : record_check(&database, edit->doc);
     if (code) {
         return code;
     }

@@ -37,6 +37,8 @@ MU_NODISCARD int mu_database_read(struct mu_database *database, struct mu_protec
                                   const struct mu_doc *cib);
 /* Returns the node that the agent in charge has recorded as the primary, or null. */
 const char *mu_database_find_primary(const struct mu_database *database, const struct mu_doc *cib);
+/* Returns the cluster's generation in which the record was last known to be the newest. */
+uint64_t mu_database_read_generation(const struct mu_database *database, const struct mu_doc *cib);
 /* Their context is the struct mu_database. */
 mu_cib_edit_change mu_database_write, mu_database_delete;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and writes the resources of a protected database. An update changes single attributes. */
 
+#include "agents/pg/record.h"
 #include "base/array.h"
 #include "crm/edit.h"
 #include "model/cib_request.h"
@@ -55,15 +56,32 @@ old_attribute_name(const struct mu_database *database)
     return mu_text_make(database->arena, "%s-data-status", database->old_id);
 }
 
-const char *
-mu_database_find_primary(const struct mu_database *database, const struct mu_doc *cib)
+static struct mu_pg_record
+record_read(const struct mu_database *database, const struct mu_doc *cib, struct mu_pg_names *names)
+{
+    const struct mu_doc_element *pair =
+        mu_doc_first_with(mu_protect_find_object(cib, database->record_id), "nvpair", "name",
+                          mu_text_make(database->arena, "%s-record", database->id));
+    struct mu_pg_record record;
+
+    mu_pg_decode(database->arena, names, MU_PG_RECORD, mu_doc_get(pair, "value"), &record);
+    return record;
+}
+
+uint64_t
+mu_database_read_generation(const struct mu_database *database, const struct mu_doc *cib)
+{
+    return record_read(database, cib, mu_arena_new(database->arena, struct mu_pg_names, 1))
+        .generation;
+}
+
+static const char *
+old_primary_find(const struct mu_database *database, const struct mu_doc *cib)
 {
     const struct mu_status *status = database->protect->snapshot->status;
-    json_auto_t *record = json_object();
     const char *found = NULL;
-    char *holders;
 
-    for (uint32_t i = 0; database->old_id && i < status->nodes_count; i++) {
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
         const char *name = status->nodes[i].name;
 
         if (mu_text_equal_or_null(
@@ -75,15 +93,21 @@ mu_database_find_primary(const struct mu_database *database, const struct mu_doc
             found = name;
         }
     }
-    MU_DOC_FOREACH(pair, database->old_id ? NULL : mu_protect_find_object(cib, database->record_id))
-    {
-        pairs_parse(database->arena, mu_doc_get(pair, "value"), record);
+    return found;
+}
+
+const char *
+mu_database_find_primary(const struct mu_database *database, const struct mu_doc *cib)
+{
+    struct mu_pg_names *names = mu_arena_new(database->arena, struct mu_pg_names, 1);
+    const struct mu_pg_record record = record_read(database, cib, names);
+
+    if (database->old_id) {
+        return old_primary_find(database, cib);
     }
-    holders = mu_arena_strdup(database->arena, mu_field_text(record, "holders"));
-    for (const char *name; (name = strsep(&holders, ","));) {
-        found = mu_field_text_equals(record, "primary", name) ? name : found;
-    }
-    return json_object_get(record, "doubtful") ? NULL : found;
+    return !record.is_doubtful && (record.primary & record.holders)
+               ? mu_pg_names_format(database->arena, names, record.primary)
+               : NULL;
 }
 
 static int
