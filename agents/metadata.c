@@ -46,7 +46,17 @@ parameter_print(FILE *out, const struct mu_metadata_parameter *parameter)
     (void)fputs("<content", out);
     attribute_print(out, "type", parameter->type);
     attribute_print(out, "default", parameter->fallback);
-    (void)fputs("/>\n</parameter>\n", out);
+    if (!parameter->options || !*parameter->options) {
+        (void)fputs("/>\n</parameter>\n", out);
+        return;
+    }
+    (void)fputs(">\n", out);
+    for (const char *const *option = parameter->options; *option; option++) {
+        (void)fputs("<option", out);
+        attribute_print(out, "value", *option);
+        (void)fputs("/>\n", out);
+    }
+    (void)fputs("</content>\n</parameter>\n", out);
 }
 
 static void

@@ -13,8 +13,9 @@
 struct mu_metadata_parameter {
     const char *name;
     const char *type;
-    const char *fallback; /* The default, or null. */
-    const char *summary;  /* Null: the name. */
+    const char *const *options; /* Of a "select": null-terminated. Optional. */
+    const char *fallback;       /* The default, or null. */
+    const char *summary;        /* Null: the name. */
     const char *description;
     const char *unique_group; /* Optional. */
     bool is_required;

@@ -3,6 +3,7 @@
 
 #include "agents/metadata.h"
 #include "base/array.h"
+#include "base/size.h"
 #include "base/value.h"
 
 enum {
@@ -26,40 +27,34 @@ static const struct row {
     const char *fallback; /* Null: required. */
     const char *summary;
     const char *expected;
+    const char *type;       /* Null: "string". */
+    const char *options[3]; /* Of a "select"; null-terminated. */
 } rows[PARAMS_COUNT + 1] = {
-    [PGDATA] = {"pgdata", NULL, "Data directory", "an absolute path"},
-    [BINDIR] = {"bindir", NULL, "Directory of postgres and pg_rewind", "an absolute path"},
-    [CONFIG] = {"config", "", "postgresql.conf, if it is outside pgdata", "an absolute path"},
-    [LOGFILE] = {"logfile", "", "File for the server's standard error", "an absolute path"},
-    [USER] = {"user", "postgres", "Owner of the data, and superuser", "a user name"},
+    [PGDATA] = {"pgdata", NULL, "Data directory", .expected = "an absolute path"},
+    [BINDIR] = {"bindir", NULL, "Directory of postgres and pg_rewind",
+                .expected = "an absolute path"},
+    [CONFIG] = {"config", "", "postgresql.conf, if it is outside pgdata",
+                .expected = "an absolute path"},
+    [LOGFILE] = {"logfile", "", "File for the server's standard error",
+                 .expected = "an absolute path"},
+    [USER] = {"user", "postgres", "Owner of the data, and superuser", .expected = "a user name"},
     [PASSWORD] = {"replication_password", NULL, "Password of the role muster_replication",
-                  "one line of text"},
+                  .expected = "one line of text"},
     [HOSTS] = {"hosts", "", "Addresses for replication, instead of the node names",
-               "NODE=ADDRESS pairs, separated by spaces"},
+               .expected = "NODE=ADDRESS pairs, separated by spaces"},
     [MODE] = {"mode", "sync", "Whether commits wait for the standbys",
-              "sync or, with without_standby=continue, async"},
+              .expected = "sync or, with without_standby=continue, async", .type = "select",
+              .options = {"sync", "async"}},
     [WITHOUT_STANDBY] = {"without_standby", "continue", "What commits do when no standby is left",
-                         "continue or block"},
+                         .expected = "continue or block", .type = "select",
+                         .options = {"continue", "block"}},
     [MAX_LAG] = {"max_lag", "16MB", "Lag up to which a standby is current",
-                 "a size with kB, MB, GB or TB"},
+                 .expected = MU_SIZE_EXPECTED, .type = "size"},
     [MAX_SLOT_SIZE] = {"max_slot_size", "", "WAL that is kept for a standby",
-                       "a size with kB, MB, GB or TB"},
+                       .expected = MU_SIZE_EXPECTED, .type = "size"},
     [STANDBY_TIMEOUT] = {"standby_timeout", "5s", "Time after which a silent standby is lost",
-                         "a duration from 1s to 1h"},
+                         .expected = "a duration from 1s to 1h", .type = "duration"},
 };
-
-/* Returns 0 if 'text' is invalid. */
-static uint64_t
-size_parse(const char *text)
-{
-    static const char *const units[] = {"kB", "MB", "GB", "TB"};
-    char *unit;
-    const uint64_t number = strtoull(text, &unit, 10);
-    const size_t at = MU_FIND_INDEX(one, units, MU_COUNT(units), MU_COUNT(units),
-                                    mu_text_casecmp(*one, unit) == 0);
-
-    return at < MU_COUNT(units) && number < (1 << 23) ? number << (10 * (at + 1)) : 0;
-}
 
 static bool
 is_host_valid(const char *host)
@@ -100,7 +95,7 @@ is_valid(struct mu_arena *arena, char *const *values, int index)
         return mu_text_equal(text, "block") || mu_text_equal(text, "continue");
     case MAX_LAG:
     case MAX_SLOT_SIZE:
-        return size_parse(text) > 0;
+        return mu_size_parse(text) > 0;
     case STANDBY_TIMEOUT:
         return mu_value_duration_ms(text, 0) >= 1000 && mu_value_duration_ms(text, 0) <= 3600000;
     default:
@@ -152,8 +147,8 @@ mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struc
         .hosts = values[HOSTS],
         .settings = {.is_async = mu_text_equal(values[MODE], "async"),
                      .blocks = mu_text_equal(values[WITHOUT_STANDBY], "block"),
-                     .max_lag = size_parse(values[MAX_LAG]),
-                     .max_slot_size = size_parse(values[MAX_SLOT_SIZE]),
+                     .max_lag = mu_size_parse(values[MAX_LAG]),
+                     .max_slot_size = mu_size_parse(values[MAX_SLOT_SIZE]),
                      .standby_timeout_ms = mu_value_duration_ms(values[STANDBY_TIMEOUT], 0)}};
     return is_usable;
 }
@@ -183,7 +178,8 @@ parameter_describe(size_t index)
     }
     return (struct mu_metadata_parameter){
         .name = row->name,
-        .type = "string",
+        .type = row->type ? row->type : "string",
+        .options = row->options,
         .fallback = row->fallback && *row->fallback ? row->fallback : NULL,
         .summary = row->summary,
         .description = description,

@@ -67,8 +67,8 @@ class PostgresqlTest(LabTest):
         self.lab.wait(lambda: text in self.database.attributes(name, node).get(node, ""),
                       f"{name} of {node} has {text}")
 
-    def parameter(self, name, value):
-        self.good("resource", "param", PRIMITIVE, "set", name, value, "--wait")
+    def parameter(self, name, value, *options):
+        self.good("resource", "param", PRIMITIVE, "set", name, value, "--wait", *options)
 
     def standby(self, *nodes):
         self.good("node", "standby", *nodes, "--wait")
@@ -175,10 +175,10 @@ class Modes(PostgresqlTest):
         self.online(*self.standbys)
 
     def test_a_mistyped_parameter_stops_nothing(self):
-        self.parameter("max_lag", "much")
+        self.parameter("max_lag", "much", "--force")
         self.await_attribute(self.primary, "replication-problem", "max_lag is invalid")
         self.parameter("max_lag", "16MB")
-        self.parameter("without_standby", "blok")
+        self.parameter("without_standby", "blok", "--force")
         self.await_attribute(self.primary, "replication-required", "1")
         self.parameter("without_standby", "continue")
         self.assertNotIn("shutdown request", self.read_log(self.primary)[self.offsets[self.primary]:])

@@ -10,7 +10,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from on_file import EMPTY, OnFile, needs_agents, run_tests  # noqa: E402
+from on_file import EMPTY, PROGRAM, OnFile, needs_agents, run_tests  # noqa: E402
 
 AGENT = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 
@@ -338,6 +338,36 @@ class ClusterOnly(OnFile):
             done = self.run_tool(*line.split())
             self.assertNotEqual(done.returncode, 0, line)
             self.assertIn(f'"{self.path}"', done.stderr, line)
+
+
+class ParameterValues(OnFile):
+    def setUp(self):
+        super().setUp()
+        agent = os.path.abspath(f"{os.path.dirname(PROGRAM)}/../../agents/postgresql")
+        for provider in "muster", "other":
+            folder = f"{self.environment['OCF_ROOT']}/resource.d/{provider}"
+            os.mkdir(folder)
+            os.symlink(agent, f"{folder}/postgresql")
+            self.good("configure", "primitive", provider, f"ocf:{provider}:postgresql", "params",
+                      f"pgdata=/{provider}", "bindir=/b", "replication_password=x", "mode=async")
+
+    def test_every_route_refuses_an_invalid_value(self):
+        for name, bad, good in (("mode", "snyc", "sync"), ("without_standby", "Block", "block"),
+                                ("max_lag", "16", "1gb"), ("standby_timeout", "soon", "1min")):
+            self.refused("resource", "param", "muster", "set", name, bad, holds=f'"{bad}" for')
+            self.good("resource", "param", "muster", "set", name, good)
+        text = self.good("configure", "show").replace("=sync", "=snyc")
+        for command in ("configure load update -", "apply -", "configure set muster.mode snyc",
+                        "configure primitive new ocf:muster:postgresql params mode=snyc",
+                        "configure clone all muster params mode=snyc"):
+            self.refused(*command.split(), text=text, holds="specify sync or async")
+
+    def test_other_providers_and_stored_values_block_nothing(self):
+        self.good("resource", "param", "other", "set", "mode", "snyc")
+        self.good("resource", "param", "muster", "set", "mode", "snyc", "--force")
+        self.good("resource", "param", "muster", "set", "max_lag", "1MB")
+        done = self.run_tool("verify")
+        self.assertEqual((done.stdout + done.stderr).count('"snyc"'), 1)
 
 
 if __name__ == "__main__":

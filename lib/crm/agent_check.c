@@ -3,16 +3,21 @@
 
 #include <string.h>
 
+#include "base/array.h"
+#include "base/size.h"
 #include "base/text.h"
+#include "base/value.h"
+#include "base/vec.h"
 #include "model/names.h"
 #include "model/params.h"
 
 /* Of agents of ocf:heartbeat in a promotable clone. */
 static const struct {
     const char *type;
-    const char *name;    /* Parameter or meta attribute. */
-    const char *value;   /* When it is not set. */
-    const char *harmful; /* Space-separated values; for a path, its suffix. Null: all but 'remedy'. */
+    const char *name;  /* Parameter or meta attribute. */
+    const char *value; /* When it is not set. */
+    const char
+        *harmful; /* Space-separated values; for a path, its suffix. Null: all but 'remedy'. */
     const char *consequence;
     const char *remedy;
     bool is_meta;
@@ -158,6 +163,107 @@ mu_agent_check_stop_timeout(const struct mu_config *config, uint32_t index,
                            resource->id, (long long)(params.timeout_ms / 1000), action->timeout,
                            action->timeout);
             return;
+        }
+    }
+}
+
+typedef MU_VEC(struct mu_pair) pair_list;
+
+/* Includes inherited values, and those under any rule. */
+static pair_list
+values_list(struct mu_arena *arena, const struct mu_config *config, uint32_t index)
+{
+    pair_list list = {0};
+
+    for (; index != MU_CONFIG_NONE; index = config->resources[index].parent) {
+        const struct mu_config_blocks *sets = &config->resources[index].params;
+
+        for (uint32_t i = 0; i < sets->count; i++) {
+            for (uint32_t k = 0; k < sets->blocks[i].pairs_count; k++) {
+                *mu_vec_add(arena, &list) = sets->blocks[i].pairs[k];
+            }
+        }
+    }
+    return list;
+}
+
+static bool
+has_pair(const pair_list *list, const struct mu_pair *pair)
+{
+    return MU_ANY(one, list->items, list->count,
+                  mu_text_equal(one->name, pair->name) &&
+                      mu_text_equal_or_null(one->value, pair->value));
+}
+
+static bool
+is_literal(const char *value)
+{
+    return value && *value && !mu_text_equal(value, "lrm://") &&
+           !mu_text_equal(value, MU_NAMES_HIDDEN) && !mu_text_equal(value, "#default");
+}
+
+/* Returns what the agent expects instead of the value, or null if nothing rules it out. */
+static const char *
+expectation_find(struct mu_arena *arena, const struct mu_verify_agent *agent,
+                 const struct mu_pair *pair)
+{
+    const struct mu_verify_parameter *parameter = MU_FIND(
+        one, agent->parameters, agent->parameters_count, mu_text_equal(one->name, pair->name));
+    const char *text = NULL;
+
+    if (!parameter) {
+        return NULL;
+    }
+    if (mu_text_equal_or_null(parameter->type, "size")) {
+        return mu_size_parse(pair->value) > 0 ? NULL : MU_SIZE_EXPECTED;
+    }
+    if (mu_text_equal_or_null(parameter->type, "duration")) {
+        return mu_value_duration_ms(pair->value, -1) >= 0 ? NULL : "a duration, such as 5s";
+    }
+    for (size_t i = 0; i < parameter->options_count; i++) {
+        const char *option = parameter->options[i];
+
+        if (mu_text_equal(option, pair->value)) {
+            return NULL;
+        }
+        text = text ? mu_text_make(arena, "%s or %s", text, option) : option;
+    }
+    return text;
+}
+
+void
+mu_agent_check_values(const struct mu_config *config, uint32_t index,
+                      const struct mu_config *former, const struct mu_verify_options *options,
+                      struct mu_report *report)
+{
+    const struct mu_config_resource *resource = &config->resources[index];
+    pair_list old = {0};
+    pair_list values;
+
+    if (resource->kind != MU_RESOURCE_PRIMITIVE || !options->agent ||
+        !mu_text_equal_or_null(resource->provider, MU_AGENT_CHECK_PROVIDER)) {
+        return;
+    }
+    if (former) {
+        old = values_list(report->arena, former, mu_config_find_resource(former, resource->id));
+    }
+    values = values_list(report->arena, config, index);
+    for (size_t i = 0; i < values.count; i++) {
+        const struct mu_pair *pair = &values.items[i];
+        const struct mu_verify_agent *agent;
+        const char *expected;
+
+        if (!is_literal(pair->value) || has_pair(&old, pair)) {
+            continue;
+        }
+        agent = options->agent(options->context, resource->class_name, resource->provider,
+                               resource->type);
+        expected = agent ? expectation_find(report->arena, agent, pair) : NULL;
+        if (expected) {
+            (void)mu_report_error(report, MU_CODE_VALUE, NULL,
+                                  "resource \"%.80s\": invalid value \"%.80s\" for %s; specify %s",
+                                  resource->id, pair->value, pair->name, expected);
+            mu_report_set_name(report, report->count - 1, pair->name);
         }
     }
 }

@@ -246,6 +246,7 @@ agent_settings_check(struct verify *verify, const struct mu_config *config)
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (is_name_wanted(verify, config->resources[i].id)) {
             mu_schedule_check_values(config, i, verify->options, verify->report);
+            mu_agent_check_values(config, i, NULL, verify->options, verify->report);
             mu_ip_check_values(config, i, verify->report);
         }
         if (is_name_wanted(verify, config->resources[i].id) ||

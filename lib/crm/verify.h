@@ -21,8 +21,11 @@
 struct mu_verify_parameter {
     const char *name;
     bool is_required;
-    bool is_unique; /* No two resources of the agent may share a value. */
-    const char *old_name; /* By which it may be given as well; null: none. */
+    bool is_unique;             /* No two resources of the agent may share a value. */
+    const char *old_name;       /* By which it may be given as well; null: none. */
+    const char *type;           /* Or null. */
+    const char *const *options; /* The values of a "select". */
+    size_t options_count;
 };
 
 struct mu_verify_action {
@@ -42,10 +45,8 @@ struct mu_verify_agent {
 
 /* Returns what is known of an agent, or null when it is not installed here: of
  * units and scripts of init just that they are there. 'provider' may be null. */
-typedef const struct mu_verify_agent *mu_verify_agent_fn(void *context,
-                                                         const char *class,
-                                                         const char *provider,
-                                                         const char *type);
+typedef const struct mu_verify_agent *mu_verify_agent_fn(void *context, const char *class,
+                                                         const char *provider, const char *type);
 
 /* Returns what keeps the program at 'path' from being run on this machine, on
  * 'arena'; null: nothing. */
@@ -69,14 +70,14 @@ enum mu_verify_roles {
 
 struct mu_verify_options {
     enum mu_verify_roles roles;
-    mu_verify_agent_fn *agent; /* Null: agents are not checked. */
-    void *context;             /* Handed to 'agent'. */
-    mu_verify_nearest_fn *nearest; /* Null: no agent is suggested. */
-    mu_verify_program_fn *program; /* Null: programs are not looked for. */
-    mu_verify_unit_stop_fn *unit_stop; /* Null: stop timeouts are not checked. */
+    mu_verify_agent_fn *agent;            /* Null: agents are not checked. */
+    void *context;                        /* Handed to 'agent'. */
+    mu_verify_nearest_fn *nearest;        /* Null: no agent is suggested. */
+    mu_verify_program_fn *program;        /* Null: programs are not looked for. */
+    mu_verify_unit_stop_fn *unit_stop;    /* Null: stop timeouts are not checked. */
     const struct mu_zone_database *zones; /* Null: values of schedules are not checked. */
     bool (*has_user)(const char *name);   /* Null: their users are not checked. */
-    const char *const *names;  /* Objects to look at; null: all. */
+    const char *const *names;             /* Objects to look at; null: all. */
     size_t names_count;
     bool may_lack_agents; /* One that is not here is a warning only. */
     int64_t now_ms;       /* Wall clock; 0: whether a date is over is not
@@ -84,8 +85,7 @@ struct mu_verify_options {
 };
 
 /* Reports all findings about 'cib'. 0, or -EBADMSG when one is an error. */
-MU_NODISCARD int mu_verify_config(const struct mu_doc *cib,
-                                  const struct mu_verify_options *options,
+MU_NODISCARD int mu_verify_config(const struct mu_doc *cib, const struct mu_verify_options *options,
                                   struct mu_report *report);
 
 #endif /* MU_CRM_VERIFY_H */

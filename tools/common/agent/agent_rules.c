@@ -44,11 +44,19 @@ parameters_read(struct mu_arena *arena, const struct mu_doc_element *root,
         const char *name = mu_doc_get(item, "name");
         const char *value = mu_doc_get(content, "default");
         const char *old_name = mu_doc_get(item, "obsoletes");
+        MU_VEC(const char *) options = {0};
 
+        MU_DOC_FOREACH_NAMED(option, content, "option") {
+            *mu_vec_add(arena, &options) =
+                mu_arena_strdup(arena, mu_doc_get_or(option, "value", ""));
+        }
         if (name) {
             *mu_vec_add(arena, &parameters) = (struct mu_verify_parameter){
                 .name = mu_arena_strdup(arena, name),
                 .old_name = old_name ? mu_arena_strdup(arena, old_name) : NULL,
+                .type = mu_arena_strdup(arena, mu_doc_get(content, "type")),
+                .options = options.items,
+                .options_count = options.count,
                 /* What has a default need not be given, nor a name of old. */
                 .is_required = mu_value_bool(mu_doc_get(item, "required"), false) &&
                                !mu_value_bool(mu_doc_get(item, "deprecated"), false) &&

@@ -654,6 +654,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
 
     if (!code && !is_restore(edit)) {
         code = mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
+        code = code ? code : mu_validate_agent_values(tool, mu_cib_edit_before(edit), edit->doc);
     }
     if (code) {
         return code;

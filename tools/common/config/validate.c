@@ -5,6 +5,7 @@
 
 #include "base/index.h"
 #include "base/text.h"
+#include "crm/agent_check.h"
 #include "crm/verify.h"
 #include "job/schedule_config.h"
 #include "sys/nss.h"
@@ -218,4 +219,35 @@ mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct 
     return fault.message ? mu_tool_reject(tool, MU_TOOL_FAILED, fault.field,
                                           "%s; nothing was changed", fault.message)
                          : MU_TOOL_OK;
+}
+
+int
+mu_validate_agent_values(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
+{
+    struct mu_agent_rules rules = {.arena = &tool->arena};
+    const struct mu_verify_options options = {.agent = mu_agent_rules_find, .context = &rules};
+    const struct mu_config *former;
+    const struct mu_config *config;
+    MU_XML_AUTO struct mu_doc *doc = NULL;
+    struct mu_report report;
+
+    if (tool->is_forced ||
+        !mu_xml_search(mu_doc_root(after), NULL, "provider", MU_AGENT_CHECK_PROVIDER) ||
+        mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0) {
+        return MU_TOOL_OK;
+    }
+    if (mu_doc_parse(before, &doc, NULL) < 0 ||
+        mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
+        former = NULL;
+    }
+    mu_report_init(&report, &tool->arena);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        mu_agent_check_values(config, i, former, &options, &report);
+    }
+    if (report.count == 0) {
+        return MU_TOOL_OK;
+    }
+    mu_diagnostic_add(tool, &report.items[0]);
+    return mu_tool_fail(tool, "%s; nothing was changed (use --force to override)",
+                        report.items[0].message);
 }
