@@ -151,7 +151,10 @@ standby_summarize(const struct mu_pg_summary_context *context, const struct mu_p
         summary->problem = mu_pg_summary_explain_obstacle(context, facts);
     }
     if (server->is_streaming && has_source && !is_failed) {
-        summary->lag = mu_text_make(context->arena, "%" PRIu64, server->lag);
+        /* A stalled stream looks current from here, but the primary then removes the holder. */
+        if (obstacle != MU_PG_NO_HOLDER || server->lag > facts->settings.max_lag) {
+            summary->lag = mu_text_make(context->arena, "%" PRIu64, server->lag);
+        }
         summary->state = mu_text_equal(summary->score, MU_PG_SCORE_NEVER) ? "catchup"
                          : facts->cluster.record.is_async                 ? "async"
                                                                           : "sync";

@@ -197,6 +197,19 @@ START_TEST(no_loss_is_advised_while_a_holder_starts)
 }
 END_TEST
 
+START_TEST(the_lag_of_a_stalled_standby_is_unknown)
+{
+    const struct mu_pg_summary_context context = {&arena, &names, "db", "/data"};
+
+    standby_init();
+    node.cluster.reports[1] = (struct mu_pg_report){.phase = MU_PG_PHASE_PRIMARY, .term = 5};
+    node.server.is_streaming = true;
+    ck_assert_pstr_eq(mu_pg_summary_make(&context, &node).lag, "0");
+    node.cluster.record.holders = OTHER;
+    ck_assert_ptr_null(mu_pg_summary_make(&context, &node).lag);
+}
+END_TEST
+
 START_TEST(a_holder_leaves_before_its_repair)
 {
     standby_init();
@@ -352,6 +365,7 @@ main(void)
     tcase_add_test(tests, standbys_are_evaluated_by_progress_lag_and_slot);
     tcase_add_test(tests, a_promotion_stores_the_change_of_another_node_again);
     tcase_add_test(tests, no_loss_is_advised_while_a_holder_starts);
+    tcase_add_test(tests, the_lag_of_a_stalled_standby_is_unknown);
     tcase_add_test(tests, a_holder_leaves_before_its_repair);
     tcase_add_test(tests, a_promotion_seals_before_a_start);
     tcase_add_test(tests, a_restored_record_outranks_the_lost_changes);
