@@ -178,8 +178,9 @@ class Setup(unittest.TestCase):
         processes = "pgrep -fx '/bin/sleep 54321'; pgrep -P 1 -x musterd"
         before = alpha.run(processes)
 
+        self.assertEqual(command_in(again), first)
+        second = command_in(alpha.run("muster cluster add --force"))
         self.refused(beta, first, "rejected the join code")
-        second = command_in(again)
         self.refused(beta, second[:-1] + ("0" if second[-1] != "0" else "1"), "typing error")
         again = self.check_join_undone(alpha, beta, second)
         self.check_interrupted(beta, again)

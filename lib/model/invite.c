@@ -78,3 +78,39 @@ mu_invite_parse_code(const char *text, char ret_code[MU_INVITE_SIZE])
     mu_invite_format_code(values, ret_code);
     return 0;
 }
+
+/* Counts the pairs of adjacent characters that are new, and not part of a run like "aa" or "ab". */
+static size_t
+irregular_pairs_count(const char *text)
+{
+    size_t count = 0;
+
+    for (const char *at = text; at[0] && at[1]; at++) {
+        int step = (unsigned char)at[1] - (unsigned char)at[0];
+
+        count += (step < -1 || step > 1) && strstr(text, (char[]){at[0], at[1], '\0'}) == at;
+    }
+    return count;
+}
+
+const char *
+mu_invite_check_secret(const char *secret)
+{
+    enum { LENGTH_MIN = 20, PAIRS_MIN = 10 };
+
+    if (!*secret) {
+        return "it is empty";
+    }
+    if (strpbrk(secret, "\r\n")) {
+        return "it has more than one line";
+    }
+    if (strlen(secret) < LENGTH_MIN) {
+        return "it is too short (fewer than 20 characters)";
+    }
+    if ((strncmp(secret, "{{", 2) == 0 || strncmp(secret, "${", 2) == 0) &&
+        secret[strlen(secret) - 1] == '}') {
+        return "it is a template variable that was not expanded";
+    }
+    return irregular_pairs_count(secret) < PAIRS_MIN ? "it is too weak (repetitions or sequences)"
+                                                     : NULL;
+}

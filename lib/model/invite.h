@@ -23,4 +23,8 @@ void mu_invite_format_code(const unsigned char random[MU_INVITE_RANDOM_SIZE],
  * when it is malformed. */
 MU_NODISCARD int mu_invite_parse_code(const char *text, char ret_code[MU_INVITE_SIZE]);
 
+/* Returns why 'secret', which a user has chosen instead of codes, is too weak or malformed; or
+ * null. It finds mistakes and placeholders, and cannot prove that a secret is random. */
+const char *mu_invite_check_secret(const char *secret);
+
 #endif /* MU_MODEL_INVITE_H */

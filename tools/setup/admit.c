@@ -22,6 +22,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/host/local_settings.h"
@@ -30,14 +31,19 @@
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
 #include "tools/setup/remote_admit.h"
+#include "tools/setup/secret.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
+#include "tools/setup/state.h"
+#include "tools/setup/unattended.h"
 
 enum {
     OPEN_MS = 30 * 60 * 1000,
     CLOCK_POLL_MS = 60000, /* Interval between clock checks. */
     HELLO_MS = 10000,
     JOINED_MS = 300000,
+    GRACE_MS = 5000,   /* For the daemon of a machine whose command was killed. */
+    REUSE_MS = 10000,  /* A code that expires sooner is replaced. */
     ATTEMPTS_MAX = 10, /* Failed handshakes after which admission closes. */
     PINGS = 5,
     GATHER_MS = 200, /* For the next machine of a batch. */
@@ -46,6 +52,8 @@ enum {
 };
 
 static const char lock_path[] = "/run/muster/join.lock";
+/* Describes the code that the holder of the lock accepts. */
+static const char invitation_path[] = "/run/muster/join.code";
 
 struct admit {
     struct mu_tool *tool;
@@ -55,7 +63,9 @@ struct admit {
     int socket;
     int64_t end_ms;
     unsigned attempts;
-    bool is_remote; /* It admits only remote nodes, as 'offer' describes. */
+    const char *options; /* Identifies the options of the command. */
+    bool has_secret;     /* The machine has proven the secret, and tries again by itself. */
+    bool is_remote;      /* It admits only remote nodes, as 'offer' describes. */
     struct mu_setup_remote_offer offer;
     int64_t left; /* Machines that may still use the code; 0: each gets a new code. */
 };
@@ -80,10 +90,43 @@ join_command_text(const struct admit *admit)
                         admit->code, admit->is_remote ? " --remote" : "");
 }
 
+static json_t *
+invitation_pack(const struct admit *admit)
+{
+    /* clang-format off */
+    return json_pack("{s:s, s:s, s:s, s:I, s:I, s:b, s:b}", "next", join_command_text(admit),
+                     "code", admit->code, "options", admit->options,
+                     "end_ms", (json_int_t)admit->end_ms, "left", (json_int_t)admit->left,
+                     "remote", admit->is_remote, "guest", admit->offer.guest != NULL);
+    /* clang-format on */
+}
+
+/* After a failure, a repeated command only makes a new code. */
+static void
+invitation_store(const struct admit *admit)
+{
+    json_auto_t *invitation = invitation_pack(admit);
+
+    (void)json_dump_file(invitation, invitation_path, JSON_COMPACT);
+}
+
+/* A code is valid only once. */
+static void
+invitation_renew(struct admit *admit, struct mu_setup_channel *channel)
+{
+    if (join_code_generate(admit)) {
+        admit->end_ms = 0;
+        return;
+    }
+    invitation_store(admit);
+    (void)mu_setup_channel_send(
+        channel, json_pack("{s:s, s:s}", "next", join_command_text(admit), "code", admit->code));
+}
+
 /* How long a message and its answer take, the shortest of a few: what the network
  * needs, and not what else the machines do. */
-static int
-round_trip_measure(struct mu_setup_channel *channel, uint32_t *ret_us)
+int
+mu_setup_admit_measure_round_trip(struct mu_setup_channel *channel, uint32_t *ret_us)
 {
     *ret_us = 0;
     for (int i = 0; i < PINGS; i++) {
@@ -109,10 +152,9 @@ round_trip_measure(struct mu_setup_channel *channel, uint32_t *ret_us)
     return 0;
 }
 
-/* Parses a join request; 'conf' is the local one. Returns false with a message if it is invalid. */
-static bool
-join_request_parse(const json_t *hello, const struct mu_ringconf *conf,
-                   struct mu_ringconf_node *ret_node, struct mu_errbuf *err)
+bool
+mu_setup_admit_parse_hello(const json_t *hello, const struct mu_ringconf *conf,
+                           struct mu_ringconf_node *ret_node, struct mu_errbuf *err)
 {
     const json_t *addresses = json_object_get(hello, "addresses");
     const char *cluster = mu_field_text(hello, "cluster");
@@ -163,8 +205,8 @@ is_remote_node(struct mu_tool *tool, const char *name)
     return node && mu_status_fold_is_remote(node);
 }
 
-/* Adds the node to the nodelist, unless an interrupted attempt has left it there. Sets
- * '*ret_is_new' if this call added it. */
+/* Adds the node to the nodelist, unless an interrupted attempt has left it there. Returns 0,
+ * -EEXIST for a lasting conflict, or another negative errno. */
 static int
 node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
          uint32_t round_trip_us, struct mu_errbuf *err)
@@ -177,6 +219,10 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
                       "host name, or run \"muster cluster remove %s\" on a cluster node first",
                       node->name, node->name);
         return -EEXIST;
+    }
+    if (!known && admit->has_secret && !mu_setup_state_has_config(admit->tool)) {
+        mu_errbuf_set(err, "the first nodes of the cluster are still starting");
+        return -EAGAIN;
     }
     if (!known) {
         return mu_setup_members_change(
@@ -191,7 +237,8 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
                       "node \"%s\" already exists and is a cluster "
                       "member; give this machine a different host name",
                       node->name);
-        return -EEXIST;
+        /* The cluster might not have noticed yet that the machine was replaced. */
+        return mu_setup_contact_is_node(node->addresses[0], known) ? -EAGAIN : -EEXIST;
     }
     if (strcmp(known->addresses[0], node->addresses[0]) != 0) {
         mu_errbuf_set(err,
@@ -240,56 +287,79 @@ config_and_keys_pack(struct mu_tool *tool, const char *key_path)
                      key_read(tool, MU_REMOTE_KEY_PACEMAKER_PATH));
 }
 
-/* Sees one machine through. Once it has the key, the code is another one. */
+/* Waits for the result of a machine that has the package, and removes its node after a failure. */
 static void
+join_result_wait(struct admit *admit, struct mu_setup_channel *channel,
+                 const struct mu_ringconf_node *node)
+{
+    json_auto_t *answer = NULL;
+    int error = mu_setup_channel_receive(channel, JOINED_MS, &answer);
+    int64_t end_ms = mu_clock_now().ms + (error && admit->has_secret ? GRACE_MS : 0);
+    struct mu_errbuf err;
+
+    do {
+        if (mu_field_is_true(answer, "joined") || is_member(admit->tool, node->name)) {
+            return;
+        }
+        (void)poll(NULL, 0, GATHER_MS);
+    } while (mu_clock_now().ms < end_ms);
+    syslog(LOG_WARNING, "node \"%s\" failed to join; removing it from corosync.conf", node->name);
+    (void)mu_setup_members_change(
+        admit->tool,
+        &(struct mu_setup_members_change){.change = mu_setup_members_remove_request(node->name),
+                                          .undo = mu_setup_members_add_request(node, 0),
+                                          .absent = node->name},
+        &err);
+}
+
+/* Sees one machine through. Returns whether it was sent the key. */
+static bool
 join_request_serve(struct admit *admit, struct mu_setup_channel *channel, const json_t *hello)
 {
     struct mu_tool *tool = admit->tool;
     struct mu_ringconf_node node;
     struct mu_ringconf conf = {0};
-    struct mu_errbuf err = {.text = "cannot read corosync.conf on the existing "
-                                    "cluster node"};
+    struct mu_errbuf err = {.text = "cannot read corosync.conf on the existing cluster node"};
     uint32_t round_trip_us = 0;
-    json_auto_t *answer = NULL;
-    bool can_admit;
-    bool is_there;
+    int error = -EEXIST;
+    json_t *package;
+    bool is_known;
 
-    if (round_trip_measure(channel, &round_trip_us)) {
-        return;
+    if (mu_setup_admit_measure_round_trip(channel, &round_trip_us)) {
+        return false;
     }
-    can_admit = mu_local_settings_read_corosync(tool, &conf);
     if (mu_field_is_true(hello, "no_self_fencing") && mu_setup_self_fencing_is_on(tool)) {
         mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
-        can_admit = false;
+    } else if (mu_local_settings_read_corosync(tool, &conf) &&
+               mu_setup_admit_parse_hello(hello, &conf, &node, &err)) {
+        error = node_add(admit, &conf, &node, round_trip_us, &err);
     }
-    if (!can_admit || !join_request_parse(hello, &conf, &node, &err) ||
-        node_add(admit, &conf, &node, round_trip_us, &err)) {
-        (void)mu_setup_channel_send(channel, json_pack("{s:s}", "refused", err.text));
-        return;
+    if (error) {
+        (void)mu_setup_channel_send(
+            channel, json_pack("{s:s}", admit->has_secret && error != -EEXIST ? "wait" : "refused",
+                               err.text));
+        return false;
     }
     syslog(LOG_NOTICE, "node \"%s\" is joining the cluster", node.name);
-    /* From here on the code is worth nothing. */
-    is_there = mu_setup_channel_send(channel, config_and_keys_pack(tool, conf.key_path)) == 0 &&
-               mu_setup_channel_receive(channel, JOINED_MS, &answer) == 0 &&
-               mu_field_is_true(answer, "joined");
-    if (!is_there && !is_member(tool, node.name)) {
-        syslog(LOG_WARNING,
-               "node \"%s\" failed to join; removing it from "
-               "corosync.conf",
-               node.name);
-        (void)mu_setup_members_change(
-            tool,
-            &(struct mu_setup_members_change){
-                .change = mu_setup_members_remove_request(node.name),
-                .undo = mu_setup_members_add_request(&node, round_trip_us),
-                .absent = node.name},
-            &err);
+    if (!admit->has_secret) {
+        (void)unlink(invitation_path); /* The code is used up. */
     }
-    if (join_code_generate(admit)) {
-        admit->end_ms = 0; /* A code is valid only once. */
-        return;
+    /* The first nodes of a cluster need each other for quorum, so none is waited for. */
+    is_known = admit->has_secret && mu_ringconf_find_node(&conf, node.name);
+    package = config_and_keys_pack(tool, conf.key_path);
+    (void)json_object_set_new(package, "known", json_boolean(is_known));
+    (void)mu_setup_channel_send(channel, package);
+    if (!is_known) {
+        join_result_wait(admit, channel, &node);
     }
-    (void)mu_setup_channel_send(channel, json_pack("{s:s}", "next", join_command_text(admit)));
+    return true;
+}
+
+void
+mu_setup_admit_with_secret(struct mu_tool *tool, struct mu_setup_channel *channel,
+                           const json_t *hello)
+{
+    (void)join_request_serve(&(struct admit){.tool = tool, .has_secret = true}, channel, hello);
 }
 
 /* Takes the next connection. Returns whether it has proven the code and sent hello. */
@@ -303,7 +373,7 @@ joining_node_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_o
     if (fd < 0) {
         return false;
     }
-    error = mu_setup_channel_accept(fd, &admit->key, &ret_one->channel);
+    error = mu_setup_channel_open(fd, &admit->key, MU_TLS_SERVER, &ret_one->channel);
     if (error) {
         admit->attempts += error == -EACCES;
         syslog(LOG_WARNING, "join attempt rejected: the client did not "
@@ -329,11 +399,9 @@ remote_joins_serve(struct admit *admit, const struct mu_setup_remote_candidate *
     if (admit->left > 0) {
         admit->left -= (int64_t)joined;
         admit->end_ms = admit->left > 0 ? admit->end_ms : 0;
-    } else if (join_code_generate(admit)) {
-        admit->end_ms = 0;
+        invitation_store(admit);
     } else {
-        (void)mu_setup_channel_send(batch->channel,
-                                    json_pack("{s:s}", "next", join_command_text(admit)));
+        invitation_renew(admit, batch->channel);
     }
 }
 
@@ -353,8 +421,8 @@ connections_serve(struct admit *admit)
              poll(&ready, 1, GATHER_MS) > 0);
     if (count > 0 && admit->is_remote) {
         remote_joins_serve(admit, batch, count);
-    } else if (count > 0) {
-        join_request_serve(admit, batch->channel, batch->hello);
+    } else if (count > 0 && join_request_serve(admit, batch->channel, batch->hello)) {
+        invitation_renew(admit, batch->channel);
     }
     for (size_t i = 0; i < count; i++) {
         json_decref(batch[i].hello);
@@ -418,6 +486,7 @@ serve(struct admit *admit)
         }
         connections_serve(admit);
     }
+    (void)unlink(invitation_path);
     syslog(LOG_INFO, "no longer accepting requests to join the cluster");
 }
 
@@ -436,7 +505,11 @@ background_start(struct admit *admit)
     child = mu_spawn_fork(&(struct mu_spawn_worker){.options = {MU_SPAWN_DETACHED}});
     if (child == 0) {
         (void)close(pipes[0]);
-        admit->socket = lock_take() ? -EBUSY : mu_setup_channel_listen(admit->address);
+        admit->socket =
+            lock_take() ? -EBUSY : mu_setup_channel_listen(admit->address, MU_SETUP_CHANNEL_PORT);
+        if (admit->socket >= 0) {
+            invitation_store(admit);
+        }
         word = (char)(admit->socket < 0 ? -admit->socket : 0);
         (void)!write(pipes[1], &word, 1);
         (void)close(pipes[1]);
@@ -459,26 +532,58 @@ background_start(struct admit *admit)
     return MU_TOOL_OK;
 }
 
+/* Returns the invitation that stays valid for a while, a new reference; or null. */
+static json_t *
+invitation_load(void)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    json_auto_t *invitation = json_load_file(invitation_path, 0, NULL);
+    int fd = open(lock_path, O_RDWR | O_CLOEXEC);
+    bool is_served = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return is_served && mu_field_number(invitation, "end_ms") > mu_clock_now().ms + REUSE_MS
+               ? json_incref(invitation)
+               : NULL;
+}
+
 static void
-invitation_print(const struct admit *admit, int64_t open_ms)
+invitation_print(struct mu_tool *tool, const json_t *invitation)
 {
     const char *what = "a node, run this command on the new node";
+    long long left = mu_field_number(invitation, "left");
+    long long open_ms = mu_field_number(invitation, "end_ms") - mu_clock_now().ms;
 
-    if (admit->offer.guest) {
+    if (mu_field_is_true(invitation, "guest")) {
         what = "the guest node, run this command inside it";
-    } else if (admit->left > 1) {
-        what = mu_text_make(&admit->tool->arena,
-                            "up to %lld remote nodes, run this command on each of them",
-                            (long long)admit->left);
-    } else if (admit->is_remote) {
+    } else if (left > 1) {
+        what = mu_text_make(&tool->arena,
+                            "up to %lld remote nodes, run this command on each of them", left);
+    } else if (mu_field_is_true(invitation, "remote")) {
         what = "a remote node, run this command on the new node";
     }
-    mu_output_format("To add %s within %lld minutes:\n    %s\n", what,
-                     (long long)((open_ms + 59999) / 60000), join_command_text(admit));
+    mu_setup_join_print_next(tool,
+                             mu_text_make(&tool->arena, "To add %s within %lld minutes:", what,
+                                          (open_ms + 59999) / 60000),
+                             invitation);
+}
+
+void
+mu_setup_admit_print(struct mu_tool *tool)
+{
+    json_auto_t *invitation = invitation_load();
+
+    if (invitation && !mu_field_is_true(invitation, "remote")) {
+        invitation_print(tool, invitation);
+    } else {
+        mu_output_line("To add a node, run \"muster cluster add\".");
+    }
 }
 
 static int
-admit_start(struct admit admit, int64_t open_ms)
+invitation_open(struct admit admit, int64_t open_ms)
 {
     struct mu_tool *tool = admit.tool;
     const struct mu_ringconf_node *node = NULL;
@@ -511,16 +616,44 @@ admit_start(struct admit admit, int64_t open_ms)
                                                "crypto_hash in corosync.conf");
     }
     admit.address = node->addresses[0];
-    open_ms = open_ms > 0 ? open_ms : OPEN_MS;
     admit.end_ms = mu_clock_now().ms + open_ms;
     if (join_code_generate(&admit)) {
         return mu_tool_fail(tool, "cannot generate random numbers for the join code");
     }
     code = background_start(&admit);
     if (!code) {
-        invitation_print(&admit, open_ms);
+        json_auto_t *invitation = invitation_pack(&admit);
+
+        mu_result_set_changed(tool, true);
+        invitation_print(tool, invitation);
     }
     return code;
+}
+
+/* Keeps a code that was made with the same options, because it might be on its way to a machine. */
+static int
+admit_start(struct admit admit, int64_t open_ms)
+{
+    struct mu_tool *tool = admit.tool;
+    json_auto_t *invitation = invitation_load();
+
+    open_ms = open_ms > 0 ? open_ms : OPEN_MS;
+    admit.options =
+        mu_text_make(&tool->arena, "%lld %d %lld %s", (long long)open_ms, admit.is_remote,
+                     (long long)admit.left, admit.offer.guest ? admit.offer.guest : "");
+    if (!tool->is_forced && mu_field_text_equals(invitation, "options", admit.options)) {
+        invitation_print(tool, invitation);
+        return MU_TOOL_OK;
+    }
+    if (!tool->is_dry_run) {
+        return invitation_open(admit, open_ms);
+    }
+    mu_result_set_changed(tool, true);
+    mu_output_format("This node would accept join requests%s.\n",
+                     admit.offer.guest ? " of one guest node"
+                     : admit.is_remote ? " of remote nodes"
+                                       : ", one machine at a time, each with its own join code");
+    return MU_TOOL_OK;
 }
 
 int
@@ -551,13 +684,40 @@ remote_admit_start(struct mu_tool *tool, int64_t open_ms)
                              mu_arguments_text(tool, "--count"), MU_NODES_COUNT_MAX);
     }
     admit.left = admit.offer.guest ? 1 : admit.left;
-    if (tool->is_dry_run) {
-        mu_output_format("This node would accept join requests of %s.\n",
-                         admit.offer.guest ? "one guest node" : "remote nodes");
-        return MU_TOOL_OK;
-    }
-    code = mu_setup_machine_inspect(tool, &machine);
+    code = tool->is_dry_run ? MU_TOOL_OK : mu_setup_machine_inspect(tool, &machine);
     return code ? code : admit_start(admit, open_ms);
+}
+
+static int
+secret_set(struct mu_tool *tool)
+{
+    const char *option = mu_arguments_has(tool, "--no-secret") ? "--no-secret" : "--secret-file";
+    bool has_secret = mu_arguments_has(tool, "--secret-file");
+    struct mu_setup_machine machine;
+    struct mu_tls_key key;
+    int code;
+
+    for (size_t i = 0; i < tool->given.count; i++) {
+        const char *other = tool->given.items[i].option->name;
+
+        if (strcmp(other, option) != 0 &&
+            !mu_arguments_find_declaration(mu_arguments_common, other)) {
+            return mu_tool_usage(tool, "cannot use %s together with %s", other, option);
+        }
+    }
+    code = has_secret ? mu_setup_secret_read(tool, &key) : MU_TOOL_OK;
+    code = code ? code : mu_setup_machine_inspect(tool, &machine);
+    if (code || !has_secret) {
+        code = code ? code : mu_setup_secret_disable(tool);
+        if (!code) {
+            mu_output_format("This node %s no secret.\n",
+                             tool->is_dry_run ? "would accept" : "accepts");
+        }
+        return code;
+    }
+    return mu_setup_machine_is_node(&machine)
+               ? mu_setup_secret_enable(tool, &key)
+               : mu_tool_fail(tool, "this machine is not a cluster node; run the command on one");
 }
 
 int
@@ -582,6 +742,10 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
                              "own host name",
                              argv[0]);
     }
+    mu_result_set_changed(tool, false);
+    if (mu_arguments_has(tool, "--secret-file") || mu_arguments_has(tool, "--no-secret")) {
+        return secret_set(tool);
+    }
     if (mu_arguments_has(tool, "--remote") || mu_arguments_has(tool, "--guest") ||
         mu_arguments_has(tool, "--count")) {
         return remote_admit_start(tool, open_ms);
@@ -592,10 +756,9 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
     code = tool->is_dry_run ? MU_TOOL_OK : mu_setup_machine_inspect(tool, &machine);
     code = code ? code : mu_setup_self_fencing_read_args(tool, &self_fencing);
     if (!code && tool->is_dry_run) {
-        mu_output_line("This node would accept join requests, one machine at a "
-                       "time, each with its own join code.");
+        code = mu_setup_admit_start(tool, open_ms);
         mu_setup_self_fencing_preview(tool, &self_fencing, NULL);
-        return MU_TOOL_OK;
+        return code;
     }
     code = code ? code : mu_setup_self_fencing_apply(tool, &self_fencing);
     return code ? code : mu_setup_admit_start(tool, open_ms);

@@ -3,10 +3,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/live.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
@@ -112,6 +114,7 @@ all_daemons_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
     if (mu_setup_machine_is_interrupted()) {
         return mu_tool_fail(tool, "interrupted; nothing was stopped");
     }
+    mu_result_set_changed(tool, true);
     if (mu_setup_members_stop(tool, NULL)) {
         return incomplete_stop_report(tool, conf, false);
     }
@@ -135,6 +138,7 @@ mu_setup_all_stop(struct mu_tool *tool, int argc, char **argv)
     }
     running = mu_setup_peers_list_running(tool, &machine.conf, true);
     if (running && !*running) {
+        mu_result_set_changed(tool, false);
         mu_output_line("musterd is not running on any node that Corosync can "
                        "reach.");
         return MU_TOOL_OK;
@@ -199,6 +203,7 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_setup_machine machine = {0};
     const char *command;
+    const char *running;
     const char *missing;
     bool *has_failed;
     bool is_good;
@@ -217,6 +222,12 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
                                   "unreachable nodes; use --force to start only the "
                                   "reachable nodes");
     }
+    running = mu_setup_peers_list_running(tool, &machine.conf, true);
+    mu_result_set_changed(tool, MU_ANY(node, machine.conf.nodes, machine.conf.nodes_count,
+                                       !has_failed[node - machine.conf.nodes] &&
+                                           !is_in_list(tool, running, node->name)) ||
+                                    (machine.conf.has_device &&
+                                     !mu_setup_machine_systemctl("is-active", "corosync-qdevice")));
     if (tool->is_dry_run) {
         mu_output_format("On each node: %s\n", command);
         return MU_TOOL_OK;

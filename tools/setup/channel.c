@@ -11,7 +11,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/text.h"
 #include "sys/clock.h"
 
 #define REMOTE_HINT " (with --remote for a remote node)"
@@ -31,27 +30,20 @@ struct mu_setup_channel {
 };
 
 int
-mu_setup_channel_derive_key(const char code[MU_INVITE_SIZE], struct mu_tls_key *ret_key)
+mu_setup_channel_derive_key(const char *code, struct mu_tls_key *ret_key)
 {
-    char secret[MU_INVITE_SIZE];
-    char public[sizeof(salt)];
-    gnutls_datum_t from = {.data = (unsigned char *)secret};
-    gnutls_datum_t with = {.data = (unsigned char *)public, .size = sizeof(salt) - 1};
-    int error;
+    const gnutls_datum_t from = {(unsigned char *)(uintptr_t)code, (unsigned)strlen(code)};
+    const gnutls_datum_t with = {(unsigned char *)(uintptr_t)salt, sizeof(salt) - 1};
+    int error = gnutls_pbkdf2(GNUTLS_MAC_SHA256, &from, &with, ITERATIONS, ret_key->bytes,
+                              sizeof(ret_key->bytes));
 
-    mu_text_format(secret, sizeof(secret), "%s", code);
-    mu_text_format(public, sizeof(public), "%s", salt);
-    from.size = (unsigned)strlen(secret);
-    error = gnutls_pbkdf2(GNUTLS_MAC_SHA256, &from, &with, ITERATIONS, ret_key->bytes,
-                          sizeof(ret_key->bytes));
-    explicit_bzero(secret, sizeof(secret));
     return error < 0 ? -EIO : 0;
 }
 
 int
-mu_setup_channel_listen(const char *address)
+mu_setup_channel_listen(const char *address, uint16_t port)
 {
-    int fd = mu_tls_listen(address, MU_SETUP_CHANNEL_PORT);
+    int fd = mu_tls_listen(address, port);
 
     /* Hundreds of remote nodes can come at once. */
     if (fd >= 0) {
@@ -60,10 +52,9 @@ mu_setup_channel_listen(const char *address)
     return fd;
 }
 
-/* Takes ownership of 'fd'. */
-static int
-channel_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
-             struct mu_setup_channel **ret_channel)
+int
+mu_setup_channel_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
+                      struct mu_setup_channel **ret_channel)
 {
     struct mu_tls *tls;
     int error = mu_tls_open(fd, key, role, &tls);
@@ -78,12 +69,6 @@ channel_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
     }
     (*ret_channel)->tls = tls;
     return 0;
-}
-
-int
-mu_setup_channel_accept(int fd, const struct mu_tls_key *key, struct mu_setup_channel **ret_channel)
-{
-    return channel_open(fd, key, MU_TLS_SERVER, ret_channel);
 }
 
 int
@@ -109,7 +94,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
                       address, strerror(-fd), MU_SETUP_CHANNEL_PORT);
         return fd;
     }
-    error = channel_open(fd, key, MU_TLS_CLIENT, ret_channel);
+    error = mu_setup_channel_open(fd, key, MU_TLS_CLIENT, ret_channel);
     if (error == -EPIPE) {
         mu_errbuf_set(err,
                       "the node at %s did not respond; it might be busy with other machines; try "
@@ -128,6 +113,7 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
 void
 mu_setup_channel_local_address(const struct mu_setup_channel *channel, char *buffer, size_t size)
 {
+    static const char mapped[] = "::ffff:"; /* IPv4 on a socket for both families. */
     struct sockaddr_storage address = {0};
     socklen_t length = sizeof(address);
 
@@ -135,6 +121,9 @@ mu_setup_channel_local_address(const struct mu_setup_channel *channel, char *buf
     if (getsockname(mu_tls_get_fd(channel->tls), (struct sockaddr *)&address, &length) == 0) {
         (void)getnameinfo((struct sockaddr *)&address, length, buffer, (socklen_t)size, NULL, 0,
                           NI_NUMERICHOST);
+    }
+    if (strncmp(buffer, mapped, strlen(mapped)) == 0) {
+        memmove(buffer, buffer + strlen(mapped), strlen(buffer) - strlen(mapped) + 1);
     }
 }
 
@@ -198,6 +187,25 @@ mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms, j
         channel->length += (size_t)count;
     }
     return json_is_object(*ret_message) ? 0 : -EPIPE;
+}
+
+int
+mu_setup_channel_ask(struct mu_setup_channel *channel, json_t *message, int64_t timeout_ms,
+                     json_t **ret_answer)
+{
+    int64_t end_ms = mu_clock_now().ms + timeout_ms;
+    int error = mu_setup_channel_send(channel, message);
+
+    while (!error) {
+        error = mu_setup_channel_receive(channel, end_ms - mu_clock_now().ms, ret_answer);
+        if (!error && !json_object_get(*ret_answer, "ping")) {
+            return 0;
+        }
+        json_decref(*ret_answer);
+        error = error ? error : mu_setup_channel_send(channel, json_pack("{s:b}", "pong", 1));
+    }
+    *ret_answer = NULL;
+    return error;
 }
 
 void

@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_SETUP_CHANNEL_H
 #define MU_TOOLS_SETUP_CHANNEL_H
 
-/* Setup channel: messages between two machines that both know a one-time code.
+/* Setup channel: messages between two machines that both know a join code or a secret.
  *
  * See sys/tls.h, with a key that is slowly made from the code. Each side proves that it knows the
  * code before any message is sent; a peer without it learns nothing. Messages are JSON objects. */
@@ -17,21 +17,21 @@
 
 enum {
     MU_SETUP_CHANNEL_PORT = 5405, /* Corosync has the same, of UDP. */
+    MU_SETUP_ADDRESS_SIZE = 64,
 };
 
 struct mu_setup_channel;
 
 /* Makes the key for 'code', which takes a moment. 0 or -EIO. */
-MU_NODISCARD int mu_setup_channel_derive_key(const char code[MU_INVITE_SIZE],
-                                             struct mu_tls_key *ret_key);
+MU_NODISCARD int mu_setup_channel_derive_key(const char *code, struct mu_tls_key *ret_key);
 
 /* Returns a socket that listens at 'address', or negative errno. */
-MU_NODISCARD int mu_setup_channel_listen(const char *address);
+MU_NODISCARD int mu_setup_channel_listen(const char *address, uint16_t port);
 
 /* Performs the handshake on 'fd', which it takes over. Returns 0, -EACCES if the peer has the wrong
  * code, or -EPIPE if it sends nothing valid. */
-MU_NODISCARD int mu_setup_channel_accept(int fd, const struct mu_tls_key *key,
-                                         struct mu_setup_channel **ret_channel);
+MU_NODISCARD int mu_setup_channel_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
+                                       struct mu_setup_channel **ret_channel);
 
 /* Connects to 'address'. 0, -EACCES when the code is rejected, or another negative errno; 'err' has
  * the remedy. */
@@ -50,6 +50,10 @@ int mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message);
  * the other one is gone. */
 MU_NODISCARD int mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms,
                                           json_t **ret_message);
+
+/* Does both, and answers the pings that arrive first. After an error, the answer is null. */
+MU_NODISCARD int mu_setup_channel_ask(struct mu_setup_channel *channel, json_t *message,
+                                      int64_t timeout_ms, json_t **ret_answer);
 
 /* Ends it; null is accepted. */
 void mu_setup_channel_free(struct mu_setup_channel *channel);

@@ -13,6 +13,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/live.h"
 #include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
@@ -20,6 +21,7 @@
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
 #include "tools/setup/remote.h"
+#include "tools/setup/secret.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
@@ -152,7 +154,9 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
 
     mu_setup_admit_stop();
     (void)mu_setup_machine_systemctl("disable", "musterd");
-    code = mu_setup_state_stop_daemon(tool);
+    mu_result_set_changed(tool, true);
+    code = mu_setup_secret_disable(tool);
+    code = code ? code : mu_setup_state_stop_daemon(tool);
     /* The other nodes need our vote until their resources have stopped. */
     if (!code && destroy->is_after_all && !mu_setup_peers_wait_stopped(tool, &machine->conf)) {
         code = mu_tool_fail(tool, "musterd has stopped on this node, but might "
@@ -242,7 +246,15 @@ static bool
 has_nothing_to_destroy(struct mu_tool *tool, const struct destroy *destroy)
 {
     const struct mu_setup_machine *machine = &destroy->machine;
+    const struct mu_setup_service *musterd = &machine->services[MU_SETUP_SERVICES_COUNT - 1];
 
+    if (access(MU_SETUP_SECRET_PATH, F_OK) == 0) {
+        return false;
+    }
+    if (destroy->keeps_corosync) {
+        return !destroy->is_all && !musterd->was_enabled && !musterd->was_active &&
+               !destroy->status && !mu_setup_state_has_config(tool);
+    }
     for (size_t i = 0; i < MU_SETUP_SERVICES_COUNT; i++) {
         if (machine->services[i].was_enabled || machine->services[i].was_active) {
             return false;
@@ -263,6 +275,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
         return code;
     }
     if (has_nothing_to_destroy(tool, destroy)) {
+        mu_result_set_changed(tool, false);
         mu_output_line("This machine is not a cluster node; nothing was changed.");
         return MU_TOOL_OK;
     }

@@ -5,29 +5,31 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
+#include "tools/common/host/local_settings.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/peers.h"
 #include "tools/setup/remote.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
+#include "tools/setup/unattended.h"
 
 struct init {
     struct mu_setup_machine machine;
     struct mu_ringconf conf;
     struct mu_ringconf_node node;
     struct mu_setup_self_fencing self_fencing;
-    const char *name;     /* As given, or null. */
-    const char *failover; /* As given, or null. */
-    const char *address;  /* As given, or null. */
-    const char *device;   /* As given, or null. */
-    bool is_again;        /* It is so already. */
-    bool is_example;      /* There is a file, which no cluster uses. */
+    const char *address; /* As given, or null. */
+    bool is_again;       /* corosync.conf is written already. */
+    bool is_example;     /* There is a file, which no cluster uses. */
 };
 
 int
@@ -61,52 +63,124 @@ mu_setup_parse_addresses(struct mu_tool *tool, const char *text, struct mu_ringc
     return mu_ringconf_check_node(node, &err) ? mu_tool_usage(tool, "%s", err.text) : MU_TOOL_OK;
 }
 
+json_t *
+mu_setup_init_pack_settings(const struct mu_tool *tool)
+{
+    return json_pack("{s:s*, s:s*, s:s*}", "name", mu_arguments_text(tool, "--name"), "failover",
+                     mu_arguments_text(tool, "--failover"), "quorum-device",
+                     mu_arguments_text(tool, "--quorum-device"));
+}
+
+bool
+mu_setup_init_match_settings(const json_t *settings, const struct mu_ringconf *conf,
+                             struct mu_errbuf *err)
+{
+    const struct {
+        const char *option;
+        const char *value;
+    } rows[] = {{"name", conf->cluster_name},
+                {"failover", conf->pace.name ? conf->pace.name : "custom"},
+                {"quorum-device", conf->device_host ? conf->device_host : "none"}};
+
+    for (size_t i = 0; i < MU_COUNT(rows); i++) {
+        const char *given = mu_field_text(settings, rows[i].option);
+
+        if (given && strcmp(given, rows[i].value) != 0) {
+            mu_errbuf_set(err,
+                          "--%s is \"%s\", but the cluster has \"%s\"; specify that, or omit "
+                          "the option",
+                          rows[i].option, given, rows[i].value);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The node may have more links, which were added later. */
+static bool
+has_addresses(struct mu_tool *tool, const struct mu_ringconf_node *node, const char *text)
+{
+    char *rest = text ? mu_arena_strdup(&tool->arena, text) : NULL;
+
+    for (size_t i = 0; rest && i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
+        if (node->addresses[i] && strcmp(node->addresses[i], strsep(&rest, ",")) != 0) {
+            return false;
+        }
+    }
+    return !rest;
+}
+
+int
+mu_setup_init_check_repeat(const struct mu_setup_machine *machine)
+{
+    struct mu_tool *tool = machine->tool;
+    const struct mu_ringconf *conf = &machine->conf;
+    json_auto_t *settings = mu_setup_init_pack_settings(tool);
+    struct mu_errbuf err = {.text = "--address differs from its addresses; omit the option"};
+
+    if (!mu_setup_init_match_settings(settings, conf, &err) ||
+        !has_addresses(tool, mu_ringconf_find_node(conf, machine->name),
+                       mu_arguments_text(tool, "--address"))) {
+        return mu_tool_fail(tool,
+                            "this machine is already a node of cluster \"%s\": %s; the settings "
+                            "are in " MU_SETUP_CONF "; to create a new cluster, run \"muster "
+                            "cluster destroy\" first",
+                            conf->cluster_name, err.text);
+    }
+    if (!machine->files[1].before) {
+        return mu_tool_fail(tool,
+                            MU_SETUP_KEY " not found; copy it from another node of cluster "
+                                         "\"%s\", or run \"muster cluster destroy\" before "
+                                         "you create a new cluster",
+                            conf->cluster_name);
+    }
+    return MU_TOOL_OK;
+}
+
+int
+mu_setup_init_repeat(const struct mu_setup_machine *machine,
+                     const struct mu_setup_self_fencing *choice)
+{
+    struct mu_tool *tool = machine->tool;
+    json_auto_t *status = mu_setup_machine_daemon_status(tool);
+
+    mu_output_format("This machine is already node %s of cluster \"%s\".\n", machine->name,
+                     machine->conf.cluster_name);
+    if (!status) {
+        mu_tool_warn(tool, "musterd is not running%s; to start it, run \"muster cluster start\"",
+                     choice->is_wanted || choice->is_declined
+                         ? ", so the self-fencing options were not compared with the configuration"
+                         : "");
+        return MU_TOOL_OK;
+    }
+    if (!mu_field_is_true(json_object_get(status, "cluster"), "quorate")) {
+        mu_tool_warn(tool, "the cluster has no quorum; see \"muster status\"");
+    }
+    if (tool->is_dry_run) {
+        mu_setup_self_fencing_preview(tool, choice, NULL);
+        return MU_TOOL_OK;
+    }
+    return mu_setup_self_fencing_apply(tool, choice);
+}
+
 /* Checks the existing configuration: none, an example, this cluster, or a foreign one that must not
  * be changed. */
 static int
 existing_config_check(struct mu_tool *tool, struct init *init)
 {
-    const char *text = mu_setup_machine_corosync_conf(&init->machine);
-    struct mu_ringconf found;
     int code;
 
-    if (!text) {
+    if (!mu_setup_machine_corosync_conf(&init->machine)) {
         return mu_setup_peers_check_none_running(tool);
     }
-    mu_ringconf_read(&tool->arena, text, &found);
-    if (mu_ringconf_is_example(&found)) {
+    if (!mu_setup_machine_is_node(&init->machine)) {
         init->is_example = true;
         return MU_TOOL_OK;
     }
-    code = mu_setup_machine_check_in_nodelist(&init->machine, &found);
-    if (code) {
-        return code;
-    }
-    if ((init->name && strcmp(init->name, found.cluster_name) != 0) ||
-        (init->address &&
-         strcmp(init->address, mu_ringconf_find_node(&found, init->machine.name)->addresses[0]) !=
-             0) ||
-        (init->failover && found.pace.name && strcmp(init->failover, found.pace.name) != 0) ||
-        (init->device && (!found.device_host || strcmp(init->device, found.device_host) != 0))) {
-        return mu_tool_fail(tool,
-                            "this machine is already a node of cluster \"%s\", "
-                            "whose settings differ from those that you "
-                            "specified; to change the settings, edit " MU_SETUP_CONF
-                            " on all nodes and run "
-                            "\"corosync-cfgtool -R\"; to create a new cluster, "
-                            "run \"muster cluster destroy\" first",
-                            found.cluster_name);
-    }
-    if (!init->machine.files[1].before) {
-        return mu_tool_fail(tool,
-                            MU_SETUP_KEY " not found; copy it from another node of cluster "
-                                         "\"%s\", or run \"muster cluster destroy\" before "
-                                         "you create a new cluster",
-                            found.cluster_name);
-    }
-    init->conf = found;
+    init->conf = init->machine.conf;
     init->is_again = true;
-    return MU_TOOL_OK;
+    code = mu_setup_machine_check_in_nodelist(&init->machine, &init->conf);
+    return code ? code : mu_setup_init_check_repeat(&init->machine);
 }
 
 static int
@@ -144,38 +218,52 @@ name_prompt(struct mu_tool *tool, const char *uuid)
 
 /* Gives the cluster a name and, in the format of pcs, a UUID. */
 static int
-name_and_uuid_make(struct mu_tool *tool, struct init *init)
+name_and_uuid_make(struct mu_tool *tool, struct mu_ringconf *conf)
 {
-    struct mu_ringconf *conf = &init->conf;
+    const char *name = mu_arguments_text(tool, "--name");
     unsigned long long random[2];
 
     if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
         return mu_tool_fail(tool, "cannot generate random numbers for the UUID");
     }
     conf->cluster_uuid = mu_text_make(&tool->arena, "%016llx%016llx", random[0], random[1]);
-    conf->cluster_name = init->name     ? init->name
-                         : init->device ? name_prompt(tool, conf->cluster_uuid)
-                                        : "muster";
+    conf->cluster_name = name                ? name
+                         : conf->device_host ? name_prompt(tool, conf->cluster_uuid)
+                                             : "muster";
     if (!*conf->cluster_name || strpbrk(conf->cluster_name, "{}\r\n")) {
         return mu_tool_usage(tool, "invalid cluster name: it must not be empty "
                                    "or contain braces or line breaks");
     }
-    return mu_setup_machine_read_authkey(&init->machine, conf);
+    return MU_TOOL_OK;
+}
+
+static int
+profile_choose(struct mu_tool *tool, struct mu_token_profile *ret_profile)
+{
+    const char *failover = mu_arguments_text(tool, "--failover");
+
+    return mu_token_profile_choose(failover ? failover : "normal", 0, ret_profile)
+               ? MU_TOOL_OK
+               : mu_error_invalid_value(tool, failover, "--failover", "fast, normal or patient");
+}
+
+int
+mu_setup_init_read_settings(struct mu_tool *tool, struct mu_ringconf *ret_conf)
+{
+    const char *device = mu_arguments_text(tool, "--quorum-device");
+    int code = device ? quorum_device_check(tool, device) : MU_TOOL_OK;
+
+    *ret_conf = (struct mu_ringconf){.device_host = device};
+    code = code ? code : profile_choose(tool, &ret_conf->pace);
+    return code ? code : name_and_uuid_make(tool, ret_conf);
 }
 
 static int
 corosync_conf_prepare(struct mu_tool *tool, struct init *init)
 {
-    struct mu_token_profile profile;
-    int code;
+    int code = profile_choose(tool, &init->conf.pace);
 
-    if (!mu_token_profile_choose(init->failover ? init->failover : "normal", 0, &profile)) {
-        return mu_tool_usage(tool,
-                             "invalid value \"%s\" for --failover: "
-                             "expected fast, normal or patient",
-                             init->failover);
-    }
-    code = existing_config_check(tool, init);
+    code = code ? code : existing_config_check(tool, init);
     if (code || init->is_again) {
         return code;
     }
@@ -186,21 +274,12 @@ corosync_conf_prepare(struct mu_tool *tool, struct init *init)
         return mu_tool_fail(tool, "this machine has no IP address that other "
                                   "nodes could reach; configure one first");
     }
-    if (init->device) {
-        code = quorum_device_check(tool, init->device);
-        if (code) {
-            return code;
-        }
-    }
     init->node = (struct mu_ringconf_node){.name = init->machine.name, .id = 1};
     code = mu_setup_parse_addresses(tool, init->address, &init->node);
-    init->conf = (struct mu_ringconf){
-        .nodes = &init->node,
-        .nodes_count = 1,
-        .pace = profile,
-        .device_host = init->device,
-    };
-    return code ? code : name_and_uuid_make(tool, init);
+    code = code ? code : mu_setup_init_read_settings(tool, &init->conf);
+    init->conf.nodes = &init->node;
+    init->conf.nodes_count = 1;
+    return code;
 }
 
 static void
@@ -252,35 +331,47 @@ print_plan(const struct init *init)
     mu_setup_self_fencing_preview(init->machine.tool, &init->self_fencing, &init->conf);
 }
 
+int
+mu_setup_init_write_files(struct mu_setup_machine *machine, const struct mu_ringconf *conf)
+{
+    struct mu_tool *tool = machine->tool;
+    const char *text = mu_ringconf_format(&tool->arena, conf, mu_setup_machine_is_container());
+    unsigned char key[MU_SETUP_KEY_SIZE];
+    int code = mu_setup_machine_read_authkey(machine, conf);
+
+    if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key)) {
+        return mu_tool_fail(tool, "cannot generate random numbers for the Corosync key");
+    }
+    machine->retires_state = true;
+    code = code ? code : mu_setup_machine_write_config(machine, text, key, sizeof(key));
+    explicit_bzero(key, sizeof(key));
+    return code;
+}
+
+bool
+mu_setup_init_store_config(struct mu_tool *tool)
+{
+    struct mu_ringconf conf;
+
+    return mu_local_settings_read_corosync(tool, &conf) &&
+           mu_setup_machine_run_program(
+               (const char *[]){"muster", mu_setup_message_option(tool, "muster cluster init"),
+                                "configure", "property",
+                                mu_text_make(&tool->arena, "cluster-name=%s", conf.cluster_name),
+                                NULL},
+               true) == 0;
+}
+
 static int
 cluster_create(struct mu_tool *tool, struct init *init)
 {
-    unsigned char key[MU_SETUP_KEY_SIZE];
-    int code = MU_TOOL_OK;
+    int code = init->is_again ? MU_TOOL_OK : mu_setup_init_write_files(&init->machine, &init->conf);
 
-    if (!init->is_again) {
-        if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key)) {
-            return mu_tool_fail(tool, "cannot generate random numbers for the "
-                                      "Corosync key");
-        }
-        code = mu_setup_machine_write_config(
-            &init->machine,
-            mu_ringconf_format(&tool->arena, &init->conf, mu_setup_machine_is_container()), key,
-            sizeof(key));
-        explicit_bzero(key, sizeof(key));
-    }
-    init->machine.retires_state = !init->is_again;
     if (!code && (!init->is_again || !mu_setup_machine_is_quorate(tool, init->machine.name))) {
         code = mu_setup_machine_start_services(&init->machine, init->machine.name);
     }
     /* From the first configuration on a node can leave in order. */
-    if (!code && !init->is_again &&
-        mu_setup_machine_run_program(
-            (const char *[]){"muster", mu_setup_message_option(tool, "muster cluster init"),
-                             "configure", "property",
-                             mu_text_make(&tool->arena, "cluster-name=%s", init->conf.cluster_name),
-                             NULL},
-            true)) {
+    if (!code && !mu_setup_state_has_config(tool) && !mu_setup_init_store_config(tool)) {
         code = mu_tool_fail(tool, "cannot store the initial configuration; see "
                                   "\"journalctl -u musterd\"");
     }
@@ -296,12 +387,19 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     struct init init = {0};
     int code;
 
-    init.name = mu_arguments_text(tool, "--name");
     init.address = mu_arguments_text(tool, "--address");
-    init.failover = mu_arguments_text(tool, "--failover");
-    init.device = mu_arguments_text(tool, "--quorum-device");
+    mu_result_set_changed(tool, false);
     if (argc > 0) {
         return mu_error_unexpected_argument(tool, argv[0]);
+    }
+    if (mu_arguments_has(tool, "--secret-file")) {
+        return mu_arguments_has(tool, "--nodes")
+                   ? mu_setup_unattended_run(tool, mu_arguments_text(tool, "--nodes"))
+                   : mu_tool_usage(tool, "--secret-file requires --nodes, so that a reinstalled "
+                                         "machine finds its cluster; list all cluster nodes");
+    }
+    if (mu_arguments_has(tool, "--nodes") || mu_arguments_has(tool, "--remote")) {
+        return mu_tool_usage(tool, "--nodes and --remote require --secret-file");
     }
     code = mu_setup_machine_inspect(tool, &init.machine);
     code = code ? code : mu_setup_remote_fail_if_set_up(tool);
@@ -314,8 +412,14 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    if (init.is_again && mu_setup_state_has_config(tool)) {
+        code = mu_setup_init_repeat(&init.machine, &init.self_fencing);
+        mu_setup_admit_print(tool);
+        return code;
+    }
     print_plan(&init);
     if (tool->is_dry_run) {
+        mu_result_set_changed(tool, true);
         return MU_TOOL_OK;
     }
     if (!init.is_again && mu_setup_confirm(tool, "Continue?")) {
@@ -323,6 +427,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     }
     code = cluster_create(tool, &init);
     if (!code) {
+        mu_result_set_changed(tool, true);
         mu_output_format("Cluster \"%s\" is running and has quorum.\n", init.conf.cluster_name);
         code = mu_setup_self_fencing_apply(tool, &init.self_fencing);
     }

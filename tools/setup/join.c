@@ -6,11 +6,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sys/remote_key.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/machine.h"
@@ -18,6 +20,8 @@
 #include "tools/setup/remote.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
+#include "tools/setup/state.h"
+#include "tools/setup/unattended.h"
 
 enum { MEMBERS_MS = 180000, NEXT_MS = 60000 };
 
@@ -27,24 +31,19 @@ struct join {
     struct mu_ringconf_node node;
     struct mu_setup_self_fencing self_fencing;
     const char *cluster; /* Of the corosync.conf that is here, or null. */
+    bool is_set_up;      /* This machine has been a member of that cluster. */
     json_t *package;     /* The join package from the member. */
 };
 
-/* Protects an existing configuration. Sets '*ret_is_done' if this machine is already a node of a
- * running cluster. */
-static int
-existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done)
+int
+mu_setup_join_check_machine(const struct mu_setup_machine *machine)
 {
-    const char *text = mu_setup_machine_corosync_conf(&join->machine);
-    struct mu_ringconf conf;
-    int code;
+    struct mu_tool *tool = machine->tool;
 
-    *ret_is_done = false;
-    if (!text) {
+    if (!mu_setup_machine_corosync_conf(machine)) {
         return mu_setup_peers_check_none_running(tool);
     }
-    mu_ringconf_read(&tool->arena, text, &conf);
-    if (mu_ringconf_is_example(&conf)) {
+    if (!mu_setup_machine_is_node(machine)) {
         return !tool->is_forced && mu_setup_machine_has_resources(tool)
                    ? mu_tool_fail(tool, "this machine already has its own cluster, "
                                         "whose resource configuration would be "
@@ -53,51 +52,32 @@ existing_config_check(struct mu_tool *tool, struct join *join, bool *ret_is_done
                                         "--force")
                    : MU_TOOL_OK;
     }
-    code = mu_setup_machine_check_in_nodelist(&join->machine, &conf);
-    if (code) {
-        return code;
-    }
-    join->cluster = conf.cluster_name;
-    if (mu_setup_machine_is_quorate(tool, join->machine.name)) {
-        mu_output_format("This machine is already node %s of cluster \"%s\".\n", join->machine.name,
-                         conf.cluster_name);
-        *ret_is_done = true;
-    }
-    return MU_TOOL_OK;
+    return mu_setup_machine_check_in_nodelist(machine, &machine->conf);
 }
 
-static int
-hello_send(struct join *join)
+json_t *
+mu_setup_join_pack_addresses(const struct mu_ringconf_node *node)
 {
     json_t *addresses = json_array();
 
-    for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX && join->node.addresses[i]; i++) {
-        (void)json_array_append_new(addresses, json_string(join->node.addresses[i]));
+    for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
+        if (node->addresses[i]) {
+            (void)json_array_append_new(addresses, json_string(node->addresses[i]));
+        }
     }
-    return mu_setup_channel_send(join->channel,
-                                 json_pack("{s:s, s:o, s:s?, s:b}", "name", join->machine.name,
-                                           "addresses", addresses, "cluster", join->cluster,
-                                           "no_self_fencing", join->self_fencing.is_declined));
+    return addresses;
 }
 
 /* Identifies this machine, and responds until the member sends the join package. */
 static int
 config_and_keys_receive(struct mu_tool *tool, struct join *join)
 {
-    int error = hello_send(join);
+    json_t *hello = json_pack("{s:s, s:o, s:s?, s:b}", "name", join->machine.name, "addresses",
+                              mu_setup_join_pack_addresses(&join->node), "cluster", join->cluster,
+                              "no_self_fencing", join->self_fencing.is_declined);
     json_t *message = NULL;
 
-    while (!error) {
-        error = mu_setup_channel_receive(join->channel, MEMBERS_MS, &message);
-        if (error || !json_object_get(message, "ping")) {
-            break;
-        }
-        json_decref(message);
-        message = NULL;
-        error = mu_setup_channel_send(join->channel, json_pack("{s:b}", "pong", 1));
-    }
-    if (error) {
-        json_decref(message);
+    if (mu_setup_channel_ask(join->channel, hello, MEMBERS_MS, &message)) {
         return mu_tool_fail(tool, "lost the connection to the cluster node; "
                                   "run \"muster cluster add\" on that node to "
                                   "get a new join code");
@@ -156,40 +136,66 @@ pacemaker_authkey_store(struct mu_tool *tool, const json_t *bytes)
     }
 }
 
-static int
-node_configure_and_start(struct mu_tool *tool, struct join *join)
+int
+mu_setup_join_write_package(struct mu_setup_machine *machine, const json_t *package)
 {
-    const char *conf = mu_field_text(join->package, "conf");
-    const json_t *bytes = json_object_get(join->package, "key");
+    struct mu_tool *tool = machine->tool;
+    const char *conf = mu_field_text(package, "conf");
+    const json_t *bytes = json_object_get(package, "key");
     size_t size = json_array_size(bytes);
     unsigned char *key = bytes_from_json(tool, bytes);
     struct mu_ringconf parsed;
-    const char *warning;
     int code;
 
     mu_ringconf_read(&tool->arena, conf ? conf : "", &parsed);
-    warning = mu_ringconf_quorum_warning(&tool->arena, conf ? conf : "");
-    if (mu_setup_machine_read_authkey(&join->machine, &parsed)) {
+    if (mu_setup_machine_read_authkey(machine, &parsed)) {
         return MU_TOOL_FAILED;
     }
-    join->machine.retires_state = !is_same_node(&join->machine, &parsed, key, size);
-    code = conf && size > 0 ? mu_setup_machine_write_config(&join->machine, conf, key, size)
+    machine->retires_state = !is_same_node(machine, &parsed, key, size);
+    code = conf && size > 0 ? mu_setup_machine_write_config(machine, conf, key, size)
                             : mu_tool_fail(tool, "the cluster node runs an incompatible "
                                                  "version of Muster; upgrade the older of "
                                                  "the two machines");
     explicit_bzero(key, size);
-    if (!code) {
-        code = mu_setup_machine_start_services(&join->machine, join->machine.name);
+    return code;
+}
+
+void
+mu_setup_join_finish_package(struct mu_tool *tool, const json_t *package)
+{
+    const char *warning = mu_ringconf_quorum_warning(&tool->arena, mu_field_text(package, "conf"));
+
+    pacemaker_authkey_store(tool, json_object_get(package, "pacemaker_key"));
+    if (warning) {
+        mu_tool_warn(tool, "%s", warning);
     }
+}
+
+static int
+node_configure_and_start(struct mu_tool *tool, struct join *join)
+{
+    int code = mu_setup_join_write_package(&join->machine, join->package);
+
+    code = code ? code : mu_setup_machine_start_services(&join->machine, join->machine.name);
     if (code) {
         mu_setup_machine_undo(&join->machine);
         return code;
     }
-    pacemaker_authkey_store(tool, json_object_get(join->package, "pacemaker_key"));
-    if (warning) {
-        mu_tool_warn(tool, "%s", warning);
+    mu_result_set_changed(tool, true);
+    mu_setup_join_finish_package(tool, join->package);
+    return MU_TOOL_OK;
+}
+
+void
+mu_setup_join_print_next(const struct mu_tool *tool, const char *heading, const json_t *message)
+{
+    const char *next = mu_field_text(message, "next");
+
+    if (next) {
+        mu_output_format("%s\n    %s\n", heading, next);
+        mu_result_add(tool, json_pack("{s:s*, s:s}", "join_code", mu_field_text(message, "code"),
+                                      "join_command", next));
     }
-    return code;
 }
 
 /* Reports the result to the member and prints the next steps. Returns an exit code. */
@@ -197,7 +203,6 @@ static int
 join_result_report(struct mu_tool *tool, struct join *join, int code)
 {
     json_auto_t *message = NULL;
-    const char *next;
     int result;
 
     if (mu_setup_channel_send(join->channel, json_pack("{s:b}", "joined", code == 0)) ||
@@ -206,15 +211,23 @@ join_result_report(struct mu_tool *tool, struct join *join, int code)
     }
     /* It can ask a question, for which the member must not wait. */
     result = code ? code : mu_setup_self_fencing_apply(tool, &join->self_fencing);
-    next = mu_field_text(message, "next");
-    if (next) {
-        mu_output_format("%s\n    %s\n",
-                         code ? "To try again:"
-                              : "To add another node, run this command on the "
-                                "new node:",
-                         next);
-    }
+    mu_setup_join_print_next(
+        tool,
+        code ? "To try again:" : "To add another node, run this command on the new node:", message);
     return result;
+}
+
+static int
+join_repeat(const struct join *join, const char *host)
+{
+    const struct mu_ringconf *conf = &join->machine.conf;
+    int code = mu_setup_init_check_repeat(&join->machine);
+
+    if (!code &&
+        !MU_ANY(node, conf->nodes, conf->nodes_count, mu_setup_contact_is_node(host, node))) {
+        code = mu_tool_fail(join->machine.tool, MU_SETUP_OTHER_CLUSTER, conf->cluster_name, host);
+    }
+    return code ? code : mu_setup_init_repeat(&join->machine, &join->self_fencing);
 }
 
 static int
@@ -234,7 +247,8 @@ run(struct mu_tool *tool, struct join *join, const char *address, const char *co
     }
     if (mu_setup_channel_derive_key(code_read, &key) ||
         mu_setup_channel_connect(address, &key, &join->channel, &err)) {
-        return mu_tool_fail(tool, "%s", err.text);
+        /* A node without quorum joins again only with a new code. */
+        return join->is_set_up ? join_repeat(join, address) : mu_tool_fail(tool, "%s", err.text);
     }
     if (!join->node.addresses[0]) {
         mu_setup_channel_local_address(join->channel, ours, sizeof(ours));
@@ -260,9 +274,14 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct join join = {0};
     const char *address = mu_arguments_text(tool, "--address");
-    bool is_done = false;
     int code;
 
+    mu_result_set_changed(tool, false);
+    if (mu_arguments_has(tool, "--secret-file")) {
+        return argc == 1 ? mu_setup_unattended_run(tool, argv[0])
+                         : mu_tool_usage(tool, "expected one argument with --secret-file: "
+                                               "ADDRESS[,ADDRESS...]");
+    }
     if (argc != 2) {
         return mu_tool_usage(tool, "expected two arguments: ADDRESS and CODE, "
                                    "as printed by \"muster cluster init\" or "
@@ -282,21 +301,27 @@ mu_setup_join_run(struct mu_tool *tool, int argc, char **argv)
         code = mu_setup_self_fencing_read_args(tool, &join.self_fencing);
     }
     if (!code) {
-        code = existing_config_check(tool, &join, &is_done);
+        code = mu_setup_join_check_machine(&join.machine);
     }
     if (code) {
         return code;
     }
-    if (tool->is_dry_run && !is_done) {
+    if (mu_setup_machine_is_node(&join.machine)) {
+        join.cluster = join.machine.conf.cluster_name;
+        join.is_set_up = mu_setup_state_has_config(tool);
+        if (mu_setup_machine_is_quorate(tool, join.machine.name) ||
+            (join.is_set_up && tool->is_dry_run)) {
+            return join_repeat(&join, argv[0]);
+        }
+    }
+    if (tool->is_dry_run) {
+        mu_result_set_changed(tool, true);
         mu_output_format("This machine would join as node %s: it would fetch " MU_SETUP_CONF
                          " and the key from %s, then enable and "
                          "start corosync and musterd.\n",
                          join.machine.name, argv[0]);
-    }
-    if (tool->is_dry_run) {
         mu_setup_self_fencing_preview(tool, &join.self_fencing, NULL);
         return MU_TOOL_OK;
     }
-    return is_done ? mu_setup_self_fencing_apply(tool, &join.self_fencing)
-                   : run(tool, &join, argv[0], argv[1]);
+    return run(tool, &join, argv[0], argv[1]);
 }

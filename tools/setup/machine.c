@@ -21,6 +21,7 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/host/local_settings.h"
+#include "tools/setup/secret.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
@@ -165,6 +166,12 @@ mu_setup_machine_corosync_conf(const struct mu_setup_machine *machine)
     return machine->files[0].before;
 }
 
+bool
+mu_setup_machine_is_node(const struct mu_setup_machine *machine)
+{
+    return machine->files[0].before && !mu_ringconf_is_example(&machine->conf);
+}
+
 int
 mu_setup_machine_check_in_nodelist(const struct mu_setup_machine *machine,
                                    const struct mu_ringconf *conf)
@@ -296,12 +303,33 @@ file_write(struct mu_setup_machine *machine, struct mu_setup_file *file, const c
     return MU_TOOL_OK;
 }
 
+static int
+previous_state_archive(struct mu_setup_machine *machine)
+{
+    struct mu_tool *tool = machine->tool;
+    bool has_config = mu_setup_state_has_config(tool);
+
+    if (!machine->retires_state || machine->is_retired) {
+        return MU_TOOL_OK;
+    }
+    machine->is_started = true;
+    mu_setup_admit_stop();
+    machine->is_retired = !mu_setup_secret_disable(tool) && !mu_setup_state_stop_daemon(tool) &&
+                          !mu_setup_state_archive(tool, &machine->retired);
+    if (machine->retired && has_config) {
+        mu_output_format("Moved the state of a previous cluster to %s\n", machine->retired);
+    }
+    return machine->is_retired ? MU_TOOL_OK : MU_TOOL_FAILED;
+}
+
 int
 mu_setup_machine_write_config(struct mu_setup_machine *machine, const char *conf, const void *key,
                               size_t key_size)
 {
-    int code = key ? file_write(machine, &machine->files[1], key, key_size) : MU_TOOL_OK;
+    /* In this order, a crash cannot leave the new corosync.conf with an old state or key. */
+    int code = previous_state_archive(machine);
 
+    code = code || !key ? code : file_write(machine, &machine->files[1], key, key_size);
     return code ? code : file_write(machine, &machine->files[0], conf, strlen(conf));
 }
 
@@ -370,21 +398,6 @@ services_start(bool is_with_device)
                false);
 }
 
-static int
-previous_state_archive(struct mu_setup_machine *machine)
-{
-    struct mu_tool *tool = machine->tool;
-    bool has_config = mu_setup_state_has_config(tool);
-
-    mu_setup_admit_stop();
-    machine->is_retired =
-        !mu_setup_state_stop_daemon(tool) && !mu_setup_state_archive(tool, &machine->retired);
-    if (machine->retired && has_config) {
-        mu_output_format("Moved the state of a previous cluster to %s\n", machine->retired);
-    }
-    return machine->is_retired ? MU_TOOL_OK : MU_TOOL_FAILED;
-}
-
 const char *
 mu_setup_machine_wait_nodes(const struct mu_setup_machine *machine, int64_t wait_ms)
 {
@@ -423,7 +436,7 @@ mu_setup_machine_start_services(struct mu_setup_machine *machine, const char *na
         return MU_TOOL_FAILED;
     }
     machine->is_started = true;
-    if (machine->retires_state && previous_state_archive(machine)) {
+    if (previous_state_archive(machine)) {
         return MU_TOOL_FAILED;
     }
     if (!services_start(is_with_device)) {

@@ -62,6 +62,9 @@ MU_NODISCARD int mu_setup_machine_read_authkey(struct mu_setup_machine *machine,
 /* Returns the current corosync.conf, or null if there is none. */
 const char *mu_setup_machine_corosync_conf(const struct mu_setup_machine *machine);
 
+/* Returns whether there is a corosync.conf, and it is not the example of a package. */
+bool mu_setup_machine_is_node(const struct mu_setup_machine *machine);
+
 /* Fails with a message unless this machine is a node in 'conf'. Returns an exit code. */
 MU_NODISCARD int mu_setup_machine_check_in_nodelist(const struct mu_setup_machine *machine,
                                                     const struct mu_ringconf *conf);

@@ -35,6 +35,7 @@ static const struct command {
     enum place place;
 } commands[] = {
     {"cluster init", mu_setup_init_run, true, PLACE_PACKAGE},
+    {"cluster serve", mu_setup_join_service_run, false, PLACE_ANY},
     {"cluster join", mu_setup_join_run, true, PLACE_ANY},
     {"cluster add", mu_setup_admit_run, true, PLACE_MEMBER},
     {"cluster remove", mu_setup_remove_run, true, PLACE_MEMBER},
@@ -53,7 +54,8 @@ node_kind_check(const struct mu_tool *tool, enum place place)
     if (place == PLACE_MEMBER && mu_local_daemon_is_remote()) {
         return mu_tool_fail(tool, MU_LOCAL_DAEMON_MEMBERS_ONLY);
     }
-    if (place == PLACE_PACKAGE && mu_local_daemon_lacks_musterd()) {
+    if (place == PLACE_PACKAGE && mu_local_daemon_lacks_musterd() &&
+        !mu_arguments_has(tool, "--secret-file")) {
         return mu_tool_fail(tool, "musterd is not installed; to make this machine a cluster node, "
                                   "replace the package muster-remote with muster");
     }

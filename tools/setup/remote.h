@@ -23,6 +23,9 @@ MU_NODISCARD int mu_setup_remote_join(struct mu_tool *tool, const char *address,
 
 /* remote_destroy.c */
 
+/* Returns whether a cluster has ever connected to this machine. */
+bool mu_setup_remote_is_bound(struct mu_tool *tool);
+
 /* Returns whether this machine has the key of a remote node, or is bound to a cluster as one. */
 bool mu_setup_remote_is_configured(struct mu_tool *tool);
 

@@ -73,6 +73,19 @@ mu_setup_remote_admit_prepare(struct mu_tool *tool, const char *key_path,
     return code;
 }
 
+bool
+mu_setup_remote_admit_check(struct mu_tool *tool, const json_t *hello, struct mu_errbuf *err)
+{
+    const struct mu_setup_remote_entry entry = {.name = mu_field_text(hello, "name"),
+                                                .address = mu_field_text(hello, "address")};
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
+    const struct mu_config *config =
+        mu_cib_edit_open(tool, false, &edit) ? NULL : config_read(tool, edit.doc);
+
+    mu_errbuf_set(err, "cannot read the configuration; run \"muster status\" on a cluster node");
+    return config && mu_setup_remote_entry_check(edit.doc, config, &entry, err) == 0;
+}
+
 static void
 refuse(struct joiner *joiner, const char *text)
 {

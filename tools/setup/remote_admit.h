@@ -38,6 +38,10 @@ struct mu_setup_remote_candidate {
 MU_NODISCARD int mu_setup_remote_admit_prepare(struct mu_tool *tool, const char *key_path,
                                                struct mu_setup_remote_offer *offer);
 
+/* Returns whether the configuration agrees with the 'hello' of a remote node; false with a
+ * message. */
+bool mu_setup_remote_admit_check(struct mu_tool *tool, const json_t *hello, struct mu_errbuf *err);
+
 /* Answers all 'candidates', of which there are at most MU_SETUP_REMOTE_BATCH_MAX. Returns how
  * many have joined. */
 size_t mu_setup_remote_admit(const struct mu_tool *tool, const struct mu_setup_remote_offer *offer,

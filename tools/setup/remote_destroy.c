@@ -16,11 +16,16 @@
 enum { RELEASE_MS = 30 * 60 * 1000, PAUSE_US = 500000 };
 
 bool
+mu_setup_remote_is_bound(struct mu_tool *tool)
+{
+    return access(mu_text_make(&tool->arena, "%s/remote-cluster", mu_setup_state_directory(tool)),
+                  F_OK) == 0;
+}
+
+bool
 mu_setup_remote_is_configured(struct mu_tool *tool)
 {
-    return access(MU_REMOTE_KEY_PATH, F_OK) == 0 ||
-           access(mu_text_make(&tool->arena, "%s/remote-cluster", mu_setup_state_directory(tool)),
-                  F_OK) == 0;
+    return access(MU_REMOTE_KEY_PATH, F_OK) == 0 || mu_setup_remote_is_bound(tool);
 }
 
 int

@@ -14,10 +14,13 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/live.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/remote.h"
+#include "tools/setup/setup.h"
 #include "tools/setup/state.h"
+#include "tools/setup/unattended.h"
 
 enum {
     CONNECT_TRIES = 12, /* The member might be busy with other machines. */
@@ -144,12 +147,10 @@ send_and_receive(struct join *join, json_t *message)
     return NULL;
 }
 
+/* Takes the reference to 'answer', which is null after a failure. */
 static int
-key_fetch(struct join *join)
+key_store(struct join *join, json_t *answer)
 {
-    json_t *answer = send_and_receive(
-        join, json_pack("{s:b, s:s, s:s, s:i}", "remote", 1, "name", join->machine.name, "address",
-                        join->address, "port", (int)mu_setup_state_remote_port(join->tool)));
     const char *text = mu_field_text(answer, "key");
     struct mu_errbuf err = {.text = "the cluster node runs an incompatible version of Muster; "
                                     "upgrade the older of the two machines"};
@@ -191,39 +192,125 @@ online_wait(struct join *join)
     return MU_TOOL_OK;
 }
 
+/* 'code' is the result of the steps up to storing the key. */
 static int
-run(struct join *join, const char *member, const char *code_text)
+join_finish(struct join *join, int code)
 {
     json_t *answer = NULL;
-    char ours[64];
-    int code = daemon_start(join);
 
-    code = code ? code : channel_open(join, member, code_text);
-    if (!code) {
-        mu_setup_channel_local_address(join->channel, ours, sizeof(ours));
-        join->address = join->address ? join->address : mu_arena_strdup(&join->tool->arena, ours);
-        mu_output_format("Joining the cluster as remote node %s, address %s.\n", join->machine.name,
-                         join->address);
-        code = key_fetch(join);
-    }
     if (code || !(answer = send_and_receive(join, json_pack("{s:b}", "ready", 1)))) {
         undo(join);
         return MU_TOOL_FAILED;
     }
     json_decref(answer);
     answer = NULL;
+    mu_result_set_changed(join->tool, true);
     /* The member closes the channel if there is no next code. */
     if (mu_setup_channel_receive(join->channel, NEXT_MS, &answer)) {
         json_decref(answer);
         answer = NULL;
     }
     code = online_wait(join);
-    if (mu_field_text(answer, "next")) {
-        mu_output_format("To add another remote node, run this command on the new node:\n    %s\n",
-                         mu_field_text(answer, "next"));
-    }
+    mu_setup_join_print_next(
+        join->tool, "To add another remote node, run this command on the new node:", answer);
     json_decref(answer);
     return code;
+}
+
+static int
+run(struct join *join, const char *member, const char *code_text)
+{
+    char ours[MU_SETUP_ADDRESS_SIZE];
+    int code = daemon_start(join);
+
+    code = code ? code : channel_open(join, member, code_text);
+    if (!code) {
+        json_t *hello;
+
+        mu_setup_channel_local_address(join->channel, ours, sizeof(ours));
+        join->address = join->address ? join->address : mu_arena_strdup(&join->tool->arena, ours);
+        mu_output_format("Joining the cluster as remote node %s, address %s.\n", join->machine.name,
+                         join->address);
+        hello =
+            json_pack("{s:b, s:s, s:s, s:i}", "remote", 1, "name", join->machine.name, "address",
+                      join->address, "port", (int)mu_setup_state_remote_port(join->tool));
+        code = key_store(join, send_and_receive(join, hello));
+    }
+    return join_finish(join, code);
+}
+
+static int
+machine_check(const struct join *join)
+{
+    if (join->address &&
+        (strchr(join->address, ',') || !mu_setup_machine_has_address(join->address))) {
+        return mu_tool_usage(join->tool,
+                             "invalid value \"%s\" for --address: expected one address of this "
+                             "machine",
+                             join->address);
+    }
+    if (mu_setup_machine_is_node(&join->machine) || mu_setup_state_has_config(join->tool)) {
+        return mu_tool_fail(join->tool, "this machine is set up as a cluster node; run \"muster "
+                                        "cluster destroy\" first");
+    }
+    return MU_TOOL_OK;
+}
+
+static void
+plan_print(const struct join *join, const char *member)
+{
+    mu_result_set_changed(join->tool, true);
+    mu_output_format("This machine would join as remote node %s: it would enable and start "
+                     "muster-remoted, and fetch its key from %s.\n",
+                     join->machine.name, member);
+}
+
+/* A member compares the options with the cluster. */
+static int
+unattended_repeat(struct mu_setup_unattended *setup)
+{
+    int code;
+
+    (void)json_object_set_new(setup->hello, "repeat", json_true());
+    code = mu_setup_contact_ask_all(setup);
+    if (!code && !setup->answer) {
+        mu_tool_warn(setup->tool, "cannot compare the options with the cluster: %s",
+                     setup->cause.text);
+    }
+    if (!code) {
+        mu_output_format("This machine is already the remote node %s.\n", setup->machine.name);
+    }
+    return code;
+}
+
+int
+mu_setup_remote_join_unattended(struct mu_setup_unattended *setup)
+{
+    struct mu_tool *tool = setup->tool;
+    struct join join = {
+        .tool = tool, .machine = setup->machine, .address = mu_arguments_text(tool, "--address")};
+    int code = machine_check(&join);
+
+    setup->node.addresses[0] = join.address;
+    /* A key alone proves nothing: the run might have ended before the cluster added the node. */
+    if (code || mu_setup_remote_is_bound(tool)) {
+        return code ? code : unattended_repeat(setup);
+    }
+    if (tool->is_dry_run) {
+        plan_print(&join, setup->hosts.items[0]);
+        return MU_TOOL_OK;
+    }
+    (void)json_object_set_new(setup->hello, "port", json_integer(mu_setup_state_remote_port(tool)));
+    code = daemon_start(&join);
+    while (!code && !setup->answer) {
+        if (mu_setup_remote_is_bound(tool)) {
+            return online_wait(&join); /* The key of an earlier run is valid. */
+        }
+        code = mu_setup_contact_ask_all(setup);
+        code = code || setup->answer ? code : mu_setup_contact_pause(setup, -1);
+    }
+    join.channel = setup->channel;
+    return join_finish(&join, code ? code : key_store(&join, json_incref(setup->answer)));
 }
 
 int
@@ -233,21 +320,9 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
     int code = mu_setup_machine_inspect(tool, &join.machine);
     const char *name;
 
+    code = code ? code : machine_check(&join);
     if (code) {
         return code;
-    }
-    if (join.address &&
-        (strchr(join.address, ',') || !mu_setup_machine_has_address(join.address))) {
-        return mu_tool_usage(tool,
-                             "invalid value \"%s\" for --address: expected one address of this "
-                             "machine",
-                             join.address);
-    }
-    if ((mu_setup_machine_corosync_conf(&join.machine) &&
-         !mu_ringconf_is_example(&join.machine.conf)) ||
-        mu_setup_state_has_config(tool)) {
-        return mu_tool_fail(tool, "this machine is set up as a cluster node; run \"muster cluster "
-                                  "destroy\" first");
     }
     name = mu_setup_remote_is_configured(tool) ? online_node_name(tool) : NULL;
     if (name) {
@@ -256,9 +331,7 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
     }
     code = mu_setup_remote_fail_if_set_up(tool);
     if (!code && tool->is_dry_run) {
-        mu_output_format("This machine would join as remote node %s: it would enable and start "
-                         "muster-remoted, and fetch its key from %s.\n",
-                         join.machine.name, address);
+        plan_print(&join, address);
     } else if (!code) {
         code = run(&join, address, code_text);
     }

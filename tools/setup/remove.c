@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/node_query.h"
@@ -10,6 +11,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/setup/machine.h"
@@ -18,6 +20,7 @@
 #include "tools/setup/remote.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
+#include "tools/setup/state.h"
 
 enum { LEAVE_MS = 600000, RELOAD_MS = 60000 };
 
@@ -185,6 +188,7 @@ mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission)
     }
     status = code ? mu_client_try("status") : NULL;
     if (mu_field_is_true(mu_live_node(status, name), "standby")) {
+        mu_result_set_changed(tool, true);
         mu_tool_warn(
             tool, "node \"%s\" stays in standby; to bring it back, run \"muster node online %s\"",
             name, name);
@@ -327,45 +331,42 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     return MU_TOOL_OK;
 }
 
-int
-mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
+static int
+removal_run(struct mu_tool *tool, char *name)
 {
     struct removal removal = {0};
     json_t *status = NULL;
     int code;
 
     removal.is_moving = mu_arguments_has(tool, "--move");
-    if (argc != 1) {
-        return mu_tool_usage(tool, "expected one argument: NODE");
-    }
-    removal.name = argv[0];
+    removal.name = name;
     code = mu_live_status(tool, &status);
     if (!code) {
-        code = node_check(tool, status, argv[0], removal.is_moving);
+        code = node_check(tool, status, name, removal.is_moving);
     }
     removal.admission = (struct mu_admission){
-        .kind = MU_PROCEDURE_REMOVAL, .node = argv[0], .duration_ms = MU_PROCEDURE_REMOVAL_MS};
-    removal.is_online = mu_field_is_true(mu_live_node(status, argv[0]), "online");
-    removal.is_moving |= mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0;
+        .kind = MU_PROCEDURE_REMOVAL, .node = name, .duration_ms = MU_PROCEDURE_REMOVAL_MS};
+    removal.is_online = mu_field_is_true(mu_live_node(status, name), "online");
+    removal.is_moving |= mu_field_number(mu_live_node(status, name), "tasks") > 0;
     if (!code) {
         code = removal.is_online ? removal_admit(tool, &removal.admission)
-                                 : offline_node_procedure_check(tool, status, argv[0]);
+                                 : offline_node_procedure_check(tool, status, name);
     }
     if (!code && !tool->is_dry_run && removal.is_online &&
-        mu_field_number(mu_live_node(status, argv[0]), "tasks") > 0) {
+        mu_field_number(mu_live_node(status, name), "tasks") > 0) {
         mu_tool_say(tool,
                     "node \"%s\" runs job tasks; the removal moves restartable tasks at once, and "
                     "waits up to 10 min for the others",
-                    argv[0]);
+                    name);
     }
-    if (!code && (mu_field_text_equals(mu_live_node(status, argv[0]), "kind", "remote") ||
-                  mu_field_text_equals(mu_live_node(status, argv[0]), "kind", "guest"))) {
+    if (!code && (mu_field_text_equals(mu_live_node(status, name), "kind", "remote") ||
+                  mu_field_text_equals(mu_live_node(status, name), "kind", "guest"))) {
         code = mu_setup_remote_remove(tool, status, &removal.admission);
         mu_admission_end_procedure(tool, &removal.admission, MU_PROCEDURE_FINISH);
         json_decref(status);
         return code;
     }
-    removal.id = (uint32_t)mu_field_number(mu_live_node(status, argv[0]), "id");
+    removal.id = (uint32_t)mu_field_number(mu_live_node(status, name), "id");
     json_decref(status);
     if (!code) {
         code = nodelist_edit_dry_run(tool, &removal);
@@ -373,7 +374,7 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     if (!code && tool->is_dry_run) {
         mu_output_format("Node \"%s\" would %sbe removed from " MU_SETUP_CONF " "
                          "on all nodes and from the cluster configuration.\n",
-                         argv[0],
+                         name,
                          removal.is_online ? "stop and disable its cluster services, archive "
                                              "its state and key, and "
                                            : "");
@@ -386,6 +387,41 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (!code && removal.fencing_warning) {
         mu_tool_warn(tool, "%s", removal.fencing_warning);
+    }
+    return code;
+}
+
+static bool
+is_unknown(struct mu_tool *tool, const char *name)
+{
+    json_auto_t *status = mu_setup_machine_daemon_status(tool);
+
+    return status && !mu_live_node(status, name);
+}
+
+/* An empty file per removed node distinguishes a repeated command from a misspelled name. */
+int
+mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
+{
+    const char *directory;
+    const char *record;
+    int code;
+
+    if (argc != 1) {
+        return mu_tool_usage(tool, "expected one argument: NODE");
+    }
+    directory = mu_text_make(&tool->arena, "%s/removed-nodes", mu_setup_state_directory(tool));
+    record =
+        strchr(argv[0], '/') ? NULL : mu_text_make(&tool->arena, "%s/node-%s", directory, argv[0]);
+    if (record && access(record, F_OK) == 0 && is_unknown(tool, argv[0])) {
+        mu_result_set_changed(tool, false);
+        mu_output_format("Node \"%s\" has already been removed.\n", argv[0]);
+        return MU_TOOL_OK;
+    }
+    code = removal_run(tool, argv[0]);
+    if (!code && !tool->is_dry_run && record) {
+        (void)mkdir(directory, 0700);
+        (void)!mu_tool_write_file(record, "", 0);
     }
     return code;
 }

@@ -13,7 +13,9 @@
 #include "sys/clock.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/host/local_settings.h"
 #include "tools/setup/guard.h"
@@ -79,6 +81,69 @@ mu_setup_self_fencing_warning(struct mu_tool *tool, uint32_t nodes_count)
                : NULL;
 }
 
+/* An explicit self-fencing=false records that a user has declined. */
+static bool
+is_property_set(const struct mu_config *config)
+{
+    for (uint32_t i = 0; i < config->properties.count; i++) {
+        const struct mu_config_block *block = &config->properties.blocks[i];
+
+        for (uint32_t k = 0; k < block->pairs_count; k++) {
+            if (mu_text_equal(block->pairs[k].name, "self-fencing")) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool
+lacks_fencing(struct mu_tool *tool, const struct cluster *cluster)
+{
+    const struct mu_config *config = cluster->snapshot ? cluster->snapshot->config : NULL;
+    const struct mu_params_context context = {.config = config, .now_ms = mu_tool_now_ms()};
+
+    return config && !cluster->policy.is_on && config->options.fencing_enabled &&
+           mu_device_cover(&tool->arena, &context, "") == MU_DEVICE_NONE;
+}
+
+/* Returns whether 'choice' requires no change of the configuration. */
+static bool
+is_applied(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
+{
+    struct cluster cluster = cluster_read(tool);
+    const struct mu_lease_policy *policy = &cluster.policy;
+
+    if (choice->is_declined) {
+        return !policy->is_on &&
+               (!lacks_fencing(tool, &cluster) || is_property_set(cluster.snapshot->config));
+    }
+    return !choice->is_wanted ||
+           (policy->is_on && (choice->outage_ms == 0 || choice->outage_ms == policy->outage_ms) &&
+            (!choice->witness ||
+             (policy->witness && strcmp(choice->witness, policy->witness) == 0)));
+}
+
+json_t *
+mu_setup_self_fencing_pack(const struct mu_setup_self_fencing *choice)
+{
+    return choice->is_wanted || choice->is_declined
+               ? json_pack("{s:b, s:I, s:s*}", "on", choice->is_wanted, "outage_ms",
+                           (json_int_t)choice->outage_ms, "witness", choice->witness)
+               : NULL;
+}
+
+bool
+mu_setup_self_fencing_is_applied(struct mu_tool *tool, const json_t *packed)
+{
+    const struct mu_setup_self_fencing choice = {.is_wanted = mu_field_is_true(packed, "on"),
+                                                 .outage_ms = mu_field_number(packed, "outage_ms"),
+                                                 .witness = mu_field_text(packed, "witness")};
+
+    return !packed ||
+           (choice.is_wanted ? is_applied(tool, &choice) : !mu_setup_self_fencing_is_on(tool));
+}
+
 static int
 options_check(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
 {
@@ -101,15 +166,22 @@ options_check(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
 }
 
 int
-mu_setup_self_fencing_read_args(struct mu_tool *tool, struct mu_setup_self_fencing *ret_choice)
+mu_setup_self_fencing_parse_args(struct mu_tool *tool, struct mu_setup_self_fencing *ret_choice)
 {
-    struct mu_setup_self_fencing choice = {
+    *ret_choice = (struct mu_setup_self_fencing){
         .is_wanted = mu_arguments_has(tool, "--self-fencing") ||
                      mu_arguments_has(tool, "--outage") || mu_arguments_has(tool, "--witness"),
         .is_declined = mu_arguments_has(tool, "--no-self-fencing"),
         .outage_ms = mu_arguments_number(tool, "--outage", 0),
         .witness = mu_arguments_text(tool, "--witness")};
-    int code = options_check(tool, &choice);
+    return options_check(tool, ret_choice);
+}
+
+int
+mu_setup_self_fencing_read_args(struct mu_tool *tool, struct mu_setup_self_fencing *ret_choice)
+{
+    struct mu_setup_self_fencing choice;
+    int code = mu_setup_self_fencing_parse_args(tool, &choice);
 
     if (!code && choice.is_declined && mu_setup_self_fencing_is_on(tool)) {
         code = mu_tool_fail(tool, MU_SETUP_SELF_FENCING_CONFLICT);
@@ -163,6 +235,10 @@ mu_setup_self_fencing_preview(struct mu_tool *tool, const struct mu_setup_self_f
                                          .witness = choice->witness,
                                          .disk_device = MU_CONFIG_NONE}};
 
+    if (!conf && is_applied(tool, choice)) {
+        return;
+    }
+    mu_result_set_changed(tool, tool->is_dry_run);
     if (choice->is_wanted) {
         mu_output_format("  turn self-fencing on, with the watchdog %s\n", choice->watchdog);
     }
@@ -275,39 +351,15 @@ properties_set(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
     if (choice->witness) {
         argv[count++] = mu_text_make(&tool->arena, "self-fencing-witness=%s", choice->witness);
     }
-    if (mu_setup_machine_run_program(argv, true)) {
+    /* Other nodes can be making the same change. */
+    if (mu_setup_machine_run_program(argv, true) && !is_applied(tool, choice)) {
         return mu_tool_fail(tool,
                             "the cluster is running, but did not accept the setting; for "
                             "the cause, run \"muster configure property %s %s %s\"",
                             argv[4], argv[5] ? argv[5] : "", argv[6] ? argv[6] : "");
     }
+    mu_result_set_changed(tool, true);
     return MU_TOOL_OK;
-}
-
-/* An explicit self-fencing=false records that a user has declined. */
-static bool
-is_property_set(const struct mu_config *config)
-{
-    for (uint32_t i = 0; i < config->properties.count; i++) {
-        const struct mu_config_block *block = &config->properties.blocks[i];
-
-        for (uint32_t k = 0; k < block->pairs_count; k++) {
-            if (mu_text_equal(block->pairs[k].name, "self-fencing")) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-static bool
-lacks_fencing(struct mu_tool *tool, const struct cluster *cluster)
-{
-    const struct mu_config *config = cluster->snapshot ? cluster->snapshot->config : NULL;
-    const struct mu_params_context context = {.config = config, .now_ms = mu_tool_now_ms()};
-
-    return config && !cluster->policy.is_on && config->options.fencing_enabled &&
-           mu_device_cover(&tool->arena, &context, "") == MU_DEVICE_NONE;
 }
 
 static void
@@ -355,7 +407,7 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
         return code;
     }
     code = mu_setup_guard_start(tool);
-    if (!code && choice.is_wanted) {
+    if (!code && choice.is_wanted && !is_applied(tool, &choice)) {
         code = properties_set(tool, &choice);
     }
     if (!code && !mu_setup_self_fencing_is_on(tool)) {

@@ -33,6 +33,16 @@ struct mu_setup_self_fencing {
 MU_NODISCARD int mu_setup_self_fencing_read_args(struct mu_tool *tool,
                                                  struct mu_setup_self_fencing *ret_choice);
 
+/* The same, but checks only the syntax. */
+MU_NODISCARD int mu_setup_self_fencing_parse_args(struct mu_tool *tool,
+                                                  struct mu_setup_self_fencing *ret_choice);
+
+/* Returns 'choice' for a message to another machine, or null if no option was given. */
+json_t *mu_setup_self_fencing_pack(const struct mu_setup_self_fencing *choice);
+
+/* Returns whether the cluster has the settings that such a message asks for. */
+bool mu_setup_self_fencing_is_applied(struct mu_tool *tool, const json_t *packed);
+
 /* Refuses all these options, for a command about remote nodes. Returns an exit code. */
 MU_NODISCARD int mu_setup_self_fencing_refuse_args(struct mu_tool *tool);
 

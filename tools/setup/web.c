@@ -224,6 +224,7 @@ report_print(struct web *web, const char *problem)
         "metrics", options->metrics, "operators", group_members_json(web, "muster"), "viewers",
         group_members_json(web, "muster-view"), "steps", web->steps);
 
+    (void)json_object_set_new(report, "changed", json_boolean(json_array_size(web->steps) > 0));
     if (mu_tool_answer(web->tool, json_incref(report))) {
         return;
     }

@@ -13,6 +13,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/host/local_daemon.h"
@@ -20,7 +21,7 @@
 #include "tools/common/preview/no_primary.h"
 #include "tools/muster/commands.h"
 
-enum { STARTUP_MS = 60000, PAUSE_US = 200000, FETCH_MS = 2000 };
+enum { STARTUP_MS = 60000, PAUSE_US = 200000, FETCH_MS = 2000, STATE_SIZE_MAX = 64 };
 
 static mu_tool_function startup_wait;
 
@@ -44,6 +45,34 @@ block_warn(struct mu_tool *tool)
     if (text) {
         mu_tool_warn(tool, "%s; during the shutdown, use another node for that", text);
     }
+}
+
+/* Returns whether "systemctl VERB UNIT" is known to have no effect. */
+static bool
+is_done_already(struct mu_tool *tool, const char *verb, const char *unit)
+{
+    static const struct {
+        const char *verb, *query, *state;
+    } rows[] = {{"start", "is-active", "active\n"},
+                {"stop", "is-active", "inactive\n"},
+                {"stop", "is-active", "failed\n"},
+                {"enable", "is-enabled", "enabled\n"},
+                {"disable", "is-enabled", "disabled\n"}};
+    const struct mu_spawn_limits limits = {.timeout_ms = STARTUP_MS, .size_max = STATE_SIZE_MAX};
+
+    for (size_t i = 0; i < MU_COUNT(rows); i++) {
+        const struct mu_spawn query = {
+            .argv = (const char *[]){"systemctl", rows[i].query, unit, NULL},
+            .options.stderr_fd = MU_SPAWN_NULL};
+        struct mu_text_buffer state;
+
+        mu_text_buffer_init(&state, &tool->arena);
+        if (strcmp(verb, rows[i].verb) == 0 && mu_spawn_capture(&query, &limits, &state) >= 0 &&
+            state.length > 0 && strcmp(state.data, rows[i].state) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int
@@ -70,6 +99,9 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     }
     if (code) {
         return code;
+    }
+    if (tool->is_collected) {
+        mu_result_set_changed(tool, !is_done_already(tool, verb, unit));
     }
     if (tool->is_dry_run) {
         const char *consequence = strcmp(verb, "stop") == 0 && !mu_local_daemon_is_remote()
@@ -111,6 +143,7 @@ startup_wait(struct mu_tool *tool, int argc, char **argv)
                         : mu_error_invalid_value(tool, argv[0], "the timeout",
                                            "a duration such as 30 or 2min");
     }
+    mu_result_set_changed(tool, false);
     end_ms = mu_tool_now_ms() + wait_ms;
     while (mu_tool_now_ms() < end_ms) {
         struct mu_client_answer answer = {.takes_refusal = true};

@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Booted machines become one cluster by the same command, which can be repeated.
+
+cts/platform/unattended.py has the longer cases."""
+
+import concurrent.futures
+import json
+import os
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import test_setup  # noqa: E402
+from lab import run_tests  # noqa: E402
+
+CONF = test_setup.CONF
+SECRET = "7c1e9a40b3f85d26e0a47b91c5d3f862"
+OTHER = "echo 05b8e2d7a1c94f63b07e5a28d1f4c693 |"
+FILES = f"cat {CONF}; sha256sum /etc/corosync/authkey"
+
+
+def init(*numbers, secret="/root/secret"):
+    nodes = ",".join(f"192.0.2.{number}" for number in numbers)
+    return (f"muster cluster init --yes --name web --failover patient --nodes {nodes}"
+            f" --secret-file {secret} --timeout 150")
+
+
+class Machines(unittest.TestCase):
+    def setUp(self):
+        self.pool = concurrent.futures.ThreadPoolExecutor(8)
+        self.addCleanup(self.pool.shutdown)
+        self.network = test_setup.Network()
+        self.addCleanup(self.network.end)
+
+    def boot(self, name, number):
+        machine = test_setup.Setup.boot(self, name, number)
+        test_setup.mask_generators(machine)
+        machine.run(f"umask 077; echo {SECRET} >/root/secret")
+        return machine
+
+    def result(self, machine, command):
+        text = machine.run(f"{command} --format json", check=False, timeout=300)
+        self.assertNotIn(SECRET, text)
+        return json.loads(text)
+
+    def good(self, machine, command, changed):
+        result = self.result(machine, command)
+        self.assertEqual((result.get("ok", True), result.get("changed")), (True, changed),
+                         (command, result))
+        return result
+
+    def start(self, machine, command):
+        return self.pool.submit(self.good, machine, command, True)
+
+    def twice(self, machine, command):
+        for changed in True, False:
+            self.good(machine, f"{command} --dry-run", changed)
+            result = self.good(machine, command, changed)
+        return result
+
+    def refused(self, machine, command, cause):
+        result = self.result(machine, command)
+        self.assertIn(cause, result.get("error", ""), result)
+        self.assertFalse(result["changed"])
+
+
+class Unattended(Machines):
+    def test_one_cluster(self):
+        alpha, beta, far = self.boot("alpha", 1), self.boot("beta", 2), self.boot("far", 3)
+        line, piped = init(1, 2), init(1, 2, secret="-")
+        self.refused(alpha, f"echo password | {piped}", "too short")
+        self.refused(alpha, f"{line} --timeout 1", "1 missing, first 192.0.2.2")
+        self.good(alpha, f"{line} --dry-run", True)
+        self.assertEqual(alpha.run(f"cat {CONF}"), test_setup.EXAMPLE.strip())
+
+        remote, first = self.start(far, f"{line} --remote"), self.start(alpha, line)
+        self.refused(beta, f"{OTHER} {piped}", "wrong secret")
+        self.refused(beta, f"{line} --name other", '--name is "other"')
+        self.good(beta, rf"printf '\357\273\277{SECRET}\r\n' | {piped}", True)
+        first.result()
+        remote.result()
+        files = alpha.run(FILES)
+        self.assertEqual(beta.run(FILES), files)
+        self.assertNotIn(SECRET, alpha.run("journalctl; muster configure show"))
+
+        alpha.run("muster configure property fencing-enabled=false")
+        self.good(far, f"{line} --remote", False)
+        self.good(beta, line, False)
+        self.refused(beta, f"{OTHER} {piped}", "wrong secret")
+        self.refused(beta, f"{line} --failover fast", '--failover is "fast"')
+        self.refused(beta, init(8, 9), "has no node at 192.0.2.8")
+        code = self.twice(beta, "muster cluster add")["join_code"]
+        self.assertEqual(self.good(beta, "muster cluster init", False)["join_code"], code)
+        self.twice(beta, "muster cluster remove far")
+
+        self.twice(alpha, "muster cluster stop")
+        self.good(alpha, line, False)
+        alpha.run("! systemctl is-active musterd")
+        self.twice(alpha, "muster cluster destroy --yes --force")
+        self.good(beta, line, False)
+        self.good(alpha, line, True)
+        self.assertEqual(alpha.run(FILES), files)
+
+
+if __name__ == "__main__":
+    run_tests()
