@@ -7,12 +7,15 @@ import json
 import os
 import re
 import socket
+import subprocess
 import sys
 import tempfile
 import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from pathlib import Path
+from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -37,6 +40,26 @@ def request(address, path, body=None, source=1, **headers):
     response.text = response.read().decode()
     connection.close()
     return response
+
+
+class CryptoPolicy(unittest.TestCase):
+    def accepted(self, policy, *offers):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        Path(directory, "policy").write_text(f"[overrides]\ndefault-priority-string = {policy}\n")
+        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test"
+                       " -keyout key -out pem".split(), cwd=directory, check=True, capture_output=True)
+        with mock.patch.dict(os.environ, GNUTLS_SYSTEM_PRIORITY_FILE=f"{directory}/policy"), \
+                Cluster(example("healthy"), "--certificate", f"{directory}/pem", "--key", f"{directory}/key") as web:
+            return [subprocess.run(f"openssl s_client -connect {web.address} -cipher ALL@SECLEVEL=0 {offer}".split(),
+                                   input=b"", capture_output=True, check=False, timeout=60).returncode == 0
+                    for offer in offers]
+
+    def test_the_policy_of_the_system_is_obeyed(self):
+        self.assertEqual(self.accepted("NORMAL:-VERS-TLS1.2:-AES-128-GCM", "-tls1_2",
+                                       "-ciphersuites TLS_AES_128_GCM_SHA256", "-tls1_3"), [False, False, True])
+
+    def test_obsolete_versions_are_refused_under_any_policy(self):
+        self.assertEqual(self.accepted("NORMAL", "-tls1", "-tls1_1", "-tls1_2"), [False, False, True])
 
 
 class Http(unittest.TestCase):

@@ -4,6 +4,7 @@
 #include "daemon/web/server.h"
 
 #include <errno.h>
+#include <gnutls/gnutls.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
@@ -123,6 +124,18 @@ connections_evict(struct mu_web_server *server)
     }
 }
 
+/* Applies the system's crypto policy, without the obsolete versions of TLS. libmicrohttpd 0.9 has
+ * no option that appends to that policy. */
+static bool
+crypto_policy_apply(struct MHD_Connection *connection)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
+
+    return info && gnutls_set_default_priority_append(
+                       info->tls_session, "-VERS-SSL3.0:-VERS-TLS1.0:-VERS-TLS1.1", NULL, 0) == 0;
+}
+
 static void
 on_connection_change(void *user, struct MHD_Connection *connection, void **context,
                      enum MHD_ConnectionNotificationCode code)
@@ -130,7 +143,12 @@ on_connection_change(void *user, struct MHD_Connection *connection, void **conte
     struct mu_web_server *server = user;
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+    int fd = info ? info->connect_fd : -1;
 
+    if (code == MHD_CONNECTION_NOTIFY_STARTED && server->options.certificate &&
+        !crypto_policy_apply(connection)) {
+        (void)shutdown(fd, SHUT_RDWR);
+    }
     (void)pthread_mutex_lock(&server->lock);
     if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
         if (*context) {
@@ -140,8 +158,8 @@ on_connection_change(void *user, struct MHD_Connection *connection, void **conte
         for (unsigned i = 0; i < CONNECTIONS_COUNT_MAX && !*context; i++) {
             struct connection_slot *place = &server->places[i];
 
-            if (place->fd < 0 && info) {
-                place->fd = info->connect_fd;
+            if (place->fd < 0 && fd >= 0) {
+                place->fd = fd;
                 place->deadline_ms = mu_clock_now().ms + REQUEST_MS;
                 place->number = ++server->accepted_count;
                 client_address_format(connection, place->address, sizeof(place->address));
@@ -445,11 +463,9 @@ static struct MHD_Daemon *
 microhttpd_start(struct mu_web_server *server, int fd)
 {
     const struct mu_web_server_options *options = &server->options;
-    char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
     struct MHD_OptionItem tls[] = {
         {MHD_OPTION_HTTPS_MEM_CERT, 0, options->certificate},
         {MHD_OPTION_HTTPS_MEM_KEY, 0, options->key},
-        {MHD_OPTION_HTTPS_PRIORITIES, 0, versions},
         {MHD_OPTION_END, 0, NULL},
     };
     unsigned flags = MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD |

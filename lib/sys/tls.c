@@ -15,8 +15,8 @@
 
 enum { HANDSHAKE_MS = 10000, BACKLOG = 8 };
 
-/* Both ends are Muster, so nothing else is needed. */
-static const char ALGORITHMS[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-GROUP-DH-ALL";
+/* Appended to the system's crypto policy. Both ends are Muster, so nothing else is needed. */
+static const char ALGORITHMS[] = "-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-GROUP-DH-ALL";
 static const char BLOCKING_IDENTITY[] = "muster";
 
 /* The alerts by which a server explains a rejected key. Other programs send none of them. */
@@ -169,7 +169,9 @@ psk_session_new(const struct mu_tls_config *config, unsigned handshake_ms)
     unsigned flags = config->identity ? GNUTLS_CLIENT | GNUTLS_KEY_SHARE_TOP : GNUTLS_SERVER;
     struct mu_tls *tls = session_new(config->fd, flags, handshake_ms);
 
-    if (!tls || (!priority && gnutls_priority_init(&priority, ALGORITHMS, NULL)) ||
+    if (!tls ||
+        (!priority &&
+         gnutls_priority_init2(&priority, ALGORITHMS, NULL, GNUTLS_PRIORITY_INIT_DEF_APPEND)) ||
         gnutls_priority_set(tls->session, priority) || !credentials_set(tls, config)) {
         mu_tls_free(tls);
         return NULL;
