@@ -174,6 +174,27 @@ class Configuration(ConsoleTest):
         console.apply("priority=1")
         self.assertNotIn("priority=3", self.shown())
 
+    def test_editor_without_codemirror(self):
+        console, field = self.console, "document.querySelector('textarea.code')"
+        console.send("Network.enable")
+        console.send("Network.setBlockedURLs", urls=["*/library/*"])
+        self.addCleanup(console.enter, "anna")
+        self.addCleanup(console.send, "Network.disable")
+        console.enter("anna")
+        console.go("editor")
+        console.wait(f"{field}?.value.includes('primitive web')")
+        console.value(f"{field}.focus(), {field}.setSelectionRange(1e6, 1e6)")
+        console.type("\nprimitiv plain")
+        console.wait_text(".code-problems", "1 error")
+        console.click(".code-jump")
+        console.wait(f"{field}.value.slice({field}.selectionStart, {field}.selectionEnd) == 'primitiv plain'")
+        console.type("primitive plain ocf:heartbeat:Dummy op monitor interval=5s")
+        console.wait_text(".code-problems", "No new errors")
+        self.check_page("plain-editor")
+        console.choose("Preview")
+        console.apply("plain")
+        self.assertIn("primitive plain", self.shown())
+
     def test_permissions(self):
         console = self.console
         self.addCleanup(console.enter, "anna")

@@ -15,7 +15,7 @@ MARKUP = "<img src=x onerror=alert(1)>"
 SURVIVORS = ("node1", "node2")
 SHUT = "/run/gate-slow-start-shut"
 ROWS = "[...document.querySelectorAll('#events[aria-busy=false] tbody tr')]"
-CHARTS = "[...document.querySelectorAll('canvas')].map(one => window.Chart?.getChart(one)?.data)"
+CHARTS = "[...document.querySelectorAll('.history-plot')].map(one => [...one.querySelectorAll('g')])"
 RUNNING = "document.querySelector('#timeline [data-running]')?.closest('li').lastChild.textContent"
 
 
@@ -100,15 +100,18 @@ class History(ConsoleTest):
     def draw_graphs(self):
         console = self.console
         console.go("graphs")
-        console.wait(f"{CHARTS}.filter(Boolean).length == 3")
-        load, _, durations = console.value(
-            f"{CHARTS}.map(data => data.datasets.map(one => [one.label, [...one.data]]))")
-        self.assertEqual(sorted(name for name, _ in load), self.lab.nodes)
-        self.assertEqual(sum(data[-1] for _, data in durations),
+        console.wait(f"{CHARTS}.length == 3")
+        self.assertEqual(sorted(console.value(f"{CHARTS}[0].map(one => one.dataset.name)")), self.lab.nodes)
+        self.assertEqual(sum(console.value(f"{CHARTS}[2].map(one => +one.lastChild.getAttribute('height'))")),
                          self.ask("timeline")["settled_after_ms"])
         self.check_page("graphs")
+        console.value("""(plot => plot.dispatchEvent(new PointerEvent("pointermove",
+            {clientX: plot.getBoundingClientRect().right - 2})))(document.querySelector("#durations .history-plot"))""")
+        console.wait_text(".history-tip", "Fencing: ")
+        console.click("#durations .history-series button")
+        console.wait(f"{CHARTS}[2].length == 2")
         console.choose("Hide node1")
-        console.wait(f"{CHARTS}[0].datasets.some(one => one.label == 'Maximum')")
+        console.wait(f"{CHARTS}[0].some(one => one.dataset.name == 'Maximum')")
 
     def fail_start(self):
         console = self.console

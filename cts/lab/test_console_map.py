@@ -114,14 +114,11 @@ class Map(ConsoleTest):
         console.apply("report-before-web")
         self.assertNotIn("report-before-web", self.good("configure", "show", node="node2"))
 
-    def test_3_viewer_without_the_layout_library(self):
+    def test_3_viewer(self):
         console = self.console
-        console.send("Network.enable")
-        console.send("Network.setBlockedURLs", urls=["*dagre*"])
-        self.addCleanup(console.send, "Network.disable")
         console.enter("bert")
         self.predict("app", "The cluster recovers")
-        console.wait_text(".map", "install the package node-dagre-layout")
+        console.wait_text("#graph", "app")
         console.wait_text("#selection", "Always run app")
         self.assertFalse(console.has("Add constraint") or console.has("Remove app-first"))
         console.go("constraints")

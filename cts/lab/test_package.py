@@ -115,9 +115,7 @@ class Package(unittest.TestCase):
         self.assertIn("anna", first["operators"])
         self.assertEqual(run("stat -c '%U %a' /etc/muster/web-self-signed.key"), "muster-web 400")
         self.assertIn(first["fingerprint"], run(f"openssl x509 -noout -fingerprint -sha256 -in {WEB_PEM}"))
-        for name in ("dagre.min.js", "chart.min.js", "codemirror.js"):
-            run(f"curl -fsS --noproxy '*' --cacert {WEB_PEM} -o /dev/null https://localhost:7630/library/{name}")
-        run("test -s /usr/share/muster/web/dagre.min.js")
+        run(f"curl -fsS --noproxy '*' --cacert {WEB_PEM} -o /dev/null https://localhost:7630/library/codemirror.js")
         self.assertEqual(web("enable"), {**first, "steps": []})
         self.assertIn(first["fingerprint"], run("muster cluster web status"))
 

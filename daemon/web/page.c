@@ -20,10 +20,8 @@ struct library {
 /* clang-format on */
 
 static const struct library libraries[] = {
-    LIBRARY("chart.min.js", "/usr/share/javascript/chart.js/chart.min.js"),
     LIBRARY("codemirror.css", "/usr/share/javascript/codemirror/lib/codemirror.css"),
     LIBRARY("codemirror.js", "/usr/share/javascript/codemirror/lib/codemirror.js"),
-    LIBRARY("dagre.min.js", "/usr/share/nodejs/dagre/dist/dagre.min.js"),
 };
 
 /* With trusted types, the browser refuses to parse a string as markup. */

@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_WEB_PAGE_H
 #define MU_DAEMON_WEB_PAGE_H
 
-/* Page: serves the files of the console, and the JavaScript libraries that it uses.
+/* Page: serves the files of the console, and CodeMirror if this node has it.
  *
  * These files hold no cluster data and need no login. Invariant: a request selects a file
  * from a table; its path never becomes part of a file name. */

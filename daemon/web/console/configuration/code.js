@@ -5,7 +5,7 @@
 import {el, widget} from "../core/dom.js";
 import {sentence} from "../core/format.js";
 import {query, redraw} from "../core/state.js";
-import {loadLibrary} from "../core/trusted.js";
+import {loadCodeMirror} from "../core/trusted.js";
 import {mode} from "./crm.js";
 
 const LABEL = "Configuration in the crm language";
@@ -71,16 +71,36 @@ export class CodeField {
     }
   }
 
+  mountPlain(element) {
+    this.text = "";
+    element.append(el("textarea", {class: "code", "aria-label": LABEL, spellcheck: "false", wrap: "off",
+                                   oninput: ({target}) => this.onInput(this.text = target.value)}));
+  }
+
+  /* The plain field has no marks, so a jump selects the rest of the line. */
+  updatePlain(field, {text, isReadOnly}) {
+    if (text !== this.text) {
+      const {selectionStart, scrollTop} = field;
+      Object.assign(field, {value: this.text = text, selectionStart, selectionEnd: selectionStart, scrollTop});
+    }
+    field.readOnly = isReadOnly;
+    if (!this.target) return;
+    const lines = text.split("\n").slice(0, this.target.line + 1);
+    const end = lines.join("\n").length;
+    field.setSelectionRange(end - lines.at(-1).length + this.target.ch, end);
+    field.focus();
+    field.scrollTop = lines.length * parseFloat(getComputedStyle(field).lineHeight) - field.clientHeight / 3;
+    this.target = null;
+  }
+
   /* 'content' is {text, problems, isReadOnly}. Problems are marked again when the array is another. */
   draw(content) {
-    const {value: CodeMirror, error} = query("CodeMirror", () => loadLibrary("CodeMirror"), {refresh: "never"});
+    const {value: CodeMirror} = query("CodeMirror", loadCodeMirror, {refresh: "never"});
     if (CodeMirror) {
       return widget({class: "code", key: "code"},
         {mount: element => this.mount(CodeMirror, element), update: () => this.update(content)});
     }
-    return error && el("div", {class: "stack", key: "plain"},
-      el("textarea", {class: "code", "aria-label": LABEL, spellcheck: "false", readonly: content.isReadOnly, value: content.text,
-                      oninput: ({target}) => this.onInput(target.value)}),
-      el("p", {class: "dim help"}, sentence(error.message)));
+    return CodeMirror === false && widget({key: "plain"},
+      {mount: element => this.mountPlain(element), update: element => this.updatePlain(element.firstChild, content)});
   }
 }

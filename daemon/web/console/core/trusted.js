@@ -8,12 +8,6 @@ const policy = window.trustedTypes?.createPolicy("muster", {createHTML: text => 
 
 export const parseXml = text => new DOMParser().parseFromString(policy?.createHTML(text) ?? text, "application/xml");
 
-const LIBRARIES = {
-  Chart: {files: ["chart.min.js"], package: "libjs-chart.js"},
-  CodeMirror: {files: ["codemirror.js", "codemirror.css"], package: "libjs-codemirror"},
-  dagre: {files: ["dagre.min.js"], package: "node-dagre-layout"},
-};
-
 const loadFile = file => new Promise((onload, onerror) => {
   const path = `/library/${file}`;
   const isStyle = file.endsWith(".css");
@@ -23,13 +17,6 @@ const loadFile = file => new Promise((onload, onerror) => {
   document.head.prepend(element);
 });
 
-/* Resolves to the global object 'name' of a library. */
-export async function loadLibrary(name) {
-  const library = LIBRARIES[name];
-  try {
-    if (!window[name]) await Promise.all(library.files.map(loadFile));
-  } catch {
-    throw new Error(`cannot load the library ${name}; install the package ${library.package} on this node`);
-  }
-  return window[name];
-}
+/* Resolves to CodeMirror 5, or to false if this node does not have that optional library. */
+export const loadCodeMirror = async () => window.CodeMirror ??
+  Promise.all(["codemirror.js", "codemirror.css"].map(loadFile)).then(() => window.CodeMirror ?? false, () => false);

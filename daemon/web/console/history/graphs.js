@@ -28,29 +28,16 @@ function linesOf(load, metric) {
   return load.series.length === load.nodes.length ? lines : [
     ...lines,
     {label: "Mean of all nodes", data: load[`${metric}_mean`], color: "ink"},
-    {label: "Maximum", data: load[`${metric}_max`], color: "dim", borderDash: [4, 3]},
+    {label: "Maximum", data: load[`${metric}_max`], color: "dim", isDashed: true},
   ];
 }
 
-/* A sample between two gaps has no line, so it needs a dot. */
-const radiiOf = data => data.map((_, i) => (data[i - 1] ?? data[i + 1] ?? null) === null ? 3 : 0);
-
-function drawMetric(load, metric) {
+function drawMetric(load, metric, view) {
   const times = timesOf(load);
   const peak = Math.max(...load[`${metric}_max`].filter(value => value !== null));
   const label = `${METRICS[metric]} usage since ${times[0]}: ${peak < 0 ? "unknown" : `at most ${percent(peak)}`}`;
-  return el("div", {class: "stack"}, el("h3", null, METRICS[metric]), chart(label, {
-    type: "line", labels: times,
-    datasets: linesOf(load, metric).map(line => ({...line, borderWidth: 2, pointRadius: radiiOf(line.data)})),
-    options: {
-      scales: {
-        x: {grid: {display: false}, offset: times.length === 1,
-            ticks: {maxRotation: 0, maxTicksLimit: 7, autoSkipPadding: 16, callback: i => times[i].slice(-5)}},
-        y: {min: 0, max: 100, ticks: {stepSize: 25, callback: percent}},
-      },
-      plugins: {tooltip: {callbacks: {label: item => `${item.dataset.label}: ${percent(item.raw)}`}}},
-    },
-  }));
+  return el("div", {class: "stack"}, el("h3", null, METRICS[metric]), view.charts[metric](label,
+    {series: linesOf(load, metric), ticks: times.map(time => time.slice(-5)), titles: times, max: 100, format: percent}));
 }
 
 function drawChoice(node, drawn, choose) {
@@ -89,7 +76,7 @@ const drawLoad = (load, view) => load.nodes.length === 0
   ? el("p", null, "No node that you may see has reported its load in this period. Reports arrive within a minute ",
     "after a node joins the cluster.")
   : [
-    el("div", {class: "history-pair"}, Object.keys(METRICS).map(metric => drawMetric(load, metric))),
+    el("div", {class: "history-pair"}, Object.keys(METRICS).map(metric => drawMetric(load, metric, view))),
     el("p", {class: "dim help"}, `The graphs begin at ${timesOf(load)[0]}. `,
       `The record starts when musterd starts on ${localNodeOf(state.status)}, and has one sample per `,
       "minute for 24 hours. A gap means that a node did not report."),
@@ -103,7 +90,7 @@ function phasesOf({fence_done_after_ms, first_start_after_ms, settled_after_ms})
   return [fenced, started - fenced, Math.max(0, settled_after_ms - started)];
 }
 
-function drawDurations(all) {
+function drawDurations(all, view) {
   const failovers = all.filter(isOver).slice(-FAILOVERS_MAX);
   const longest = duration(Math.max(...failovers.map(one => one.settled_after_ms)));
   const summary = failovers.length === 1 ? `The only completed failover took ${longest}.`
@@ -112,23 +99,18 @@ function drawDurations(all) {
   if (all.length === 0) return drawNoFailovers();
   return failovers.length === 0 ? failoversTable(all.slice(-FAILOVERS_MAX)) : [
     el("p", null, summary),
-    chart(summary, {
-      type: "bar", labels: failovers.map(one => clock(one.lost)),
-      datasets: phases.map(([label, color], i) =>
-        ({label, color, maxBarThickness: 48, data: failovers.map(one => phasesOf(one)[i])})),
-      options: {
-        scales: {x: {stacked: true, grid: {display: false}, ticks: {maxRotation: 0, autoSkipPadding: 16}},
-                 y: {stacked: true, ticks: {maxTicksLimit: 6, precision: 0, callback: ms => `${ms / 1000} s`}}},
-        plugins: {tooltip: {callbacks: {afterTitle: ([item]) => titleOf(failovers[item.dataIndex]),
-                                        label: item => `${item.dataset.label}: ${duration(item.raw)}`}}},
-      },
+    view.charts.durations(summary, {
+      series: phases.map(([label, color], i) => ({label, color, data: failovers.map(one => phasesOf(one)[i])})),
+      ticks: failovers.map(one => clock(one.lost)), titles: failovers.map(one => `${clock(one.lost)} ${titleOf(one)}`),
+      hasBars: true, format: duration, formatAxis: ms => `${ms / 1000} s`,
     }),
     el("details", null, el("summary", null, "Failover times as a table"), failoversTable([...failovers].reverse())),
   ];
 }
 
 export default ({node}) => {
-  const view = {form: new Form({minutes: PERIODS[0][0]}), chosen: node && [node], nodesPage: pager(10), samplesPage: pager(20)};
+  const view = {form: new Form({minutes: PERIODS[0][0]}), chosen: node && [node], nodesPage: pager(10), samplesPage: pager(20),
+                charts: {cpu: chart(), memory: chart(), durations: chart()}};
   let shown;
   return () => {
     const request = {minutes: Number(view.form.values.minutes), node: view.chosen ? view.chosen.join() : undefined};
@@ -140,7 +122,8 @@ export default ({node}) => {
       el("section", {id: "load", class: "card stack history-nowrap"},
         el("div", {class: "row apart"}, el("h2", null, "Load"), view.form.field("minutes", "Period", {choices: PERIODS})),
         loaded({value: shown, error}, load => drawLoad(load, view))),
-      el("div", {id: "durations", class: "history-nowrap"}, card("Failover times", loaded(failoversQuery(), drawDurations))),
+      el("div", {id: "durations", class: "history-nowrap"},
+        card("Failover times", loaded(failoversQuery(), all => drawDurations(all, view)))),
     ];
   };
 };

@@ -5,15 +5,14 @@
 
 import {el, svg} from "../core/dom.js";
 import {count} from "../core/format.js";
-import {query} from "../core/state.js";
-import {loadLibrary} from "../core/trusted.js";
-import {link, loaded} from "../core/widgets.js";
+import {link} from "../core/widgets.js";
 import {describe} from "./describe.js";
 import {markOfOutcome} from "./failure.js";
 import {BOX, graphOf, isJunction, layOut, neighborhoodOf, shorten} from "./layout.js";
 import {kindOf, leavesOf, markOf} from "./scene.js";
 
 const NARROW = matchMedia("(max-width: 45rem)");
+const CORNER = 16;
 const SCALE_MIN = 0.7;
 const STYLES = ["order", "together", "apart"];
 
@@ -24,12 +23,16 @@ const markers = () => svg("svg", {class: "unseen", "aria-hidden": "true"}, STYLE
                  markerWidth: 11, markerHeight: 11, markerUnits: "userSpaceOnUse", orient: "auto-start-reverse"},
     svg("path", {d: {order: "M0 0L10 5L0 10z", together: "M0 5L5 1L10 5L5 9z", apart: "M5 0h3v10h-3z"}[style]}))));
 
-/* A curve through the midpoints between the points of the layout. */
+/* The line through the points of the layout, with rounded corners. */
 function curveOf(points) {
   const at = ({x, y}) => `${x.toFixed(1)} ${y.toFixed(1)}`;
-  const between = (a, b) => ({x: (a.x + b.x) / 2, y: (a.y + b.y) / 2});
-  const inner = points.slice(1, -1).map((point, i) => `Q${at(point)} ${at(between(point, points[i + 2]))}`);
-  return `M${at(points[0])}L${at(between(points[0], points[1]))}${inner.join("")}L${at(points.at(-1))}`;
+  const toward = (a, b) => {
+    const share = Math.min(0.5, CORNER / Math.hypot(b.x - a.x, b.y - a.y));
+    return at({x: a.x + (b.x - a.x) * share, y: a.y + (b.y - a.y) * share});
+  };
+  const inner = points.slice(1, -1).map((point, i) =>
+    `L${toward(point, points[i])}Q${at(point)} ${toward(point, points[i + 2])}`);
+  return `M${at(points[0])}${inner.join("")}L${at(points.at(-1))}`;
 }
 
 /* An order points to what comes later, and a colocation to the resource that is followed. */
@@ -88,18 +91,12 @@ export function dependencies() {
   let structure = null;
   let layout = null;
 
-  function drawPicture(dagre, view, part) {
-    const direction = NARROW.matches ? "TB" : "LR";
-    const wanted = JSON.stringify([direction, part.vertices, part.edges.map(({from, to, label}) => [from, to, label])]);
+  function drawPicture(view, part) {
+    const wanted = JSON.stringify([NARROW.matches, part.vertices, part.edges.map(({from, to, label}) => [from, to, label])]);
     if (wanted !== structure) {
       structure = wanted;
-      try {
-        layout = layOut(dagre, part, direction);
-      } catch {
-        layout = null; /* The library fails on rare graphs; the rest of the map must stay usable. */
-      }
+      layout = layOut(part, NARROW.matches);
     }
-    if (!layout) return el("p", null, "These constraints cannot be drawn. See the ", link("list", "constraints"), ".");
     const {width, height, boxes, paths} = layout;
     return el("div", {id: "graph", class: "map-graph"},
       svg("svg", {viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Dependencies",
@@ -111,17 +108,15 @@ export function dependencies() {
     const graph = graphOf(relations);
     if (!graph.size) return el("p", {class: "dim"}, "No order or colocation constraint connects two resources.");
     const part = neighborhoodOf(graph, seedsOf(view, graph));
-    const library = query("dagre", () => loadLibrary("dagre"), {refresh: "never"});
     if (!part.vertices.length) {
       return el("p", {class: "dim"}, view.selection.node || view.selection.resource
         ? "The selection has no order or colocation constraints."
         : "There are too many dependencies for one picture. Select or search for a node or a resource to see its own.");
     }
     return [
-      markers(),
-      loaded(library, dagre => [drawPicture(dagre, view, part), drawLegend()]),
-      (!part.isWhole || part.isCut || library.error) && el("p", {class: "dim help"},
-        !library.error && (part.isCut ? "Only the nearest dependencies are shown. " : "Unrelated resources are omitted. "),
+      markers(), drawPicture(view, part), drawLegend(),
+      (!part.isWhole || part.isCut) && el("p", {class: "dim help"},
+        part.isCut ? "Only the nearest dependencies are shown. " : "Unrelated resources are omitted. ",
         "The ", link("list of constraints", "constraints"), " is complete."),
     ];
   };

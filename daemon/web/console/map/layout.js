@@ -4,6 +4,7 @@
  * A vertex is an outermost resource, or a junction that stands for a set. An edge leads from the
  * resource that is depended on to the one that depends on it. */
 
+import {drawLayers} from "./layers.js";
 import {linksOf} from "./relations.js";
 
 export const BOX = {height: 46, padding: 12, nameWidth: 8.8, noteWidth: 6.9, charactersMax: 26};
@@ -83,18 +84,10 @@ export function neighborhoodOf(graph, seeds) {
 }
 
 /* Returns {width, height, boxes, paths}: a box for each vertex, and a path for each edge. */
-export function layOut(dagre, {vertices, edges}, direction) {
-  const graph = new dagre.graphlib.Graph({multigraph: true});
-  graph.setGraph({rankdir: direction, nodesep: 22, edgesep: 14, ranksep: 44, marginx: 8, marginy: 8});
-  /* The library keeps its vertices in plain objects, so users' names are not used as keys. */
-  const keyOf = id => `v${vertices.indexOf(id)}`;
-  for (const id of vertices) {
-    const width = Math.max(140, 2 * BOX.padding + (shorten(id).length + 2) * BOX.nameWidth);
-    graph.setNode(keyOf(id), isJunction(id) ? {width: JUNCTION_SIZE, height: JUNCTION_SIZE} : {width, height: BOX.height});
-  }
-  edges.forEach(({from, to, label}, i) => graph.setEdge(keyOf(from), keyOf(to),
-    {width: shorten(label).length * BOX.noteWidth + 8, height: 16, labelpos: "c"}, `e${i}`));
-  dagre.layout(graph);
-  return {...graph.graph(), boxes: vertices.map(id => graph.node(keyOf(id))),
-          paths: edges.map(({from, to}, i) => graph.edge(keyOf(from), keyOf(to), `e${i}`))};
+export function layOut({vertices, edges}, isVertical) {
+  const boxOf = id => isJunction(id) ? {width: JUNCTION_SIZE, height: JUNCTION_SIZE}
+    : {width: Math.max(140, 2 * BOX.padding + (shorten(id).length + 2) * BOX.nameWidth), height: BOX.height};
+  const edgeOf = ({from, to, label}) =>
+    ({from: vertices.indexOf(from), to: vertices.indexOf(to), width: shorten(label).length * BOX.noteWidth + 8, height: 16});
+  return drawLayers(vertices.map(boxOf), edges.map(edgeOf), isVertical);
 }
