@@ -57,13 +57,16 @@ mu_inventory_add_script_paths(struct mu_inventory *inventory, const char *path)
 {
     const char *type = mu_drill_get_text(inventory->task, "type");
     const char *defaults = mu_text_make(inventory->arena, "/etc/default/%s", type);
+    const char *sysconfig = mu_text_make(inventory->arena, "/etc/sysconfig/%s", type);
     json_t *variables = json_object();
     const char *name;
     json_t *value;
 
     variables_read(inventory, path, variables);
     variables_read(inventory, defaults, variables);
+    variables_read(inventory, sysconfig, variables);
     mu_inventory_add_path(inventory, defaults, MU_DRILL_NEED_POSSIBLE);
+    mu_inventory_add_path(inventory, sysconfig, MU_DRILL_NEED_POSSIBLE);
     json_object_foreach(variables, name, value)
     {
         const char *text = mu_arena_strdup(inventory->arena, json_string_value(value));

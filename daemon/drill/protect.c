@@ -157,6 +157,7 @@ static bool
 is_enablement(struct step *step, const char *user)
 {
     return !has_dependency_link(step, "/lib/systemd/system", user) &&
+           !has_dependency_link(step, "/usr/lib/systemd/system", user) &&
            (has_dependency_link(step, "/etc/systemd/system", user) ||
             mu_names_is_among(user, "multi-user.target graphical.target"));
 }

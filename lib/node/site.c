@@ -145,7 +145,7 @@ disks_add(struct mu_arena *arena, const struct mu_site *site, const struct mu_le
     }
     if (count == 0) {
         return "the SBD fence device names no disk; set its parameter \"devices\", or SBD_DEVICE "
-               "in /etc/default/sbd";
+               "in /etc/default/sbd or /etc/sysconfig/sbd";
     }
     for (uint32_t i = 0; i < count; i++) {
         if (!mu_text_format(terms->disks[i], sizeof(terms->disks[i]), "%s", disks[i])) {

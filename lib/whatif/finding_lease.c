@@ -189,7 +189,7 @@ sbd_check(const struct mu_machine *machine, const struct mu_machine *first,
           struct mu_diagnostics *findings)
 {
     const struct mu_machine_guard *guard = machine->guard;
-    const char *path = guard->sbd_path ? guard->sbd_path : "/etc/default/sbd";
+    const char *path = guard->sbd_path ? guard->sbd_path : "/etc/default/sbd or /etc/sysconfig/sbd";
     const char *edit = mu_text_make(findings->arena, "edit %s", path);
 
     if (guard->sbd_problem) {

@@ -202,7 +202,8 @@ sbd_obstacle_find(struct mu_tool *tool, const struct facts *facts)
         if (!is_sbd_disk(settings, facts->policy.disks[i])) {
             return mu_text_make(&tool->arena,
                                 "sbd would not read the poison pills on disk \"%s\"; add the "
-                                "disk to SBD_DEVICE in /etc/default/sbd on each node",
+                                "disk to SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd on "
+                                "each node",
                                 facts->policy.disks[i]);
         }
     }

@@ -371,8 +371,7 @@ mu_setup_machine_check_qdevice(struct mu_tool *tool)
     return access("/usr/sbin/corosync-qdevice", X_OK) == 0
                ? MU_TOOL_OK
                : mu_tool_fail(tool, "a quorum device requires corosync-qdevice "
-                                    "on each node; run \"apt install "
-                                    "corosync-qdevice\"");
+                                    "on each node; install that package");
 }
 
 /* Rereads corosync.conf after it was written. */

@@ -126,8 +126,8 @@ lack_find(const char *type)
 
     return needs_dlm && !has_dlm_fencing()
                ? "DLM cannot request fencing, so GFS2, OCFS2 and lvmlockd will "
-                 "hang after a node failure; install muster-pacemaker-compat, "
-                 "or add \"fence_all " MU_HELPERS_FOLDER "/dlm_stonith\" to "
+                 "hang after a node failure; "
+                 "add \"fence_all " MU_HELPERS_FOLDER "/dlm_stonith\" to "
                  "/etc/dlm/dlm.conf on each node"
                : NULL;
 }

@@ -12,7 +12,7 @@ from muster_lab.kernel import MS_BIND, mount, write_text
 from muster_lab.place import LabError
 
 RUNTIMES = ("podman", "docker")
-PROGRAMS = {"podman": ("/usr/bin/podman", "podman"), "docker": ("/usr/sbin/dockerd", "docker.io")}
+PROGRAMS = {"podman": "podman", "docker": "dockerd"}
 # An overlay file system cannot be stacked on the node's own.
 STORAGE = ("containers", "docker", "containerd")
 # A node has no systemd and no journal, and may not raise its limits.
@@ -29,10 +29,9 @@ DOCKER_WAIT = "for _ in $(seq 1200); do docker version && break; sleep 0.1; done
 
 
 def check_installed(runtime: str) -> None:
-    program, package = PROGRAMS[runtime]
-    if not os.path.exists(program) or not shutil.which("runc", path="/usr/sbin:/usr/bin"):
-        raise LabError(f'cannot obey --containers {runtime}: it is not installed; run'
-                       f' "apt install {package} runc iptables"')
+    if not all(shutil.which(name, path="/usr/sbin:/usr/bin") for name in (PROGRAMS[runtime], "runc")):
+        raise LabError(f'cannot obey --containers {runtime}: it is not installed;'
+                       f' install {runtime}, runc and iptables')
 
 
 def set_up(disk: str) -> None:

@@ -61,8 +61,10 @@ static const struct {
       "corosync", NULL}},
     {"system/guard.txt", {"muster-guard", "--status", NULL}},
     {"system/packages.txt",
-     {"dpkg-query", "-W", "corosync", "libqb100", "libxml2", "fence-agents*",
-      "resource-agents*", NULL}},
+     {"sh", "-c",
+      "set -- 'muster*' 'corosync*' 'libqb*' libxml2 'fence-agents*' 'resource-agents*'; "
+      "{ dpkg-query -W \"$@\" | grep . || rpm -qa \"$@\"; } 2>/dev/null",
+      NULL}},
     {"system/processes.txt",
      {"ps", "-eo", "pid,ppid,stat,etime,rss,comm", NULL}},
 };
