@@ -24,7 +24,6 @@ noinst_HEADERS =
 EXTRA_DIST = debian doc README.md COPYING .clang-format .clang-tidy .editorconfig .gitattributes .ci/run
 CLEANFILES =
 TESTS =
-INSTALL_DATA_HOOKS =
 BUILT_SOURCES =
 
 include lib/lib.am

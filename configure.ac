@@ -29,6 +29,17 @@ AS_IF([test "x$sysconfdir" = 'x${prefix}/etc' && test "x$prefix" = x/usr],
 AS_IF([test "x$localstatedir" = 'x${prefix}/var' && test "x$prefix" = x/usr],
       [localstatedir=/var])
 
+dnl PAM, logrotate and firewalld read nothing below /usr/local.
+AS_CASE([$prefix], [/usr|/usr/local], [systemprefix=/usr], [systemprefix='${prefix}'])
+AS_IF([test "x$sysconfdir" = 'x${prefix}/etc' && test "x$prefix" = x/usr/local],
+      [systemconfdir=/etc], [systemconfdir='${sysconfdir}'])
+AC_SUBST([systemprefix])
+AC_SUBST([systemconfdir])
+
+mu_logrotate=`PATH=$PATH:/usr/sbin logrotate --version 2>&1 | $SED -n '1s/^logrotate //p'`
+AS_VERSION_COMPARE([${mu_logrotate:-3.21}], [3.21], [mu_old_logrotate=yes])
+AM_CONDITIONAL([OLD_LOGROTATE], [test "x$mu_old_logrotate" = xyes])
+
 dnl MU_TRY_FLAGS(VARIABLE, FLAGS): append the flags that the compiler takes.
 dnl -Werror makes clang refuse unknown warnings instead of noting them.
 AC_DEFUN([MU_TRY_FLAGS], [
@@ -67,10 +78,12 @@ AS_IF([test "x$enable_sanitize" = xyes], [
   MU_TRY_FLAGS([MU_CFLAGS], [-Wno-stack-usage -Wno-frame-larger-than -Wno-null-dereference])
   MU_LDFLAGS="-fsanitize=address,undefined"
 ], [
-  case " $CFLAGS " in
-  *" -O0 "*) ;;
-  *) MU_HARDENING="-D_FORTIFY_SOURCE=2" ;;
-  esac
+  dnl The level of a distribution's flags or compiler prevails.
+  AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
+    #if defined _FORTIFY_SOURCE || !defined __OPTIMIZE__
+    #error already set, or without effect
+    #endif
+    int unused;]])], [MU_HARDENING="-D_FORTIFY_SOURCE=2"])
   MU_TRY_FLAGS([MU_HARDENING], [-fstack-protector-strong dnl
     -fstack-clash-protection -fcf-protection])
   MU_LDFLAGS="-Wl,-z,relro,-z,now"
@@ -118,15 +131,15 @@ PKG_CHECK_MODULES([MNL], [libmnl >= 1.0.4])
 dnl Health checks by HTTP and HTTPS.
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.68])
 dnl The agent for PostgreSQL.
-PKG_CHECK_MODULES([PQ], [libpq >= 14])
+PKG_CHECK_MODULES([PQ], [libpq >= 13])
 dnl The full screen of muster top.
 PKG_CHECK_MODULES([NCURSES], [ncursesw >= 6.0])
 dnl The shell of the operator's command.
 PKG_CHECK_MODULES([EDIT], [libedit >= 3.0])
-PKG_CHECK_MODULES([CHECK], [check >= 0.15])
+PKG_CHECK_MODULES([CHECK], [check >= 0.15], [mu_check=yes], [mu_check=no])
 
 AC_CHECK_HEADER([security/pam_appl.h], [],
-  [AC_MSG_ERROR([jobs need PAM: install libpam0g-dev])])
+  [AC_MSG_ERROR([jobs need PAM: install its development package])])
 
 dnl The page: built where its libraries are, unless somebody wants none.
 AC_ARG_ENABLE([web],
@@ -136,8 +149,8 @@ AC_ARG_ENABLE([web],
 AS_IF([test "x$enable_web" != xno], [
   PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71], [mu_web=yes], [mu_web=no])
   AS_IF([test "x$enable_web$mu_web" = xyesno],
-    [AC_MSG_ERROR([muster-web needs libmicrohttpd: install libmicrohttpd-dev, dnl
-or say --disable-web])])
+    [AC_MSG_ERROR([muster-web needs libmicrohttpd: install its development package, dnl
+or specify --disable-web])])
   enable_web=$mu_web])
 AM_CONDITIONAL([WEB], [test "x$enable_web" = xyes])
 AC_SUBST([PAM_LIBS], [-lpam])
@@ -157,11 +170,9 @@ AC_SUBST([PAM_ACCOUNT])
 
 AC_ARG_WITH([systemdsystemunitdir],
   [AS_HELP_STRING([--with-systemdsystemunitdir=DIR],
-    [where systemd looks for units (default /lib/systemd/system)])],
+    [where systemd looks for units (default PREFIX/lib/systemd/system)])],
   [],
-  [AS_IF([test "x$prefix" = x/usr],
-    [with_systemdsystemunitdir=/lib/systemd/system],
-    [with_systemdsystemunitdir='${prefix}/lib/systemd/system'])])
+  [with_systemdsystemunitdir='${prefix}/lib/systemd/system'])
 AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 
 # Agents are looked for in one place, wherever the rest goes; a prefix that is nobody's
@@ -177,3 +188,8 @@ AC_SUBST([ocfrootdir], [$with_ocfdir])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
+
+AS_IF([test "x$mu_web" = xno],
+  [AC_MSG_WARN([the web console is not built: it needs libmicrohttpd 0.9.71 or later])])
+AS_IF([test "x$mu_check" = xno],
+  [AC_MSG_WARN(["make check" will fail: the unit tests need Check 0.15 or later])])

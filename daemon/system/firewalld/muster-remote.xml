@@ -1,0 +1,7 @@
+<?xml version="1.0" encoding="utf-8"?>
+<!-- SPDX-License-Identifier: GPL-2.0-or-later -->
+<service>
+  <short>Muster remote node</short>
+  <description>Connections from a Muster cluster to a remote node.</description>
+  <port protocol="tcp" port="3121"/>
+</service>
