@@ -15,6 +15,10 @@ if [ -z "$version" ] || [ "$version" != "$packaged" ]; then
         "add a changelog entry" >&2
     exit 1
 fi
+if ! grep -qx "Version: *$version" rpm/muster.spec; then
+    echo "rpm/muster.spec does not have version \"$version\"; correct its Version tag" >&2
+    exit 1
+fi
 if grep -rnwFI --exclude-dir=.deps --exclude='*.pc' --exclude='*.log' \
     -- "$version" README.md agents daemon lib man tools >&2; then
     echo "these lines repeat the version; use PACKAGE_VERSION from config.h" >&2
