@@ -5,6 +5,8 @@ ACLOCAL_AMFLAGS =
 AM_CFLAGS = $(MU_CFLAGS) $(MU_HARDENING)
 AM_CPPFLAGS = -I$(srcdir)/lib -I$(srcdir)
 AM_LDFLAGS = $(MU_LDFLAGS)
+# On hardened systems, the umask of root would hide the installed files from other users.
+MKDIR_P = umask 022 && @MKDIR_P@
 
 noinst_LIBRARIES =
 noinst_PROGRAMS =

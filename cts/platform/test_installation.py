@@ -88,7 +88,7 @@ class Installation(unittest.TestCase):
         run("useradd -m -G muster,muster-job anna && echo anna:test-word | chpasswd && muster cluster web enable")
         login = json.dumps({"user": "anna", "password": "test-word"})
         run(f"curl -fsS --noproxy '*' --cacert {WEB_PEM} --json '{login}' https://localhost:7630/api/login")
-        self.assertIn("anna", run("su - anna -c 'muster job run -- id -un'"))
+        run("su - anna -c 'muster job run --wait -- touch done' && test -f /home/anna/done")
         run("test -f /etc/pam.d/muster-web && logrotate -d /etc/logrotate.d/muster && ldconfig -p | grep libmuster")
         self.assertEqual(run(f"systemctl is-active {UNITS}").split(), ["active"] * 4)
 
@@ -114,6 +114,8 @@ class Source(Installation):
                   " make -j$(nproc)", build)
         run = self.boot()
         run(f"umask 077; make -C {build} install", timeout=600)
+        self.assertEqual(run("find /usr/libexec/muster /usr/local/libexec/muster /usr/lib/ocf -type d ! -perm -5",
+                             check=False), "")
         self.check_system()
         run(f"umask 077; make -C {build} install install-names", timeout=600)
         self.check_names()
