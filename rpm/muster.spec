@@ -208,8 +208,8 @@ systemd-sysusers muster.conf
 # The node's resources stop or move before their manager is removed.
 if [ "$1" -eq 0 ]; then
     %{if_booted} systemctl stop musterd.service muster-guard.service muster-remoted.service \
-        muster-guard-shutdown.service muster-guard-pre.target || :
-    systemctl --no-reload --quiet disable musterd.service muster-remoted.service || :
+        muster-guard-shutdown.service muster-guard-pre.target muster-join.socket || :
+    systemctl --no-reload --quiet disable musterd.service muster-remoted.service muster-join.socket || :
 fi
 
 %postun
@@ -301,6 +301,8 @@ fi
 %{units}/muster-guard-shutdown.service
 %{units}/muster-guard.service
 %{units}/muster-guard.target
+%{units}/muster-join.service
+%{units}/muster-join.socket
 %{units}/muster-remoted.service
 %{units}/musterd.service
 %{units}/musterjobs.slice

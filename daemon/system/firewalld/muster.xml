@@ -8,6 +8,7 @@
   <port protocol="tcp" port="3121"/>
   <port protocol="tcp" port="5405"/>
   <port protocol="tcp" port="5406"/>
+  <port protocol="tcp" port="5407"/>
   <port protocol="tcp" port="7630"/>
   <port protocol="tcp" port="9664"/>
 </service>
