@@ -240,6 +240,14 @@ fi
 %{if_booted} systemctl daemon-reload || :
 
 %posttrans pacemaker-compat
+# When a loaded unit becomes an alias, a reload can overwrite the state of the running musterd with
+# that unit's "dead" (systemd issue 14141). A temporary unit receives that state instead.
+if [ -d /run/systemd/system ] && [ ! -L %{units}/pacemaker.service ]; then
+    printf '[Service]\nExecStart=/bin/false\n' >/run/systemd/system/muster-alias.service
+    ln -sf muster-alias.service /run/systemd/system/pacemaker.service
+    systemctl daemon-reload || :
+    rm -f /run/systemd/system/pacemaker.service /run/systemd/system/muster-alias.service
+fi
 # Not earlier: the removal of Pacemaker in the same transaction stops and disables this unit.
 ln -sf musterd.service %{units}/pacemaker.service
 %{if_booted} systemctl daemon-reload || :

@@ -286,6 +286,10 @@ class Package(unittest.TestCase):
         run("systemctl enable musterd &&"
             " systemctl disable pacemaker && ! systemctl is-enabled musterd &&"
             " systemctl enable pacemaker && systemctl is-enabled musterd")
+        # As after an adoption. Whether systemd would lose the daemon depends on a hash order.
+        for _ in range(2):
+            run("dpkg -r --force-depends muster-pacemaker-compat && dpkg -i /muster-pacemaker-compat.deb")
+            self.assertEqual(run("systemctl show -P Id,ActiveState pacemaker"), "musterd.service\nactive")
 
 
 if __name__ == "__main__":

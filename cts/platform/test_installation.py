@@ -93,7 +93,7 @@ class Installation(unittest.TestCase):
         self.assertEqual(run(f"systemctl is-active {UNITS}").split(), ["active"] * 4)
 
     def check_names(self):
-        self.assertEqual(self.machine.run("systemctl show -P Id pacemaker"), "musterd.service")
+        self.assertEqual(self.machine.run("systemctl show -P Id,ActiveState pacemaker"), "musterd.service\nactive")
         self.machine.run("crm_mon -1 && test -x /usr/lib/ocf/resource.d/pacemaker/controld &&"
                          " /usr/lib/pacemaker/pacemaker-fenced metadata &&"
                          " /usr/libexec/pacemaker/pacemaker-fenced metadata")
