@@ -22,6 +22,7 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/config/initial_defaults.h"
 #include "tools/common/config/cib_facts.h"
 #include "tools/common/config/validate.h"
@@ -39,6 +40,7 @@ struct typed {
     const char *name;  /* The word behind it, or null. */
     const char *thing; /* Where the text is from; null: the command line. */
     const char *text;
+    bool is_changed; /* Set only for a JSON result. */
 };
 
 static void
@@ -143,7 +145,7 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
 static int
 change_typed(struct mu_cib_edit *edit, void *context)
 {
-    const struct typed *typed = context;
+    struct typed *typed = context;
     struct mu_crm_options options = {.mode = MU_CRM_TYPED,
                                      .providers = mu_agents_find_providers,
                                      .context = &edit->tool->arena,
@@ -156,6 +158,7 @@ change_typed(struct mu_cib_edit *edit, void *context)
         code = mu_declare_check_removal(edit);
     }
     code = code ? code : verify_typed(edit, typed);
+    typed->is_changed = edit->tool->is_json && mu_cib_edit_has_changed(edit);
     return code ? code : mu_muster_delete_guard(edit);
 }
 
@@ -163,6 +166,7 @@ static int
 run_statement(struct mu_tool *tool, int argc, char **argv)
 {
     struct typed typed = {0};
+    int code;
 
     if (argc == 0) {
         return mu_tool_usage(tool, "missing argument: a statement, such as "
@@ -173,7 +177,11 @@ run_statement(struct mu_tool *tool, int argc, char **argv)
     typed.name = argc > 1 ? argv[1] : NULL;
     typed.text = mu_lexer_join(
         &tool->arena, (const char *const *)(uintptr_t)argv, (size_t)argc);
-    return mu_cib_edit_run(tool, change_typed, &typed);
+    code = mu_cib_edit_run(tool, change_typed, &typed);
+    if (!code) {
+        mu_result_set_changed(tool, typed.is_changed);
+    }
+    return code;
 }
 
 int
