@@ -64,6 +64,13 @@ class FenceDisk(unittest.TestCase):
         self.put(512, b"\1alpha")
         self.assertIn('slot of node "alpha"', self.run_disk("create", self.disk, code=1))
 
+    def test_a_repeated_create_keeps_the_disk(self):
+        self.assertTrue(self.run_disk("create", self.disk, "--format", "json")["changed"])
+        before = self.disk.read_bytes()
+        self.assertFalse(self.run_disk("create", self.disk, "--format", "json")["changed"])
+        self.assertTrue(self.run_disk("create", self.disk, self.other, "--format", "json")["changed"])
+        self.assertEqual(self.disk.read_bytes(), before)
+
     def test_problems_have_their_arithmetic(self):
         self.assertIn("no SBD header", self.run_disk("list", self.disk, code=4))
         self.run_disk("create", self.disk)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/lease.h"
 #include "model/ringconf.h"
@@ -13,6 +14,7 @@
 #include "tools/common/cli/capture.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/host/sbd_task.h"
@@ -266,8 +268,25 @@ is_same_file(const char *path, const char *other_path)
                                : a.st_dev == b.st_dev && a.st_ino == b.st_ino);
 }
 
+/* Returns whether an earlier "create" has done the work. A disk with slots that the configuration
+ * does not name might belong to another cluster. */
+static bool
+is_formatted(const struct disks *disks, const char *path, const struct mu_sbd_task_result *result)
+{
+    const struct mu_lease_policy *policy = &disks->policy;
+
+    return result->has_header && !problem_find(disks, result) &&
+           (policy->outage_ms == 0 ||
+            result->header.watchdog_s ==
+                mu_sbd_make_header(MU_SBD_RECORD_SIZE, policy->outage_ms).watchdog_s) &&
+           (result->slots_count == 0 ||
+            MU_ANY(one, policy->disks, policy->disks_count, is_same_file(*one, path)));
+}
+
+/* Sets '*ret_kept' if the disk needs no format. */
 static int
-format_safety_check(const struct disks *disks, uint32_t index)
+format_safety_check(const struct disks *disks, uint32_t index,
+                    const struct mu_sbd_task_result **ret_kept)
 {
     struct mu_tool *tool = disks->tool;
     const char *path = disks->paths[index];
@@ -283,6 +302,10 @@ format_safety_check(const struct disks *disks, uint32_t index)
             return mu_tool_fail(tool, "\"%s\" is the same disk as \"%s\"; list each disk once",
                                 path, disks->paths[i]);
         }
+    }
+    if (!tool->is_forced && is_formatted(disks, path, result)) {
+        *ret_kept = result;
+        return MU_TOOL_OK;
     }
     content = existing_data_describe(tool, path, result);
     if (content && !tool->is_forced) {
@@ -315,10 +338,11 @@ disks_format(const struct disks *disks)
     struct mu_tool *tool = disks->tool;
     struct mu_sbd_task task = {.kind = MU_SBD_TASK_FORMAT, .outage_ms = tolerated_outage_ms(disks)};
     struct mu_sbd_header header = mu_sbd_make_header(MU_SBD_RECORD_SIZE, task.outage_ms);
+    const struct mu_sbd_task_result *kept[MU_GUARD_DISKS_MAX] = {0};
     json_t *all;
 
     for (uint32_t i = 0; i < disks->count; i++) {
-        if (format_safety_check(disks, i)) {
+        if (format_safety_check(disks, i, &kept[i])) {
             return MU_TOOL_FAILED;
         }
     }
@@ -327,7 +351,8 @@ disks_format(const struct disks *disks)
         const struct mu_sbd_task_result *result;
 
         task.path = disks->paths[i];
-        result = tool->is_dry_run ? NULL : mu_sbd_task_run(tool, &task);
+        mu_result_set_changed(tool, !kept[i]);
+        result = kept[i] || tool->is_dry_run ? kept[i] : mu_sbd_task_run(tool, &task);
         if (result && result->fault.text[0] != '\0') {
             json_decref(all);
             return mu_tool_fail(tool, "cannot format disk \"%s\": %s", task.path,
@@ -336,7 +361,9 @@ disks_format(const struct disks *disks)
         json_array_append_new(all,
                               result ? disk_json(tool, task.path, result, NULL)
                                      : json_pack("{s:s}", "path", text_sanitize(tool, task.path)));
-        if (!tool->is_json) {
+        if (!tool->is_json && kept[i]) {
+            mu_output_format("%s is already formatted; nothing was changed\n", task.path);
+        } else if (!tool->is_json) {
             mu_output_format("%s %s: watchdog timeout %u s, msgwait %u s\n",
                              result ? "formatted" : "would format", task.path, header.watchdog_s,
                              header.msgwait_s);
@@ -368,6 +395,7 @@ mailbox_clear(const struct disks *disks, const char *node)
         }
         json_array_append_new(all, json_pack("{s:s, s:s}", "path", text_sanitize(tool, task.path),
                                              "message", mu_sbd_pill_name(result->pill)));
+        mu_result_set_changed(tool, result->pill != MU_GUARD_PILL_NONE);
         if (!tool->is_json && result->pill == MU_GUARD_PILL_NONE) {
             mu_output_format("%s: the mailbox of %s is already clear\n", task.path, node);
         } else if (!tool->is_json) {

@@ -62,8 +62,8 @@ mu_muster_fence_witness_key(struct mu_tool *tool, int argc, char **argv)
                                   "on a node, and copy its output to the witness");
     }
     code = derive_key(tool, &conf, key);
-    if (!code &&
-        !mu_tool_answer(tool, json_pack("{s:s, s:s}", "cluster", conf.cluster_name, "key", key))) {
+    if (!code && !mu_tool_answer(tool, json_pack("{s:s, s:s, s:b}", "cluster", conf.cluster_name,
+                                                 "key", key, "changed", 0))) {
         mu_output_line(key);
     }
     return code;
