@@ -124,6 +124,10 @@ class Debian(unittest.TestCase):
                          ["inactive"] * 2)
         started = self.ask(VIP, "select pg_postmaster_start_time()")
         self.assertIn("nothing to change", self.two.run(f"{PROTECT} 2>&1"))
+        self.two.run(f"sed -i '/by muster/d' {HBA}")
+        output = self.two.run(f"{PROTECT} --format json")
+        self.assertIn('"changed": true', output)
+        self.assertNotIn("unchanged", output)
         self.both(f"sed -i '/by muster/s/^host/hostssl/; s/$/\\r/' {HBA}")
         self.two.run(f"{PROTECT} --without-standby block --max-lag 1MB --read-ip none")
         self.assertEqual(self.both(f"awk '/by muster/ {{print $1}}' {HBA}"),

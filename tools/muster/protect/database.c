@@ -3,6 +3,7 @@
  *
  * Whatever can fail is done while the database still runs; the primary stops last. */
 #include "tools/muster/protect/database.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/live.h"
 
 #include <limits.h>
@@ -274,7 +275,11 @@ takeover_run(struct mu_database *database)
         code || database->has_record ? code : mu_database_mark_primary(database, database->source);
     code = code ? code : mu_database_run_action(database, "claim", mu_protect_is_holder);
     code = code ? code : mu_database_run_action(database, "stop", mu_protect_is_holder);
-    code = code ? code : mu_cib_edit_run(database->tool, mu_database_write, database);
+    if (!code && database->keeps_config) {
+        mu_tool_say(database->tool, "updated the nodes; the cluster configuration stays as it is");
+    } else if (!code) {
+        code = mu_cib_edit_run(database->tool, mu_database_write, database);
+    }
     code = code || !database->is_configured ? code : nodes_refresh(database);
     if (code) {
         mu_tool_warn(
@@ -359,6 +364,7 @@ change_apply(struct mu_database *database, struct mu_cib_edit *edit)
     if (code || edit->tool->is_dry_run) {
         return code;
     }
+    database->keeps_config = database->has_record && !mu_cib_edit_has_changed(edit);
     code = mu_precondition_check_current(edit->tool);
     code = code ? code : mu_database_run_action(database, "prepare", mu_database_is_usable);
     (void)json_object_del(database->facts, "files");
@@ -385,6 +391,7 @@ mu_protect_take_database(struct mu_cib_edit *edit, void *context)
     if (mu_cib_edit_has_changed(edit) || json_array_size(protect->steps) > 0) {
         code = change_apply(&database, edit);
     } else {
+        mu_result_set_changed(tool, false);
         mu_cib_edit_report_unchanged(edit);
         mu_tool_say(tool, "nothing to change");
     }

@@ -28,6 +28,7 @@ struct mu_database {
     json_t *replies; /* To the last preview, by node. */
     bool is_configured;
     bool has_record;
+    bool keeps_config; /* Only files and units on the nodes change. */
 };
 
 /* database_config.c */

@@ -19,6 +19,7 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/request.h"
@@ -490,6 +491,7 @@ unchanged_report(const struct mu_protect *protect, struct mu_cib_edit *edit)
                      "group \"%s\" is configured, but is not running; run \"muster why %s\"",
                      protect->name, takeover->unit ? protect->unit_id : protect->address_id);
     }
+    mu_result_set_changed(edit->tool, false);
     mu_cib_edit_report_unchanged(edit);
     mu_tool_say(edit->tool, "nothing to change");
     return mu_client_settle(edit->tool);

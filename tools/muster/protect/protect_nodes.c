@@ -15,6 +15,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/machines.h"
@@ -394,5 +395,6 @@ mu_protect_confirm(struct mu_protect *protect, struct mu_cib_edit *edit, struct 
         return mu_tool_fail(tool, "cancelled: nothing was changed; to continue without a prompt, "
                                   "use --yes");
     }
+    mu_result_set_changed(tool, code == MU_TOOL_OK);
     return code;
 }
