@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Booted machines become one cluster by the same command, which can be repeated.
 
-cts/platform/unattended.py has the longer cases."""
+cts/platform/test_unattended_faults.py has the longer cases."""
 
 import concurrent.futures
 import json
@@ -87,6 +87,8 @@ class Unattended(Machines):
 
         alpha.run("muster configure property fencing-enabled=false")
         self.good(far, f"{line} --remote", False)
+        self.good(far, "muster cluster join 192.0.2.1 0113-TZ60-0000-000A --remote"
+                       " --address 192.0.2.3", False)
         self.good(beta, line, False)
         self.refused(beta, f"{OTHER} {piped}", "wrong secret")
         self.refused(beta, f"{line} --failover fast", '--failover is "fast"')

@@ -325,6 +325,24 @@ START_TEST(codes_survive_people)
 }
 END_TEST
 
+START_TEST(weak_secrets_are_refused)
+{
+    static const char *const rows[][2] = {{"", "empty"},
+                                          {"7c1e9a40b3f85d26e0a", "short"},
+                                          {"7c1e9a40b3f85d26\ne0a47b91c5d3f862", "line"},
+                                          {"{{ muster_cluster_secret }}", "template"},
+                                          {"passwordpasswordpassword", "weak"},
+                                          {"abcdefghijklmnopqrstuvwxyz0123456789", "weak"}};
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const char *problem = mu_invite_check_secret(rows[i][0]);
+
+        ck_assert_msg(problem && strstr(problem, rows[i][1]), "%s", rows[i][0]);
+    }
+    ck_assert_ptr_null(mu_invite_check_secret("7c1e9a40b3f85d26e0a4"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -346,6 +364,7 @@ main(void)
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, the_network_bounds_the_pace);
     tcase_add_test(tests, codes_survive_people);
+    tcase_add_test(tests, weak_secrets_are_refused);
     suite_add_tcase(suite, tests);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

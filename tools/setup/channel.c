@@ -21,8 +21,6 @@ enum {
     ITERATIONS = 200000,
 };
 
-static const char salt[] = "muster cluster join";
-
 struct mu_setup_channel {
     struct mu_tls *tls;
     char *input; /* The received part of the next message. */
@@ -30,10 +28,11 @@ struct mu_setup_channel {
 };
 
 int
-mu_setup_channel_derive_key(const char *code, struct mu_tls_key *ret_key)
+mu_setup_channel_derive_key(char *code, struct mu_tls_key *ret_key)
 {
-    const gnutls_datum_t from = {(unsigned char *)(uintptr_t)code, (unsigned)strlen(code)};
-    const gnutls_datum_t with = {(unsigned char *)(uintptr_t)salt, sizeof(salt) - 1};
+    unsigned char salt[] = "muster cluster join";
+    const gnutls_datum_t from = {(unsigned char *)code, (unsigned)strlen(code)};
+    const gnutls_datum_t with = {salt, sizeof(salt) - 1};
     int error = gnutls_pbkdf2(GNUTLS_MAC_SHA256, &from, &with, ITERATIONS, ret_key->bytes,
                               sizeof(ret_key->bytes));
 

@@ -23,7 +23,7 @@ enum {
 struct mu_setup_channel;
 
 /* Makes the key for 'code', which takes a moment. 0 or -EIO. */
-MU_NODISCARD int mu_setup_channel_derive_key(const char *code, struct mu_tls_key *ret_key);
+MU_NODISCARD int mu_setup_channel_derive_key(char *code, struct mu_tls_key *ret_key);
 
 /* Returns a socket that listens at 'address', or negative errno. */
 MU_NODISCARD int mu_setup_channel_listen(const char *address, uint16_t port);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sys/clock.h"
 #include "tools/common/cli/field.h"
@@ -53,6 +54,12 @@ mu_setup_contact_is_node(const char *host, const struct mu_ringconf_node *node)
                   strcmp(link, address) == 0;
     }
     return is_same;
+}
+
+bool
+mu_setup_contact_is_in_nodelist(const char *host, const struct mu_ringconf *conf)
+{
+    return MU_ANY(node, conf->nodes, conf->nodes_count, mu_setup_contact_is_node(host, node));
 }
 
 bool

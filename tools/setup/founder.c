@@ -206,7 +206,7 @@ may_create(struct founder *founder)
 {
     struct mu_setup_unattended *setup = founder->setup;
 
-    if (setup->is_answered || !is_complete(founder)) {
+    if (mu_setup_machine_is_interrupted() || setup->is_answered || !is_complete(founder)) {
         return false;
     }
     if (!setup->node.addresses[0]) {

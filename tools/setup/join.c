@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/array.h"
 #include "base/text.h"
 #include "sys/remote_key.h"
 #include "tools/common/cli/arguments.h"
@@ -223,8 +222,7 @@ join_repeat(const struct join *join, const char *host)
     const struct mu_ringconf *conf = &join->machine.conf;
     int code = mu_setup_init_check_repeat(&join->machine);
 
-    if (!code &&
-        !MU_ANY(node, conf->nodes, conf->nodes_count, mu_setup_contact_is_node(host, node))) {
+    if (!code && !mu_setup_contact_is_in_nodelist(host, conf)) {
         code = mu_tool_fail(join->machine.tool, MU_SETUP_OTHER_CLUSTER, conf->cluster_name, host);
     }
     return code ? code : mu_setup_init_repeat(&join->machine, &join->self_fencing);

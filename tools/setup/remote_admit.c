@@ -27,6 +27,7 @@ struct joiner {
 struct batch {
     struct mu_tool tool; /* With an arena that lasts for this batch only. */
     const struct mu_setup_remote_offer *offer;
+    struct mu_remote_secret secret;
     struct joiner *joiners;
     size_t count;
 };
@@ -44,6 +45,16 @@ config_read(struct mu_tool *tool, const struct mu_doc *cib)
     return config;
 }
 
+/* Returns false with a message. */
+static bool
+secret_read(const struct mu_setup_remote_offer *offer, struct mu_remote_secret *ret_secret,
+            struct mu_errbuf *err)
+{
+    return !mu_remote_key_read_secret(offer->key_path, ret_secret, err) ||
+           !mu_remote_key_read_secret(MU_REMOTE_KEY_PACEMAKER_PATH, ret_secret,
+                                      &(struct mu_errbuf){0});
+}
+
 int
 mu_setup_remote_admit_prepare(struct mu_tool *tool, const char *key_path,
                               struct mu_setup_remote_offer *offer)
@@ -53,9 +64,8 @@ mu_setup_remote_admit_prepare(struct mu_tool *tool, const char *key_path,
     struct mu_errbuf err;
     int code;
 
-    if (mu_remote_key_read_secret(key_path, &offer->secret, &err) &&
-        mu_remote_key_read_secret(MU_REMOTE_KEY_PACEMAKER_PATH, &offer->secret,
-                                  &(struct mu_errbuf){0})) {
+    offer->key_path = key_path;
+    if (!secret_read(offer, &(struct mu_remote_secret){0}, &err)) {
         return mu_tool_fail(tool, "%s; see KEYS in muster-remote(7)", err.text);
     }
     if (!offer->guest) {
@@ -138,7 +148,7 @@ key_send(struct batch *batch, struct joiner *joiner)
         return;
     }
     joiner->entry.salt = mu_text_make(&batch->tool.arena, "%016" PRIx64, salt);
-    mu_remote_key_derive(&batch->offer->secret, joiner->entry.name, joiner->entry.salt, &key);
+    mu_remote_key_derive(&batch->secret, joiner->entry.name, joiner->entry.salt, &key);
     mu_remote_key_format(&key, text);
     if (mu_setup_channel_send(joiner->channel, json_pack("{s:s}", "key", text))) {
         joiner->channel = NULL;
@@ -163,7 +173,8 @@ keys_send(struct batch *batch)
             continue;
         }
         if (config && mu_setup_remote_entry_check(edit.doc, config, &one->entry, &err) == 0 &&
-            is_unique_and_reachable(batch, one, status, &err)) {
+            is_unique_and_reachable(batch, one, status, &err) &&
+            secret_read(batch->offer, &batch->secret, &err)) {
             key_send(batch, one);
         } else {
             refuse(one, err.text);

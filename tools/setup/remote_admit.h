@@ -23,8 +23,8 @@
 enum { MU_SETUP_REMOTE_BATCH_MAX = 64 };
 
 struct mu_setup_remote_offer {
-    const char *guest; /* The resource of --guest, or null. */
-    struct mu_remote_secret secret;
+    const char *guest;    /* The resource of --guest, or null. */
+    const char *key_path; /* Read for each batch, because the key can be rotated. */
 };
 
 /* A machine that has proven the code. */
@@ -33,7 +33,7 @@ struct mu_setup_remote_candidate {
     json_t *hello;
 };
 
-/* Checks that the cluster can admit such nodes, and reads its secret from 'key_path', or else
+/* Checks that the cluster can admit such nodes, with a secret from 'key_path', or else
  * from Pacemaker's authkey. Returns an exit code. */
 MU_NODISCARD int mu_setup_remote_admit_prepare(struct mu_tool *tool, const char *key_path,
                                                struct mu_setup_remote_offer *offer);

@@ -18,6 +18,7 @@
 #include "tools/common/client/live.h"
 #include "tools/setup/channel.h"
 #include "tools/setup/remote.h"
+#include "tools/setup/remote_admit.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 #include "tools/setup/unattended.h"
@@ -313,6 +314,38 @@ mu_setup_remote_join_unattended(struct mu_setup_unattended *setup)
     return join_finish(&join, code ? code : key_store(&join, json_incref(setup->answer)));
 }
 
+/* A code that a member still accepts is not the one that this machine has used. */
+static bool
+is_code_used_up(struct join *join, const char *member, const char *code_text)
+{
+    char code[MU_INVITE_SIZE];
+    struct mu_tls_key key;
+    struct mu_errbuf err;
+
+    return !mu_invite_parse_code(code_text, code) && !mu_setup_channel_derive_key(code, &key) &&
+           mu_setup_channel_connect(member, &key, &join->channel, &err) != 0;
+}
+
+static int
+code_repeat(const struct join *join, const char *name)
+{
+    json_auto_t *status = mu_setup_machine_daemon_status(join->tool);
+    json_auto_t *hello = json_pack("{s:s, s:s?}", "name", name, "address", join->address);
+    struct mu_errbuf err;
+
+    if (join->address && mu_field_text_equals(mu_live_node(status, name), "kind", "remote") &&
+        !mu_setup_remote_admit_check(join->tool, hello, &err)) {
+        return mu_tool_fail(join->tool, "%s", err.text);
+    }
+    mu_output_format("This machine is already the remote node %s.\n", name);
+    if (!status) {
+        mu_tool_warn(join->tool,
+                     "its cluster is not connected; to join again, run \"muster cluster "
+                     "destroy\" first");
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code_text)
 {
@@ -325,9 +358,8 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
         return code;
     }
     name = mu_setup_remote_is_configured(tool) ? online_node_name(tool) : NULL;
-    if (name) {
-        mu_output_format("This machine is already the remote node %s.\n", name);
-        return MU_TOOL_OK;
+    if (name || (mu_setup_remote_is_bound(tool) && is_code_used_up(&join, address, code_text))) {
+        return code_repeat(&join, name ? name : join.machine.name);
     }
     code = mu_setup_remote_fail_if_set_up(tool);
     if (!code && tool->is_dry_run) {

@@ -151,6 +151,7 @@ mu_setup_secret_enable(struct mu_tool *tool, const struct mu_tls_key *key)
                          sizeof(key->bytes))) {
             return MU_TOOL_FAILED;
         }
+        (void)chmod(MU_SETUP_SECRET_PATH, 0600);
         if (mu_setup_machine_run_program(
                 (const char *[]){"systemctl", "enable", "--now", SOCKET_UNIT, NULL}, true) ||
             !mu_setup_machine_systemctl("is-active", SOCKET_UNIT)) {

@@ -23,6 +23,12 @@
 
 enum { SETUP_MS = 15 * 60 * 1000 };
 
+static bool
+is_listed(const struct mu_setup_unattended *setup, const char *host)
+{
+    return MU_ANY(one, setup->hosts.items, setup->hosts.count, mu_text_casecmp(*one, host) == 0);
+}
+
 static int
 hosts_parse(struct mu_setup_unattended *setup, const char *text)
 {
@@ -35,7 +41,7 @@ hosts_parse(struct mu_setup_unattended *setup, const char *text)
         const struct mu_ringconf_node syntax = {.name = "node", .id = 1, .addresses = {host}};
 
         if (mu_ringconf_check_node(&syntax, &err) || setup->hosts.count == MU_MEMBERS_COUNT_MAX ||
-            MU_ANY(one, setup->hosts.items, setup->hosts.count, mu_text_casecmp(*one, host) == 0)) {
+            is_listed(setup, host)) {
             return mu_error_invalid_value(tool, text, "the list of nodes",
                                           "different IP addresses or names, separated by commas");
         }
@@ -186,8 +192,7 @@ hosts_check(struct mu_setup_unattended *setup)
     for (size_t i = 0; i < setup->hosts.count; i++) {
         const char *host = setup->hosts.items[i];
 
-        if (MU_ANY(node, conf->nodes, conf->nodes_count, mu_setup_contact_is_node(host, node)) ||
-            mu_setup_contact_is_local(setup, host)) {
+        if (mu_setup_contact_is_in_nodelist(host, conf) || mu_setup_contact_is_local(setup, host)) {
             has_member = true;
         } else {
             mu_tool_warn(setup->tool,

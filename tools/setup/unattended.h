@@ -43,8 +43,9 @@ MU_NODISCARD int mu_setup_unattended_run(struct mu_tool *tool, const char *hosts
 
 /* contact.c */
 
-/* Returns whether the name or address 'host' denotes 'node'. */
+/* Returns whether the name or address 'host' denotes 'node', or any node of 'conf'. */
 bool mu_setup_contact_is_node(const char *host, const struct mu_ringconf_node *node);
+bool mu_setup_contact_is_in_nodelist(const char *host, const struct mu_ringconf *conf);
 
 /* Returns whether 'host' denotes this machine. If so, it is the default for the node's address. */
 bool mu_setup_contact_is_local(struct mu_setup_unattended *setup, const char *host);

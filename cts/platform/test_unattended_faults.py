@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The cases of cts/lab/test_unattended.py that take too long for CI. Set MUSTER_TREE."""
+
+import os
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+LAB = f"{os.path.dirname(os.path.abspath(__file__))}/../lab"
+sys.path.insert(0, LAB)
+import test_setup  # noqa: E402
+from lab import run_tests  # noqa: E402
+from test_unattended import CONF, FILES, OTHER, Machines, init  # noqa: E402
+
+corosync_does = test_setup.Setup.corosync_does
+
+
+class Faults(Machines):
+    def together(self, machines, command):
+        for run in [self.start(machine, command) for machine in machines]:
+            run.result()
+
+    def kill_during_start(self, machine, command):
+        corosync_does(machine, "/bin/sleep 1000")
+        pid = machine.run(f"setsid {command} >/dev/null 2>&1 & echo $!")
+        machine.wait("pgrep -fx '/bin/sleep 1000'", "Corosync hangs", 150)
+        machine.run(f"kill -KILL -{pid}; systemctl stop musterd corosync")
+        corosync_does(machine, None)
+
+    def test_killed_and_later_nodes(self):
+        first, *later = machines = [self.boot(f"n{number}", number) for number in range(1, 5)]
+        self.kill_during_start(first, init(1))
+        self.good(first, init(1), True)
+        self.kill_during_start(later[0], init(1))
+        first.wait(f"! grep n2 {CONF}", "the node is dropped")
+        self.together(later, init(1, 2, 3, 4))
+        self.assertEqual(len({machine.run(FILES) for machine in machines}), 1)
+
+        # No listed machine knows the cluster any more, and at first no member answers.
+        for machine in later:
+            self.twice(machine, "muster cluster add --no-secret")
+        first.run("muster cluster destroy --yes --force")
+        self.refused(first, f"{init(1)} --timeout 5", "has this machine as a node")
+        self.refused(first, f"{init(1, 2)} --timeout 5", "1 missing")
+        for machine in later:
+            self.twice(machine, f"{OTHER} muster cluster add --secret-file -")
+        self.refused(first, init(1), "wrong secret")
+        self.good(first, f"{OTHER} {init(1, secret='-')}", True)
+        self.assertEqual(first.run(FILES), later[0].run(FILES))
+
+    def test_names_and_self_fencing(self):
+        machines = [self.boot(f"n{number}", number) for number in range(1, 4)]
+        for own, machine in enumerate(machines, 1):
+            hosts = "".join(f"{'127.0.1.1' if n == own else f'192.0.2.{n}'} n{n}\n" for n in (1, 2, 3))
+            machine.run(f"echo '{hosts}' >/etc/hosts")
+            stand_in = subprocess.Popen([f"{LAB}/stand_in.py", machine.path("srv/watchdog")],
+                                        stdout=subprocess.PIPE)
+            self.addCleanup(stand_in.communicate)
+            self.addCleanup(stand_in.kill)
+            machine.wait("test -S /srv/watchdog && ln -s /srv/watchdog /dev/watchdog", "a watchdog")
+        line = f"{init(1)} --nodes n1,n2,n3 --outage 20s"
+        first = machines[0]
+        self.refused(first, f"sleep 3 | {line} --secret-file - --timeout 1", "timed out")
+        first.run(f"bash -c '{line} --dry-run --secret-file <(cat /root/secret)'")
+        self.together(reversed(machines), line)
+        self.assertIn("the nodes are armed", first.run(line))
+        self.assertEqual(first.run("stat -c %a /etc/muster/join.key"), "600")
+        line += " --outage 30s"
+        self.twice(first, line)
+        self.refused(first, f"{init(1)} --no-self-fencing", "uses self-fencing")
+        protect = "muster protect --ip 192.0.2.10/24 --yes"
+        self.twice(first, protect)
+        for verb in "disable", "enable":
+            self.twice(first, f"muster cluster {verb}")
+        self.good(first, "muster cluster start --all", False)
+
+        self.twice(machines[2], "muster cluster stop")
+        self.good(first, protect, False)
+        first.run("muster configure property maintenance-mode=true")
+        self.good(first, protect, False)
+        self.good(first, line, False)
+        machines[1].end()
+        machines[2].end()
+        first.wait("muster cluster status | grep 'Quorum: *no'", "quorum is lost")
+        self.good(first, line, False)
+
+
+if __name__ == "__main__":
+    run_tests()
