@@ -6,10 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "base/value.h"
 #include "model/device.h"
+#include "model/fence_plugin.h"
+#include "sys/agent_secret.h"
 
 enum { TRIES_DEFAULT = 2, TRIES_MAX = 100 };
 
@@ -119,6 +122,68 @@ port_add(struct mu_text_buffer *input, const struct mu_exec_request *request,
     }
 }
 
+struct parameters {
+    MU_VEC(struct mu_pair) pairs;
+};
+
+/* Collects the parameters that are meant for the agent, with the values of secrets. */
+static int
+parameters_resolve(const struct mu_agent_context *context, struct parameters *parameters,
+                   struct mu_errbuf *err)
+{
+    int rc = 0;
+
+    for (uint32_t i = 0; i < context->request->params_count && rc == 0; i++) {
+        const struct mu_pair *pair = &context->request->params[i];
+
+        if (pair->value && strncmp(pair->name, "pcmk_", 5) != 0 &&
+            strcmp(pair->name, "action") != 0 && strcmp(pair->name, "stonith-timeout") != 0 &&
+            !is_dynamic(pair->value)) {
+            struct mu_pair *resolved = mu_vec_add(context->arena, &parameters->pairs);
+
+            resolved->name = pair->name;
+            rc = mu_agent_secret_get(context, pair, &resolved->value, err);
+        }
+    }
+    return rc;
+}
+
+/* The parameters go into the environment, which other users cannot read. */
+static int
+plugin_command_make(const struct mu_agent_context *context, const struct mu_call *call,
+                    const struct parameters *parameters, struct mu_agent_command *ret_command,
+                    struct mu_errbuf *err)
+{
+    const struct mu_exec_request *request = context->request;
+    const char *arguments[8] = {MU_AGENT_STONITH, "-t", request->type, "-E"};
+    char **argv = mu_arena_new(context->arena, char *, MU_COUNT(arguments));
+    struct mu_agent_env env;
+    char *file;
+    int rc = mu_agent_locate_for_op(context, &file, err);
+
+    rc = rc < 0 ? rc : mu_fence_plugin_translate(call, request->target, &arguments[4], err);
+    if (rc < 0) {
+        return rc;
+    }
+    mu_agent_env_init(&env, context, environ, "pacemaker-fenced");
+    /* A plugin reports the cause of a failure only through ha_log.sh. */
+    mu_agent_env_put(&env, "HA_LOGD", "no");
+    mu_agent_env_put(&env, "HA_LOGFILE", "/dev/stderr");
+    mu_agent_env_put(&env, "CRM_meta_st_device_id", request->op.resource);
+    if (request->target && call->purpose != MU_CALL_LIST) {
+        mu_agent_env_put(&env, "nodename", request->target);
+    }
+    for (size_t i = 0; i < parameters->pairs.count; i++) {
+        mu_agent_env_put(&env, parameters->pairs.items[i].name, parameters->pairs.items[i].value);
+    }
+    for (size_t i = 0; arguments[i]; i++) {
+        argv[i] = mu_arena_strdup(context->arena, arguments[i]);
+    }
+    *ret_command =
+        (struct mu_agent_command){.path = argv[0], .argv = argv, .envp = mu_agent_env_finish(&env)};
+    return 0;
+}
+
 int
 mu_agent_fence_command(const struct mu_agent_context *context,
                        const struct mu_call *call, const char *port,
@@ -126,20 +191,20 @@ mu_agent_fence_command(const struct mu_agent_context *context,
                        struct mu_errbuf *err)
 {
     const struct mu_exec_request *request = context->request;
+    struct parameters parameters = {0};
     struct mu_text_buffer input;
+    int rc = parameters_resolve(context, &parameters, err);
 
+    if (rc < 0) {
+        return rc;
+    }
+    if (mu_fence_plugin_is_type(request->type)) {
+        return plugin_command_make(context, call, &parameters, ret_command, err);
+    }
     mu_text_buffer_init(&input, context->arena);
     line_add(&input, "action", call->action);
-    for (uint32_t i = 0; i < request->params_count; i++) {
-        const struct mu_pair *pair = &request->params[i];
-
-        /* What begins with pcmk_ is for us, the rest for the agent. */
-        if (pair->value && strncmp(pair->name, "pcmk_", 5) != 0 &&
-            strcmp(pair->name, "action") != 0 &&
-            strcmp(pair->name, "stonith-timeout") != 0 &&
-            !is_dynamic(pair->value)) {
-            line_add(&input, pair->name, pair->value);
-        }
+    for (size_t i = 0; i < parameters.pairs.count; i++) {
+        line_add(&input, parameters.pairs.items[i].name, parameters.pairs.items[i].value);
     }
     if (call->purpose != MU_CALL_LIST && request->target) {
         port_add(&input, request, port ? port : request->target);

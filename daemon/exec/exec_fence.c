@@ -12,6 +12,8 @@
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
 #include "daemon/exec/exec_private.h"
+#include "model/fence_plugin.h"
+#include "model/names.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -149,6 +151,9 @@ target_port_name(const struct mu_exec_op *op)
 static bool
 host_list_from_cache(struct mu_exec_op *op)
 {
+    if (mu_fence_plugin_is_type(op->request.type)) {
+        return false; /* With new parameters, it might fence another machine. */
+    }
     for (const struct mu_exec_list *list = op->exec->lists; list; list = list->next) {
         if (strcmp(list->resource, op->request.op.resource) == 0 &&
             !mu_instant_is_due(mu_instant_after(list->asked, LIST_AGE_MS_MAX), mu_clock_now())) {
@@ -228,7 +233,7 @@ agent_calls_start(struct mu_exec_op *op, const struct mu_fence_caps *caps)
     if (op->calls_count > 0 && op->calls[0].purpose == MU_CALL_LIST && host_list_from_cache(op)) {
         op->call++;
     }
-    if (op->calls_count == 0) {
+    if (op->call == op->calls_count) {
         mu_exec_op_result(op, MU_OP_END_EXITED, 0);
         return false;
     }
@@ -247,8 +252,11 @@ mu_exec_fence_choose_first_call(struct mu_exec_op *op)
     agent = agent_cache_find(op->exec, op->request.type, op->stamp);
     op->deadline = op->record.deadline;
     op->plug[0] = '\0';
+    if (mu_fence_plugin_is_type(op->request.type)) {
+        return agent_calls_start(op, &unknown); /* Its metadata lists no power actions. */
+    }
     if (is_metadata || (!agent && (mu_agent_fence_is_power(&op->request) ||
-                                   strcmp(op->request.op.name, "check") == 0))) {
+                                   mu_names_is_among(op->request.op.name, "check host-check")))) {
         op->is_learning = true;
         call_timeout_assign(op);
         return true;
@@ -365,6 +373,10 @@ mu_exec_fence_advance(struct mu_exec_op *op)
         }
         return false;
     }
+    if (op->call + 1 == op->calls_count) {
+        mu_exec_op_result(op, MU_OP_END_EXITED, 0);
+        return false;
+    }
     op->call++;
     op->reason[0] = '\0';
     call_timeout_assign(op);
@@ -397,7 +409,8 @@ mu_exec_fence_fetch_metadata(struct mu_exec_op *op)
                                             .op.name = "metadata",
                                             .timeout_ms = INT64_C(3) * LEARN_MS_MAX};
 
-    if (!agent_cache_find(op->exec, op->request.type,
+    if (!mu_fence_plugin_is_type(op->request.type) &&
+        !agent_cache_find(op->exec, op->request.type,
                           agent_file_stamp(op->exec, op->request.type))) {
         mu_exec_start_own(op->exec, &request);
     }

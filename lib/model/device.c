@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/fence_caps.h"
+#include "model/fence_plugin.h"
 #include "model/names.h"
 #include "model/option.h"
 
@@ -303,9 +304,19 @@ mu_device_knows(struct mu_arena *arena, const struct mu_params_context *device,
     const char *list = mu_device_param(device, "pcmk_host_list");
     const char *check = mu_device_param(device, "pcmk_host_check");
     const char *port = map ? mu_device_map_find(arena, map, target) : NULL;
+    const char *type = device->config->resources[device->resource].type;
+    bool is_plugin = !device->ignores_plugins && mu_fence_plugin_is_type(type);
+    const char *host = is_plugin && mu_fence_plugin_has_one_host(type)
+                           ? mu_device_param(device, "hostname")
+                           : NULL;
 
     if (port && ret_port) {
         *ret_port = port;
+    }
+    /* A list can give that machine another name, but cannot add a second machine. */
+    if (host && mu_text_casecmp(host, target) != 0) {
+        return (port || (list && list_has(list, target))) && !(list && list_has(list, host)) &&
+               !(map && mu_device_map_find(arena, map, host));
     }
     if (port || (list && list_has(list, target))) {
         return true;
@@ -316,7 +327,7 @@ mu_device_knows(struct mu_arena *arena, const struct mu_params_context *device,
     if (list || map || check) {
         return false;
     }
-    port = port_fixed(device);
+    port = is_plugin ? NULL : port_fixed(device);
     return !port || mu_text_casecmp(port, target) == 0;
 }
 

@@ -10,6 +10,7 @@
 #include "base/value.h"
 #include "doc/doc.h"
 #include "doc/doc_query.h"
+#include "model/fence_plugin.h"
 
 static const struct {
     const char *name;
@@ -148,6 +149,12 @@ host_check_call_add(const struct mu_fence_caps *caps, const struct mu_call_reque
     bool is_list = check && strcmp(check, "dynamic-list") == 0;
     bool is_status = check && strcmp(check, "status") == 0;
 
+    /* A plugin might ignore the target, so only its list shows which machine it would fence. */
+    if (mu_fence_plugin_is_type(request->type)) {
+        is_list |= is_status || (!check && !device_param_get(request, "pcmk_host_list") &&
+                                 !device_param_get(request, "pcmk_host_map"));
+        is_status = false;
+    }
     if ((is_list && !supports_action(caps, MU_FENCE_CAPS_LIST)) ||
         (is_status && !supports_action(caps, MU_FENCE_CAPS_STATUS))) {
         mu_errbuf_set(err,
@@ -264,6 +271,9 @@ mu_fence_caps_plan_calls(const struct mu_fence_caps *caps, const struct mu_call_
 
     if (strcmp(name, "check") == 0) {
         return status_call_add(caps, request, calls, err);
+    }
+    if (strcmp(name, "host-check") == 0) {
+        return host_check_call_add(caps, request, calls, err);
     }
     if (strcmp(name, "on") == 0) {
         return power_on_call_add(caps, request, calls, err);

@@ -55,7 +55,8 @@ enum { MU_CALLS_MAX = 3 };
 
 /* One operation on a fence device. */
 struct mu_call_request {
-    /* reboot, off, on, status, list, monitor; or check: could it fence the node? */
+    /* reboot, off, on, status, list, monitor; check: could it fence the node?
+     * host-check: is the node among its targets? */
     const char *op_name;
     bool is_return;               /* "on" after an "off" of the same fencing. */
     const char *type;             /* The agent, for sentences. */

@@ -20,6 +20,7 @@ struct mu_params_context {
     uint32_t resource; /* Primitive, but for mu_params_meta(). */
     const struct mu_status_node *node; /* Null: independent of nodes. */
     bool is_coordinator;               /* 'node' is it (#is_dc). */
+    bool ignores_plugins;              /* As release 0.3 did; see fence_plugin.h. */
     int64_t now_ms;
     struct mu_instant *next; /* Lowered, as in mu_rule_is_true(), by what rules
                                 look up here; or null. */

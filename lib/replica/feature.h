@@ -48,6 +48,10 @@ enum {
     MU_FEATURE_REASON_CODES = 9,
     /* A request to fence names its action, and is also carried out for a node that has left. */
     MU_FEATURE_FENCE_REQUEST = 9,
+    /* A fencing records its requester, who can set a delay, or request an unfencing. */
+    MU_FEATURE_FENCE_CLIENT = 9,
+    /* The targets of a Linux-HA plugin follow from its own parameters. */
+    MU_FEATURE_FENCE_PLUGINS = 9,
     /* A node whose daemon is too old to join is awaited instead of fenced. */
     MU_FEATURE_AWAIT_OUTDATED = 9,
     /* The state records the attribute values that restricted users have set. */

@@ -142,6 +142,8 @@ device_of(const struct mu_state *state, uint32_t index)
 {
     return (struct mu_params_context){.config = state->config,
                                       .resource = index,
+                                      .ignores_plugins =
+                                          mu_state_level(state) < MU_FEATURE_FENCE_PLUGINS,
                                       .now_ms = state->wall_ms};
 }
 

@@ -6,7 +6,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
+#include "model/fence_plugin.h"
 #include "sys/agent_secret.h"
 
 struct mu_digest
@@ -39,6 +41,23 @@ name_validate(const char *name, const char *what, struct mu_errbuf *err)
 }
 
 int
+mu_agent_locate_plugin(struct mu_arena *arena, const char *type, char **ret_path,
+                       struct mu_errbuf *err)
+{
+    static const char *const directories[] = {"/usr/lib", "/usr/lib64"};
+
+    for (size_t i = 0; i < MU_COUNT(directories) && access(MU_AGENT_STONITH, X_OK) == 0; i++) {
+        *ret_path = mu_text_make(arena, "%s/stonith/plugins/%s", directories[i],
+                                 mu_fence_plugin_get_file(arena, type));
+        if (access(*ret_path, F_OK) == 0) {
+            return 0;
+        }
+    }
+    mu_errbuf_set(err, "fence plugin \"%s\" not found; install it and cluster-glue", type);
+    return -ENOENT;
+}
+
+int
 mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
                 const struct mu_agent_name *name, char **ret_path, struct mu_errbuf *err)
 {
@@ -56,6 +75,9 @@ mu_agent_locate(struct mu_arena *arena, const struct mu_agent_host *host,
         directory = host->lsb_folder;
         break;
     case MU_AGENT_FENCE:
+        if (mu_fence_plugin_is_type(name->type)) {
+            return mu_agent_locate_plugin(arena, name->type, ret_path, err);
+        }
         directory = host->fence_folder;
         break;
     case MU_AGENT_SYSTEMD:

@@ -33,6 +33,13 @@ MU_NODISCARD int mu_agent_locate(struct mu_arena *arena, const struct mu_agent_h
                                  const struct mu_agent_name *name, char **ret_path,
                                  struct mu_errbuf *err);
 
+/* The program that runs Linux-HA fence plugins; see model/fence_plugin.h. */
+#define MU_AGENT_STONITH "/usr/sbin/stonith"
+
+/* Finds the file of such a plugin. Returns 0, or -ENOENT with a message. */
+MU_NODISCARD int mu_agent_locate_plugin(struct mu_arena *arena, const char *type, char **ret_path,
+                                        struct mu_errbuf *err);
+
 /* Returns whether 'path' is a program that can be run here. 0, or negative errno with a
  * sentence. */
 MU_NODISCARD int mu_agent_check_path(const char *path, struct mu_errbuf *err);

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "doc/doc.h"
+#include "model/fence_plugin.h"
 #include "model/names.h"
 #include "sys/file_io.h"
 #include "tools/common/agent/agents.h"
@@ -198,7 +199,9 @@ mu_pcmk_agents_metadata(struct mu_tool *tool, const char *name, const char **ret
     if (is_name && !is_ocf && strcmp(agent.class_name, "stonith") != 0) {
         agent_output = generic_metadata_make(tool, &agent);
     } else if (is_name && mu_agents_metadata(&tool->arena, &agent, &xml, &size, &err) == 0) {
-        agent_output = is_ocf ? xml : fence_metadata_adapt(tool, xml, size);
+        agent_output = is_ocf || mu_fence_plugin_is_type(agent.type)
+                           ? xml
+                           : fence_metadata_adapt(tool, xml, size);
     }
     if (!agent_output) {
         *ret_problem =

@@ -12,7 +12,9 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/config.h"
+#include "model/fence_plugin.h"
 #include "model/lease_agent.h"
+#include "sys/agent.h"
 #include "tools/common/agent/agent_cache.h"
 #include "tools/common/agent/remote_agent.h"
 #include "tools/common/cli/capture.h"
@@ -153,6 +155,27 @@ take_unit(const char *folder, const char *name)
     return end && end[8] == '\0' && end > name && end[-1] != '@';
 }
 
+static void
+plugins_add(struct mu_arena *arena, struct names *names)
+{
+    const struct mu_capture capture = {.timeout_ms = METADATA_MS_MAX,
+                                       .size_max = METADATA_SIZE_MAX};
+    char *rest = NULL;
+    size_t size;
+    char *text;
+
+    if (access(MU_AGENT_STONITH, X_OK) != 0 ||
+        mu_capture_run(arena, &capture, (const char *[]){MU_AGENT_STONITH, "-L", NULL}, &text,
+                       &size) < 0) {
+        return;
+    }
+    for (char *type = strtok_r(text, "\n", &rest); type; type = strtok_r(NULL, "\n", &rest)) {
+        if (mu_fence_plugin_is_type(type)) {
+            *mu_vec_add(arena, &names->items) = type;
+        }
+    }
+}
+
 struct mu_agents_list
 mu_agents_types(struct mu_arena *arena, const char *class_name,
                 const char *provider)
@@ -173,6 +196,7 @@ mu_agents_types(struct mu_arena *arena, const char *class_name,
         }
     } else if (strcmp(class_name, "stonith") == 0) {
         scan(arena, FENCE_DIR, take_fence, &names);
+        plugins_add(arena, &names);
         *mu_vec_add(arena, &names.items) = "fence_sbd"; /* Built in. */
         *mu_vec_add(arena, &names.items) = "fence_watchdog";
     } else if (strcmp(class_name, "systemd") == 0) {
@@ -308,7 +332,8 @@ mu_agents_parse(struct mu_arena *arena, const char *text,
                 MU_ANY(name, providers.names, providers.count, strcmp(*name, "pacemaker") == 0);
 
             ret_name->provider = has_pacemaker ? "pacemaker" : providers.names[0];
-        } else if (strncmp(copy, FENCE_HEAD, strlen(FENCE_HEAD)) == 0) {
+        } else if (strncmp(copy, FENCE_HEAD, strlen(FENCE_HEAD)) == 0 ||
+                   mu_fence_plugin_is_type(copy)) {
             *ret_name = (struct mu_agents_name){"stonith", NULL, copy};
         }
         return *copy != '\0';
@@ -344,6 +369,33 @@ run(struct mu_arena *arena, const char *const *words, const char *type,
                           words, ret_text, ret_size);
 }
 
+static int
+plugin_metadata_read(struct mu_arena *arena, const char *type, char **ret_xml, size_t *ret_size,
+                     struct mu_errbuf *err)
+{
+    struct mu_agent_cache_entry cached;
+    char *path;
+    int error = mu_agent_locate_plugin(arena, type, &path, err);
+
+    if (error) {
+        return error;
+    }
+    cached = mu_agent_cache_locate(arena, path);
+    if (mu_agent_cache_get(arena, &cached, ret_xml, ret_size) == 0) {
+        return 0;
+    }
+    error = run(arena, (const char *[]){MU_AGENT_STONITH, "-t", type, "-m", NULL}, type, ret_xml,
+                ret_size);
+    if (error) {
+        mu_errbuf_set(err,
+                      "cannot get metadata from fence plugin \"%s\": %s; run \"stonith -t %s -m\"",
+                      type, strerror(-error), type);
+    } else {
+        mu_agent_cache_put(arena, &cached, *ret_xml, *ret_size);
+    }
+    return error;
+}
+
 int
 mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
                    char **ret_xml, size_t *ret_size, struct mu_errbuf *err)
@@ -360,6 +412,9 @@ mu_agents_metadata(struct mu_arena *arena, const struct mu_agents_name *name,
     if (*ret_xml) {
         *ret_size = strlen(*ret_xml);
         return 0;
+    }
+    if (strcmp(name->class_name, "stonith") == 0 && mu_fence_plugin_is_type(name->type)) {
+        return plugin_metadata_read(arena, name->type, ret_xml, ret_size, err);
     }
     if (!is_plain(name->type) ||
         (name->provider && !is_plain(name->provider))) {
