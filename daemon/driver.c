@@ -83,6 +83,7 @@ request_log(const struct mu_request *request)
         [MU_REQUEST_CLEANUP] = "a cleanup",
         [MU_REQUEST_ATTRIBUTE] = "a change of attribute",
         [MU_REQUEST_FENCE] = "fencing",
+        [MU_REQUEST_UNFENCE] = "unfencing",
         [MU_REQUEST_CONFIRM] = "manual confirmation of the fencing",
         [MU_REQUEST_TICKET] = "a change of ticket",
         [MU_REQUEST_FAIL] = "a simulated failure",

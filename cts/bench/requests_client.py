@@ -130,6 +130,7 @@ def list_cases() -> dict[str, Callable[[], list[bytes]]]:
         "fail": fixed("fail", resource="r1", node="node1"),
         "ticket": lambda: [frame("ticket", name=f"t{next(NUMBERS)}", value="grant")],
         "fence, refused": fixed("fence", node="none"),
+        "unfence, refused": fixed("unfence", node="none"),
         "confirm, refused": fixed("confirm", node="node1"),
         "fence-release": fixed("fence-release"),
         "force-start, refused": fixed("force-start"),

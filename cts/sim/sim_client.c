@@ -47,6 +47,8 @@ type_name(enum mu_request_type type)
         return "withdrawal";
     case MU_REQUEST_FENCE_RELEASE:
         return "release";
+    case MU_REQUEST_UNFENCE:
+        return "unfencing";
     }
     return "?";
 }

@@ -6,11 +6,13 @@
 #include <string.h>
 
 #include "api/fence_lease.h"
+#include "base/field.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "daemon/services/watchdog_test.h"
 #include "model/device.h"
 #include "model/lease.h"
+#include "model/names.h"
 #include "model/params.h"
 #include "replica/fence.h"
 #include "sys/agent_lease.h"
@@ -18,6 +20,7 @@
 enum {
     /* For a device; the asker waits a little longer. */
     CHECK_MS_MAX = 20000,
+    QUERY_MS_MAX = 3600000,
 };
 static const size_t arena_size_max = (size_t)1 << 30;
 
@@ -44,6 +47,7 @@ struct check {
     uint64_t request;
     json_t *ways;
     json_t *hints; /* By node without a device: the remedy. */
+    json_t *reply; /* To a query of one device; otherwise null. */
     struct device_request *questions;
     uint32_t waiting; /* For so many answers. */
 };
@@ -84,6 +88,7 @@ check_free(struct check *check)
     }
     json_decref(check->ways);
     json_decref(check->hints);
+    json_decref(check->reply);
     free(check->asker);
     free(check);
 }
@@ -118,7 +123,8 @@ reply_if_complete(struct check *check)
         at = &(*at)->next;
     }
     *at = check->next;
-    facts = json_pack("{s:O, s:O}", "fencing", check->ways, "hints", check->hints);
+    facts = check->reply ? json_incref(check->reply)
+                         : json_pack("{s:O, s:O}", "fencing", check->ways, "hints", check->hints);
     text = json_dumps(facts, JSON_COMPACT);
     if (text) {
         checks->function(checks->user, &survey, text);
@@ -236,13 +242,10 @@ hint_add(struct check *check, const struct check_input *check_input, const char 
     (void)json_object_set_new(check->hints, target, json_string(hint));
 }
 
-void
-mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *state,
-                      uint32_t node_id, const struct mu_effect_node_query *survey)
+static struct check *
+check_add(struct mu_fence_checks *checks, const struct mu_effect_node_query *survey)
 {
     struct check *check = calloc(1, sizeof(*check));
-    struct mu_arena arena;
-    const struct check_input check_input = {state, node_id, &arena};
 
     mu_assert(check);
     check->checks = checks;
@@ -253,6 +256,17 @@ mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *sta
     mu_assert(check->asker && check->ways && check->hints);
     check->next = checks->first;
     checks->first = check;
+    return check;
+}
+
+void
+mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *state,
+                      uint32_t node_id, const struct mu_effect_node_query *survey)
+{
+    struct check *check = check_add(checks, survey);
+    struct mu_arena arena;
+    const struct check_input check_input = {state, node_id, &arena};
+
     mu_arena_init(&arena, arena_size_max);
     for (uint32_t i = 0; state->config && i < state->nodes_count; i++) {
         const struct mu_fence_way *ways;
@@ -272,4 +286,66 @@ mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *sta
     }
     mu_arena_done(&arena);
     reply_if_complete(check);
+}
+
+static void
+on_query_result(void *user, const struct mu_exec_result *result)
+{
+    struct check *check = user;
+    bool is_good = result->end == MU_OP_END_EXITED && result->rc == 0;
+    const char *failure = result->end == MU_OP_END_TIMEOUT ? "timeout" : "failed";
+    const char *output = "";
+    struct mu_arena arena;
+
+    mu_arena_init(&arena, arena_size_max);
+    if (is_good && result->output.size > 0) {
+        output = mu_arena_strndup(&arena, (const char *)result->output.data, result->output.size);
+    }
+    check->reply =
+        json_pack("{s:s, s:s?, s:s}", "state", is_good ? "good" : failure, "text",
+                  result->exit_reason, "output", mu_text_clean(&arena, output, MU_TEXT_LINES));
+    mu_arena_done(&arena);
+    reply_if_complete(check);
+}
+
+bool
+mu_fence_checks_query_device(struct mu_fence_checks *checks, const struct mu_state *state,
+                             uint32_t node_id, const struct mu_effect_node_query *survey,
+                             const char *text)
+{
+    json_auto_t *query = json_loads(text, 0, NULL);
+    struct mu_exec_request request = {.agent_class = MU_AGENT_FENCE,
+                                      .op.resource = mu_field_text_or(query, "device", ""),
+                                      .op.name = mu_field_text_or(query, "operation", "none"),
+                                      .op.interval_ms = 1, /* A probe would not run the agent. */
+                                      .timeout_ms = mu_field_number(query, "timeout_ms"),
+                                      .target = mu_field_text(query, "target")};
+    struct mu_params_context device = {
+        .config = state->config,
+        .resource = state->config ? mu_config_find_resource(state->config, request.op.resource)
+                                  : MU_CONFIG_NONE,
+        .now_ms = state->wall_ms};
+    struct mu_params params;
+    struct mu_arena arena;
+
+    if (device.resource == MU_CONFIG_NONE ||
+        !mu_device_is_enabled(state->config, device.resource) ||
+        !mu_names_is_among(request.op.name, "monitor list host-check")) {
+        return false;
+    }
+    mu_arena_init(&arena, arena_size_max);
+    device.node = mu_state_node_status(state, node_id, &arena);
+    if (request.timeout_ms <= 0 || request.timeout_ms > QUERY_MS_MAX) {
+        request.timeout_ms = QUERY_MS_MAX;
+    }
+    if (request.target) {
+        (void)mu_device_knows(&arena, &device, request.target, &request.target_port);
+    }
+    mu_params_resolve(&arena, &device, "monitor", 0, &params);
+    request.type = state->config->resources[device.resource].type;
+    request.params = params.params;
+    request.params_count = params.params_count;
+    mu_exec_ask(checks->exec, &request, on_query_result, check_add(checks, survey));
+    mu_arena_done(&arena);
+    return true;
 }

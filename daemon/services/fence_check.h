@@ -26,6 +26,12 @@ struct mu_fence_checks *mu_fence_checks_new(struct mu_exec *exec, mu_fence_check
 void mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *state,
                            uint32_t node_id, const struct mu_effect_node_query *survey);
 
+/* Starts the node query FENCE_DEVICE, whose argument is 'text'. Returns false, and sends no
+ * reply, if this node has no such device or operation. */
+bool mu_fence_checks_query_device(struct mu_fence_checks *checks, const struct mu_state *state,
+                                  uint32_t node_id, const struct mu_effect_node_query *survey,
+                                  const char *text);
+
 /* Lets this node's watchdog fire; see watchdog_test.h. */
 void mu_fence_checks_test_watchdog(struct mu_fence_checks *checks,
                                    const struct mu_effect_node_query *query);

@@ -31,6 +31,17 @@ fencing_reply(const struct call *call)
 }
 
 static char *
+fence_device_reply(const struct call *call)
+{
+    const struct mu_node_reply_context *context = call->context;
+
+    return mu_fence_checks_query_device(context->fence_checks, context->state, context->node_id,
+                                        call->effect, call->query.text)
+               ? NULL
+               : strdup("{\"state\":\"missing\"}");
+}
+
+static char *
 watchdog_test_reply(const struct call *call)
 {
     const struct mu_node_reply_context *context = call->context;

@@ -315,6 +315,7 @@ change_status_xpath(const struct mu_request *change, struct mu_arena *arena)
                                                node, change->resource)
                                 : mu_text_make(arena, "/cib/status/%s", node);
     case MU_REQUEST_FENCE:
+    case MU_REQUEST_UNFENCE:
     case MU_REQUEST_CONFIRM:
         return mu_text_make(arena, "/cib/status/%s", node);
     case MU_REQUEST_TICKET:

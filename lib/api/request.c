@@ -24,6 +24,7 @@ static const struct {
     {"attribute", MU_REQUEST_ATTRIBUTE, false},
     {"ticket", MU_REQUEST_TICKET, false},
     {"fence", MU_REQUEST_FENCE, false},
+    {"unfence", MU_REQUEST_UNFENCE, false},
     {"confirm", MU_REQUEST_CONFIRM, false},
     {"fence-release", MU_REQUEST_FENCE_RELEASE, false},
     {"force-start", MU_REQUEST_FORCE_START, false},
@@ -81,6 +82,12 @@ mu_request_read(const json_t *wish, const char *user,
         read_text(wish, ret_request->type == MU_REQUEST_FENCE ? "action" : "name", scratch);
     ret_request->value = read_text(wish, "value", scratch);
     ret_request->base_revision = read_text(wish, "base", scratch);
+    if (ret_request->type == MU_REQUEST_FENCE || ret_request->type == MU_REQUEST_UNFENCE ||
+        ret_request->type == MU_REQUEST_CONFIRM) {
+        ret_request->value = read_line(wish, "client", scratch);
+        ret_request->is_all = mu_text_equal_or_null(delay, "none");
+        delay = ret_request->is_all ? NULL : delay;
+    }
     if (delay && (mu_text_parse_duration(delay, &ret_request->delay_ms) < 0 ||
                   ret_request->delay_ms < 0 ||
                   ret_request->delay_ms > DELAY_MS_MAX)) {

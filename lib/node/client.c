@@ -122,6 +122,9 @@ fencing_refuse(struct mu_core *core, const struct mu_request *event)
     struct mu_errbuf err;
     int r = node ? mu_fence_request_check(state, node, event->name ? event->name : "", &err) : 0;
 
+    if (r == 0 && (event->type == MU_REQUEST_UNFENCE || event->delay_ms > 0 || event->is_all)) {
+        r = mu_fence_request_check_level(state, &err);
+    }
     if (r < 0) {
         mu_client_reply(core, event, r, mu_arena_strdup(&core->scratch, err.text));
     }
@@ -145,7 +148,8 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
             "this node is shutting down; run the command on another node");
         return;
     }
-    if (event->type == MU_REQUEST_FENCE && fencing_refuse(core, event)) {
+    if ((event->type == MU_REQUEST_FENCE || event->type == MU_REQUEST_UNFENCE) &&
+        fencing_refuse(core, event)) {
         return;
     }
     if (event->type == MU_REQUEST_FORCE_START) {

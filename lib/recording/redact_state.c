@@ -147,6 +147,9 @@ mask_status(struct mu_redaction *redaction, struct mu_state *state)
         mu_redact_text(redaction, &state->fences[i].obstacle.text);
         mu_redact_text(redaction, &state->fences[i].cause_resource);
         mu_redact_text(redaction, &state->fences[i].cause);
+        if (state->fences[i].client) {
+            mu_redact_text(redaction, &state->fences[i].client);
+        }
     }
     for (uint32_t i = 0; i < state->actions_count; i++) {
         mu_redact_action(redaction, &state->actions[i]);

@@ -459,7 +459,7 @@ attribute_do(struct mu_apply *apply, const struct mu_body_request *body,
     if (strcmp(body->name, "terminate") == 0 &&
         mu_fence_request_set_terminate(state, node, body->has_value ? body->value : NULL)) {
         mu_apply_touch(apply);
-        return mu_fence_request_apply(apply, node, "", err);
+        return mu_fence_request_apply(apply, node, &(struct mu_body_request){.name = ""}, err);
     }
     record_user_value(state, body);
     if (body->delay_ms > 0 && !is_shutdown) {
@@ -500,6 +500,9 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
         (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
         return -ENOENT;
     }
+    if (body->type == MU_REQUEST_UNFENCE) {
+        return mu_fence_request_unfence(apply, found, body, err);
+    }
     if (!state->config || !state->config->options.fencing_enabled) {
         mu_errbuf_set(err,
                       "cannot fence node \"%s\": fencing is disabled; set "
@@ -515,7 +518,7 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
                       body->node, container);
         return -EPROTO;
     }
-    r = mu_fence_request_apply(apply, mu_state_get_node(state, found->id), body->name, err);
+    r = mu_fence_request_apply(apply, mu_state_get_node(state, found->id), body, err);
     if (r < 0) {
         return r;
     }
@@ -585,6 +588,7 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
                       node->name, node->name);
         return -EPROTO;
     }
+    mu_fence_request_record_confirmation(apply, node, body);
     mu_apply_confirm(apply, node, body->user);
     return 0;
 }
@@ -701,6 +705,7 @@ request_do(struct mu_apply *apply, const struct mu_body_request *body,
     case MU_REQUEST_ATTRIBUTE:
         return attribute_do(apply, body, err);
     case MU_REQUEST_FENCE:
+    case MU_REQUEST_UNFENCE:
         return fence_do(apply, body, err);
     case MU_REQUEST_CONFIRM:
         return confirm_do(apply, body, err);

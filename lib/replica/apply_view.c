@@ -299,6 +299,7 @@ downgrade_to_level(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
 
+    mu_fence_request_downgrade(apply);
     level_settle(state);
     mu_apply_procedures_downgrade(apply);
     mu_failure_record_revise(apply);

@@ -61,6 +61,12 @@ is_for_offline_node(const struct mu_state *state, const struct mu_state_fence *f
            strcmp(fence->action, "on") != 0 && mu_state_level(state) >= MU_FEATURE_FENCE_REQUEST;
 }
 
+static bool
+is_requested_unfencing(const struct mu_state_fence *fence)
+{
+    return fence && fence->client && strcmp(fence->action, "on") == 0;
+}
+
 /* Without quorum nobody is shot: the others may have it. Only the policies
  * that say so are exceptions: to go on as if, or to end this partition. */
 static bool
@@ -111,6 +117,10 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence)
         .node = mu_apply_node_name(apply, fence->target_id),
         .kind = MU_LOG_FENCING_FAILED};
 
+    if (is_requested_unfencing(fence)) {
+        fence_end(apply, fence, false, fence->reason);
+        return;
+    }
     if (is_for_offline_node(apply->state, fence) && fence->action_index == MU_PLAN_NONE) {
         fence_end(apply, fence, false, fence->reason);
         fence->due_ms = apply->state->time_ms + LATE_MS;
@@ -217,6 +227,17 @@ is_remote(const struct mu_state *state, const struct mu_state_fence *fence)
     return target && target->is_remote;
 }
 
+/* A request can also be for a node that is off, and for a power switch. */
+static bool
+prefers_target(const struct mu_state *state, const struct mu_state_fence *fence, uint32_t index)
+{
+    const struct mu_params_context device = device_of(state, index);
+
+    return strcmp(fence->action, "on") == 0 && !is_remote(state, fence) &&
+           (!fence->client ||
+            (mu_state_find_member(state, fence->target_id) && mu_device_unfences(&device)));
+}
+
 /* An active member that is not the target: first those that monitor the
  * device, each try on another one, and each round goes on where the last one
  * ended: only one of many may have a way to the device. The target itself only
@@ -238,7 +259,7 @@ executor_choose(const struct mu_state *state,
         return mu_fence_lease_choose_executor(state, fence, device, arena);
     }
     id = state->config->resources[device].id;
-    for (uint32_t i = 0; strcmp(fence->action, "on") == 0 && !is_remote(state, fence); i++) {
+    for (uint32_t i = 0; prefers_target(state, fence, device); i++) {
         if (i == state->members_count) {
             return 0;
         }
@@ -411,7 +432,9 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
     steps.items = mu_arena_new(arena, struct step, most + 1);
     if (strcmp(fence->action, "on") == 0) {
         unfence_steps_make(state, target, arena, &steps);
-        return steps;
+        if (steps.count > 0 || !fence->client) {
+            return steps;
+        }
     }
     levels = mu_arena_new(arena, const struct mu_config_level *,
                           config->levels_count + 1);
@@ -440,7 +463,9 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
             (struct step){lease_device, steps.count, fence->action, false, true};
         steps.count++;
     }
-    return is_for_offline_node(state, fence) ? without_lease(steps) : steps;
+    return is_for_offline_node(state, fence) || is_requested_unfencing(fence)
+               ? without_lease(steps)
+               : steps;
 }
 
 /* Skips the rest of a level. Returns whether there is another one. */
@@ -646,7 +671,14 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
         fence->action_index = action_index;
         return fence->op_id;
     }
+    if (is_requested_unfencing(mu_state_find_unfence(state, target_id))) {
+        mu_fence_end_unfencing(apply, target_id);
+    }
     fence = mu_state_add_fence(state, state->next_op_id++);
+    if (action_index == MU_PLAN_NONE && *mu_state_get_meta(action, MU_FENCE_CLIENT)) {
+        fence->client = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CLIENT));
+        fence->origin_id = apply->sender_id;
+    }
     fence->target_id = target_id;
     fence->action_index = action_index;
     fence->asked_wall_ms = state->wall_ms;
@@ -757,12 +789,13 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_FENCE, &about,
                    "fencing (%s) of node \"%s\" %s: %s", fence->action,
                    about.node, is_done ? "succeeded" : "was cancelled", how);
-    if (is_done && target && strcmp(fence->action, "on") == 0) {
+    /* After a request, which might have used a power switch, the scheduler still unfences. */
+    if (is_done && target && !is_fenced && (!fence->client || action_index != MU_PLAN_NONE)) {
         /* Goes with the node's other attributes when it boots again. */
         (void)mu_state_set_attribute(
             state, target, "#node-unfenced",
             mu_text_make(apply->scratch, "%" PRId64, state->wall_ms / 1000));
-    } else if (is_done && target) {
+    } else if (is_fenced && target) {
         /* The plan expects this: it goes on, it is not made anew. */
         target_set_down(apply, target);
     } else if (target && is_for_offline_node(state, fence)) {
@@ -1256,8 +1289,9 @@ mu_fence_first_delay_ms(const struct mu_state *state,
     int64_t base_ms = 0;
     int64_t max_ms = 0;
 
-    if (strcmp(fence->action, "on") == 0) {
-        return 0; /* Nobody shoots back at who lets a node in. */
+    /* Nobody shoots back at who lets a node in. */
+    if (strcmp(fence->action, "on") == 0 || fence->delay_ms < 0) {
+        return fence->client && fence->delay_ms > 0 ? fence->delay_ms : 0;
     }
     if (index != MU_CONFIG_NONE) {
         base_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_base", name);

@@ -23,6 +23,8 @@
 #define MU_FENCE_CAUSE "cause"
 /* The meta attribute with the instance whose failure is that cause. */
 #define MU_FENCE_CAUSE_RESOURCE "cause-resource"
+/* The meta attribute with the name of the client that requests the fencing. */
+#define MU_FENCE_CLIENT "client"
 
 /* Starts to fence node 'target_id' and returns the operation's id; joins a
  * fencing that is pending already. 'action_index' of the plan waits for it. */

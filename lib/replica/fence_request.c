@@ -98,7 +98,7 @@ mu_fence_request_is_off_recent(const struct mu_state *state, const struct mu_sta
 
         if (fence->target_id == node->id && fence->ended_wall_ms != 0 &&
             strcmp(fence->action, "on") != 0) {
-            return is_off_action(fence->action) && !fence->is_by_lease &&
+            return is_off_action(fence->action) && !fence->is_by_lease && fence->attempt > 0 &&
                    state->wall_ms - fence->ended_wall_ms < OFF_RECENT_MS;
         }
     }
@@ -164,17 +164,120 @@ mu_fence_request_check(const struct mu_state *state, const struct mu_state_node 
     return 0;
 }
 
-static void
-fencing_start(struct mu_apply *apply, uint32_t node_id, const char *action)
+int
+mu_fence_request_check_level(const struct mu_state *state, struct mu_errbuf *err)
 {
-    struct mu_pair cause = {MU_FENCE_CAUSE, "fencing was requested"};
-    const struct mu_state_action fencing = {.task = is_off_action(action) ? MU_TASK_FENCE_OFF
-                                                                          : MU_TASK_FENCE_REBOOT,
-                                            .meta = &cause,
-                                            .meta_count = 1};
+    if (mu_state_level(state) >= MU_FEATURE_FENCE_CLIENT) {
+        return 0;
+    }
+    mu_errbuf_set(err, "cannot unfence or set a fencing delay: a member runs a release before "
+                       "0.4; upgrade all members");
+    return -EPROTO;
+}
+
+/* Returns the requester's name for the history, or null. */
+static const char *
+client_name(struct mu_apply *apply, const struct mu_body_request *body)
+{
+    if (body->has_value && *body->value) {
+        return mu_text_clean(apply->scratch, mu_text_make(apply->scratch, "%.128s", body->value),
+                             MU_TEXT_LINE);
+    }
+    return body->type == MU_REQUEST_UNFENCE ? "unknown" : NULL;
+}
+
+static void
+fencing_start(struct mu_apply *apply, uint32_t node_id, const char *action,
+              const struct mu_body_request *body)
+{
+    bool is_on = body->type == MU_REQUEST_UNFENCE;
+    struct mu_pair meta[] = {
+        {MU_FENCE_CAUSE, is_on ? "unfencing was requested" : "fencing was requested"},
+        {MU_FENCE_CLIENT, client_name(apply, body)},
+    };
+    const struct mu_state_action fencing = {.task = is_on                   ? MU_TASK_FENCE_ON
+                                                    : is_off_action(action) ? MU_TASK_FENCE_OFF
+                                                                            : MU_TASK_FENCE_REBOOT,
+                                            .fence_delay_ms = body->is_all ? -1 : body->delay_ms,
+                                            .meta = meta,
+                                            .meta_count = meta[1].value ? 2 : 1};
 
     mu_apply_touch(apply);
     (void)mu_fence_begin(apply, node_id, &fencing, MU_PLAN_NONE);
+}
+
+static int
+refuse_without_device(const struct mu_state_node *node, struct mu_errbuf *err)
+{
+    mu_errbuf_set(err, "no fence device found for node \"%s\"; run \"muster fence check\"",
+                  node->name);
+    return -ENOENT;
+}
+
+int
+mu_fence_request_unfence(struct mu_apply *apply, const struct mu_state_node *node,
+                         const struct mu_body_request *body, struct mu_errbuf *err)
+{
+    const struct mu_state *state = apply->state;
+
+    if (mu_fence_request_check_level(state, err) < 0) {
+        return -EPROTO;
+    }
+    if (fence_method_find(apply, node) != MEANS_DEVICE) {
+        return refuse_without_device(node, err);
+    }
+    if (!has_quorum(state) || node->state == MU_NODE_STATE_UNCLEAN ||
+        mu_state_find_fence(state, node->id)) {
+        mu_errbuf_set(err, "cannot unfence node \"%s\": %s; run \"muster status\"", node->name,
+                      has_quorum(state) ? "it must be fenced first"
+                                        : "this partition has no quorum");
+        return -EPROTO;
+    }
+    fencing_start(apply, node->id, "on", body);
+    return 0;
+}
+
+void
+mu_fence_request_record_confirmation(struct mu_apply *apply, const struct mu_state_node *node,
+                                     const struct mu_body_request *body)
+{
+    struct mu_state *state = apply->state;
+    const char *client = client_name(apply, body);
+    struct mu_state_fence *fence;
+
+    if (!client || mu_state_level(state) < MU_FEATURE_FENCE_CLIENT ||
+        mu_state_find_fence(state, node->id)) {
+        return;
+    }
+    fence = mu_state_add_fence(state, state->next_op_id++);
+    fence->target_id = node->id;
+    fence->action = "off";
+    fence->action_index = MU_PLAN_NONE;
+    fence->state = MU_FENCE_DONE;
+    fence->device = "an operator confirmed that it is down";
+    fence->asked_wall_ms = fence->ended_wall_ms = state->wall_ms;
+    fence->client = mu_state_text(state, client);
+    fence->origin_id = apply->sender_id;
+}
+
+void
+mu_fence_request_downgrade(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; mu_state_level(state) < MU_FEATURE_FENCE_CLIENT && i < state->fences_count;
+         i++) {
+        struct mu_state_fence *fence = &state->fences[i];
+        bool is_unfencing =
+            fence->client && mu_state_find_unfence(state, fence->target_id) == fence;
+
+        fence->client = NULL;
+        fence->origin_id = 0;
+        fence->delay_ms = fence->delay_ms < 0 ? 0 : fence->delay_ms;
+        if (is_unfencing) {
+            mu_fence_end_unfencing(apply, fence->target_id);
+        }
+    }
 }
 
 void
@@ -182,7 +285,7 @@ mu_fence_request_power_off(struct mu_apply *apply, uint32_t node_id)
 {
     if (fence_method_find(apply, mu_state_find_node(apply->state, node_id)) == MEANS_DEVICE) {
         terminate_attributes_set(apply->state, mu_state_get_node(apply->state, node_id), "off");
-        fencing_start(apply, node_id, "off");
+        fencing_start(apply, node_id, "off", &(struct mu_body_request){0});
     }
 }
 
@@ -218,14 +321,19 @@ guest_fencing_request(struct mu_apply *apply, struct mu_state_node *guest, const
 }
 
 static int
-machine_fencing_request(struct mu_apply *apply, struct mu_state_node *node, const char *action,
-                        struct mu_errbuf *err)
+machine_fencing_request(struct mu_apply *apply, struct mu_state_node *node,
+                        const struct mu_body_request *body, struct mu_errbuf *err)
 {
+    const char *action = body->name;
     struct mu_state *state = apply->state;
     struct mu_state_fence *pending = mu_state_find_fence(state, node->id);
     enum means means = fence_method_find(apply, node);
     const char *obstacle = refusal_reason_find(state, node, action, means);
 
+    /* Such a client expects a result now, and no fencing when a device is added later. */
+    if (means == MEANS_NONE && body->has_value) {
+        return refuse_without_device(node, err);
+    }
     if (obstacle) {
         mu_errbuf_set(err, "cannot fence node \"%s\": %s", node->name, obstacle);
         return -EPROTO;
@@ -233,7 +341,8 @@ machine_fencing_request(struct mu_apply *apply, struct mu_state_node *node, cons
     action = mu_fence_request_wants_power_off(state, node) ? "off" : action;
     terminate_attributes_set(state, node, action);
     if (!pending && means != MEANS_NONE && has_quorum(state)) {
-        fencing_start(apply, node->id, *action ? action : state->config->options.fencing_action);
+        fencing_start(apply, node->id, *action ? action : state->config->options.fencing_action,
+                      body);
     } else if (pending) {
         mu_fence_hasten(state, pending);
     }
@@ -241,8 +350,8 @@ machine_fencing_request(struct mu_apply *apply, struct mu_state_node *node, cons
 }
 
 int
-mu_fence_request_apply(struct mu_apply *apply, struct mu_state_node *node, const char *action,
-                       struct mu_errbuf *err)
+mu_fence_request_apply(struct mu_apply *apply, struct mu_state_node *node,
+                       const struct mu_body_request *body, struct mu_errbuf *err)
 {
     const char *container = mu_remotes_find_container(apply->state, node);
     int r;
@@ -251,7 +360,7 @@ mu_fence_request_apply(struct mu_apply *apply, struct mu_state_node *node, const
         (void)mu_state_set_attribute(apply->state, node, "terminate", "true");
         return 0;
     }
-    r = mu_fence_request_check(apply->state, node, action, err);
+    r = mu_fence_request_check(apply->state, node, body->name, err);
     if (r < 0) {
         return r;
     }
@@ -259,5 +368,5 @@ mu_fence_request_apply(struct mu_apply *apply, struct mu_state_node *node, const
         guest_fencing_request(apply, node, container);
         return 0;
     }
-    return machine_fencing_request(apply, node, action, err);
+    return machine_fencing_request(apply, node, body, err);
 }

@@ -20,7 +20,23 @@ MU_NODISCARD int mu_fence_request_check(const struct mu_state *state,
 
 /* Applies the request. Errors as above, with the state unchanged. */
 MU_NODISCARD int mu_fence_request_apply(struct mu_apply *apply, struct mu_state_node *node,
-                                        const char *action, struct mu_errbuf *err);
+                                        const struct mu_body_request *body, struct mu_errbuf *err);
+
+/* Returns 0 if all members support unfencing on request and delays, or else -EPROTO. */
+MU_NODISCARD int mu_fence_request_check_level(const struct mu_state *state, struct mu_errbuf *err);
+
+/* Starts to unfence or power on 'node', unless it must be fenced. Each device gets one round of
+ * attempts. Returns 0, -ENOENT if there is no device, or -EPROTO. */
+MU_NODISCARD int mu_fence_request_unfence(struct mu_apply *apply, const struct mu_state_node *node,
+                                          const struct mu_body_request *body,
+                                          struct mu_errbuf *err);
+
+/* Adds the confirmation of a named client to the history, unless it completes a fencing. */
+void mu_fence_request_record_confirmation(struct mu_apply *apply, const struct mu_state_node *node,
+                                          const struct mu_body_request *body);
+
+/* Removes from the fencings what the oldest member does not support. */
+void mu_fence_request_downgrade(struct mu_apply *apply);
 
 /* Returns whether a request to power off 'node', which can be null, is pending. */
 bool mu_fence_request_wants_power_off(const struct mu_state *state,

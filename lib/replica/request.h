@@ -30,6 +30,7 @@ enum mu_request_type {
                                  out; never from a client. */
     MU_REQUEST_FENCE_RELEASE, /* End the fencing pause for the remote nodes that are
                                  unreachable now. */
+    MU_REQUEST_UNFENCE,       /* Run the action "on" for a node. */
 };
 
 /* Name of a CLEANUP that is about past fencings instead of resources. */
@@ -53,9 +54,10 @@ struct mu_request {
     const char *name;             /* ATTRIBUTE: attribute; TICKET: ticket; FENCE:
                                      action (null: as configured); CLEANUP: see
                                      above. */
-    const char *value;            /* ATTRIBUTE: null deletes; TICKET: verb. */
-    bool is_all;                  /* CLEANUP: also clear successes (refresh). */
-    int64_t delay_ms;             /* ATTRIBUTE: the dampening delay; 0: none. */
+    const char *value;            /* ATTRIBUTE: null deletes; TICKET: verb; FENCE,
+                                     UNFENCE: the client for the history, or null. */
+    bool is_all;                  /* CLEANUP: also clear successes (refresh). FENCE: no delays. */
+    int64_t delay_ms;             /* ATTRIBUTE: the dampening; FENCE, UNFENCE: the delay. */
     uint32_t remote_id;           /* The remote node that the client is on; or 0. */
 };
 

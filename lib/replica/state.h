@@ -211,7 +211,7 @@ struct mu_state_fence {
     int64_t due_ms;        /* Cluster time of the next try, or of giving up on
                               the running one. Once it has ended:
                               until when a shot may still come; or 0. */
-    int64_t delay_ms;      /* To wait before the first try. */
+    int64_t delay_ms;      /* To wait before the first try; negative: skip all delays. */
     int64_t asked_wall_ms;
     int64_t ended_wall_ms; /* 0 while pending. */
     struct mu_failure_reason failure;  /* The newest. */
@@ -219,6 +219,8 @@ struct mu_state_fence {
     const char *reason;    /* Both, for display; empty when none. Set by replica/reason.h. */
     const char *cause;     /* Why the node is fenced; empty when unknown. */
     const char *cause_resource; /* The instance whose failure is the cause, or empty. */
+    const char *client;    /* The name that the requester gave itself, or null. */
+    uint32_t origin_id;    /* The node of that requester; 0 if there is none. */
     uint32_t action_index; /* Of the current plan, or MU_PLAN_NONE. */
     uint32_t lease_attempt; /* Counts the requests to a guard that have ended. */
     int64_t lease_due_ms;   /* Cluster time of the next such request; 0: it stands.

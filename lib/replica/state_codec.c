@@ -546,6 +546,13 @@ visit_additions_0_4(struct mu_archive *archive, struct mu_state *state, bool is_
             mu_archive_bool(archive, &state->nodes[i].is_confirmed_off);
         }
     }
+    for (uint32_t i = 0; (is_own || level >= MU_FEATURE_FENCE_CLIENT) && i < state->fences_count;
+         i++) {
+        mu_archive_u32(archive, &state->fences[i].origin_id);
+        if (state->fences[i].origin_id != 0) {
+            mu_archive_text(archive, &state->fences[i].client);
+        }
+    }
     visit_shutdowns(archive, state, is_own);
     if (is_own || level >= MU_FEATURE_FORMER_AGENT) {
         mu_archive_pairs(archive, &state->exempt_nodes, &state->exempt_nodes_count);

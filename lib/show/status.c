@@ -576,7 +576,8 @@ mu_show_fencing(const struct mu_status_context *sight,
         (void)json_array_append_new(
             fencing,
             json_pack(
-                "{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?, s:s?, s:b, s:s?}",
+                "{s:s?, s:s, s:s, s:s?, s:s?, s:o, s:o, s:i, s:s?, s:s?, s:s?, s:b, s:s?,"
+                " s:s*, s:s*}",
                 "target", mu_show_node(sight->state, one->target_id), "action",
                 one->action, "state", words[one->state], "device",
                 *one->device ? one->device : NULL, "by",
@@ -596,7 +597,9 @@ mu_show_fencing(const struct mu_status_context *sight,
                 "by_lease", mu_show_is_by_lease(sight->state, one), "waiting_for",
                 is_awaited ? mu_self_fencing_describe_wait(
                                  leases, mu_show_node(sight->state, one->target_id), scratch)
-                           : NULL));
+                           : NULL,
+                "client", one->client, "origin",
+                one->client ? mu_show_node(sight->state, one->origin_id) : NULL));
     }
     return fencing;
 }

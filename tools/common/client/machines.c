@@ -145,7 +145,10 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
     int code = nodes_ask(tool, ipc, query, machines, &members);
     const struct round round = {.members = query && query->node[0] ? 1 : members,
                                 .asked_ms = mu_tool_now_ms(),
-                                .wait_ms = query ? DEVICES_MS : ANSWERS_MS};
+                                .wait_ms = !query ? ANSWERS_MS
+                                           : query->type == MU_NODE_QUERY_FENCE_DEVICE
+                                               ? tool->timeout_ms
+                                               : DEVICES_MS};
 
     if (!code) {
         code = mu_client_ask_on(tool, ipc, mu_machines_request(tool, query),
