@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/attribute_mark.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
 #include "model/params.h"
@@ -95,6 +96,15 @@ is_container_host_attribute(const struct mu_state *state, const char *asker,
     return strncmp(name, id, length) == 0 && (name[length] == '-' || name[length] == '_');
 }
 
+/* The right to set an attribute includes its options. */
+static const char *
+subject_name(const char *name)
+{
+    const char *subject = mu_attribute_mark_get_subject(name);
+
+    return subject ? subject : name;
+}
+
 static uint32_t
 attributes_count(const struct mu_state *state, const struct mu_state_node *node)
 {
@@ -110,7 +120,9 @@ static int
 attribute_check(const struct mu_state *state, const struct mu_state_node *node,
                 const struct mu_request *change, struct mu_errbuf *err)
 {
-    if (change->name[0] == '#' && strncmp(change->name, "#health", strlen("#health")) != 0) {
+    const char *name = subject_name(change->name);
+
+    if (name[0] == '#' && strncmp(name, "#health", strlen("#health")) != 0) {
         mu_errbuf_set(err,
                       "permission denied: a remote node cannot set the internal attribute "
                       "\"%.64s\"; use a name that does not start with \"#\"",
@@ -150,8 +162,8 @@ mu_authorize_remote_change(const struct mu_authorize_client *client, struct mu_r
     bool is_attribute = change->type == MU_REQUEST_ATTRIBUTE;
 
     if (!node || (strcmp(node->name, asker) != 0 &&
-                  !(is_attribute &&
-                    is_container_host_attribute(client->state, asker, node, change->name)))) {
+                  !(is_attribute && is_container_host_attribute(client->state, asker, node,
+                                                                subject_name(change->name))))) {
         mu_errbuf_set(err,
                       "permission denied: remote node \"%s\" can change only its own status; "
                       "specify that node, or run the command on a cluster member",

@@ -4,6 +4,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "doc/doc.h"
+#include "model/attribute_mark.h"
 #include "model/cib_status.h"
 #include "model/names.h"
 
@@ -76,25 +77,33 @@ shut(struct writer *writer, const char *element)
     mu_text_buffer_append(writer->text, ">\n", 2);
 }
 
-static void
-pairs_write(struct writer *writer, const char *element, const char *node_id,
-            const struct mu_pair *pairs, uint32_t count)
+/* Tells whether 'pair' belongs in the set with the id 'set'; null is the default set. */
+static bool
+is_in_set(const struct mu_status_node *node, const struct mu_pair *pair, const char *set)
 {
-    char id[512];
-    bool is_utilization = strcmp(element, "utilization") == 0;
+    return !mu_attribute_mark_get_subject(pair->name) &&
+           mu_text_equal_or_null(mu_attribute_mark_find(node, pair->name).set, set);
+}
 
-    if (count == 0) {
-        return;
-    }
-    (void)mu_text_format(id, sizeof(id), "status-%s%s", node_id,
-                         is_utilization ? "-utilization" : "");
+/* Writes the set of the first pair. */
+static void
+set_write(struct writer *writer, const char *element, const struct mu_status_node *node,
+          const struct mu_pair *pairs, uint32_t count)
+{
+    const char *set = mu_attribute_mark_find(node, pairs[0].name).set;
+    char default_id[512];
+    char id[512];
+
+    (void)mu_text_format(default_id, sizeof(default_id), "status-%s%s", node->id,
+                         strcmp(element, "utilization") == 0 ? "-utilization" : "");
     open(writer, element);
-    attribute(writer, "id", id);
+    attribute(writer, "id", set ? set : default_id);
     inside(writer);
     for (uint32_t i = 0; i < count; i++) {
-        (void)mu_text_format(id, sizeof(id), "status-%s-%s%s", node_id,
-                             is_utilization ? "utilization-" : "",
-                             pairs[i].name);
+        if (!is_in_set(node, &pairs[i], set)) {
+            continue;
+        }
+        (void)mu_text_format(id, sizeof(id), "%s-%s", set ? set : default_id, pairs[i].name);
         /* Ids hold fewer characters than names of attributes do. */
         for (char *c = id; *c; c++) {
             if (*c == '#' || *c == ':' || *c == ' ') {
@@ -108,6 +117,23 @@ pairs_write(struct writer *writer, const char *element, const char *node_id,
         shut(writer, NULL);
     }
     shut(writer, element);
+}
+
+static void
+pairs_write(struct writer *writer, const char *element, const struct mu_status_node *node,
+            const struct mu_pair *pairs, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const char *set = mu_attribute_mark_find(node, pairs[i].name).set;
+        uint32_t first = 0;
+
+        while (first <= i && !is_in_set(node, &pairs[first], set)) {
+            first++;
+        }
+        if (first == i) {
+            set_write(writer, element, node, &pairs[i], count - i);
+        }
+    }
 }
 
 /* The expected result is part of the key; readers take it from there. */
@@ -271,9 +297,9 @@ node_write(struct writer *writer, const struct mu_status_node *node)
         open(writer, "transient_attributes");
         attribute(writer, "id", node->id);
         inside(writer);
-        pairs_write(writer, "instance_attributes", node->id, node->attributes,
+        pairs_write(writer, "instance_attributes", node, node->attributes,
                     node->attributes_count);
-        pairs_write(writer, "utilization", node->id, node->utilization,
+        pairs_write(writer, "utilization", node, node->utilization,
                     node->utilization_count);
         shut(writer, "transient_attributes");
     }

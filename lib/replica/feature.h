@@ -52,6 +52,8 @@ enum {
     MU_FEATURE_FENCE_CLIENT = 9,
     /* The targets of a Linux-HA plugin follow from its own parameters. */
     MU_FEATURE_FENCE_PLUGINS = 9,
+    /* Transient attributes have options; see model/attribute_mark.h. */
+    MU_FEATURE_ATTRIBUTE_OPTIONS = 9,
     /* A node whose daemon is too old to join is awaited instead of fenced. */
     MU_FEATURE_AWAIT_OUTDATED = 9,
     /* The state records the attribute values that restricted users have set. */

@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "base/panic.h"
+#include "model/attribute_mark.h"
 #include "model/failure_mark.h"
 #include "replica/fence_lease.h"
 
@@ -48,9 +49,10 @@ compare_attributes(struct scan *scan, const struct mu_state_node *node,
                     : before == known->count ? -1
                                              : strcmp(items[now].name, known->items[before].name);
         bool differs = order != 0 || strcmp(items[now].value, known->items[before].value) != 0;
+        const char *name = order > 0 ? known->items[before].name : items[now].name;
 
-        if (differs && is_reported &&
-            !mu_failure_mark_is_name(order > 0 ? known->items[before].name : items[now].name)) {
+        if (differs && is_reported && !mu_failure_mark_is_name(name) &&
+            !mu_attribute_mark_get_subject(name)) {
             *mu_vec_add(scan->scratch, &scan->diff.attributes) = (struct mu_attribute_change){
                 node, order > 0 ? (struct mu_pair){known->items[before].name, ""} : items[now]};
         }

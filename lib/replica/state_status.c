@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "model/attribute_mark.h"
 #include "model/drain_mark.h"
 #include "model/lease.h"
 #include "model/names.h"
@@ -450,6 +451,15 @@ replaced_fill(const struct mu_state *state, uint32_t node_id, struct mu_arena *a
 }
 
 static void
+attribute_options_apply(const struct mu_state *state, struct mu_arena *arena,
+                        struct mu_status_node *node)
+{
+    if (mu_attribute_mark_exists(node) && mu_state_level(state) >= MU_FEATURE_ATTRIBUTE_OPTIONS) {
+        mu_attribute_mark_apply(arena, node);
+    }
+}
+
+static void
 node_fill(const struct mu_state *state, const struct mu_state_node *from,
           struct mu_arena *arena, struct mu_status_node *to)
 {
@@ -458,6 +468,7 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
     to->config_node = mu_state_find_configured(state, from->name);
     to->is_remote = !mu_state_is_voter(from);
     attributes_fill(state, from, arena, to);
+    attribute_options_apply(state, arena, to);
     if (!is_written_off(state, from)) {
         histories_fill(state, from->id, arena, to);
         replaced_fill(state, from->id, arena, to);
@@ -763,5 +774,6 @@ mu_state_node_status(const struct mu_state *state, uint32_t node_id,
     status->config_node = mu_state_find_configured(state, node->name);
     status->attributes = node->attributes;
     status->attributes_count = node->attributes_count;
+    attribute_options_apply(state, arena, status);
     return status;
 }

@@ -123,7 +123,8 @@ enum origin {
 static bool
 holds_attributes(const char *key)
 {
-    return strcmp(key, "attributes") == 0 || strcmp(key, "waiting") == 0;
+    return strcmp(key, "attributes") == 0 || strcmp(key, "waiting") == 0 ||
+           strcmp(key, "attribute_options") == 0;
 }
 
 /* Returns the origin of the field 'key' of 'object', whose own origin is 'outer'. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "model/attribute_mark.h"
 #include "model/failure_mark.h"
 #include "procedure/procedure_inspect.h"
 #include "replica/old_reason.h"
@@ -194,7 +195,8 @@ attributes_json(const struct mu_state_node *node, struct mu_arena *arena)
     json_t *attributes = json_object();
 
     for (uint32_t i = 0; node && i < node->attributes_count; i++) {
-        if (mu_failure_mark_is_name(node->attributes[i].name)) {
+        if (mu_failure_mark_is_name(node->attributes[i].name) ||
+            mu_attribute_mark_get_subject(node->attributes[i].name)) {
             continue;
         }
         (void)json_object_set_new(
@@ -226,6 +228,23 @@ waiting_json(const struct mu_state *state, uint32_t node_id, struct mu_arena *ar
                 : json_null());
     }
     return waiting;
+}
+
+/* Returns the values of a node's marks by attribute, or null if it has none. */
+static json_t *
+attribute_options_json(const struct mu_state_node *node)
+{
+    json_t *options = NULL;
+
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        const char *name = mu_attribute_mark_get_subject(node->attributes[i].name);
+
+        if (name) {
+            options = options ? options : json_object();
+            (void)json_object_set_new(options, name, json_string(node->attributes[i].value));
+        }
+    }
+    return options;
 }
 
 /* Members by id, then remote nodes by name. */
@@ -261,18 +280,19 @@ mu_show_nodes(const struct mu_status_context *sight, struct mu_arena *scratch)
                          node->state == MU_NODE_STATE_PENDING;
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s, s:I, s:s, s:b, s:s, s:o, s:o*}", "name", node->name, "id",
+            nodes, json_pack("{s:s, s:I, s:s, s:b, s:s, s:o, s:o*, s:o*}", "name", node->name, "id",
                              (json_int_t)node->id, "kind", mu_show_remote_kind(node), "member",
                              is_member ? 1 : 0, "state",
                              mu_state_node_word(node->state), "attributes",
                              attributes_json(node, scratch), "waiting",
-                             waiting_json(state, node->id, scratch)));
+                             waiting_json(state, node->id, scratch), "attribute_options",
+                             attribute_options_json(node)));
     }
-    return json_pack("{s:s?, s:I, s:b, s:s?, s:o}", "local",
+    return json_pack("{s:s?, s:I, s:b, s:s?, s:o, s:i}", "local",
                      mu_show_node(state, sight->node_id), "id",
                      (json_int_t)sight->node_id, "quorate", sight->is_quorate ? 1 : 0,
                      "coordinator", mu_show_node(state, sight->coordinator), "nodes",
-                     nodes);
+                     nodes, "feature_level", state ? (int)mu_state_level(state) : 0);
 }
 
 /* 'node' may be null: a name that only the configuration has. 'at' is its place among
