@@ -32,6 +32,7 @@ enum {
 struct query {
     json_int_t id;
     json_int_t since_s;
+    json_int_t until_s; /* 0: no limit. */
     json_int_t size;
     json_int_t offset;
 };
@@ -109,10 +110,13 @@ export_helper_start(struct slot *slot, const struct query *query)
 {
     char since[24];
     char size[24];
+    char until[24];
 
+    mu_text_format(until, sizeof(until), "%lld", query->until_s);
     mu_text_format(since, sizeof(since), "%lld", query->since_s);
     mu_text_format(size, sizeof(size), "%lld", query->size);
-    return slot_start_helper(slot, query->id, (const char *[]){MU_LOGS_PROGRAM, since, size, NULL});
+    return slot_start_helper(slot, query->id,
+                             (const char *[]){MU_LOGS_PROGRAM, since, size, until, NULL});
 }
 
 /* Returns the slot of the export 'id', or else a free one, or null. */
@@ -208,6 +212,7 @@ query_parse(json_t *json, struct query *query)
     int error = json_unpack(json, "{s:I, s:I, s:I, s:I}", "id", &query->id, "since",
                             &query->since_s, "size", &query->size, "offset", &query->offset);
 
+    query->until_s = json_integer_value(json_object_get(json, "until"));
     return !error && query->id > 0 && query->since_s >= 0 && query->offset >= 0 &&
            query->size > 0 && query->size <= MU_NODE_QUERY_LOG_SIZE_MAX;
 }

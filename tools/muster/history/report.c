@@ -88,7 +88,16 @@ read_words(struct mu_report_archive *report, int argc, char **argv)
         return mu_error_unexpected_argument(report->tool, argv[0]);
     }
     report->output = mu_arguments_text(report->tool, "--output");
-    return mu_timespec_before(report->tool, "--from", &report->from_ms);
+    if (mu_timespec_before(report->tool, "--to", &report->to_ms)) {
+        return MU_TOOL_USAGE;
+    }
+    report->from_ms = (report->to_ms == INT64_MAX ? mu_tool_now_ms() : report->to_ms) - DAY_MS;
+    if (mu_timespec_before(report->tool, "--from", &report->from_ms)) {
+        return MU_TOOL_USAGE;
+    }
+    return report->from_ms < report->to_ms
+               ? MU_TOOL_OK
+               : mu_tool_usage(report->tool, "invalid value for --to: expected a time after --from");
 }
 
 /* Makes a folder that only we can look into. */
@@ -367,11 +376,15 @@ add_manifest(struct mu_report_archive *report)
 {
     struct mu_text_buffer text;
     char from[MU_TIME_SIZE];
+    char to[MU_TIME_SIZE] = "";
 
+    if (report->to_ms != INT64_MAX) {
+        mu_time_format(report->to_ms, to);
+    }
     mu_time_format(report->from_ms, from);
     mu_text_buffer_init(&text, &report->tool->arena);
-    mu_text_buffer_add(&text, "%s\ncreated by muster %s; logs since %s\n", report->name,
-                       PACKAGE_VERSION, from);
+    mu_text_buffer_add(&text, "%s\ncreated by muster %s; logs since %s%s%s\n", report->name,
+                       PACKAGE_VERSION, from, *to ? " until " : "", to);
     for (size_t i = 0; i < json_array_size(report->missing); i++) {
         mu_text_buffer_add(&text, "%s%s\n", i == 0 ? "\nMISSING\n" : "",
                            mu_field_text(json_array_get(report->missing, i), "text"));
@@ -445,7 +458,7 @@ mu_muster_report_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct mu_report_archive report = {
         .tool = tool,
-        .from_ms = mu_tool_now_ms() - DAY_MS,
+        .to_ms = INT64_MAX,
         .scrub = {.arena = &tool->arena, .is_private = is_private}};
     struct mu_errbuf err = {0};
     mode_t mask;

@@ -45,6 +45,7 @@ struct fetch {
     const char *directory; /* In the archive. */
     size_t size_max;       /* Of each log. */
     int64_t since_s;
+    int64_t until_s; /* 0: no limit. */
     int64_t timeout_ms;
     struct mu_instant deadline;
     int64_t id;
@@ -62,9 +63,10 @@ timeout_describe(struct fetch *fetch)
 static const char *
 local_logs_read(struct fetch *fetch)
 {
-    const char *const argv[] = {MU_LOGS_PROGRAM,
-                                mu_text_make(&fetch->arena, "%lld", (long long)fetch->since_s),
-                                mu_text_make(&fetch->arena, "%zu", fetch->size_max), NULL};
+    const char *const argv[] = {
+        MU_LOGS_PROGRAM, mu_text_make(&fetch->arena, "%lld", (long long)fetch->since_s),
+        mu_text_make(&fetch->arena, "%zu", fetch->size_max),
+        mu_text_make(&fetch->arena, "%lld", (long long)fetch->until_s), NULL};
     const struct mu_spawn spawn = {.argv = argv,
                                    .options = {.group = MU_SPAWN_NEW_GROUP,
                                                .stdin_fd = MU_SPAWN_NULL,
@@ -86,9 +88,11 @@ query_exchange(struct fetch *fetch, struct mu_connection *ipc, json_t **ret_even
     struct mu_tool *tool = fetch->report->tool;
     struct mu_node_query query = {
         .type = MU_NODE_QUERY_LOGS,
-        .text = mu_text_make(
-            &fetch->arena, "{\"id\":%lld,\"since\":%lld,\"size\":%zu,\"offset\":%zu}",
-            (long long)fetch->id, (long long)fetch->since_s, fetch->size_max, fetch->offset)};
+        .text =
+            mu_text_make(&fetch->arena,
+                         "{\"id\":%lld,\"since\":%lld,\"until\":%lld,\"size\":%zu,\"offset\":%zu}",
+                         (long long)fetch->id, (long long)fetch->since_s, (long long)fetch->until_s,
+                         fetch->size_max, fetch->offset)};
     struct mu_client_answer answer = {.takes_refusal = true};
     int64_t left_ms = fetch->deadline.ms - mu_clock_now().ms;
     struct mu_errbuf err = {0};
@@ -243,6 +247,7 @@ node_collect(struct mu_report_archive *report, const char *node, size_t size_max
                           .node = node,
                           .size_max = size_max,
                           .since_s = report->from_ms > 0 ? report->from_ms / 1000 : 0,
+                          .until_s = report->to_ms == INT64_MAX ? 0 : report->to_ms / 1000 + 1,
                           .timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : NODE_MS,
                           .id = mu_clock_monotonic_us(),
                           .fd = memfd_create("logs", MFD_CLOEXEC)};
@@ -371,7 +376,8 @@ services_collect(struct mu_report_archive *report, const char *local, bool wants
     for (size_t i = 0; i < failures.count && failures.items[i].at_ms >= report->from_ms; i++) {
         const char *node = failures.items[i].node;
 
-        if (mu_text_equal(node, local) || (wants_peers && is_selected(tool, node))) {
+        if (failures.items[i].at_ms <= report->to_ms &&
+            (mu_text_equal(node, local) || (wants_peers && is_selected(tool, node)))) {
             json_auto_t *log = mu_failure_log_fetch(&reader, &failures.items[i]);
 
             mu_failure_log_write(log, &text);

@@ -34,6 +34,7 @@ struct mu_report_archive {
     json_t *missing;                /* Logs that are missing: [{"node", "text"}]. */
     MU_VEC(struct mu_report_agent) agents;
     int64_t from_ms;
+    int64_t to_ms;      /* INT64_MAX without --to. */
     char top[64];       /* The temporary directory. */
     char name[96];      /* The top directory in the archive. */
     const char *output; /* The path of the archive, or null. */

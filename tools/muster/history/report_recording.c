@@ -42,7 +42,7 @@ collect_secrets(struct mu_report_archive *report, struct mu_masker *masker, stru
     struct mu_redacted copy;
     int rc = mu_segment_read(part->path, arena, &segment, err);
 
-    if (rc < 0 || segment.until_ms < report->from_ms) {
+    if (rc < 0 || segment.until_ms < report->from_ms || segment.header.start_ms > report->to_ms) {
         return rc;
     }
     (void)!mu_redact_segment(masker, segment.entries, arena, &copy, NULL);
