@@ -18,6 +18,7 @@
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
+#include "tools/pcmk/pending.h"
 
 /* In the order of enum mu_cib_request_kind. */
 static const char request_letters[] = "CMRDPEBu";
@@ -328,6 +329,7 @@ query(struct mu_tool *tool, const struct call *call)
         outcome.is_unopened = code != MU_CIB_FILE_DENIED;
         return call_failure_report(tool, "cib_query", outcome);
     }
+    mu_pcmk_pending_record(&tool->arena, edit.doc);
     if (!call->request.is_xpath) {
         section = mu_cib_request_find_section(edit.doc, call->request.scope);
         found.count = section ? 1 : 0;

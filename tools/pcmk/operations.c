@@ -11,6 +11,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/context.h"
+#include "tools/pcmk/pending.h"
 #include "tools/pcmk/result.h"
 
 struct entry {
@@ -177,6 +178,7 @@ mu_pcmk_operations_run(struct mu_pcmk_context *ctx)
     struct mu_pcmk_list list = {.title = "Resource Operations"};
     const char *node = NULL;
 
+    mu_pcmk_pending_record(ctx->arena, ctx->doc);
     MU_DOC_FOREACH_IN_TREE(one, status)
     {
         if (mu_doc_is(one, "node_state")) {
