@@ -180,7 +180,10 @@ input_append(const struct work *work, struct mu_doc_element *parent)
 static void
 element_replace_with_input(const struct work *work, const struct mu_doc_element *old)
 {
-    mu_doc_insert_before(mu_doc_edit(work->doc, old), mu_doc_make_copy(work->doc, work->input));
+    struct mu_doc_element *copy = mu_doc_make_copy(work->doc, work->input);
+
+    work->request->touched = work->request->is_v3 ? copy : NULL;
+    mu_doc_insert_before(mu_doc_edit(work->doc, old), copy);
     mu_doc_remove(mu_doc_edit(work->doc, old));
 }
 
@@ -417,7 +420,8 @@ erase_cib(struct mu_doc_element *root, bool is_live)
 static void
 upgrade_schema(const struct work *work, struct mu_doc_element *root)
 {
-    if (mu_cib_upgrade(work->arena, work->doc)) {
+    if (mu_cib_upgrade_to(work->arena, work->doc,
+                          work->request->is_v3 ? MU_CIB_SCHEMA_4_0 : MU_CIB_SCHEMA_LATEST)) {
         version_counter_increment(root, "admin_epoch");
         mu_doc_set(root, "epoch", "1");
         mu_doc_set(root, "num_updates", "1");

@@ -32,6 +32,7 @@ struct mu_cib_request {
     /* For a cluster, which keeps the version and the status itself. It also
      * infers a missing scope and creates a missing section. */
     bool is_live;
+    bool is_v3; /* As in Pacemaker 3: upgrade to 4.0, and report a replaced element as touched. */
 
     /* Results. */
     const struct mu_doc_element *subject; /* The last input that was to be created. */

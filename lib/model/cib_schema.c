@@ -6,12 +6,15 @@
 
 #include "base/index.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "base/vec.h"
 #include "doc/doc_query.h"
 #include "model/names.h"
 
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+enum { FENCING_LEVEL_MAX = 9 };
 
 static const struct form {
     const char *name;
@@ -62,8 +65,10 @@ mu_cib_schema_next_version(int version)
         return 200;
     case 210:
         return 300;
+    case MU_CIB_SCHEMA_3_10:
+        return MU_CIB_SCHEMA_4_0;
     default:
-        return version < MU_CIB_SCHEMA_LATEST ? version + 1 : 0;
+        return version < MU_CIB_SCHEMA_4_0 ? version + 1 : 0;
     }
 }
 
@@ -82,8 +87,7 @@ mu_cib_schema_version(const char *name)
     if (strcmp(name, "pacemaker-next") == 0) {
         return MU_CIB_SCHEMA_NEXT;
     }
-    if (mu_names_is_among(name, "pacemaker-3.10 pacemaker-4.0 pacemaker-4.1 "
-                                "pacemaker-4.2")) {
+    if (mu_names_is_among(name, "pacemaker-4.1 pacemaker-4.2")) {
         return MU_CIB_SCHEMA_NEWER;
     }
     for (int version = MU_CIB_SCHEMA_FIRST; version;
@@ -124,11 +128,14 @@ token_equals(const struct check *check, struct slice word, const char *text)
     if (word.length == length) {
         return true;
     }
-    if (word.text[length] != '>' && word.text[length] != '<') {
+    if (!strchr("<>~", word.text[length])) {
         return false;
     }
     for (size_t i = length + 1; i < word.length; i++) {
         limit = limit * 10 + (word.text[i] - '0');
+    }
+    if (word.text[length] == '~') {
+        return check->version >= limit && check->version != MU_CIB_SCHEMA_NEXT;
     }
     return (check->version >= limit) == (word.text[length] == '>');
 }
@@ -263,6 +270,45 @@ element_matches_grammar(struct check *check, const struct mu_doc_element *elemen
     return false;
 }
 
+static bool
+is_option_removed_in_4(const struct mu_doc_element *pair, const char *name, const char *owner)
+{
+    if (strcmp(owner, "crm_config") == 0) {
+        return mu_names_is_among(name, "crmd-finalization-timeout crmd-integration-timeout "
+                                       "crmd-transition-delay remove-after-stop") ||
+               (strcmp(name, "stonith-action") == 0 &&
+                mu_doc_attribute_equals(pair, "value", "poweroff"));
+    }
+    return mu_doc_is(mu_doc_parent(pair), "meta_attributes") &&
+           !mu_names_is_among(owner, "alert recipient") &&
+           mu_names_is_among(name, mu_names_is_among(owner, "op op_defaults")
+                                       ? "can_fail role_after_failure"
+                                       : "restart-type");
+}
+
+/* Returns whether 'element' fits the grammar of 3.10, but not that of 4.0. This is not in
+ * cib_schema.def because "pacemaker-next", which ranks higher, still has such elements. */
+static bool
+is_syntax_removed_in_4(const struct mu_doc_element *element)
+{
+    const char *name = mu_doc_name(element);
+
+    if (strcmp(name, "nvpair") == 0) {
+        return mu_doc_get(element, "name") && !mu_doc_get(element, "value");
+    }
+    if (strcmp(name, "rule") == 0) {
+        return mu_doc_is(mu_doc_parent(element), "rsc_location") &&
+               mu_doc_next_named(element, name);
+    }
+    if (mu_names_is_among(name, "primitive template")) {
+        return mu_names_is_among(mu_doc_get_or(element, "class", "ocf"), "nagios upstart");
+    }
+    return mu_names_is_among(name, "master rkt lifetime") || mu_doc_get(element, "masters") ||
+           (strcmp(name, "date_spec") == 0 && mu_doc_get(element, "moon")) ||
+           (strcmp(name, "node") == 0 && mu_doc_attribute_equals(element, "type", "ping")) ||
+           mu_value_number(mu_doc_get(element, "index"), 0) > FENCING_LEVEL_MAX;
+}
+
 bool
 mu_cib_schema_is_option_removed(const struct mu_doc_element *pair, int version)
 {
@@ -273,6 +319,9 @@ mu_cib_schema_is_option_removed(const struct mu_doc_element *pair, int version)
 
     if (!name || !mu_doc_get(pair, "id")) {
         return false;
+    }
+    if (version == MU_CIB_SCHEMA_4_0) {
+        return is_option_removed_in_4(pair, name, owner);
     }
     if (mu_doc_is(set, "cluster_property_set")) {
         return strcmp(name, "cluster-infrastructure") == 0
@@ -368,7 +417,14 @@ mu_cib_schema_check(struct mu_arena *scratch, const struct mu_doc *doc, int vers
         }
         if (version >= MU_CIB_SCHEMA_SUPPORTED && mu_doc_is(one, "nvpair") &&
             mu_cib_schema_is_option_removed(one, version)) {
-            return violation_report(one, "this option was removed in schema 3.0", err);
+            return violation_report(one,
+                                    version == MU_CIB_SCHEMA_4_0
+                                        ? "this option was removed in schema 4.0"
+                                        : "this option was removed in schema 3.0",
+                                    err);
+        }
+        if (version == MU_CIB_SCHEMA_4_0 && is_syntax_removed_in_4(one)) {
+            return violation_report(one, "this syntax was removed in schema 4.0", err);
         }
     }
     return ids_and_references_check(&check, err);

@@ -21,7 +21,9 @@ enum {
     MU_CIB_SCHEMA_UNKNOWN = -1,
     MU_CIB_SCHEMA_FIRST = 100,
     MU_CIB_SCHEMA_SUPPORTED = 300, /* Older ones are upgraded before use. */
-    MU_CIB_SCHEMA_LATEST = 309,
+    MU_CIB_SCHEMA_LATEST = 309,    /* Of Pacemaker 2.1.5, and of a cluster. */
+    MU_CIB_SCHEMA_3_10 = 310,
+    MU_CIB_SCHEMA_4_0 = 400, /* The latest of Pacemaker 3.0. */
     MU_CIB_SCHEMA_NEXT = 1000,
     MU_CIB_SCHEMA_NEWER = 1001, /* Of later releases; only partly known. */
     MU_CIB_SCHEMA_NONE = 1002,  /* "none": nothing is checked. */
@@ -30,10 +32,10 @@ enum {
 /* Returns the version that 'name' stands for; null counts as "none". */
 int mu_cib_schema_version(const char *name);
 
-/* Returns the name of a version up to MU_CIB_SCHEMA_LATEST. */
+/* Returns the name of a version up to MU_CIB_SCHEMA_4_0. */
 const char *mu_cib_schema_name(struct mu_arena *arena, int version);
 
-/* Returns the version after 'version', or 0 after the latest. */
+/* Returns the version after 'version', or 0 after 4.0. */
 int mu_cib_schema_next_version(int version);
 
 /* Returns whether an nvpair of a configuration sets an option that 'version', 3.0

@@ -287,16 +287,25 @@ options_convert(const struct upgrade *upgrade)
 bool
 mu_cib_upgrade(struct mu_arena *scratch, struct mu_doc *doc)
 {
+    return mu_cib_upgrade_to(scratch, doc, MU_CIB_SCHEMA_LATEST);
+}
+
+bool
+mu_cib_upgrade_to(struct mu_arena *scratch, struct mu_doc *doc, int target)
+{
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
     struct upgrade upgrade = {scratch, doc, mu_doc_first(root)};
     const int first = mu_cib_schema_doc_version(doc);
     int version = first;
 
-    if (first >= MU_CIB_SCHEMA_LATEST || mu_cib_schema_check(scratch, doc, first, NULL)) {
+    if (first >= target || mu_cib_schema_check(scratch, doc, first, NULL)) {
         return false;
     }
-    for (int next = mu_cib_schema_next_version(first); next;
+    for (int next = mu_cib_schema_next_version(first); next && next <= target;
          next = mu_cib_schema_next_version(next)) {
+        if (next == MU_CIB_SCHEMA_4_0 && !mu_cib_upgrade_convert_to_4(scratch, doc)) {
+            break;
+        }
         if (next % 100 == 0 && mu_cib_schema_check(scratch, doc, next, NULL)) {
             (next == MU_CIB_SCHEMA_SUPPORTED ? options_convert : acls_convert)(&upgrade);
             if (mu_cib_schema_check(scratch, doc, next, NULL)) {

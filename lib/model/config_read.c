@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "model/cib_pacemaker3.h"
 
 enum {
     ARENA_MARGIN = 4 << 20, /* More than one step of reading takes. */
@@ -34,6 +35,11 @@ versions_read(struct mu_config_reader *reader, const struct mu_doc_element *cib)
         }
     }
     config->feature_set = mu_config_reader_text(reader, cib, "crm_feature_set");
+    /* A file that was upgraded offline has the new schema with its old feature set. */
+    if (mu_cib_pacemaker3_is_required(cib) &&
+        !mu_cib_pacemaker3_has_feature_set(config->feature_set)) {
+        config->feature_set = MU_CIB_PACEMAKER3_FEATURE_SET;
+    }
 }
 
 static int

@@ -11,6 +11,7 @@
 #include "base/value.h"
 #include "base/vec.h"
 #include "model/advice.h"
+#include "model/cib_pacemaker3.h"
 #include "model/config_bundle.h"
 #include "model/ip_params.h"
 #include "model/lookup.h"
@@ -738,8 +739,11 @@ bool
 mu_params_is_unique(const struct mu_params_context *context)
 {
     const char *text = mu_params_meta(context, "globally-unique", context->next);
+    bool is_default =
+        !text && mu_cib_pacemaker3_has_feature_set(context->config->feature_set) &&
+        mu_value_score(mu_params_meta(context, "clone-node-max", context->next), 1) > 1;
 
-    return mu_value_bool(text, false) && can_be_unique(context->config, context->resource);
+    return mu_value_bool(text, is_default) && can_be_unique(context->config, context->resource);
 }
 
 const char *

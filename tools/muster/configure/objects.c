@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "crm/crm.h"
 #include "crm/operation.h"
+#include "model/cib_schema.h"
 #include "model/option.h"
 #include "tools/common/agent/agent_rules.h"
 #include "tools/common/agent/agents.h"
@@ -19,6 +20,7 @@
 #include "tools/muster/commands.h"
 
 #define SCHEMA_NEWEST "pacemaker-3.9"
+#define SCHEMA_ACCEPTED "pacemaker-4.0"
 
 struct names {
     char **items;
@@ -164,7 +166,7 @@ mu_muster_objects_schema(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_fail(
             tool, "cannot set the schema version of a running cluster, only of "
                   "a CIB file; the cluster accepts every schema up "
-                  "to " SCHEMA_NEWEST);
+                  "to " SCHEMA_ACCEPTED);
     }
     if (schema.name) {
         return mu_cib_edit_run(tool, change_schema, &schema);
@@ -179,6 +181,17 @@ mu_muster_objects_schema(struct mu_tool *tool, int argc, char **argv)
     return code;
 }
 
+/* A later schema has other defaults, so it must not be lowered. */
+static int
+raise_schema(struct mu_cib_edit *edit, void *context)
+{
+    int version = mu_cib_schema_doc_version(edit->doc);
+
+    return version == MU_CIB_SCHEMA_4_0 || version == MU_CIB_SCHEMA_NEWER
+               ? MU_TOOL_OK
+               : change_schema(edit, context);
+}
+
 int
 mu_muster_objects_upgrade(struct mu_tool *tool, int argc, char **argv)
 {
@@ -189,10 +202,10 @@ mu_muster_objects_upgrade(struct mu_tool *tool, int argc, char **argv)
     }
     if (!tool->file) {
         mu_tool_say(tool, "no upgrade is needed: the cluster accepts every "
-                          "schema up to " SCHEMA_NEWEST);
+                          "schema up to " SCHEMA_ACCEPTED);
         return MU_TOOL_OK;
     }
-    return mu_cib_edit_run(tool, change_schema, &schema);
+    return mu_cib_edit_run(tool, raise_schema, &schema);
 }
 
 /* Returns the value that counts: that of the first set that has it. */
