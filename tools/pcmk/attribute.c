@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "model/cib_update.h"
+#include "model/names.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/config/cib_file.h"
 #include "tools/common/config/xml.h"
@@ -19,7 +20,7 @@
 #include "tools/pcmk/result.h"
 #include "tools/pcmk/transient.h"
 
-enum { LIST_OPTIONS = 1000, ALL, SOFTWARE_ERROR = 70 };
+enum { LIST_OPTIONS = 1000, ALL, SCORE, SOFTWARE_ERROR = 70 };
 
 #define FAILED "Error performing operation: "
 
@@ -39,6 +40,9 @@ const struct option mu_pcmk_attribute_options[] = {
     {"node", required_argument, NULL, 'N'},
     {"type", required_argument, NULL, 't'},
     {"utilization", no_argument, NULL, 'z'},
+    /* Increments are always expanded, and a change always waits for the whole cluster. */
+    {"score", no_argument, NULL, SCORE},
+    {"wait", required_argument, NULL, 'W'},
     {"resource", required_argument, NULL, 'r'}, /* crm_master only. */
     {"quiet", no_argument, NULL, 'q'},
     MU_PCMK_RESULT_OPTIONS,
@@ -133,6 +137,9 @@ value_print(const struct call *call, const char *name, const char *value, const 
                                      (const char *[]){"name", name, "value", value ? value : "",
                                                       "scope", scope, "id", id, "host", host, NULL},
                                      NULL);
+    } else if (!call->is_quiet && mu_pcmk_is_v3()) {
+        (void)printf("scope=%s%s%s name=%s value=%s\n", scope, id ? " id=" : "", id ? id : "",
+                     name ? name : "", value ? value : "(null)");
     } else if (!call->is_quiet) {
         (void)printf("scope=%s %s%s %s%s value=%s\n", scope, id ? "id=" : "", id ? id : "",
                      name ? "name=" : "", name ? name : "", value ? value : "(null)");
@@ -158,7 +165,7 @@ query(const struct work *work)
     }
     if (count == 0 && call->fallback) {
         value_print(call, call->pattern ? call->pattern : call->pairs.name, call->fallback,
-                    call->node);
+                    mu_pcmk_dialect_choose(call->node, NULL));
         return MU_PCMK_OK;
     }
     return is_found || count == 1 ? MU_PCMK_OK : fail_not_found(call);
@@ -227,8 +234,8 @@ update(struct work *work)
     if (!pair) {
         return change_fail(work, MU_CIB_FILE_MISSING);
     }
-    if (!mu_doc_get(pair, "value")) {
-        mu_doc_set(pair, "value", "0"); /* For "value++". */
+    if (!mu_doc_get(pair, "value") && !mu_pcmk_is_v3()) {
+        mu_doc_set(pair, "value", "0"); /* For "value++", which Pacemaker 3 stores as it is. */
     }
     mu_cib_update_set_attribute(pair, "value", call->value);
     return MU_PCMK_OK;
@@ -246,7 +253,8 @@ erase(struct work *work)
     if (!pairs->id && (!pair || list_pairs_if_ambiguous(work, pair))) {
         return MU_PCMK_OK;
     }
-    work->deleted = mu_text_make(&work->call->tool->arena, "Deleted %s %s: id=%s%s%s name=%s",
+    work->deleted = mu_text_make(&work->call->tool->arena, "%s%sDeleted %s %s: id=%s%s%s name=%s",
+                                 work->deleted ? work->deleted : "", work->deleted ? "\n" : "",
                                  mu_pcmk_pairs_section_name(pairs->section),
                                  pairs->section <= MU_PCMK_SECTION_TICKETS ? "option" : "attribute",
                                  id ? id : "(null)", pairs->set ? " set=" : "",
@@ -281,7 +289,7 @@ change_one(struct work *work)
     return call->command == 'v' ? update(work) : erase(work);
 }
 
-/* Each attribute is a change of its own. */
+/* In a file, each attribute is a change of its own. */
 static int
 change_matching(struct work *work)
 {
@@ -295,7 +303,7 @@ change_matching(struct work *work)
         if (is_matching(call, pair)) {
             work->pairs.name = mu_arena_strdup(&call->tool->arena, mu_doc_get(pair, "name"));
             code = change_one(work);
-            if (!code && !work->nodes) {
+            if (!code && call->tool->file) {
                 code = change_finish(work, mu_cib_edit_commit(work->edit));
             }
         }
@@ -313,15 +321,24 @@ options_validate(const struct call *call)
     if (call->command == 'D' && !pairs->name && !call->pattern) {
         return fail(call, MU_PCMK_USAGE, "Error: must specify attribute name or pattern to delete");
     }
-    if (call->pattern && call->command != 'G' && !is_transient) {
+    if (call->pattern && pairs->name && mu_pcmk_is_v3()) {
+        return fail(call, MU_PCMK_USAGE,
+                    "Error: --name and --pattern cannot be used at the same time");
+    }
+    if (call->pattern && call->command != 'G' && !is_transient &&
+        (call->tool->file || pairs->section != MU_PCMK_SECTION_NODES) && !mu_pcmk_is_v3()) {
         return fail(call, MU_PCMK_USAGE,
                     "Error: pattern can only be used with query, or with "
                     "till-reboot update or delete");
     }
     if (call->command == 'v' && !pairs->name && !call->pattern &&
-        (!pairs->id || (is_transient && !call->tool->file))) {
-        return fail(call, SOFTWARE_ERROR,
+        (!pairs->id || mu_pcmk_is_v3() || (is_transient && !call->tool->file))) {
+        return fail(call, mu_pcmk_is_v3() ? MU_PCMK_USAGE : SOFTWARE_ERROR,
                     "Error: must specify attribute name or pattern to update");
+    }
+    if (is_transient && pairs->is_utilization && !call->tool->file && mu_pcmk_is_v3()) {
+        return fail(call, MU_PCMK_USAGE,
+                    "for transient utilization, use \"attrd_updater --utilization\"");
     }
     if (pairs->section == MU_PCMK_SECTION_UNKNOWN) {
         return fail(call, MU_PCMK_NO_CIB, FAILED "No message of desired type");
@@ -521,6 +538,10 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *ret_call
     *ret_call = (struct call){.tool = tool, .command = 'G'};
     while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_attribute_options)) != -1) {
         if (option == '?') {
+            return false;
+        }
+        if (option == 'W' && !mu_names_is_among(optarg, "no local cluster")) {
+            (void)fail(ret_call, MU_PCMK_USAGE, "--wait= must be one of 'no', 'local', 'cluster'");
             return false;
         }
         option_take(ret_call, option);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "model/cib_pacemaker3.h"
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
@@ -41,6 +42,19 @@ void
 mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top)
 {
     mu_output_xml(mu_cib_file_format_xml(&tool->arena, top, true));
+}
+
+struct mu_doc *
+mu_pcmk_xml_make_empty_cib(int64_t epoch)
+{
+    struct mu_doc *doc = mu_cib_request_make_empty_cib(epoch);
+    struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
+
+    if (mu_pcmk_is_v3()) {
+        mu_doc_set(root, "crm_feature_set", MU_CIB_PACEMAKER3_FEATURE_SET);
+        mu_doc_set(root, "validate-with", "pacemaker-4.0");
+    }
+    return doc;
 }
 
 const char *
@@ -121,19 +135,20 @@ request_apply_to_file(struct mu_tool *tool, struct mu_cib_request *request)
         outcome.is_unopened = true;
         return outcome;
     }
+    request->is_v3 = mu_pcmk_is_v3();
     error = mu_cib_request_apply(&tool->arena, edit.doc, request);
     if (!error && is_patch && !mu_pcmk_xml_matches_digest(tool, edit.doc, request->input)) {
         error = -EBADMSG;
     }
-    /* Pacemaker keeps the epoch when --allow-create appends its input. */
-    edit.touched = request->touched && request->kind != MU_CIB_REQUEST_REPLACE
+    /* Pacemaker 2.1 keeps the epoch when --allow-create appends its input. */
+    edit.touched = request->touched && !request->is_v3 && request->kind != MU_CIB_REQUEST_REPLACE
                        ? MU_CIB_EDIT_MINOR
                        : changed_section(request->touched);
     edit.is_replacement = is_patch || request->kind == MU_CIB_REQUEST_REPLACE;
     outcome = error ? mu_pcmk_xml_outcome_from_errno(error)
                     : mu_pcmk_xml_outcome_from_code(mu_cib_file_commit(&edit));
-    /* Pacemaker names the element only to a user without any permission. */
-    if (!error && (outcome.code != MU_PCMK_NO_RIGHT ||
+    /* Pacemaker 2.1 names the element only to a user without any permission. */
+    if (!error && (request->is_v3 || outcome.code != MU_PCMK_NO_RIGHT ||
                    mu_cib_access_has_permissions(mu_cib_file_get_permissions(tool, edit.stored)))) {
         request->subject = NULL;
     }
@@ -196,6 +211,8 @@ struct mu_pcmk_outcome
 mu_pcmk_xml_apply_request(struct mu_tool *tool, struct mu_cib_request *request)
 {
     struct live live = {.request = request};
+    const struct mu_doc *given = request->input;
+    MU_XML_AUTO struct mu_doc *pinned = NULL;
     int code;
 
     if (tool->file) {
@@ -209,7 +226,15 @@ mu_pcmk_xml_apply_request(struct mu_tool *tool, struct mu_cib_request *request)
                                         false};
     }
     request->is_live = true;
+    if (given && mu_cib_pacemaker3_is_required(mu_doc_root(given)) &&
+        request->kind != MU_CIB_REQUEST_DELETE) {
+        pinned = mu_doc_copy(given);
+        (void)mu_cib_pacemaker3_pin_defaults(&tool->arena, pinned);
+        request->input = pinned;
+    }
     code = mu_cib_edit_run(tool, request_apply_to_cluster, &live);
+    request->input = given;
+    request->subject = pinned ? NULL : request->subject;
     if (!live.outcome.code) {
         request->subject = NULL;
         live.outcome.code = code == MU_TOOL_FAILED ? MU_PCMK_INVALID : mu_pcmk_exit_of(code);

@@ -14,6 +14,13 @@ struct mu_doc *mu_pcmk_xml_read(struct mu_tool *tool, const char *text, const ch
 
 void mu_pcmk_xml_print(struct mu_tool *tool, const struct mu_doc_element *top);
 
+/* Returns an empty CIB of the selected dialect. The caller frees it. */
+struct mu_doc *mu_pcmk_xml_make_empty_cib(int64_t epoch);
+
+/* Records in 'patch' the versions of the CIBs that it was made from. */
+void mu_pcmk_xml_add_patch_versions(struct mu_doc *patch, const struct mu_doc *from,
+                                    const struct mu_doc *to);
+
 /* Returns the MD5 digest that Pacemaker uses for 'feature_set'; null gives the
  * one of files on disk. */
 const char *mu_pcmk_xml_digest(struct mu_tool *tool, const struct mu_doc *doc,

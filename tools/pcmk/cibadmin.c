@@ -12,6 +12,7 @@
 #include "client/act_as.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
+#include "model/cib_pacemaker3.h"
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
@@ -19,6 +20,8 @@
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/pending.h"
+
+enum { SCORE = 1000 };
 
 /* In the order of enum mu_cib_request_kind. */
 static const char request_letters[] = "CMRDPEBu";
@@ -64,6 +67,7 @@ const struct option mu_pcmk_cibadmin_options[] = {
     {"xpath", required_argument, NULL, 'A'},
     {"no-children", no_argument, NULL, 'n'},
     {"allow-create", no_argument, NULL, 'c'},
+    {"score", no_argument, NULL, SCORE},
     {"local", no_argument, NULL, 'l'},
     {"force", no_argument, NULL, 'f'},
     {"sync-call", no_argument, NULL, 's'},
@@ -165,6 +169,13 @@ usage(const char *problem)
     return MU_PCMK_USAGE;
 }
 
+/* Pacemaker 3 names the program in these messages. */
+static void
+error_print(const char *message)
+{
+    (void)fprintf(stderr, "%s%s\n", mu_pcmk_dialect_choose("", "cibadmin: "), message);
+}
+
 /* All nodes have the same CIB, so --node, --host and --sync-call change
  * nothing. */
 static void
@@ -189,6 +200,8 @@ option_take(struct mu_tool *tool, struct call *call, int letter)
         break;
     case 'S':
         call->access_form = optarg ? optarg : "auto";
+        break;
+    case SCORE: /* As in Pacemaker 3.0, NAME++ is expanded without this option too. */
         break;
     case 't':
         if (mu_text_parse_user_duration(optarg, &ms) == 0 && ms > 0) {
@@ -218,12 +231,19 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
 
     while ((letter = getopt_long(argc, argv, "QCMRDdEPuBa56S::eo:X:x:pA:nclfsbVt:N:h:U:",
                                  mu_pcmk_cibadmin_options, NULL)) != -1) {
+        const char *removed = letter == 'h' ? "host" : letter == 'b' ? "no-bcast" : NULL;
+
         if (letter == '?') {
             return usage("unknown option or missing option value");
         }
+        if (removed && mu_pcmk_dialect_refuses_option(tool->program, removed)) {
+            return usage(mu_text_make(&tool->arena, MU_PCMK_DIALECT_REFUSAL, removed));
+        }
         if (letter == 'a') {
             call->what = letter;
-            call->xml_text = optarg ? optarg : argv[optind];
+            call->xml_text = mu_pcmk_is_v3() ? mu_pcmk_optional_value(argc, argv)
+                             : optarg        ? optarg
+                                             : argv[optind];
             return MU_PCMK_OK;
         }
         option_take(tool, call, letter);
@@ -239,10 +259,9 @@ options_parse(struct mu_tool *tool, int argc, char **argv, struct call *call)
                      "text or namespace");
     }
     if (call->is_dangerous && !call->is_forced) {
-        (void)fputs("The supplied command is considered dangerous.  To prevent "
+        error_print("The supplied command is considered dangerous.  To prevent "
                     "accidental destruction of the cluster, the --force flag is "
-                    "required in order to proceed.\n",
-                    stderr);
+                    "required in order to proceed.");
         return MU_PCMK_UNSAFE;
     }
     return MU_PCMK_OK;
@@ -255,8 +274,9 @@ call_failure_report(const struct mu_tool *tool, const char *operation,
     if (outcome.reason && outcome.is_unopened) {
         (void)fprintf(stderr,
                       "Could not connect to the CIB: %s\n"
-                      "Init failed, could not perform requested operations\n",
-                      outcome.reason);
+                      "%sInit failed, could not perform requested operations%s%s\n",
+                      outcome.reason, mu_pcmk_dialect_choose("", "cibadmin: "),
+                      mu_pcmk_dialect_choose("", ": "), mu_pcmk_dialect_choose("", outcome.reason));
     } else if (outcome.reason) {
         (void)fprintf(stderr, "Call %s%sfailed: %s\n", tool->file ? "" : operation,
                       tool->file ? "" : " ", outcome.reason);
@@ -351,8 +371,9 @@ failed_update_print(struct mu_tool *tool, const struct mu_doc_element *failed, c
     MU_XML_AUTO struct mu_doc *doc = mu_doc_new("failed");
     struct mu_doc_element *update =
         mu_xml_add(mu_doc_edit(doc, mu_doc_root(doc)), "failed_update",
-                   MU_XML_PAIRS("id", mu_doc_get(failed, "id"), "object_type", mu_doc_name(failed),
-                                "operation", "cib_create", "reason", reason));
+                   MU_XML_PAIRS("id", mu_doc_get(failed, "id"),
+                                mu_pcmk_dialect_choose("object_type", "object-type"),
+                                mu_doc_name(failed), "operation", "cib_create", "reason", reason));
 
     mu_doc_append(update, mu_doc_make_copy(doc, failed));
     mu_pcmk_xml_print(tool, mu_doc_root(doc));
@@ -367,7 +388,7 @@ change(struct mu_tool *tool, struct call *call)
 
     request->kind =
         (enum mu_cib_request_kind)(strchr(request_letters, call->what) - request_letters);
-    if (!tool->file && call->is_local) {
+    if (!tool->file && call->is_local && !mu_pcmk_is_v3()) {
         return usage("--local cannot be used for a change, because all nodes have "
                      "the same configuration");
     }
@@ -394,10 +415,12 @@ digest_print(struct mu_tool *tool, const struct call *call)
     const char *feature_set = NULL;
 
     if (!input) {
-        (void)fputs("Please supply XML to process with -X, -x or -p\n", stderr);
+        error_print("Please supply XML to process with -X, -x or -p");
         return MU_PCMK_USAGE;
     }
-    if (call->what == '6') {
+    if (call->what == '6' && mu_pcmk_is_v3()) {
+        feature_set = MU_CIB_PACEMAKER3_FEATURE_SET;
+    } else if (call->what == '6') {
         feature_set = mu_doc_get(mu_doc_root(input), "crm_feature_set");
         (void)fprintf(
             stderr, "Versioned (%s) digest: ",
@@ -412,7 +435,7 @@ digest_print(struct mu_tool *tool, const struct call *call)
 static int
 empty_cib_print(struct mu_tool *tool, const char *schema)
 {
-    MU_XML_AUTO struct mu_doc *doc = mu_cib_request_make_empty_cib(1);
+    MU_XML_AUTO struct mu_doc *doc = mu_pcmk_xml_make_empty_cib(1);
 
     if (schema) {
         mu_doc_set(mu_doc_edit(doc, mu_doc_root(doc)), "validate-with", schema);
@@ -426,7 +449,7 @@ static int
 user_option_apply(const struct mu_tool *tool, const struct call *call)
 {
     if (call->access_form && !call->user) {
-        (void)fputs("The supplied command requires -U user specified.\n", stderr);
+        error_print("The supplied command requires -U user specified.");
         return MU_PCMK_USAGE;
     }
     if (call->access_form && !tool->file) {

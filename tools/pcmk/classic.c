@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "base/value.h"
+#include "model/cib_entry.h"
 #include "model/cib_update.h"
 #include "model/failcount.h"
 #include "model/names.h"
@@ -247,7 +248,7 @@ document_read(struct mu_classic *classic, const struct mu_doc *doc)
         const char *description = mu_doc_get(one, "description");
         const char *tag =
             mu_doc_is(one, "obj_ref") ? mu_doc_get(mu_doc_parent(one), "id") : NULL;
-        uint32_t index = id && description && mu_doc_is(one, "primitive")
+        uint32_t index = id && description && mu_cib_entry_is_resource(one)
                              ? mu_config_find_resource(config, id)
                              : MU_CONFIG_NONE;
 

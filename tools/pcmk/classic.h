@@ -55,6 +55,7 @@ struct mu_classic_view {
     bool is_detailed;       /* -R */
     bool has_implicit;      /* -R: connections and other parts of bundles. */
     bool has_failure_details; /* -R: failed actions with their keys. */
+    bool has_descriptions;  /* --show-description */
     bool hides_pending;     /* Roles instead of the operations in flight. */
     bool is_brief;          /* -b: how many of each agent, not which. */
     bool is_placeless;      /* Resources without the names of their nodes. */

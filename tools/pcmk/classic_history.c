@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "model/pcmk_names.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
@@ -54,7 +53,7 @@ operation_write(const struct mu_classic_writer *writer, const struct mu_status_o
     bool has_durations = has_timing && !op->lacks_durations;
     const char *const *pairs = MU_XML_PAIRS(
         "call", mu_classic_number(arena, op->call_id), "task", op_task_name(op), "rc",
-        mu_classic_number(arena, op->rc), "rc_text", mu_pcmk_names_rc(op->rc), "interval",
+        mu_classic_number(arena, op->rc), "rc_text", mu_pcmk_dialect_format_rc(op->rc), "interval",
         op->key.interval_ms > 0 ? milliseconds_text(arena, op->key.interval_ms) : NULL,
         "last-rc-change",
         has_timing && op->last_change_ms > 0 ? mu_classic_words_time(arena, op->last_change_ms)
@@ -73,7 +72,8 @@ operation_write(const struct mu_classic_writer *writer, const struct mu_status_o
         }
     }
     if (has_timing) {
-        mu_text_buffer_add(&line, " rc=%" PRId32 " (%s)", op->rc, mu_pcmk_names_rc(op->rc));
+        mu_text_buffer_add(&line, " rc=%" PRId32 " (%s)", op->rc,
+                           mu_pcmk_dialect_format_rc(op->rc));
     }
     mu_classic_page_add_entry(writer->page, line.data, "operation_history", pairs);
 }
@@ -201,8 +201,8 @@ failure_write_technical(const struct mu_classic_failure *failure, const char *no
     const struct mu_status_op *op = failure->op;
 
     mu_text_buffer_add(line, "%s on %s '%s' (%" PRId32 "): call=%" PRId32 ", status='%s'",
-                       op_key_text(line->arena, failure), node, mu_pcmk_names_rc(op->rc), op->rc,
-                       op->call_id, mu_pcmk_names_status(op->status));
+                       op_key_text(line->arena, failure), node, mu_pcmk_dialect_format_rc(op->rc),
+                       op->rc, op->call_id, mu_pcmk_dialect_format_status(op->status));
     if (op->exit_reason && *op->exit_reason) {
         mu_text_buffer_add(line, ", exitreason='%s'", op->exit_reason);
     }
@@ -229,11 +229,11 @@ failure_write_friendly(const struct mu_classic_failure *failure, const char *nod
     }
     mu_text_buffer_add(line, "%s on %s ", op_task_name(op), node);
     if (op->status == MU_OP_STATUS_DONE) {
-        mu_text_buffer_add(line, "returned '%s'%s%s%s", mu_pcmk_names_rc(op->rc),
+        mu_text_buffer_add(line, "returned '%s'%s%s%s", mu_pcmk_dialect_format_rc(op->rc),
                            *reason ? " (" : "", reason, *reason ? ")" : "");
     } else {
-        mu_text_buffer_add(line, "could not be executed (%s%s%s)", mu_pcmk_names_status(op->status),
-                           *reason ? ": " : "", reason);
+        mu_text_buffer_add(line, "could not be executed (%s%s%s)",
+                           mu_pcmk_dialect_format_status(op->status), *reason ? ": " : "", reason);
     }
     if (op->last_change_ms > 0) {
         mu_text_buffer_add(line, " at %s", mu_classic_words_time(line->arena, op->last_change_ms));
@@ -258,16 +258,17 @@ failure_write(const struct mu_classic_writer *writer, const struct mu_classic_fa
                                       : failure_write_friendly)(failure, node, &line);
     mu_classic_page_add_entry(
         writer->page, line.data, "failure",
-        MU_XML_PAIRS(
-            "op_key", op_key_text(arena, failure), "node", node, "exitstatus",
-            mu_pcmk_names_rc(op->rc), "exitreason", op->exit_reason ? op->exit_reason : "none",
-            "exitcode", mu_classic_number(arena, op->rc), "call",
-            mu_classic_number(arena, op->call_id), "status", mu_pcmk_names_status(op->status),
-            "last-rc-change", has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL,
-            "queued", has_durations ? mu_classic_number(arena, op->queue_ms) : NULL, "exec",
-            has_durations ? mu_classic_number(arena, op->exec_ms) : NULL, "interval",
-            has_time ? mu_classic_number(arena, op->key.interval_ms) : NULL, "task",
-            has_time ? op->key.name : NULL));
+        MU_XML_PAIRS("op_key", op_key_text(arena, failure), "node", node, "exitstatus",
+                     mu_pcmk_dialect_format_rc(op->rc), "exitreason",
+                     op->exit_reason ? op->exit_reason : "none", "exitcode",
+                     mu_classic_number(arena, op->rc), "call",
+                     mu_classic_number(arena, op->call_id), "status",
+                     mu_pcmk_dialect_format_status(op->status), "last-rc-change",
+                     has_time ? mu_classic_words_utc(arena, op->last_change_ms) : NULL, "queued",
+                     has_durations ? mu_classic_number(arena, op->queue_ms) : NULL, "exec",
+                     has_durations ? mu_classic_number(arena, op->exec_ms) : NULL, "interval",
+                     has_time ? mu_classic_number(arena, op->key.interval_ms) : NULL, "task",
+                     has_time ? op->key.name : NULL));
 }
 
 void

@@ -7,6 +7,7 @@
 
 #include "model/names.h"
 #include "tools/pcmk/classic.h"
+#include "tools/pcmk/dialect.h"
 
 enum { INTERVAL_MS_DEFAULT = 5000, INTERVAL_MS_MIN = 1000 };
 
@@ -49,6 +50,7 @@ static const struct option options[] = {
     {"show-node-attributes", 'A', WITHOUT},
     {"hide-headers", 'D', WITHOUT},
     {"show-detail", 'R', WITHOUT},
+    {"show-description", 0, WITHOUT},
     {"brief", 'b', WITHOUT},
     {"pending", 'j', WITHOUT},
     {"simple-status", 's', WITHOUT},
@@ -301,6 +303,8 @@ take_name(struct mu_arena *arena, struct mu_classic_call *call,
     if (!one) {
         call->trouble =
             mu_text_make(arena, "Unknown option --%s", name);
+    } else if (mu_pcmk_dialect_refuses_option("crm_mon", name)) {
+        call->trouble = mu_text_make(arena, MU_PCMK_DIALECT_REFUSAL, name);
     } else if (one->value == WITH && !value) {
         call->trouble = mu_text_make(arena, "Missing argument for --%s", name);
     } else if (strcmp(name, "output-as") == 0) {
@@ -322,6 +326,8 @@ take_name(struct mu_arena *arena, struct mu_classic_call *call,
         call->view.only_node = value;
     } else if (strcmp(name, "resource") == 0) {
         call->view.only_item = value;
+    } else if (strcmp(name, "show-description") == 0) {
+        call->view.has_descriptions = true;
     } else if (strcmp(name, "html-cgi") == 0) {
         call->has_cgi_head = true;
     } else if (strcmp(name, "html-title") == 0) {

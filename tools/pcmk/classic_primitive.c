@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "model/names.h"
-#include "model/pcmk_names.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
@@ -33,6 +32,32 @@ role_or_pending_label(const struct mu_classic_writer *writer, const struct mu_tr
     return word && !is_monitoring(writer, item) ? word : mu_names_role(item->role);
 }
 
+const char *
+mu_classic_get_description(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
+{
+    const struct mu_classic_view *view = &writer->view;
+    bool is_shown =
+        view->has_descriptions || (mu_pcmk_is_v3() && (view->is_detailed || view->is_placeless));
+
+    return is_shown && item->index != MU_CONFIG_NONE ? writer->classic->descriptions[item->index]
+                                                     : NULL;
+}
+
+const char *
+mu_classic_get_unmanaged_flag(const struct mu_tree_item *item)
+{
+    if (item->is_in_maintenance) {
+        return mu_pcmk_dialect_choose("unmanaged", "maintenance");
+    }
+    return item->is_managed ? NULL : "unmanaged";
+}
+
+const char *
+mu_classic_get_maintenance(const struct mu_tree_item *item)
+{
+    return mu_pcmk_dialect_choose(NULL, mu_classic_bool_text(item->is_in_maintenance));
+}
+
 static void
 flags_write(const struct mu_classic_writer *writer, const struct mu_tree_item *item, uint32_t node,
             struct mu_text_buffer *text)
@@ -48,7 +73,7 @@ flags_write(const struct mu_classic_writer *writer, const struct mu_tree_item *i
             ? mu_text_make(writer->arena, "target-role:%s", item->wanted)
             : NULL,
         item->is_blocked    ? "blocked"
-        : !item->is_managed ? "unmanaged"
+        : !item->is_managed ? mu_classic_get_unmanaged_flag(item)
                             : NULL,
         item->is_failure_ignored ? "failure ignored" : NULL,
     };
@@ -77,11 +102,15 @@ mu_classic_primitive_line(const struct mu_classic_writer *writer, const struct m
         mu_text_buffer_add(&text, " %s", mu_classic_node_name(classic, node));
     }
     if (probe) {
-        mu_text_buffer_add(&text, " (%s) ", mu_pcmk_names_rc(probe->rc));
+        mu_text_buffer_add(&text, " (%s) ", mu_pcmk_dialect_format_rc(probe->rc));
     }
     flags_write(writer, item, node, &text);
-    if (!has_one_place && item->index != MU_CONFIG_NONE && classic->descriptions[item->index]) {
-        mu_text_buffer_add(&text, " %s", classic->descriptions[item->index]);
+    if (mu_classic_get_description(writer, item)) {
+        mu_text_buffer_add(&text, " (%s)", mu_classic_get_description(writer, item));
+    } else if (!has_one_place && item->index != MU_CONFIG_NONE &&
+               classic->descriptions[item->index]) {
+        mu_text_buffer_add(&text, mu_pcmk_is_v3() ? " (%s)" : " %s",
+                           classic->descriptions[item->index]);
     }
     for (uint32_t i = 0; !has_one_place && !writer->view.is_placeless && i < item->nodes_count;
          i++) {
@@ -104,13 +133,15 @@ primitive_xml_write(const struct mu_classic_writer *writer, const struct mu_tree
             role_or_pending_label(writer, item), "target_role", item->wanted, "active",
             mu_classic_bool_text(mu_classic_is_active(item, false)), "orphaned",
             mu_classic_bool_text(item->is_removed), "blocked",
-            mu_classic_bool_text(item->is_blocked), "managed",
-            mu_classic_bool_text(item->is_managed), "failed", mu_classic_bool_text(item->is_failed),
-            "failure_ignored", mu_classic_bool_text(item->is_failure_ignored), "nodes_running_on",
+            mu_classic_bool_text(item->is_blocked), "maintenance", mu_classic_get_maintenance(item),
+            "managed", mu_classic_bool_text(item->is_managed), "failed",
+            mu_classic_bool_text(item->is_failed), "failure_ignored",
+            mu_classic_bool_text(item->is_failure_ignored), "nodes_running_on",
             mu_classic_number(writer->arena, item->nodes_count), "pending",
             is_monitoring(writer, item) ? "Monitoring" : NULL, "locked_to",
             item->locked_to == MU_CONFIG_NONE ? NULL
-                                              : mu_classic_node_name(classic, item->locked_to)));
+                                              : mu_classic_node_name(classic, item->locked_to),
+            "description", mu_classic_get_description(writer, item)));
     mu_classic_page_flush_headings(writer->page);
     for (uint32_t i = 0; i < item->nodes_count; i++) {
         const struct mu_status_node *node = &classic->snapshot->status->nodes[item->nodes[i]];

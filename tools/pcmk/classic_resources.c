@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "model/pcmk_names.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/classic_writer.h"
 
@@ -28,29 +27,53 @@ children_of(const struct mu_tree_item *item)
     return (const struct mu_tree_item *const *)item->children.items;
 }
 
+/* Returns " (DESCRIPTION)" or "". */
+static const char *
+description_text(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
+{
+    const char *description = mu_classic_get_description(writer, item);
+
+    return mu_classic_words_flags(writer->arena, &description, 1);
+}
+
+/* Returns what follows the name of a group or clone. The first two flags may be null. */
+static const char *
+heading_flags(const struct mu_classic_writer *writer, const struct mu_tree_item *item,
+              const char *first, const char *second)
+{
+    const char *unmanaged = mu_classic_get_unmanaged_flag(item);
+    const char *disabled = is_disabled(item) ? "disabled" : NULL;
+    const char *flags[] = {first, second, mu_pcmk_dialect_choose(unmanaged, disabled),
+                           mu_pcmk_dialect_choose(disabled, unmanaged)};
+
+    return mu_text_make(writer->arena, "%s%s", mu_classic_words_flags(writer->arena, flags, 4),
+                        description_text(writer, item));
+}
+
 static void
 group_heading_open(const struct mu_classic_writer *writer, const struct mu_tree_item *group)
 {
-    const char *flags[] = {NULL, is_managed(group) ? NULL : "unmanaged",
-                           is_disabled(group) ? "disabled" : NULL};
+    const char *flag = NULL;
     size_t inactive = 0;
 
     for (size_t i = 0; i < group->children.count; i++) {
         inactive += group->children.items[i]->nodes_count == 0;
     }
     if (!writer->view.has_inactive && inactive > 0 && inactive < group->children.count) {
-        flags[0] = mu_text_make(writer->arena, "%zu member%s inactive", inactive,
-                                inactive == 1 ? "" : "s");
+        flag = mu_text_make(writer->arena, "%zu member%s inactive", inactive,
+                            inactive == 1 ? "" : "s");
     }
     mu_classic_page_open_list(
         writer->page,
         mu_text_make(writer->arena, "Resource Group: %s%s", group->id,
-                     mu_classic_words_flags(writer->arena, flags, 3)),
+                     heading_flags(writer, group, flag, NULL)),
         "group",
         MU_XML_PAIRS("id", group->id, "number_resources",
-                     mu_classic_number(writer->arena, (int64_t)group->children.count), "managed",
+                     mu_classic_number(writer->arena, (int64_t)group->children.count),
+                     "maintenance", mu_classic_get_maintenance(group), "managed",
                      mu_classic_bool_text(is_managed(group)), "disabled",
-                     mu_classic_bool_text(is_disabled(group))));
+                     mu_classic_bool_text(is_disabled(group)), "description",
+                     mu_classic_get_description(writer, group)));
 }
 
 static void
@@ -153,7 +176,7 @@ stopped_label(const struct mu_classic_writer *writer, const struct mu_tree_item 
         return NULL;
     }
     if (probe) {
-        return mu_text_make(writer->arena, "Stopped (%s)", mu_pcmk_names_rc(probe->rc));
+        return mu_text_make(writer->arena, "Stopped (%s)", mu_pcmk_dialect_format_rc(probe->rc));
     }
     return target_role_holder(clone)->target == MU_ROLE_STOPPED ? "Stopped (disabled)" : "Stopped";
 }
@@ -201,22 +224,21 @@ role_label(const struct mu_tree_item *clone, const struct mu_tree_item *instance
 static void
 clone_heading_open(const struct mu_classic_writer *writer, const struct mu_tree_item *clone)
 {
-    const char *flags[] = {
-        clone->is_promotable ? "promotable" : NULL, clone->is_unique ? "unique" : NULL,
-        is_managed(clone) ? NULL : "unmanaged", is_disabled(clone) ? "disabled" : NULL};
-
     /* Only instances have failures in this format. */
     mu_classic_page_open_list(
         writer->page,
         mu_text_make(writer->arena, "Clone Set: %s [%s]%s", clone->id,
                      child_id(writer->classic, clone),
-                     mu_classic_words_flags(writer->arena, flags, 4)),
+                     heading_flags(writer, clone, clone->is_promotable ? "promotable" : NULL,
+                                   clone->is_unique ? "unique" : NULL)),
         "clone",
         MU_XML_PAIRS("id", clone->id, "multi_state", mu_classic_bool_text(clone->is_promotable),
-                     "unique", mu_classic_bool_text(clone->is_unique), "managed",
+                     "unique", mu_classic_bool_text(clone->is_unique), "maintenance",
+                     mu_classic_get_maintenance(clone), "managed",
                      mu_classic_bool_text(is_managed(clone)), "disabled",
                      mu_classic_bool_text(is_disabled(clone)), "failed", "false", "failure_ignored",
-                     "false", "target_role", target_role_holder(clone)->wanted));
+                     "false", "target_role", target_role_holder(clone)->wanted, "description",
+                     mu_classic_get_description(writer, clone)));
 }
 
 static void
@@ -313,17 +335,21 @@ bundle_write(const struct mu_classic_writer *writer, const struct mu_tree_item *
     const struct mu_config_bundle *bundle =
         classic->snapshot->config->resources[item->index].bundle;
     const char *image = bundle->image ? bundle->image : "";
+    const char *unmanaged = mu_classic_get_unmanaged_flag(item);
     bool is_unique = bundle->replicas_per_host > 1;
 
     mu_classic_page_open_list(
         writer->page,
-        mu_text_make(writer->arena, "Container bundle%s: %s [%s]%s%s",
+        mu_text_make(writer->arena, "Container bundle%s: %s [%s]%s%s%s",
                      bundle->replicas > 1 ? " set" : "", item->id, image,
-                     is_unique ? " (unique)" : "", is_managed(item) ? "" : " (unmanaged)"),
+                     is_unique ? " (unique)" : "", description_text(writer, item),
+                     mu_classic_words_flags(writer->arena, &unmanaged, 1)),
         "bundle",
         MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image, "unique",
-                     mu_classic_bool_text(is_unique), "managed",
-                     mu_classic_bool_text(is_managed(item)), "failed", "false"));
+                     mu_classic_bool_text(is_unique), "maintenance",
+                     mu_classic_get_maintenance(item), "managed",
+                     mu_classic_bool_text(is_managed(item)), "failed", "false", "description",
+                     mu_classic_get_description(writer, item)));
     for (size_t i = 0; i < classic->replicas.count; i++) {
         const struct mu_classic_replica *replica = &classic->replicas.items[i];
 

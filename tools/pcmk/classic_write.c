@@ -143,7 +143,7 @@ options_write(const struct mu_classic_writer *writer)
             "stonith-enabled", mu_classic_bool_text(options->fencing_enabled), "symmetric-cluster",
             mu_classic_bool_text(options->symmetric_cluster), "no-quorum-policy",
             options->quorum_policy == MU_QUORUM_FENCE
-                ? "suicide"
+                ? mu_pcmk_dialect_choose("suicide", "fence")
                 : mu_names_quorum_policy(options->quorum_policy),
             "maintenance-mode", mu_classic_bool_text(options->maintenance_mode),
             "stop-all-resources", mu_classic_bool_text(options->stop_all_resources),
@@ -277,12 +277,13 @@ ticket_write(const struct mu_classic_writer *writer, const struct mu_status_tick
 
     mu_classic_page_add_entry(
         writer->page,
-        mu_text_make(writer->arena, "%s: %s%s%s", ticket->id, state,
-                     ticket->is_standby ? " [standby]" : "",
+        mu_text_make(writer->arena, "%s%s%s%s%s", ticket->id, mu_pcmk_dialect_choose(": ", "\t"),
+                     state, ticket->is_standby ? " [standby]" : "",
                      last ? mu_text_make(writer->arena, " last-granted=\"%s\"", last) : ""),
         "ticket",
         MU_XML_PAIRS("id", ticket->id, "status", state, "standby",
-                     mu_classic_bool_text(ticket->is_standby), "last-granted", last));
+                     mu_classic_bool_text(ticket->is_standby), "last-granted", last, "granted",
+                     ticket->is_granted ? mu_pcmk_dialect_choose(NULL, "true") : NULL));
 }
 
 /* A ticket that only a constraint names counts as revoked. */
@@ -414,7 +415,8 @@ mu_classic_xml_write(const struct mu_classic *classic, const struct mu_classic_v
         mu_classic_page_open_list(&page, NULL, "crm_mon", MU_XML_PAIRS("version", "2.1.5"));
     } else {
         mu_classic_page_open_list(&page, NULL, "pacemaker-result",
-                                  MU_XML_PAIRS("api-version", "2.25", "request",
+                                  MU_XML_PAIRS("api-version", mu_pcmk_dialect_get_api_version(),
+                                               "request",
                                                view->request ? view->request : "crm_mon"));
     }
     mu_classic_page_flush_headings(&page);

@@ -6,6 +6,7 @@
  * including the filters --node and --resource. */
 
 #include "tools/pcmk/classic.h"
+#include "tools/pcmk/dialect.h"
 
 struct mu_classic_filter {
     bool is_set; /* Otherwise everything passes. */
@@ -102,5 +103,15 @@ mu_classic_node_name(const struct mu_classic *classic, uint32_t node)
 {
     return classic->snapshot->status->nodes[node].name;
 }
+
+/* Returns the description of a resource if the view shows descriptions, else null. */
+const char *mu_classic_get_description(const struct mu_classic_writer *writer,
+                                       const struct mu_tree_item *item);
+
+/* Returns "maintenance", "unmanaged" or null. */
+const char *mu_classic_get_unmanaged_flag(const struct mu_tree_item *item);
+
+/* Returns the XML attribute "maintenance", which only Pacemaker 3 has; else null. */
+const char *mu_classic_get_maintenance(const struct mu_tree_item *item);
 
 #endif /* MU_TOOLS_PCMK_CLASSIC_WRITER_H */

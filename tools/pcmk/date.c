@@ -25,7 +25,7 @@ const struct option mu_pcmk_date_options[] = {
     {"local", no_argument, NULL, 'L'},
     {"ordinal", no_argument, NULL, 'O'},
     {"week", no_argument, NULL, 'W'},
-    MU_PCMK_COMMON_OPTIONS,
+    MU_PCMK_RESULT_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
@@ -168,35 +168,49 @@ date_format(struct mu_arena *arena, struct mu_pcmk_date date, unsigned form)
                                  : "Z");
 }
 
-/* Prints "NUMBER UNITs" and 'after', unless the number is 0. */
+/* Appends "NUMBER UNITs" and 'after', unless the number is 0. */
 static void
-duration_unit_print(int width, int64_t number, const char *unit, const char *after)
+duration_unit_add(struct mu_text_buffer *text, int width, int64_t number, const char *unit,
+                  const char *after)
 {
     if (number != 0) {
-        (void)printf("%*" PRId64 " %s%s%s", width, number, unit, number == 1 ? "" : "s", after);
+        mu_text_buffer_add(text, "%*" PRId64 " %s%s%s", width, number, unit, number == 1 ? "" : "s",
+                           after);
     }
 }
 
-static void
-duration_print(const struct mu_rule_duration *duration)
+static const char *
+duration_format(struct mu_arena *arena, const struct mu_rule_duration *duration)
 {
     int64_t days = duration->weeks * 7 + duration->days;
     int64_t seconds = duration->hours * HOUR_S + duration->minutes * MINUTE_S + duration->seconds;
     int64_t size_s = imaxabs(seconds);
+    struct mu_text_buffer text;
 
-    (void)printf("Duration: ");
-    duration_unit_print(4, duration->years, "year", " ");
-    duration_unit_print(2, duration->months, "month", " ");
-    duration_unit_print(2, days, "day", " ");
-    duration_unit_print(0, seconds, "second", "");
+    mu_text_buffer_init(&text, arena);
+    duration_unit_add(&text, 4, duration->years, "year", " ");
+    duration_unit_add(&text, 2, duration->months, "month", " ");
+    duration_unit_add(&text, 2, days, "day", " ");
+    duration_unit_add(&text, 0, seconds, "second", "");
     if (size_s >= MINUTE_S) {
-        (void)printf(" (");
-        duration_unit_print(0, size_s / HOUR_S, "hour", size_s % HOUR_S ? " " : "");
-        duration_unit_print(0, size_s % HOUR_S / MINUTE_S, "minute", size_s % MINUTE_S ? " " : "");
-        duration_unit_print(0, size_s % MINUTE_S, "second", "");
-        (void)printf(")");
+        mu_text_buffer_add(&text, " (");
+        duration_unit_add(&text, 0, size_s / HOUR_S, "hour", size_s % HOUR_S ? " " : "");
+        duration_unit_add(&text, 0, size_s % HOUR_S / MINUTE_S, "minute",
+                          size_s % MINUTE_S ? " " : "");
+        duration_unit_add(&text, 0, size_s % MINUTE_S, "second", "");
+        mu_text_buffer_add(&text, ")");
     }
-    (void)puts(duration->years || duration->months || days || seconds ? "" : "0 seconds");
+    return text.data ? text.data : "0 seconds";
+}
+
+static void
+value_print(struct mu_tool *tool, const char *tag, const char *label, const char *value)
+{
+    if (mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_print_element(tool, tag, NULL, value);
+    } else {
+        (void)printf("%s: %s\n", label, value);
+    }
 }
 
 /* Reads START/END, START/DURATION, DURATION/END, or a duration from now on. */
@@ -258,14 +272,15 @@ iso8601_options_run(struct mu_tool *tool, const struct call *call)
         if (!is_now && !mu_pcmk_date_parse(arena, call->date, &date)) {
             return fail_invalid(tool, "date/time", call->date);
         }
-        (void)printf("%s: %s\n", is_now ? "Current date/time" : "Date",
-                     date_format(arena, date, call->form));
+        value_print(tool, "date", is_now ? "Current date/time" : "Date",
+                    date_format(arena, date, call->form));
     }
     if (call->duration) {
-        if (!mu_pcmk_date_parse_duration(call->duration, &duration)) {
+        if (!mu_pcmk_date_parse_duration(call->duration, &duration) ||
+            (mu_pcmk_dialect_is_forced_v3() && !strpbrk(call->duration, "123456789"))) {
             return fail_invalid(tool, "duration", call->duration);
         }
-        duration_print(&duration);
+        value_print(tool, "duration", "Duration", duration_format(arena, &duration));
     }
     if (call->period) {
         struct mu_pcmk_date start;
@@ -276,15 +291,18 @@ iso8601_options_run(struct mu_tool *tool, const struct call *call)
              !(is_in_supported_range(start) && is_in_supported_range(end)))) {
             return fail_invalid(tool, "interval", call->period);
         }
-        (void)printf("Period: %s to %s\n", date_format(arena, start, call->form),
-                     date_format(arena, end, call->form));
+        (void)printf(mu_pcmk_result_wants_xml()
+                         ? "  <period>\n    <start>%s</start>\n    <end>%s</end>\n  </period>\n"
+                         : "Period: %s to %s\n",
+                     date_format(arena, start, call->form), date_format(arena, end, call->form));
     }
     if (call->date && call->duration) {
         date = mu_pcmk_date_add(date, &duration);
         if (!is_in_supported_range(date)) {
             return fail_invalid(tool, "duration", call->duration);
         }
-        (void)printf("Duration ends at: %s\n", date_format(arena, date, call->form | LOCAL));
+        value_print(tool, "duration_ends", "Duration ends at",
+                    date_format(arena, date, call->form | LOCAL));
     }
     return call->date && call->expected &&
                    mu_text_casecmp(call->expected, date_format(arena, date, call->form)) != 0

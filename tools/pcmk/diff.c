@@ -112,6 +112,17 @@ version_add(struct mu_doc_element *version, const char *name, const struct mu_do
     }
 }
 
+void
+mu_pcmk_xml_add_patch_versions(struct mu_doc *patch, const struct mu_doc *from,
+                               const struct mu_doc *to)
+{
+    struct mu_doc_element *version = mu_doc_make(patch, "version");
+
+    version_add(version, "source", from);
+    version_add(version, "target", to);
+    mu_doc_insert_before(mu_doc_edit(patch, mu_doc_first(mu_doc_root(patch))), version);
+}
+
 /* Returns 1 when there is a difference. */
 static int
 patch_print(struct mu_tool *tool, const struct call *call)
@@ -132,11 +143,7 @@ patch_print(struct mu_tool *tool, const struct call *call)
     }
     root = mu_doc_edit(patch, mu_doc_root(patch));
     if (!call->has_no_version) {
-        struct mu_doc_element *version = mu_doc_make(patch, "version");
-
-        version_add(version, "source", call->first.doc);
-        version_add(version, "target", to);
-        mu_doc_insert_before(mu_doc_first(root), version);
+        mu_pcmk_xml_add_patch_versions(patch, call->first.doc, to);
     }
     if (call->is_cib) {
         mu_doc_set(root, "digest",
@@ -158,6 +165,7 @@ mu_pcmk_diff_run(struct mu_tool *tool, int argc, char **argv)
     }
     source_read(tool, &call.first, "first", call.has_stdin);
     source_read(tool, &call.second, "second", call.has_stdin);
+    mu_pcmk_dialect_select_for_cib(call.first.doc);
     if (!call.first.doc || !call.second.doc) {
         (void)fprintf(stderr, "Could not parse the %s XML fragment\n",
                       call.first.doc ? "second" : "first");

@@ -20,7 +20,7 @@ const struct option mu_pcmk_error_options[] = {
 
 enum family { LEGACY, RETURN, EXIT };
 
-enum { SIGNALLED = 128, CODE_MAX = 255 };
+enum { SIGNALLED = 128, CODE_MAX = 255, V2_RETURN_MIN = -1033 };
 
 /* Return codes of Pacemaker's libraries, as they appear in logs. */
 static const struct {
@@ -29,6 +29,12 @@ static const struct {
     const char *name;
     const char *words;
 } returns[] = {
+    {-1039, 0, "compression", "Compression/decompression error"},
+    {-1038, 0, "ns_resolution", "Nameserver resolution error"},
+    {-1037, 0, "no_transaction", "No active transaction found"},
+    {-1036, 0, "bad_xml_patch", "Bad XML patch format"},
+    {-1035, 0, "bad_input", "Bad input value provided"},
+    {-1034, 0, "disabled", "Disabled"},
     {-1033, 0, "duplicate_id", "Two or more XML elements have the same ID"},
     {-1032, 0, "unpack_error", "Unable to parse CIB XML"},
     {-1031, 0, "invalid_transition", "Cluster simulation produced invalid transition"},
@@ -156,7 +162,8 @@ code_description_find(struct mu_arena *arena, enum family family, int code)
     }
     for (size_t i = 0; i < sizeof(returns) / sizeof(returns[0]); i++) {
         name = returns[i].name;
-        if (family == RETURN && returns[i].code == code) {
+        if (family == RETURN && returns[i].code == code &&
+            (mu_pcmk_is_v3() || code >= V2_RETURN_MIN)) {
             return (struct meaning){mu_text_make(arena, "pcmk_rc_%s", name), returns[i].words};
         }
         if (family == LEGACY && returns[i].legacy_code == code) {

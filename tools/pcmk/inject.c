@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "doc/doc_child.h"
+#include "model/cib_pacemaker3.h"
 #include "model/cib_update.h"
 #include "model/config.h"
 #include "model/names.h"
@@ -236,16 +237,26 @@ failure_attribute_set(struct mu_pcmk_simulation *simulation, struct mu_doc_eleme
         child_find_or_add(state, "transient_attributes", node), "instance_attributes", node);
     const char *name = mu_text_make(arena, "%s-%s#%s_%" PRId64, prefix, operation->resource,
                                     operation->task, operation->interval_ms);
+    const char *invalid = mu_pcmk_dialect_choose(":#", "#");
     char *id = mu_text_make(arena, "%s-%s",
                             mu_doc_get(block, "id") ? mu_doc_get(block, "id") : node, name);
     struct mu_doc_element *pair;
 
+    if (mu_pcmk_is_v3() && strcmp(value, "value++") == 0) {
+        value = mu_classic_number(
+            arena,
+            mu_cib_update_counter_get(mu_xml_search(state, "nvpair", "name", name), "value", 0) +
+                1);
+    }
     mu_classic_page_add_entry(
         simulation->page,
         mu_text_make(arena, "Injecting attribute %s=%s into /node_state '%s'", name, value, node),
         "inject_attr",
         MU_XML_PAIRS("name", name, "value", value, "node_path", "/node_state", "cib_node", node));
-    for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
+    if (mu_pcmk_is_v3() && *id >= '0' && *id <= '9') {
+        *id = '_';
+    }
+    for (char *at = strpbrk(id, invalid); at; at = strpbrk(at, invalid)) {
         *at = '.';
     }
     pair = mu_doc_ensure_child(block, "nvpair", id);
@@ -297,10 +308,12 @@ lrm_rsc_op_set(struct mu_pcmk_simulation *simulation, struct mu_doc_element *his
             mu_text_make(arena, "%s_%s_%" PRId64, operation->resource, operation->task,
                          operation->interval_ms),
             "operation", operation->task, "crm-debug-origin", "crm_simulate", "crm_feature_set",
-            MU_CIB_UPDATE_FEATURE_SET, "transition-key", key, "transition-magic",
+            mu_pcmk_dialect_choose(MU_CIB_UPDATE_FEATURE_SET, MU_CIB_PACEMAKER3_FEATURE_SET),
+            "transition-key", key, "transition-magic",
             mu_text_make(arena, "0:%" PRId32 ";%s", operation->rc, key), "exit-reason",
             operation->rc != operation->expected_rc && !is_migration ? operation->reason : "",
-            "call-id", mu_classic_number(simulation->arena, call_id), "rc-code",
+            "on_node", mu_pcmk_dialect_choose(NULL, operation->node), "call-id",
+            mu_classic_number(simulation->arena, call_id), "rc-code",
             mu_classic_number(simulation->arena, operation->rc), "op-status", "0", "interval",
             mu_classic_number(simulation->arena, operation->interval_ms), "last-rc-change",
             mu_classic_number(simulation->arena, simulation->now_s), "exec-time", "0", "queue-time",
@@ -366,7 +379,12 @@ mu_pcmk_inject_result(struct mu_pcmk_simulation *simulation,
         return false;
     }
     if (is_counted && is_failure) {
-        failure_attribute_set(simulation, state, operation, "fail-count", "value++");
+        bool is_fatal =
+            strcmp(operation->task, "stop") == 0 ||
+            (strcmp(operation->task, "start") == 0 && simulation->is_start_failure_fatal);
+
+        failure_attribute_set(simulation, state, operation, "fail-count",
+                              mu_pcmk_is_v3() && is_fatal ? "INFINITY" : "value++");
         failure_attribute_set(simulation, state, operation, "last-failure",
                               mu_classic_number(simulation->arena, simulation->now_s));
     }

@@ -16,6 +16,7 @@ struct mu_pcmk_simulation {
     struct mu_doc *doc;           /* A <cib> with a <status>. */
     struct mu_classic_page *page; /* Lists what is done. */
     int64_t now_s;
+    bool is_start_failure_fatal;
     bool adds_nodes;  /* An unknown node is added to the configuration. */
     bool is_touched;  /* Since the version was last advanced. */
     bool has_changed; /* Since the beginning. */

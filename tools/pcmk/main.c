@@ -177,6 +177,24 @@ user_note(void)
     }
 }
 
+static bool
+dialect_select(const struct mu_tool *tool)
+{
+    const char *release = getenv("MUSTER_PACEMAKER");
+
+    if (release && *release && !mu_names_is_among(release, "2 3")) {
+        (void)fprintf(stderr, "%s: invalid value in MUSTER_PACEMAKER: expected 2 or 3\n",
+                      tool->program);
+        return false;
+    }
+    if (release && *release) {
+        mu_pcmk_dialect_force(*release == '3');
+    }
+    mu_pcmk_dialect_select_for_file(getenv("CIB_file")); /* A shadow copy might not exist yet. */
+    mu_pcmk_dialect_select_for_file(tool->file);
+    return true;
+}
+
 int
 main(int argc, char **argv)
 {
@@ -198,6 +216,9 @@ main(int argc, char **argv)
                           tool.program, shadow);
             return MU_PCMK_NOT_THERE;
         }
+    }
+    if (!dialect_select(&tool)) {
+        return MU_PCMK_USAGE;
     }
     user_note();
     argv = mu_record_conceal(&tool.arena, argc, argv);

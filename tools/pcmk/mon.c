@@ -119,6 +119,7 @@ help(void)
         "  -A, --show-node-attributes  Show node attributes\n"
         "  -D, --hide-headers          Hide headers\n"
         "  -R, --show-detail           Show node IDs and all instances\n"
+        "  --show-description          Show the descriptions of resources\n"
         "  -j, --pending               Show pending operations (always on)\n"
         "  -s, --simple-status         Print one line for monitoring\n"
         "  -I, --include=SECTIONS      Include these sections\n"

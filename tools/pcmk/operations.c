@@ -7,7 +7,6 @@
 
 #include "base/value.h"
 #include "model/names.h"
-#include "model/pcmk_names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/context.h"
@@ -111,7 +110,8 @@ entry_text(const struct mu_pcmk_context *ctx, const struct history *history,
     const struct mu_doc_element *op = entry->op;
     const char *const words[] = {
         op_attribute_text(op, mu_doc_get(op, "operation_key") ? "operation_key" : "id"),
-        mu_pcmk_names_status((enum mu_op_status)mu_value_number(mu_doc_get(op, "op-status"), -2)),
+        mu_pcmk_dialect_format_status(
+            (enum mu_op_status)mu_value_number(mu_doc_get(op, "op-status"), -2)),
         entry->time_s < 0 ? NULL : mu_classic_words_time(ctx->arena, entry->time_s * 1000)};
     struct mu_text_buffer text;
 

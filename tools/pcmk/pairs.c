@@ -7,6 +7,7 @@
 #include "doc/doc_child.h"
 #include "model/option.h"
 #include "tools/common/config/xml.h"
+#include "tools/pcmk/dialect.h"
 
 static const struct {
     const char *name;
@@ -232,13 +233,14 @@ mu_pcmk_pairs_add(const struct mu_pcmk_pairs *pairs, struct mu_doc *doc, struct 
     struct mu_doc_element *holder = nvset_parent_ensure(pairs, doc);
     const char *set_id = mu_pcmk_pairs_nvset_id(pairs, arena);
     const char *name = pairs->name ? pairs->name : pairs->id;
+    const char *invalid = mu_pcmk_is_v3() && pairs->section == MU_PCMK_SECTION_STATUS ? "#" : ":#";
     char *id = mu_text_make(arena, "%s-%s", set_id, name);
     struct mu_doc_element *pair;
 
     if (!holder) {
         return NULL;
     }
-    for (char *at = strpbrk(id, ":#"); at; at = strpbrk(at, ":#")) {
+    for (char *at = strpbrk(id, invalid); at; at = strpbrk(at, invalid)) {
         *at = '.';
     }
     pair = mu_doc_ensure_child(mu_doc_ensure_child(holder, nvset_element_name(pairs), set_id),

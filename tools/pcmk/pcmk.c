@@ -24,6 +24,16 @@ mu_pcmk_exit_of(int code)
 }
 
 int
+mu_pcmk_report_v3_query_failure(struct mu_tool *tool, int code)
+{
+    mu_pcmk_result_error_unprefixed(
+        tool, "%s: %s",
+        code == MU_CIB_FILE_DENIED ? "CIB query failed" : "Could not connect to the CIB",
+        mu_cib_file_strerror(code));
+    return mu_pcmk_exit_of(code);
+}
+
+int
 mu_pcmk_query(struct mu_tool *tool, const char *prefix,
               struct mu_cib_edit *ret_edit)
 {
@@ -31,6 +41,9 @@ mu_pcmk_query(struct mu_tool *tool, const char *prefix,
 
     if (!mu_cib_file_strerror(code)) {
         return mu_pcmk_exit_of(code);
+    }
+    if (mu_pcmk_is_v3()) {
+        return mu_pcmk_report_v3_query_failure(tool, code);
     }
     mu_pcmk_result_error_unprefixed(tool, "%s: %s", prefix,
                             mu_pcmk_exit_words(MU_PCMK_NO_INPUT));

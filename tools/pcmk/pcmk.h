@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_PCMK_PCMK_H
 #define MU_TOOLS_PCMK_PCMK_H
 
-/* Pcmk: the commands of Pacemaker 2.1, for agents, scripts and other shells.
+/* Pcmk: the commands of Pacemaker, for agents, scripts and other shells.
  *
  * One program under many names, in a folder of its own that is first in the
  * agents' PATH, so that promotable agents run unmodified. Options, output and
@@ -13,11 +13,10 @@
 
 #include "doc/doc.h"
 #include "tools/common/cli/tool.h"
+#include "tools/pcmk/dialect.h"
 
 /* What callers compare with; it says which behaviour they may expect. */
 #define MU_PCMK_PEER_VERSION "2.1.5"
-/* Of the schema of its answers in XML. */
-#define MU_PCMK_API_VERSION "2.25"
 
 enum mu_pcmk_exit {
     MU_PCMK_OK = 0,
@@ -117,6 +116,9 @@ int mu_pcmk_strike(struct mu_tool *tool, const struct mu_doc_element *top);
 struct mu_cib_edit;
 MU_NODISCARD int mu_pcmk_query(struct mu_tool *tool, const char *prefix,
                                struct mu_cib_edit *ret_edit);
+
+/* Reports a failure of cib_file.h as Pacemaker 3 does. Returns an exit code. */
+int mu_pcmk_report_v3_query_failure(struct mu_tool *tool, int code);
 
 /* Turns an exit code of muster's functions into one of these. */
 int mu_pcmk_exit_of(int code);

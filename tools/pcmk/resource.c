@@ -61,6 +61,7 @@ const struct option mu_pcmk_resource_options[] = {
     {"parameter-value", required_argument, NULL, 'v'},
     {"meta", no_argument, NULL, 'm'},
     {"utilization", no_argument, NULL, 'z'},
+    {"element", no_argument, NULL, MU_PCMK_ELEMENT},
     {"set-name", required_argument, NULL, 's'},
     {"nvpair", required_argument, NULL, 'i'},
     {"operation", required_argument, NULL, 'n'},
@@ -234,8 +235,10 @@ modifier_take(struct mu_pcmk_resource *call, int option)
     }
     if (option == 'm' || option == 'z') {
         call->set_tag = option == 'm' ? "meta_attributes" : "utilization";
+    } else if (option == MU_PCMK_ELEMENT) {
+        call->set_tag = NULL;
     }
-    return option == 'm' || option == 'z';
+    return option == 'm' || option == 'z' || option == MU_PCMK_ELEMENT;
 }
 
 static int
@@ -324,13 +327,17 @@ item_find(struct mu_pcmk_context *look, const struct command *command)
         mu_pcmk_context_find_resource(look, id, command->flags & FINDS_ANY);
 
     look->item = item;
+    if (!item && command->what == 'D' && mu_pcmk_is_v3()) {
+        return MU_PCMK_OK;
+    }
     /* The daemon knows the history of resources that are removed and stopped.
      */
     if (!item && (look->tool->file || command->run != mu_pcmk_cleanup_run)) {
         return mu_pcmk_context_fail(look, MU_PCMK_NOT_THERE,
                                  "Resource '%s' not found", id);
     }
-    if (item && (command->flags & NO_INSTANCE) && strchr(id, ':') &&
+    if (item && strchr(id, ':') &&
+        ((command->flags & NO_INSTANCE) || (command->what == 'D' && mu_pcmk_is_v3())) &&
         item->parent && item->parent->kind == MU_RESOURCE_CLONE) {
         return mu_pcmk_context_fail(
             look, MU_PCMK_INVALID_PARAM,
@@ -355,8 +362,17 @@ look_open(struct mu_pcmk_context *look, const struct command *command,
             mu_text_make(look->arena, "Could not connect to the CIB: %s",
                          mu_cib_file_strerror(code));
     }
+    if (code == MU_CIB_FILE_DENIED && mu_pcmk_is_v3()) {
+        mu_pcmk_result_error_unprefixed(look->tool, "Could not obtain the current CIB: %s",
+                                        mu_cib_file_strerror(code));
+    }
     if (code) {
         return mu_pcmk_exit_of(code);
+    }
+    if (mu_pcmk_dialect_is_forced_v3() &&
+        !mu_doc_get(mu_pcmk_context_cib(look), "validate-with")) {
+        return mu_pcmk_context_fail(look, MU_PCMK_ERROR,
+                                    "Pacemaker 3 requires read access to the <cib> element");
     }
     look->config = look->classic.snapshot->config;
     look->status = look->classic.snapshot->status;

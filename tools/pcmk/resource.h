@@ -33,6 +33,7 @@ enum mu_pcmk_resource_option {
     MU_PCMK_OPTION,
     MU_PCMK_RECURSIVE,
     MU_PCMK_ALL,
+    MU_PCMK_ELEMENT,
 };
 
 struct mu_pcmk_pairs {
@@ -47,7 +48,7 @@ struct mu_pcmk_resource {
     const char *value;
     const char *lifetime;  /* Of a move or ban. */
     const char *element;   /* --resource-type */
-    const char *set_tag;   /* Element name of the attribute sets. */
+    const char *set_tag;   /* Element name of the attribute sets; null: --element. */
     const char *set_id;    /* --set-name */
     const char *pair_id;   /* --nvpair */
     const char *operation; /* Whose failures are cleared. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/pcmk/resource_change.h"
 
+#include "tools/common/cli/output.h"
+
 struct attempt {
     struct mu_pcmk_change change;
     mu_pcmk_change_function *function;
@@ -14,6 +16,7 @@ cib_edit_attempt(struct mu_cib_edit *edit, void *context)
 
     attempt->change.edit = edit;
     mu_text_buffer_init(&attempt->change.messages, attempt->change.ctx->arena);
+    mu_text_buffer_init(&attempt->change.settings, attempt->change.ctx->arena);
     attempt->code = attempt->function(&attempt->change);
     return attempt->code ? MU_TOOL_FAILED : MU_TOOL_OK;
 }
@@ -27,6 +30,10 @@ mu_pcmk_change_run(struct mu_pcmk_context *ctx, mu_pcmk_change_function *functio
 
     if (attempt.change.messages.data && (!code || attempt.code)) {
         mu_pcmk_context_print_info(ctx, "%s", attempt.change.messages.data + 1);
+    }
+    if (attempt.change.settings.data && !code) {
+        mu_output_xml(mu_pcmk_xml_wrap(ctx->arena, 1, "resource-settings", NULL,
+                                       attempt.change.settings.data));
     }
     return attempt.code             ? attempt.code
            : code == MU_TOOL_FAILED ? MU_PCMK_INVALID

@@ -15,6 +15,7 @@ struct mu_pcmk_change {
     struct mu_pcmk_context *ctx;
     struct mu_cib_edit *edit;
     const void *context;
+    struct mu_text_buffer settings; /* The content of <resource-settings> in XML output. */
     struct mu_text_buffer messages;
 };
 

@@ -6,6 +6,7 @@
 
 #include "doc/doc_child.h"
 #include "model/cib_update.h"
+#include "tools/common/config/xml.h"
 #include "tools/pcmk/resource_change.h"
 #include "tools/pcmk/result.h"
 
@@ -152,6 +153,25 @@ resources_to_edit_find(struct mu_pcmk_change *change, const struct mu_tree_item 
     return targets;
 }
 
+static void
+setting_xml_add(struct mu_pcmk_change *change, const struct mu_tree_item *item,
+                const struct mu_doc_element *pair)
+{
+    struct mu_arena *arena = change->ctx->arena;
+    const struct mu_doc_element *set = mu_doc_parent(pair);
+    const char *xml =
+        mu_pcmk_xml_wrap(arena, 4, "nvpair",
+                         MU_XML_PAIRS("id", mu_doc_get(pair, "id"), "value",
+                                      mu_doc_get(pair, "value"), "name", mu_doc_get(pair, "name")),
+                         NULL);
+
+    xml = mu_pcmk_xml_wrap(arena, 3, mu_doc_name(set), MU_XML_PAIRS("id", mu_doc_get(set, "id")),
+                           xml);
+    mu_text_buffer_add(&change->settings, "%s",
+                       mu_pcmk_xml_wrap(arena, 2, mu_doc_name(mu_doc_parent(set)),
+                                        MU_XML_PAIRS("id", item->name), xml));
+}
+
 static int
 pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
          const struct selector *selector)
@@ -176,6 +196,9 @@ pair_set(struct mu_pcmk_change *change, const struct mu_tree_item *item,
         mu_doc_set(pair, "name", call->argument);
     }
     mu_cib_update_set_attribute(pair, "value", call->value);
+    if (mu_pcmk_is_v3() && change->ctx->is_xml) {
+        setting_xml_add(change, item, pair);
+    }
     /* Pacemaker does not repeat the ID that was given for a new nvpair. */
     id = mu_text_make(arena, "'%s' option: id=%s", id,
                       code && selector->pair_id ? "(null)" : mu_doc_get(pair, "id"));
@@ -281,11 +304,43 @@ parameter_set(struct mu_pcmk_change *change)
     return code;
 }
 
+/* --element: sets or deletes an attribute of the resource's own element. */
+static int
+element_attribute_change(struct mu_pcmk_change *change)
+{
+    const struct mu_pcmk_resource *call = change->ctx->call;
+    struct mu_doc_element *element = mu_pcmk_change_get_resource_xml(
+        change, mu_pcmk_context_base_name(change->ctx, change->ctx->item));
+    int code;
+
+    /* Pacemaker finds the element by its id, which therefore cannot change. */
+    if (!element || strcmp(call->argument, "id") == 0) {
+        return MU_PCMK_NOT_THERE;
+    }
+    if (call->what == 'd') {
+        mu_doc_unset(element, call->argument);
+    } else if (mu_text_is_id(call->argument) && mu_doc_can_hold(call->value)) {
+        mu_doc_set(element, call->argument, call->value);
+    } else {
+        return MU_PCMK_INVALID;
+    }
+    change->edit->touched = MU_CIB_EDIT_CONFIGURATION;
+    code = mu_pcmk_change_commit_if_file(change);
+    if (!code && call->what == 'd') {
+        mu_pcmk_change_add_message(change, "Deleted attribute: %s", call->argument);
+    } else if (!code) {
+        mu_pcmk_change_add_message(change, "Set attribute: name=%s value=%s", call->argument,
+                                   call->value);
+    }
+    return code;
+}
+
 int
 mu_pcmk_parameter_set(struct mu_pcmk_context *ctx)
 {
     return ctx->call->value && *ctx->call->value
-               ? mu_pcmk_change_run(ctx, parameter_set, NULL)
+               ? mu_pcmk_change_run(
+                     ctx, ctx->call->set_tag ? parameter_set : element_attribute_change, NULL)
                : mu_pcmk_context_fail(ctx, MU_PCMK_USAGE,
                                       "You need to supply a value with the -v option");
 }
@@ -299,7 +354,7 @@ pair_delete(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     const char *id;
 
     if (code) {
-        return code == MU_PCMK_NOT_THERE ? MU_PCMK_OK : code;
+        return code == MU_PCMK_NOT_THERE && !mu_pcmk_is_v3() ? MU_PCMK_OK : code;
     }
     id = mu_arena_strdup(change->ctx->arena, mu_doc_get(pair, "id"));
     mu_doc_remove(pair);
@@ -326,16 +381,19 @@ parameter_delete(struct mu_pcmk_change *change)
         return pair_delete(change, ctx->item, &selector);
     }
     targets = resources_to_edit_find(change, ctx->item, &selector, "delete");
-    for (size_t i = 0; i < targets.all.count && !code; i++) {
+    for (size_t i = 0; i < targets.all.count && (!code || code == MU_PCMK_NOT_THERE); i++) {
         code = pair_delete(change, targets.all.items[i].item, &selector);
     }
-    return code;
+    /* A failure would discard what was deleted from the members in a cluster. */
+    return code == MU_PCMK_NOT_THERE && targets.all.count > 1 && !ctx->tool->file ? MU_PCMK_OK
+                                                                                  : code;
 }
 
 int
 mu_pcmk_parameter_delete(struct mu_pcmk_context *ctx)
 {
-    return mu_pcmk_change_run(ctx, parameter_delete, NULL);
+    return mu_pcmk_change_run(ctx, ctx->call->set_tag ? parameter_delete : element_attribute_change,
+                              NULL);
 }
 
 static int
@@ -372,7 +430,8 @@ mu_pcmk_element_set(struct mu_pcmk_context *ctx)
 int
 mu_pcmk_element_delete(struct mu_pcmk_context *ctx)
 {
-    return ctx->call->element ? mu_pcmk_change_run(ctx, element_change, NULL)
-                              : mu_pcmk_context_fail(ctx, MU_PCMK_NOT_THERE,
-                                                     "You need to specify a resource type with -t");
+    return ctx->call->element
+               ? mu_pcmk_change_run(ctx, element_change, NULL)
+               : mu_pcmk_context_fail(ctx, mu_pcmk_is_v3() ? MU_PCMK_USAGE : MU_PCMK_NOT_THERE,
+                                      "You need to specify a resource type with -t");
 }

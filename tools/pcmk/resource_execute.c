@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "model/names.h"
-#include "model/pcmk_names.h"
 #include "sys/agent.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/capture.h"
@@ -164,9 +163,10 @@ result_print_xml(const struct mu_pcmk_context *ctx, const struct work *work,
     mu_text_buffer_add(&inner, "%s", mu_pcmk_xml_wrap(arena, 2, "overrides", NULL, items.data));
     mu_pcmk_result_add_element(
         &inner, 2, "agent-status",
-        (const char *[]){"code", rc, "message", mu_pcmk_names_rc(work->rc), "execution_code",
-                         mu_text_make(arena, "%d", work->status), "execution_message",
-                         mu_pcmk_names_status(work->status), "reason", work->reason, NULL},
+        (const char *[]){"code", rc, "message", mu_pcmk_dialect_format_rc(work->rc),
+                         "execution_code", mu_text_make(arena, "%d", work->status),
+                         "execution_message", mu_pcmk_dialect_format_status(work->status), "reason",
+                         work->reason, NULL},
         NULL);
     if (work->output || work->errors) {
         mu_text_buffer_add(&inner, "%s",
@@ -202,10 +202,10 @@ result_print(const struct mu_pcmk_context *ctx, const struct work *work,
     mu_pcmk_list_print(ctx->tool, &list);
     if (work->status == MU_OP_STATUS_DONE) {
         mu_pcmk_context_print_info(ctx, "%s returned %d (%s%s)", operation, work->rc,
-                                   mu_pcmk_names_rc(work->rc), reason);
+                                   mu_pcmk_dialect_format_rc(work->rc), reason);
     } else {
         mu_pcmk_result_error_unprefixed(ctx->tool, "%s could not be executed (%s%s)", operation,
-                                        mu_pcmk_names_status(work->status), reason);
+                                        mu_pcmk_dialect_format_status(work->status), reason);
     }
     if (work->output) {
         mu_output_line(work->output);

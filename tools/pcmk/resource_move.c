@@ -199,11 +199,12 @@ move_or_ban_create(struct mu_pcmk_change *change)
         "the "
         "constraint is removed using the clear option or by editing the CIB "
         "with "
-        "an appropriate tool\n\tThis will be the case even if %s is the last "
+        "an appropriate tool%s\n\tThis will be the case even if %s is the last "
         "node "
         "in the cluster",
         constraint_id_make(change->ctx->arena, resource, ban), resource, ban, resource,
-        placement->is_promoted ? "being promoted" : "running", ban, ban);
+        placement->is_promoted ? "being promoted" : "running", ban, mu_pcmk_dialect_choose("", "."),
+        ban);
     return location_put(change, placement, true);
 }
 

@@ -309,7 +309,7 @@ meta_get(struct mu_pcmk_context *ctx, const struct mu_params_context *context, c
         return value;
     }
     return strcmp(name, "resource-stickiness") == 0 ? "1"
-           : strcmp(name, "globally-unique") == 0   ? "false"
+           : strcmp(name, "globally-unique") == 0   ? (top->is_unique ? "true" : "false")
                                                     : NULL;
 }
 
@@ -325,6 +325,9 @@ value_get(struct mu_pcmk_context *ctx, uint32_t node)
     struct mu_instant next = MU_INSTANT_NEVER;
     const char *value = NULL;
 
+    if (!ctx->call->set_tag) {
+        return mu_doc_get(resource_xml_copy(ctx, false), name);
+    }
     if (strcmp(ctx->call->set_tag, "meta_attributes") == 0) {
         return meta_get(ctx, &context, name);
     }

@@ -101,9 +101,10 @@ mu_pcmk_result_open_root(struct mu_tool *tool)
         mu_pcmk_result_open_element(&text, 0, "crm_mon",
                                     (const char *[]){"version", MU_PCMK_PEER_VERSION, NULL});
     } else {
-        mu_pcmk_result_open_element(
-            &text, 0, "pacemaker-result",
-            (const char *[]){"api-version", MU_PCMK_API_VERSION, "request", result.request, NULL});
+        mu_pcmk_result_open_element(&text, 0, "pacemaker-result",
+                                    (const char *[]){"api-version",
+                                                     mu_pcmk_dialect_get_api_version(), "request",
+                                                     result.request, NULL});
     }
     mu_output_xml(text.data);
     (void)puts("");
@@ -311,7 +312,16 @@ mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv, const struct 
 
     for (;;) {
         int found = getopt_long(argc, argv, letters, options, NULL);
+        const struct option *row = options;
 
+        while (row->name && row->val != found) {
+            row++;
+        }
+        if (row->name && mu_pcmk_dialect_refuses_option(tool->program, row->name)) {
+            result.format = "text";
+            return option_parsing_stop(
+                mu_pcmk_result_error(tool, MU_PCMK_USAGE, MU_PCMK_DIALECT_REFUSAL, row->name));
+        }
         switch (found) {
         case -1:
             return output_open(tool, argc, argv);
@@ -339,10 +349,7 @@ mu_pcmk_result_getopt(struct mu_tool *tool, int argc, char **argv, const struct 
         case MU_PCMK_RESULT_IGNORED:
             break;
         default:
-            while (options->val != found) {
-                options++;
-            }
-            if (options->has_arg == optional_argument) {
+            if (row->has_arg == optional_argument) {
                 optarg = mu_pcmk_optional_value(argc, argv);
             }
             return found;

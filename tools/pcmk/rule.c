@@ -12,6 +12,8 @@
 
 enum { UNIMPLEMENTED = 3 };
 
+#define NEEDS_YEARS "Rule must either not use date_spec, or use date_spec with years="
+
 const struct option mu_pcmk_rule_options[] = {
     {"check", no_argument, NULL, 'c'},
     {"xml-text", required_argument, NULL, 'X'},
@@ -68,9 +70,9 @@ date_spec_check(const struct mu_doc_element *spec, struct mu_pcmk_date now)
 {
     struct mu_rule_date parts;
 
-    if (!spec || !mu_doc_get(spec, "years") || mu_doc_get(spec, "moon")) {
-        return (struct verdict){UNIMPLEMENTED, "Rule must either not use date_spec, or use "
-                                               "date_spec with years= but not moon="};
+    if (!spec || !mu_doc_get(spec, "years") || (mu_doc_get(spec, "moon") && !mu_pcmk_is_v3())) {
+        return (struct verdict){UNIMPLEMENTED,
+                                mu_pcmk_dialect_choose(NEEDS_YEARS " but not moon=", NEEDS_YEARS)};
     }
     mu_rule_date_from(now.at_s + now.offset_s, &parts);
     return date_spec_fields_check(spec, &parts);
@@ -234,8 +236,12 @@ mu_pcmk_rule_run(struct mu_tool *tool, int argc, char **argv)
     for (unsigned i = 0; i < count; i++) {
         struct verdict verdict = rule_check(&tool->arena, mu_doc_root(edit.doc), ids[i], now);
 
+        if (verdict.code == malformed.code && mu_pcmk_is_v3()) {
+            verdict.code = MU_PCMK_INVALID;
+        }
         verdict_print(tool, ids[i], verdict);
-        code = verdict.code; /* The last rule decides, as in Pacemaker. */
+        /* The last rule decides; in Pacemaker 3, the last that is not in effect. */
+        code = verdict.code || !mu_pcmk_is_v3() ? verdict.code : code;
     }
     mu_cib_edit_close(&edit);
     return code;

@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "tools/common/config/xml.h"
 #include "tools/common/preview/plan_names.h"
+#include "tools/pcmk/dialect.h"
 #include "tools/pcmk/hash_order.h"
 #include "tools/pcmk/simulate.h"
 
@@ -26,9 +27,11 @@ score_write(const struct scores *scores, const struct mu_plan_score *one)
 {
     const char *node = mu_plan_names_node(scores->snapshot, one->node);
     const char *score = mu_plan_names_score(scores->arena, one->score);
-    const char *function = one->kind == MU_SCORE_GROUP   ? "pcmk__group_assign"
-                           : one->kind == MU_SCORE_CLONE ? "pcmk__clone_allocate"
-                                                         : "pcmk__primitive_assign";
+    const char *function =
+        one->kind == MU_SCORE_GROUP ? "pcmk__group_assign"
+        : one->kind == MU_SCORE_CLONE
+            ? mu_pcmk_dialect_choose("pcmk__clone_allocate", "pcmk__clone_assign")
+            : "pcmk__primitive_assign";
 
     if (one->kind == MU_SCORE_PROMOTION) {
         mu_classic_page_add_entry(scores->page,
@@ -107,7 +110,8 @@ resource_utilization(const struct scores *scores, const struct mu_plan_score *as
 static void
 assignment_write(const struct scores *scores, const struct mu_plan_score *one)
 {
-    static const char function[] = "pcmk__finalize_assignment";
+    const char *function =
+        mu_pcmk_dialect_choose("pcmk__finalize_assignment", "pcmk__assign_resource");
     const char *node = scores->snapshot->status->nodes[one->node].name;
     const struct amounts amounts = utilization_read(scores, resource_utilization(scores, one));
 

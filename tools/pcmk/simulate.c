@@ -217,6 +217,8 @@ snapshot_read(struct run *run, struct mu_snapshot **ret_snapshot)
         return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID, "%s", err.text);
     }
     (*ret_snapshot)->now_ms = run->now_ms;
+    run->simulation.is_start_failure_fatal =
+        (*ret_snapshot)->config->options.start_failure_is_fatal;
     return MU_PCMK_OK;
 }
 
@@ -400,11 +402,15 @@ scores_write(struct run *run, const struct mu_snapshot *snapshot, const struct m
         {"Allocation Scores and Utilization Information", "allocations_utilizations"}};
     const char *const *name =
         names[has_option(run, "U") + (has_option(run, "U") && has_option(run, "s"))];
+    const char *heading =
+        mu_pcmk_is_v3() && has_option(run, "s")
+            ? mu_text_make(&run->tool->arena, "Assignment%s", strchr(name[0], ' '))
+            : name[0];
     struct mu_classic_page *page = run->simulation.page;
 
     /* They are wanted with --quiet, too. */
     run->simulation.page = &run->page;
-    output_section_open(run, name[0], name[1], NULL);
+    output_section_open(run, heading, name[1], NULL);
     mu_pcmk_scores_write(snapshot, plan, has_option(run, "s"), has_option(run, "U"), &run->page);
     (void)mu_classic_page_close_list(&run->page);
     run->simulation.page = page;
@@ -496,6 +502,9 @@ cluster_read(struct run *run)
     struct mu_cib_edit edit;
     int code = mu_cib_edit_open(run->tool, true, &edit);
 
+    if (mu_cib_file_strerror(code) && mu_pcmk_is_v3()) {
+        return mu_pcmk_report_v3_query_failure(run->tool, code);
+    }
     if (code == MU_CIB_FILE_MISSING || code == MU_CIB_FILE_INVALID) {
         return mu_pcmk_result_error(run->tool, MU_PCMK_NO_INPUT,
                                     "CIB query failed: Input file not available");
@@ -536,6 +545,7 @@ input_read(struct run *run)
         return mu_pcmk_result_error(run->tool, MU_PCMK_INVALID, "cannot read \"%s\": %s", path,
                                     err.text);
     }
+    mu_pcmk_dialect_select_for_cib(run->simulation.doc);
     return MU_PCMK_OK;
 }
 
@@ -580,6 +590,7 @@ options_read(struct run *run, int argc, char **argv)
         *mu_vec_add(&tool->arena, &run->values[letter]) = optarg ? optarg : "";
         if (strchr("xpL", letter)) {
             run->source = letter == 'x' ? optarg : letter == 'p' ? "-" : NULL;
+            mu_pcmk_dialect_select_for_file(run->source);
         }
     }
     if (optind < argc) {
@@ -617,9 +628,11 @@ output_format_choose(const struct run *run)
 {
     bool is_live = !run->source && !run->tool->file;
 
-    return mu_pcmk_result_wants_xml()                                        ? MU_CLASSIC_XML
-           : has_option(run, "sU") && !is_live && !mu_pcmk_result_is_fancy() ? MU_CLASSIC_PLAIN
-                                                                             : MU_CLASSIC_FANCY;
+    return mu_pcmk_result_wants_xml() ? MU_CLASSIC_XML
+           : (mu_pcmk_is_v3() ? has_option(run, "s") && run->is_quiet : has_option(run, "sU")) &&
+                   !is_live && !mu_pcmk_result_is_fancy()
+               ? MU_CLASSIC_PLAIN
+               : MU_CLASSIC_FANCY;
 }
 
 int

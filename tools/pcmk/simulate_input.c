@@ -27,6 +27,11 @@ mu_pcmk_simulate_input_check(struct mu_tool *tool, struct mu_doc *doc)
     const int version = mu_cib_schema_doc_version(doc);
     struct mu_errbuf err = {0};
 
+    if (mu_pcmk_is_v3() &&
+        (version == MU_CIB_SCHEMA_UNKNOWN || mu_cib_file_is_schema_removed(doc))) {
+        return mu_pcmk_result_error(tool, MU_PCMK_ERROR,
+                                    "unknown schema in validate-with; use pacemaker-4.0");
+    }
     if (version == MU_CIB_SCHEMA_UNKNOWN) {
         mu_pcmk_result_error_unprefixed(
             tool,
@@ -38,6 +43,9 @@ mu_pcmk_simulate_input_check(struct mu_tool *tool, struct mu_doc *doc)
     }
     if (version < MU_CIB_SCHEMA_SUPPORTED) {
         schema_upgrade(&tool->arena, doc, version);
+    }
+    if (mu_pcmk_is_v3()) {
+        (void)mu_cib_upgrade_to(&tool->arena, doc, MU_CIB_SCHEMA_4_0);
     }
     if (!mu_cib_file_is_acceptable(tool, doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, "the configuration", &err);

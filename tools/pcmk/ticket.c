@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "doc/doc_child.h"
+#include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/request.h"
 #include "tools/common/config/cib_file.h"
@@ -56,7 +57,7 @@ const struct option mu_pcmk_ticket_options[] = {
     {"quiet", no_argument, NULL, 'Q'},
     {"set-name", required_argument, NULL, 'n'},
     {"nvpair", required_argument, NULL, 'i'},
-    MU_PCMK_COMMON_OPTIONS,
+    MU_PCMK_RESULT_OPTIONS,
     {NULL, 0, NULL, 0},
 };
 
@@ -146,6 +147,7 @@ attributes_of(struct call *call, const char *id)
 static void
 attribute_print(struct call *call, const char *before, struct mu_pair pair)
 {
+    const char *quote = mu_pcmk_dialect_choose("'", call->what == 'L' ? "" : "\"");
     int64_t at_s = 0;
 
     if (strcmp(pair.name, "last-granted") != 0 &&
@@ -157,8 +159,48 @@ attribute_print(struct call *call, const char *before, struct mu_pair pair)
         at_s < INT64_MIN / 1000) {
         at_s = 0;
     }
-    mu_output_format("%s%s='%s'", before, pair.name,
-                     mu_classic_words_time(&call->tool->arena, at_s * 1000));
+    mu_output_format("%s%s=%s%s%s", before, pair.name, quote,
+                     mu_classic_words_time(&call->tool->arena, at_s * 1000), quote);
+}
+
+/* Returns an element for the XML output; it is not part of the CIB. */
+static struct mu_doc_element *
+output_make(struct call *call, const char *name)
+{
+    return mu_doc_make(call->edit.doc, name);
+}
+
+static void
+output_print(struct call *call, const struct mu_doc_element *element)
+{
+    struct mu_text_buffer text;
+
+    if (mu_doc_first(element)) {
+        mu_text_buffer_init(&text, &call->tool->arena);
+        mu_doc_write_pretty(element, 1, &text);
+        mu_output_xml(text.data);
+    }
+}
+
+static void
+ticket_xml_add(struct call *call, struct mu_doc_element *tickets, const char *id)
+{
+    const struct mu_pcmk_pairs pairs = attributes_of(call, id);
+    int64_t last_s = mu_value_number(mu_pcmk_pairs_get(&pairs, "last-granted"), -1);
+    bool is_granted = mu_value_bool(mu_pcmk_pairs_get(&pairs, "granted"), false);
+    struct mu_doc_element *ticket = mu_xml_add(
+        tickets, "ticket",
+        MU_XML_PAIRS("id", id, "status", is_granted ? "granted" : "revoked", "standby", "false"));
+
+    if (last_s >= 0 && last_s < INT64_MAX / 1000) {
+        mu_doc_set(ticket, "last-granted",
+                   mu_classic_words_time(&call->tool->arena, last_s * 1000));
+    }
+    for (size_t i = 0; i < pairs.all.count; i++) {
+        if (!mu_names_is_among(pairs.all.items[i].name, "last-granted expires")) {
+            mu_doc_set(ticket, pairs.all.items[i].name, pairs.all.items[i].value);
+        }
+    }
 }
 
 static void
@@ -166,17 +208,19 @@ ticket_print(struct call *call, const char *id)
 {
     const struct mu_pcmk_pairs pairs = attributes_of(call, id);
     const char *last = mu_pcmk_pairs_get(&pairs, "last-granted");
+    const char *opening = mu_pcmk_dialect_choose(" (", last ? " \t(" : "\t(");
 
     if (call->what == 'w') {
         mu_output_line(id);
         return;
     }
-    mu_output_format("%s\t%s %-9s", id,
+    mu_output_format(mu_pcmk_is_v3() ? "%s\t%s%s" : "%s\t%s%-10s", id,
                      mu_value_bool(mu_pcmk_pairs_get(&pairs, "granted"), false) ? "granted"
                                                                                 : "revoked",
-                     mu_value_bool(mu_pcmk_pairs_get(&pairs, "standby"), false) ? "[standby]" : "");
+                     mu_value_bool(mu_pcmk_pairs_get(&pairs, "standby"), false) ? " [standby]"
+                                                                                : "");
     for (size_t i = 0; i < pairs.all.count && call->what == 'L'; i++) {
-        attribute_print(call, i == 0 ? " (" : ", ", pairs.all.items[i]);
+        attribute_print(call, i == 0 ? opening : ", ", pairs.all.items[i]);
     }
     if (call->what == 'l' && last) {
         attribute_print(call, " ", (struct mu_pair){"last-granted", last});
@@ -199,13 +243,19 @@ static int
 tickets_show(struct call *call)
 {
     const struct mu_pcmk_pairs tickets = tickets_list(call);
+    struct mu_doc_element *xml = output_make(call, "tickets");
 
     for (size_t i = 0; i < tickets.all.count; i++) {
-        if (!call->ticket ||
-            strcmp(call->ticket, tickets.all.items[i].name) == 0) {
+        if (call->ticket && strcmp(call->ticket, tickets.all.items[i].name) != 0) {
+            continue;
+        }
+        if (mu_pcmk_result_wants_xml()) {
+            ticket_xml_add(call, xml, tickets.all.items[i].name);
+        } else {
             ticket_print(call, tickets.all.items[i].name);
         }
     }
+    output_print(call, xml);
     return call->ticket ? ticket_require(call) : MU_PCMK_OK;
 }
 
@@ -227,6 +277,28 @@ constraints_find(struct call *call)
     return first && mu_doc_next(first) ? all : first;
 }
 
+/* Prints the states or constraints in 'top' as XML output. */
+static void
+elements_print(struct call *call, const struct mu_doc_element *top)
+{
+    struct mu_doc_element *tickets = output_make(call, "tickets");
+    struct mu_doc_element *resources = output_make(call, "resources");
+
+    MU_DOC_FOREACH_IN_TREE(one, top) {
+        if (mu_doc_is(one, "ticket_state")) {
+            mu_doc_copy_attributes(mu_doc_add(tickets, "ticket"), one);
+        } else if (mu_doc_is(one, "rsc_ticket")) {
+            struct mu_doc_element *ticket =
+                mu_xml_add(tickets, "ticket", MU_XML_PAIRS("id", mu_doc_get(one, "ticket")));
+
+            mu_doc_append(mu_doc_add(ticket, "constraints"), mu_doc_make_copy(call->edit.doc, one));
+            mu_xml_add(resources, "resource", MU_XML_PAIRS("id", mu_doc_get(one, "rsc")));
+        }
+    }
+    output_print(call, tickets);
+    output_print(call, resources);
+}
+
 static int
 xml_show(struct call *call)
 {
@@ -241,10 +313,20 @@ xml_show(struct call *call)
             "Could not %s: No such device or address",
             call->what == 'c' ? "show ticket constraints" : "query ticket XML");
     }
+    if (mu_pcmk_result_wants_xml()) {
+        elements_print(call, element);
+        return MU_PCMK_OK;
+    }
     mu_text_buffer_init(&text, &call->tool->arena);
     mu_text_buffer_add(&text, "%s XML:\n\n",
                        call->what == 'c' ? "Constraints" : "State");
-    mu_doc_write_pretty(element, 0, &text);
+    if (mu_pcmk_is_v3() && mu_doc_is(element, "xpath-query")) {
+        MU_DOC_FOREACH(one, element) {
+            mu_doc_write_pretty(one, 0, &text);
+        }
+    } else {
+        mu_doc_write_pretty(element, 0, &text);
+    }
     mu_output_xml(text.data);
     return MU_PCMK_OK;
 }
@@ -258,7 +340,16 @@ attribute_show(struct call *call)
     if (!value && !call->instead) {
         return MU_PCMK_NOT_THERE;
     }
-    mu_output_line(value ? value : call->instead);
+    value = value ? value : call->instead;
+    if (mu_pcmk_result_wants_xml()) {
+        struct mu_doc_element *tickets = output_make(call, "tickets");
+
+        mu_xml_add(mu_xml_add(tickets, "ticket", MU_XML_PAIRS("id", call->ticket)), "attribute",
+                   MU_XML_PAIRS("name", call->attribute, "value", value));
+        output_print(call, tickets);
+    } else {
+        mu_output_line(value);
+    }
     return MU_PCMK_OK;
 }
 
@@ -266,25 +357,32 @@ static void
 force_ask(const struct call *call, bool is_grant)
 {
     const char *id = call->ticket;
+    struct mu_text_buffer text;
 
+    mu_text_buffer_init(&text, &call->tool->arena);
     if (is_grant) {
-        mu_output_format("This command cannot help you verify whether '%s' has "
-                         "been already granted elsewhere.\n",
-                         id);
+        mu_text_buffer_add(&text,
+                           "This command cannot help you verify whether '%s' has "
+                           "been already granted elsewhere.\n",
+                           id);
     } else {
-        mu_output_format(
-            "Revoking '%s' can trigger the specified 'loss-policy'(s) relating "
-            "to "
+        mu_text_buffer_add(
+            &text,
+            "Revoking '%s' can trigger the specified 'loss-policy'(s) relating to "
             "'%s'.\n\nYou can check that with:\ncrm_ticket --ticket %s "
-            "--constraints\n\nOtherwise before revoking '%s', you may want to "
-            "make "
-            "'%s' standby with:\ncrm_ticket --ticket %s --standby\n\n",
-            id, id, id, id, id, id);
+            "--constraints\n\nOtherwise before revoking '%s', you may want to make "
+            "'%s'%sstandby with:\ncrm_ticket --ticket %s --standby\n\n",
+            id, id, id, id, id, mu_pcmk_dialect_choose(" ", ""), id);
     }
-    mu_output_format(
-        "If you really want to %s '%s' %s this site now, and you know "
-        "what you are doing,\nplease specify --force.\n",
-        is_grant ? "grant" : "revoke", id, is_grant ? "to" : "from");
+    mu_text_buffer_add(&text,
+                       "If you really want to %s '%s' %s this site now, and you know "
+                       "what you are doing,\nplease specify --force.",
+                       is_grant ? "grant" : "revoke", id, is_grant ? "to" : "from");
+    if (mu_pcmk_is_v3() || mu_pcmk_result_wants_xml()) {
+        mu_pcmk_result_error_unprefixed(call->tool, "%s", text.data);
+    } else {
+        mu_output_line(text.data);
+    }
 }
 
 /* Commits the file, or sends 'request' to the cluster. */
@@ -324,7 +422,7 @@ state_delete(struct call *call)
     mu_doc_remove(state);
     code = commit(call, "forget", "clean up");
     if (!code) {
-        mu_output_format("Cleaned up %s\n", call->ticket);
+        mu_pcmk_result_info(call->tool, "Cleaned up %s", call->ticket);
     }
     return code;
 }
@@ -354,7 +452,10 @@ state_change(struct call *call)
     bool was_granted = state && mu_value_bool(mu_doc_get(state, "granted"), false);
 
     if (!state && call->set.all.count == 0) {
-        return MU_PCMK_OK;
+        return mu_pcmk_is_v3()
+                   ? mu_pcmk_result_error(call->tool, MU_PCMK_NOT_THERE,
+                                          "Could not modify ticket: No such device or address")
+                   : MU_PCMK_OK;
     }
     if (!state) {
         struct mu_doc *doc = call->edit.doc;
@@ -381,6 +482,9 @@ state_change(struct call *call)
                        mu_text_make(arena, "%lld",
                                     (long long)(mu_tool_now_ms() / 1000)));
         }
+    }
+    if (mu_pcmk_is_v3() && call->deleted.all.count > 0) {
+        call->edit.touched = MU_CIB_EDIT_STATUS;
     }
     return commit(call, request.data, "modify");
 }
@@ -441,8 +545,9 @@ call_check(struct call *call)
     if (!call->is_forced &&
         (granted || mu_pcmk_pairs_get(&call->deleted, "granted"))) {
         force_ask(call, mu_value_bool(granted, false));
-        return mu_pcmk_result_error(tool, MU_PCMK_NO_RIGHT,
-                                    "Ticket modification not allowed");
+        return mu_pcmk_result_error(tool, mu_pcmk_is_v3() ? MU_PCMK_UNSAFE : MU_PCMK_NO_RIGHT,
+                                    "Ticket modification not allowed%s",
+                                    mu_pcmk_dialect_choose("", " without --force"));
     }
     return MU_PCMK_OK;
 }

@@ -28,6 +28,7 @@ const struct option mu_pcmk_verify_options[] = {
     {"xml-pipe", no_argument, NULL, 'p'},
     {"xml-text", required_argument, NULL, 'X'},
     {"save-xml", required_argument, NULL, 'S'},
+    {"quiet", no_argument, NULL, 'q'},
     MU_PCMK_RESULT_OPTIONS,
     {NULL, 0, NULL, 0},
 };
@@ -38,12 +39,16 @@ struct call {
     const char *saved; /* File for a copy, or null. */
     bool is_live;
     bool has_stdin;
+    bool is_quiet;
 };
 
-/* Pacemaker reports these on standard error in every format. */
+/* Pacemaker 2.1 reports these on standard error in every format. */
 static int
-fail(int code, const char *problem, const char *detail)
+fail(struct mu_tool *tool, int code, const char *problem, const char *detail)
 {
+    if (mu_pcmk_is_v3()) {
+        return mu_pcmk_result_error(tool, code, "%s%s", problem, detail);
+    }
     (void)fprintf(stderr, "crm_verify: %s", problem);
     mu_output_write(stderr, detail);
     (void)fputc('\n', stderr);
@@ -58,15 +63,19 @@ source_read(struct mu_tool *tool, const struct call *call, struct mu_doc **ret_d
 
     if (call->is_live) {
         code = mu_cib_edit_open(tool, false, &edit);
+        if (mu_cib_file_strerror(code) && mu_pcmk_is_v3()) {
+            return fail(tool, mu_pcmk_report_v3_query_failure(tool, code),
+                        "Verification failed: ", mu_cib_file_strerror(code));
+        }
         if (mu_cib_file_strerror(code)) {
-            return fail(MU_PCMK_NO_INPUT, "CIB query failed: ", "Input file not available");
+            return fail(tool, MU_PCMK_NO_INPUT, "CIB query failed: ", "Input file not available");
         }
         *ret_doc = code ? NULL : mu_doc_copy(edit.doc);
         mu_cib_edit_close(&edit);
         return code == MU_TOOL_NO_DAEMON ? MU_PCMK_NO_INPUT : mu_pcmk_exit_of(code);
     }
     if (!call->file && !call->text && !call->has_stdin) {
-        return fail(MU_PCMK_ERROR, "No configuration source specified.",
+        return fail(tool, MU_PCMK_ERROR, "No configuration source specified.",
                     "  Use --help for usage information.");
     }
     *ret_doc =
@@ -74,11 +83,14 @@ source_read(struct mu_tool *tool, const struct call *call, struct mu_doc **ret_d
     if (*ret_doc) {
         return MU_PCMK_OK;
     }
-    if (call->file) {
-        return fail(MU_PCMK_ERROR, "Couldn't parse input file: ", call->file);
+    if (mu_pcmk_is_v3()) {
+        return fail(tool, MU_PCMK_INVALID, "Verification failed: ", "Unable to parse CIB XML");
     }
-    return call->text ? fail(MU_PCMK_ERROR, "Couldn't parse input string: ", call->text)
-                      : fail(MU_PCMK_ERROR, "Couldn't parse input from STDIN.", "");
+    if (call->file) {
+        return fail(tool, MU_PCMK_ERROR, "Couldn't parse input file: ", call->file);
+    }
+    return call->text ? fail(tool, MU_PCMK_ERROR, "Couldn't parse input string: ", call->text)
+                      : fail(tool, MU_PCMK_ERROR, "Couldn't parse input from STDIN.", "");
 }
 
 /* Prints the warnings about valid but suspicious settings. */
@@ -107,15 +119,20 @@ check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *finding
     const struct mu_config *config;
     bool is_refused;
 
-    if (schema < MU_CIB_SCHEMA_SUPPORTED) {
-        (void)mu_cib_upgrade(&tool->arena, doc);
+    if (schema < (mu_pcmk_is_v3() ? MU_CIB_SCHEMA_4_0 : MU_CIB_SCHEMA_SUPPORTED)) {
+        (void)mu_cib_upgrade_to(&tool->arena, doc,
+                                mu_pcmk_is_v3() ? MU_CIB_SCHEMA_4_0 : MU_CIB_SCHEMA_LATEST);
     }
     is_refused = mu_config_read(&tool->arena, doc, MU_CONFIG_STRICT, &config, &err) != 0;
     if (!mu_cib_file_is_acceptable(tool, doc, is_refused ? NULL : &err)) {
         if (schema != MU_CIB_SCHEMA_UNKNOWN) {
             (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
         }
-        mu_pcmk_verify_report_finding(findings, true, "main", "CIB did not pass schema validation");
+        findings->has_error = true;
+        if (!mu_pcmk_is_v3()) {
+            mu_pcmk_verify_report_finding(findings, true, "main",
+                                          "CIB did not pass schema validation");
+        }
         return;
     }
     mu_cib_file_warn_unvalidated(doc);
@@ -131,11 +148,14 @@ check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *finding
 static int
 verify(struct mu_tool *tool, const struct call *call, struct mu_doc *doc)
 {
-    struct mu_pcmk_findings findings = {.arena = &tool->arena,
-                                        .verbosity = mu_pcmk_result_verbosity()};
+    struct mu_pcmk_findings findings = {
+        .tool = tool, .arena = &tool->arena, .verbosity = mu_pcmk_result_verbosity()};
 
+    mu_pcmk_dialect_select_for_cib(doc);
+    findings.verbosity -= call->is_quiet && findings.verbosity > 0;
     if (!mu_doc_is(mu_doc_root(doc), "cib")) {
-        return fail(MU_PCMK_NO_CIB, "This tool can only check complete configurations",
+        return fail(tool, mu_pcmk_is_v3() ? MU_PCMK_INVALID : MU_PCMK_NO_CIB,
+                    "This tool can only check complete configurations",
                     " (i.e. those starting with <cib>).");
     }
     if (call->saved) {
@@ -143,14 +163,28 @@ verify(struct mu_tool *tool, const struct call *call, struct mu_doc *doc)
         int error = mu_tool_write_file(call->saved, text, strlen(text));
 
         if (error) {
-            return fail(MU_PCMK_CANNOT_CREATE, "Could not save the XML: ", strerror(-error));
+            return fail(tool, MU_PCMK_CANNOT_CREATE, "Could not save the XML: ", strerror(-error));
         }
     }
     check(tool, doc, &findings);
     if (!findings.has_error && !findings.has_warning) {
         return MU_PCMK_OK;
     }
-    return fail(MU_PCMK_INVALID,
+    if (mu_pcmk_is_v3() && findings.has_error) {
+        mu_pcmk_verify_report_finding(&findings, true, "main",
+                                      "CIB did not pass schema validation");
+    }
+    if (call->is_quiet) {
+        return MU_PCMK_INVALID;
+    }
+    if (mu_pcmk_is_v3()) {
+        mu_pcmk_result_error_unprefixed(
+            tool, "Configuration invalid (with %s)%s", findings.has_error ? "errors" : "warnings",
+            findings.verbosity == 0 && !mu_pcmk_result_wants_xml() ? " (-V may provide more detail)"
+                                                                   : "");
+        return MU_PCMK_INVALID;
+    }
+    return fail(tool, MU_PCMK_INVALID,
                 findings.has_error ? "Errors found during check: config not valid"
                                    : "Warnings found during check: config may not be valid",
                 findings.verbosity == 0 ? "\n-V may provide more details" : "");
@@ -169,10 +203,12 @@ mu_pcmk_verify_run(struct mu_tool *tool, int argc, char **argv)
             return MU_PCMK_USAGE;
         }
         call.is_live |= c == 'L';
+        call.is_quiet |= c == 'q';
         call.has_stdin |= c == 'p';
         call.file = c == 'x' ? optarg : call.file;
         call.text = c == 'X' ? optarg : call.text;
         call.saved = c == 'S' ? optarg : call.saved;
+        mu_pcmk_dialect_select_for_file(c == 'x' ? optarg : NULL);
     }
     code = source_read(tool, &call, &doc);
     if (!code) {

@@ -7,10 +7,12 @@
 
 #include "base/arena.h"
 #include "doc/doc.h"
+#include "tools/common/cli/tool.h"
 
 struct mu_pcmk_findings {
+    struct mu_tool *tool;
     struct mu_arena *arena;
-    unsigned verbosity; /* Errors are printed from 1 on, warnings from 2 on. */
+    unsigned verbosity; /* Errors are printed from 1 on; the warnings of 2.1 from 2 on. */
     bool has_error;
     bool has_warning;
 };

@@ -9,6 +9,8 @@
 #include "model/option.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
+#include "tools/pcmk/dialect.h"
+#include "tools/pcmk/result.h"
 #include "tools/pcmk/verify.h"
 
 #define ERROR(check, ...) mu_pcmk_verify_report_finding((check)->findings, true, __VA_ARGS__)
@@ -31,6 +33,13 @@ mu_pcmk_verify_report_finding(struct mu_pcmk_findings *findings, bool is_error, 
 
     findings->has_error |= is_error;
     findings->has_warning |= !is_error;
+    if (mu_pcmk_is_v3() && (findings->verbosity > 0 || mu_pcmk_result_wants_xml())) {
+        va_start(args, format);
+        mu_pcmk_result_error_unprefixed(findings->tool, "%s: %s", is_error ? "error" : "warning",
+                                        mu_text_vmake(findings->arena, format, args));
+        va_end(args);
+        return;
+    }
     if (findings->verbosity < (is_error ? 1U : 2U)) {
         return;
     }

@@ -15,6 +15,7 @@
 #include "sys/nss.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
+#include "tools/pcmk/dialect.h"
 
 const char *
 mu_cib_file_strerror(int code)
@@ -48,7 +49,10 @@ mu_cib_file_format_xml(struct mu_arena *arena, const struct mu_doc_element *top,
     } else {
         mu_doc_write_line(top, &plain);
     }
-    /* The only difference: apostrophes are escaped, except in comments. */
+    if (mu_pcmk_is_v3()) {
+        return plain.data;
+    }
+    /* The only difference: Pacemaker 2.1 escapes apostrophes, except in comments. */
     for (const char *at = plain.data; *at;) {
         const char *end = strncmp(at, "<!--", 4) == 0 ? strstr(at, "-->") : NULL;
         size_t length = end ? (size_t)(end - at) : 1 + strcspn(at + 1, "<'");
@@ -81,7 +85,19 @@ mu_cib_file_get_permissions(struct mu_tool *tool, const struct mu_doc *cib)
         return NULL;
     }
     user = mu_cib_file_lookup_acl_user(tool, user.name);
+    if (mu_pcmk_dialect_is_forced_v3() &&
+        mu_doc_first_named(mu_cib_request_find_section(cib, "acls"), "acl_user")) {
+        user =
+            (struct mu_acl_user){"", ""}; /* The ACLs of schema 1 grant nothing in Pacemaker 3. */
+    }
     return mu_cib_access_make(&tool->arena, cib, &user);
+}
+
+bool
+mu_cib_file_is_schema_removed(const struct mu_doc *doc)
+{
+    return mu_pcmk_dialect_is_forced_v3() && (!mu_doc_get(mu_doc_root(doc), "validate-with") ||
+                                              mu_cib_schema_doc_version(doc) == MU_CIB_SCHEMA_NEXT);
 }
 
 static bool
@@ -89,6 +105,10 @@ is_valid(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err)
 {
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
 
+    if (mu_cib_file_is_schema_removed(doc)) {
+        mu_errbuf_set(err, "validate-with names no schema of Pacemaker 3; use pacemaker-4.0");
+        return false;
+    }
     if (mu_doc_is(root, "cib") && !mu_doc_get(root, "validate-with")) {
         mu_doc_set(root, "validate-with", "none");
     }
@@ -103,7 +123,7 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
     const struct mu_config *config;
 
     return mu_cib_schema_doc_version(doc) >= MU_CIB_SCHEMA_LATEST &&
-           mu_cib_request_find_section(doc, "crm_config") &&
+           !mu_cib_file_is_schema_removed(doc) && mu_cib_request_find_section(doc, "crm_config") &&
            mu_cib_request_find_section(doc, "nodes") &&
            mu_cib_request_find_section(doc, "resources") &&
            mu_cib_request_find_section(doc, "constraints") &&
@@ -123,9 +143,11 @@ mu_cib_file_warn_unvalidated(const struct mu_doc *doc)
 
     if (!has_warned && mu_cib_schema_doc_version(doc) == MU_CIB_SCHEMA_NONE) {
         has_warned = true;
-        (void)fputs("Schema validation of configuration is disabled (enabling is "
-                    "encouraged and prevents common misconfigurations)\n",
-                    stderr);
+        (void)fprintf(
+            stderr, "Schema validation of configuration is disabled (%s)\n",
+            mu_pcmk_dialect_choose(
+                "enabling is encouraged and prevents common misconfigurations",
+                "support for validate-with set to \"none\" is deprecated and will be removed in a future release"));
     }
 }
 
@@ -228,14 +250,15 @@ edits_apply_to_unfiltered(struct mu_doc *doc, struct mu_doc_element *to,
     }
 }
 
-/* A file from a later release keeps its feature set; no change may raise it. */
+/* A file from a later release keeps its feature set; no change may raise it. Pacemaker 3 does not
+ * check a file. */
 static bool
 is_feature_set_too_new(const struct mu_doc_element *before, const struct mu_doc_element *after)
 {
     const char *old_set = mu_doc_get(before, "crm_feature_set");
     const char *set = mu_doc_get(after, "crm_feature_set");
 
-    return set && mu_text_natural_cmp(set, MU_CIB_UPDATE_FEATURE_SET) > 0 &&
+    return !mu_pcmk_is_v3() && set && mu_text_natural_cmp(set, MU_CIB_UPDATE_FEATURE_SET) > 0 &&
            (!old_set || mu_text_natural_cmp(set, old_set) > 0);
 }
 
@@ -292,7 +315,9 @@ change_check(struct mu_cib_edit *edit, struct mu_doc *after)
     if (mu_cib_update_version_cmp(root, mu_doc_root(edit->stored), 2) < 0) {
         return MU_CIB_FILE_OLD;
     }
-    mu_cib_update_expand_increments(after);
+    if (!mu_pcmk_is_v3()) {
+        mu_cib_update_expand_increments(after);
+    }
     version_advance(edit, root);
     if (is_valid(tool, after, &err)) {
         return MU_TOOL_OK;
@@ -302,7 +327,9 @@ change_check(struct mu_cib_edit *edit, struct mu_doc *after)
         is_accepted_by_cluster(tool, after)) {
         return MU_TOOL_OK;
     }
-    numbered_xml_print(tool, after);
+    if (!mu_pcmk_is_v3()) {
+        numbered_xml_print(tool, after);
+    }
     if (isatty(STDERR_FILENO)) { /* Scripts compare standard error. */
         (void)mu_tool_fail(tool, "%s", err.text);
     }

@@ -44,6 +44,9 @@ struct mu_cib_access *mu_cib_file_get_permissions(struct mu_tool *tool, const st
  * acceptable to a cluster. A missing validate-with becomes "none". */
 bool mu_cib_file_is_acceptable(struct mu_tool *tool, struct mu_doc *doc, struct mu_errbuf *err);
 
+/* Returns whether the user chose Pacemaker 3, and 'doc' has pacemaker-next or no schema. */
+bool mu_cib_file_is_schema_removed(const struct mu_doc *doc);
+
 /* Prints Pacemaker's warning if 'doc' has validate-with="none", at most once in
  * a process. */
 void mu_cib_file_warn_unvalidated(const struct mu_doc *doc);
