@@ -1,14 +1,18 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Compares Muster's replacements for Pacemaker's commands with the originals.
+"""Compares Muster's replacements for Pacemaker's commands with the installed 2.1.5 or 3.0.
 
 Generated calls run on files and shadow copies with both. The exit code, the resulting files and
 the output (standard output and standard error) are compared. Each call starts from the files
 that Pacemaker's previous call left, so one difference is counted once. Every option in a tool's
---help-all must be generated, or its generator must say why not. Run it in the build directory."""
+--help-all must be generated, or its generator must say why not. Run it in the build directory.
+
+Against 3.0, Muster runs with MUSTER_PACEMAKER=3. With --by-cib, the calls on files of 2.1.5 and
+those with removed options get the answer of 2.1.5, and count as differences."""
 
 import argparse
 import difflib
+import functools
 import importlib
 import os
 import random
@@ -24,8 +28,9 @@ from pathlib import Path
 from types import ModuleType
 
 sys.dont_write_bytecode = True
+import pacemaker3  # noqa: E402
 from calls import Call, Sequence  # noqa: E402
-from side import Outcome, Side, comparable_file, comparable_output  # noqa: E402
+from side import Outcome, Side, comparable_file, comparable_output, mask_stamps  # noqa: E402
 
 ORACLE = Path("/usr/sbin")
 SKIPPED = 77
@@ -44,23 +49,36 @@ class Comparison:
     is_void: bool  # Pacemaker crashed, and Muster did not.
 
 
+@functools.cache
+def oracle_release() -> str:
+    """Returns "2.1.5" or "3.0", or "" if neither is installed."""
+    text = subprocess.run(["sh", "-c", f"{ORACLE}/cibadmin --version"], capture_output=True, text=True,
+                          timeout=60, check=False).stdout
+    found = re.match(r"Pacemaker (2\.1\.5|3\.0)\b", text)
+    return found[1] if found and "Muster" not in text else ""
+
+
 def generators_load(names: list[str]) -> dict[str, ModuleType]:
     found = sorted(path.stem.removeprefix("gen_") for path in Path(__file__).parent.glob("gen_*.py"))
     return {name: importlib.import_module(f"gen_{name}") for name in names or found}
 
 
 def sequence_make(name: str, generator: ModuleType, seed: int) -> Sequence:
-    sequence: Sequence = generator.generate(random.Random(f"{name} {seed}"))
-    return sequence
+    rng = random.Random(f"{name} {seed}")
+    sequence: Sequence = generator.generate(rng)
+    return pacemaker3.extend(rng, sequence) if oracle_release() == "3.0" else sequence
 
 
 def diff(theirs: str, ours: str) -> str:
+    if oracle_release() == "3.0":
+        theirs, ours = mask_stamps(theirs), mask_stamps(ours)
     return "\n".join(list(difflib.unified_diff(theirs.split("\n"), ours.split("\n"), n=1, lineterm=""))[2:])
 
 
 def differences_find(theirs: Outcome, ours: Outcome) -> dict[str, str]:
     def files(outcome: Outcome) -> str:
-        return "".join(f"{name}:\n{comparable_file(text)}\n" for name, text in outcome.files.items())
+        return "".join(f"{name}:\n{comparable_file(text)}\n" for name, text in outcome.files.items()
+                       if theirs.files.get(name) != ours.files.get(name))
 
     def output(outcome: Outcome) -> str:
         return comparable_output(outcome.stdout + re.sub(r"(?m)^(?=.)", "stderr: ", outcome.stderr))
@@ -87,11 +105,12 @@ def sequence_play(origin: str, sequence: Sequence, oracle: Side, muster: Side) -
 def options_missed(name: str, generator: ModuleType) -> list[str]:
     """Options of --help-all that no call uses, in its long or its short form."""
     missed = set()
+    untested = generator.UNTESTED | pacemaker3.UNTESTED
     for tool in generator.TOOLS:
         texts = (subprocess.run([ORACLE / tool, option], capture_output=True, text=True, timeout=60,
                                 check=False).stdout for option in ("--help-all", "--help"))
         for short, long in re.findall(r"(?m)^ {1,3}(?:(-[^-\s]), )?(--[a-z0-9-]+)", "".join(texts)):
-            if not (long.startswith(("--help", "--version")) or f"{tool} {long}" in generator.UNTESTED):
+            if not (long.startswith(("--help", "--version")) or f"{tool} {long}" in untested):
                 missed.add((tool, short, long))
     for seed in range(COVERAGE_SEQUENCES):
         if not missed:
@@ -110,7 +129,8 @@ def sequences_draw(generators: dict[str, ModuleType], seed: int, calls: int) -> 
         count, own_seed = 0, seed
         while count * len(generators) < calls:
             sequence = sequence_make(name, generator, own_seed)
-            drawn.append((f"--only {name} --seed {own_seed}", sequence))
+            stamps = " ".join(re.findall(r'(?:crm_feature_set|validate-with)="([^"]*)"', sequence.cib)[:2])
+            drawn.append((f"--only {name} --seed {own_seed} ({stamps})", sequence))
             count += len(sequence.calls)
             own_seed += 1
     return drawn
@@ -148,24 +168,25 @@ def arguments_parse() -> argparse.Namespace:
     parser.add_argument("--show", type=int, default=10, metavar="N", help="print the first N differences")
     parser.add_argument("--cache", type=Path, metavar="DIRECTORY", help="keep Pacemaker's outcomes there")
     parser.add_argument("--program", type=Path, default=Path("tools/crm_attribute"), help="Muster's program")
+    parser.add_argument("--by-cib", action="store_true", help="do not set MUSTER_PACEMAKER=3 against 3.0")
     return parser.parse_args()
 
 
 def main() -> int:
     arguments = arguments_parse()
-    version = subprocess.run(["sh", "-c", f"{ORACLE}/cibadmin --version"], capture_output=True, text=True,
-                             timeout=60, check=False).stdout
-    if not version.startswith("Pacemaker 2.1.5") or "Muster" in version:
-        print("skipped: Pacemaker 2.1.5 is not installed")
+    if not oracle_release():
+        print("skipped: neither Pacemaker 2.1.5 nor 3.0 is installed")
         return SKIPPED
     generators = generators_load(arguments.only)
     if arguments.cache:
+        arguments.cache /= oracle_release()
         arguments.cache.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as links, ThreadPoolExecutor(os.cpu_count()) as pool:
         sequences = sequences_draw(generators, arguments.seed, arguments.calls)
         for tool in {call.argv[0] for _, sequence in sequences for call in sequence.calls}:
             (Path(links) / tool).symlink_to(arguments.program.resolve())
-        oracle, muster = Side(ORACLE, arguments.cache), Side(Path(links))
+        env = {"MUSTER_PACEMAKER": "3"} if oracle_release() == "3.0" and not arguments.by_cib else {}
+        oracle, muster = Side(ORACLE, arguments.cache), Side(Path(links), env=env)
         played = pool.map(lambda one: sequence_play(one[0], one[1], oracle, muster), sequences)
         shares = report([one for comparisons in played for one in comparisons], arguments.show)
     checks = {f"{aspect} the same in at least {share} %": shares[aspect] >= share

@@ -2,7 +2,8 @@
 """Runs one call with the programs of one implementation, and makes its outcome comparable.
 
 Every call names a file or a shadow copy, so none reaches a cluster. Only three things are left
-out of a comparison: the current time, the temporary directory, and who last wrote the CIB."""
+out of a comparison: the current time, the temporary directory, and who last wrote the CIB.
+Against Pacemaker 3.0, so are the version stamps; see mask_stamps()."""
 
 import hashlib
 import json
@@ -40,6 +41,11 @@ def mask_time(text: str) -> str:
                   lambda found: "NOW" if -86400 < int(found[0]) - now < RECENT_S else found[0], text)
 
 
+def mask_stamps(text: str) -> str:
+    """Hides which release wrote a text. The counters of a CIB, such as its epoch, are still compared."""
+    return re.sub(r'\b(crm_feature_set|api-version|crm_mon version)="[0-9.]*"', r'\1="STAMP"', text)
+
+
 def comparable_output(text: str) -> str:
     return mask_time(re.sub(WRITER, "", text))
 
@@ -55,7 +61,8 @@ def comparable_file(text: str) -> str:
 class Side:
     """The programs in one directory. With 'cache', outcomes are kept there for the day."""
 
-    def __init__(self, programs: Path, cache: Path | None = None) -> None:
+    def __init__(self, programs: Path, cache: Path | None = None, env: dict[str, str] | None = None) -> None:
+        self.env = env or {}
         self.programs = programs
         self.cache = cache
 
@@ -78,7 +85,7 @@ class Side:
                 (top / file).write_text(text, encoding="utf-8", errors="surrogateescape", newline="")
             env = {"PATH": f"{self.programs}:/usr/bin:/bin", "LC_ALL": "C", "TZ": "UTC", "HOME": name,
                    "SHELL": "/bin/true", "CIB_shadow_dir": name, "CIB_file": f"{name}/cib.xml",
-                   **({"CIB_shadow": "work"} if is_shadow else {}), **call.env}
+                   **({"CIB_shadow": "work"} if is_shadow else {}), **self.env, **call.env}
             if not env["CIB_file"] and not env.get("CIB_shadow"):
                 raise ValueError(f"{call.argv} would reach a cluster")
             try:
