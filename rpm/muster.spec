@@ -160,6 +160,7 @@ to events and request changes through the local daemon.
 
 %package -n libmuster-devel
 Summary:        Development files for the Muster client library
+Group:          Development/Libraries/C and C++
 Requires:       libmuster0%{?_isa} = %{version}-%{release}
 
 %description -n libmuster-devel
@@ -183,7 +184,7 @@ find %{buildroot} -lname '/*' | while read -r link; do
     ln -sfr "%{buildroot}$(readlink "$link")" "$link"
     case $link in
     %{buildroot}%{_sbindir}/*)
-        echo '.so man7/muster-pacemaker.7' >"%{buildroot}%{_mandir}/man8/${link##*/}.8" ;;
+        ln -s ../man7/muster-pacemaker.7 "%{buildroot}%{_mandir}/man8/${link##*/}.8" ;;
     esac
 done
 install -m 644 debian/muster-web.default %{buildroot}%{_sysconfdir}/default/muster-web

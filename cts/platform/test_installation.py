@@ -89,7 +89,7 @@ class Installation(unittest.TestCase):
         login = json.dumps({"user": "anna", "password": "test-word"})
         run(f"curl -fsS --noproxy '*' --cacert {WEB_PEM} --json '{login}' https://localhost:7630/api/login")
         run("su - anna -c 'muster job run --wait -- touch done' && test -f /home/anna/done")
-        run("test -f /etc/pam.d/muster-web && logrotate -d /etc/logrotate.d/muster && ldconfig -p | grep libmuster")
+        run("test -f /etc/pam.d/muster-web && logrotate -d /etc/logrotate.d/muster")
         self.assertEqual(run(f"systemctl is-active {UNITS}").split(), ["active"] * 4)
 
     def check_names(self):
@@ -116,6 +116,7 @@ class Source(Installation):
         run(f"umask 077; make -C {build} install", timeout=600)
         self.assertEqual(run("find /usr/libexec/muster /usr/local/libexec/muster /usr/lib/ocf -type d ! -perm -5",
                              check=False), "")
+        run("ldconfig -p | grep libmuster")
         self.check_system()
         run(f"umask 077; make -C {build} install install-names", timeout=600)
         self.check_names()
@@ -160,6 +161,8 @@ class Rpm(Installation):
         run(f"! rpm -i {files(1, 'muster-web')}")
         self.rpm(f"-i {files(1, NODE)}")
         run(f"rpm -V {NODE} && systemctl is-active muster-witness")
+        # Debian's loader does not search /usr/lib64.
+        run("ldd $(rpm -E %_libdir)/libmuster.so")
         for name in "muster-remote", "muster-pacemaker-compat":
             self.assertIn("conflicts", run(f"! rpm -U {files(1, name)} 2>&1"))
         self.check_system()
