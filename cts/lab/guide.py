@@ -28,7 +28,8 @@ import unittest
 from typing import Iterator, Sequence
 
 DOC = os.path.abspath(f"{os.path.dirname(__file__)}/../../doc")
-FOR_DEVELOPERS = ("architecture.md", "contributing.md")
+# These pages build Muster. cts/platform tests the installation.
+FOR_DEVELOPERS = ("architecture.md", "contributing.md", "installation.md")
 PROMPT = re.compile(r"(?:root@([\w-]+))?# ")
 PART = re.compile(r"^ *<!-- test: (.*?) -->$|^( *)```(\w*)\n(.*?)^\2```$", re.M | re.S)
 # A block of another language cannot hide commands from the test.
