@@ -461,6 +461,14 @@ class Secrets(OnFile):
         self.assertNotIn("tops3cret", shown)
         self.assertIn("password=hunter2", self.good("configure", "show"))
 
+    def test_no_character_ends_a_secret_in_a_preview(self):
+        self.good("-F", "configure", "primitive", "db", "ocf:heartbeat:Dummy")
+        for character in "\"'\\,;& ":
+            shown = self.good("-F", "resource", "param", "db", "set", "password",
+                              f"{character}MARK{character}MARK", "--dry-run")
+            self.assertIn("[removed]", shown)
+            self.assertNotIn("MARK", shown)
+
 
 class Graph(OnFile):
     """The picture is made by another program, which obeys its language."""

@@ -96,6 +96,8 @@ START_TEST(values_with_telling_names_are_taken_out_of_texts)
         {"{\"xml\":\"<a name=\\\"passwd\\\" value=\\\"abc\\\"/>\"}",
          "{\"xml\":\"<a name=\\\"passwd\\\" value=\\\"[removed]\\\"/>\"}"},
         {"--api-key=abc", "--api-key=[removed]"},
+        {"--password abc --no-password db", "--password [removed] --no-password db"},
+        {"passwd=\"a\\\"b\\\\\" port=1", "passwd=\"[removed]\" port=1"},
         {"passwd=\"two words, or 3\" port=1", "passwd=\"[removed]\" port=1"},
         {"vers=3,password=abc,rw", "vers=3,password=[removed],rw"},
     };

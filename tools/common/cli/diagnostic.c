@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "model/secret.h"
 #include "show/diagnostic.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
@@ -91,6 +92,16 @@ mu_diagnostic_refuse(const struct mu_tool *tool, const char *text, bool is_forci
     return MU_TOOL_OK;
 }
 
+/* A syntax error quotes the misplaced argument, and often ends up in a log. */
+static struct mu_diagnostic
+secrets_mask(struct mu_arena *arena, struct mu_diagnostic one)
+{
+    if (one.code == MU_CODE_SYNTAX) {
+        one.message = mu_secret_mask(arena, one.message, MU_SECRET_URL_TOKENS);
+    }
+    return one;
+}
+
 void
 mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
                      const struct mu_report *report, bool is_failed)
@@ -98,7 +109,8 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
     size_t errors = 0;
 
     for (size_t i = 0; i < report->count; i++) {
-        const struct mu_diagnostic *one = &report->items[i];
+        const struct mu_diagnostic masked = secrets_mask(&tool->arena, report->items[i]);
+        const struct mu_diagnostic *one = &masked;
         char place[320] = "";
 
         if (one->severity == MU_SEVERITY_ERROR && ++errors > MU_REPORT_TOLD_MAX) {

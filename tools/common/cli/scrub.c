@@ -136,11 +136,23 @@ is_word(char letter)
     return isalnum((unsigned char)letter) || letter == '_' || letter == '-';
 }
 
-/* Finds the value behind a name: after = or :, maybe quoted (also with escaped
- * quotes), or in the attribute "value" that follows. Returns where it begins,
- * counted from 'at'. */
+/* Returns the length of the value behind the opening 'quote'. It can contain escaped quotes. */
 static size_t
-value_after(const char *at, const char *end, size_t *ret_length)
+quoted_length(const char *quote, const char *end)
+{
+    const char *at = quote + 1;
+
+    while (at < end && *at != *quote) {
+        at += *quote == '"' && *at == '\\' && at + 1 < end ? 2 : 1;
+    }
+    return (size_t)(at - quote - 1);
+}
+
+/* Finds the value behind a name: after = or :, maybe quoted (also with escaped
+ * quotes), or in the attribute "value" that follows. Behind an option, a space
+ * suffices. Returns where it begins, counted from 'at'. */
+static size_t
+value_after(const char *at, const char *end, bool is_option, size_t *ret_length)
 {
     static const char *const attributes[] = {"value=\"", "value=\\\""};
     const char *from = at;
@@ -165,11 +177,18 @@ value_after(const char *at, const char *end, size_t *ret_length)
         }
     }
     if (from >= end || (*from != '=' && *from != ':')) {
-        return 0;
+        if (!is_option || from >= end || *at != ' ' || *from == '-') {
+            return 0;
+        }
+        from = at;
     }
     from++;
     while (from < end && (*from == ' ' || *from == '\t')) {
         from++;
+    }
+    if (from < end && (*from == '"' || *from == '\'')) {
+        *ret_length = quoted_length(from, end);
+        return (size_t)(from + 1 - at);
     }
     while (from < end && (*from == '"' || *from == '\'' || *from == '\\')) {
         quote = *from++;
@@ -229,7 +248,8 @@ values_scrub(struct mu_scrub *scrub, const char *file, const char *what, size_t 
             word_end++;
         }
         if (mu_names_is_secret(at, (size_t)(word_end - at)) && !is_token_timeout(at, end)) {
-            before = value_after(word_end, end, &length);
+            before = value_after(word_end, end, *at == '-' && strncmp(at, "--no-", 5) != 0,
+                                 &length);
             if (length > 0 && (length != strlen(hidden) ||
                                strncmp(word_end + before, hidden, length))) {
                 mu_text_buffer_append(text, from,
