@@ -388,8 +388,9 @@ apply_cluster(struct apply *apply)
 int
 mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct apply apply = {
-        .tool = tool, .input.mode = "apply", .is_waiting = !mu_arguments_has(tool, "--no-wait")};
+    struct apply apply = {.tool = tool,
+                          .input.mode = mu_arguments_has(tool, "--update") ? "update" : "apply",
+                          .is_waiting = !mu_arguments_has(tool, "--no-wait")};
     int code;
 
     if (argc != 1) {
