@@ -19,7 +19,11 @@ if ! grep -qx "Version: *$version" rpm/muster.spec; then
     echo "rpm/muster.spec does not have version \"$version\"; correct its Version tag" >&2
     exit 1
 fi
-if grep -rnwFI --exclude-dir=.deps --exclude='*.pc' --exclude='*.log' \
+if ! grep -qxF "version: $version" tools/ansible/galaxy.yml; then
+    echo "tools/ansible/galaxy.yml does not have version \"$version\"; correct it" >&2
+    exit 1
+fi
+if grep -rnwFI --exclude=galaxy.yml --exclude-dir=.deps --exclude='*.pc' --exclude='*.log' \
     -- "$version" README.md agents daemon lib man tools >&2; then
     echo "these lines repeat the version; use PACKAGE_VERSION from config.h" >&2
     exit 1

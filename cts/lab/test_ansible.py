@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The Ansible collection as a user installs it: its lint, its reference, and its modules in a lab.
+cts/platform/test_playbook.py tests the role. NODE_PYTHON names another Python for the modules."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import SKIPPED, Lab, LabTest, run_tests
+
+TOP = Path(__file__).resolve().parents[2]
+WEB = "primitive web Dummy params fake=HIDDEN1 meta password='a\"HIDDEN2' op monitor interval=10s"
+CHECK = {"check_mode": True}
+
+
+def task(module, expected, keywords=None, **parameters):
+    """A task that fails unless the expression 'expected' holds for its result 'r'."""
+    return {f"muster.cluster.{module}": parameters, "register": "r", "failed_when": f"not ({expected})",
+            **(keywords or {})}
+
+
+def changes(module, keywords=None, diff="", **parameters):
+    return task(module, f"r.changed and r.msg is undefined and {diff!r} in r.diff.prepared", keywords, **parameters)
+
+
+def keeps(module, **parameters):
+    return task(module, "not r.changed and r.msg is undefined", **parameters)
+
+
+class Collection(unittest.TestCase):
+    def test_lint_and_reference(self):
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        source = shutil.copytree(TOP / "tools/ansible", f"{home}/source")
+
+        def run(*command):
+            done = subprocess.run(command, cwd=source, input="", capture_output=True, text=True, timeout=300,
+                                  env={"PATH": os.environ["PATH"], "HOME": home, "LANG": "C.UTF-8"})
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            return done.stdout
+
+        run("ansible-galaxy", "collection", "install", "--offline", source)
+        playbook = re.search(r"```yaml\n(.*?)```", (TOP / "doc/ansible.md").read_text(), re.S).group(1)
+        self.assertLessEqual(len(playbook.splitlines()), 25)
+        Path(source, "site.yml").write_text(playbook)
+        Path(source, "secrets.yml").write_text("bmc_password: none\n")
+        run("ansible-lint", "--offline", "--strict")
+        modules = {f"muster.cluster.{path.stem}" for path in Path(source).glob("plugins/modules/*.py")}
+        self.assertEqual(set(json.loads(run("ansible-doc", "--json", *modules))), modules)
+
+
+class Modules(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, token_ms=5000)
+
+    @classmethod
+    def prepare_lab(cls):
+        for path in (TOP / "tools/ansible").glob("plugins/module*/*.py"):
+            target = Path("/tmp/collections/ansible_collections/muster/cluster", *path.parts[-3:])
+            cls.lab.run("node1", "install", "-D", "/dev/stdin", str(target), text=path.read_text())
+
+    def play(self, *tasks):
+        self.lab.write("node1", "/tmp/play.yml", json.dumps([{
+            "hosts": "localhost", "gather_facts": False, "tasks": tasks,
+            "vars": {"ansible_python_interpreter": os.environ.get("NODE_PYTHON", "/usr/bin/python3")}}]))
+        done = self.lab.run("node1", "env", "LC_ALL=C.UTF-8", "HOME=/tmp", "ANSIBLE_PIPELINING=1",
+                            "ansible-playbook", "--diff", "-vvv", "/tmp/play.yml", check=False, timeout_s=300)
+        self.assertEqual(done.returncode, 0, done.stdout[-4000:] + done.stderr)
+        self.assertFalse(re.findall(".*HIDDEN.*", done.stdout + done.stderr + self.good("revisions")))
+
+    def test_modules(self):
+        web = {"content": WEB, "secrets": ["HIDDEN1"]}
+        address = {"name": "vip", "ip": "10.77.0.150", "check": "/bin/true --password HIDDEN3"}
+        self.good("configure", "property", "stonith-enabled=false")
+        self.play(
+            changes("protect", CHECK, "+ group vip", **address),
+            changes("protect", **address),
+            changes("config", CHECK, "start web", **web),
+            changes("config", reason="it's $HOME", **web),
+            task("config", "'line 2' in r.msg", content="primitive db Dummy\npassword=HIDDEN4"),
+            task("config", "'running' in r.msg", CHECK, absent=["web"], secrets=["HIDDEN1"]),
+            keeps("node", state="online"),
+            changes("node", name="node2", state="drained", deadline="2min"),
+            keeps("node", name="node2", state="drained"),
+            changes("node", state="maintenance"),
+            {"command": "muster resource stop web"},
+            keeps("config", **web),
+            keeps("protect", **address),
+            changes("config", CHECK, "- group vip", exclusive=True, force=True, **web),
+            changes("config", CHECK, "target-role", replace_overrides=True, **web),
+            changes("node", state="ready"),
+            {"command": "muster --wait node standby node2 reboot"},
+            changes("node", name="node2", state="online"),
+            changes("config", absent=["web", "gone"], secrets=["HIDDEN1"]),
+            changes("protect", name="vip", state="absent"),
+            keeps("protect", name="vip", state="absent"),
+            task("facts", "r.ansible_facts.muster.resources == [] and not r.ansible_facts.muster.nodes[1].standby"))
+        self.assertIn("it's $HOME", self.good("revisions"))
+
+
+if __name__ == "__main__":
+    if not shutil.which("ansible-lint"):
+        print("ansible-lint is not installed")
+        sys.exit(SKIPPED)
+    run_tests()

@@ -1,0 +1,63 @@
+#!/usr/bin/python
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = """
+module: member
+short_description: Create or join a cluster
+description:
+  - Runs C(muster cluster init --nodes); muster-cluster(8) describes the options.
+  - To create a cluster, all I(nodes) must run the task at the same time. The role
+    C(muster.cluster.muster) does that with any number of forks.
+author: Muster developers
+options:
+  nodes:
+    description: The addresses of the cluster nodes, in the same order on every machine.
+    type: list
+    elements: str
+    required: true
+  secret: {type: str, required: true, description: The secret with which machines join.}
+  name: {type: str, description: The name of the cluster.}
+  address: {type: list, elements: str, description: This node's address on each link.}
+  failover: {type: str, description: "C(fast), C(normal) or C(patient)."}
+  quorum_device: {type: str, description: The host that runs corosync-qnetd.}
+  self_fencing: {type: bool, description: Whether to use self-fencing. C(false) is refused if it is on.}
+  outage: {type: str, description: The network outage that self-fencing tolerates.}
+  witness: {type: str, description: The address of the witness.}
+  remote: {type: bool, default: false, description: Join as a remote node.}
+  timeout: {type: str, description: The maximum time to wait for the other machines.}
+"""
+
+EXAMPLES = """
+- name: Join the cluster
+  muster.cluster.member:
+    nodes: [192.0.2.1, 192.0.2.2, 192.0.2.3]
+    secret: "{{ vault_muster_secret }}"
+"""
+
+RETURN = """
+result:
+  description: The JSON output of the command, or of its preview; see muster(8).
+  returned: if a command ran
+  type: dict
+"""
+
+from ansible_collections.muster.cluster.plugins.module_utils.command import MusterModule
+
+
+def main() -> None:
+    options: dict[str, dict] = {
+        "nodes": {"type": "list", "elements": "str", "required": True},
+        "address": {"type": "list", "elements": "str"},
+        "self_fencing": {"type": "bool"}, "remote": {"type": "bool", "default": False},
+        "name": {}, "failover": {}, "quorum_device": {}, "outage": {}, "witness": {}, "timeout": {}}
+    module = MusterModule({"secret": {"required": True, "no_log": True}, **options})
+    arguments = ["cluster", "init", "--secret-file=-", *module.format_options(*options)]
+    if module.params["self_fencing"] is False:
+        arguments.append("--no-self-fencing")
+    module.change_machine(arguments, module.params["secret"])
+
+
+if __name__ == "__main__":
+    main()

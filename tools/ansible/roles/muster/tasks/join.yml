@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+---
+- name: Preview the membership
+  muster.cluster.member: &member
+    nodes: "{{ __muster_addresses.split() }}"
+    secret: "{{ muster_secret }}"
+    name: "{{ muster_name | default(omit) }}"
+    address: "{{ muster_address | default(omit) }}"
+    failover: "{{ muster_failover | default(omit) }}"
+    quorum_device: "{{ muster_quorum_device | default(omit) }}"
+    self_fencing: "{{ muster_self_fencing | default(omit) }}"
+    outage: "{{ muster_outage | default(omit) }}"
+    witness: "{{ muster_witness | default(omit) }}"
+    remote: "{{ __muster_is_remote }}"
+    timeout: "{{ muster_timeout }}s"
+  check_mode: true
+  register: __muster_preview
+
+# In the background, because the machines wait for each other, and can outnumber the forks.
+- name: Create or join the cluster
+  when: __muster_preview.changed and not ansible_check_mode
+  block:
+    - name: Start the setup
+      muster.cluster.member: *member
+      async: "{{ muster_timeout | int + 300 }}"
+      poll: 0
+      register: __muster_job
+
+    - name: Wait for the setup, which needs all nodes in a new cluster
+      ansible.builtin.async_status:
+        jid: "{{ __muster_job.ansible_job_id }}"
+      register: __muster_setup
+      until: __muster_setup is finished
+      retries: "{{ (muster_timeout | int + 300) // 5 }}"
+      delay: 5
+
+- name: Gather the state of the cluster
+  muster.cluster.facts:
+  when: not __muster_is_remote
+
+- name: Choose a node for changes, preferably one with quorum
+  ansible.builtin.set_fact:
+    muster_delegate: "{{ (__muster_quorate + __muster_reached + muster_nodes) | first }}"
+  vars:
+    __muster_reached: "{{ muster_nodes | select('in', ansible_play_hosts) | list }}"
+    __muster_quorate: >-
+      {{ __muster_reached | map('extract', hostvars) | selectattr('ansible_facts.muster.cluster.quorate', 'defined')
+         | selectattr('ansible_facts.muster.cluster.quorate') | map(attribute='inventory_hostname') | list }}

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+---
+- name: Check the inventory
+  ansible.builtin.assert:
+    that: muster_nodes | length > 0 and (inventory_hostname in muster_nodes) != (inventory_hostname in muster_remote_nodes)
+    fail_msg: >-
+      host "{{ inventory_hostname }}" must be in either the group "muster", which must not be empty,
+      or the group "muster_remote"; for other groups, set muster_nodes and muster_remote_nodes
+    quiet: true
+
+- name: Gather the missing facts
+  ansible.builtin.setup:
+    gather_subset: [min]
+  when: ansible_facts.pkg_mgr is undefined or ansible_facts.hostname is undefined
+
+- name: Install Muster
+  ansible.builtin.import_tasks: install.yml
+
+- name: Open the ports
+  ansible.builtin.import_tasks: firewalld.yml
+  when: muster_firewalld | bool
+
+- name: Form the cluster
+  ansible.builtin.import_tasks: join.yml
+
+- name: Configure fencing
+  ansible.builtin.import_tasks: fencing.yml
+
+- name: Set up the console
+  muster.cluster.console:
+    enabled: "{{ muster_console }}"
+  when: __muster_has_console and not (ansible_check_mode and 'muster-web' in __muster_missing)
