@@ -22,8 +22,8 @@ static const char feature_set[] = "3.16.1";
 
 /* The variables of systemd would let an agent act as this service, and those of an outer cluster
  * manager do not apply to the agent. */
-static bool
-is_inherited(const char *variable)
+bool
+mu_agent_env_is_inherited(const char *variable)
 {
     static const char *const prefixes[] = {
         "OCF_",
@@ -37,7 +37,15 @@ is_inherited(const char *variable)
         "CREDENTIALS_DIRECTORY=",
         "MUSTER_OPERATION_ID=",
     };
+    /* Only an administrator sets these, for ocf-shellfuncs. An agent that lost one in a handover
+     * would not find the state of its running service. */
+    static const char *const settings[] = {
+        "HA_RSCTMP=", "HA_VARRUN=", "HA_VARLIB=", "HA_VARLOCK=", "HA_DEBUGLOG=", "HA_DATEFMT=",
+    };
 
+    if (MU_ANY(name, settings, MU_COUNT(settings), strncmp(variable, *name, strlen(*name)) == 0)) {
+        return true;
+    }
     return !MU_ANY(prefix, prefixes, MU_COUNT(prefixes),
                    strncmp(variable, *prefix, strlen(*prefix)) == 0) &&
            strchr(variable, '=') != NULL;
@@ -79,7 +87,7 @@ mu_agent_env_init(struct mu_agent_env *env, const struct mu_agent_context *conte
 
     *env = (struct mu_agent_env){.arena = context->arena};
     for (char *const *variable = inherited; *variable; variable++) {
-        if (is_inherited(*variable)) {
+        if (mu_agent_env_is_inherited(*variable)) {
             *mu_vec_add(env->arena, &env->variables) = *variable;
         }
     }

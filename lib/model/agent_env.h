@@ -71,4 +71,7 @@ const char *mu_agent_get_param(const struct mu_exec_request *request, const char
 /* Returns the OCF exit code for the exit code of an LSB script. */
 int32_t mu_agent_lsb_to_ocf_rc(const char *op_name, int32_t rc);
 
+/* Returns whether agents get 'variable', "NAME=VALUE", from the environment of the daemon. */
+bool mu_agent_env_is_inherited(const char *variable);
+
 #endif /* MU_MODEL_AGENT_ENV_H */
