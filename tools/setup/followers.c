@@ -117,7 +117,7 @@ mu_followers_start(struct mu_tool *tool, const struct mu_setup_manager *to)
                                                       program, "adopt", "--follower",
                                                       to->is_ours ? NULL : "--back", NULL},
                                      false)) {
-        mu_tool_warn(tool, "cannot start systemd unit {UNIT}; if the handover "
+        mu_tool_warn(tool, "cannot start systemd unit " UNIT "; if the handover "
                            "fails on another node, you must switch this node "
                            "back manually");
     }
