@@ -15,7 +15,7 @@ complain() {
 }
 
 for layer in base doc wire guard load model sched explain whatif job remote replica alert node show api \
-    procedure drill recording crm; do
+    procedure drill recording crm adopt; do
     [ -d "lib/$layer" ] || continue
     case $layer in
     base) known='base' ;;
@@ -24,6 +24,7 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
     guard) known='base wire guard' ;;
     load) known='base wire load' ;;
     model) known='base doc model' ;;
+    adopt) known='base doc model adopt' ;;
     sched) known='base model sched' ;;
     explain) known='base model sched explain' ;;
     whatif) known='base load wire guard model sched explain whatif' ;;

@@ -14,7 +14,7 @@ status=0
 seen=no
 
 for layer in base doc wire guard load model sched explain whatif job remote replica alert node show api \
-    procedure drill recording crm; do
+    procedure drill recording crm adopt; do
     objects=$(find "lib/$layer" -name '*.o' 2>/dev/null | sort)
     [ -n "$objects" ] || continue
     # shellcheck disable=SC2086  # one word per object is meant

@@ -9,9 +9,11 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/config/xml.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
+#include "tools/setup/adopt_settings.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
 #include "tools/setup/setup.h"
@@ -34,9 +36,9 @@ cluster_manager_switch(struct mu_adopt *adopt, const struct mu_doc *before, cons
     }
     if (!code) {
         *ret_left = mu_adopt_list_other_nodes(adopt, cib, true);
-        (void)mu_handover_convert_cib(tool, &adopt->to.manager, cib);
-        code = mu_handover_save_cib(tool, cib, adopt->to.saved_cib);
+        code = mu_handover_convert_cib(tool, &adopt->to.manager, &cib, NULL);
     }
+    code = code ? code : mu_handover_save_cib(tool, cib, adopt->to.saved_cib);
     code = code ? code : mu_adopt_sbd_save_marker(adopt, cib);
     if (code || mu_adopt_save_unit_enabled(adopt, &adopt->from) ||
         mu_adopt_save_unit_enabled(adopt, &adopt->to) ||
@@ -57,10 +59,13 @@ cluster_manager_switch(struct mu_adopt *adopt, const struct mu_doc *before, cons
 }
 
 static void
-plan_print(const struct mu_adopt *adopt, const struct mu_doc *cib)
+plan_print(const struct mu_adopt *adopt, const struct mu_doc *cib, const struct mu_review *review)
 {
     mu_output_format("%s will take over from %s on this node:\n", adopt->to.manager.name,
                      adopt->from.manager.name);
+    for (size_t i = 0; i < review->steps.count; i++) {
+        mu_output_format("  %s\n", review->steps.items[i]);
+    }
     if (adopt->is_first) {
         mu_output_line("  enable maintenance mode: resources keep running, but "
                        "are not monitored until all nodes have switched");
@@ -71,6 +76,14 @@ plan_print(const struct mu_adopt *adopt, const struct mu_doc *cib)
                      "maintenance mode if no resource would be affected\n",
                      adopt->from.manager.service, adopt->to.manager.service);
     mu_adopt_sbd_print_plan(adopt, cib);
+    for (size_t i = 0; i < review->warnings.count; i++) {
+        mu_tool_warn(adopt->tool, "%s", review->warnings.items[i]);
+    }
+    if (adopt->is_first && adopt->machine.conf.nodes_count > 1) {
+        mu_output_format("Only the files of this node were checked; run \"%s --dry-run\" on the "
+                         "other nodes before you continue.\n",
+                         adopt->to.command);
+    }
 }
 
 /* While Pacemaker's log exists, "crm history" reads it instead of the journal.
@@ -90,15 +103,24 @@ old_log_rotate(const struct mu_adopt *adopt)
 static int
 node_hand_over(struct mu_adopt *adopt, const struct mu_doc *cib)
 {
+    struct mu_adopt_settings settings;
     const char *left = "";
     int code = mu_adopt_check(adopt, cib);
 
     adopt->is_first = !mu_handover_is_in_progress(cib);
+    code = code ? code : mu_adopt_settings_review(adopt, cib, &settings);
     if (code) {
         return adopt->is_first ? code : mu_adopt_print_remedy(adopt);
     }
     adopt->changed_count = mu_adopt_count_absent_nodes(adopt, cib);
-    plan_print(adopt, cib);
+    plan_print(adopt, cib, &settings.review);
+    if (settings.review.casualty && !adopt->tool->is_forced) {
+        code = mu_tool_fail(
+            adopt->tool,
+            "cannot hand over this node: %s needs %s; apply the remedy above, or use --force",
+            settings.review.casualty, adopt->from.manager.name);
+        return adopt->is_first ? code : mu_adopt_print_remedy(adopt);
+    }
     mu_adopt_warn_of_hooks(adopt, cib);
     if (adopt->is_first && adopt->to.manager.is_ours) {
         mu_output_line("Members of the group haclient keep their access; see "
@@ -110,6 +132,10 @@ node_hand_over(struct mu_adopt *adopt, const struct mu_doc *cib)
     code = mu_setup_confirm(adopt->tool, "Continue?");
     if (code) {
         return code;
+    }
+    mu_result_set_changed(adopt->tool, true);
+    if (mu_adopt_settings_write(adopt, &settings)) {
+        return adopt->is_first ? MU_TOOL_FAILED : mu_adopt_handle_failure(adopt, false);
     }
     (void)mu_followers_stop();
     if (cluster_manager_switch(adopt, cib, &left)) {
@@ -162,6 +188,7 @@ handover_resume(struct mu_adopt *adopt)
     struct mu_doc *cib = is_active ? mu_setup_manager_try_query_cib(adopt->tool, to) : NULL;
     bool is_marked = cib && mu_handover_is_in_progress(cib);
     bool is_silent = is_active && !cib;
+    bool is_done = cib && !is_marked && !mu_handover_is_unconfigured(cib);
     const char *absent;
 
     /* A node without a saved CIB has never left the manager that has the mark.
@@ -176,10 +203,17 @@ handover_resume(struct mu_adopt *adopt)
                             "first",
                             adopt->from.manager.name, adopt->from.manager.service);
     }
-    if (!is_saved && !is_marked) {
+    /* A node that has lost its follower still has its saved CIB. */
+    if (is_done || (!is_saved && !is_marked)) {
+        if (!adopt->tool->is_dry_run) {
+            (void)unlink(adopt->to.saved_cib);
+        }
+        mu_result_set_changed(adopt->tool, false);
         mu_output_format("%s already manages this node.\n", to->name);
         return MU_TOOL_OK;
     }
+    /* A node that waits for the others has nothing to do. */
+    mu_result_set_changed(adopt->tool, !is_active || (!is_silent && !*absent));
     if (adopt->tool->is_dry_run) {
         mu_output_format("The handover to %s would continue.\n", to->name);
         return MU_TOOL_OK;

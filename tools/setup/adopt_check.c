@@ -177,13 +177,14 @@ mu_adopt_check(const struct mu_adopt *adopt, const struct mu_doc *cib)
                             adopt->from.manager.is_ours ? "muster status" : "crm_mon -1");
     }
     code = mu_adopt_sbd_check(adopt, cib);
-    if (code || mu_handover_is_in_progress(cib)) {
+    if (code) {
         return code;
     }
-    return *absent ? mu_tool_fail(tool,
-                                  "%s is not running on %s; start it on those "
-                                  "nodes, or remove those nodes from the cluster "
-                                  "first",
-                                  adopt->from.manager.name, absent)
-                   : mu_handover_check(tool, &adopt->to.manager, cib);
+    return *absent && !mu_handover_is_in_progress(cib)
+               ? mu_tool_fail(tool,
+                              "%s is not running on %s; start it on those "
+                              "nodes, or remove those nodes from the cluster "
+                              "first",
+                              adopt->from.manager.name, absent)
+               : mu_handover_check(tool, &adopt->to.manager, cib);
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/setup/adopt.h"
 #include "tools/setup/adopt_sbd.h"
 #include "tools/setup/followers.h"
@@ -172,6 +173,7 @@ mu_adopt_continue_after_start(struct mu_adopt *adopt, const char *left)
         (void)unlink(adopt->to.saved_cib);
         mu_output_format("%s manages this cluster.\n", name);
     } else if (progress == PROGRESS_COMPLETE && !(left && *left)) {
+        mu_result_set_changed(adopt->tool, true);
         code = finish(adopt, true);
         if (!code && adopt->is_returning) {
             mu_output_format("%s manages this cluster as before.\n", name);

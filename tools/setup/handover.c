@@ -6,9 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "adopt/cib_review.h"
 #include "base/text.h"
 #include "base/value.h"
 #include "crm/values.h"
+#include "model/cib_pacemaker3.h"
 #include "model/cib_request.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
@@ -137,8 +139,9 @@ mu_handover_save_cib(struct mu_tool *tool, const struct mu_doc *cib, const char 
     return file_save(tool, &text, path);
 }
 
-size_t
-mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to, struct mu_doc *cib)
+/* Rewrites the durations and option names that 'to' would misread. Returns how many. */
+static size_t
+values_convert(struct mu_tool *tool, const struct mu_setup_manager *to, struct mu_doc *cib)
 {
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
@@ -148,6 +151,87 @@ mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
     }
     return mu_values_downgrade(mu_doc_edit(cib, configuration)) +
            mu_values_convert_all(&tool->arena, mu_doc_edit(cib, configuration));
+}
+
+/* Pacemaker 3 starts with schema 4.0, which lacks <master> and more. If its own upgrade fails, the
+ * validation reports the cause. */
+static int
+schema_upgrade(struct mu_tool *tool, const struct mu_setup_manager *to, struct mu_doc **cib,
+               struct mu_review *review)
+{
+    struct mu_doc *upgraded = NULL;
+    char *text;
+    size_t size;
+
+    if (mu_cib_pacemaker3_pin_anonymous(&tool->arena, *cib) > 0) {
+        mu_review_add_step(review, "set globally-unique=false in clones with clone-node-max, "
+                                   "because Pacemaker 3 has another default");
+    }
+    mu_doc_set(mu_doc_edit(*cib, mu_doc_root(*cib)), "validate-with", "pacemaker-3.10");
+    if (mu_handover_save_cib(tool, *cib, scratch_file)) {
+        return MU_TOOL_FAILED;
+    }
+    if (mu_setup_manager_upgrade_cib(tool, to, scratch_file) &&
+        mu_tool_read_file(tool, scratch_file, &text, &size) == 0) {
+        upgraded = mu_xml_parse(mu_tool_span(text, size));
+    }
+    (void)unlink(scratch_file);
+    if (upgraded) {
+        mu_review_add_step(review, "convert the configuration with \"cibadmin --upgrade\"");
+        mu_cib_review_upgrade(review, *cib, upgraded);
+        mu_doc_free(*cib);
+        *cib = upgraded;
+    }
+    return MU_TOOL_OK;
+}
+
+/* The configuration is loaded into a new CIB, whose versions therefore apply to it. */
+static int
+schema_convert(struct mu_tool *tool, const struct mu_setup_manager *to, struct mu_doc **cib,
+               struct mu_review *review)
+{
+    const char *text;
+    int rc =
+        mu_setup_manager_run_tool(tool, to, (const char *[]){"cibadmin", "--empty", NULL}, &text);
+    const char *xml = rc ? NULL : strstr(text, "<cib");
+    MU_XML_AUTO struct mu_doc *empty = xml ? mu_xml_parse(mu_tool_span(xml, strlen(xml))) : NULL;
+
+    if (!empty) {
+        return mu_tool_fail(tool,
+                            "cannot determine the schema of %s; for the cause, run \"%s/cibadmin "
+                            "--empty\"",
+                            to->name, to->programs);
+    }
+    if (mu_cib_pacemaker3_is_required(mu_doc_root(empty)) &&
+        schema_upgrade(tool, to, cib, review)) {
+        return MU_TOOL_FAILED;
+    }
+    mu_doc_copy_attributes(mu_doc_edit(*cib, mu_doc_root(*cib)), mu_doc_root(empty));
+    return MU_TOOL_OK;
+}
+
+int
+mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
+                        struct mu_doc **cib, struct mu_review *review)
+{
+    struct mu_review unused = {.arena = &tool->arena};
+    size_t count = values_convert(tool, to, *cib);
+
+    review = review ? review : &unused;
+    if (count > 0) {
+        mu_review_add_step(review,
+                           "%s would misread %zu setting%s; the handover converts such settings, "
+                           "for example PT2M to 2min and fencing-enabled to stonith-enabled",
+                           to->name, count, count == 1 ? "" : "s");
+    }
+    if (!to->is_ours) {
+        return schema_convert(tool, to, cib, review);
+    }
+    if (mu_cib_pacemaker3_pin_defaults(&tool->arena, *cib) > 0) {
+        mu_review_add_step(review, "set globally-unique=true in clones with clone-node-max, "
+                                   "which is the default only in Pacemaker 3");
+    }
+    return MU_TOOL_OK;
 }
 
 /* Runs a program of 'manager'; 'purpose' completes "cannot ...". */
@@ -251,11 +335,12 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager, const s
                               manager->name);
 }
 
+/* Other names with "#" are internal to a manager, but agents and administrators set #health. */
 static bool
 is_attribute_copied(const char *name)
 {
-    return name && *name != '#' && strcmp(name, "shutdown") != 0 &&
-           strcmp(name, "probe_complete") != 0;
+    return name && (*name != '#' || strncmp(name, "#health", strlen("#health")) == 0) &&
+           strcmp(name, "shutdown") != 0 && strcmp(name, "probe_complete") != 0;
 }
 
 /* The status that a new manager neither receives nor finds by probing. */
@@ -276,14 +361,12 @@ int
 mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to, const struct mu_doc *cib)
 {
     MU_XML_AUTO struct mu_doc *expected = mu_doc_copy(cib);
-    size_t count = mu_handover_convert_cib(tool, to, expected);
-    int code;
+    bool is_started = mu_handover_is_in_progress(cib);
+    int code = mu_handover_convert_cib(tool, to, &expected, NULL);
 
-    if (count > 0) {
-        mu_output_format("%s would misread %zu setting%s; the handover "
-                         "converts such settings, for example PT2M to 2min and "
-                         "fencing-enabled to stonith-enabled.\n",
-                         to->name, count, count == 1 ? "" : "s");
+    /* "muster verify" would reject a later node for an agent that only other nodes need. */
+    if (code || (is_started && to->is_ours)) {
+        return code;
     }
     matches_remove(expected, is_untransferred_status);
     code = mu_handover_save_cib(tool, expected, scratch_file);
@@ -296,6 +379,10 @@ mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to, const
                             "%s does not accept the configuration; correct the "
                             "errors above",
                             to->name);
+    }
+    if (is_started) {
+        (void)unlink(scratch_file);
+        return MU_TOOL_OK;
     }
     return plan_check(tool, to, cib);
 }
@@ -516,7 +603,7 @@ configuration_copy(struct mu_tool *tool, const struct mu_setup_manager *to,
 
     mu_text_buffer_init(&text, &tool->arena);
     matches_remove(bare, is_saved_attribute_set);
-    (void)mu_handover_convert_cib(tool, to, bare);
+    (void)values_convert(tool, to, bare);
     mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(bare), "configuration"), 0, &text);
     return file_save(tool, &text, scratch_file)
                ? MU_TOOL_FAILED

@@ -13,6 +13,7 @@
 
 #include <stdbool.h>
 
+#include "adopt/review.h"
 #include "base/attr.h"
 #include "doc/doc.h"
 #include "tools/common/cli/tool.h"
@@ -34,7 +35,8 @@ MU_NODISCARD int mu_handover_save_cib(struct mu_tool *tool, const struct mu_doc 
                                       const char *path);
 
 /* Checks that 'to' would accept 'cib' and, unless --force is given, leave all
- * services alone. Changes nothing. Returns an exit code. */
+ * services alone. In a handover that is in progress, checks only Pacemaker's
+ * schema. Changes nothing. Returns an exit code. */
 MU_NODISCARD int mu_handover_check(struct mu_tool *tool, const struct mu_setup_manager *to,
                                    const struct mu_doc *cib);
 
@@ -60,9 +62,9 @@ void mu_handover_wait_probes(struct mu_tool *tool, const struct mu_setup_manager
 MU_NODISCARD int mu_handover_leave_maintenance(struct mu_tool *tool,
                                                const struct mu_setup_manager *to);
 
-/* Rewrites the durations and option names in 'cib' that 'to' would misread.
- * Returns how many. */
-size_t mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
-                               struct mu_doc *cib);
+/* Converts '*cib' to the schema with which 'to' starts, and rewrites what 'to' would misread.
+ * '*cib' can be replaced. 'review' gets the changes, unless it is null. Returns an exit code. */
+MU_NODISCARD int mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
+                                         struct mu_doc **cib, struct mu_review *review);
 
 #endif /* MU_TOOLS_SETUP_HANDOVER_H */

@@ -94,6 +94,21 @@ mu_setup_manager_run_tool(struct mu_tool *tool, const struct mu_setup_manager *m
     return tool_run(tool, manager, words, true, ret_text);
 }
 
+bool
+mu_setup_manager_upgrade_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                             const char *path)
+{
+    char *variables[] = {mu_text_make(&tool->arena, "CIB_file=%s", path), NULL};
+    const struct mu_capture capture = {
+        .timeout_ms = PROGRAM_MS, .size_max = OUTPUT_SIZE_MAX, .variables = variables};
+    const char *argv[] = {mu_text_make(&tool->arena, "%s/cibadmin", manager->programs), "--upgrade",
+                          "--force", NULL};
+    char *text;
+    size_t size;
+
+    return mu_capture_run(&tool->arena, &capture, argv, &text, &size) == 0;
+}
+
 struct mu_doc *
 mu_setup_manager_try_query_cib(struct mu_tool *tool, const struct mu_setup_manager *manager)
 {

@@ -33,6 +33,10 @@ bool mu_setup_manager_is_active(const struct mu_setup_manager *manager);
 int mu_setup_manager_run_tool(struct mu_tool *tool, const struct mu_setup_manager *manager,
                               const char *const *words, const char **ret_text);
 
+/* Converts the CIB in 'path' to its newest schema, in place. Returns whether that succeeded. */
+bool mu_setup_manager_upgrade_cib(struct mu_tool *tool, const struct mu_setup_manager *manager,
+                                  const char *path);
+
 /* Gets its configuration with the status; the caller frees the document. Prints any error. Returns
  * an exit code. */
 MU_NODISCARD int mu_setup_manager_query_cib(struct mu_tool *tool,
