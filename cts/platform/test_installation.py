@@ -75,7 +75,7 @@ class Installation(unittest.TestCase):
         self.machine.run(BARE)
         return self.machine.run
 
-    def check_system(self):
+    def check_system(self, prefix=""):
         """Leaves a service, the console and the witness running."""
         run, wait = self.machine.run, self.machine.wait
         run("! systemctl is-active musterd muster-web && ! systemctl is-enabled musterd muster-web")
@@ -87,7 +87,7 @@ class Installation(unittest.TestCase):
         wait(f"muster wait --timeout 1 && {SERVICE}", "the service runs")
         run("useradd -m -G muster,muster-job anna && echo anna:test-word | chpasswd && muster cluster web enable")
         login = json.dumps({"user": "anna", "password": "test-word"})
-        run(f"curl -fsS --noproxy '*' --cacert {WEB_PEM} --json '{login}' https://localhost:7630/api/login")
+        run(f"curl -fsS --noproxy '*' --cacert {prefix}{WEB_PEM} --json '{login}' https://localhost:7630/api/login")
         run("su - anna -c 'muster job run --wait -- touch done' && test -f /home/anna/done")
         run("test -f /etc/pam.d/muster-web && logrotate -d /etc/logrotate.d/muster")
         self.assertEqual(run(f"systemctl is-active {UNITS}").split(), ["active"] * 4)
@@ -117,7 +117,7 @@ class Source(Installation):
         self.assertEqual(run("find /usr/libexec/muster /usr/local/libexec/muster /usr/lib/ocf -type d ! -perm -5",
                              check=False), "")
         run("ldconfig -p | grep libmuster")
-        self.check_system()
+        self.check_system(run("test ! -d /usr/local/etc/muster || echo /usr/local"))
         run(f"umask 077; make -C {build} install install-names", timeout=600)
         self.check_names()
         run("systemctl disable --now musterd muster-guard muster-web muster-web-login.socket muster-witness")
