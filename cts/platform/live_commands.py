@@ -7,7 +7,8 @@ The third node is shut down, and is the target of fencing. For each call it comp
 status, the standard output, and the power actions that the fence agents got.
 
 Not compared: times, versions, error texts, the order of lines, the node that ran an agent,
-and how often a failed action was repeated.
+and how often a failed action was repeated. On Debian 13, Pacemaker needs the package
+python3-pacemaker to run Linux-HA plugins.
 """
 
 import argparse
@@ -85,6 +86,8 @@ def generate_fencing(rng: random.Random, name: str) -> Iterator[str]:
             "-M -a fence_recorder", "-M -a fence_none", "-D none", "-R none", "-C node3",
             "-r node3 -i 12 -v none"), 4)
     yield from (f"-d '{target}' -i {index + 1}" for index in range(len(levels)))
+    # Pacemaker keeps an empty entry for a node, which would hide later levels with a pattern.
+    yield f"-d '{target}'"
     yield from (f"-D {device}" for device in devices)
     yield "-H '*' --cleanup"
 

@@ -238,8 +238,7 @@ class Commands(unittest.TestCase):
 
     def test_what_only_others_have_is_refused_with_advice(self):
         for words, advice in (
-                (("stonith_admin", "--unfence", "beta"), "unfenced automatically"),
-                (("stonith_admin", "-Q", "power"), "muster fence check"),
+                (("pacemakerd", "--standby"), "muster node standby"),
                 (("pacemakerd", "--shutdown"), "muster cluster stop")):
             done = self.call(*words)
             self.assertEqual(done.returncode, 64, words)

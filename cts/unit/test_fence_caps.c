@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "model/fence_caps.h"
+#include "model/fence_plugin.h"
 
 #define SPAN(text) ((struct mu_span){(const unsigned char *)(text), strlen(text)})
 
@@ -252,6 +253,25 @@ START_TEST(plugs_are_found_in_a_list)
 }
 END_TEST
 
+/* stonith(8) would exit with 0 for each of the refused calls, without fencing. */
+START_TEST(a_plugin_gets_only_calls_that_fence)
+{
+    struct mu_call call = {.purpose = MU_CALL_ACT, .name = "reboot", .action = "reboot"};
+    const char *arguments[3];
+    struct mu_errbuf err;
+
+    ck_assert_int_eq(mu_fence_plugin_translate(&call, "n1", arguments, &err), 0);
+    ck_assert_str_eq(arguments[1], "reset");
+    ck_assert_int_eq(mu_fence_plugin_translate(&call, "-V", arguments, &err), -ENOTSUP);
+    ck_assert_int_eq(mu_fence_plugin_translate(&call, "n1&", arguments, &err), -ENOTSUP);
+    call.action = "stat";
+    ck_assert_int_eq(mu_fence_plugin_translate(&call, "n1", arguments, &err), -ENOTSUP);
+    call.action = "poweron";
+    ck_assert_int_eq(mu_fence_plugin_translate(&call, "n1", arguments, &err), -ENOTSUP);
+    ck_assert(mu_fence_plugin_is_type("apcsmart") && !mu_fence_plugin_is_type("external/../x"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -265,6 +285,7 @@ main(void)
     tcase_add_test(tcase, unknown_and_simple_agents_reboot_too);
     tcase_add_test(tcase, what_is_no_metadata_is_refused);
     tcase_add_test(tcase, plugs_are_found_in_a_list);
+    tcase_add_test(tcase, a_plugin_gets_only_calls_that_fence);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -650,6 +650,24 @@ START_TEST(a_device_is_used_for_its_own_nodes)
 }
 END_TEST
 
+#define IPMI(id, params) \
+    "<primitive id='" id "' class='stonith' type='external/ipmi'><instance_attributes id='" id \
+    "-i'>" PAIR(id "-h", "hostname", "n1") params "</instance_attributes></primitive>"
+
+START_TEST(a_plugin_for_one_host_fences_no_other)
+{
+    configure(IPMI("plain", PAIR("a", "port", "623"))
+                  IPMI("any", PAIR("b", "pcmk_host_check", "none"))
+                      IPMI("both", PAIR("c", "pcmk_host_list", "n1 n2"))
+                          IPMI("alias", PAIR("d", "pcmk_host_list", "n2")),
+              "");
+    ck_assert(knows("plain", "n1") && !knows("plain", "n2"));
+    ck_assert(knows("any", "n1") && !knows("any", "n2"));
+    ck_assert(knows("both", "n1") && !knows("both", "n2"));
+    ck_assert(!knows("alias", "n1") && knows("alias", "n2"));
+}
+END_TEST
+
 /* Every form that is written in clusters out there means the same node. */
 START_TEST(a_map_is_read_in_all_its_forms)
 {
@@ -855,6 +873,7 @@ main(void)
     tcase_add_test(tcase, the_cache_keeps_nodes_apart_where_it_must);
     tcase_add_test(tcase, the_cache_knows_who_coordinates);
     tcase_add_test(tcase, a_device_is_used_for_its_own_nodes);
+    tcase_add_test(tcase, a_plugin_for_one_host_fences_no_other);
     tcase_add_test(tcase, a_map_is_read_in_all_its_forms);
     tcase_add_test(tcase, parameters_of_devices_are_judged);
     tcase_add_test(tcase, a_delay_may_be_one_for_each_node);

@@ -44,7 +44,7 @@ mu_attribute_mark_parse(const char *value)
     if (mu_text_format(digits, sizeof(digits), "%.*s", (int)length, value)) {
         options.delay_ms = mu_value_number(digits, 0);
     }
-    if (value[length] == ':' && mu_text_is_id(value + length + 1)) {
+    if (value[length] == ':' && value[length + 1]) {
         options.set = value + length + 1;
     }
     return options;

@@ -17,6 +17,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/context.h"
+#include "tools/pcmk/dialect.h"
 #include "tools/pcmk/result.h"
 
 enum { FENCER_ERROR = -201, OUTPUT_SIZE_MAX = 1 << 20 };
@@ -245,7 +246,8 @@ validation_result_print(struct mu_tool *tool, const char *agent, int rc, const c
         mu_output_xml(mu_pcmk_xml_wrap(
             &tool->arena, 1, "validate",
             (const char *[]){"agent", agent, "valid", rc == 0 ? "true" : "false", NULL},
-            mu_pcmk_xml_command_output(&tool->arena, rc, output, errors)));
+            mu_pcmk_xml_command_output(
+                &tool->arena, mu_pcmk_is_v3() && rc != FENCER_ERROR ? -rc : rc, output, errors)));
         return;
     }
     mu_output_format("Validation of %s %s\n", agent, rc == 0 ? "succeeded" : "failed");
@@ -293,7 +295,8 @@ mu_pcmk_agents_validate(struct mu_tool *tool, const char *agent, const char *opt
     validation_result_print(tool, agent,
                             rc == 0               ? 0
                             : error == -ETIMEDOUT ? -ETIME
-                                                  : FENCER_ERROR,
+                            : errors              ? FENCER_ERROR
+                                                  : -ENODATA,
                             size > 0 ? output : NULL, errors);
     return rc == 0 ? MU_PCMK_OK : error == -ETIMEDOUT ? MU_PCMK_TIMEOUT : MU_PCMK_ERROR;
 }

@@ -207,6 +207,8 @@ fence_write(const struct mu_classic_writer *writer, const json_t *fence, bool is
     const char *target = mu_field_text(fence, "target");
     const char *action = mu_field_text(fence, "action");
     const char *by = or_empty(mu_field_text(fence, "by"));
+    const char *client = mu_field_text_or(fence, "client", "musterd");
+    const char *origin = mu_field_text_or(fence, "origin", by);
     const char *end =
         strcmp(state, "pending") == 0
             ? NULL
@@ -217,12 +219,12 @@ fence_write(const struct mu_classic_writer *writer, const json_t *fence, bool is
     }
     mu_classic_page_add_entry(
         writer->page,
-        mu_text_make(writer->arena, "%s%s of %s%s%s for musterd@%s%s %s%s%s",
+        mu_text_make(writer->arena, "%s%s of %s%s%s for %s@%s%s %s%s%s",
                      mu_names_is_among(action, "on off") ? "turning " : "", action, target,
-                     end && *by ? " by " : "", end ? by : "", by, is_latest ? " last" : "", state,
-                     end ? " at " : "", or_empty(end)),
+                     end && *by ? " by " : "", end ? by : "", client, origin,
+                     is_latest ? " last" : "", state, end ? " at " : "", or_empty(end)),
         "fence_event",
-        MU_XML_PAIRS("target", target, "action", action, "client", "musterd", "origin", by,
+        MU_XML_PAIRS("target", target, "action", action, "client", client, "origin", origin,
                      "status", strcmp(state, "successful") == 0 ? "success" : state, "exit-reason",
                      strcmp(state, "failed") == 0 ? mu_field_text(fence, "reason") : NULL,
                      "delegate", end ? by : NULL, "completed", end));

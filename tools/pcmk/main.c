@@ -81,18 +81,6 @@ static const struct {
     const char *options;
     const char *advice;
 } refusals[] = {
-    {"stonith_admin", "--unfence -U",
-     "nodes are unfenced automatically when they rejoin"},
-    {"stonith_admin", "--query -Q --list-targets -s",
-     "use \"muster fence check\" to query the devices"},
-    {"stonith_admin", "--register -R --deregister -D",
-     "fence devices are part of the configuration; use \"muster configure "
-     "primitive\""},
-    {"stonith_admin", "--register-level -r --deregister-level -d",
-     "fencing levels are part of the configuration; use \"muster configure "
-     "fencing_topology\""},
-    {"stonith_admin", "--delay -y",
-     "set pcmk_delay_base on the fence device instead"},
     {"pacemakerd", "--shutdown -S",
      "use \"muster cluster stop\" to stop the cluster on this node"},
     {"pacemakerd", "--standby -s",

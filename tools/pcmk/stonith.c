@@ -2,18 +2,23 @@
 /* stonith_admin: fence a node and wait for it, confirm that one is down, and
  * what was fenced before. dlm_stonith: how dlm_controld has a node fenced. */
 
+#include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/time.h"
+#include "base/value.h"
 #include "model/device.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "tools/common/agent/agents.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/client.h"
@@ -21,9 +26,11 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/pcmk/classic.h"
 #include "tools/pcmk/context.h"
+#include "tools/pcmk/dialect.h"
 #include "tools/pcmk/result.h"
+#include "tools/pcmk/stonith.h"
 
-enum { WAIT_MS = 120000, LONG_TOLERANCE = 1000 };
+enum { WAIT_MS = 120000, LONG_TOLERANCE = 1000, LONG_CGI, LONG_STYLESHEET, LONG_TITLE };
 enum { DLM_WAIT_MS = 300000 };
 /* So much may the clocks of two nodes be apart, and the cluster's be behind. */
 enum { CLOCKS_MS = 2000 };
@@ -31,8 +38,12 @@ enum { CLOCKS_MS = 2000 };
 struct call {
     int what; /* The letter of the action. */
     const char *node;
-    const char *agent;
-    const char *options; /* NAME=VALUE, a line each; or null. */
+    struct mu_pcmk_stonith device;
+    struct mu_classic_call html;
+    const char *client; /* For the history, or null. */
+    const char *delay;  /* As the daemon takes it, or null. */
+    bool is_broadcast;
+    bool is_node_id;
     bool is_cleanup; /* Of the history. */
     bool is_quiet;
     int64_t timeout_ms;
@@ -42,6 +53,13 @@ struct call {
 const struct option mu_pcmk_stonith_options[] = {
     {"reboot", required_argument, NULL, 'B'},
     {"fence", required_argument, NULL, 'F'},
+    {"unfence", required_argument, NULL, 'U'},
+    {"register", required_argument, NULL, 'R'},
+    {"deregister", required_argument, NULL, 'D'},
+    {"register-level", required_argument, NULL, 'r'},
+    {"deregister-level", required_argument, NULL, 'd'},
+    {"query", required_argument, NULL, 'Q'},
+    {"list-targets", required_argument, NULL, 's'},
     {"confirm", required_argument, NULL, 'C'},
     {"history", required_argument, NULL, 'H'},
     {"last", required_argument, NULL, 'h'},
@@ -58,6 +76,13 @@ const struct option mu_pcmk_stonith_options[] = {
     {"timeout", required_argument, NULL, 't'},
     {"tag", required_argument, NULL, 'T'},
     {"tolerance", required_argument, NULL, LONG_TOLERANCE},
+    {"device", required_argument, NULL, 'v'},
+    {"index", required_argument, NULL, 'i'},
+    {"delay", required_argument, NULL, 'y'},
+    {"as-node-id", no_argument, NULL, 'n'},
+    {"html-cgi", no_argument, NULL, LONG_CGI},
+    {"html-stylesheet", required_argument, NULL, LONG_STYLESHEET},
+    {"html-title", required_argument, NULL, LONG_TITLE},
     MU_PCMK_RESULT_OPTIONS,
     {"quiet", no_argument, NULL, 'q'},
     {NULL, 0, NULL, 0},
@@ -85,10 +110,11 @@ has_watchdog(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     return mu_lease_read_policy(arena, config, snapshot->now_ms).is_on;
 }
 
-/* Lists the enabled devices that can fence 'node', or all for null. */
+/* Lists the enabled devices that can fence the call's node, or all without one. */
 static int
-devices_list(struct mu_tool *tool, const char *node)
+devices_list(struct mu_tool *tool, const struct call *call)
 {
+    const char *node = call->node;
     struct mu_pcmk_list list = {.title = "Registered fence devices", .label = "device"};
     const struct mu_snapshot *snapshot;
     int code = mu_pcmk_exit_of(mu_snapshot_get(tool, &snapshot));
@@ -103,7 +129,9 @@ devices_list(struct mu_tool *tool, const char *node)
         const char *port;
 
         if (mu_device_is_enabled(snapshot->config, i) &&
-            (!node || mu_device_knows(&tool->arena, &context, node, &port))) {
+            (!node || (mu_device_knows(&tool->arena, &context, node, &port) &&
+                       mu_pcmk_stonith_has_target(tool, &call->device,
+                                                  snapshot->config->resources[i].id)))) {
             *mu_vec_add(&tool->arena, &list.items) = snapshot->config->resources[i].id;
         }
     }
@@ -120,6 +148,9 @@ forget(struct mu_tool *tool, const struct call *call)
 {
     const char *node = strcmp(call->node, "*") == 0 ? NULL : call->node;
 
+    if (!call->is_quiet) {
+        mu_pcmk_result_info(tool, "cleaning up fencing-history for node %s", call->node);
+    }
     return mu_pcmk_exit_of(mu_request_send(
         tool, "cleanup",
         (const char *[]){"name", "fencing", "node", node, NULL}));
@@ -134,13 +165,92 @@ option_add(struct mu_tool *tool, struct call *call, int option)
     const char *pair = option == 'o' ? optarg
                        : value ? mu_text_make(&tool->arena, "%s=%s", optarg, value)
                                : "";
+    const char *name = mu_arena_strndup(&tool->arena, pair, strcspn(pair, "="));
+    struct mu_pair *slot = MU_FIND(one, call->device.options.items, call->device.options.count,
+                                   strcmp(one->name, name) == 0);
 
-    if (!strchr(pair, '=') || strchr(pair, '\n')) {
+    if (!*name || !strchr(pair, '=') || strchr(pair, '\n')) {
         return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "Invalid option: -%c %s",
                                     option, optarg);
     }
-    call->options = mu_text_make(&tool->arena, "%s%s\n",
-                                 call->options ? call->options : "", pair);
+    slot = slot ? slot : mu_vec_add(&tool->arena, &call->device.options);
+    *slot = (struct mu_pair){name, pair + strlen(name) + 1};
+    return MU_PCMK_OK;
+}
+
+static int
+duration_take(struct mu_tool *tool, struct call *call, int option)
+{
+    int64_t ms;
+
+    if (option == 'y' && strcmp(optarg, "-1") == 0) {
+        call->delay = "none";
+    } else if (mu_text_parse_user_duration(optarg, &ms) < 0) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "invalid duration \"%s\"", optarg);
+    } else if (option == 'y') {
+        call->delay = mu_text_make(&tool->arena, "%lldms", (long long)ms);
+    } else {
+        *(option == 't' ? &call->timeout_ms : &call->tolerance_ms) = ms;
+    }
+    return MU_PCMK_OK;
+}
+
+static int
+option_take(struct mu_tool *tool, struct call *call, int option)
+{
+    struct mu_pcmk_stonith *device = &call->device;
+
+    switch (option) {
+    case '?':
+        return MU_PCMK_USAGE;
+    case 'o':
+    case 'e':
+        return option_add(tool, call, option);
+    case 't':
+    case 'y':
+    case LONG_TOLERANCE:
+        return duration_take(tool, call, option);
+    case 'i':
+        return mu_text_parse_int64(optarg, &device->index) < 0
+                   ? mu_pcmk_result_error(tool, MU_PCMK_USAGE, "invalid index \"%s\"", optarg)
+                   : MU_PCMK_OK;
+    case 'v':
+        device->devices =
+            device->devices ? mu_text_make(&tool->arena, "%s,%s", device->devices, optarg) : optarg;
+        break;
+    case 'a':
+        device->agent = optarg;
+        break;
+    case 'b':
+        call->is_broadcast = true;
+        break;
+    case 'c':
+        call->is_cleanup = true;
+        break;
+    case 'n':
+        call->is_node_id = true;
+        break;
+    case 'q':
+        call->is_quiet = true;
+        break;
+    case 'T':
+        tool->message = optarg; /* Why, for the record. */
+        break;
+    case LONG_CGI:
+        call->html.has_cgi_head = true;
+        break;
+    case LONG_STYLESHEET:
+        call->html.style = optarg;
+        break;
+    case LONG_TITLE:
+        call->html.title = optarg;
+        break;
+    default:
+        call->what = option;
+        call->node = device->name = strchr("LIMK", option) ? NULL : optarg;
+        device->is_removal = option == 'D' || option == 'd';
+        break;
+    }
     return MU_PCMK_OK;
 }
 
@@ -149,71 +259,25 @@ read_words(struct mu_tool *tool, int argc, char **argv, struct call *call)
 {
     int c;
 
-    while ((c = mu_pcmk_result_getopt(tool, argc, argv,
-                                      mu_pcmk_stonith_options)) != -1) {
-        switch (c) {
-        case 'B':
-        case 'F':
-        case 'C':
-        case 'H':
-        case 'h':
-        case 'l':
-            call->what = c;
-            call->node = optarg;
-            break;
-        case 'L':
-        case 'I':
-        case 'M':
-        case 'K':
-            call->what = c;
-            break;
-        case 'o':
-        case 'e':
-            if (option_add(tool, call, c)) {
-                return MU_PCMK_USAGE;
-            }
-            break;
-        case 'a':
-            call->agent = optarg;
-            break;
-        case 'c':
-            call->is_cleanup = true;
-            break;
-        case 'q':
-            call->is_quiet = true;
-            break;
-        case 't':
-        case LONG_TOLERANCE:
-            if (mu_text_parse_user_duration(optarg, c == 't' ? &call->timeout_ms
-                                                             : &call->tolerance_ms) < 0) {
-                (void)fprintf(
-                    stderr, "stonith_admin: invalid duration \"%s\"\n", optarg);
-                return MU_PCMK_USAGE;
-            }
-            break;
-        case 'T':
-            tool->message = optarg; /* Why, for the record. */
-            break;
-        case '?':
+    while ((c = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_stonith_options)) != -1) {
+        if (option_take(tool, call, c)) {
             return MU_PCMK_USAGE;
-        default: /* What changes nothing here. */
-            break;
         }
     }
     if (call->what == 0 || optind < argc) {
-        (void)fprintf(stderr, "stonith_admin: expected --reboot, --fence, "
-                              "--confirm or --history, followed by a node\n");
-        return MU_PCMK_USAGE;
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "expected one command; see \"stonith_admin --help\"");
     }
-    if (call->options && call->what != 'K') {
-        (void)fprintf(stderr, "stonith_admin: --option requires --validate; "
-                              "configure fence devices as cluster resources\n");
-        return MU_PCMK_USAGE;
+    if (call->device.options.count > 0 && !strchr("KR", call->what)) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "--option requires --validate or --register");
     }
-    if ((call->what == 'M' || call->what == 'K') && !call->agent) {
-        (void)fprintf(stderr, "stonith_admin: missing option --agent\n");
-        return MU_PCMK_USAGE;
+    if (strchr("MKR", call->what) && !call->device.agent) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "missing option --agent");
     }
+    call->device.timeout_ms = call->timeout_ms;
+    call->client = mu_text_make(&tool->arena, "stonith_admin%s%s.%d", tool->message ? "." : "",
+                                tool->message ? tool->message : "", (int)getpid());
     return MU_PCMK_OK;
 }
 
@@ -230,15 +294,15 @@ fencing_of(struct mu_tool *tool, json_t **ret_fencing)
     return code;
 }
 
-/* The one that was asked for last and was to end the node: to be let in, as it
- * is at each start with some devices, is no fencing. */
+/* Returns the node's latest fencing; for --unfence, its latest operation of any kind. */
 static const json_t *
-newest(const json_t *fencing, const char *node)
+newest(const json_t *fencing, const struct call *call)
 {
     const json_t *found = NULL;
 
     mu_field_foreach_in(one, fencing) {
-        if (mu_field_text_equals(one, "target", node) && !mu_field_text_equals(one, "action", "on") &&
+        if (mu_field_text_equals(one, "target", call->node) &&
+            (call->what == 'U' || !mu_field_text_equals(one, "action", "on")) &&
             (!found || mu_field_time_or(one, "asked", 0) >= mu_field_time_or(found, "asked", 0))) {
             found = one;
         }
@@ -261,6 +325,9 @@ outcome(const json_t *one)
 static bool
 is_sufficient(const struct call *call, const json_t *one)
 {
+    if (call->what == 'U') {
+        return mu_field_text_equals(one, "action", "on");
+    }
     return call->what != 'F' || mu_field_text_equals(one, "action", "off");
 }
 
@@ -268,16 +335,31 @@ static int
 fence_request(struct mu_tool *tool, const struct call *call)
 {
     const char *action = call->what == 'F' ? "off" : call->what == 'B' ? "reboot" : NULL;
+    struct mu_client_answer answer = {.takes_refusal = true};
+    json_t *request;
+    int code;
 
-    return mu_pcmk_exit_of(mu_request_send(
-        tool, "fence", (const char *[]){"node", call->node, "action", action, NULL}));
+    if (tool->file) {
+        return mu_pcmk_exit_of(mu_error_needs_cluster(tool));
+    }
+    request = json_pack("{s:s, s:s, s:s*, s:s*, s:s*}", "request",
+                        call->what == 'U' ? "unfence" : "fence", "node", call->node, "action",
+                        action, "client", call->client, "delay", call->delay);
+    mu_client_sign(tool, request);
+    code = mu_pcmk_exit_of(mu_client_call(tool, request, tool->timeout_ms, &answer));
+    json_decref(answer.result);
+    if (answer.error == -ENOENT && (call->what == 'U' || mu_pcmk_is_v3())) {
+        code = MU_PCMK_NOT_THERE;
+    }
+    return answer.error ? mu_pcmk_result_error(tool, code, "%s", answer.text) : code;
 }
 
 /* Waits for a fencing that ends after 'since_ms'. */
 static int
 wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
 {
-    int64_t begin_ms = mu_tool_now_ms();
+    int64_t begin_ms = mu_tool_now_ms() + mu_value_duration_ms(call->delay, 0);
+    const char *goal = call->what == 'U' ? "unfenced" : "fenced";
     int code = MU_PCMK_OK;
 
     while (!code) {
@@ -286,7 +368,7 @@ wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
         const char *word = "pending";
 
         code = fencing_of(tool, &fencing);
-        one = newest(fencing, call->node);
+        one = newest(fencing, call);
         if (one && mu_field_time_or(one, "ended", 0) >= since_ms) {
             word = is_sufficient(call, one) ? outcome(one) : "failed";
         }
@@ -295,20 +377,17 @@ wait_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
             return code;
         }
         if (strcmp(word, "failed") == 0) {
-            (void)fprintf(stderr,
-                          "%s: node \"%s\" was not fenced as requested: the fence device "
-                          "failed, or the node has rebooted or rejoined; run \"muster fence "
-                          "history\"\n",
-                          tool->program, call->node);
-            return MU_PCMK_ERROR;
+            return mu_pcmk_result_error(
+                tool, MU_PCMK_ERROR,
+                "node \"%s\" was not %s as requested: the fence device failed, or the node has "
+                "rebooted or rejoined; run \"muster fence history\"",
+                call->node, goal);
         }
         if (mu_tool_now_ms() - begin_ms > call->timeout_ms) {
-            (void)fprintf(stderr,
-                          "%s: timed out waiting for node \"%s\" to be fenced; "
-                          "fencing is still in progress; run \"muster "
-                          "status\"\n",
-                          tool->program, call->node);
-            return MU_PCMK_TIMEOUT;
+            return mu_pcmk_result_error(tool, MU_PCMK_TIMEOUT,
+                                        "timed out waiting for node \"%s\" to be %s; fencing is "
+                                        "still in progress; run \"muster status\"",
+                                        call->node, goal);
         }
         (void)nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
     }
@@ -322,11 +401,15 @@ fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
     json_auto_t *fencing = NULL;
     int64_t now_ms = mu_tool_now_ms();
     int code = fencing_of(tool, &fencing);
-    const json_t *one = newest(fencing, call->node);
+    const json_t *one = newest(fencing, call);
     const char *word = one && is_sufficient(call, one) ? outcome(one) : "failed";
     bool is_under_way = strcmp(word, "pending") == 0;
     bool is_done = strcmp(word, "success") == 0 && mu_field_time_or(one, "ended", 0) >= since_ms;
 
+    /* A later unfencing has undone an "off". */
+    if (call->what == 'F') {
+        is_done &= one == newest(fencing, &(struct call){.what = 'U', .node = call->node});
+    }
     if (code || is_done) {
         return code;
     }
@@ -359,14 +442,17 @@ is_about(const json_t *one, const char *node)
            (strcmp(node, "*") == 0 || mu_text_casecmp(node, target) == 0);
 }
 
-/* Returns the successful fencing of 'node' ("*": of any) that ended last, or null. */
+/* Returns the successful fencing of the call's node that ended last, or null. Only
+ * --history counts an unfencing, and only one that was requested. */
 static const json_t *
-last_success(const json_t *fencing, const char *node)
+last_success(const json_t *fencing, const struct call *call)
 {
     const json_t *found = NULL;
 
     mu_field_foreach_in(one, fencing) {
-        if (is_about(one, node) && !mu_field_text_equals(one, "action", "on") &&
+        if (is_about(one, call->node) &&
+            (!mu_field_text_equals(one, "action", "on") ||
+             (call->what == 'H' && mu_field_text(one, "client"))) &&
             mu_field_text_equals(one, "state", "done") &&
             (!found || mu_field_time_or(one, "ended", 0) >= mu_field_time_or(found, "ended", 0))) {
             found = one;
@@ -384,23 +470,28 @@ event_add(struct mu_text_buffer *text, const json_t *one)
     const char *target = mu_field_text(one, "target");
     const char *reason = mu_field_text(one, "reason");
     const char *by = mu_field_text(one, "by");
+    const char *client = mu_field_text_or(one, "client", "musterd");
+    const char *origin = mu_field_text_or(one, "origin", by ? by : "");
     bool is_pending = strcmp(status, "pending") == 0;
     const char *delegate = is_pending ? NULL : by;
     const char *ended =
         is_pending ? NULL : mu_classic_words_utc(text->arena, mu_field_time_or(one, "ended", 0));
 
+    if (!by && mu_field_text(one, "client") && strcmp(status, "success") == 0) {
+        delegate = "a human";
+    }
     if (mu_pcmk_result_wants_xml()) {
         mu_pcmk_result_add_element(
             text, 2, "fence_event",
-            (const char *[]){"action", action, "target", target, "client", "musterd",
-                             "origin", by ? by : "", "status", status, "extended-status",
+            (const char *[]){"action", action, "target", target, "client", client,
+                             "origin", origin, "status", status, "extended-status",
                              is_pending ? status : NULL, "exit-reason", reason,
                              "delegate", delegate, "completed", ended, NULL},
             NULL);
         return;
     }
-    mu_text_buffer_add(text, "%s%s of %s %s",
-                       mu_names_is_among(action, "on off") ? "turning " : "", action, target,
+    mu_text_buffer_add(text, "%s%s of %s %s", strcmp(action, "off") == 0 ? "turning " : "",
+                       strcmp(action, "on") == 0 ? "unfencing" : action, target,
                        strcmp(status, "success") == 0 ? "successful" : status);
     if (reason) {
         mu_text_buffer_add(text, " (%s)", reason);
@@ -409,7 +500,7 @@ event_add(struct mu_text_buffer *text, const json_t *one)
     if (delegate) {
         mu_text_buffer_add(text, "delegate=%s, ", delegate);
     }
-    mu_text_buffer_add(text, "client=musterd, origin=%s", by ? by : "");
+    mu_text_buffer_add(text, "client=%s, origin=%s", client, origin);
     if (ended) {
         mu_text_buffer_add(text, ", %s='%s'",
                            mu_pcmk_result_verbosity() > 0 ? "completed" : "last-successful",
@@ -424,7 +515,7 @@ event_add(struct mu_text_buffer *text, const json_t *one)
 static void
 history_print(struct mu_tool *tool, const struct call *call, const json_t *fencing)
 {
-    const json_t *last = last_success(fencing, call->node);
+    const json_t *last = last_success(fencing, call);
     bool is_xml = mu_pcmk_result_wants_xml();
     struct mu_text_buffer text;
     size_t count = 0;
@@ -473,15 +564,36 @@ last_print(struct mu_tool *tool, const char *node, const json_t *last)
     }
 }
 
+/* Replaces the call's node ID with the node's name, if there is such a node. */
 static int
-history(struct mu_tool *tool, const struct call *call)
+node_id_resolve(struct mu_tool *tool, struct call *call)
+{
+    json_auto_t *nodes = NULL;
+    int64_t id = mu_value_number(call->node, -1);
+    int code = mu_pcmk_nodes(tool, &nodes);
+
+    mu_field_foreach(one, nodes, "nodes") {
+        if (mu_field_number(one, "id") == id) {
+            call->node = mu_arena_strdup(&tool->arena, mu_field_text(one, "name"));
+        }
+    }
+    return code;
+}
+
+static int
+history(struct mu_tool *tool, struct call *call)
 {
     json_auto_t *fencing = NULL;
-    int code = fencing_of(tool, &fencing);
+    const char *shown = call->node;
+    int code = call->is_node_id ? node_id_resolve(tool, call) : MU_PCMK_OK;
 
+    code = code ? code : fencing_of(tool, &fencing);
     if (!code && call->what == 'h') {
-        last_print(tool, call->node, last_success(fencing, call->node));
+        last_print(tool, shown, last_success(fencing, call));
     } else if (!code) {
+        if (call->is_broadcast && !call->is_quiet) {
+            mu_pcmk_result_info(tool, "gather fencing-history from all nodes");
+        }
         history_print(tool, call, fencing);
     }
     return code;
@@ -515,38 +627,74 @@ metadata_show(struct mu_tool *tool, const char *agent)
     return code;
 }
 
+static int
+command_run(struct mu_tool *tool, struct call *call)
+{
+    switch (call->what) {
+    case 'B':
+    case 'F':
+    case 'U':
+        return fence(tool, call);
+    case 'C':
+        return mu_pcmk_exit_of(mu_request_send(
+            tool, "confirm", (const char *[]){"node", call->node, "client", call->client, NULL}));
+    case 'R':
+    case 'D':
+        return mu_pcmk_stonith_edit_device(tool, &call->device);
+    case 'r':
+    case 'd':
+        return mu_pcmk_stonith_edit_level(tool, &call->device);
+    case 'Q':
+        return mu_pcmk_stonith_monitor(tool, &call->device);
+    case 's':
+        return mu_pcmk_stonith_list_targets(tool, &call->device);
+    case 'L':
+    case 'l':
+        return devices_list(tool, call);
+    case 'I':
+        return agents_list(tool);
+    case 'M':
+        return metadata_show(tool, call->device.agent);
+    case 'K':
+        return mu_pcmk_stonith_validate(tool, &call->device);
+    default:
+        return call->is_cleanup && call->what == 'H' ? forget(tool, call) : history(tool, call);
+    }
+}
+
+/* Shows the text output in a page, as crm_mon does. glibc allows an assignment to stdout. */
+static int
+command_run_as_html(struct mu_tool *tool, struct call *call)
+{
+    FILE *output = stdout;
+    char *text = NULL;
+    size_t size;
+    FILE *memory = open_memstream(&text, &size);
+    int code;
+
+    if (!memory) {
+        return mu_pcmk_result_error(tool, MU_PCMK_ERROR, "%s", strerror(errno));
+    }
+    stdout = memory;
+    code = command_run(tool, call);
+    stdout = output;
+    (void)fclose(memory);
+    mu_output_print(mu_classic_run_make_html(tool, &call->html, text ? text : "").data);
+    free(text);
+    return code;
+}
+
 int
 mu_pcmk_stonith_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct call call = {.timeout_ms = WAIT_MS};
+    struct call call = {.timeout_ms = WAIT_MS, .html.title = "stonith_admin"};
     int code = read_words(tool, argc, argv, &call);
 
     if (code) {
         return code;
     }
-    switch (call.what) {
-    case 'B':
-    case 'F':
-        return fence(tool, &call);
-    case 'C':
-        return mu_pcmk_exit_of(mu_request_send(
-            tool, "confirm", (const char *[]){"node", call.node, NULL}));
-    case 'L':
-        return devices_list(tool, NULL);
-    case 'l':
-        return devices_list(tool, call.node);
-    case 'I':
-        return agents_list(tool);
-    case 'M':
-        return metadata_show(tool, call.agent);
-    case 'K':
-        return mu_pcmk_agents_validate(tool, call.agent,
-                                       call.options ? call.options : "",
-                                       call.timeout_ms);
-    default:
-        return call.is_cleanup && call.what == 'H' ? forget(tool, &call)
-                                                   : history(tool, &call);
-    }
+    return strcmp(mu_pcmk_result_get_format(), "html") == 0 ? command_run_as_html(tool, &call)
+                                                            : command_run(tool, &call);
 }
 
 /* Who failed, and when, in seconds since 1970; 0: it was not said. */

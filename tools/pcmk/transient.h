@@ -23,9 +23,15 @@ MU_NODISCARD int mu_pcmk_transient_local_node(struct mu_tool *tool, const char *
 struct mu_doc *mu_pcmk_transient_build_cib(struct mu_arena *arena, json_t *nodes);
 
 /* Sets an attribute of 'node', an entry of that answer, or deletes it if
- * 'value' is null. "value++" and "value+=N" add to it. 'delay' (may be null)
- * dampens the change. Returns an exit code. */
+ * 'value' is null. "value++" and "value+=N" add to it. 'delay' dampens the change;
+ * null is the attribute's own delay. Returns an exit code. */
 MU_NODISCARD int mu_pcmk_transient_set(struct mu_tool *tool, const json_t *node, const char *name,
                                        const char *value, const char *delay);
+
+/* Returns the value that was set last, even while it is dampened; or null. */
+const char *mu_pcmk_transient_get(const json_t *node, const char *name);
+
+/* Returns the value of the attribute's mark (model/attribute_mark.h), or null. */
+const char *mu_pcmk_transient_get_mark(const json_t *node, const char *name);
 
 #endif /* MU_TOOLS_PCMK_TRANSIENT_H */

@@ -22,10 +22,9 @@ static int make(struct mu_tool *tool, const char *thing, struct mu_span xml,
 static int print(struct mu_tool *tool, const struct mu_classic_call *call,
                  const struct mu_text_buffer *text);
 
-/* Returns the page that shows 'text', and asks for itself again. */
-static struct mu_text_buffer
-page_make(struct mu_tool *tool, const struct mu_classic_call *call,
-          const char *text)
+struct mu_text_buffer
+mu_classic_run_make_html(struct mu_tool *tool, const struct mu_classic_call *call,
+                         const char *text)
 {
     struct mu_text_buffer page;
 
@@ -89,7 +88,7 @@ mu_classic_run(struct mu_tool *tool, const struct mu_classic_call *call)
         mu_text_buffer_add(&text, "%s", "");
     }
     if (call->is_html) {
-        text = page_make(tool, call, text.data);
+        text = mu_classic_run_make_html(tool, call, text.data);
     }
     code = print(tool, call, &text);
     json_decref(answer);

@@ -27,4 +27,9 @@ MU_NODISCARD int mu_classic_run_make(struct mu_arena *arena,
                                      struct mu_classic_origin *origin,
                                      struct mu_classic *classic, struct mu_errbuf *err);
 
+/* Returns the HTML page that shows 'text'. */
+struct mu_text_buffer mu_classic_run_make_html(struct mu_tool *tool,
+                                               const struct mu_classic_call *call,
+                                               const char *text);
+
 #endif /* MU_TOOLS_COMMON_CLASSIC_RUN_H */
