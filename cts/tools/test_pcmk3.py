@@ -140,6 +140,14 @@ num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_
         status = self.xml("crm_mon", CIB_shadow="s")
         self.assertEqual((status.get("api-version"), status.find(".//clone").get("maintenance")), ("2.38", "true"))
 
+    def test_a_simulation_upgrades_no_shadow_copy(self):
+        self.write(schema="3.9")
+        self.call("crm_shadow -b -c s")
+        self.call("crm_simulate -S -L", CIB_shadow="s")
+        self.assertIn("pacemaker-3.9", self.call("cibadmin -Q", CIB_shadow="s"))
+        self.call("crm_attribute -N a -n maintenance -v true", CIB_shadow="s")
+        self.assertIn("Started a (maintenance)", self.call("crm_mon -1", CIB_shadow="s"))
+
     def test_an_injected_start_failure_is_fatal(self):
         self.call("crm_simulate -x cib.xml -O cib.xml -i worker:0_start_0@a=1")
         self.assertEqual(self.saved().find(".//*[@name='fail-count-worker:0#start_0']").get("value"), "INFINITY")

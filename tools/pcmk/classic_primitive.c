@@ -43,19 +43,33 @@ mu_classic_get_description(const struct mu_classic_writer *writer, const struct 
                                                      : NULL;
 }
 
-const char *
-mu_classic_get_unmanaged_flag(const struct mu_tree_item *item)
+/* The maintenance of the cluster, or of a node that runs a primitive, counts too. */
+static bool
+is_in_maintenance(const struct mu_classic *classic, const struct mu_tree_item *item)
 {
-    if (item->is_in_maintenance) {
-        return mu_pcmk_dialect_choose("unmanaged", "maintenance");
+    for (uint32_t i = 0; item->kind == MU_RESOURCE_PRIMITIVE && i < item->nodes_count; i++) {
+        if (classic->plan->nodes_before[item->nodes[i]].is_in_maintenance) {
+            return true;
+        }
     }
-    return item->is_managed ? NULL : "unmanaged";
+    return item->is_in_maintenance || classic->snapshot->config->options.maintenance_mode;
 }
 
 const char *
-mu_classic_get_maintenance(const struct mu_tree_item *item)
+mu_classic_get_unmanaged_flag(const struct mu_classic_writer *writer,
+                              const struct mu_tree_item *item)
 {
-    return mu_pcmk_dialect_choose(NULL, mu_classic_bool_text(item->is_in_maintenance));
+    if (mu_pcmk_is_v3() && is_in_maintenance(writer->classic, item)) {
+        return "maintenance";
+    }
+    return item->is_managed && !item->is_in_maintenance ? NULL : "unmanaged";
+}
+
+const char *
+mu_classic_get_maintenance(const struct mu_classic_writer *writer, const struct mu_tree_item *item)
+{
+    return mu_pcmk_dialect_choose(NULL,
+                                  mu_classic_bool_text(is_in_maintenance(writer->classic, item)));
 }
 
 static void
@@ -73,7 +87,7 @@ flags_write(const struct mu_classic_writer *writer, const struct mu_tree_item *i
             ? mu_text_make(writer->arena, "target-role:%s", item->wanted)
             : NULL,
         item->is_blocked    ? "blocked"
-        : !item->is_managed ? mu_classic_get_unmanaged_flag(item)
+        : !item->is_managed ? mu_classic_get_unmanaged_flag(writer, item)
                             : NULL,
         item->is_failure_ignored ? "failure ignored" : NULL,
     };
@@ -133,10 +147,10 @@ primitive_xml_write(const struct mu_classic_writer *writer, const struct mu_tree
             role_or_pending_label(writer, item), "target_role", item->wanted, "active",
             mu_classic_bool_text(mu_classic_is_active(item, false)), "orphaned",
             mu_classic_bool_text(item->is_removed), "blocked",
-            mu_classic_bool_text(item->is_blocked), "maintenance", mu_classic_get_maintenance(item),
-            "managed", mu_classic_bool_text(item->is_managed), "failed",
-            mu_classic_bool_text(item->is_failed), "failure_ignored",
-            mu_classic_bool_text(item->is_failure_ignored), "nodes_running_on",
+            mu_classic_bool_text(item->is_blocked), "maintenance",
+            mu_classic_get_maintenance(writer, item), "managed",
+            mu_classic_bool_text(item->is_managed), "failed", mu_classic_bool_text(item->is_failed),
+            "failure_ignored", mu_classic_bool_text(item->is_failure_ignored), "nodes_running_on",
             mu_classic_number(writer->arena, item->nodes_count), "pending",
             is_monitoring(writer, item) ? "Monitoring" : NULL, "locked_to",
             item->locked_to == MU_CONFIG_NONE ? NULL

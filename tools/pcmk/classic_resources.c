@@ -41,7 +41,7 @@ static const char *
 heading_flags(const struct mu_classic_writer *writer, const struct mu_tree_item *item,
               const char *first, const char *second)
 {
-    const char *unmanaged = mu_classic_get_unmanaged_flag(item);
+    const char *unmanaged = mu_classic_get_unmanaged_flag(writer, item);
     const char *disabled = is_disabled(item) ? "disabled" : NULL;
     const char *flags[] = {first, second, mu_pcmk_dialect_choose(unmanaged, disabled),
                            mu_pcmk_dialect_choose(disabled, unmanaged)};
@@ -70,7 +70,7 @@ group_heading_open(const struct mu_classic_writer *writer, const struct mu_tree_
         "group",
         MU_XML_PAIRS("id", group->id, "number_resources",
                      mu_classic_number(writer->arena, (int64_t)group->children.count),
-                     "maintenance", mu_classic_get_maintenance(group), "managed",
+                     "maintenance", mu_classic_get_maintenance(writer, group), "managed",
                      mu_classic_bool_text(is_managed(group)), "disabled",
                      mu_classic_bool_text(is_disabled(group)), "description",
                      mu_classic_get_description(writer, group)));
@@ -234,7 +234,7 @@ clone_heading_open(const struct mu_classic_writer *writer, const struct mu_tree_
         "clone",
         MU_XML_PAIRS("id", clone->id, "multi_state", mu_classic_bool_text(clone->is_promotable),
                      "unique", mu_classic_bool_text(clone->is_unique), "maintenance",
-                     mu_classic_get_maintenance(clone), "managed",
+                     mu_classic_get_maintenance(writer, clone), "managed",
                      mu_classic_bool_text(is_managed(clone)), "disabled",
                      mu_classic_bool_text(is_disabled(clone)), "failed", "false", "failure_ignored",
                      "false", "target_role", target_role_holder(clone)->wanted, "description",
@@ -335,7 +335,7 @@ bundle_write(const struct mu_classic_writer *writer, const struct mu_tree_item *
     const struct mu_config_bundle *bundle =
         classic->snapshot->config->resources[item->index].bundle;
     const char *image = bundle->image ? bundle->image : "";
-    const char *unmanaged = mu_classic_get_unmanaged_flag(item);
+    const char *unmanaged = mu_classic_get_unmanaged_flag(writer, item);
     bool is_unique = bundle->replicas_per_host > 1;
 
     mu_classic_page_open_list(
@@ -347,7 +347,7 @@ bundle_write(const struct mu_classic_writer *writer, const struct mu_tree_item *
         "bundle",
         MU_XML_PAIRS("id", item->id, "type", bundle->runtime, "image", image, "unique",
                      mu_classic_bool_text(is_unique), "maintenance",
-                     mu_classic_get_maintenance(item), "managed",
+                     mu_classic_get_maintenance(writer, item), "managed",
                      mu_classic_bool_text(is_managed(item)), "failed", "false", "description",
                      mu_classic_get_description(writer, item)));
     for (size_t i = 0; i < classic->replicas.count; i++) {

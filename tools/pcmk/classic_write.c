@@ -270,7 +270,8 @@ fencing_write(const struct mu_classic_writer *writer)
 }
 
 static void
-ticket_write(const struct mu_classic_writer *writer, const struct mu_status_ticket *ticket)
+ticket_write(const struct mu_classic_writer *writer, const struct mu_status_ticket *ticket,
+             bool has_state)
 {
     const char *state = ticket->is_granted ? "granted" : "revoked";
     const char *last = ticket->last_granted_s < 0
@@ -285,7 +286,8 @@ ticket_write(const struct mu_classic_writer *writer, const struct mu_status_tick
         "ticket",
         MU_XML_PAIRS("id", ticket->id, "status", state, "standby",
                      mu_classic_bool_text(ticket->is_standby), "last-granted", last, "granted",
-                     ticket->is_granted ? mu_pcmk_dialect_choose(NULL, "true") : NULL));
+                     has_state && mu_pcmk_is_v3() ? mu_classic_bool_text(ticket->is_granted)
+                                                  : NULL));
 }
 
 /* A ticket that only a constraint names counts as revoked. */
@@ -312,7 +314,8 @@ tickets_write(const struct mu_classic_writer *writer)
         const struct mu_status_ticket revoked = {.id = ids[i].name, .last_granted_s = -1};
         uint32_t place = mu_index_find(&places, ids[i].name);
 
-        ticket_write(writer, place < status->tickets_count ? &status->tickets[place] : &revoked);
+        ticket_write(writer, place < status->tickets_count ? &status->tickets[place] : &revoked,
+                     place < status->tickets_count);
     }
     (void)mu_classic_page_close_list(writer->page);
 }

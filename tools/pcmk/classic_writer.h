@@ -109,9 +109,11 @@ const char *mu_classic_get_description(const struct mu_classic_writer *writer,
                                        const struct mu_tree_item *item);
 
 /* Returns "maintenance", "unmanaged" or null. */
-const char *mu_classic_get_unmanaged_flag(const struct mu_tree_item *item);
+const char *mu_classic_get_unmanaged_flag(const struct mu_classic_writer *writer,
+                                          const struct mu_tree_item *item);
 
 /* Returns the XML attribute "maintenance", which only Pacemaker 3 has; else null. */
-const char *mu_classic_get_maintenance(const struct mu_tree_item *item);
+const char *mu_classic_get_maintenance(const struct mu_classic_writer *writer,
+                                       const struct mu_tree_item *item);
 
 #endif /* MU_TOOLS_PCMK_CLASSIC_WRITER_H */

@@ -107,8 +107,8 @@ mu_pcmk_xml_show_access(struct mu_tool *tool, const struct mu_doc *doc, const ch
         reason = mu_cib_file_strerror(MU_CIB_FILE_INVALID);
     }
     if (reason) {
-        (void)fprintf(stderr, "Could not evaluate access per request (%s, error: %s)\n", user,
-                      reason);
+        (void)fprintf(stderr, "%sCould not evaluate access per request (%s, error: %s)\n",
+                      mu_pcmk_dialect_choose("", "cibadmin: "), user, reason);
         return MU_PCMK_INVALID;
     }
     if (strcmp(form, "auto") == 0) {

@@ -13,7 +13,9 @@
 #include <unistd.h>
 
 #include "explain/annotate.h"
+#include "model/cib_schema.h"
 #include "model/cib_update.h"
+#include "model/cib_upgrade.h"
 #include "model/params.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/snapshot.h"
@@ -449,12 +451,19 @@ plan_compute_and_simulate(struct run *run)
     return status_write(run, false);
 }
 
+static bool
+is_on_shadow(const struct run *run)
+{
+    const char *shadow = getenv("CIB_shadow");
+
+    return shadow && *shadow && !run->source;
+}
+
 /* A shadow copy keeps the changes even without --in-place. */
 static int
 resulting_cib_save(struct run *run)
 {
-    const char *shadow = getenv("CIB_shadow");
-    bool is_kept = has_option(run, "X") || (shadow && *shadow && !run->source);
+    bool is_kept = has_option(run, "X") || is_on_shadow(run);
     int code = cib_write(run, option_value(run, 'O'));
 
     if (code || !is_kept || !run->simulation.has_changed) {
@@ -484,6 +493,9 @@ simulate(struct run *run)
     code = run->source || (run->tool->file && !run->is_filtered)
                ? mu_pcmk_simulate_input_check(run->tool, run->simulation.doc)
                : MU_PCMK_OK;
+    if (!code && mu_pcmk_is_v3() && !is_on_shadow(run)) {
+        (void)mu_cib_upgrade_to(&run->tool->arena, run->simulation.doc, MU_CIB_SCHEMA_4_0);
+    }
     code = code ? code : status_write(run, true);
     if (!code && has_option(run, "udfigrbeqw")) {
         code = events_inject(run);

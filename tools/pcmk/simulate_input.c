@@ -44,9 +44,6 @@ mu_pcmk_simulate_input_check(struct mu_tool *tool, struct mu_doc *doc)
     if (version < MU_CIB_SCHEMA_SUPPORTED) {
         schema_upgrade(&tool->arena, doc, version);
     }
-    if (mu_pcmk_is_v3()) {
-        (void)mu_cib_upgrade_to(&tool->arena, doc, MU_CIB_SCHEMA_4_0);
-    }
     if (!mu_cib_file_is_acceptable(tool, doc, &err)) {
         (void)mu_tool_fail_errbuf(tool, "the configuration", &err);
         return MU_PCMK_INVALID;
