@@ -12,7 +12,7 @@ from spelling import option
 STAMPS = [("3.20.0", "4.0")] * 4 + [("3.20.0", "3.10"), ("3.20.0", "3.9")] + [("3.16.1", "3.9")] * 2
 FORMATS = ["--output-as=xml"] * 6 + ["--output-as=text", "--output-as=none", "--output-to=out.txt"]
 # For each tool, the share of its calls that get one of these arguments.
-ADDED = {
+ADDED: dict[str, tuple[float, list[str]]] = {
     "attrd_updater": (0.3, ["--wait=local", "--utilization"]),
     "cibadmin": (0.1, ["--score"]),
     "crm_attribute": (0.2, ["--score"] * 6 + ["--wait=no", "--wait=local", "--wait=cluster", "--wait=never"]),
@@ -43,9 +43,10 @@ UNTESTED = {"attrd_updater --pattern": "needs a running cluster"}
 
 def element_call(rng: random.Random) -> list[str]:
     name = rng.choice(["description"] * 4 + ["type", "nosuch"])
+    extras: list[list[str]] = [[], ["-f"], ["--output-as=xml"]]
     return ["crm_resource", "--element", "-r", rng.choice(["web", "web", "made", "shop", "cart", "caches", "cache"]),
             *rng.choice([option(rng, "-g -d", name), ["-p", name, "-v", "text"]]),
-            *rng.choice([[], ["-f"], ["--output-as=xml"]])]
+            *rng.choice(extras)]
 
 
 def new_calls(rng: random.Random, tool: str) -> list[Call]:
@@ -54,7 +55,7 @@ def new_calls(rng: random.Random, tool: str) -> list[Call]:
                 Call([tool, "--upgrade", "--force"])]
     kinds = {"crm_attribute": ["cluster"], "crm_resource": ["primitive", "fencing"]}
     if tool in kinds and rng.random() < 0.01:
-        return [Call([tool, f"--list-options={rng.choice([*kinds[tool], 'other'])}", *rng.choice([[], ["--all"]])])]
+        return [Call([tool, f"--list-options={rng.choice([*kinds[tool], 'other'])}", *["--all"] * rng.randrange(2)])]
     return [Call(element_call(rng))] if tool == "crm_resource" and rng.random() < 0.08 else []
 
 
@@ -74,7 +75,7 @@ def extend(rng: random.Random, sequence: Sequence) -> Sequence:
     calls = []
     for call in sequence.calls:
         tool, *arguments = map(convert, call.argv)
-        share, choices = ADDED.get(tool, (0, []))
+        share, choices = ADDED.get(tool, (0.0, [""]))
         added = [rng.choice(choices)] if rng.random() < share else []
         calls += [Call([tool, *added, *arguments], call.env, convert(call.stdin)), *new_calls(rng, tool)]
     return Sequence(convert(sequence.cib), calls, sequence.is_shadow,

@@ -60,6 +60,7 @@ class Daemon(socketserver.ThreadingUnixStreamServer):
         self.asked = []
         self.ahead_s = 1  # Of our clock.
         self.cib = None
+        self.configurations = []
         self.is_member = True  # The local node.
 
     def answer(self, asked):
@@ -72,6 +73,8 @@ class Daemon(socketserver.ThreadingUnixStreamServer):
                 {"id": 2, "name": "beta", "member": False, "attributes": {}}]}
         if asked["request"] == "cib":
             return {"xml": self.cib, "fencing": self.fencing}
+        if asked["request"] == "config":
+            self.configurations.append(asked["xml"])
         if asked["request"] == "fence":
             self.fence(asked["node"], time.time() + self.ahead_s)
         return {"fencing": self.fencing}
@@ -212,6 +215,25 @@ class Commands(unittest.TestCase):
         for words, count in ((), 3), (("-n", "start"), 1), (("-I", "10s"), 2):
             done = self.call("crm_failcount", "-r", "web", *words)
             self.assertIn(f"value={count}\n", done.stdout, words)
+
+    def test_a_cluster_gets_the_clone_default_of_pacemaker_3(self):
+        self.daemon.cib = (CIB % "web").replace("<status/>", "")
+        cloned = (CIB % "web").replace("</resources>", "</clone></resources>").replace(
+            "<resources>", '<resources><clone id="c"><meta_attributes id="m">'
+            '<nvpair id="n" name="clone-node-max" value="2"/></meta_attributes>')
+        for schema in "3.9", "4.0":
+            self.output("cibadmin", "-R", "-X", cloned.replace("3.9", schema))
+        self.assertEqual(['name="globally-unique" value="true"' in xml for xml in self.daemon.configurations],
+                         [False, True])
+
+    def test_a_pattern_deletes_permanent_attributes_in_one_change(self):
+        pairs = "".join(f'<nvpair id="{name}" name="{name}" value="1"/>' for name in ("a1", "a2", "b"))
+        self.daemon.cib = (CIB % "web").replace("<nodes/>", (
+            f'<nodes><node id="2" uname="beta"><instance_attributes id="s">{pairs}</instance_attributes>'
+            '</node></nodes>'))
+        self.assertEqual(self.output("crm_attribute", "-N", "beta", "-P", "^a", "-D").count("Deleted"), 2)
+        self.assertEqual([[pair.get("name") for pair in ET.fromstring(xml).iter("nvpair")]
+                          for xml in self.daemon.configurations], [["b"]])
 
     def test_what_is_not_obeyed_is_refused(self):
         for words in (("crm_node", "-l", "--nonsense"),

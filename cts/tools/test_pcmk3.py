@@ -96,7 +96,7 @@ num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_
     def test_exit_codes_follow_the_cib_unless_the_user_chooses(self):
         for line, old, new in (("crm_ticket -t t --grant", 4, 107), ("crm_resource -D -r no -t primitive", 105, 0),
                                ("crm_resource -r worker -d no", 0, 105), ("crm_shadow -b --reset no", 105, 64),
-                               ("crm_attribute -N a -P no -D", 64, 0)):
+                               ("crm_attribute -N a -P no -D", 64, 0), ("crm_ticket -t t -D owner", 0, 105)):
             self.write()
             self.call(line, new)
             self.call(line, old, MUSTER_PACEMAKER="2")
@@ -127,6 +127,12 @@ num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_
             self.assertEqual(self.saved().get("admin_epoch"), "2")
             self.call("crm_attribute -n stonith-enabled -D")
             self.assertEqual(self.call("crm_verify -L --quiet", 78), "")
+
+    def test_a_ticket_is_revoked_beside_a_deletion(self):
+        """Pacemaker 3.0.0 reports success, and leaves the ticket granted."""
+        self.call("crm_ticket -t t --grant --force")
+        self.call("crm_ticket -t t --revoke -D owner --force")
+        self.assertEqual(self.call("crm_ticket -t t -G granted"), "false\n")
 
     def test_xml_output(self):
         self.xml("crm_ticket -t t --grant --force")

@@ -164,6 +164,9 @@ input_merge_into_match(const struct work *work, struct mu_doc_element *top)
         if (mu_doc_is(one, mu_doc_name(work->input)) &&
             mu_text_equal_or_null(mu_doc_get(one, "id"), id)) {
             mu_cib_update_merge(work->doc, one, work->input);
+            if (work->request->is_v3 && work->request->kind == MU_CIB_REQUEST_CREATE) {
+                mu_doc_copy_attributes(one, work->input); /* Only --modify expands NAME++. */
+            }
             return 0;
         }
     }

@@ -20,7 +20,7 @@ const struct option mu_pcmk_error_options[] = {
 
 enum family { LEGACY, RETURN, EXIT };
 
-enum { SIGNALLED = 128, CODE_MAX = 255, V2_RETURN_MIN = -1033 };
+enum { SIGNALLED = 128, CODE_MAX = 255, V2_RETURN_MIN = -1033, LEGACY_SCHEMA_UNCHANGED = 211 };
 
 /* Return codes of Pacemaker's libraries, as they appear in logs. */
 static const struct {
@@ -170,6 +170,9 @@ code_description_find(struct mu_arena *arena, enum family family, int code)
             name = strcmp(name, "error") == 0 ? "generic" : name;
             return (struct meaning){mu_text_make(arena, "pcmk_err_%s", name), returns[i].words};
         }
+    }
+    if (family == LEGACY && code == LEGACY_SCHEMA_UNCHANGED && mu_pcmk_is_v3()) {
+        return (struct meaning){NULL, "Schema is already the latest available"};
     }
     if (code < 0) {
         return (struct meaning){NULL, "Error"};

@@ -336,8 +336,7 @@ item_find(struct mu_pcmk_context *look, const struct command *command)
         return mu_pcmk_context_fail(look, MU_PCMK_NOT_THERE,
                                  "Resource '%s' not found", id);
     }
-    if (item && strchr(id, ':') &&
-        ((command->flags & NO_INSTANCE) || (command->what == 'D' && mu_pcmk_is_v3())) &&
+    if (item && (command->flags & NO_INSTANCE) && strchr(id, ':') &&
         item->parent && item->parent->kind == MU_RESOURCE_CLONE) {
         return mu_pcmk_context_fail(
             look, MU_PCMK_INVALID_PARAM,

@@ -240,8 +240,7 @@ mu_pcmk_rule_run(struct mu_tool *tool, int argc, char **argv)
             verdict.code = MU_PCMK_INVALID;
         }
         verdict_print(tool, ids[i], verdict);
-        /* The last rule decides; in Pacemaker 3, the last that is not in effect. */
-        code = verdict.code || !mu_pcmk_is_v3() ? verdict.code : code;
+        code = verdict.code; /* The last rule decides, as in Pacemaker. */
     }
     mu_cib_edit_close(&edit);
     return code;

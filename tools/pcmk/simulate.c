@@ -494,7 +494,8 @@ simulate(struct run *run)
                ? mu_pcmk_simulate_input_check(run->tool, run->simulation.doc)
                : MU_PCMK_OK;
     if (!code && mu_pcmk_is_v3() && !is_on_shadow(run)) {
-        (void)mu_cib_upgrade_to(&run->tool->arena, run->simulation.doc, MU_CIB_SCHEMA_4_0);
+        run->simulation.has_changed |=
+            mu_cib_upgrade_to(&run->tool->arena, run->simulation.doc, MU_CIB_SCHEMA_4_0);
     }
     code = code ? code : status_write(run, true);
     if (!code && has_option(run, "udfigrbeqw")) {

@@ -385,6 +385,22 @@ force_ask(const struct call *call, bool is_grant)
     }
 }
 
+static int
+force_check(const struct call *call)
+{
+    const char *granted = mu_pcmk_pairs_get(&call->set, "granted");
+    struct mu_tool *tool = call->tool;
+
+    if (!call->is_forced &&
+        (granted || mu_pcmk_pairs_get(&call->deleted, "granted"))) {
+        force_ask(call, mu_value_bool(granted, false));
+        return mu_pcmk_result_error(tool, mu_pcmk_is_v3() ? MU_PCMK_UNSAFE : MU_PCMK_NO_RIGHT,
+                                    "Ticket modification not allowed%s",
+                                    mu_pcmk_dialect_choose("", " without --force"));
+    }
+    return MU_PCMK_OK;
+}
+
 /* Commits the file, or sends 'request' to the cluster. */
 static int
 commit(struct call *call, const char *request, const char *verb)
@@ -450,12 +466,16 @@ state_change(struct call *call)
     struct mu_doc_element *state = state_find(call, call->ticket);
     struct mu_text_buffer request;
     bool was_granted = state && mu_value_bool(mu_doc_get(state, "granted"), false);
+    int code;
 
-    if (!state && call->set.all.count == 0) {
-        return mu_pcmk_is_v3()
-                   ? mu_pcmk_result_error(call->tool, MU_PCMK_NOT_THERE,
-                                          "Could not modify ticket: No such device or address")
-                   : MU_PCMK_OK;
+    if (!state && call->deleted.all.count > 0 && mu_pcmk_is_v3() &&
+        (call->is_forced || !mu_pcmk_pairs_get(&call->deleted, "granted"))) {
+        return mu_pcmk_result_error(call->tool, MU_PCMK_NOT_THERE,
+                                    "Could not modify ticket: No such device or address");
+    }
+    code = force_check(call);
+    if (code || (!state && call->set.all.count == 0)) {
+        return code;
     }
     if (!state) {
         struct mu_doc *doc = call->edit.doc;
@@ -486,7 +506,8 @@ state_change(struct call *call)
     if (mu_pcmk_is_v3() && call->deleted.all.count > 0) {
         call->edit.touched = MU_CIB_EDIT_STATUS;
     }
-    return commit(call, request.data, "modify");
+    code = commit(call, request.data, "modify");
+    return code == MU_PCMK_NO_RIGHT && mu_pcmk_is_v3() ? MU_PCMK_UNSAFE : code;
 }
 
 static bool
@@ -505,7 +526,6 @@ names_are_valid(const struct mu_pcmk_pairs *pairs)
 static int
 call_check(struct call *call)
 {
-    const char *granted = mu_pcmk_pairs_get(&call->set, "granted");
     bool has_change = call->set.all.count + call->deleted.all.count > 0;
     struct mu_tool *tool = call->tool;
 
@@ -542,14 +562,7 @@ call_check(struct call *call)
                                     "Invalid attribute; expected an XML name "
                                     "and a value of one line");
     }
-    if (!call->is_forced &&
-        (granted || mu_pcmk_pairs_get(&call->deleted, "granted"))) {
-        force_ask(call, mu_value_bool(granted, false));
-        return mu_pcmk_result_error(tool, mu_pcmk_is_v3() ? MU_PCMK_UNSAFE : MU_PCMK_NO_RIGHT,
-                                    "Ticket modification not allowed%s",
-                                    mu_pcmk_dialect_choose("", " without --force"));
-    }
-    return MU_PCMK_OK;
+    return mu_pcmk_is_v3() ? MU_PCMK_OK : force_check(call);
 }
 
 int

@@ -136,6 +136,7 @@ check(struct mu_tool *tool, struct mu_doc *doc, struct mu_pcmk_findings *finding
         return;
     }
     mu_cib_file_warn_unvalidated(doc);
+    findings->has_warning |= schema == MU_CIB_SCHEMA_NONE && mu_pcmk_is_v3();
     mu_pcmk_verify_rules(findings, doc);
     if (is_refused && !findings->has_error) {
         findings->has_error = true;

@@ -122,6 +122,9 @@ is_accepted_by_cluster(struct mu_tool *tool, const struct mu_doc *doc)
 {
     const struct mu_config *config;
 
+    if (mu_pcmk_dialect_is_forced_v3() && mu_cib_schema_doc_version(doc) == MU_CIB_SCHEMA_4_0) {
+        return false;
+    }
     return mu_cib_schema_doc_version(doc) >= MU_CIB_SCHEMA_LATEST &&
            !mu_cib_file_is_schema_removed(doc) && mu_cib_request_find_section(doc, "crm_config") &&
            mu_cib_request_find_section(doc, "nodes") &&
