@@ -19,6 +19,9 @@ CONF = test_setup.CONF
 SECRET = "7c1e9a40b3f85d26e0a47b91c5d3f862"
 OTHER = "echo 05b8e2d7a1c94f63b07e5a28d1f4c693 |"
 FILES = f"cat {CONF}; sha256sum /etc/corosync/authkey"
+# More connections than a listener keeps, which stall before or in their first TLS record.
+STALL = ("setsid -f bash -c 'for i in {1..70}; do exec {a}<>/dev/tcp/$0/5407 {b}<>/dev/tcp/$0/5407;"
+         " printf \"\\26\\3\" >&$b; done; touch /run/stalled-$0; exec sleep 600'")
 
 
 def init(*numbers, secret="/root/secret"):
@@ -60,6 +63,10 @@ class Machines(unittest.TestCase):
             result = self.good(machine, command, changed)
         return result
 
+    def stall(self, machine, address):
+        machine.run(f"{STALL} {address} >/dev/null 2>&1")
+        machine.wait(f"test -e /run/stalled-{address}", "the connections are open")
+
     def refused(self, machine, command, cause):
         result = self.result(machine, command)
         self.assertIn(cause, result.get("error", ""), result)
@@ -77,6 +84,7 @@ class Unattended(Machines):
 
         remote, first = self.start(far, f"{line} --remote"), self.start(alpha, line)
         self.refused(beta, f"{OTHER} {piped}", "wrong secret")
+        self.stall(far, "192.0.2.1")
         self.refused(beta, f"{line} --name other", '--name is "other"')
         self.good(beta, rf"printf '\357\273\277{SECRET}\r\n' | {piped}", True)
         first.result()
@@ -102,6 +110,7 @@ class Unattended(Machines):
         alpha.run("! systemctl is-active musterd")
         self.twice(alpha, "muster cluster destroy --yes --force")
         self.good(beta, line, False)
+        self.stall(far, "192.0.2.2")
         self.good(alpha, line, True)
         self.assertEqual(alpha.run(FILES), files)
 

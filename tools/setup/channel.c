@@ -5,6 +5,7 @@
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,8 @@
 enum {
     MESSAGE_SIZE_MAX = 1 << 20,
     CONNECT_MS = 10000,
+    STALL_MS = 10000, /* For a first message, and for a peer that does not read. */
+    READ_SIZE = 4096,
     ITERATIONS = 200000,
 };
 
@@ -25,6 +28,9 @@ struct mu_setup_channel {
     struct mu_tls *tls;
     char *input; /* The received part of the next message. */
     size_t length;
+    /* Only for a connection of a listener, whose socket does not block: */
+    int64_t hello_end_ms;
+    int handshake_event; /* What the handshake waits for; 0 when it is complete. */
 };
 
 int
@@ -126,12 +132,39 @@ mu_setup_channel_local_address(const struct mu_setup_channel *channel, char *buf
     }
 }
 
+/* Returns false if 'end_ms' has passed. */
+static bool
+socket_wait(const struct mu_setup_channel *channel, short event, int64_t end_ms)
+{
+    struct pollfd ready = {.fd = mu_tls_get_fd(channel->tls), .events = event};
+    int64_t left_ms = end_ms - mu_clock_now().ms;
+
+    return left_ms > 0 && poll(&ready, 1, (int)left_ms) != 0;
+}
+
+static int
+bytes_send(struct mu_setup_channel *channel, const char *data, size_t size)
+{
+    int64_t end_ms = mu_clock_now().ms + STALL_MS;
+
+    for (size_t at = 0; at < size;) {
+        ssize_t count = mu_tls_write(channel->tls, data + at, size - at);
+
+        if (count > 0) {
+            at += (size_t)count;
+        } else if (count != -EAGAIN || !socket_wait(channel, POLLOUT, end_ms)) {
+            return -EPIPE;
+        }
+    }
+    return 0;
+}
+
 int
 mu_setup_channel_send(struct mu_setup_channel *channel, json_t *message)
 {
     char *text = message ? json_dumps(message, JSON_COMPACT) : NULL;
     size_t size = text ? strlen(text) + 1 : 0; /* The NUL ends a message. */
-    int error = text ? mu_tls_send(channel->tls, text, size) : -EPIPE;
+    int error = text ? bytes_send(channel, text, size) : -EPIPE;
 
     json_decref(message);
     if (text) {
@@ -160,6 +193,25 @@ message_take(struct mu_setup_channel *channel)
     return message ? message : json_null();
 }
 
+/* Returns the number of new bytes, or -EPIPE. GnuTLS ignores the timeout for a socket that does not
+ * block. */
+static ssize_t
+input_read(struct mu_setup_channel *channel, int64_t timeout_ms)
+{
+    char *more = channel->length < MESSAGE_SIZE_MAX
+                     ? realloc(channel->input, channel->length + READ_SIZE)
+                     : NULL;
+    ssize_t count;
+
+    if (!more) {
+        return -EPIPE;
+    }
+    channel->input = more;
+    count = mu_tls_receive(channel->tls, more + channel->length, READ_SIZE, timeout_ms);
+    channel->length += count > 0 ? (size_t)count : 0;
+    return count;
+}
+
 int
 mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms, json_t **ret_message)
 {
@@ -167,23 +219,14 @@ mu_setup_channel_receive(struct mu_setup_channel *channel, int64_t timeout_ms, j
 
     while (!(*ret_message = message_take(channel))) {
         int64_t left_ms = end_ms - mu_clock_now().ms;
-        char *more = channel->length < MESSAGE_SIZE_MAX
-                         ? realloc(channel->input, channel->length + 4096)
-                         : NULL;
-        ssize_t count;
+        ssize_t count = left_ms > 0 ? input_read(channel, left_ms) : -ETIMEDOUT;
 
-        if (!more) {
-            return -EPIPE;
+        if (count < 0) {
+            return (int)count;
         }
-        channel->input = more;
-        if (left_ms <= 0) {
+        if (count == 0 && !socket_wait(channel, POLLIN, end_ms)) {
             return -ETIMEDOUT;
         }
-        count = mu_tls_receive(channel->tls, more + channel->length, 4096, left_ms);
-        if (count < 0) {
-            return -EPIPE;
-        }
-        channel->length += (size_t)count;
     }
     return json_is_object(*ret_message) ? 0 : -EPIPE;
 }
@@ -216,4 +259,129 @@ mu_setup_channel_free(struct mu_setup_channel *channel)
     mu_tls_free(channel->tls);
     free(channel->input);
     free(channel);
+}
+
+/* ---- Listeners ------------------------------------------------------------------------ */
+
+static enum mu_tls_fault
+listener_key_find(void *user, const char *identity, struct mu_tls_key *ret_key)
+{
+    (void)identity;
+    *ret_key = ((const struct mu_setup_listener *)user)->key;
+    return MU_TLS_FAULT_NONE;
+}
+
+static struct mu_setup_channel *
+pending_take(struct mu_setup_listener *listener, size_t at)
+{
+    struct mu_setup_channel *channel = listener->pending[at];
+
+    listener->count--;
+    for (size_t i = at; i < listener->count; i++) {
+        listener->pending[i] = listener->pending[i + 1];
+    }
+    return channel;
+}
+
+static void
+pending_add(struct mu_setup_listener *listener)
+{
+    const struct mu_tls_config config = {
+        .fd = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK),
+        .find_key = listener_key_find,
+        .user = listener};
+    struct mu_tls *tls = config.fd < 0 ? NULL : mu_tls_new(&config);
+    struct mu_setup_channel *channel = tls ? malloc(sizeof(*channel)) : NULL;
+
+    if (!channel) {
+        mu_tls_free(tls);
+        return;
+    }
+    if (listener->count == MU_SETUP_PENDING_COUNT_MAX) {
+        mu_setup_channel_free(pending_take(listener, 0));
+    }
+    *channel = (struct mu_setup_channel){
+        .tls = tls, .hello_end_ms = mu_clock_now().ms + STALL_MS, .handshake_event = POLLIN};
+    listener->pending[listener->count++] = channel;
+}
+
+/* Returns 0 with the first message, -EAGAIN, -EACCES or -EPIPE. */
+static int
+pending_advance(struct mu_setup_channel *channel, json_t **ret_hello)
+{
+    enum mu_tls_fault fault = MU_TLS_FAULT_NONE;
+
+    if (channel->handshake_event) {
+        channel->handshake_event = mu_tls_handshake(channel->tls, &fault);
+    }
+    if (fault) {
+        return fault == MU_TLS_FAULT_WRONG_KEY ? -EACCES : -EPIPE;
+    }
+    while (!(*ret_hello = message_take(channel))) {
+        ssize_t count = channel->handshake_event ? 0 : input_read(channel, 1);
+
+        if (count <= 0) {
+            return count < 0 ? -EPIPE : -EAGAIN;
+        }
+    }
+    return 0;
+}
+
+/* One round of mu_setup_channel_accept(). */
+static int
+pending_poll(struct mu_setup_listener *listener, int64_t timeout_ms,
+             struct mu_setup_channel **ret_channel, json_t **ret_hello)
+{
+    struct pollfd ready[MU_SETUP_PENDING_COUNT_MAX + 1] = {0};
+    size_t count = listener->count;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct mu_setup_channel *one = listener->pending[i];
+
+        ready[i].fd = mu_tls_get_fd(one->tls);
+        ready[i].events = one->handshake_event == POLLOUT ? POLLOUT : POLLIN;
+    }
+    ready[count] = (struct pollfd){.fd = listener->fd, .events = POLLIN};
+    (void)poll(ready, count + 1, (int)timeout_ms);
+    for (size_t i = count; i-- > 0;) {
+        struct mu_setup_channel *one = listener->pending[i];
+        int error = ready[i].revents ? pending_advance(one, ret_hello) : -EAGAIN;
+
+        if (!error) {
+            *ret_channel = pending_take(listener, i);
+            return 0;
+        }
+        if (error != -EAGAIN || mu_clock_now().ms > one->hello_end_ms) {
+            mu_setup_channel_free(pending_take(listener, i));
+        }
+        if (error == -EACCES) {
+            return error;
+        }
+    }
+    if (ready[count].revents) {
+        pending_add(listener);
+    }
+    return -ETIMEDOUT;
+}
+
+int
+mu_setup_channel_accept(struct mu_setup_listener *listener, int64_t timeout_ms,
+                        struct mu_setup_channel **ret_channel, json_t **ret_hello)
+{
+    int64_t end_ms = mu_clock_now().ms + timeout_ms;
+    int error;
+
+    do {
+        error = pending_poll(listener, timeout_ms, ret_channel, ret_hello);
+        timeout_ms = end_ms - mu_clock_now().ms;
+    } while (error == -ETIMEDOUT && timeout_ms > 0);
+    return error;
+}
+
+void
+mu_setup_channel_drop_pending(struct mu_setup_listener *listener)
+{
+    while (listener->count > 0) {
+        mu_setup_channel_free(pending_take(listener, 0));
+    }
 }

@@ -18,15 +18,33 @@
 enum {
     MU_SETUP_CHANNEL_PORT = 5405, /* Corosync has the same, of UDP. */
     MU_SETUP_ADDRESS_SIZE = 64,
+    MU_SETUP_PENDING_COUNT_MAX = 128,
 };
 
 struct mu_setup_channel;
+
+/* A listening socket, and its connections that have sent no message yet. They advance together,
+ * so one that stalls delays no other. If there are too many, the oldest is closed. */
+struct mu_setup_listener {
+    int fd;
+    struct mu_tls_key key;
+    struct mu_setup_channel *pending[MU_SETUP_PENDING_COUNT_MAX]; /* Oldest first. */
+    size_t count;
+};
 
 /* Makes the key for 'code', which takes a moment. 0 or -EIO. */
 MU_NODISCARD int mu_setup_channel_derive_key(char *code, struct mu_tls_key *ret_key);
 
 /* Returns a socket that listens at 'address', or negative errno. */
 MU_NODISCARD int mu_setup_channel_listen(const char *address, uint16_t port);
+
+/* Waits for a connection that has proven the key and sent a message, a new reference. Returns 0,
+ * -EACCES if one has another key, or -ETIMEDOUT. */
+MU_NODISCARD int mu_setup_channel_accept(struct mu_setup_listener *listener, int64_t timeout_ms,
+                                         struct mu_setup_channel **ret_channel, json_t **ret_hello);
+
+/* Closes the connections that are still pending. */
+void mu_setup_channel_drop_pending(struct mu_setup_listener *listener);
 
 /* Performs the handshake on 'fd', which it takes over. Returns 0, -EACCES if the peer has the wrong
  * code, or -EPIPE if it sends nothing valid. */

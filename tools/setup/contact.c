@@ -181,21 +181,3 @@ mu_setup_contact_pause(struct mu_setup_unattended *setup, int fd)
     (void)poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, PAUSE_MS);
     return MU_TOOL_OK;
 }
-
-int
-mu_setup_contact_accept(int listener, const struct mu_tls_key *key,
-                        struct mu_setup_channel **ret_channel, json_t **ret_hello)
-{
-    int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
-    int error = fd < 0 ? -EPIPE : mu_setup_channel_open(fd, key, MU_TLS_SERVER, ret_channel);
-
-    if (error) {
-        return error;
-    }
-    error = mu_setup_channel_receive(*ret_channel, HELLO_MS, ret_hello);
-    if (error) {
-        json_decref(*ret_hello);
-        mu_setup_channel_free(*ret_channel);
-    }
-    return error;
-}

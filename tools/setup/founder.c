@@ -18,6 +18,7 @@
 enum {
     HELLO_VALID_MS = 30000,
     SERVE_MS = 5000,  /* Then the deadline is checked, even if more machines are connecting. */
+    QUIET_MS = 500,   /* Ends that time early; shorter than the pause of a waiting machine. */
     LISTEN_MS = 3000, /* Corosync pings an absent node four times per token timeout. */
 };
 
@@ -31,7 +32,7 @@ struct founder {
     struct mu_setup_unattended *setup;
     struct mu_ringconf *conf;     /* Has one node per listed machine. */
     struct candidate *candidates; /* One per listed machine; the first is not used. */
-    int listener;
+    struct mu_setup_listener listener;
     struct mu_errbuf refusal; /* The last one, or empty. */
 };
 
@@ -124,7 +125,8 @@ candidate_record(struct founder *founder, json_t *hello, struct mu_errbuf *err)
     return true;
 }
 
-static void
+/* Returns false if no machine has come. */
+static bool
 connection_serve(struct founder *founder)
 {
     struct mu_setup_unattended *setup = founder->setup;
@@ -132,13 +134,13 @@ connection_serve(struct founder *founder)
     char local[MU_SETUP_ADDRESS_SIZE];
     uint32_t round_trip_us = 0;
     json_t *hello;
-    int error = mu_setup_contact_accept(founder->listener, &setup->key, &channel, &hello);
+    int error = mu_setup_channel_accept(&founder->listener, QUIET_MS, &channel, &hello);
 
     if (error == -EACCES) {
         mu_errbuf_set(&founder->refusal, "its secret differs");
     }
     if (error) {
-        return;
+        return error != -ETIMEDOUT;
     }
     if (!setup->node.addresses[0]) {
         mu_setup_channel_local_address(channel, local, sizeof(local));
@@ -160,6 +162,7 @@ connection_serve(struct founder *founder)
     }
     json_decref(hello);
     mu_setup_channel_free(channel);
+    return true;
 }
 
 /* If all listed machines were reinstalled, nodes that joined later can still run the cluster.
@@ -219,7 +222,6 @@ static int
 candidates_gather(struct founder *founder)
 {
     struct mu_setup_unattended *setup = founder->setup;
-    struct pollfd ready = {.fd = founder->listener, .events = POLLIN};
 
     for (;;) {
         int code = mu_setup_contact_ask_all(setup);
@@ -228,13 +230,12 @@ candidates_gather(struct founder *founder)
         if (code || setup->answer || may_create(founder)) {
             return code;
         }
-        code = mu_setup_contact_pause(setup, founder->listener);
+        code = mu_setup_contact_pause(setup, founder->listener.fd);
         if (code) {
             return code;
         }
         end_ms = mu_clock_now().ms + SERVE_MS;
-        while (mu_clock_now().ms < end_ms && poll(&ready, 1, 0) > 0) {
-            connection_serve(founder);
+        while (connection_serve(founder) && mu_clock_now().ms < end_ms) {
         }
     }
 }
@@ -271,21 +272,23 @@ mu_setup_founder_wait(struct mu_setup_unattended *setup, struct mu_ringconf *con
                               .conf = conf,
                               .candidates =
                                   mu_arena_new(arena, struct candidate, setup->hosts.count),
-                              .listener = mu_setup_channel_listen("::", MU_SETUP_SECRET_PORT)};
+                              .listener.key = setup->key};
     int code;
 
-    if (founder.listener < 0) {
-        founder.listener = mu_setup_channel_listen("0.0.0.0", MU_SETUP_SECRET_PORT);
+    founder.listener.fd = mu_setup_channel_listen("::", MU_SETUP_SECRET_PORT);
+    if (founder.listener.fd < 0) {
+        founder.listener.fd = mu_setup_channel_listen("0.0.0.0", MU_SETUP_SECRET_PORT);
     }
-    if (founder.listener < 0) {
+    if (founder.listener.fd < 0) {
         return mu_tool_fail(setup->tool,
                             "cannot listen on TCP port %d: %s; stop the program that uses it",
-                            MU_SETUP_SECRET_PORT, strerror(-founder.listener));
+                            MU_SETUP_SECRET_PORT, strerror(-founder.listener.fd));
     }
     conf->nodes = mu_arena_new(arena, struct mu_ringconf_node, setup->hosts.count);
     conf->nodes_count = 1;
     code = candidates_gather(&founder);
-    (void)close(founder.listener);
+    mu_setup_channel_drop_pending(&founder.listener);
+    (void)close(founder.listener.fd);
     conf_finish(&founder);
     return code;
 }

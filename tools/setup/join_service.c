@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Join service: a member admits the machines that have the secret; see unattended.h.
  *
- * systemd starts it for a connection to muster-join.socket, and it exits when it is idle. */
+ * systemd starts it for a connection to muster-join.socket, and it exits when it is idle. It
+ * outlasts the intervals of systemd's start and trigger limits, so no client can exceed them. */
 #include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -79,18 +80,19 @@ candidate_serve(struct mu_tool *tool, const struct mu_ringconf *conf,
 }
 
 static void
-batch_serve(struct mu_tool *tool, const struct mu_ringconf *conf, const struct mu_tls_key *key)
+batch_serve(struct mu_tool *tool, const struct mu_ringconf *conf,
+            struct mu_setup_listener *listener)
 {
     struct mu_setup_remote_candidate batch[MU_SETUP_REMOTE_BATCH_MAX];
-    struct pollfd ready = {.fd = LISTENER, .events = POLLIN};
     struct mu_setup_remote_offer offer = {0};
     int64_t end_ms = mu_clock_now().ms + BATCH_MS;
     size_t count = 0;
+    int error;
 
     do {
         struct mu_setup_remote_candidate *one = &batch[count];
-        int error = mu_setup_contact_accept(LISTENER, key, &one->channel, &one->hello);
 
+        error = mu_setup_channel_accept(listener, GATHER_MS, &one->channel, &one->hello);
         if (error == -EACCES) {
             syslog(LOG_WARNING, "join attempt rejected: the client does not have the secret");
         } else if (!error && candidate_serve(tool, conf, one)) {
@@ -100,7 +102,7 @@ batch_serve(struct mu_tool *tool, const struct mu_ringconf *conf, const struct m
             count++;
         }
     } while (count > 0 && count < MU_SETUP_REMOTE_BATCH_MAX && mu_clock_now().ms < end_ms &&
-             poll(&ready, 1, GATHER_MS) > 0);
+             error != -ETIMEDOUT);
     if (count > 0 && !mu_setup_remote_admit_prepare(
                          tool, conf->key_path ? conf->key_path : MU_SETUP_KEY, &offer)) {
         (void)mu_setup_remote_admit(tool, &offer, batch, count);
@@ -115,6 +117,7 @@ int
 mu_setup_join_service_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct pollfd ready = {.fd = LISTENER, .events = POLLIN};
+    struct mu_setup_listener *listener = mu_arena_new(&tool->arena, struct mu_setup_listener, 1);
     int is_listening = 0;
 
     if (argc > 0) {
@@ -125,14 +128,17 @@ mu_setup_join_service_run(struct mu_tool *tool, int argc, char **argv)
         return mu_tool_fail(tool, "only muster-join.socket can start this service");
     }
     openlog("muster-setup", LOG_PID, LOG_DAEMON);
-    while (poll(&ready, 1, IDLE_MS) > 0) {
+    listener->fd = LISTENER;
+    while (listener->count > 0 || poll(&ready, 1, IDLE_MS) > 0) {
         struct mu_tool round = *tool;
         struct mu_ringconf conf;
-        struct mu_tls_key key;
 
         mu_arena_init(&round.arena, ARENA_SIZE_MAX);
-        if (mu_setup_secret_load(&round, &key) && mu_local_settings_read_corosync(&round, &conf)) {
-            batch_serve(&round, &conf, &key);
+        if (mu_setup_secret_load(&round, &listener->key) &&
+            mu_local_settings_read_corosync(&round, &conf)) {
+            batch_serve(&round, &conf, listener);
+        } else if (listener->count > 0) {
+            mu_setup_channel_drop_pending(listener);
         } else {
             (void)close(accept4(LISTENER, NULL, NULL, SOCK_CLOEXEC));
         }

@@ -57,11 +57,6 @@ MU_NODISCARD int mu_setup_contact_ask_all(struct mu_setup_unattended *setup);
  * passed. Fails after the deadline or a signal. */
 MU_NODISCARD int mu_setup_contact_pause(struct mu_setup_unattended *setup, int fd);
 
-/* Takes a connection from 'listener', and reads its hello, a new reference. Returns 0, -EACCES for
- * a wrong secret, or another negative errno. */
-MU_NODISCARD int mu_setup_contact_accept(int listener, const struct mu_tls_key *key,
-                                         struct mu_setup_channel **ret_channel, json_t **ret_hello);
-
 /* founder.c: waits until a member admits this machine, or until it may create the cluster. In the
  * second case there is no answer, and 'conf' has got its nodes. */
 MU_NODISCARD int mu_setup_founder_wait(struct mu_setup_unattended *setup, struct mu_ringconf *conf);
