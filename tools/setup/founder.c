@@ -17,9 +17,11 @@
 
 enum {
     HELLO_VALID_MS = 30000,
-    SERVE_MS = 5000,  /* Then the deadline is checked, even if more machines are connecting. */
-    QUIET_MS = 500,   /* Ends that time early; shorter than the pause of a waiting machine. */
-    LISTEN_MS = 3000, /* Corosync pings an absent node four times per token timeout. */
+    SERVE_MS = 5000, /* Then the deadline is checked, even if more machines are connecting. */
+    QUIET_MS = 500,  /* Ends that time early; shorter than the pause of a waiting machine. */
+    LISTEN_MS_MIN = 3000,
+    PINGS_PER_TOKEN = 4, /* Corosync's pings to an absent node. */
+    NODES_ASSUMED = 34,  /* The token timeout grows with the cluster: 32 nodes, and a margin. */
 };
 
 struct candidate {
@@ -165,30 +167,36 @@ connection_serve(struct founder *founder)
     return true;
 }
 
-/* If all listed machines were reinstalled, nodes that joined later can still run the cluster.
- * Their Corosync keeps sending to this address. Sets the cause unless it is silent. */
-static bool
-is_corosync_silent(struct mu_setup_unattended *setup)
+/* Returns a socket on the port of a Corosync link, or -1. */
+static int
+link_bind(const char *address, unsigned link)
 {
-    struct pollfd ready = {.fd = -1, .events = POLLIN};
+    struct addrinfo *own = NULL;
+    char port[8];
+    int fd;
+
+    mu_text_format(port, sizeof(port), "%u", MU_SETUP_CHANNEL_PORT + link);
+    if (!address ||
+        getaddrinfo(address, port, &(struct addrinfo){.ai_socktype = SOCK_DGRAM}, &own)) {
+        return -1;
+    }
+    fd = socket(own->ai_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd >= 0 && bind(fd, own->ai_addr, own->ai_addrlen) < 0) {
+        (void)close(fd);
+        fd = -1;
+    }
+    freeaddrinfo(own);
+    return fd;
+}
+
+static void
+sender_record(struct mu_setup_unattended *setup, int fd)
+{
     struct sockaddr_storage from;
     socklen_t size = sizeof(from);
     char sender[MU_SETUP_ADDRESS_SIZE];
-    struct addrinfo *own = NULL;
-    int count = -1;
 
-    mu_errbuf_set(&setup->cause, "cannot use UDP port 5405 of this machine; check that it has an "
-                                 "IP address, and stop the program that uses the port");
-    if (!setup->node.addresses[0] ||
-        getaddrinfo(setup->node.addresses[0], "5405", &(struct addrinfo){.ai_socktype = SOCK_DGRAM},
-                    &own)) {
-        return false;
-    }
-    ready.fd = socket(own->ai_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (ready.fd >= 0 && bind(ready.fd, own->ai_addr, own->ai_addrlen) == 0) {
-        count = poll(&ready, 1, LISTEN_MS);
-    }
-    if (count > 0 && recvfrom(ready.fd, sender, 1, 0, (struct sockaddr *)&from, &size) >= 0 &&
+    if (recvfrom(fd, sender, 1, 0, (struct sockaddr *)&from, &size) >= 0 &&
         !getnameinfo((struct sockaddr *)&from, size, sender, sizeof(sender), NULL, 0,
                      NI_NUMERICHOST)) {
         setup->unlisted = mu_arena_strdup(&setup->tool->arena, sender);
@@ -197,10 +205,32 @@ is_corosync_silent(struct mu_setup_unattended *setup)
                       "cluster add --secret-file FILE\" or \"muster cluster destroy\"",
                       sender);
     }
-    if (ready.fd >= 0) {
-        (void)close(ready.fd);
+}
+
+/* If all listed machines were reinstalled, nodes that joined later can still run the cluster.
+ * Their Corosync keeps sending to this address, on any link. Sets the cause unless it is silent. */
+static bool
+is_corosync_silent(struct mu_setup_unattended *setup, const struct mu_token_profile *pace)
+{
+    uint32_t ping_ms = mu_token_profile_token_ms(pace, NODES_ASSUMED) / PINGS_PER_TOKEN;
+    struct pollfd links[MU_RINGCONF_LINKS_COUNT_MAX];
+    int count = -1;
+
+    mu_errbuf_set(&setup->cause, "cannot use UDP port 5405 of this machine; check that it has an "
+                                 "IP address, and stop the program that uses the port");
+    for (unsigned i = 0; i < MU_COUNT(links); i++) {
+        links[i] = (struct pollfd){.fd = link_bind(setup->node.addresses[0], i), .events = POLLIN};
     }
-    freeaddrinfo(own);
+    if (links[0].fd >= 0) {
+        count =
+            poll(links, MU_COUNT(links), ping_ms > LISTEN_MS_MIN ? (int)ping_ms : LISTEN_MS_MIN);
+    }
+    for (unsigned i = 0; i < MU_COUNT(links); i++) {
+        if (links[i].fd >= 0) {
+            sender_record(setup, links[i].fd);
+            (void)close(links[i].fd);
+        }
+    }
     return count == 0;
 }
 
@@ -215,7 +245,7 @@ may_create(struct founder *founder)
     if (!setup->node.addresses[0]) {
         setup->node.addresses[0] = mu_setup_machine_address(setup->tool);
     }
-    return is_corosync_silent(setup);
+    return is_corosync_silent(setup, &founder->conf->pace);
 }
 
 static int
