@@ -114,6 +114,12 @@ class Unattended(Machines):
         self.good(alpha, line, True)
         self.assertEqual(alpha.run(FILES), files)
 
+        # A stopped node cannot tell that alpha is online.
+        beta.run("muster cluster stop")
+        far.run("muster cluster destroy --yes --force; hostname alpha")
+        self.refused(far, "muster cluster join 192.0.2.2 --secret-file /root/secret --timeout 1",
+                     "stopped or has no quorum")
+
 
 if __name__ == "__main__":
     run_tests()

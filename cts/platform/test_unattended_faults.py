@@ -49,6 +49,42 @@ class Faults(Machines):
         self.good(first, f"{OTHER} {init(1, secret='-')}", True)
         self.assertEqual(first.run(FILES), later[0].run(FILES))
 
+    def test_replacement_waits_for_fencing(self):
+        """Also IPv6, two links, a quorum device, and machines without musterd."""
+        def boot(name, number, port):
+            machine = self.boot(name, port)
+            machine.run(f"ip address add 2001:db8::{number}/64 dev eth0 nodad;"
+                        f" ip address add 198.51.100.{number}/24 dev eth0")
+            if name == "far":
+                machine.run("rm /usr/sbin/musterd")
+            return machine
+
+        def member(number):
+            return f"{line} --address 2001:db8::{number},198.51.100.{number}"
+
+        self.network.run("sh", "-c", "ip link set lo up; ip address add 192.0.2.20/24 dev ring")
+        test_setup.Setup.start_qnetd(self)
+        line = f"{init(1)} --nodes 2001:db8::1,2001:db8::2 --quorum-device 192.0.2.20"
+        first, second, far = boot("n1", 1, 1), boot("n2", 2, 2), boot("far", 3, 3)
+        for run in self.start(first, member(1)), self.start(second, member(2)), self.start(far, line):
+            run.result()
+        self.good(far, line, False)
+        first.wait("muster cluster status | grep ': voting'", "the device votes")
+        for statement in ("property fencing-enabled=false", "primitive d ocf:heartbeat:Dummy",
+                          "clone all d", "location home far inf: n1"):
+            first.run(f"muster configure {statement}")
+        first.run("muster wait --timeout 60; muster -F configure property fencing-enabled=true")
+        for old, name, number, command in (far, "far", 3, line), (second, "n2", 2, member(2)):
+            old.run("ip link set eth0 down")
+            new = boot(name, number, number + 10)
+            first.wait(f"muster status | grep -i '{name}.*unclean'", "the node is lost", 150)
+            self.refused(new, f"{command} --timeout 8", "is not fenced yet")
+            old.end()
+            first.run(f"muster node clearstate {name} --yes --force")
+            if name == "n2":
+                self.refused(new, f"{line} --address 2001:db8::2,192.0.2.12", "address 198.51.100.2")
+            self.good(new, command, True)
+
     def test_names_and_self_fencing(self):
         machines = [self.boot(f"n{number}", number) for number in range(1, 4)]
         for own, machine in enumerate(machines, 1):

@@ -197,12 +197,47 @@ is_member(struct mu_tool *tool, const char *name)
 }
 
 static bool
-is_remote_node(struct mu_tool *tool, const char *name)
+is_remote_node(const json_t *status, const char *name)
 {
-    json_auto_t *status = mu_setup_machine_daemon_status(tool);
     const json_t *node = mu_field_find_any_case(json_object_get(status, "nodes"), "name", name);
 
     return node && mu_status_fold_is_remote(node);
+}
+
+bool
+mu_setup_admit_may_replace(const json_t *status, const char *name, struct mu_errbuf *err)
+{
+    const json_t *node = mu_live_node(status, name);
+    bool may_run = mu_field_number(node, "tasks") > 0 ||
+                   (node && mu_status_fold_is_remote(node)
+                        ? mu_field_number(node, "resources") > 0
+                        : json_array_size(json_object_get(status, "resources")) > 0);
+
+    if (may_run && (mu_field_is_true(node, "unclean") || mu_field_is_true(node, "pending"))) {
+        mu_errbuf_set(err,
+                      "node \"%s\" is not fenced yet, and might still run resources; if its "
+                      "previous machine is off or erased, run \"muster node clearstate %s\"",
+                      name, name);
+        return false;
+    }
+    return true;
+}
+
+/* Without quorum, this node cannot tell who is online, and might itself have been removed. Returns
+ * false with a message. */
+static bool
+may_admit_unattended(struct mu_tool *tool, const json_t *status, const char *name,
+                     struct mu_errbuf *err)
+{
+    if (!mu_setup_state_has_config(tool)) {
+        return true; /* The first nodes are fetching their files. */
+    }
+    if (!mu_field_is_true(json_object_get(status, "cluster"), "quorate")) {
+        mu_errbuf_set(err, "musterd is stopped or has no quorum; start the cluster, or, if too few "
+                           "nodes are left, join with a code from \"muster cluster add\"");
+        return false;
+    }
+    return mu_setup_admit_may_replace(status, name, err);
 }
 
 /* Adds the node to the nodelist, unless an interrupted attempt has left it there. Returns 0,
@@ -212,8 +247,12 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
          uint32_t round_trip_us, struct mu_errbuf *err)
 {
     const struct mu_ringconf_node *known = mu_ringconf_find_node(conf, node->name);
+    json_auto_t *status = mu_setup_machine_daemon_status(admit->tool);
 
-    if (is_remote_node(admit->tool, node->name)) {
+    if (admit->has_secret && !may_admit_unattended(admit->tool, status, node->name, err)) {
+        return -EAGAIN;
+    }
+    if (is_remote_node(status, node->name)) {
         mu_errbuf_set(err,
                       "node \"%s\" already exists as a remote node; give this machine a different "
                       "host name, or run \"muster cluster remove %s\" on a cluster node first",
@@ -232,7 +271,7 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
                                               .undo = mu_setup_members_remove_request(node->name)},
             err);
     }
-    if (is_member(admit->tool, node->name)) {
+    if (mu_field_is_true(mu_live_node(status, node->name), "online")) {
         mu_errbuf_set(err,
                       "node \"%s\" already exists and is a cluster "
                       "member; give this machine a different host name",
@@ -240,12 +279,15 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
         /* The cluster might not have noticed yet that the machine was replaced. */
         return mu_setup_contact_is_node(node->addresses[0], known) ? -EAGAIN : -EEXIST;
     }
-    if (strcmp(known->addresses[0], node->addresses[0]) != 0) {
-        mu_errbuf_set(err,
-                      "node \"%s\" already exists with the address %s; run "
-                      "\"muster cluster remove %s\" on a cluster node first",
-                      node->name, known->addresses[0], node->name);
-        return -EEXIST;
+    for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
+        if (known->addresses[i] &&
+            !mu_text_equal_or_null(node->addresses[i], known->addresses[i])) {
+            mu_errbuf_set(err,
+                          "node \"%s\" already exists with the address %s; run "
+                          "\"muster cluster remove %s\" on a cluster node first",
+                          node->name, known->addresses[i], node->name);
+            return -EEXIST;
+        }
     }
     return 0;
 }

@@ -51,6 +51,9 @@ remote_answer(struct mu_tool *tool, const json_t *hello)
                    ? json_pack("{s:b}", "joined", 1)
                    : json_pack("{s:s}", "refused", err.text);
     }
+    if (!mu_setup_admit_may_replace(status, mu_field_text(hello, "name"), &err)) {
+        return json_pack("{s:s}", "wait", err.text);
+    }
     return mu_field_is_true(node, "online")
                ? json_pack("{s:s}", "wait", "a node with this host name is online")
                : NULL;

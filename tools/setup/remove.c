@@ -18,6 +18,7 @@
 #include "tools/setup/members.h"
 #include "tools/setup/peers.h"
 #include "tools/setup/remote.h"
+#include "tools/setup/secret.h"
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
@@ -419,6 +420,11 @@ mu_setup_remove_run(struct mu_tool *tool, int argc, char **argv)
         return MU_TOOL_OK;
     }
     code = removal_run(tool, argv[0]);
+    if (!code && access(MU_SETUP_SECRET_PATH, F_OK) == 0) {
+        mu_tool_say(tool,
+                    "A removed machine that has the setup secret can join again. To replace the "
+                    "secret, run \"muster cluster add --secret-file FILE\" on each node.");
+    }
     if (!code && !tool->is_dry_run && record) {
         (void)mkdir(directory, 0700);
         (void)!mu_tool_write_file(record, "", 0);

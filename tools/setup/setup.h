@@ -62,6 +62,10 @@ void mu_setup_admit_print(struct mu_tool *tool);
 void mu_setup_admit_with_secret(struct mu_tool *tool, struct mu_setup_channel *channel,
                                 const json_t *hello);
 
+/* Returns whether an unattended machine may take the place of the node 'name', which is not online
+ * in 'status'. It may not while the previous machine might run resources; false with a message. */
+bool mu_setup_admit_may_replace(const json_t *status, const char *name, struct mu_errbuf *err);
+
 /* Parses a request to join the cluster 'conf'. Returns false with a message if it is invalid. */
 bool mu_setup_admit_parse_hello(const json_t *hello, const struct mu_ringconf *conf,
                                 struct mu_ringconf_node *ret_node, struct mu_errbuf *err);
