@@ -103,9 +103,13 @@ class Unattended(Machines):
         self.refused(beta, init(8, 9), "has no node at 192.0.2.8")
         code = self.twice(beta, "muster cluster add")["join_code"]
         self.assertEqual(self.good(beta, "muster cluster init", False)["join_code"], code)
+        self.assertEqual(self.good(far, f"muster cluster join 192.0.2.2 {code} --remote",
+                                   False)["warnings"], [])
         self.twice(beta, "muster cluster remove far")
 
+        self.good(alpha, f"{line} --no-self-fencing", False)
         self.twice(alpha, "muster cluster stop")
+        self.good(alpha, f"{line} --no-self-fencing", False)
         self.good(alpha, line, False)
         alpha.run("! systemctl is-active musterd")
         self.twice(alpha, "muster cluster destroy --yes --force")
@@ -119,6 +123,7 @@ class Unattended(Machines):
         far.run("muster cluster destroy --yes --force; hostname alpha")
         self.refused(far, "muster cluster join 192.0.2.2 --secret-file /root/secret --timeout 1",
                      "stopped or has no quorum")
+        self.refused(beta, f"{line} --no-self-fencing", "musterd is not running")
 
 
 if __name__ == "__main__":

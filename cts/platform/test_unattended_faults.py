@@ -69,6 +69,10 @@ class Faults(Machines):
         for run in self.start(first, member(1)), self.start(second, member(2)), self.start(far, line):
             run.result()
         self.good(far, line, False)
+        other = self.boot("other", 9)
+        self.refused(far, self.good(other, "muster cluster init --yes", True)["join_command"],
+                     "another cluster")
+        other.end()
         first.wait("muster cluster status | grep ': voting'", "the device votes")
         for statement in ("property fencing-enabled=false", "primitive d ocf:heartbeat:Dummy",
                           "clone all d", "location home far inf: n1"):

@@ -404,6 +404,20 @@ mu_setup_admit_with_secret(struct mu_tool *tool, struct mu_setup_channel *channe
     (void)join_request_serve(&(struct admit){.tool = tool, .has_secret = true}, channel, hello);
 }
 
+/* A remote node that is set up only asks whether this is its cluster, and does not use the code up.
+ * Returns false for any other hello. */
+static bool
+question_serve(struct mu_tool *tool, const struct mu_setup_remote_candidate *one)
+{
+    const char *name = mu_field_text(one->hello, "is_online");
+
+    if (name) {
+        (void)mu_setup_channel_send(one->channel,
+                                    json_pack("{s:b}", "online", is_member(tool, name)));
+    }
+    return name != NULL;
+}
+
 /* Takes the next connection. Returns whether it has proven the code and sent hello. */
 static bool
 joining_node_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_one)
@@ -422,7 +436,8 @@ joining_node_accept(struct admit *admit, struct mu_setup_remote_candidate *ret_o
                             "authenticate with the join code");
         return false;
     }
-    if (mu_setup_channel_receive(ret_one->channel, HELLO_MS, &ret_one->hello)) {
+    if (mu_setup_channel_receive(ret_one->channel, HELLO_MS, &ret_one->hello) ||
+        question_serve(admit->tool, ret_one)) {
         json_decref(ret_one->hello);
         mu_setup_channel_free(ret_one->channel);
         return false;

@@ -146,6 +146,10 @@ mu_setup_init_repeat(const struct mu_setup_machine *machine,
 
     mu_output_format("This machine is already node %s of cluster \"%s\".\n", machine->name,
                      machine->conf.cluster_name);
+    if (!status && !mu_setup_self_fencing_is_repeat(tool, choice)) {
+        return mu_tool_fail(tool, "cannot apply the self-fencing options: musterd is not running; "
+                                  "run \"muster cluster start\" first, or omit them");
+    }
     if (!status) {
         mu_tool_warn(tool, "musterd is not running%s; to start it, run \"muster cluster start\"",
                      choice->is_wanted || choice->is_declined

@@ -23,6 +23,8 @@
 #include "tools/setup/state.h"
 #include "tools/setup/unattended.h"
 
+#define INVALID_CODE "invalid join code \"%s\"; check it for a typing error"
+
 enum {
     CONNECT_TRIES = 12, /* The member might be busy with other machines. */
     ANSWER_MS = 300000,
@@ -114,8 +116,7 @@ channel_open(struct join *join, const char *member, const char *code_text)
     int error;
 
     if (mu_invite_parse_code(code_text, code)) {
-        return mu_tool_fail(join->tool, "invalid join code \"%s\"; check it for a typing error",
-                            code_text);
+        return mu_tool_fail(join->tool, INVALID_CODE, code_text);
     }
     error = mu_setup_channel_derive_key(code, &key) ? -EIO : -EPIPE;
     for (int i = 0; i < CONNECT_TRIES && error == -EPIPE && !mu_setup_machine_is_interrupted();
@@ -237,7 +238,11 @@ run(struct join *join, const char *member, const char *code_text)
                       join->address, "port", (int)mu_setup_state_remote_port(join->tool));
         code = key_store(join, send_and_receive(join, hello));
     }
-    return join_finish(join, code);
+    code = join_finish(join, code);
+    if (!code) {
+        mu_setup_state_write_note(join->tool, "member", member);
+    }
+    return code;
 }
 
 static int
@@ -314,16 +319,52 @@ mu_setup_remote_join_unattended(struct mu_setup_unattended *setup)
     return join_finish(&join, code ? code : key_store(&join, json_incref(setup->answer)));
 }
 
-/* A code that a member still accepts is not the one that this machine has used. */
+/* Returns whether 'member' accepts the code; the channel is then open. */
 static bool
-is_code_used_up(struct join *join, const char *member, const char *code_text)
+is_code_accepted(struct join *join, const char *member, char *code)
 {
-    char code[MU_INVITE_SIZE];
     struct mu_tls_key key;
     struct mu_errbuf err;
 
-    return !mu_invite_parse_code(code_text, code) && !mu_setup_channel_derive_key(code, &key) &&
-           mu_setup_channel_connect(member, &key, &join->channel, &err) != 0;
+    return !mu_setup_channel_derive_key(code, &key) &&
+           !mu_setup_channel_connect(member, &key, &join->channel, &err);
+}
+
+/* Fails if the code is from another cluster than that of this remote node. 'name' is null if the
+ * node is not online. */
+static int
+code_origin_check(struct join *join, const char *name, const char *member, const char *code_text)
+{
+    struct mu_tool *tool = join->tool;
+    json_auto_t *answer = NULL;
+    char code[MU_INVITE_SIZE];
+
+    if (mu_invite_parse_code(code_text, code)) {
+        return mu_tool_fail(tool, INVALID_CODE, code_text);
+    }
+    /* The member would count a used code as a wrong attempt. */
+    if (name && mu_setup_state_has_note(tool, "member", member)) {
+        return MU_TOOL_OK;
+    }
+    if (is_code_accepted(join, member, code)) {
+        if (!name) {
+            return mu_setup_remote_fail_if_set_up(tool);
+        }
+        (void)!mu_setup_channel_ask(join->channel, json_pack("{s:s}", "is_online", name), NEXT_MS,
+                                    &answer);
+    }
+    if (json_is_false(json_object_get(answer, "online"))) {
+        return mu_tool_fail(tool,
+                            "this machine is a remote node of another cluster than that of %s; "
+                            "run \"muster cluster remove %s\" in its current cluster first",
+                            member, name);
+    }
+    if (name && !mu_field_is_true(answer, "online")) {
+        mu_tool_warn(tool,
+                     "cannot check that %s is in the cluster of this node; see \"muster status\"",
+                     member);
+    }
+    return MU_TOOL_OK;
 }
 
 static int
@@ -358,8 +399,10 @@ mu_setup_remote_join(struct mu_tool *tool, const char *address, const char *code
         return code;
     }
     name = mu_setup_remote_is_configured(tool) ? online_node_name(tool) : NULL;
-    if (name || (mu_setup_remote_is_bound(tool) && is_code_used_up(&join, address, code_text))) {
-        return code_repeat(&join, name ? name : join.machine.name);
+    if (name || mu_setup_remote_is_bound(tool)) {
+        code = code_origin_check(&join, name, address, code_text);
+        mu_setup_channel_free(join.channel);
+        return code ? code : code_repeat(&join, name ? name : join.machine.name);
     }
     code = mu_setup_remote_fail_if_set_up(tool);
     if (!code && tool->is_dry_run) {

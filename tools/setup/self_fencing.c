@@ -21,6 +21,7 @@
 #include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/setup.h"
+#include "tools/setup/state.h"
 #include "whatif/rooms.h"
 
 enum { ASK_MS = 5000, ARMED_MS = 15000, PAUSE_US = 300000 };
@@ -385,8 +386,8 @@ enable_prompt(struct mu_tool *tool, const struct cluster *cluster,
     }
 }
 
-int
-mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fencing *given)
+static int
+choice_apply(struct mu_tool *tool, const struct mu_setup_self_fencing *given)
 {
     struct mu_setup_self_fencing choice = *given;
     struct cluster cluster = cluster_read(tool);
@@ -418,6 +419,36 @@ mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fen
         state_print(tool);
     }
     return code;
+}
+
+/* Returns null if no option was given. */
+static const char *
+choice_format(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
+{
+    return choice->is_wanted || choice->is_declined
+               ? mu_text_make(&tool->arena, "%d %lld %s", choice->is_wanted,
+                              (long long)choice->outage_ms, choice->witness ? choice->witness : "")
+               : NULL;
+}
+
+int
+mu_setup_self_fencing_apply(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
+{
+    const char *text = choice_format(tool, choice);
+    int code = choice_apply(tool, choice);
+
+    if (!code && text) {
+        mu_setup_state_write_note(tool, "self-fencing", text);
+    }
+    return code;
+}
+
+bool
+mu_setup_self_fencing_is_repeat(struct mu_tool *tool, const struct mu_setup_self_fencing *choice)
+{
+    const char *text = choice_format(tool, choice);
+
+    return !text || mu_setup_state_has_note(tool, "self-fencing", text);
 }
 
 int

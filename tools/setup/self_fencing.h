@@ -56,6 +56,10 @@ void mu_setup_self_fencing_preview(struct mu_tool *tool, const struct mu_setup_s
 MU_NODISCARD int mu_setup_self_fencing_apply(struct mu_tool *tool,
                                              const struct mu_setup_self_fencing *choice);
 
+/* Returns whether 'choice' is empty, or the last one that this machine has applied. */
+bool mu_setup_self_fencing_is_repeat(struct mu_tool *tool,
+                                     const struct mu_setup_self_fencing *choice);
+
 /* Returns whether the cluster of the local daemon uses self-fencing. */
 bool mu_setup_self_fencing_is_on(struct mu_tool *tool);
 

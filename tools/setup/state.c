@@ -50,6 +50,30 @@ mu_setup_state_has_config(struct mu_tool *tool)
     return rc == 0;
 }
 
+static const char *
+note_path(struct mu_tool *tool, const char *name)
+{
+    return mu_text_make(&tool->arena, "%s/setup-%s", mu_setup_state_directory(tool), name);
+}
+
+bool
+mu_setup_state_has_note(struct mu_tool *tool, const char *name, const char *text)
+{
+    char *stored;
+    size_t size;
+
+    return !mu_tool_read_file(tool, note_path(tool, name), &stored, &size) &&
+           strcmp(stored, text) == 0;
+}
+
+void
+mu_setup_state_write_note(struct mu_tool *tool, const char *name, const char *text)
+{
+    if (!mu_setup_state_has_note(tool, name, text)) {
+        (void)!mu_tool_write_file(note_path(tool, name), text, strlen(text));
+    }
+}
+
 /* Returns a descriptor that holds the lock, or a negative errno. */
 static int
 lock_take(const char *directory)

@@ -42,4 +42,9 @@ MU_NODISCARD int mu_setup_state_archive_in(struct mu_tool *tool, const char *dir
                                            const char **ret_path);
 void mu_setup_state_unarchive_in(struct mu_tool *tool, const char *directory, const char *path);
 
+/* A note is a file in the state directory by which a command recognizes its own repetition when it
+ * cannot ask the cluster. A failed write is ignored. */
+void mu_setup_state_write_note(struct mu_tool *tool, const char *name, const char *text);
+bool mu_setup_state_has_note(struct mu_tool *tool, const char *name, const char *text);
+
 #endif /* MU_TOOLS_SETUP_STATE_H */
