@@ -124,6 +124,8 @@ class Unattended(Machines):
         self.refused(far, "muster cluster join 192.0.2.2 --secret-file /root/secret --timeout 1",
                      "stopped or has no quorum")
         self.refused(beta, f"{line} --no-self-fencing", "musterd is not running")
+        self.twice(beta, "muster cluster init")
+        beta.run("systemctl is-active musterd")
 
 
 if __name__ == "__main__":

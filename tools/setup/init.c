@@ -311,6 +311,7 @@ print_plan(const struct init *init)
     if (init->is_again) {
         mu_output_format("This machine is already node %s of cluster \"%s\".\n", init->machine.name,
                          init->conf.cluster_name);
+        mu_output_line("  enable and start corosync and musterd");
         mu_setup_self_fencing_preview(init->machine.tool, &init->self_fencing, NULL);
         return;
     }
@@ -385,6 +386,15 @@ cluster_create(struct mu_tool *tool, struct init *init)
     return code;
 }
 
+/* Scripts rely on a running daemon after "init" without a secret. */
+static bool
+is_daemon_running(const struct mu_setup_machine *machine)
+{
+    json_auto_t *status = mu_setup_machine_daemon_status(machine->tool);
+
+    return status || machine->services[MU_SETUP_SERVICES_COUNT - 1].was_active;
+}
+
 int
 mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -416,7 +426,7 @@ mu_setup_init_run(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
-    if (init.is_again && mu_setup_state_has_config(tool)) {
+    if (init.is_again && mu_setup_state_has_config(tool) && is_daemon_running(&init.machine)) {
         code = mu_setup_init_repeat(&init.machine, &init.self_fencing);
         mu_setup_admit_print(tool);
         return code;
