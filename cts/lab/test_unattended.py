@@ -94,6 +94,9 @@ class Unattended(Machines):
         self.assertNotIn(SECRET, alpha.run("journalctl; muster configure show"))
 
         alpha.run("muster configure property fencing-enabled=false")
+        self.twice(alpha, "echo property batch-limit=7 | muster configure load update -")
+        alpha.run("muster configure show | sed s/batch-limit=7/batch-limit=8/ >/root/all")
+        self.twice(alpha, "muster apply /root/all")
         self.good(far, f"{line} --remote", False)
         self.good(far, "muster cluster join 192.0.2.1 0113-TZ60-0000-000A --remote"
                        " --address 192.0.2.3", False)

@@ -34,7 +34,11 @@ struct mu_muster_input {
     char *text;
     size_t size;
     const char *mode;
+    bool is_changed; /* By mu_muster_input_put(); set only for a JSON result. */
 };
+
+/* Commits 'input', and reports whether that is a change. Returns an exit code. */
+MU_NODISCARD int mu_muster_input_commit(struct mu_tool *tool, struct mu_muster_input *input);
 
 /* Reads 'path', or standard input for "-", into 'input'. Returns an exit code. */
 MU_NODISCARD int mu_muster_input_read(struct mu_tool *tool, const char *path,
@@ -46,49 +50,42 @@ int mu_muster_input_put(struct mu_cib_edit *edit, void *context);
 /* Puts 'text', in XML or the crm language, into the document. 'mode' is
  * replace, update, push, or apply, which is push and leaves all nodes; 'thing'
  * names the text in errors. */
-MU_NODISCARD int mu_muster_configure_put(struct mu_cib_edit *edit,
-                                         const char *thing, const char *text,
-                                         size_t size, const char *mode);
+MU_NODISCARD int mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
+                                         const char *text, size_t size, const char *mode);
 
 /* Applies 'text' of the crm language, called 'thing' in errors, and says what
  * is to be said. Returns an exit code. */
-MU_NODISCARD int
-mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
-                          const char *text, size_t size,
-                          const struct mu_crm_options *options);
+MU_NODISCARD int mu_muster_configure_apply(struct mu_cib_edit *edit, const char *thing,
+                                           const char *text, size_t size,
+                                           const struct mu_crm_options *options);
 
 /* Says what may not work, or not do what was meant, since the change that
  * 'edit' holds. */
 void mu_muster_configure_warn(const struct mu_cib_edit *edit);
 
 /* The same of the object 'name' alone, which a command has changed. */
-void mu_muster_configure_warn_of(const struct mu_cib_edit *edit,
-                                 const char *name);
+void mu_muster_configure_warn_of(const struct mu_cib_edit *edit, const char *name);
 
 /* Appends the selected objects to 'text'. Returns an exit code. */
-MU_NODISCARD int
-mu_muster_configure_print(struct mu_tool *tool, const struct mu_doc *doc,
-                          bool is_xml, const struct mu_crm_selection *selection,
-                          struct mu_text_buffer *text);
+MU_NODISCARD int mu_muster_configure_print(struct mu_tool *tool, const struct mu_doc *doc,
+                                           bool is_xml, const struct mu_crm_selection *selection,
+                                           struct mu_text_buffer *text);
 
 /* Puts the names of the objects that the draft changed in the place of the word
  * "changed". Returns an exit code. */
-MU_NODISCARD int mu_muster_draft_expand(struct mu_tool *tool,
-                                        const char *const **words,
+MU_NODISCARD int mu_muster_draft_expand(struct mu_tool *tool, const char *const **words,
                                         size_t *count);
 
 /* Merges the draft in 'folder' into what 'tool' works on and commits it; the
  * draft stays. Returns an exit code. */
-MU_NODISCARD int mu_muster_draft_merge(struct mu_tool *tool, const char *folder,
-                                       bool is_forced);
+MU_NODISCARD int mu_muster_draft_merge(struct mu_tool *tool, const char *folder, bool is_forced);
 
 /* Lets the options of the session, or of the person, take effect. */
 void mu_muster_options_take(struct mu_tool *tool);
 
 /* Runs the statement "delete ..." or "rename ..." when what it
  * names does not run, or was stopped with --force. */
-int mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
-                         mu_tool_function *statement);
+int mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv, mu_tool_function *statement);
 
 /* Judges a change that replaces much at once. One that leaves no service in the
  * configuration while some run comes from an empty or damaged file: it is
@@ -103,8 +100,7 @@ MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
 
 /* Runs a command that acts on this machine and only prints messages, and
  * implements --format json and --message for it. Returns its exit code. */
-int mu_muster_setup_run_and_log(struct mu_tool *tool, mu_tool_function *run, int argc,
-                         char **argv);
+int mu_muster_setup_run_and_log(struct mu_tool *tool, mu_tool_function *run, int argc, char **argv);
 
 /* Tells whether the program runs as "crm"; see muster-pacemaker(7). */
 static inline bool

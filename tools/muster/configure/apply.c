@@ -12,6 +12,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/cli/result.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
@@ -374,6 +375,9 @@ apply_cluster(struct apply *apply)
         if (edit.was_refused) {
             continue; /* It is planned anew on what is there now. */
         }
+        if (!code) {
+            mu_result_set_changed(tool, apply->input.is_changed);
+        }
         if (code || !report.revision) {
             return code;
         }
@@ -403,7 +407,7 @@ mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
     }
     if (tool->file) {
         tool->is_waiting = false;
-        return mu_cib_edit_run(tool, mu_muster_input_put, &apply.input);
+        return mu_muster_input_commit(tool, &apply.input);
     }
     tool->draft = NULL;
     return apply_cluster(&apply);

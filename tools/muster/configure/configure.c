@@ -239,10 +239,22 @@ mu_muster_input_read(struct mu_tool *tool, const char *path, struct mu_muster_in
 int
 mu_muster_input_put(struct mu_cib_edit *edit, void *context)
 {
-    const struct mu_muster_input *load = context;
+    struct mu_muster_input *load = context;
+    int code = mu_muster_configure_put(edit, load->thing, load->text, load->size, load->mode);
 
-    return mu_muster_configure_put(edit, load->thing, load->text, load->size,
-                                   load->mode);
+    load->is_changed = !code && edit->tool->is_json && mu_cib_edit_has_changed(edit);
+    return code;
+}
+
+int
+mu_muster_input_commit(struct mu_tool *tool, struct mu_muster_input *input)
+{
+    int code = mu_cib_edit_run(tool, mu_muster_input_put, input);
+
+    if (!code) {
+        mu_result_set_changed(tool, input->is_changed);
+    }
+    return code;
 }
 
 int
@@ -268,7 +280,7 @@ mu_muster_configure_load(struct mu_tool *tool, int argc, char **argv)
                              "standard input");
     }
     code = mu_muster_input_read(tool, argv[0], &load);
-    return code ? code : mu_cib_edit_run(tool, mu_muster_input_put, &load);
+    return code ? code : mu_muster_input_commit(tool, &load);
 }
 
 int
