@@ -129,6 +129,7 @@ class Unattended(Machines):
         self.refused(beta, f"{line} --no-self-fencing", "musterd is not running")
         self.twice(beta, "muster cluster init")
         beta.run("systemctl is-active musterd")
+        self.refused(far, f"hostname Alpha; {line}", "only in case")
 
 
 if __name__ == "__main__":

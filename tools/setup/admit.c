@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "api/node_query.h"
+#include "base/array.h"
 #include "base/encoding.h"
 #include "base/text.h"
 #include "sys/clock.h"
@@ -257,6 +258,14 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
                       "node \"%s\" already exists as a remote node; give this machine a different "
                       "host name, or run \"muster cluster remove %s\" on a cluster node first",
                       node->name, node->name);
+        return -EEXIST;
+    }
+    if (!known &&
+        MU_ANY(one, conf->nodes, conf->nodes_count, mu_text_casecmp(one->name, node->name) == 0)) {
+        mu_errbuf_set(err,
+                      "the name \"%s\" differs from that of another node only in case; give this "
+                      "machine a different host name",
+                      node->name);
         return -EEXIST;
     }
     if (!known && admit->has_secret && !mu_setup_state_has_config(admit->tool)) {
