@@ -40,7 +40,7 @@ class Machines(unittest.TestCase):
     def boot(self, name, number):
         machine = test_setup.Setup.boot(self, name, number)
         test_setup.mask_generators(machine)
-        machine.run(f"umask 077; echo {SECRET} >/root/secret")
+        machine.run(f"umask 077; echo {SECRET} >/root/secret; rm -f /etc/pacemaker/authkey")
         return machine
 
     def result(self, machine, command):

@@ -310,7 +310,8 @@ mu_setup_remote_join_unattended(struct mu_setup_unattended *setup)
     code = daemon_start(&join);
     while (!code && !setup->answer) {
         if (mu_setup_remote_is_bound(tool)) {
-            return online_wait(&join); /* The key of an earlier run is valid. */
+            mu_result_set_changed(tool, true);
+            return online_wait(&join); /* A shared key, or that of an earlier run, is valid. */
         }
         code = mu_setup_contact_ask_all(setup);
         code = code || setup->answer ? code : mu_setup_contact_pause(setup, -1);
