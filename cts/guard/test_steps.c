@@ -423,6 +423,16 @@ START_TEST(a_link_is_reported_while_only_the_others_answer)
 }
 END_TEST
 
+START_TEST(a_node_stays_armed_when_a_voter_gets_another_address)
+{
+    arm();
+    order.terms.voters[1].addresses[0].ip[15] = 9;
+    step((struct mu_guard_event){.type = MU_GUARD_EVENT_ORDER, .order = &order});
+    ck_assert_int_eq(guard->arming.phase, MU_GUARD_BOUND);
+    ck_assert(mu_guard_terms_equal(&guard->arming.terms, &order.terms));
+}
+END_TEST
+
 START_TEST(one_disk_under_two_paths_counts_once)
 {
     order.terms.disks_count = 2;
@@ -525,6 +535,7 @@ main(void)
     tcase_add_test(tcase, a_restart_neither_obeys_nor_clears_a_pill_for_an_earlier_boot);
     tcase_add_loop_test(tcase, the_header_of_a_disk_overrides_only_the_default_outage, 0, 2);
     tcase_add_test(tcase, a_link_is_reported_while_only_the_others_answer);
+    tcase_add_test(tcase, a_node_stays_armed_when_a_voter_gets_another_address);
     tcase_add_test(tcase, one_disk_under_two_paths_counts_once);
     tcase_add_test(tcase, only_an_empty_node_tests_its_watchdog);
     tcase_add_test(tcase, no_proof_comes_before_the_least_wait);

@@ -3,7 +3,8 @@
  *
  * Invariant: a binding is on this node's disk before it is announced, and it holds until so
  * many voters or disks know of its release that its expiry can no longer be proven. Terms
- * change only while the node is free, so there is never more than one set of voters. */
+ * change only while the node is free, so there is never more than one set of voters. The addresses
+ * of nodes are the exception. */
 
 #include <string.h>
 
@@ -132,6 +133,30 @@ policy_terms_adopt(struct mu_guard *guard)
     mu_guard_holder_renew_now(guard);
 }
 
+/* A node is the same voter at any address, and the binding does not cover the addresses. A release
+ * would leave this node unfenceable for a moment, and could not reach a voter that has moved. */
+static void
+node_addresses_adopt(struct mu_guard *guard)
+{
+    const struct mu_guard_terms *wanted = &guard->policy.terms;
+    struct mu_guard_terms *terms = &guard->arming.terms;
+
+    for (uint32_t i = 0; i < terms->voters_count && i < wanted->voters_count; i++) {
+        const struct mu_guard_voter *from = &wanted->voters[i];
+        struct mu_guard_voter *to = &terms->voters[i];
+
+        if (terms->cluster == wanted->cluster && to->id == from->id &&
+            to->id != MU_GUARD_WITNESS_ID && !mu_guard_addresses_equal(to, from) &&
+            strcmp(to->name, from->name) == 0) {
+            memcpy(to->addresses, from->addresses, sizeof(to->addresses));
+            to->addresses_count = from->addresses_count;
+            memset(guard->holder.links[i].silent_ms, 0, sizeof(guard->holder.links[i].silent_ms));
+            (void)mu_guard_record_mark_dirty(guard);
+            mu_guard_holder_renew_now(guard);
+        }
+    }
+}
+
 /* musterd starts work without asking while the node is free and the guard is not connected, so only
  * a connected musterd can report whether the node holds any. */
 static bool
@@ -250,6 +275,7 @@ mu_guard_arming_advance_phase(struct mu_guard *guard)
     struct mu_guard_arming *arming = &guard->arming;
 
     if (mu_guard_is_armed(guard)) {
+        node_addresses_adopt(guard);
         armed_phase_advance(guard);
     } else if (arming->phase == MU_GUARD_BINDING) {
         arming_phase_advance(guard);

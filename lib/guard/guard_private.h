@@ -363,4 +363,8 @@ const char *mu_guard_disk_fault(const struct mu_guard *guard, uint32_t disk);
 const char *mu_guard_list_missing_grants(const struct mu_guard *guard, int64_t since_ms,
                                          const char *separator, struct mu_arena *arena);
 
+/* terms.c */
+
+bool mu_guard_addresses_equal(const struct mu_guard_voter *a, const struct mu_guard_voter *b);
+
 #endif /* MU_GUARD_GUARD_PRIVATE_H */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "guard/guard_private.h"
 
 /* A renewal is this old at most when its grant arrives and the watchdog is fed. */
 static const int64_t RENEWAL_MS = 500;
@@ -120,11 +121,10 @@ mu_guard_voter_set_digest(const struct mu_guard_terms *terms)
     return digest.low | 1;
 }
 
-static bool
-voters_equal(const struct mu_guard_voter *a, const struct mu_guard_voter *b)
+bool
+mu_guard_addresses_equal(const struct mu_guard_voter *a, const struct mu_guard_voter *b)
 {
-    if (a->id != b->id || a->weight != b->weight || strcmp(a->name, b->name) != 0 ||
-        a->addresses_count != b->addresses_count) {
+    if (a->addresses_count != b->addresses_count) {
         return false;
     }
     for (uint32_t i = 0; i < a->addresses_count; i++) {
@@ -134,6 +134,13 @@ voters_equal(const struct mu_guard_voter *a, const struct mu_guard_voter *b)
         }
     }
     return true;
+}
+
+static bool
+voters_equal(const struct mu_guard_voter *a, const struct mu_guard_voter *b)
+{
+    return a->id == b->id && a->weight == b->weight && strcmp(a->name, b->name) == 0 &&
+           mu_guard_addresses_equal(a, b);
 }
 
 bool
