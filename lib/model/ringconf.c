@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/digest.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "model/names.h"
 
 /* The profile is stored in a comment, because Corosync rejects unknown keys. */
 static const char chosen[] = "# failover: ";
@@ -135,6 +137,18 @@ u32_parse_or_zero(const char *text)
                : 0;
 }
 
+/* Returns the number of the link if 'line' is the address of a node. */
+static int
+line_link(const struct line *line)
+{
+    return line->value && strcmp(line->section, "nodelist") == 0 &&
+                   strncmp(line->key, "ring", 4) == 0 && line->key[4] >= '0' &&
+                   line->key[4] < '0' + MU_RINGCONF_LINKS_COUNT_MAX &&
+                   strcmp(line->key + 5, "_addr") == 0
+               ? line->key[4] - '0'
+               : MU_RINGCONF_NO_LINK;
+}
+
 static void
 node_read(struct mu_ringconf_node *node, const struct line *line)
 {
@@ -144,10 +158,8 @@ node_read(struct mu_ringconf_node *node, const struct line *line)
         node->id = u32_parse_or_zero(line->value);
     } else if (strcmp(line->key, "quorum_votes") == 0) {
         node->votes = line->value;
-    } else if (strncmp(line->key, "ring", 4) == 0 && line->key[4] >= '0' &&
-               line->key[4] < '0' + MU_RINGCONF_LINKS_COUNT_MAX &&
-               strcmp(line->key + 5, "_addr") == 0) {
-        node->addresses[line->key[4] - '0'] = line->value;
+    } else if (line_link(line) != MU_RINGCONF_NO_LINK) {
+        node->addresses[line_link(line)] = line->value;
     }
 }
 
@@ -158,6 +170,7 @@ nodelist_read(struct mu_ringconf *conf, const struct line *line)
         conf->nodes[conf->nodes_count++].name = "";
     } else if (line->value && conf->nodes_count > 0) {
         node_read(&conf->nodes[conf->nodes_count - 1], line);
+        conf->links |= line_link(line) == MU_RINGCONF_NO_LINK ? 0 : 1U << line_link(line);
     } else if (line->is_closing && conf->nodes_count > 0) {
         struct mu_ringconf_node *node = &conf->nodes[conf->nodes_count - 1];
 
@@ -165,6 +178,32 @@ nodelist_read(struct mu_ringconf *conf, const struct line *line)
             node->name = node->addresses[0];
         }
     }
+}
+
+static void
+addresses_compact(struct mu_ringconf_node *node, unsigned links)
+{
+    for (unsigned link = 0, count = 0; link < MU_RINGCONF_LINKS_COUNT_MAX; link++) {
+        const char *address = node->addresses[link];
+
+        node->addresses[link] = NULL;
+        if (links >> link & 1) {
+            node->addresses[count++] = address;
+        }
+    }
+}
+
+/* The reverse: indexes the addresses by link number. */
+static struct mu_ringconf_node
+addresses_spread(const struct mu_ringconf_node *node, unsigned links)
+{
+    struct mu_ringconf_node spread = *node;
+
+    for (unsigned link = 0, count = 0; link < MU_RINGCONF_LINKS_COUNT_MAX; link++) {
+        spread.addresses[link] =
+            links >> link & 1 || links >> link == 0 ? node->addresses[count++] : NULL;
+    }
+    return spread;
 }
 
 void
@@ -202,6 +241,9 @@ mu_ringconf_read(struct mu_arena *arena, const char *text, struct mu_ringconf *r
         } else if (strcmp(line->section, "nodelist") == 0 && line->depth == 2) {
             nodelist_read(conf, line);
         }
+    }
+    for (uint32_t i = 0; i < conf->nodes_count; i++) {
+        addresses_compact(&conf->nodes[i], conf->links);
     }
 }
 
@@ -774,6 +816,7 @@ mu_ringconf_add_node(struct mu_arena *arena, const char *text, const struct mu_r
     const struct line *end = NULL;
     const char *indent = NULL;
     const char *step = "    ";
+    struct mu_ringconf_node spread;
     struct mu_text_buffer buffer;
     struct mu_ringconf conf;
     struct edit edit = {0};
@@ -803,7 +846,8 @@ mu_ringconf_add_node(struct mu_arena *arena, const char *text, const struct mu_r
     }
     step = *indent ? indent : step;
     mu_text_buffer_init(&buffer, arena);
-    node_write(&buffer, node, indent, step, lines.newline);
+    spread = addresses_spread(node, conf.links);
+    node_write(&buffer, &spread, indent, step, lines.newline);
     edit_add_splice(&edit, end->begin, 0, buffer.data);
     return quorum_adjust(arena, &lines, edit_apply(arena, text, &edit), ret_text, err);
 }
@@ -871,4 +915,303 @@ mu_ringconf_set_token_profile(struct mu_arena *arena, const char *text,
                 &edit);
     }
     return edit_apply(arena, text, &edit);
+}
+
+/* ---- Links ---- */
+
+enum { PORT_DEFAULT = 5405 };
+
+/* Corosync rejects the interface section of a link that does not exist. While a link is replaced,
+ * its section is a comment with this prefix. */
+static const char parked[] = "#replaced# ";
+static const char temporary_mark[] = "# temporary: link ";
+
+static const char *
+mark_format(struct mu_arena *arena, int temporary, int replaced)
+{
+    return mu_text_make(arena, "%s%d replaces link %d", temporary_mark, temporary, replaced);
+}
+
+static bool
+is_mark(const struct line *line)
+{
+    return strncmp(line->key, temporary_mark, strlen(temporary_mark)) == 0;
+}
+
+static void
+links_read(struct mu_arena *arena, const char *text, const struct lines *lines,
+           struct mu_ringconf_links *links)
+{
+    const struct line *mark = MU_FIND(line, lines->items, lines->count, is_mark(line));
+    struct mu_ringconf conf;
+
+    mu_ringconf_read(arena, text, &conf);
+    for (int link = 0; link < MU_RINGCONF_LINKS_COUNT_MAX; link++) {
+        struct mu_text_buffer list = {.arena = arena};
+
+        for (uint32_t i = 0; conf.links >> link & 1 && i < conf.nodes_count; i++) {
+            const struct mu_ringconf_node node = addresses_spread(&conf.nodes[i], conf.links);
+
+            mu_text_buffer_add(&list, "%s%s", i > 0 ? "," : "",
+                               node.addresses[link] ? node.addresses[link] : "");
+        }
+        links->addresses[link] = list.data;
+        for (int other = 0; mark && list.data && other < MU_RINGCONF_LINKS_COUNT_MAX; other++) {
+            if (other != link && strcmp(mark->key, mark_format(arena, link, other)) == 0) {
+                links->has_temporary = true;
+                links->temporary = link;
+                links->replaced = other;
+            }
+        }
+    }
+}
+
+static const char *
+pairs_digest(struct mu_arena *arena, const struct mu_pair *pairs, size_t count)
+{
+    char *text = mu_arena_new(arena, char, MU_DIGEST_TEXT_SIZE);
+    struct mu_digest sum = {0};
+
+    for (size_t i = 0; i < count; i++) {
+        const struct mu_digest one =
+            mu_digest_keyed(mu_digest_of(pairs[i].name, strlen(pairs[i].name)), pairs[i].value,
+                            strlen(pairs[i].value));
+
+        sum = (struct mu_digest){sum.high + one.high, sum.low + one.low};
+    }
+    mu_digest_to_text(sum, text);
+    return text;
+}
+
+/* The last value counts, as in Corosync. */
+static void
+shared_setting_add(struct mu_ringconf_summary *summary, struct mu_pair pair)
+{
+    struct mu_pair *known =
+        MU_FIND(one, summary->shared, summary->shared_count, strcmp(one->name, pair.name) == 0);
+
+    *(known ? known : &summary->shared[summary->shared_count++]) = pair;
+}
+
+void
+mu_ringconf_summarize(struct mu_arena *arena, const char *text,
+                      struct mu_ringconf_summary *ret_summary)
+{
+    const struct lines lines = lines_read(arena, text);
+    struct mu_pair *options = mu_arena_new(arena, struct mu_pair, lines.count + 1);
+    const char *paths[DEPTH_MAX] = {""};
+    size_t options_count = 0;
+    unsigned position = 0;
+
+    *ret_summary =
+        (struct mu_ringconf_summary){.shared = mu_arena_new(arena, struct mu_pair, lines.count + 1),
+                                     .has_inline_key = key_get(&lines, "totem", "key") != NULL};
+    for (size_t i = 0; i < lines.count; i++) {
+        const struct line *line = &lines.items[i];
+        const bool is_node = strcmp(line->section, "nodelist") == 0 && line->depth == 2;
+        const struct mu_pair pair = {
+            mu_text_make(arena, "%s%s", paths[line->depth - line->is_opening], line->key),
+            line->value};
+
+        if (line->is_opening) {
+            paths[line->depth] = is_node ? mu_text_make(arena, "%s.%u.", pair.name, position++)
+                                         : mu_text_make(arena, "%s.", pair.name);
+        }
+        if (!line->value || line_link(line) != MU_RINGCONF_NO_LINK ||
+            mu_names_is_among(pair.name, "totem.key totem.nodeid totem.interface.bindnetaddr")) {
+            continue;
+        }
+        if (is_node || line_has_key(line, "totem", line->key) ||
+            (strcmp(line->section, "quorum") == 0 && !strstr(pair.name, ".heuristics."))) {
+            shared_setting_add(ret_summary, pair);
+        } else {
+            options[options_count++] = pair;
+        }
+    }
+    ret_summary->settings = pairs_digest(arena, ret_summary->shared, ret_summary->shared_count);
+    ret_summary->options = pairs_digest(arena, options, options_count);
+    links_read(arena, text, &lines, &ret_summary->links);
+}
+
+const char *
+mu_ringconf_get_setting(const struct mu_ringconf_summary *summary, const char *name,
+                        const char *fallback)
+{
+    const struct mu_pair *found =
+        MU_FIND(one, summary->shared, summary->shared_count, strcmp(one->name, name) == 0);
+
+    return found ? found->value : fallback;
+}
+
+const char *
+mu_ringconf_get_address(struct mu_arena *arena, const char *addresses, uint32_t position)
+{
+    for (; addresses && position > 0; position--) {
+        addresses = strchr(addresses, ',');
+        addresses = addresses ? addresses + 1 : NULL;
+    }
+    return addresses ? mu_arena_strndup(arena, addresses, strcspn(addresses, ",")) : "";
+}
+
+struct interface {
+    size_t first; /* Its lines; 'end' is behind them. */
+    size_t end;
+    uint32_t link;
+    uint32_t port; /* 0: the default. */
+};
+
+static struct interface
+interface_find(const struct lines *lines, int link)
+{
+    struct interface one = {0};
+
+    for (size_t i = 0; i < lines->count; i++) {
+        const struct line *line = &lines->items[i];
+
+        if (strcmp(line->section, "totem") != 0 || line->depth != 2) {
+            continue;
+        }
+        if (line->is_opening) {
+            one = (struct interface){.first = i};
+        } else if (line->is_closing && one.link == (uint32_t)link) {
+            one.end = i + 1;
+            return one;
+        } else if (strcmp(line->key, "linknumber") == 0 || strcmp(line->key, "ringnumber") == 0) {
+            one.link = u32_parse_or_zero(line->value);
+        } else if (strcmp(line->key, "mcastport") == 0) {
+            one.port = u32_parse_or_zero(line->value);
+        }
+    }
+    return (struct interface){0};
+}
+
+uint16_t
+mu_ringconf_get_link_port(struct mu_arena *arena, const char *text, int link)
+{
+    const struct lines lines = lines_read(arena, text);
+    const uint32_t port = interface_find(&lines, link).port;
+
+    return (uint16_t)(port != 0 ? port : PORT_DEFAULT + (uint32_t)link);
+}
+
+static const char *
+interface_adjust(struct mu_arena *arena, const char *text, const struct mu_ringconf_link *link)
+{
+    const struct lines lines = lines_read(arena, text);
+    const struct interface section = interface_find(&lines, link->number);
+    struct mu_text_buffer buffer = {.arena = arena};
+    struct mu_ringconf_links links = {0};
+    bool is_replaced;
+
+    links_read(arena, text, &lines, &links);
+    is_replaced = links.has_temporary && links.replaced == link->number;
+    for (size_t i = 0; i < lines.count; i++) {
+        const bool is_removed = !link->addresses && i >= section.first && i < section.end;
+        size_t begin = i == 0 ? 0 : lines.items[i].begin;
+
+        if (is_replaced && link->addresses && strncmp(text + begin, parked, strlen(parked)) == 0) {
+            begin += strlen(parked);
+        }
+        if (!is_removed || is_replaced) {
+            mu_text_buffer_add(&buffer, "%s%.*s", is_removed ? parked : "",
+                               (int)(lines.items[i].end - begin), text + begin);
+        }
+    }
+    return buffer.data ? buffer.data : "";
+}
+
+static int
+link_check(struct mu_arena *arena, const char *text, const struct mu_ringconf_link *link,
+           struct mu_errbuf *err)
+{
+    struct mu_ringconf_summary summary;
+    struct mu_ringconf conf;
+
+    mu_ringconf_read(arena, text, &conf);
+    mu_ringconf_summarize(arena, text, &summary);
+    if (strcmp(mu_ringconf_get_setting(&summary, "totem.transport", "knet"), "knet") != 0) {
+        mu_errbuf_set(
+            err,
+            "links can change only with \"transport: knet\"; set that in corosync.conf while the cluster is stopped");
+        return -EINVAL;
+    }
+    if (link->number < 0 || link->number >= MU_RINGCONF_LINKS_COUNT_MAX || conf.nodes_count == 0 ||
+        *mu_ringconf_get_address(arena, link->addresses, conf.nodes_count) ||
+        (!link->addresses && conf.links == 1U << link->number)) {
+        mu_errbuf_set(err, "the change of link %d does not fit the nodelist; run \"muster check\"",
+                      link->number);
+        return -EINVAL;
+    }
+    for (uint32_t i = 0; i < conf.nodes_count; i++) {
+        if (!mu_ringconf_get_setting(&summary, mu_text_make(arena, "nodelist.node.%u.name", i),
+                                     NULL)) {
+            mu_errbuf_set(
+                err,
+                "several links require a name for every node; add \"name:\" to node %u in corosync.conf on all nodes, and run \"corosync-cfgtool -R\"",
+                conf.nodes[i].id);
+            return -EINVAL;
+        }
+        if (link->addresses && !is_valid_name(mu_ringconf_get_address(arena, link->addresses, i))) {
+            mu_errbuf_set(err, "invalid address for node \"%s\"", conf.nodes[i].name);
+            return -EINVAL;
+        }
+    }
+    return 0;
+}
+
+/* Returns the line before which a node gets its address for 'link', so that they stay in order. */
+static const struct line *
+address_place_find(const struct lines *lines, const struct line *opening, int link)
+{
+    const struct line *place = opening + 1;
+
+    for (const struct line *line = place; line < lines->items + lines->count && !line->is_closing;
+         line++) {
+        if (line_link(line) >= link) {
+            return line;
+        }
+        place = line_link(line) != MU_RINGCONF_NO_LINK ? line + 1 : place;
+    }
+    return place;
+}
+
+int
+mu_ringconf_set_link(struct mu_arena *arena, const char *text, const struct mu_ringconf_link *link,
+                     char **ret_text, struct mu_errbuf *err)
+{
+    const bool is_temporary = link->replaces != MU_RINGCONF_NO_LINK;
+    struct mu_text_buffer buffer = {.arena = arena};
+    const struct line *place = NULL;
+    uint32_t position = 0;
+    struct lines lines;
+
+    if (link_check(arena, text, link, err)) {
+        return -EINVAL;
+    }
+    lines = lines_read(arena, interface_adjust(arena, text, link));
+    for (size_t i = 0; i < lines.count; i++) {
+        const struct line *line = &lines.items[i];
+        const size_t begin = i == 0 ? 0 : line->begin;
+
+        if (line == place) {
+            mu_text_buffer_add(
+                &buffer, "%sring%d_addr: %s%s",
+                line_indent(arena, &lines, line->value ? line : line - 1), link->number,
+                mu_ringconf_get_address(arena, link->addresses, position++), lines.newline);
+        }
+        if (line_link(line) != link->number && !(is_temporary && is_mark(line))) {
+            mu_text_buffer_append(&buffer, lines.text + begin, line->end - begin);
+        }
+        if (!link->addresses || !line->is_opening || strcmp(line->section, "nodelist") != 0) {
+            continue;
+        }
+        if (line->depth == 2) {
+            place = address_place_find(&lines, line, link->number);
+        } else if (is_temporary) {
+            mu_text_buffer_add(&buffer, "    %s%s",
+                               mark_format(arena, link->number, link->replaces), lines.newline);
+        }
+    }
+    *ret_text = buffer.data;
+    return 0;
 }
