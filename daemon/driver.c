@@ -202,6 +202,11 @@ node_query_answer(struct mu_driver *driver, const struct mu_effect_node_query *q
         .transfers = driver->transfers,
         .lookups = driver->lookups,
         .logs = driver->logs,
+        .ring_admin = driver->ring_admin,
+        .ring_node = {driver->node_id, mu_guard_link_is_armed(driver->guard),
+                      mu_guard_link_is_pending(driver->guard) ||
+                          mu_ring_is_reloading(driver->ring)},
+        .keyring = mu_driver_get_keyring(driver),
         .relay = driver->relay,
         .fence_checks = driver->fence_checks,
         .fence_watch = driver->fence_watch,
@@ -997,10 +1002,19 @@ transfer_deliver(void *user, const struct mu_effect_node_query *reply)
     mu_api_node_reply(driver->api, reply);
 }
 
+static void
+authkey_save(void *user)
+{
+    mu_driver_ring_refresh_identity(user);
+}
+
 static int
 open_transfers(struct mu_driver *driver, struct mu_errbuf *err)
 {
     driver->logs = mu_log_exports_new(driver->config.loop);
+    driver->ring_admin = mu_ring_admin_new(
+        &(struct mu_ring_admin_config){driver->config.loop, driver->config.settings->state_folder,
+                                       node_reply_send, authkey_save, driver});
     driver->relay = mu_query_relay_new(driver->config.loop, service_step, driver);
     driver->transfers = mu_job_transfers_new(&(struct mu_job_transfer_config){
         driver->config.loop, driver->core, driver->jobs, driver->config.settings->transfer_port,
@@ -1210,6 +1224,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_job_lookups_free(driver->lookups);
     mu_job_transfers_free(driver->transfers);
     mu_log_exports_free(driver->logs);
+    mu_ring_admin_free(driver->ring_admin);
     mu_query_relay_free(driver->relay);
     mu_job_link_free(driver->jobs);
     if (driver->exec) {

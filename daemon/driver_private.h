@@ -40,6 +40,7 @@ struct mu_driver {
     struct mu_job_archiver *archiver;
     struct mu_job_lookups *lookups;
     struct mu_log_exports *logs;
+    struct mu_ring_admin *ring_admin;
     struct mu_notify notify;
     struct mu_watchdog watchdog;
     struct mu_guard_link *guard;

@@ -211,6 +211,7 @@ class UpdateAcrossReleases(RollingUpgrade):
             self.lab.wait(lambda: self.status()["health"] == "healthy", "the cluster is healthy")
             self.good("drill", "--live", "--yes", subject, "--output", f"/run/{subject}.txt")
             self.assertEqual(self.resource("app")["nodes"], ["node2"])
+        self.assertIn("release 0.3", self.tool("cluster", "rotate-keys").stderr)
 
     def test_a_paused_update_continues(self):
         self.good("configure", "load", "update", "-", "--wait", text=(

@@ -47,6 +47,8 @@ WITHOUT = {"top": "it is a full screen",
            "fence witness-key": "a secret, in doc/self-fencing.md",
            "cluster destroy": "no cluster", "cluster backup": "root's keys",
            "cluster restore": "a new machine",
+           "cluster link": "more addresses, in cts/lab/test_corosync.py",
+           "cluster rotate-keys": "a key, in cts/lab/test_corosync.py",
            "cluster web": "systemd, in cts/lab/test_package.py",
            "cluster adopt": "a Pacemaker cluster, in cts/lab/test_adopt.py"}
 SKIPPED = 77

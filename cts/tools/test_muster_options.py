@@ -40,7 +40,7 @@ LAB_ONLY = ("balance --apply", "job list --name", "job list --user",
             "simulate --recording", "configure show --at", "configure show --recording",
             "cluster ", "drill ", "report ", "apply --no-wait", "node drain --deadline",
             "resource move --stay", "status --format oneline", "fence check --watchdog",
-            "node fence --action", "protect ")
+            "node fence --action", "fence witness-key --next", "protect ")
 # Only a cluster records writers: see cts/lab/test_revisions.py.
 WRITER_OPTIONS = ("--replace-overrides", "--replace-all", "--keep-unknown", "--edited")
 
@@ -144,6 +144,8 @@ class Options(OnFile):
             if re.search(r"mu_declare_|mu_muster_(configure_put|input_put|draft_merge)|"
                          r"MUSTER_RESTORE", text):
                 text += source("tools/muster/configure/declare.c")
+            if command == "cluster rotate-keys":
+                text += source("tools/setup/ring.c")
             if command == "drill":
                 text += source("tools/muster/drill/live_drill.c")
             if command == "protect":

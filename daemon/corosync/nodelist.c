@@ -4,28 +4,25 @@
 #include "daemon/corosync/nodelist.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <jansson.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/node_query.h"
 #include "base/arena.h"
 #include "base/field.h"
 #include "base/text.h"
+#include "daemon/corosync/ring_files.h"
 #include "model/ringconf.h"
-#include "sys/atomic_file.h"
 #include "sys/file_io.h"
 #include "sys/self_destroy.h"
 
 enum { CONF_SIZE_MAX = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
 
-static const char conf_path[] = "/etc/corosync/corosync.conf";
+static const char conf_path[] = MU_RING_FILES_CONF;
 
 /* The newest change, for its undo; both on the heap. */
 static struct {
@@ -64,32 +61,11 @@ mu_nodelist_read_token_profile(void)
     return text;
 }
 
-/* A power cut leaves the old file or the new one. A symbolic link stays one. */
 static int
 conf_write(struct mu_arena *arena, const char *text, struct mu_errbuf *err)
 {
-    char *target = mu_arena_new(arena, char, PATH_MAX);
-    const char *path = realpath(conf_path, target) ? target : conf_path;
-    struct stat before;
-    int error = stat(conf_path, &before) < 0 ? -errno : 0;
-
-    if (!error) {
-        const struct mu_atomic_file_owner owner = {.uid = before.st_uid, .gid = before.st_gid};
-        const struct mu_atomic_file file = {.directory_fd = AT_FDCWD,
-                                            .name = path,
-                                            .temporary_name = mu_text_make(arena, "%s.new", path),
-                                            .mode = before.st_mode & 0777,
-                                            .owner = &owner,
-                                            .sync = MU_ATOMIC_FILE_SYNC_CONTENT};
-
-        error = mu_atomic_file_replace(&file,
-                                       (struct mu_span){(const unsigned char *)text, strlen(text)});
-    }
-    if (error) {
-        mu_errbuf_set(err, "cannot write \"%s\": %s", conf_path, strerror(-error));
-        return -EIO;
-    }
-    return 0;
+    return mu_ring_files_write(arena, conf_path,
+                               (struct mu_span){(const unsigned char *)text, strlen(text)}, err);
 }
 
 /* A network that is slower to the new node makes the token slower. */

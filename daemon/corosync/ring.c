@@ -13,6 +13,7 @@
 #include <corosync/quorum.h>
 
 #include "base/text.h"
+#include "daemon/corosync/ring_files.h"
 #include "daemon/corosync/ring_lock.h"
 #include "daemon/corosync/ring_pings.h"
 #include "daemon/corosync/ring_queue.h"
@@ -54,6 +55,7 @@ struct mu_ring {
     int cfg_fd;
     uint32_t node_id;
     struct mu_ring_map map;
+    bool is_reloading;
     struct mu_ring_view view;
     struct mu_ring_pings pings;
     struct mu_ring_queue queue;
@@ -220,12 +222,14 @@ on_map(cmap_handle_t handle, cmap_track_handle_t track, int32_t event,
 {
     struct mu_ring *ring = user;
 
-    (void)handle;
     (void)track;
     (void)event;
-    (void)key;
-    (void)new_value;
     (void)old_value;
+    if (strcmp(key, "config.totemconfig_reload_in_progress") == 0 && new_value.len == 1 &&
+        *(const uint8_t *)new_value.data == 0) {
+        mu_ring_files_record_key(handle, true);
+    }
+    ring->is_reloading = true;
     mu_loop_timer_arm(&ring->settle,
                       mu_instant_after(mu_clock_now(), MAP_SETTLE_MS));
 }
@@ -544,6 +548,7 @@ ring_read_site(struct mu_ring *ring)
     mu_arena_init(&arena, 1 << 20);
     site = mu_ring_site_read_config(&arena, ring->cmap, ring->cfg, &ring->map);
     if (site) {
+        ring->is_reloading = false;
         ring->handler.site(ring->handler.context, site);
     } else {
         mu_loop_timer_arm(&ring->settle, mu_instant_after(mu_clock_now(), MAP_SETTLE_MS));
@@ -659,6 +664,7 @@ ring_connect(struct mu_ring *ring)
     }
     if (error == CS_OK) {
         what = "cmap";
+        mu_ring_files_record_key(ring->cmap, false);
         error = ring_read_map(ring);
     }
     if (error != CS_OK) {
@@ -891,6 +897,12 @@ const char *
 mu_ring_trouble(const struct mu_ring *ring)
 {
     return ring->trouble[0] == '\0' ? NULL : ring->trouble;
+}
+
+bool
+mu_ring_is_reloading(const struct mu_ring *ring)
+{
+    return ring->is_reloading;
 }
 
 bool

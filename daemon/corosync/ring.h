@@ -72,6 +72,9 @@ const char *mu_ring_trouble(const struct mu_ring *ring);
  * likely to end within seconds. */
 bool mu_ring_is_joining(const struct mu_ring *ring);
 
+/* Returns whether the handler has yet to get a configuration that Corosync has reloaded. */
+bool mu_ring_is_reloading(const struct mu_ring *ring);
+
 /* Sends what can be sent, leaves the group and closes the connections. Null
  * is accepted. */
 void mu_ring_free(struct mu_ring *ring);

@@ -250,6 +250,9 @@ reply_make(struct mu_remote_worker *worker, const struct mu_work_query *asked)
     if (query.type == MU_NODE_QUERY_WATCHDOG_TEST) {
         return watchdog_test_reply(worker, &query);
     }
+    if (query.type == MU_NODE_QUERY_REMOTE_KEY) {
+        return worker->config.replace_key(worker->config.user, query.text);
+    }
     if (query.type == MU_NODE_QUERY_LOGS) {
         return mu_log_exports_reply(worker->logs, query.text);
     }

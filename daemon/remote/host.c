@@ -17,6 +17,7 @@
 #include "daemon/job/remote_worker.h"
 #include "daemon/remote/addresses.h"
 #include "daemon/remote/binding.h"
+#include "daemon/remote/keys.h"
 #include "daemon/remote/lease.h"
 #include "daemon/remote/listener.h"
 #include "daemon/remote/relay.h"
@@ -186,6 +187,14 @@ on_job_payload(void *user, struct mu_span payload)
     host_step(user, &(struct mu_remote_event){.type = MU_REMOTE_EVENT_JOB, .call.bytes = payload});
 }
 
+static char *
+on_new_key(void *user, const char *text)
+{
+    const struct host *host = user;
+
+    return mu_remoted_keys_replace(host->config->key_path, text);
+}
+
 static void
 on_jobs_busy(void *user, bool is_busy)
 {
@@ -345,6 +354,7 @@ host_serve(struct host *host)
                                           .exec = mu_exec_get_config(host->exec),
                                           .send = on_job_payload,
                                           .busy = on_jobs_busy,
+                                          .replace_key = on_new_key,
                                           .check_test = on_watchdog_test_check,
                                           .start_test = on_watchdog_test_start,
                                           .user = host});

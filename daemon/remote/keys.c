@@ -2,8 +2,12 @@
 #include "daemon/remote/keys.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "sys/remote_key.h"
@@ -61,4 +65,44 @@ mu_remoted_keys_find(const char *path, const char *identity, struct mu_tls_key *
         return MU_TLS_FAULT_OTHER_NAME;
     }
     return MU_TLS_FAULT_NONE;
+}
+
+/* The members delete the former key next, so it must not return after a power failure. */
+static int
+key_store(const char *path, const struct mu_remote_key *key, struct mu_errbuf *err)
+{
+    char *copy = strdup(path);
+    const int fd = copy ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    int error = mu_remote_key_write(path, key, err);
+
+    if (!error && (fd < 0 || fsync(fd) < 0)) {
+        mu_errbuf_set(err, "cannot sync the directory of \"%s\"", path);
+        error = -EIO;
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    free(copy);
+    return error;
+}
+
+char *
+mu_remoted_keys_replace(const char *path, const char *text)
+{
+    const char *file = path ? path : MU_REMOTE_KEY_PATH;
+    struct mu_errbuf err = {.text = "has received an invalid key"};
+    struct mu_remote_key keys[2];
+    json_auto_t *reply = NULL;
+    int error = mu_remote_key_read(file, &keys[0], &err);
+
+    if (!error) {
+        error =
+            mu_remote_key_parse(text, &keys[1]) && mu_text_casecmp(keys[0].node, keys[1].node) == 0
+                ? key_store(file, &keys[1], &err)
+                : -EINVAL;
+    }
+    explicit_bzero(keys, sizeof(keys));
+    reply = json_pack("{s:b, s:s*}", "replaced", !error, "problem",
+                      error && error != -ENOENT ? err.text : NULL);
+    return json_dumps(reply, JSON_COMPACT);
 }

@@ -13,4 +13,8 @@
 enum mu_tls_fault mu_remoted_keys_find(const char *path, const char *identity,
                                        struct mu_tls_key *ret_key, struct mu_errbuf *err);
 
+/* Replaces this node's own key file with 'text', and returns the reply to the query REMOTE_KEY on
+ * the heap. A node that uses Pacemaker's shared key keeps it. */
+char *mu_remoted_keys_replace(const char *path, const char *text);
+
 #endif /* MU_DAEMON_REMOTE_KEYS_H */

@@ -52,6 +52,8 @@ struct mu_guard_link {
     uint64_t order_number; /* Of the newest order. */
     bool is_disarming;     /* That order ends the binding. */
     bool is_obeyed;        /* The newest report shows that the guard has carried it out. */
+    bool is_armed;         /* These two as in that report. */
+    bool is_bound;
 
     struct mu_arena site_arena;
     const struct mu_site *site; /* Corosync's part; or null. */
@@ -237,6 +239,8 @@ report_receive(struct mu_guard_link *link, bool must_notify)
     } else {
         link->is_obeyed =
             report->order_number == link->order_number && !(link->is_disarming && report->is_bound);
+        link->is_armed = report->state >= MU_GUARD_DEGRADED;
+        link->is_bound = report->is_bound;
         if (must_notify) {
             link->config.step(link->config.user, &(struct mu_event){.type = MU_EVENT_GUARD_REPORT,
                                                                     .guard_report = report});
@@ -287,6 +291,19 @@ on_reconnect_timer(void *user)
     } else {
         link->retry_ms = RETRY_MS_MIN;
     }
+}
+
+bool
+mu_guard_link_is_armed(const struct mu_guard_link *link)
+{
+    return link->fd >= 0 && link->is_armed;
+}
+
+bool
+mu_guard_link_is_pending(const struct mu_guard_link *link)
+{
+    return link->fd < 0 ? link->reported_bound
+                        : link->is_bound && !(link->is_obeyed && link->is_armed);
 }
 
 void

@@ -40,6 +40,12 @@ void mu_guard_link_set_ring_config(struct mu_guard_link *link, const struct mu_s
 /* Performs MU_EFFECT_GUARD_ORDER. */
 void mu_guard_link_send_order(struct mu_guard_link *link, const struct mu_guard_order *order);
 
+/* Returns whether the newest report shows this node armed, with a lease. */
+bool mu_guard_link_is_armed(const struct mu_guard_link *link);
+
+/* Returns whether the guard might still be bound by other terms than those of the newest order. */
+bool mu_guard_link_is_pending(const struct mu_guard_link *link);
+
 /* Called after each step. */
 void mu_guard_link_update(struct mu_guard_link *link);
 

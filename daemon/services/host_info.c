@@ -18,6 +18,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "daemon/corosync/nodelist.h"
+#include "daemon/corosync/ring_files.h"
 #include "daemon/corosync/ring_lock.h"
 #include "sys/agent.h"
 #include "daemon/services/host_facts.h"
@@ -191,6 +192,20 @@ quorum_build(cmap_handle_t map, uint32_t node_id)
     return quorum ? quorum : json_null();
 }
 
+static json_t *
+files_build(cmap_handle_t handle)
+{
+    struct mu_ring_files files;
+    struct mu_arena arena;
+    json_t *report;
+
+    mu_arena_init(&arena, 1 << 30);
+    mu_ring_files_read(&arena, &files);
+    report = mu_ring_files_report(&arena, &files, handle);
+    mu_arena_done(&arena);
+    return report;
+}
+
 /* What Corosync says; nothing when it does not answer. */
 static void
 ring_add(json_t *facts, uint32_t node_id)
@@ -216,6 +231,7 @@ ring_add(json_t *facts, uint32_t node_id)
                               json_integer((json_int_t)round_trip_find()));
     (void)json_object_set_new(facts, "links", links_build(handle, node_id));
     (void)json_object_set_new(facts, "quorum", quorum_build(handle, node_id));
+    (void)json_object_set_new(facts, "corosync", files_build(handle));
     (void)MU_RING_LOCKED(cmap_finalize(handle));
 }
 

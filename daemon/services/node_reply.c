@@ -5,6 +5,8 @@
 
 #include "api/node_query.h"
 #include "daemon/corosync/nodelist.h"
+#include "model/remote_salt.h"
+#include "replica/state.h"
 #include "sys/log.h"
 
 struct call {
@@ -121,6 +123,43 @@ dismiss_reply(const struct call *call)
     return strdup("{\"dismissed\": false}");
 }
 
+static char *
+corosync_reply(const struct call *call)
+{
+    mu_ring_admin_handle_query(call->context->ring_admin, call->effect, call->query.text,
+                               call->context->ring_node);
+    return NULL;
+}
+
+static char *
+remote_key_reply(const struct call *call)
+{
+    const struct mu_state *state = call->context->state;
+    const struct mu_config_node *node =
+        state->config ? mu_config_find_node(state->config, call->query.node) : NULL;
+    struct mu_effect_node_query effect = *call->effect;
+    struct mu_node_query query = call->query;
+    char text[MU_REMOTE_KEY_TEXT_SIZE];
+    struct mu_remote_secret secret;
+    struct mu_remote_key key;
+    struct mu_arena arena;
+
+    if (!node || node->connection == MU_CONFIG_NONE ||
+        mu_remote_key_read_secret(call->context->keyring.authkey_path, &secret, NULL) < 0) {
+        return NULL;
+    }
+    mu_remote_key_derive(&secret, query.node,
+                         mu_remote_salt_find(state->config, node, state->wall_ms), &key);
+    explicit_bzero(&secret, sizeof(secret));
+    mu_remote_key_format(&key, text);
+    query.text = text;
+    mu_arena_init(&arena, 1 << 20);
+    effect.facts = mu_node_query_format(&query, &arena);
+    mu_query_relay_queue_for_remotes(call->context->relay, state, &effect, &query);
+    mu_arena_done(&arena);
+    return NULL;
+}
+
 static char *(*const handlers[])(const struct call *call) = {
 #define QUERY(type, handler, name, argument, permission) handler##_reply,
 #include "api/node_query.def"
@@ -138,8 +177,9 @@ mu_node_reply_make(const struct mu_node_reply_context *context,
         mu_log(MU_TRACE_WARNING, "ignoring a query from node \"%s\": %s", effect->node, err.text);
         return NULL;
     }
-    if (call.query.type == MU_NODE_QUERY_DRILL || call.query.type == MU_NODE_QUERY_PROTECT) {
-        return drill_reply(&call); /* It adds the parameters before it relays the query. */
+    if (call.query.type == MU_NODE_QUERY_DRILL || call.query.type == MU_NODE_QUERY_PROTECT ||
+        call.query.type == MU_NODE_QUERY_REMOTE_KEY) {
+        return handlers[call.query.type](&call); /* It completes the query before it relays it. */
     }
     mu_query_relay_queue_for_remotes(context->relay, context->state, effect, &call.query);
     return mu_node_query_targets_node(&call.query, context->node) ? handlers[call.query.type](&call)

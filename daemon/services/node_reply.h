@@ -10,10 +10,12 @@
 #include <stdbool.h>
 
 #include "daemon/api/api.h"
+#include "daemon/corosync/ring_admin.h"
 #include "daemon/drill/service.h"
 #include "daemon/job/job_link.h"
 #include "daemon/job/job_lookup.h"
 #include "daemon/job/job_transfer.h"
+#include "daemon/link/keyring.h"
 #include "daemon/services/fence_check.h"
 #include "daemon/services/fence_watch.h"
 #include "daemon/services/log_export.h"
@@ -34,6 +36,9 @@ struct mu_node_reply_context {
     struct mu_fence_checks *fence_checks;
     struct mu_fence_watch *fence_watch;
     struct mu_drills *drills;
+    struct mu_ring_admin *ring_admin;
+    struct mu_ring_admin_node ring_node;
+    struct mu_keyring keyring;
     bool *has_cluster_shutdown; /* Set if the query shuts all daemons down. */
 };
 

@@ -344,8 +344,10 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
     if (mu_node_query_parse(name, &query, err) < 0) {
         return -EACCES;
     }
-    if (query.type == MU_NODE_QUERY_PROTECT && client->state &&
-        mu_state_level(client->state) < MU_FEATURE_HEALTH_CHECK) {
+    if (client->state && ((query.type == MU_NODE_QUERY_PROTECT &&
+                           mu_state_level(client->state) < MU_FEATURE_HEALTH_CHECK) ||
+                          (query.type == MU_NODE_QUERY_COROSYNC &&
+                           mu_state_level(client->state) < MU_FEATURE_PROCEDURE))) {
         mu_errbuf_set(err, "not supported while a node runs release 0.3 or older; upgrade all "
                            "nodes, and check with \"muster version\"");
         return -EACCES;

@@ -150,5 +150,5 @@ mu_node_query_reaches_remotes(const struct mu_node_query *query)
     return query->type == MU_NODE_QUERY_HOST_INFO || query->type == MU_NODE_QUERY_JOB_OUTPUT ||
            query->type == MU_NODE_QUERY_DISMISS || query->type == MU_NODE_QUERY_DISMISS_ALL ||
            query->type == MU_NODE_QUERY_LOGS || query->type == MU_NODE_QUERY_DRILL ||
-           query->type == MU_NODE_QUERY_WATCHDOG_TEST;
+           query->type == MU_NODE_QUERY_WATCHDOG_TEST || query->type == MU_NODE_QUERY_REMOTE_KEY;
 }

@@ -96,7 +96,8 @@ mu_procedure_must_evict_tasks(const struct mu_jobs *jobs, const char *node, int6
 const char *
 mu_procedure_kind_name(enum mu_procedure_kind kind)
 {
-    static const char *const names[] = {"none", "update", "balance", "drain", "removal", "drill"};
+    static const char *const names[] = {"none",    "update", "balance", "drain",
+                                        "removal", "drill",  "corosync"};
 
     return names[kind];
 }
@@ -104,8 +105,9 @@ mu_procedure_kind_name(enum mu_procedure_kind kind)
 const char *
 mu_procedure_describe(const struct mu_procedure *procedure, struct mu_arena *arena)
 {
-    static const char *const titles[] = {"no procedure", "a cluster update", "load balancing",
-                                         "a drain",      "a removal",        "a live drill"};
+    static const char *const titles[] = {"no procedure",     "a cluster update", "load balancing",
+                                         "a drain",          "a removal",        "a live drill",
+                                         "a Corosync change"};
     const char *text = mu_text_make(arena, "%s is in progress", titles[procedure->kind]);
 
     if (*procedure->node) {

@@ -26,6 +26,7 @@ enum mu_procedure_kind {
     MU_PROCEDURE_DRAIN,
     MU_PROCEDURE_REMOVAL,
     MU_PROCEDURE_DRILL,
+    MU_PROCEDURE_COROSYNC, /* A change of links or keys. Its node is the one that directs it. */
     MU_PROCEDURE_KINDS_COUNT,
 };
 

@@ -917,7 +917,9 @@ note_procedure(struct pass *pass, const struct mu_procedure *one, bool has_ended
          &(struct about){
              .kind = "procedure", .node = *one->node ? one->node : NULL, .resource = resource},
          &link,
-         mu_text_make(pass->arena, "%s%s%s%s%s %s%s", mu_procedure_kind_name(one->kind),
+         mu_text_make(pass->arena, "%s%s%s%s%s %s%s",
+                      one->kind == MU_PROCEDURE_COROSYNC ? "Corosync change"
+                                                         : mu_procedure_kind_name(one->kind),
                       resource ? " of " : "", resource ? resource : "", *one->node ? " on " : "",
                       one->node, has_ended ? "ended" : "started", outcome));
 }

@@ -151,7 +151,9 @@ mu_show_procedure_problem(const struct mu_procedure *procedure, struct mu_arena 
         .code = MU_CODE_PROCEDURE,
         .object = "procedure",
         .message = mu_procedure_describe(procedure, arena),
-        .detail = mu_text_make(arena, "other planned work waits; to end it, run \"%s\"",
-                               mu_procedure_format_cancel(procedure, arena)),
+        .detail = procedure->kind == MU_PROCEDURE_COROSYNC
+                      ? "other planned work waits; to end it, interrupt its command"
+                      : mu_text_make(arena, "other planned work waits; to end it, run \"%s\"",
+                                     mu_procedure_format_cancel(procedure, arena)),
         .since_ms = procedure->started_ms};
 }

@@ -910,7 +910,7 @@ judge_links(const struct mu_leases *leases, const struct mu_machine *machines, u
 
         if (machine->links_count == 1 && !mu_finding_lease_is_single_link_risk(leases, machine)) {
             mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,
-                           "add a second link: ring1_addr in corosync.conf",
+                           "add a second link: muster cluster link add",
                            "Corosync has only one link: one cable or switch "
                            "failure isolates the node");
         }

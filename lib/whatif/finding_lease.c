@@ -136,7 +136,7 @@ mu_finding_lease_check_environment(const struct mu_leases *leases, struct mu_fin
 
     if (site.links_count == 1 && needs_network(leases)) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, site.what,
-                       "add a second link (ring1_addr in corosync.conf), or raise "
+                       "add a second link (muster cluster link add), or raise "
                        "self-fencing-outage",
                        "Corosync has only one link: if its switch fails for more than %s, every "
                        "armed node that runs resources resets",

@@ -163,8 +163,8 @@ mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except)
 }
 
 /* Corosync is busy while it forms a ring, which a quorum device prolongs. */
-static int
-corosync_config_reload(struct mu_errbuf *err)
+int
+mu_setup_members_reload(struct mu_errbuf *err)
 {
     int64_t end_ms = mu_tool_now_ms() + RELOAD_MS;
     cs_error_t rc;
@@ -190,6 +190,45 @@ corosync_config_reload(struct mu_errbuf *err)
     return 0;
 }
 
+/* The reload would also load a key file that isolates its node. */
+static int
+reload_check(struct mu_tool *tool, const struct mu_setup_members_change *change,
+             struct mu_errbuf *err)
+{
+    json_auto_t *update = mu_client_try("update");
+    json_auto_t *machines = NULL;
+    struct mu_ring_node first = {0};
+    bool is_changing =
+        mu_field_text_equals(json_object_get(update, "procedure"), "kind", "corosync");
+
+    if (mu_machines_query(tool, NULL, &machines)) {
+        return -EIO;
+    }
+    mu_field_foreach_in(one, machines)
+    {
+        const struct mu_ring_node node = mu_machines_read_ring_node(
+            mu_field_text(one, "node"), json_object_get(json_object_get(one, "facts"), "corosync"));
+
+        if (mu_field_is_true(one, "remote") || mu_text_equal_or_null(node.name, change->absent)) {
+            continue;
+        }
+        first = first.key ? first : node;
+        if (node.key && strcmp(node.key, first.key) != 0) {
+            mu_errbuf_set(
+                err,
+                "Corosync's authkey differs between nodes \"%s\" and \"%s\"; first run \"muster cluster rotate-keys\"",
+                first.name, node.name);
+            return -EIO;
+        }
+        is_changing |= node.file.has_temporary;
+    }
+    if (is_changing && !change->absent) {
+        mu_errbuf_set(err, "a Corosync change is unfinished; wait for it, or see \"muster check\"");
+        return -EIO;
+    }
+    return 0;
+}
+
 int
 mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_change *change,
                         struct mu_errbuf *err)
@@ -198,6 +237,7 @@ mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_chan
     json_auto_t *ignored = NULL;
     int error = mu_setup_members_check_online(tool, change->absent, err);
 
+    error = error ? error : reload_check(tool, change, err);
     (void)json_object_set(change->change, "change", name);
     (void)json_object_set_new(change->undo, "undoes", name);
     if (!error) {
@@ -206,7 +246,7 @@ mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_chan
             error = change->before_reload(tool, change->context, err);
         }
         if (!error) {
-            error = corosync_config_reload(err);
+            error = mu_setup_members_reload(err);
         }
         if (error) {
             (void)members_query(tool, change->undo, &ignored);

@@ -37,6 +37,9 @@ MU_NODISCARD int mu_setup_members_stop(struct mu_tool *tool, const char *destroy
 MU_NODISCARD int mu_setup_members_check_online(struct mu_tool *tool, const char *absent,
                                                struct mu_errbuf *err);
 
+/* Makes Corosync on all members read its files. 0, or -EIO with a message. */
+MU_NODISCARD int mu_setup_members_reload(struct mu_errbuf *err);
+
 struct mu_setup_members_change {
     json_t *change;     /* The reference is taken. */
     json_t *undo;       /* Takes the change back; the reference is taken. */

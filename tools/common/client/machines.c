@@ -10,6 +10,7 @@
 
 enum {
     ANSWERS_MS = 5000,
+    RING_STEP_MS = 15000,
     DEVICES_MS = 60000, /* Fence devices are slow, and asked one by one. */
 };
 
@@ -135,6 +136,20 @@ mu_machines_request(struct mu_tool *tool, const struct mu_node_query *query)
                      query ? mu_node_query_format(query, &tool->arena) : NULL);
 }
 
+static int64_t
+query_wait_ms(const struct mu_tool *tool, const struct mu_node_query *query)
+{
+    if (!query) {
+        return ANSWERS_MS;
+    }
+    if (query->type == MU_NODE_QUERY_FENCE_DEVICE) {
+        return tool->timeout_ms;
+    }
+    return query->type == MU_NODE_QUERY_COROSYNC || query->type == MU_NODE_QUERY_REMOTE_KEY
+               ? RING_STEP_MS
+               : DEVICES_MS;
+}
+
 int
 mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
                 const struct mu_node_query *query, json_t **ret_machines)
@@ -145,10 +160,7 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
     int code = nodes_ask(tool, ipc, query, machines, &members);
     const struct round round = {.members = query && query->node[0] ? 1 : members,
                                 .asked_ms = mu_tool_now_ms(),
-                                .wait_ms = !query ? ANSWERS_MS
-                                           : query->type == MU_NODE_QUERY_FENCE_DEVICE
-                                               ? tool->timeout_ms
-                                               : DEVICES_MS};
+                                .wait_ms = query_wait_ms(tool, query)};
 
     if (!code) {
         code = mu_client_ask_on(tool, ipc, mu_machines_request(tool, query),
@@ -177,4 +189,39 @@ mu_machines_query(struct mu_tool *tool, const struct mu_node_query *query, json_
         mu_connection_close(ipc);
     }
     return code;
+}
+
+struct mu_ring_node
+mu_machines_read_ring_node(const char *name, const json_t *report)
+{
+    struct mu_ring_node node = {
+        .name = name,
+        .presence = mu_field_text(report, "settings") ? MU_RING_PRESENT : MU_RING_SILENT,
+        .settings = mu_field_text(report, "settings"),
+        .options = mu_field_text(report, "options"),
+        .unloaded = mu_field_text(report, "unloaded"),
+        .has_reload_failed = mu_field_is_true(report, "reload_failed"),
+        .is_lease_pending = mu_field_is_true(report, "lease_pending"),
+        .key = mu_field_text(report, "key_id"),
+        .running_key = mu_field_text(report, "running_key_id"),
+        .next_key = mu_field_text(report, "next_key_id"),
+        .has_old_key = mu_field_is_true(report, "has_former_key")};
+
+    mu_field_foreach(one, report, "links") {
+        const uint64_t link = (uint64_t)mu_field_number(one, "link");
+        const uint64_t replaced = (uint64_t)mu_field_number(one, "replaces");
+
+        if (link >= MU_RINGCONF_LINKS_COUNT_MAX || replaced >= MU_RINGCONF_LINKS_COUNT_MAX) {
+            continue;
+        }
+        node.file.addresses[link] = mu_field_text(one, "file");
+        node.running.addresses[link] = mu_field_text(one, "running");
+        node.faults[link] = mu_field_text(one, "fault");
+        if (json_object_get(one, "replaces")) {
+            node.file.has_temporary = true;
+            node.file.temporary = (int)link;
+            node.file.replaced = (int)replaced;
+        }
+    }
+    return node;
 }

@@ -12,6 +12,7 @@
 
 #include "api/node_query.h"
 #include "client/connection.h"
+#include "model/ring_change.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns the API request that sends 'query'; null is HOST_INFO. A new reference. */
@@ -33,5 +34,9 @@ MU_NODISCARD int mu_machines_ask(struct mu_tool *tool,
 /* As mu_machines_ask(), on a connection of its own. */
 MU_NODISCARD int mu_machines_query(struct mu_tool *tool, const struct mu_node_query *query,
                                    json_t **ret_machines);
+
+/* Reads what a node reports of Corosync's files; see daemon/corosync/ring_admin.h. The result
+ * borrows from both arguments. Without a report, the node is silent. */
+struct mu_ring_node mu_machines_read_ring_node(const char *name, const json_t *report);
 
 #endif /* MU_TOOLS_COMMON_MACHINES_H */

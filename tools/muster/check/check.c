@@ -32,6 +32,7 @@
 #include "tools/muster/configure/access.h"
 #include "whatif/finding.h"
 #include "whatif/finding_lease.h"
+#include "whatif/finding_ring.h"
 #include "whatif/rooms.h"
 
 enum { NODES_NAMED_MAX = 8, NAMES_LENGTH_MAX = 240 };
@@ -374,6 +375,33 @@ judge_probes(struct check *check)
     }
 }
 
+/* Remote nodes and members of release 0.3 report no files. */
+static void
+corosync_files_compare(struct check *check)
+{
+    struct mu_ring_node *nodes = mu_arena_new(&check->tool->arena, struct mu_ring_node,
+                                              json_array_size(check->answers) + 1);
+    uint32_t count = 0;
+
+    mu_field_foreach_in(one, check->answers) {
+        const json_t *facts = json_object_get(one, "facts");
+
+        if (mu_field_is_true(one, "remote") || !json_is_object(facts)) {
+            continue;
+        }
+        nodes[count] = mu_machines_read_ring_node(mu_field_text(one, "node"),
+                                                  json_object_get(facts, "corosync"));
+        if (nodes[count].presence == MU_RING_PRESENT) {
+            count++;
+        } else if (json_object_get(facts, "links")) {
+            mu_finding_add(&check->notes, MU_SEVERITY_NOTICE, nodes[count].name, "upgrade the node",
+                           "corosync.conf and the authkey were not compared")
+                ->code = MU_CODE_NODE;
+        }
+    }
+    mu_finding_ring_compare_nodes(nodes, count, &check->findings);
+}
+
 static json_t *
 findings_json(const struct mu_diagnostics *findings)
 {
@@ -505,6 +533,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
     if (!code) {
         mu_finding_judge_machines(&view, check->machines,
                                   check->machines_count, &check->findings);
+        corosync_files_compare(check);
         mu_finding_judge_config(&view, &check->findings);
         judge_language(check, edit.doc);
         judge_probes(check);

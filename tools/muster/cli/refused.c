@@ -34,7 +34,7 @@ const struct mu_refused mu_refused_items[] = {
     {"cluster geo-init-arbitrator", BOOTH},
     {"cluster crash_test", "test failures in a lab cluster, see muster-lab(8)"},
     {"corosync",
-     USE("cluster init") " to set up Corosync; see also corosync.conf(5), "
+     USE("cluster init") " to set up Corosync; see also muster-corosync(8), "
                          "corosync-cfgtool(8) and corosync-quorumtool(8)"},
     {"sbd", USE("fence disk") " for SBD disks, or set the property "
                               "self-fencing=true; see muster-setup(7)"},

@@ -7,8 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "guard/terms.h"
 #include "model/ringconf.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/muster/commands.h"
@@ -19,11 +21,17 @@ static const char default_key_path[] = "/etc/corosync/authkey";
 static int
 derive_key(struct mu_tool *tool, const struct mu_ringconf *conf, char text[MU_DIGEST_TEXT_SIZE])
 {
-    const char *path = conf->key_path ? conf->key_path : default_key_path;
+    const bool is_next = mu_arguments_has(tool, "--next");
+    const char *path =
+        mu_text_make(&tool->arena, "%s%s", conf->key_path ? conf->key_path : default_key_path,
+                     is_next ? MU_RINGCONF_NEXT_KEY : "");
     char *authkey = NULL;
     size_t size = 0;
     int error = mu_tool_read_file(tool, path, &authkey, &size);
 
+    if (error == -ENOENT && is_next) {
+        return mu_tool_fail(tool, "there is no next key; first run \"muster cluster rotate-keys\"");
+    }
     if (error == -ENOENT || (!error && size == 0)) {
         return mu_tool_fail(tool,
                             "cannot derive the witness key: Corosync's key \"%s\" is missing or "

@@ -394,7 +394,7 @@ add_manifest(struct mu_report_archive *report)
         mu_text_buffer_add(&text, "%s\n", report->scrub.removed.items[i]);
     }
     mu_text_buffer_add(&text,
-                       "The Corosync authkey is never read.\n"
+                       "The Corosync authkey is never included.\n"
                        "\n"
                        "CONTENT\n"
                        "%s",

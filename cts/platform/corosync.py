@@ -1,0 +1,177 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Changes Corosync with a power cut after every step, and on other shapes of cluster.
+
+Run it like a test of cts/lab, with MUSTER_TREE.
+"""
+
+import os
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab"))
+from lab import run_tests  # noqa: E402
+from test_corosync import ADDRESSES, CONF, KEY, NET, TOKEN, Changes  # noqa: E402
+
+# At each boot, the lab rewrites corosync.conf and gives a node only its first address.
+WRAPPER = f"""#!/bin/sh
+[ "$1" != -f ] || {{ {ADDRESSES}; cp {CONF}.kept {CONF}; }}
+exec /usr/libexec/corosync "$@"
+"""
+
+
+class Crashes(Changes):
+    @classmethod
+    def prepare_lab(cls) -> None:
+        super().prepare_lab()
+        cls.lab.shell("node2", "mv /usr/sbin/corosync /usr/libexec; cat >/usr/sbin/corosync;"
+                               " chmod +x /usr/sbin/corosync", text=WRAPPER)
+
+    def cut(self) -> None:
+        self.lab.shell("node2", f"cp {CONF} {CONF}.kept")
+        self.lab.cut("node2")
+        self.wait_running("b", "node1")
+
+    def crash_stepwise(self, command: str, count: int) -> None:
+        """The node reboots with the files of each step. Only a new key needs a command for that."""
+        for step in range(count):
+            result = self.attempt(command, steps=1)
+            self.assertEqual((result["ok"], result["changed"]), (step == count - 1, True), result)
+            self.cut()
+            self.restore()
+        self.assert_consistent()
+
+
+class CrashInAddressChange(Crashes):
+    arguments = (3, "--watchdog", *TOKEN)
+
+    def test_every_step(self) -> None:
+        self.crash_stepwise(f"link change {self.pairs}", 8)
+
+
+class CrashInOtherChanges(Crashes):
+    arguments = (3, "--watchdog", *TOKEN)
+
+    def test_links(self) -> None:
+        self.crash_stepwise(f"link add {self.pairs}", 2)
+        self.crash_stepwise("link remove 0", 2)
+
+    def test_keys(self) -> None:
+        self.refused("rotate-keys", "interrupted", True, steps=1)
+        self.cut()
+        before = self.digest()
+        for command in "rotate-keys", f"link add {self.pairs}", f"link change {self.pairs}":
+            self.refused(command, 'node "node2" is offline')
+        self.assertEqual(self.digest(), before)
+        self.restore()
+
+        self.refused("rotate-keys", "interrupted", True, steps=1)
+        self.cut()
+        self.lab.boot("node2")
+        self.lab.wait(lambda: self.lab.cluster("node2").get("quorate") is False, "node2 runs alone")
+        self.assertTrue(self.attempt("rotate-keys", node="node3", steps=1)["changed"])
+        self.restore()
+        self.cut()
+        self.restore()
+        self.change("rotate-keys")
+        self.assert_consistent()
+
+    def test_node_that_missed_everything(self) -> None:
+        self.cut()
+        self.change("rotate-keys --force")
+        self.change(f"link change {self.pairs.replace('.100.', '.100.1')} --force")
+        self.lab.boot("node2")
+        self.lab.wait(lambda: self.lab.cluster("node2").get("quorate") is False, "node2 runs alone")
+        self.lab.shell("node2", "base64 -d | tar xP", text=self.lab.shell("node1", f"tar cP {CONF} {KEY} | base64"))
+        self.cut()
+        self.restore()
+        self.assert_consistent()
+
+
+class Obstacles(Changes):
+    arguments = (3, "--watchdog", *TOKEN)
+
+    def block(self, port: int) -> None:
+        self.lab.shell("node3", "ip rule del priority 5 2>/dev/null;"
+                                f" ip rule add priority 5 to {NET}.0/24 ipproto udp dport {port} blackhole")
+
+    def test_firewall(self) -> None:
+        for port in 5406, 5415:
+            self.block(port)
+            self.refused(f"link add {self.pairs}", f"UDP port {port}")
+        self.block(9)
+        self.change(f"link add {self.pairs}")
+        self.block(5415)
+        self.refused("link remove 0 --timeout 5s", "no working link would remain")
+        self.block(9)
+        self.change("link remove 1")
+        self.assert_undisturbed()
+
+    def test_killed_command_and_three_at_once(self) -> None:
+        for node in self.lab.nodes:
+            self.lab.shell(
+                node, rf"sed -i 's/^totem {{/&\ninterface {{\nlinknumber: 0\nknet_link_priority: 5\n}}/' {CONF}")
+        command = f"link change {self.pairs} --timeout 4m"
+        self.lab.shell("node1", f"setsid muster cluster {command} >/tmp/out 2>&1 &"
+                                " until grep -q 'remove link' /tmp/out; do sleep 0.1; done; kill -9 -$!")
+        with ThreadPoolExecutor() as pool:
+            results = list(pool.map(lambda node: self.attempt(command, node), self.lab.nodes))
+        self.assertEqual(sorted((one["ok"], one["changed"]) for one in results),
+                         [(True, False), (True, False), (True, True)], results)
+        self.assertIn("\nknet_link_priority", self.lab.shell("node1", f"cat {CONF}"))
+        self.assert_undisturbed()
+
+    def test_unwritable_key(self) -> None:
+        before = self.digest(path=KEY)
+        self.lab.shell("node3", f"mkdir {KEY}.new")
+        self.refused("rotate-keys", "cannot write", True)
+        self.assertEqual(self.digest(path=KEY), before)
+        self.lab.shell("node3", f"rmdir {KEY}.new")
+        self.change("rotate-keys")
+        self.assert_undisturbed()
+
+    def test_node_that_only_link_0_identifies(self) -> None:
+        self.lab.shell("node2", "hostname other; sed -i s/node2/other/ /etc/hosts")
+        self.refused(f"link change node2={NET}.12", "has another host name")
+        self.lab.shell("node2", "hostname node2; sed -i s/other/node2/ /etc/hosts")
+
+    def test_proxmox(self) -> None:
+        self.lab.shell("node3", "mkdir /etc/pve; touch /etc/pve/corosync.conf")
+        self.refused("rotate-keys", "Proxmox", node="node3")
+        self.lab.shell("node3", "rm -r /etc/pve")
+
+
+class WitnessAndQuorumDevice(Crashes):
+    arguments = (2, "--watchdog", "--witness", "--quorum-device", "ffsplit", *TOKEN)
+
+    def test_all(self) -> None:
+        self.change(f"link change {self.pairs}")
+        self.refused("rotate-keys", "witness-key --next", True)
+        self.lab.write("witness", "/etc/muster/witness/next.key", self.good("fence", "witness-key", "--next"))
+        self.change("rotate-keys")
+        self.lab.shell("witness", f"rm /etc/muster/witness/{self.lab.name}.key")
+        self.lab.ask("restart-guard", "witness")
+        self.assert_undisturbed()
+        self.cut()
+
+
+class PairWithDisk(Crashes):
+    arguments = (2, "--watchdog", "--disks", "1", *TOKEN)
+
+    def test_all(self) -> None:
+        self.change(f"link change {self.pairs}")
+        self.change("rotate-keys")
+        self.assert_undisturbed()
+        self.refused("rotate-keys", "interrupted", True, steps=2)
+        self.cut()
+        self.lab.boot("node2")
+        self.lab.wait(lambda: self.lab.cluster("node2").get("quorate") is False, "node2 runs alone")
+        self.assertTrue(self.attempt("rotate-keys", steps=1)["changed"])
+        self.restore()
+        self.change("rotate-keys")
+        self.assert_consistent()
+
+
+if __name__ == "__main__":
+    run_tests()
