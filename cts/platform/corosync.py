@@ -122,6 +122,20 @@ class Obstacles(Changes):
         self.assertIn("\nknet_link_priority", self.lab.shell("node1", f"cat {CONF}"))
         self.assert_undisturbed()
 
+    def test_node_drops_out_at_the_key_switch(self) -> None:
+        log = "/var/log/corosync/corosync.log"
+        for node in "node1", "node2":
+            with ThreadPoolExecutor() as pool:
+                self.lab.shell("node2", f": >{log}")
+                result = pool.submit(self.change, "rotate-keys", node=node)
+                self.lab.shell("node2", f"""until grep -aq 'crypto reconfigured' {log}; do sleep 0.05; done
+ip rule add priority 6 ipproto udp dport 5405 blackhole
+until grep -aq non-primary {log}; do sleep 0.2; done
+sleep 2; ip rule del priority 6""")
+                result.result()
+            self.assertFalse(self.status()["cluster"]["maintenance"])
+            self.assert_undisturbed()
+
     def test_unwritable_key(self) -> None:
         before = self.digest(path=KEY)
         self.lab.shell("node3", f"mkdir {KEY}.new")

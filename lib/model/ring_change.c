@@ -494,7 +494,7 @@ rotate_step(const struct view *view)
         return install_step(view, key);
     }
     if (FIND(view, differs(node->running_key, key))) {
-        return step_make(view, MU_RING_RELOAD, "reload Corosync");
+        return step_make(view, MU_RING_RELOAD, "reload Corosync in maintenance mode");
     }
     if (view->change->has_remotes && !view->change->are_remotes_done) {
         return step_make(view, MU_RING_REKEY_REMOTES, "replace the keys of the remote nodes");

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/spawn.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/result.h"
@@ -21,6 +22,7 @@ enum {
     PROCEDURE_MS = 30000, /* A killed command blocks the next one for so long. */
     RENEWAL_MS = 5000,
     WAIT_MS = 60000,
+    REJOIN_MS = 30000,
     PAUSE_US = 400000,
     REPEATS_COUNT_MAX = 3,
 };
@@ -251,6 +253,66 @@ key_install(const struct run *run, const struct mu_ring_step *step)
 }
 
 static int
+corosync_reload(const struct run *run)
+{
+    struct mu_errbuf err;
+
+    if (mu_setup_members_reload(&err)) {
+        return mu_tool_fail(run->tool, "%s", err.text);
+    }
+    (void)usleep(PAUSE_US);
+    return MU_TOOL_OK;
+}
+
+/* 'option' may be null. */
+static int
+maintenance_run(const struct run *run, const char *verb, const char *option)
+{
+    const char *const argv[] = {
+        "muster", "--message=muster cluster rotate-keys", "maintenance", verb, option, NULL};
+    const struct mu_spawn spawn = {.argv = argv, .options = {MU_SPAWN_DETACHED}};
+
+    return mu_spawn_run(&spawn, WAIT_MS) == 0
+               ? MU_TOOL_OK
+               : mu_tool_fail(
+                     run->tool,
+                     "\"muster maintenance %s\" failed; see \"muster status\", then repeat this command",
+                     verb);
+}
+
+/* Corosync's nodes switch keys without waiting for each other. A slow node can miss a message, and
+ * drop out until the next membership. In maintenance, it is not fenced and stops nothing. The
+ * maintenance expires in case this command is killed. */
+static int
+key_reload(struct run *run)
+{
+    struct mu_setup_ring *ring = run->ring;
+    const struct mu_token_profile *pace = &ring->conf.pace;
+    const int64_t rejoin_ms =
+        REJOIN_MS + 3 * (pace->token_ms + (int64_t)pace->step_ms * ring->conf.nodes_count);
+    json_auto_t *status = NULL;
+    int code = mu_client_get(run->tool, "status", &status);
+    int64_t end_ms;
+
+    if (code || mu_field_is_true(json_object_get(status, "cluster"), "maintenance")) {
+        return code ? code : corosync_reload(run);
+    }
+    if (maintenance_run(run, "start",
+                        mu_text_make(&run->tool->arena, "--for=%llds",
+                                     (long long)(rejoin_ms + REJOIN_MS) / 1000))) {
+        return MU_TOOL_FAILED;
+    }
+    code = corosync_reload(run);
+    end_ms = mu_clock_now().ms + rejoin_ms;
+    while (mu_clock_now().ms < end_ms &&
+           (mu_setup_ring_observe(ring) || !mu_field_is_true(ring->nodes, "quorate") ||
+            mu_ring_change_next_step(&run->tool->arena, &ring->change).type == MU_RING_WAIT)) {
+        (void)usleep(PAUSE_US);
+    }
+    return maintenance_run(run, "stop", NULL) ? MU_TOOL_FAILED : code;
+}
+
+static int
 remote_rekey(struct run *run, const json_t *node)
 {
     const char *name = mu_field_text(node, "name");
@@ -314,7 +376,6 @@ static int
 step_perform(struct run *run, const struct mu_ring_step *step)
 {
     const bool is_probe = step->type == MU_RING_PROBE_LINK;
-    struct mu_errbuf err;
 
     switch (step->type) {
     case MU_RING_PROBE_LINK:
@@ -328,11 +389,8 @@ step_perform(struct run *run, const struct mu_ring_step *step)
         return action_send(
             run, json_pack("{s:s, s:s}", "action", "witness", "witness", run->ring->witness), true);
     case MU_RING_RELOAD:
-        if (mu_setup_members_reload(&err)) {
-            return mu_tool_fail(run->tool, "%s", err.text);
-        }
-        (void)usleep(PAUSE_US);
-        break;
+        return run->ring->change.goal == MU_RING_ROTATE_KEYS ? key_reload(run)
+                                                             : corosync_reload(run);
     case MU_RING_STAGE_KEY:
         return key_stage(run);
     case MU_RING_INSTALL_KEY:
