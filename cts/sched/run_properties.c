@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "cts/sched/properties.h"
+#include "base/size.h"
 #include "model/cib_status.h"
 #include "sched/sched.h"
 #include "whatif/inject.h"
@@ -84,7 +85,7 @@ carried_print(const char *path)
     struct mu_arena arena;
     int r;
 
-    mu_arena_init(&arena, (size_t)1 << 32);
+    mu_arena_init(&arena, MU_SIZE_GIB(4));
     mu_text_buffer_init(&text, &arena);
     r = snapshot_read(&arena, file_read(&arena, path), &snapshot, &err);
     if (r == 0) {
@@ -115,7 +116,7 @@ main(int argc, char **argv)
         const char *found;
         unsigned plans = 0;
 
-        mu_arena_init(&arena, (size_t)1 << 32);
+        mu_arena_init(&arena, MU_SIZE_GIB(4));
         found = cluster_check(&arena, argv[i], is_worst, &plans);
         slow += plans > 1;
         failed += *found != '\0';

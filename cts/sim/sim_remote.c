@@ -96,7 +96,7 @@ daemon_end(struct mu_sim *sim, uint32_t machine)
     self->generation++;
     self->timer_at_us = -1;
     self->frozen_us = 0;
-    self->asked.count = self->begun_count = 0; /* After a cold start its numbers can repeat. */
+    self->begun_count = self->asked.count = 0; /* After a cold start its numbers can repeat. */
     mu_sim_remote_orphan(sim, machine);
     mu_sim_remote_trouble(sim, machine, 0);
 }

@@ -4,6 +4,7 @@
 #include <check.h>
 #include <string.h>
 
+#include "base/size.h"
 #include "base/text.h"
 #include "crm/crm.h"
 #include "crm/edit.h"
@@ -30,7 +31,7 @@ world_init(struct world *world, uint32_t nodes_count)
     struct mu_span xml;
 
     memset(world, 0, sizeof(*world));
-    mu_arena_init(&world->arena, (size_t)1 << 32);
+    mu_arena_init(&world->arena, MU_SIZE_GIB(4));
     world->nodes_count = nodes_count;
     world->steady_ms = WORLD_HOLD_MS;
     mu_text_buffer_init(&nodes, &world->arena);

@@ -13,6 +13,7 @@
 #include "base/field.h"
 #include "base/heap.h"
 #include "base/panic.h"
+#include "base/size.h"
 #include "base/text.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
@@ -21,7 +22,7 @@
 
 enum { WAITERS_COUNT_MAX = 1024 };
 enum { REVISIONS_UNREAD_MAX = 8 }; /* A status reads them for the origins of overrides. */
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 struct mu_api *
 mu_api_new(const struct mu_api_host *host)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/panic.h"
+#include "base/size.h"
 #include "base/text.h"
 #include "daemon/drill/runner.h"
 #include "daemon/drill/scheduled.h"
@@ -25,7 +26,7 @@ enum {
     SCHEDULE_TICK_MS = 10000,
 };
 
-static const size_t ARENA_SIZE_MAX = (size_t)1 << 32;
+static const size_t ARENA_SIZE_MAX = MU_SIZE_GIB(4);
 
 struct mu_drills {
     struct mu_drills_config config;

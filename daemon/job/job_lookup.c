@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/field.h"
+#include "base/size.h"
 #include "replica/state.h"
 #include "sys/clock.h"
 
@@ -14,7 +15,7 @@ enum {
     SOURCE_MS = 5000,       /* For one archive. */
     TOTAL_MS = 20000,       /* Less than a client waits. */
 };
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 struct lookup {
     struct mu_job_lookups *owner;

@@ -11,10 +11,11 @@
 #include <unistd.h>
 
 #include "base/panic.h"
+#include "base/size.h"
 #include "sys/spawn.h"
 
 enum { CHILD_SECONDS_MAX = 120 };
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 static void
 pipe_close(struct mu_background *background)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "base/size.h"
 #include "daemon/services/pcmk_files.h"
 
 #include <errno.h>
@@ -31,7 +32,7 @@ enum {
     EXIT_WAIT_MS = 3000,
     EXIT_PAUSE_US = 5000,
 };
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 struct mu_pcmk_files {
     const struct mu_core *core;

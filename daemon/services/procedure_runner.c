@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 
 #include "base/panic.h"
+#include "base/size.h"
 #include "daemon/services/background.h"
 #include "procedure/procedure_step.h"
 #include "replica/body.h"
@@ -21,7 +22,7 @@ enum {
     NICENESS = 5,     /* Not the lowest priority: an overloaded node needs the child most. */
     STEP_SIZE_MAX = MU_CONFIG_SIZE_MAX + (4 << 20),
 };
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 struct mu_procedure_runner {
     struct mu_procedure_runner_config config;

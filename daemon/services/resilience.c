@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/size.h"
 #include "base/text.h"
 #include "daemon/services/background.h"
 #include "sys/clock.h"
@@ -18,7 +19,7 @@ enum {
     LOWEST_PRIORITY = 19,
     REFRESH_COST_MAX = 5000, /* Nodes cubed times resources. */
 };
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 struct mu_resilience {
     struct mu_resilience_config config;

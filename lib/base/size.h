@@ -2,12 +2,15 @@
 #ifndef MU_BASE_SIZE_H
 #define MU_BASE_SIZE_H
 
-/* Size: parses an agent's parameter of the type "size", for both the agent and the tools. */
+/* Size: limits for memory, and the parser of an agent's parameter of the type "size". */
 
 #include <string.h>
 
 #include "base/array.h"
 #include "base/text.h"
+
+/* A limit for memory; 2 GiB where size_t has 32 bits. */
+#define MU_SIZE_GIB(count) ((size_t)(SIZE_MAX > UINT32_MAX ? (count) : 2) << 30)
 
 #define MU_SIZE_EXPECTED "a size with kB, MB, GB or TB"
 

@@ -2,6 +2,7 @@
 #include "drill/collect.h"
 
 #include "base/field.h"
+#include "base/size.h"
 #include "drill/evaluate.h"
 #include "drill/json.h"
 #include "drill/results.h"
@@ -155,7 +156,7 @@ resource_test_on_nodes(struct mu_drill_collector *collector, uint32_t resource,
     struct mu_arena arena;
     int code = 0;
 
-    mu_arena_init(&arena, (size_t)1 << 32);
+    mu_arena_init(&arena, MU_SIZE_GIB(4));
     round.id = mu_text_make(&arena, "%s-%u", collector->id, resource);
     for (uint32_t i = 0; i < scope->snapshot->status->nodes_count; i++) {
         if (is_tested[i]) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/size.h"
 #include "base/text.h"
 #include "replica/earlier.h"
 #include "replica/evidence.h"
@@ -14,7 +15,7 @@
 #include "sched/sched.h"
 #include "wire/delta.h"
 
-static const size_t SCRATCH_SIZE_MAX = (size_t)1 << 32;
+static const size_t SCRATCH_SIZE_MAX = MU_SIZE_GIB(4);
 
 /* Maximum configurations that are committed before the list is stored. */
 enum { LATE_COUNT_MAX = 4 };

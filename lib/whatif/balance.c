@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/size.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
@@ -20,7 +21,7 @@ enum {
     TRIALS_MAX = 256,      /* In one decision; an audit counts as AUDIT_COST. */
     AUDIT_COST = 8,
 };
-static const size_t scratch_size_max = (size_t)1 << 32;
+static const size_t scratch_size_max = MU_SIZE_GIB(4);
 
 /* A node, after the moves found so far. */
 struct host {

@@ -2,6 +2,7 @@
 #include "whatif/site_loss.h"
 
 #include "base/name_ranges.h"
+#include "base/size.h"
 #include "base/text.h"
 #include "model/params.h"
 
@@ -75,7 +76,7 @@ mu_site_loss_simulate(struct mu_arena *arena, const struct mu_audit *audit)
         result.is_single = true;
         return result;
     }
-    mu_arena_init(&scratch, (size_t)1 << 32);
+    mu_arena_init(&scratch, MU_SIZE_GIB(4));
     for (uint32_t i = 0; sites && i < nodes_count && !result.site; i++) {
         const char *site = sites[i];
         const char *cause;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "whatif/verdict.h"
 
+#include "base/size.h"
 #include "base/text.h"
 #include "model/address_link.h"
 #include "model/health_check.h"
@@ -9,7 +10,7 @@
 #include "whatif/wanted.h"
 
 enum { SETS_MAX = 130 }; /* Of one size above 2: enough for 9 nodes. */
-static const size_t scratch_size_max = (size_t)1 << 32;
+static const size_t scratch_size_max = MU_SIZE_GIB(4);
 
 const char *
 mu_verdict_find_current_fault(struct mu_arena *arena, const struct mu_snapshot *snapshot,

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/size.h"
 #include "base/text.h"
 #include "model/names.h"
 #include "tools/common/cli/arguments.h"
@@ -30,7 +31,7 @@
 #include "tools/shell/session.h"
 #include "tools/shell/shell.h"
 
-#define ARENA_SIZE_MAX ((size_t)1 << 33)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(8)
 
 /* What the first words are the name of. */
 struct named {

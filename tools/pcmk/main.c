@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/size.h"
 #include "client/act_as.h"
 #include "model/names.h"
 #include "tools/common/config/record.h"
@@ -13,7 +14,7 @@
 #include "tools/pcmk/result.h"
 
 enum { ANSWER_MS = 8000 };
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 #define BUILD "muster-" PACKAGE_VERSION
 #define FEATURES "cibsecrets corosync-ge-2 systemd"
 

@@ -7,13 +7,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/size.h"
 #include "sched/sched.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/read_cib.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/simulate.h"
 
-#define ARENA_SIZE_MAX ((size_t)1 << 32)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 static int
 is_xml_file(const struct dirent *entry)

@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "base/limits.h"
 #include "base/overlap.h"
+#include "base/size.h"
 #include "model/acl_partial.h"
 #include "model/cib_request.h"
 #include "model/config.h"
@@ -29,7 +30,7 @@
 
 /* The daemon gives up before that and says why. */
 enum { TRIES_COUNT_MAX = 8, COMMIT_MS = 30000 };
-#define CONFIG_ARENA_SIZE_MAX ((size_t)1 << 32)
+#define CONFIG_ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 const char mu_cib_edit_empty[] =
     "<cib crm_feature_set=\"3.16.1\" validate-with=\"pacemaker-3.9\" "

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/size.h"
 #include "base/text.h"
 #include "sys/spawn.h"
 #include "tools/common/cli/field.h"
@@ -24,7 +25,7 @@ enum {
     ALARM_NODES_MAX = 3,     /* Named in one sentence. */
 };
 
-#define ARENA_SIZE_MAX ((size_t)1 << 33)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(8)
 
 struct worker {
     pid_t pid;

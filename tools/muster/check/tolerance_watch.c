@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/muster/check/tolerance_watch.h"
 
+#include "base/size.h"
 #include "show/hazard.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/snapshot.h"
@@ -37,7 +38,7 @@ mu_tolerance_watch_find_loss(struct mu_tool *tool, struct mu_tolerance_watch *wa
     if (watch->baseline == 0 || !mu_field_is_true(cluster, "idle")) {
         return NULL;
     }
-    mu_arena_init(&scratch.arena, (size_t)1 << 32);
+    mu_arena_init(&scratch.arena, MU_SIZE_GIB(4));
     if (!now.text && watch->is_required && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
         const struct mu_audit_facts facts = mu_hazard_read_audit_facts(cluster, &scratch.arena);
 

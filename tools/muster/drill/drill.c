@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "api/fence_answers.h"
+#include "base/size.h"
 #include "base/text.h"
 #include "drill/collect.h"
 #include "drill/json.h"
@@ -220,7 +221,7 @@ tests_run(struct drill *drill)
     drill->deadline = mu_instant_after(mu_clock_now(), tool->timeout_ms >= 0 ? tool->timeout_ms
                                                                              : MU_DRILL_TIMEOUT_MS);
     drill->scratch = *tool;
-    mu_arena_init(&drill->scratch.arena, (size_t)1 << 32);
+    mu_arena_init(&drill->scratch.arena, MU_SIZE_GIB(4));
     code = mu_drill_collect_results(&drill->collector, state);
     mu_arena_done(&drill->scratch.arena);
     return code ? code : fencing_test(drill);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "api/drill_field.h"
+#include "base/size.h"
 #include "base/time.h"
 #include "crm/preserve.h"
 #include "procedure/drill_override.h"
@@ -432,7 +433,7 @@ drill_poll(struct mu_live_drill *drill)
     struct mu_drill_record stored = {0};
     int code = MU_TOOL_OK;
 
-    mu_arena_init(&scratch.arena, (size_t)1 << 32);
+    mu_arena_init(&scratch.arena, MU_SIZE_GIB(4));
     if (text && *text && mu_drill_field_decode(text, &scratch.arena, &stored)) {
         if (!drill->is_stored || stored.progress.serial != drill->record.progress.serial) {
             progress_record_update(drill, stored, &scratch.arena);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/time.h"
+#include "base/size.h"
 #include "crm/edit.h"
 #include "sched/replication.h"
 #include "tools/common/cli/arguments.h"
@@ -236,7 +237,7 @@ replica_obstacle_find(const struct drain *drain, const json_t *status)
     uint32_t coordinator;
     const char *obstacle;
 
-    mu_arena_init(&scratch.arena, (size_t)1 << 32);
+    mu_arena_init(&scratch.arena, MU_SIZE_GIB(4));
     mu_field_foreach(one, status, "resources") {
         if (json_object_get(one, "replication")) {
             snapshot = mu_snapshot_try(&scratch, STATE_WAIT_MS, &state, &coordinator);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/time.h"
+#include "base/size.h"
 #include "crm/edit.h"
 #include "model/override.h"
 #include "tools/common/cli/arguments.h"
@@ -22,7 +23,7 @@
 #include "tools/common/status/override_text.h"
 #include "tools/muster/commands.h"
 
-#define CONFIG_ARENA_SIZE_MAX ((size_t)1 << 32)
+#define CONFIG_ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 /* What is to be left alone: a node, a resource, or all. */
 struct maintenance {

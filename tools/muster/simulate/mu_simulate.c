@@ -6,9 +6,10 @@
 #include <string.h>
 
 #include "tools/common/cli/tool.h"
+#include "base/size.h"
 #include "tools/muster/commands.h"
 
-#define ARENA_SIZE_MAX ((size_t)1 << 33)
+#define ARENA_SIZE_MAX MU_SIZE_GIB(8)
 
 int
 main(int argc, char **argv)
