@@ -147,10 +147,14 @@ class Settings(test_adopt.PacemakerTest):
             machine.run(PREPARE)
         first.run("crm_attribute -n stonith-enabled -v false"
                   " && crm_attribute -t rsc_defaults -n resource-stickiness -v 100"
+                  " && crm_attribute -n load-threshold -v 50%"
                   " && cibadmin -M -X '<cib remote-clear-port=\"1234\"/>'"
                   f" && cibadmin -R -o resources -X '{RESOURCES}' && crm_resource --wait")
         minutes = 'minutes="0-59"' if is_3 else ""
         first.run(f"cibadmin -C -o constraints -X '{LOCATION.format(minutes)}' && crm_resource --wait")
+        if is_3:
+            first.run("attrd_updater --utilization -n cpu -U 4")
+            first.wait("cibadmin -Q --xpath //status//utilization", "the capacity is written")
         self.assert_options_known(first)
         self.assert_variables_known(first)
         bound = "/etc/systemd/system/test-good.service.d/bound.conf"
@@ -162,10 +166,12 @@ class Settings(test_adopt.PacemakerTest):
 
         text = self.hand_over("")
         for part in (f"PCMK_node_action_limit in {self.sysconfig}/pacemaker", "ExecStartPre=",
-                     "later_option", "remote-clear-port", "copy Wants=test-slow.service"):
+                     "load-threshold=50%", "later_option", "remote-clear-port", "copy Wants=test-slow.service"):
             self.assertIn(part, text)
         self.assertNotRegex(text, "test-good|cannot compare")
         self.assertEqual("globally-unique=true" in text, is_3)
+        self.assertEqual('"alpha": its transient utilization' in text, is_3)
+        self.assertNotIn('name="cpu"', first.run("/usr/libexec/muster/pcmk/cibadmin -Q"))
         self.assertEqual(first.run("stat -c %a /etc/default/muster"), "600")
 
         first.write("root/later.crm", LATER)
@@ -178,6 +184,7 @@ class Settings(test_adopt.PacemakerTest):
         self.assertEqual('"restart-type" will be removed' in text, is_3)
         self.assertIn("yellow", first.run("attrd_updater -Q -n '#health-disk'"))
         self.assertIn("Promoted", first.run("crm_resource -r states --locate"))
+        self.assertEqual(first.run("muster cluster destroy --yes").count("copied from Pacemaker"), 2)
 
 
 if __name__ == "__main__":

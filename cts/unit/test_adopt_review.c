@@ -48,9 +48,26 @@ text_or_empty(const char *text)
 static const struct service_case {
     const char *environment, *drop_in, *properties;
     const char *variables, *directives, *warning;
-    bool is_back;
+    bool is_back, is_refused;
 } services[] = {
-    {.environment = "# A=1\n;B=2\nexport C=3\nVALGRIND_OPTS=x\nPCMK_debug=\"no\"\nSBD_OPTS=-v\n"},
+    {.environment = "# A=1\n;B=2\nexport C=3\nVALGRIND_OPTS=x\nPCMK_debug=\"no\"\nLC_ALL=de_DE\n"},
+    {.environment = "SBD_DEVICE=hidden", .warning = "move the variable"},
+    {.environment = "\xEF\xBB\xBFZ=1\r\nhidden/+==\nA='1'\r\nB=2\\",
+     .variables = "A='1'\r\nB=2\\\n\n"},
+    {.drop_in = "\xEF\xBB\xBF[Service]\r\nTimeoutStopSec=1h\r\n",
+     .directives = "[Service]\nTimeoutStopSec=1h\n"},
+    {.drop_in = "[Service]\nTimeoutStopSec=60", .warning = "TimeoutStopSec="},
+    {.drop_in = "[Service]\nEnvironmentFile=/etc/%p.env", .warning = "EnvironmentFile="},
+    {.drop_in = "[Service]\nEnvironment=A=%n B=%%n",
+     .directives = "[Service]\nEnvironment=B=%%n\n",
+     .warning = "A in drop-in"},
+    {.drop_in = "[Service]\nEnvironmentFile=" SYSCONFIG},
+    {.drop_in = "[Unit]\nBindsTo=sbd.service", .warning = "BindsTo="},
+    {.properties = "Requires=a.service\nConsistsOf=a.service", .warning = "the handover stops it"},
+    {.properties = "RequisiteOf=web.service", .warning = "stops it", .is_refused = true},
+    {.properties = "WantedBy=web.service", .warning = "would stop the new"},
+    {.properties = "After=late.service", .warning = "After=late.service"},
+    {.properties = "After=multi-user.target\nWantedBy=multi-user.target", .warning = "After="},
     {.environment = "A=1\n B = 'x\nPCMK_debug=1'\nA=it's \\\n#2\nHA_RSCTMP=\"/\\\"",
      .variables = "B = 'x\nPCMK_debug=1'\nA=it's \\\n#2\nHA_RSCTMP=\"/\\\"\"\n"},
     {.environment = "HA_debug=yes", .warning = "log_level"},
@@ -93,7 +110,10 @@ START_TEST(a_setting_of_the_unit_is_copied_or_named)
     mu_assignment_parse_environment(&arena, SYSCONFIG, text_or_empty(one->environment),
                                     &from.settings);
     mu_assignment_parse_environment(&arena, "/new", "OWN=1", &to.settings);
+    mu_assignment_parse_unit(&arena, "", "Before=late.service", &to.properties);
+    mu_assignment_parse_environment(&arena, "/etc/default/sbd", "SBD_OPTS=-v", &from.settings);
     copy = mu_service_review(&review, &from, &to);
+    ck_assert_int_eq(review.casualty != NULL, one->is_refused);
     ck_assert_str_eq(copy.variables, text_or_empty(one->variables));
     ck_assert_pstr_eq(strchr(copy.drop_in, '['), one->directives);
     warning_assert(one->warning);
@@ -131,6 +151,11 @@ static const struct cib_case {
     const char *concurrent_default;
     const char *warning;
 } cibs[] = {
+    {false, RESOURCE("provider='pacemaker' type='remote'", ""), "yes", "pacemaker_remote"},
+    {true, RESOURCE(DUMMY, PAIR("meta_attributes", "remote-node", "g")), "yes", "muster-remoted"},
+    {false, RESOURCE("class='ocf' type='mariadb'", ""), "yes", "private node attributes"},
+    {false, "<alerts><alert id='a'>" PAIR("meta_attributes", "enabled", "no") "</alert></alerts>",
+     "yes", "enabled will take effect"},
     {false, "", "false", "concurrent-fencing will change from false to true"},
     {true, "", "false", "concurrent-fencing will change from true to false"},
     {false, PROPERTY("concurrent-fencing", "no"), "false", NULL},
@@ -162,7 +187,7 @@ START_TEST(a_setting_of_the_cib_is_obeyed_or_named)
     const struct cib_case *one = &cibs[_i];
     const char *xml = mu_text_make(&arena, "<cib epoch='1'><configuration>%s</configuration></cib>",
                                    one->configuration);
-    struct mu_cib_review_pacemaker pacemaker = {.features = "v3.20.0: systemd"};
+    struct mu_cib_review_pacemaker pacemaker = {.features = "Pacemaker 2.1.5 (Build: a)"};
     struct mu_errbuf err = {0};
     struct mu_doc *cib = NULL;
 

@@ -5,6 +5,9 @@
 #include "base/text.h"
 
 static const char SPACES[] = " \t\r\n";
+static const char BYTE_ORDER_MARK[] = "\xEF\xBB\xBF";
+static const char NAME_CHARACTERS[] =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
 
 static const char *
 trim(struct mu_arena *arena, const char *start, const char *end)
@@ -78,8 +81,8 @@ split(struct mu_arena *arena, const char *text, struct mu_assignment *one)
     }
     one->name = trim(arena, text, sign);
     one->value = unquote(arena, trim(arena, sign + 1, sign + strlen(sign)));
-    /* systemd ignores "export NAME=VALUE". */
-    return *one->name != '\0' && !strpbrk(one->name, SPACES);
+    /* systemd ignores "export NAME=VALUE". Another invalid name can be a piece of a secret. */
+    return *one->name != '\0' && one->name[strspn(one->name, NAME_CHARACTERS)] == '\0';
 }
 
 static void
@@ -127,6 +130,9 @@ mu_assignment_parse_unit(struct mu_arena *arena, const char *path, const char *t
 {
     struct mu_assignment one = {.path = path, .section = "", .text = ""};
 
+    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0) {
+        text += strlen(BYTE_ORDER_MARK);
+    }
     while (*text != '\0') {
         const char *end = text + strcspn(text, "\n");
         const char *line = trim(arena, text, end);
@@ -152,7 +158,7 @@ mu_assignment_parse_unit(struct mu_arena *arena, const char *path, const char *t
 }
 
 /* Returns the end of the value at 'at'. Quotation marks count only before its first unquoted
- * character. Sets '*ret_closer' if the file ends within quotation marks. */
+ * character. Sets '*ret_closer' if the file ends within quotation marks or after a backslash. */
 static const char *
 value_skip(const char *at, const char **ret_closer)
 {
@@ -166,6 +172,7 @@ value_skip(const char *at, const char **ret_closer)
         at = end;
     }
     while (*at != '\0' && *at != '\n') {
+        *ret_closer = mu_text_equal(at, "\\") ? "\n" : "";
         at = character_skip(at);
     }
     return at;

@@ -40,6 +40,7 @@ static const struct mu_pair replacements[] = {
     {"job-", "let the jobs finish first; see \"muster job list\""},
     {"events", "filter with the alert's select, or in its agent"},
     {"min-severity", "filter with the alert's select, or in its agent"},
+    {"enabled", "delete the alert or the recipient"},
     {"remote-key-salt", "give the remote node Pacemaker's daemon and /etc/pacemaker/authkey"},
     {"", "there is no equivalent, so check that you can do without it"},
 };
@@ -161,6 +162,16 @@ unknown_option_report(struct mu_review *review, enum mu_option_scope scope,
     }
 }
 
+/* Pacemaker obeys "enabled" in an alert since 2.1.6. */
+static bool
+is_alert_switch_ignored(const struct mu_doc_element *pair,
+                        const struct mu_cib_review_pacemaker *pacemaker)
+{
+    return mu_doc_attribute_equals(pair, "name", "enabled") &&
+           !mu_value_bool(mu_doc_get(pair, "value"), true) && pacemaker->features &&
+           mu_text_natural_cmp(pacemaker->features, "Pacemaker 2.1.6") < 0;
+}
+
 static void
 pair_review(struct mu_review *review, const struct mu_doc_element *pair,
             const struct mu_cib_review_pacemaker *pacemaker)
@@ -184,7 +195,8 @@ pair_review(struct mu_review *review, const struct mu_doc_element *pair,
     } else if (mu_doc_is(owner, "op")) {
         unknown_option_report(review, MU_SCOPE_OPERATION, pair);
     } else if (mu_names_is_among(mu_doc_name(owner), "alert recipient")) {
-        is_muster_only = mu_names_is_among(name, "events min-severity");
+        is_muster_only = mu_names_is_among(name, "events min-severity") ||
+                         is_alert_switch_ignored(pair, pacemaker);
     } else {
         is_muster_only = !mu_names_is_among(name, PACEMAKER_META) &&
                          has_effect_in_muster(MU_SCOPE_RESOURCE, pair);
@@ -381,6 +393,44 @@ mu_cib_review_upgrade(struct mu_review *review, const struct mu_doc *before,
 
 /* ---- Both directions ----------------------------------------------------- */
 
+/* Muster and Pacemaker 2.1.6 or later also place resources by the capacities in <status>. */
+static void
+status_review(struct mu_review *review, const struct mu_doc_element *root)
+{
+    MU_DOC_FOREACH_IN_TREE(one, root)
+    {
+        if (mu_doc_is(one, "utilization") && mu_doc_first(one) &&
+            mu_doc_is(mu_doc_parent(one), "transient_attributes")) {
+            mu_review_warn(
+                review,
+                "node \"%s\": its transient utilization will not be copied; set the values with \"crm_attribute --utilization --lifetime forever\"",
+                mu_doc_get_or(mu_doc_parent(mu_doc_parent(one)), "uname", ""));
+        }
+    }
+}
+
+/* Names the settings that are neither in the CIB nor in the files of a cluster node. */
+static void
+unreachable_review(struct mu_review *review, const struct mu_doc_element *element)
+{
+    const char *type = mu_doc_get_or(element, "type", "");
+
+    if (mu_config_is_connection(mu_doc_get(element, "provider"), type) ||
+        (mu_doc_is(element, "nvpair") && mu_doc_attribute_equals(element, "name", "remote-node")) ||
+        (mu_doc_is(element, "bundle") && mu_doc_first_named(element, "primitive"))) {
+        mu_review_warn(
+            review,
+            "the settings on remote, guest and bundle nodes are neither checked nor copied; on each, compare the drop-ins and environment files in \"systemctl cat pacemaker_remote muster-remoted\", or check /etc/pacemaker/pcmk-init.env in its image");
+    }
+    if (mu_doc_attribute_equals(element, "class", "ocf") &&
+        mu_names_is_among(type, "mariadb pgsqlms rabbitmq-server-ha")) {
+        mu_review_warn(
+            review,
+            "%s: the private node attributes of its agent will not be copied, because they are not in the CIB; let any promotion or recovery finish first",
+            owner_describe(review->arena, element));
+    }
+}
+
 void
 mu_cib_review_run(struct mu_review *review, const struct mu_doc *cib,
                   const struct mu_cib_review_pacemaker *pacemaker, int64_t now_ms)
@@ -390,6 +440,7 @@ mu_cib_review_run(struct mu_review *review, const struct mu_doc *cib,
         const char *feature =
             review->is_back ? muster_feature_find(one, pacemaker) : pacemaker_feature_find(one);
 
+        unreachable_review(review, one);
         if (feature) {
             mu_review_warn(review, "%s: %s", owner_describe(review->arena, one), feature);
             /* Without musterd, its supervisor cannot keep the database safe. */
@@ -412,6 +463,7 @@ mu_cib_review_run(struct mu_review *review, const struct mu_doc *cib,
     } else {
         root_review(review, mu_doc_root(cib));
     }
+    status_review(review, mu_doc_root(cib));
 }
 
 const char *

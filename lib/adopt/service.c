@@ -13,12 +13,16 @@ static const char FOOTER[] = "# END muster-adopt\n";
 /* These and the limits shape what agents inherit, or when the manager may start and stop. */
 static const char COPIED_DIRECTIVES[] =
     "EnvironmentFile PassEnvironment UnsetEnvironment SupplementaryGroups CPUAffinity Nice "
-    "TasksMax TimeoutStopSec RequiresMountsFor WantsMountsFor BindsTo PartOf Requisite OnFailure";
+    "TasksMax RequiresMountsFor WantsMountsFor BindsTo PartOf Requisite OnFailure";
 
 /* systemd or the handover itself provides the relation to these, and to Muster's own units. */
 static const char STANDARD_UNITS[] =
     "-.mount system.slice sysinit.target basic.target multi-user.target shutdown.target "
     "systemd-journald.socket pacemaker.service pacemaker_remote.service sbd.service";
+
+static const char DEPENDENTS[] = "RequiredBy RequisiteOf BoundBy ConsistsOf WantedBy";
+
+enum { STOP_TIMEOUT_MS = 30 * 60 * 1000 }; /* TimeoutStopSec= of musterd.service */
 
 struct comparison {
     struct mu_review *review;
@@ -43,6 +47,26 @@ has_token(const mu_assignments *list, const char *names, const char *token)
 {
     return MU_ANY(one, list->items, list->count,
                   mu_names_is_among(one->name, names) && mu_names_is_among(token, one->value));
+}
+
+static bool
+is_packaged_file(const struct comparison *c, const char *path)
+{
+    return has_token(&c->from->packaged, "EnvironmentFile", path) ||
+           has_token(&c->from->packaged, "EnvironmentFile",
+                     mu_text_make(c->review->arena, "-%s", path));
+}
+
+/* These specifiers expand to the name of the unit, so a copy would have another value. */
+static bool
+has_unit_specifier(const char *text)
+{
+    for (const char *at = text; (at = strchr(at, '%')) && at[1] != '\0'; at += 2) {
+        if (strchr("nNpPjJfdyY", at[1])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void
@@ -70,19 +94,42 @@ variable_review(struct comparison *c, const struct mu_assignment *one)
                        "%s in %s will have no effect: %s sets another value; correct that file "
                        "to keep the value",
                        one->name, one->path, own->path);
-    } else if (c->review->is_back) {
+    } else if (c->review->is_back || (one->section && has_unit_specifier(one->value))) {
         mu_review_warn(c->review, "%s in %s will have no effect; copy the variable to %s",
                        one->name, one->path, c->to->environment_file);
     } else if (one->section) {
         drop_in_add(c, one->section, one->text);
         mu_review_add_step(c->review, "copy %s from %s", one->name, one->path);
-    } else if (has_token(&c->from->packaged, "EnvironmentFile", one->path) ||
-               has_token(&c->from->packaged, "EnvironmentFile",
-                         mu_text_make(c->review->arena, "-%s", one->path))) {
+    } else if (is_packaged_file(c, one->path)) {
         /* The package takes its files with it. Any other file keeps its EnvironmentFile=. */
         mu_text_buffer_add(&c->variables, "%s\n", one->text);
         mu_review_add_step(c->review, "copy %s from %s", one->name, one->path);
     }
+}
+
+static bool
+can_copy_directive(const struct comparison *c, const struct mu_assignment *one)
+{
+    const char *rest = one->value;
+    int64_t ms;
+
+    /* After this time, systemd kills musterd. Pacemaker has SendSIGKILL=no. */
+    if (mu_text_equal(one->name, "TimeoutStopSec")) {
+        return mu_names_is_among(one->value, "infinity 0") ||
+               (mu_text_parse_duration(one->value, &ms) == 0 && ms >= STOP_TIMEOUT_MS);
+    }
+    if (has_unit_specifier(one->value) && !mu_text_equal(one->name, "OnFailure")) {
+        return false;
+    }
+    /* musterd must not start Pacemaker or sbd, nor stop with them. */
+    for (const char *unit; (unit = mu_assignment_next_token(c->review->arena, &rest));) {
+        if (mu_names_is_among(unit, STANDARD_UNITS) ||
+            has_token(&c->from->properties, DEPENDENTS, unit)) {
+            return false;
+        }
+    }
+    return mu_names_is_among(one->name, COPIED_DIRECTIVES) ||
+           strncmp(one->name, "Limit", strlen("Limit")) == 0;
 }
 
 static void
@@ -92,8 +139,11 @@ directive_review(struct comparison *c, const struct mu_assignment *one)
         mu_names_is_among(one->name, "Description Documentation Wants Requires After Before")) {
         return;
     }
-    if (!c->review->is_back && (mu_names_is_among(one->name, COPIED_DIRECTIVES) ||
-                                strncmp(one->name, "Limit", strlen("Limit")) == 0)) {
+    /* Its variables are copied. musterd would fail to start once the package is purged. */
+    if (mu_text_equal(one->name, "EnvironmentFile") && is_packaged_file(c, one->value)) {
+        return;
+    }
+    if (!c->review->is_back && can_copy_directive(c, one)) {
         drop_in_add(c, one->section, one->text);
         mu_review_add_step(c->review, "copy %s= from %s", one->name, one->path);
     } else {
@@ -109,12 +159,17 @@ dependency_review(struct comparison *c, const char *kind, const char *unit)
 {
     const struct mu_service *from = c->from;
     const struct mu_service *to = c->to;
+    bool is_late_start = mu_text_equal(kind, "After") && mu_text_equal(unit, "multi-user.target");
+    /* musterd starts after more units than Pacemaker, so Before= could close a cycle too. */
+    bool risks_cycle = is_late_start || mu_text_equal(kind, "Before") ||
+                       (mu_text_equal(kind, "After") && has_token(&to->properties, "Before", unit));
 
-    if (mu_names_is_among(unit, STANDARD_UNITS) || strncmp(unit, "muster", strlen("muster")) == 0) {
+    if ((mu_names_is_among(unit, STANDARD_UNITS) && !is_late_start) ||
+        strncmp(unit, "muster", strlen("muster")) == 0) {
         return;
     }
-    if (mu_names_is_among(kind, "RequiredBy BoundBy ConsistsOf WantedBy")) {
-        if (mu_names_is_among(unit, from->resource_units)) {
+    if (mu_names_is_among(kind, DEPENDENTS)) {
+        if (!mu_text_equal(kind, "WantedBy") && mu_names_is_among(unit, from->resource_units)) {
             c->review->casualty = mu_text_make(c->review->arena, "unit \"%s\"", unit);
         }
         mu_review_warn(c->review, "unit \"%s\" depends on %s, so %s; make it depend on %s instead",
@@ -125,13 +180,12 @@ dependency_review(struct comparison *c, const char *kind, const char *unit)
         return;
     }
     if (has_token(&from->packaged, kind, unit) || has_token(&to->settings, kind, unit) ||
-        has_token(&from->properties, "RequiredBy BoundBy WantedBy", unit) ||
+        (has_token(&from->properties, DEPENDENTS, unit) && !is_late_start) ||
         mu_names_is_among(unit, from->resource_units) ||
         (c->review->is_back && !has_token(&from->settings, kind, unit))) {
         return;
     }
-    /* musterd starts after more units than Pacemaker, so Before= could close a cycle. */
-    if (!c->review->is_back && !mu_text_equal(kind, "Before")) {
+    if (!c->review->is_back && !risks_cycle) {
         drop_in_add(c, "[Unit]", mu_text_make(c->review->arena, "%s=%s", kind, unit));
         mu_review_add_step(c->review, "copy %s=%s from %s", kind, unit, from->unit);
     } else if (!has_token(&to->properties, kind, unit)) {
@@ -216,6 +270,12 @@ mu_service_review_daemon(struct mu_review *review, const char *path, const char 
                                : "check that the agents are in the standard directories");
         }
     }
+}
+
+bool
+mu_service_has_copy(const char *text)
+{
+    return strstr(text, HEADER) != NULL;
 }
 
 const char *

@@ -17,7 +17,8 @@
 
 /* The arguments of "systemctl show --property". Other units and links in NAME.wants add
  * dependencies that the unit's own files do not show. */
-#define MU_SERVICE_DEPENDENCIES "Wants,Requires,After,Before,WantedBy,RequiredBy,BoundBy,ConsistsOf"
+#define MU_SERVICE_DEPENDENCIES \
+    "Wants,Requires,After,Before,WantedBy,RequiredBy,BoundBy,ConsistsOf,RequisiteOf"
 
 struct mu_service {
     const char *unit;             /* With its suffix. */
@@ -45,5 +46,8 @@ void mu_service_review_daemon(struct mu_review *review, const char *path, const 
  * They come first, so that the administrator's own lines win. */
 const char *mu_service_replace_variables(struct mu_arena *arena, const char *text,
                                          const char *variables);
+
+/* Returns whether the file with 'text' has settings that a handover has copied. */
+bool mu_service_has_copy(const char *text);
 
 #endif /* MU_ADOPT_SERVICE_H */

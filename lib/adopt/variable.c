@@ -72,8 +72,18 @@ mu_variable_review(struct mu_review *review, const struct mu_assignment *variabl
     const char *remedy = "Muster does not know the variable, and does not pass it to agents; if "
                          "an agent needs the value, use a parameter or another prefix";
 
-    /* guard/sbd_settings.h covers the former. Every package sets the latter, to no effect. */
-    if (prefix_skip(name, "SBD_") || mu_text_equal(name, "VALGRIND_OPTS")) {
+    if (prefix_skip(name, "SBD_")) {
+        /* guard/sbd_settings.h covers sbd's own file. */
+        if (!review->is_back && !mu_text_equal_or_null(strrchr(variable->path, '/'), "/sbd")) {
+            mu_review_warn(
+                review,
+                "%s in %s will have no effect; move the variable to the file sbd in /etc/default or /etc/sysconfig",
+                name, variable->path);
+        }
+        return false;
+    }
+    /* These have no effect under Pacemaker, which sets LC_ALL=C for its agents. */
+    if (mu_names_is_among(name, "VALGRIND_OPTS LANG LANGUAGE") || prefix_skip(name, "LC_")) {
         return false;
     }
     if (mu_agent_env_is_inherited(mu_text_make(review->arena, "%s=", name))) {

@@ -144,6 +144,9 @@ node_hand_over(struct mu_adopt *adopt, const struct mu_doc *cib)
     if (mu_adopt_continue_after_start(adopt, left)) {
         return mu_adopt_handle_failure(adopt, !*left);
     }
+    if (!adopt->to.manager.is_ours) {
+        mu_adopt_settings_print_copies(adopt->tool);
+    }
     old_log_rotate(adopt);
     return MU_TOOL_OK;
 }

@@ -11,6 +11,7 @@
 #include "sys/settings.h"
 #include "tools/common/cli/capture.h"
 #include "tools/common/cli/error.h"
+#include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/setup/handover.h"
 
@@ -258,4 +259,21 @@ mu_adopt_settings_write(const struct mu_adopt *adopt, const struct mu_adopt_sett
     return mu_text_equal(drop_in, settings->copy.drop_in)
                ? MU_TOOL_OK
                : file_replace(tool, MU_SERVICE_DROP_IN, settings->copy.drop_in, 0644);
+}
+
+void
+mu_adopt_settings_print_copies(struct mu_tool *tool)
+{
+    static const char *const paths[] = {SYSCONFDIR "/default/muster", MU_SERVICE_DROP_IN};
+
+    for (size_t i = 0; i < MU_COUNT(paths); i++) {
+        char *text;
+        size_t size;
+
+        if (mu_tool_read_file(tool, paths[i], &text, &size) == 0 && mu_service_has_copy(text)) {
+            mu_output_format(
+                "%s still has settings that were copied from Pacemaker; remove them when musterd no longer needs them.\n",
+                paths[i]);
+        }
+    }
 }

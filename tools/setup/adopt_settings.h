@@ -4,7 +4,7 @@
 
 /* Adopt settings: reads this node's settings for lib/adopt, and writes the copies.
  *
- * The paths come from systemd, so they are those of any distribution. Both functions return an
+ * The paths come from systemd, so they are those of any distribution. An int result is an
  * exit code.
  *
  * Invariant: Pacemaker's files are only read. The copies affect musterd alone, so a handover that
@@ -25,5 +25,8 @@ MU_NODISCARD int mu_adopt_settings_review(const struct mu_adopt *adopt, const st
 
 MU_NODISCARD int mu_adopt_settings_write(const struct mu_adopt *adopt,
                                          const struct mu_adopt_settings *settings);
+
+/* Names the files that still have copies. They stay, because a node that rejoins needs them. */
+void mu_adopt_settings_print_copies(struct mu_tool *tool);
 
 #endif /* MU_TOOLS_SETUP_ADOPT_SETTINGS_H */

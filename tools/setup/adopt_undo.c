@@ -7,6 +7,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/setup/adopt.h"
+#include "tools/setup/adopt_settings.h"
 #include "tools/setup/followers.h"
 #include "tools/setup/handover.h"
 #include "tools/setup/state.h"
@@ -82,6 +83,9 @@ undo(const struct mu_adopt *adopt, bool is_whole)
         return mu_adopt_print_remedy(adopt);
     }
     (void)unlink(adopt->to.saved_cib);
+    if (adopt->to.manager.is_ours) {
+        mu_adopt_settings_print_copies(adopt->tool);
+    }
     mu_output_format("%s manages this %s as before.\n", adopt->from.manager.name,
                      is_whole ? "cluster" : "node");
     return is_whole ? MU_TOOL_FAILED : mu_adopt_print_remedy(adopt);

@@ -15,6 +15,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/result.h"
 #include "tools/common/client/live.h"
+#include "tools/setup/adopt_settings.h"
 #include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
@@ -184,6 +185,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
         code = file_move_aside(tool, &machine->files[i], retired);
     }
     if (!code) {
+        mu_adopt_settings_print_copies(tool);
         mu_output_line("This machine is no longer part of a Muster cluster.");
     }
     return code;

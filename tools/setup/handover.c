@@ -337,9 +337,12 @@ plan_check(struct mu_tool *tool, const struct mu_setup_manager *manager, const s
 
 /* Other names with "#" are internal to a manager, but agents and administrators set #health. */
 static bool
-is_attribute_copied(const char *name)
+is_attribute_copied(const struct mu_doc_element *pair)
 {
-    return name && (*name != '#' || strncmp(name, "#health", strlen("#health")) == 0) &&
+    const char *name = mu_doc_get(pair, "name");
+
+    return name && !mu_doc_is(mu_doc_parent(pair), "utilization") &&
+           (*name != '#' || strncmp(name, "#health", strlen("#health")) == 0) &&
            strcmp(name, "shutdown") != 0 && strcmp(name, "probe_complete") != 0;
 }
 
@@ -350,8 +353,7 @@ is_untransferred_status(const struct mu_doc_element *element)
     if (mu_doc_is(element, "nvpair")) {
         const struct mu_doc_element *owner = mu_doc_parent(mu_doc_parent(element));
 
-        return owner && mu_doc_is(owner, "transient_attributes") &&
-               !is_attribute_copied(mu_doc_get(element, "name"));
+        return owner && mu_doc_is(owner, "transient_attributes") && !is_attribute_copied(element);
     }
     return mu_doc_is(element, "lrm_resource") &&
            mu_doc_attribute_equals(element, "class", "stonith");
@@ -427,8 +429,7 @@ attributes_write(const struct mu_doc_element *state, struct mu_text_buffer *text
     mu_text_buffer_add(text, "<node id=\"%s\"><instance_attributes id=\"" MARK_ID "-%s\">", id, id);
     MU_DOC_FOREACH_IN_TREE(one, state)
     {
-        if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") &&
-            is_attribute_copied(mu_doc_get(one, "name"))) {
+        if (mu_doc_is(one, "nvpair") && mu_doc_get(one, "value") && is_attribute_copied(one)) {
             mu_text_buffer_add(text, "<nvpair id=\"" MARK_ID "-%s-%u\" name=\"", id, count++);
             mu_doc_write_value(mu_doc_get(one, "name"), text);
             mu_text_buffer_add(text, "\" value=\"");
