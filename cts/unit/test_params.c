@@ -650,21 +650,25 @@ START_TEST(a_device_is_used_for_its_own_nodes)
 }
 END_TEST
 
-#define IPMI(id, params) \
+#define IPMI(id, host, params) \
     "<primitive id='" id "' class='stonith' type='external/ipmi'><instance_attributes id='" id \
-    "-i'>" PAIR(id "-h", "hostname", "n1") params "</instance_attributes></primitive>"
+    "-i'>" PAIR(id "-h", "hostname", host) params "</instance_attributes></primitive>"
 
 START_TEST(a_plugin_for_one_host_fences_no_other)
 {
-    configure(IPMI("plain", PAIR("a", "port", "623"))
-                  IPMI("any", PAIR("b", "pcmk_host_check", "none"))
-                      IPMI("both", PAIR("c", "pcmk_host_list", "n1 n2"))
-                          IPMI("alias", PAIR("d", "pcmk_host_list", "n2")),
+    configure(IPMI("plain", "a", PAIR("pa", "port", "623"))
+                  IPMI("any", "a", PAIR("pb", "pcmk_host_check", "none"))
+                      IPMI("both", "a", PAIR("pc", "pcmk_host_list", "a b"))
+                          IPMI("wrong", "a", PAIR("pd", "pcmk_host_list", "b"))
+                              IPMI("alias", "bmc", PAIR("pe", "pcmk_host_list", "b"))
+                                  IPMI("two", "bmc", PAIR("pf", "pcmk_host_list", "a b")),
               "");
-    ck_assert(knows("plain", "n1") && !knows("plain", "n2"));
-    ck_assert(knows("any", "n1") && !knows("any", "n2"));
-    ck_assert(knows("both", "n1") && !knows("both", "n2"));
-    ck_assert(!knows("alias", "n1") && knows("alias", "n2"));
+    ck_assert(knows("plain", "a") && !knows("plain", "b"));
+    ck_assert(knows("any", "a") && !knows("any", "b"));
+    ck_assert(knows("both", "a") && !knows("both", "b"));
+    ck_assert(!knows("wrong", "a") && !knows("wrong", "b"));
+    ck_assert(!knows("alias", "a") && knows("alias", "b"));
+    ck_assert(!knows("two", "a") && !knows("two", "b"));
 }
 END_TEST
 

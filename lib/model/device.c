@@ -296,6 +296,12 @@ mu_device_near_miss(struct mu_arena *arena,
     return NULL;
 }
 
+static bool
+is_listed(struct mu_arena *arena, const char *list, const char *map, const char *name)
+{
+    return (list && list_has(list, name)) || (map && mu_device_map_find(arena, map, name));
+}
+
 bool
 mu_device_knows(struct mu_arena *arena, const struct mu_params_context *device,
                 const char *target, const char **ret_port)
@@ -315,8 +321,11 @@ mu_device_knows(struct mu_arena *arena, const struct mu_params_context *device,
     }
     /* A list can give that machine another name, but cannot add a second machine. */
     if (host && mu_text_casecmp(host, target) != 0) {
-        return (port || (list && list_has(list, target))) && !(list && list_has(list, host)) &&
-               !(map && mu_device_map_find(arena, map, host));
+        return is_listed(arena, list, map, target) && !is_listed(arena, list, map, host) &&
+               !MU_ANY(node, device->config->nodes, device->config->nodes_count,
+                       mu_text_casecmp(node->name, target) != 0 &&
+                           (mu_text_casecmp(node->name, host) == 0 ||
+                            is_listed(arena, list, map, node->name)));
     }
     if (port || (list && list_has(list, target))) {
         return true;
