@@ -92,7 +92,8 @@ request_log(const struct mu_request *request)
         [MU_REQUEST_FENCE_RELEASE] = "the release of the fencing pause",
     };
     const char *word = words[request->type];
-    bool is_fencing = request->type == MU_REQUEST_FENCE || request->type == MU_REQUEST_CONFIRM;
+    bool is_fencing = request->type == MU_REQUEST_FENCE || request->type == MU_REQUEST_CONFIRM ||
+                      request->type == MU_REQUEST_UNFENCE;
 
     if (request->client == 0 || !word) {
         return;

@@ -16,9 +16,10 @@ CONFIGURATION = '<configuration><crm_config/><nodes/><resources/><constraints/><
 VALUES = {"node": "node1", "resource": "web", "name": "mark", "value": "grant",
           "xml": CONFIGURATION, "limit": 2000, "word": "cancel", "api": 1,
           "kinds": "result", "since": "2000-01-01T00:00:00Z", "until": "2999-01-01T00:00:00Z",
-          "job": {"command": ["/bin/true"]}}
+          "job": {"command": ["/bin/true"]}, "timeout": "5s"}
 BY_TYPE = {"text": "x", "number": 1, "flag": True, "object": {}}
 OPTIONAL = ("program", "message", "base", "delay")
+DEVICE_QUERY = 'fence-device node1 {"device": "power", "operation": "list"}'
 TIMEOUT_S = 20.0
 
 
@@ -47,7 +48,8 @@ def values(kind: dict[str, list[dict[str, str]]], newest: str) -> list[dict[str,
     if "at" in every:
         tried = [needed | {"name": name} for name in ("status", "cib", "revisions")]
     elif "name" in every and "node" not in every and "value" not in every:
-        tried += [{"name": 'nodelist {"remove": "node9"}'}, {"name": "job-output 1 0"}]
+        tried += [{"name": 'nodelist {"remove": "node9"}'}, {"name": "job-output 1 0"},
+                  {"name": DEVICE_QUERY}]
     if "limit" in every:
         tried.append({"limit": every["limit"]})  # Without the filters.
     return tried

@@ -21,6 +21,7 @@ list) printf '%s,\\n' $hosts ;;
 status) case " $hosts " in *" $plug "*) ;; *) exit 1 ;; esac ;;
 on | off | reboot)
     echo $(date +%s%N) $label $action $plug $passwd >>{LOG}
+    [ "$mode" != "hang-$action" ] || sleep 1000
     [ "$mode" != fail ]
     ;;
 validate-all) [ "$mode" != fail ] ;;

@@ -254,9 +254,10 @@ class Access(Users):
         self.assertNotIn(PASSWORD, json.dumps(told))
         self.assertEqual(self.everything(), before)
         for request in ("config", "attribute", "cleanup", "refresh", "fail", "ticket",
-                        "fence", "confirm", "alert-test", "job-submit"):
+                        "fence", "unfence", "confirm", "alert-test", "job-submit"):
             self.assertTrue(all(one.startswith("refused: ") for one in told[request]),
                             (request, told[request]))
+        self.assertIn("permission denied", told["survey"][-1])  # The query of a fence device.
         for request in ("status", "cib", "history", "plan"):
             self.assertFalse(told[request][0].startswith(("refused", "no answer")),
                              (request, told[request]))
@@ -391,7 +392,9 @@ PCMK_CALLS = ["cibadmin -Q", "crm_mon -1rfAtn", "crm_mon --output-as=xml", "crm_
               "crm_resource -r db -g password", "crm_resource -r db -Y", "crm_resource -o",
               "crm_resource -r db -N node1 --digests", "crm_attribute -N node1 -n api_key -G",
               "attrd_updater -Q -A -n auth_token", "attrd_updater -Q -A -n endpoint",
-              "stonith_admin -H '*'", "crm_failcount -G -r db"]
+              "stonith_admin -H '*'", "crm_failcount -G -r db", "stonith_admin -U node1 -t 1",
+              "stonith_admin -Q db", "stonith_admin -s db", "stonith_admin -l node1",
+              "crm_node -l --output-as=xml"]
 
 
 class Views(Users):

@@ -82,11 +82,26 @@ class LiveCommands(LabTest):
         self.assertEqual(self.fence("-U node3 --tolerance 600"), ["a on node3"])
         self.assertEqual(self.fence("-U node3 --tolerance 600"), [])
         self.assertEqual(self.fence("-F node3 -y -1 --tolerance 600"), ["a off node3"])
+        self.assertEqual(self.fence("-B node3 -y -1 --tolerance 600"), ["a reboot node3"])
+        self.assertEqual(self.fence("-B node3 -y -1 --tolerance 600"), [])
         self.register("a", "hosts=node3 mode=fail pcmk_on_retries=1")
         self.assertEqual(self.fence("-U node3", 1), ["a on node3"])
         self.call("stonith_admin -U node2")
         self.assertEqual(self.lab.online("node1"), ["node1", "node2"])
         self.assertIn("a human", self.call("stonith_admin -C node3 && stonith_admin -H node3"))
+
+    def test_the_timeout_limits_the_agent(self):
+        self.good("configure", "property", "stonith-timeout=1h")
+        self.register("a", "pcmk_host_list=node3 mode=hang-off pcmk_off_retries=1")
+        self.call("! stonith_admin -F node3 -t 2")
+        self.lab.wait(lambda: "pending" not in self.call("stonith_admin -H node3"), "it has failed")
+
+    def test_unfencing_is_overtaken_by_fencing(self):
+        self.register("a", "pcmk_host_list=node3 mode=hang-on pcmk_on_timeout=1h")
+        self.call("stonith_admin -U node3 -t 0", 124)
+        self.call("stonith_admin -F node3 -t 0", 124)
+        self.assertIn("fenced first", self.call("! stonith_admin -U node3"))
+        self.assertEqual(self.fence("-F node3")[-1], "a off node3")
 
     @needs_plugins
     def test_agents_and_plugins_get_secrets(self):
@@ -131,13 +146,22 @@ class LiveCommands(LabTest):
         query = "cibadmin -Q --xpath \"//lrm_resource[@id='g']/lrm_rsc_op[@op-status='-1']\""
         self.call("touch /run/gate-g-start-shut")
         self.good("configure", "load", "update", "-",
-                  text=f"primitive g {GATE} op start timeout=1h\nlocation l g inf: node1\n")
+                  text=f"primitive g {GATE} op start timeout=1h op stop timeout=1h\n"
+                       "location l g inf: node1\n")
         self.lab.wait(lambda: self.lab.processes("node1", "Gate start"), "the start runs")
         self.assertIn('operation="start"', self.call(query))
         self.assertIn("pending", self.call("crm_resource -O -r g"))
+        self.assertRegex(self.call("cibadmin -Q >/tmp/cib && crm_simulate -Sx /tmp/cib"),
+                         r"Gate\):\s+Starting node1")
+        self.call("cibadmin --replace -x /tmp/cib")
         self.call("rm /run/gate-g-start-shut")
         self.settle()
         self.call(query, 105)
+        self.call("touch /run/gate-g-stop-shut; crm_resource -r g --meta -p target-role -v Stopped")
+        self.addCleanup(self.call, "rm /run/gate-g-stop-shut")
+        self.lab.wait(lambda: self.lab.processes("node1", "Gate stop"), "the stop runs")
+        self.assertRegex(self.call("cibadmin -Q >/tmp/cib && crm_simulate -Sx /tmp/cib"),
+                         r"Gate\):\s+Stopping node1")
 
     def test_crm_node_prints_xml(self):
         for option, element in (("-n", '<node-info nodeid="1" uname="node1"/>'),
@@ -154,6 +178,7 @@ class LiveCommands(LabTest):
         self.assertIn("since 2020-01-01T09:00:00.000Z until 2020-01-01T10:00:00.000Z", text)
         self.assertIn("line-early", text)
         self.assertNotIn("line-late", text)
+        self.call("crm_report --sos-mode -p 'passw.*' -d --dest=/tmp/d/r && test -s /tmp/d/r/MANIFEST")
         self.call("crm_report -f 25:99", 64)
 
 

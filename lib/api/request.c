@@ -51,6 +51,20 @@ read_text(const json_t *wish, const char *name, struct mu_arena *scratch)
     return mu_arena_strdup(scratch, mu_field_text(wish, name));
 }
 
+static bool
+read_duration(const char *field, const char *text, int64_t *ret_ms, struct mu_errbuf *err)
+{
+    if (text &&
+        (mu_text_parse_duration(text, ret_ms) < 0 || *ret_ms < 0 || *ret_ms > DELAY_MS_MAX)) {
+        mu_errbuf_set(err,
+                      "invalid value for field \"%s\": expected a duration of at most 3 weeks, "
+                      "such as \"5s\"",
+                      field);
+        return false;
+    }
+    return true;
+}
+
 int
 mu_request_read(const json_t *wish, const char *user,
                 struct mu_request *ret_request, struct mu_arena *scratch,
@@ -88,11 +102,8 @@ mu_request_read(const json_t *wish, const char *user,
         ret_request->is_all = mu_text_equal_or_null(delay, "none");
         delay = ret_request->is_all ? NULL : delay;
     }
-    if (delay && (mu_text_parse_duration(delay, &ret_request->delay_ms) < 0 ||
-                  ret_request->delay_ms < 0 ||
-                  ret_request->delay_ms > DELAY_MS_MAX)) {
-        mu_errbuf_set(err, "invalid value for field \"delay\": expected a "
-                           "duration of at most 3 weeks, such as \"5s\"");
+    if (!read_duration("delay", delay, &ret_request->delay_ms, err) ||
+        !read_duration("timeout", mu_field_text(wish, "timeout"), &ret_request->timeout_ms, err)) {
         return -EINVAL;
     }
     if (source && !mu_writers_parse_source(source, &ret_request->source)) {

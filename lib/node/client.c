@@ -70,6 +70,9 @@ request_encode(struct mu_core *core, const struct mu_request *event)
 {
     struct mu_body_request request = mu_body_request_make(event, core->wall_ms);
 
+    if (request.timeout_ms > 0 && mu_state_level(&core->state) < MU_FEATURE_FENCE_CLIENT) {
+        request.timeout_ms = 0; /* An older member could not decode the request. */
+    }
     return mu_body_encode(&core->scratch, mu_body_request, &request);
 }
 

@@ -500,6 +500,10 @@ fence_do(struct mu_apply *apply, const struct mu_body_request *body,
         (void)nodes_find(apply, *body->node ? body->node : "(none)", err);
         return -ENOENT;
     }
+    /* An older member that has joined since the request was encoded discards it. */
+    if (body->timeout_ms > 0 && mu_fence_request_check_level(state, err) < 0) {
+        return -EPROTO;
+    }
     if (body->type == MU_REQUEST_UNFENCE) {
         return mu_fence_request_unfence(apply, found, body, err);
     }

@@ -339,6 +339,7 @@ mu_body_request_make(const struct mu_request *event, int64_t wall_ms)
         .wall_ms = wall_ms,
         .delay_ms = event->delay_ms,
         .remote_id = event->remote_id,
+        .timeout_ms = event->timeout_ms,
     };
 }
 
@@ -357,11 +358,15 @@ mu_body_request(struct mu_archive *archive, struct mu_body_request *body)
     mu_archive_bool(archive, &body->has_value);
     mu_archive_bool(archive, &body->is_all);
     mu_archive_i64(archive, &body->wall_ms);
-    if (mu_archive_more(archive, body->delay_ms > 0 || body->remote_id != 0)) {
+    if (mu_archive_more(archive, body->delay_ms > 0 || body->remote_id != 0 ||
+                                     body->timeout_ms > 0)) {
         mu_archive_i64(archive, &body->delay_ms);
     }
-    if (mu_archive_more(archive, body->remote_id != 0)) {
+    if (mu_archive_more(archive, body->remote_id != 0 || body->timeout_ms > 0)) {
         mu_archive_u32(archive, &body->remote_id);
+    }
+    if (mu_archive_more(archive, body->timeout_ms > 0)) {
+        mu_archive_i64(archive, &body->timeout_ms);
     }
 }
 

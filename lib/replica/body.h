@@ -217,6 +217,7 @@ struct mu_body_request {
     int64_t wall_ms;
     int64_t delay_ms; /* ATTRIBUTE: it counts after that. */
     uint32_t remote_id; /* The remote node that has sent it; or 0. */
+    int64_t timeout_ms; /* FENCE, UNFENCE: replaces fencing-timeout; or 0. */
 };
 
 struct mu_body_jobs {

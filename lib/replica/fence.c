@@ -652,6 +652,15 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
                    fence->attempt);
 }
 
+static int64_t
+action_delay_ms(const struct mu_state *state, uint32_t node_id, const struct mu_state_action *action)
+{
+    bool must_wait = action->task != MU_TASK_FENCE_ON &&
+                     mu_fence_request_has_late_unfencing(state, node_id, LATE_MS);
+
+    return must_wait && action->fence_delay_ms < LATE_MS ? LATE_MS : action->fence_delay_ms;
+}
+
 uint64_t
 mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
                const struct mu_state_action *action, uint32_t action_index)
@@ -667,22 +676,25 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
                                                ? MU_LOG_PLAIN
                                                : MU_LOG_FENCING_REQUESTED};
 
-    if (fence) {
+    /* A plan cannot adopt a requested unfencing, which might use a power switch. */
+    if (fence && !is_requested_unfencing(fence)) {
         fence->action_index = action_index;
         return fence->op_id;
     }
-    if (is_requested_unfencing(mu_state_find_unfence(state, target_id))) {
-        mu_fence_end_unfencing(apply, target_id);
+    fence = mu_state_find_unfence(state, target_id);
+    if (is_requested_unfencing(fence)) {
+        fence_end(apply, fence, false, "another operation replaces it");
     }
     fence = mu_state_add_fence(state, state->next_op_id++);
     if (action_index == MU_PLAN_NONE && *mu_state_get_meta(action, MU_FENCE_CLIENT)) {
         fence->client = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CLIENT));
         fence->origin_id = apply->sender_id;
+        fence->timeout_ms = action->timeout_ms;
     }
     fence->target_id = target_id;
     fence->action_index = action_index;
     fence->asked_wall_ms = state->wall_ms;
-    fence->delay_ms = action->fence_delay_ms;
+    fence->delay_ms = action_delay_ms(state, target_id, action);
     fence->action = action->task == MU_TASK_FENCE_OFF  ? "off"
                     : action->task == MU_TASK_FENCE_ON ? "on"
                                                        : "reboot";
@@ -790,7 +802,7 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
                    "fencing (%s) of node \"%s\" %s: %s", fence->action,
                    about.node, is_done ? "succeeded" : "was cancelled", how);
     /* After a request, which might have used a power switch, the scheduler still unfences. */
-    if (is_done && target && !is_fenced && (!fence->client || action_index != MU_PLAN_NONE)) {
+    if (is_done && target && !is_fenced && !fence->client) {
         /* Goes with the node's other attributes when it boots again. */
         (void)mu_state_set_attribute(
             state, target, "#node-unfenced",
@@ -1371,7 +1383,9 @@ mu_fence_describe(const struct mu_state *state,
     }
     ret_attempt->timeout_ms = device_param_ms(
         state, step->device, mu_text_make(arena, "pcmk_%s_timeout", step->action),
-        state->config->options.fencing_timeout_ms);
+        fence->timeout_ms > 0 && fence->rounds == 0 && !step->is_lease
+            ? fence->timeout_ms
+            : state->config->options.fencing_timeout_ms);
     ret_attempt->delay_ms =
         fence->attempt > 1 ? 0 : mu_fence_first_delay_ms(state, fence, step->device, arena);
     ret_attempt->is_return = step->may_fail;

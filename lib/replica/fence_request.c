@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "base/value.h"
 #include "model/device.h"
@@ -170,7 +171,7 @@ mu_fence_request_check_level(const struct mu_state *state, struct mu_errbuf *err
     if (mu_state_level(state) >= MU_FEATURE_FENCE_CLIENT) {
         return 0;
     }
-    mu_errbuf_set(err, "cannot unfence or set a fencing delay: a member runs a release before "
+    mu_errbuf_set(err, "cannot unfence or set a delay or timeout: a member runs a release before "
                        "0.4; upgrade all members");
     return -EPROTO;
 }
@@ -183,7 +184,7 @@ client_name(struct mu_apply *apply, const struct mu_body_request *body)
         return mu_text_clean(apply->scratch, mu_text_make(apply->scratch, "%.128s", body->value),
                              MU_TEXT_LINE);
     }
-    return body->type == MU_REQUEST_UNFENCE ? "unknown" : NULL;
+    return body->type == MU_REQUEST_UNFENCE || body->timeout_ms > 0 ? "unknown" : NULL;
 }
 
 static void
@@ -199,6 +200,7 @@ fencing_start(struct mu_apply *apply, uint32_t node_id, const char *action,
                                                     : is_off_action(action) ? MU_TASK_FENCE_OFF
                                                                             : MU_TASK_FENCE_REBOOT,
                                             .fence_delay_ms = body->is_all ? -1 : body->delay_ms,
+                                            .timeout_ms = body->timeout_ms,
                                             .meta = meta,
                                             .meta_count = meta[1].value ? 2 : 1};
 
@@ -214,6 +216,15 @@ refuse_without_device(const struct mu_state_node *node, struct mu_errbuf *err)
     return -ENOENT;
 }
 
+static bool
+might_need_fencing(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_UNCLEAN || node->state == MU_NODE_STATE_LOST_GRACE ||
+           (node->state == MU_NODE_STATE_UNKNOWN && !node->is_remote &&
+            state->config->options.fencing_enabled) ||
+           mu_state_find_fence(state, node->id);
+}
+
 int
 mu_fence_request_unfence(struct mu_apply *apply, const struct mu_state_node *node,
                          const struct mu_body_request *body, struct mu_errbuf *err)
@@ -226,15 +237,27 @@ mu_fence_request_unfence(struct mu_apply *apply, const struct mu_state_node *nod
     if (fence_method_find(apply, node) != MEANS_DEVICE) {
         return refuse_without_device(node, err);
     }
-    if (!has_quorum(state) || node->state == MU_NODE_STATE_UNCLEAN ||
-        mu_state_find_fence(state, node->id)) {
+    if (!has_quorum(state) || might_need_fencing(state, node)) {
         mu_errbuf_set(err, "cannot unfence node \"%s\": %s; run \"muster status\"", node->name,
-                      has_quorum(state) ? "it must be fenced first"
+                      has_quorum(state) ? "it must rejoin or be fenced first"
                                         : "this partition has no quorum");
         return -EPROTO;
     }
-    fencing_start(apply, node->id, "on", body);
+    if (!mu_state_find_unfence(apply->state, node->id)) {
+        fencing_start(apply, node->id, "on", body);
+    }
     return 0;
+}
+
+bool
+mu_fence_request_has_late_unfencing(const struct mu_state *state, uint32_t node_id,
+                                    int64_t period_ms)
+{
+    return MU_ANY(fence, state->fences, state->fences_count,
+                  fence->client && fence->target_id == node_id &&
+                      fence->state == MU_FENCE_CANCELLED && fence->executor_id != 0 &&
+                      strcmp(fence->action, "on") == 0 &&
+                      state->wall_ms - fence->ended_wall_ms < period_ms);
 }
 
 void
@@ -273,6 +296,7 @@ mu_fence_request_downgrade(struct mu_apply *apply)
 
         fence->client = NULL;
         fence->origin_id = 0;
+        fence->timeout_ms = 0;
         fence->delay_ms = fence->delay_ms < 0 ? 0 : fence->delay_ms;
         if (is_unfencing) {
             mu_fence_end_unfencing(apply, fence->target_id);

@@ -31,6 +31,11 @@ MU_NODISCARD int mu_fence_request_unfence(struct mu_apply *apply, const struct m
                                           const struct mu_body_request *body,
                                           struct mu_errbuf *err);
 
+/* Returns whether the agent of a requested unfencing has failed or was cancelled in the last
+ * 'period_ms'. Its device could still carry out the "on", and so undo a fencing. */
+bool mu_fence_request_has_late_unfencing(const struct mu_state *state, uint32_t node_id,
+                                         int64_t period_ms);
+
 /* Adds the confirmation of a named client to the history, unless it completes a fencing. */
 void mu_fence_request_record_confirmation(struct mu_apply *apply, const struct mu_state_node *node,
                                           const struct mu_body_request *body);

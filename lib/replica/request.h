@@ -58,6 +58,7 @@ struct mu_request {
                                      UNFENCE: the client for the history, or null. */
     bool is_all;                  /* CLEANUP: also clear successes (refresh). FENCE: no delays. */
     int64_t delay_ms;             /* ATTRIBUTE: the dampening; FENCE, UNFENCE: the delay. */
+    int64_t timeout_ms;           /* FENCE, UNFENCE: replaces fencing-timeout; or 0. */
     uint32_t remote_id;           /* The remote node that the client is on; or 0. */
 };
 

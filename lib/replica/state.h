@@ -221,6 +221,7 @@ struct mu_state_fence {
     const char *cause_resource; /* The instance whose failure is the cause, or empty. */
     const char *client;    /* The name that the requester gave itself, or null. */
     uint32_t origin_id;    /* The node of that requester; 0 if there is none. */
+    int64_t timeout_ms;    /* Its limit for the agents of the first round; or 0. */
     uint32_t action_index; /* Of the current plan, or MU_PLAN_NONE. */
     uint32_t lease_attempt; /* Counts the requests to a guard that have ended. */
     int64_t lease_due_ms;   /* Cluster time of the next such request; 0: it stands.

@@ -551,6 +551,7 @@ visit_additions_0_4(struct mu_archive *archive, struct mu_state *state, bool is_
         mu_archive_u32(archive, &state->fences[i].origin_id);
         if (state->fences[i].origin_id != 0) {
             mu_archive_text(archive, &state->fences[i].client);
+            mu_archive_i64(archive, &state->fences[i].timeout_ms);
         }
     }
     visit_shutdowns(archive, state, is_own);

@@ -42,6 +42,7 @@ struct call {
     struct mu_classic_call html;
     const char *client; /* For the history, or null. */
     const char *delay;  /* As the daemon takes it, or null. */
+    const char *agent_timeout; /* Likewise. */
     bool is_broadcast;
     bool is_node_id;
     bool is_cleanup; /* Of the history. */
@@ -189,8 +190,11 @@ duration_take(struct mu_tool *tool, struct call *call, int option)
         return mu_pcmk_result_error(tool, MU_PCMK_USAGE, "invalid duration \"%s\"", optarg);
     } else if (option == 'y') {
         call->delay = mu_text_make(&tool->arena, "%lldms", (long long)ms);
+    } else if (option == 't') {
+        call->timeout_ms = ms;
+        call->agent_timeout = mu_text_make(&tool->arena, "%lldms", (long long)ms);
     } else {
-        *(option == 't' ? &call->timeout_ms : &call->tolerance_ms) = ms;
+        call->tolerance_ms = ms;
     }
     return MU_PCMK_OK;
 }
@@ -342,9 +346,10 @@ fence_request(struct mu_tool *tool, const struct call *call)
     if (tool->file) {
         return mu_pcmk_exit_of(mu_error_needs_cluster(tool));
     }
-    request = json_pack("{s:s, s:s, s:s*, s:s*, s:s*}", "request",
+    request = json_pack("{s:s, s:s, s:s*, s:s*, s:s*, s:s*}", "request",
                         call->what == 'U' ? "unfence" : "fence", "node", call->node, "action",
-                        action, "client", call->client, "delay", call->delay);
+                        action, "client", call->client, "delay", call->delay, "timeout",
+                        call->agent_timeout);
     mu_client_sign(tool, request);
     code = mu_pcmk_exit_of(mu_client_call(tool, request, tool->timeout_ms, &answer));
     json_decref(answer.result);
@@ -406,6 +411,10 @@ fence_since(struct mu_tool *tool, const struct call *call, int64_t since_ms)
     bool is_under_way = strcmp(word, "pending") == 0;
     bool is_done = strcmp(word, "success") == 0 && mu_field_time_or(one, "ended", 0) >= since_ms;
 
+    /* An "off" or a confirmation has not restarted the node. */
+    if (call->what == 'B') {
+        is_done &= mu_field_text_equals(one, "action", "reboot");
+    }
     /* A later unfencing has undone an "off". */
     if (call->what == 'F') {
         is_done &= one == newest(fencing, &(struct call){.what = 'U', .node = call->node});
