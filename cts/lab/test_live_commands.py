@@ -137,6 +137,8 @@ class LiveCommands(LabTest):
         self.assertIn('"slow" value="2"', self.find_pairs("slow"))
         self.call("attrd_updater -n slow -Y -d 0")
         self.assertIn('"slow" value="3"', self.find_pairs("slow"))
+        self.call("attrd_updater -p -n '#health-x' -U green")
+        self.assertIn('value="green"', self.find_pairs("#health-x"))
         self.assertNotIn("#attrd", self.call("cibadmin -Q") + str(self.status()))
         self.call("attrd_updater -P '^(slow|cpu)$' -D")
         for name, code in ("slow", 105), ("cpu", 105), ("rack", 0):

@@ -335,6 +335,15 @@ is_sufficient(const struct call *call, const json_t *one)
     return call->what != 'F' || mu_field_text_equals(one, "action", "off");
 }
 
+/* A daemon of 0.3, as on the host of a remote node, refuses all fields but the node. */
+static bool
+is_daemon_old(struct mu_tool *tool)
+{
+    json_auto_t *nodes = NULL;
+
+    return mu_pcmk_nodes(tool, &nodes) == 0 && !json_object_get(nodes, "feature_level");
+}
+
 static int
 fence_request(struct mu_tool *tool, const struct call *call)
 {
@@ -345,6 +354,10 @@ fence_request(struct mu_tool *tool, const struct call *call)
 
     if (tool->file) {
         return mu_pcmk_exit_of(mu_error_needs_cluster(tool));
+    }
+    if (call->what != 'U' && mu_value_duration_ms(call->delay, 0) <= 0 && is_daemon_old(tool)) {
+        return mu_pcmk_exit_of(
+            mu_request_send(tool, "fence", (const char *[]){"node", call->node, NULL}));
     }
     request = json_pack("{s:s, s:s, s:s*, s:s*, s:s*, s:s*}", "request",
                         call->what == 'U' ? "unfence" : "fence", "node", call->node, "action",

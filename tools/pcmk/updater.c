@@ -129,6 +129,11 @@ options_choose(const struct call *call, const json_t *node, const char *name)
     struct mu_attribute_options options =
         mu_attribute_mark_parse(mu_pcmk_transient_get_mark(holder, name));
 
+    /* Release 0.3 accepted this. */
+    if (call->options.kind == MU_ATTRIBUTE_PRIVATE && mu_attribute_mark_is_reserved(name)) {
+        mu_tool_warn(call->tool, "the cluster needs attribute \"%s\"; omit --private", name);
+        return options;
+    }
     if (!holder ||
         (holder != node && (mu_status_fold_is_remote(holder) || call->delay ||
                             mu_attribute_mark_format(&call->tool->arena, &call->options)))) {
@@ -171,9 +176,8 @@ change(const struct call *call, const json_t *node, const char *name)
                                     : mu_pcmk_transient_set(call->tool, node, name, NULL, "0");
     }
     if (options.kind != MU_ATTRIBUTE_PLAIN && mu_attribute_mark_is_reserved(name)) {
-        return mu_pcmk_result_error(
-            call->tool, MU_PCMK_USAGE,
-            "the cluster needs attribute \"%s\"; omit --private and --utilization", name);
+        return mu_pcmk_result_error(call->tool, MU_PCMK_USAGE,
+                                    "the cluster needs attribute \"%s\"; omit --utilization", name);
     }
     if ((call->command == 'D' || old_mark) && !mark && mu_pcmk_is_v3()) {
         /* A query still finds the attribute. */
