@@ -2,9 +2,12 @@
 /* Two TLS streams on one loop, and the keys of remote nodes. */
 
 #include <check.h>
+#include <gnutls/gnutls.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "daemon/link/fault.h"
 #include "sys/remote_key.h"
@@ -96,6 +99,7 @@ streams_open(const struct mu_tls_key *key)
                                                                      .fd = fds[1],
                                                                      .identity = "w1 salt",
                                                                      .key = key});
+    ck_assert(client.stream && server.stream);
     mu_loop_run(loop);
 }
 
@@ -160,6 +164,42 @@ START_TEST(both_ends_learn_why_a_key_is_rejected)
 }
 END_TEST
 
+/* GnuTLS reads the name of the file when it is initialized. */
+static void
+crypto_policy_load(const char *cipher)
+{
+    char path[] = "/tmp/muster-policy.XXXXXX";
+    int fd = mkstemp(path);
+
+    ck_assert_int_ge(fd, 0);
+    (void)dprintf(
+        fd, "[overrides]\ndefault-priority-string = NORMAL:-CIPHER-ALL:+AES-256-GCM:+%s\n", cipher);
+    (void)close(fd);
+    ck_assert_int_eq(setenv("GNUTLS_SYSTEM_PRIORITY_FILE", path, 1), 0);
+    gnutls_global_deinit();
+    ck_assert_int_eq(gnutls_global_init(), 0);
+    (void)unlink(path);
+}
+
+START_TEST(the_ciphers_of_the_policies_fips_and_future_suffice)
+{
+    crypto_policy_load(_i == 0 ? "AES-128-GCM" : "CHACHA20-POLY1305");
+    streams_open(&right_key);
+    ck_assert_uint_eq(opened_count, 2);
+    mu_tls_stream_free(client.stream);
+    mu_tls_stream_free(server.stream);
+}
+END_TEST
+
+START_TEST(a_strict_crypto_policy_is_not_reported_as_a_wrong_key)
+{
+    crypto_policy_load("AES-256-CCM");
+    streams_open(&right_key);
+    ck_assert_int_eq(client.fault, MU_TLS_FAULT_POLICY);
+    ck_assert_int_eq(server.fault, MU_TLS_FAULT_POLICY);
+}
+END_TEST
+
 START_TEST(an_oversized_message_is_not_collected)
 {
     streams_open(&right_key);
@@ -217,6 +257,8 @@ main(void)
     tcase_add_test(all, messages_arrive_whole_and_in_order);
     tcase_add_test(all, a_stream_with_unread_input_is_not_quiet);
     tcase_add_loop_test(all, both_ends_learn_why_a_key_is_rejected, 0, 3);
+    tcase_add_loop_test(all, the_ciphers_of_the_policies_fips_and_future_suffice, 0, 2);
+    tcase_add_test(all, a_strict_crypto_policy_is_not_reported_as_a_wrong_key);
     tcase_add_test(all, an_oversized_message_is_not_collected);
     tcase_add_test(all, the_queue_for_a_peer_that_does_not_read_is_bounded);
     tcase_add_test(all, a_key_depends_on_name_and_salt_and_never_changes);

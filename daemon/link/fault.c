@@ -31,6 +31,8 @@ static const struct {
                              "cluster destroy\" on it first"},
     [MU_TLS_FAULT_OTHER_NAME] = {MU_LINK_FAULT_HANDSHAKE, "the key of another node is at", REJOIN},
     [MU_TLS_FAULT_WRONG_KEY] = {MU_LINK_FAULT_HANDSHAKE, "wrong key at", REJOIN},
+    [MU_TLS_FAULT_POLICY] = {MU_LINK_FAULT_HANDSHAKE, "no common TLS cipher with",
+                             MU_TLS_POLICY_REMEDY},
     [MU_TLS_FAULT_CLOSED] = {MU_LINK_FAULT_HANGUP, "the connection was closed by", INSPECT},
     [MU_TLS_FAULT_OVERSIZED] = {MU_LINK_FAULT_OVERFLOW, "a message that is too large came from",
                                 INSPECT},

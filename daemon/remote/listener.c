@@ -125,6 +125,7 @@ unauthenticated_peer_warn(const struct peer *peer, enum mu_tls_fault fault)
                   fault == MU_TLS_FAULT_WRONG_KEY
                       ? "wrong key; if the peer is a member of this node's cluster, run "
                         "\"muster cluster destroy\" here and join it again"
+                  : fault == MU_TLS_FAULT_POLICY ? "no common TLS cipher; " MU_TLS_POLICY_REMEDY
                   : fault == MU_TLS_FAULT_FOREIGN
                       ? "the peer is not musterd; a Pacemaker cluster needs pacemaker-remoted"
                       : peer->refusal.text);

@@ -196,6 +196,15 @@ handshake_error_to_fault(const struct mu_tls *tls, int result)
         result == GNUTLS_E_PUSH_ERROR || result == GNUTLS_E_TIMEDOUT) {
         return MU_TLS_FAULT_HANGUP;
     }
+    /* Other programs can lack a cipher too, but they do not name a key that the server has. */
+    if (result == GNUTLS_E_NO_CIPHER_SUITES && tls->fault == MU_TLS_FAULT_WRONG_KEY) {
+        (void)gnutls_alert_send(tls->session, GNUTLS_AL_FATAL, GNUTLS_A_INSUFFICIENT_SECURITY);
+        return MU_TLS_FAULT_POLICY;
+    }
+    if (tls->client && is_alert &&
+        gnutls_alert_get(tls->session) == GNUTLS_A_INSUFFICIENT_SECURITY) {
+        return MU_TLS_FAULT_POLICY;
+    }
     for (size_t i = 0; !tls->is_blocking && i < sizeof(alerts) / sizeof(alerts[0]); i++) {
         if (!tls->client && tls->fault == alerts[i].fault) {
             (void)gnutls_alert_send(tls->session, GNUTLS_AL_FATAL, alerts[i].alert);
@@ -272,6 +281,9 @@ mu_tls_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role, struct 
     tls->user = NULL;
     if (fault) {
         mu_tls_free(tls);
+        if (fault == MU_TLS_FAULT_POLICY) {
+            return -EPROTONOSUPPORT;
+        }
         return fault == MU_TLS_FAULT_HANGUP ? -EPIPE : -EACCES;
     }
     *ret_tls = tls;

@@ -16,6 +16,10 @@
 
 enum { MU_TLS_KEY_SIZE = 32 };
 
+/* GnuTLS binds a pre-shared key to SHA-256, which excludes AES-256-GCM. */
+#define MU_TLS_POLICY_REMEDY \
+    "allow AES-128-GCM or ChaCha20-Poly1305 in the crypto policy of both machines"
+
 enum mu_tls_role { MU_TLS_CLIENT, MU_TLS_SERVER };
 
 enum mu_tls_fault {
@@ -27,6 +31,7 @@ enum mu_tls_fault {
     MU_TLS_FAULT_NO_KEY,     /* The server has no key at all. */
     MU_TLS_FAULT_OTHER_NAME, /* The server's key is for another identity. */
     MU_TLS_FAULT_WRONG_KEY,
+    MU_TLS_FAULT_POLICY,    /* The crypto policies of the two ends share no usable cipher. */
     MU_TLS_FAULT_CLOSED,    /* The open stream has ended; see the errno, which can be 0. */
     MU_TLS_FAULT_OVERSIZED, /* The peer has announced a message above the limit. */
     MU_TLS_FAULT_STALLED,   /* The peer does not read. */
@@ -71,7 +76,8 @@ MU_NODISCARD int mu_tls_listen(const char *address, uint16_t port);
 MU_NODISCARD int mu_tls_connect(const char *address, uint16_t port, int64_t timeout_ms);
 
 /* Takes ownership of 'fd' and performs the handshake, for at most 10 seconds. Returns 0,
- * -EACCES if the other end has another key, -EPIPE if it is gone or silent, or -ENOMEM. */
+ * -EACCES if the other end has another key, -EPIPE if it is gone or silent, -EPROTONOSUPPORT if
+ * there is no common cipher, or -ENOMEM. */
 MU_NODISCARD int mu_tls_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
                              struct mu_tls **ret_tls);
 

@@ -105,6 +105,8 @@ mu_setup_channel_connect(const char *address, const struct mu_tls_key *key,
                       "the node at %s did not respond; it might be busy with other machines; try "
                       "again",
                       address);
+    } else if (error == -EPROTONOSUPPORT) {
+        mu_errbuf_set(err, "no common TLS cipher with %s; " MU_TLS_POLICY_REMEDY, address);
     } else if (error) {
         mu_errbuf_set(err,
                       "the node at %s rejected the join code; a code is valid "

@@ -142,6 +142,9 @@ mu_setup_contact_ask_all(struct mu_setup_unattended *setup)
             setup->is_answered = true;
         } else if (error == -EACCES) {
             rejecting = rejecting ? rejecting : host;
+        } else if (error == -EPROTONOSUPPORT) {
+            mu_errbuf_set(&setup->cause, "no common TLS cipher with %s; " MU_TLS_POLICY_REMEDY,
+                          host);
         } else if (!setup->cause.text[0]) {
             mu_errbuf_set(&setup->cause,
                           "no listed machine answers on TCP port %d (%s: %s); check the firewall, "
