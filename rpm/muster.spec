@@ -9,8 +9,6 @@
 %global agents %{system_lib}/ocf/resource.d
 %global firewall %{system_lib}/firewalld/services
 %global helpers %{_libexecdir}/muster
-# The version whose commands muster-pacemaker-compat imitates.
-%global pacemaker_version 2.1.5
 # Muster is not tested with link-time optimization.
 %global _lto_cflags %{nil}
 %global if_booted test ! -d /run/systemd/system ||
@@ -95,10 +93,18 @@ Summary:        Pacemaker-compatible commands for the Muster cluster manager
 BuildArch:      noarch
 Requires:       bzip2
 Requires:       muster = %{version}-%{release}
+# Like Pacemaker, so that its removal does not take the agents along as unneeded.
+Requires:       resource-agents
 Recommends:     pacemaker-schemas
-Provides:       pacemaker = %{pacemaker_version}
-Provides:       pacemaker-cli = %{pacemaker_version}
-Provides:       pcmk-cluster-manager = %{pacemaker_version}
+# pcs 0.11 requires a version before 3, and pcs 0.12 requires 3. The commands imitate both.
+Provides:       pacemaker = 2.1.5
+Provides:       pacemaker = 3.0.0
+Provides:       pacemaker-cli = 2.1.5
+Provides:       pacemaker-cli = 3.0.0
+Provides:       pcmk-cluster-manager = 2.1.5
+Provides:       pcmk-cluster-manager = 3.0.0
+# SUSE's booth requires this. Without booth, tickets expire.
+Provides:       pacemaker-ticket-support = 2.0
 # With Obsoletes, a routine update would remove a running Pacemaker.
 Conflicts:      pacemaker
 Conflicts:      pacemaker-cli
@@ -189,6 +195,9 @@ find %{buildroot} -lname '/*' | while read -r link; do
 done
 install -m 644 debian/muster-web.default %{buildroot}%{_sysconfdir}/default/muster-web
 mkdir %{buildroot}%{_sysconfdir}/muster/witness
+%if 0%{?suse_version}
+sed -i '/^[gu] hacl/s/189/90/' %{buildroot}%{system_lib}/sysusers.d/muster.conf
+%endif
 chmod a-x lib/client/examples/*
 # Without debuginfo packages, rpmbuild leaves the symbol tables.
 %if "%{?_enable_debug_packages}%{?suse_version}" == ""
@@ -440,6 +449,22 @@ fi
 %license COPYING
 %ghost %{units}/pacemaker.service
 %{agents}/pacemaker
+# These agents are in the packages that this one replaces. Owning their names keeps the files:
+# without its agent, a running resource fails and cannot be stopped.
+%ghost %attr(755,root,root) %{agents}/pacemaker/ClusterMon
+%ghost %attr(755,root,root) %{agents}/pacemaker/Dummy
+%ghost %attr(755,root,root) %{agents}/pacemaker/HealthCPU
+%ghost %attr(755,root,root) %{agents}/pacemaker/HealthIOWait
+%ghost %attr(755,root,root) %{agents}/pacemaker/HealthSMART
+%ghost %attr(755,root,root) %{agents}/pacemaker/Stateful
+%ghost %attr(755,root,root) %{agents}/pacemaker/SysInfo
+%ghost %attr(755,root,root) %{agents}/pacemaker/attribute
+%ghost %attr(755,root,root) %{agents}/pacemaker/ifspeed
+%ghost %attr(755,root,root) %{agents}/pacemaker/o2cb
+%ghost %attr(755,root,root) %{agents}/pacemaker/ping
+%ghost %attr(755,root,root) %{_datadir}/pacemaker/alerts/alert_file.sh.sample
+%ghost %attr(755,root,root) %{_datadir}/pacemaker/alerts/alert_smtp.sh.sample
+%ghost %attr(755,root,root) %{_datadir}/pacemaker/alerts/alert_snmp.sh.sample
 %{system_lib}/pacemaker
 %{_prefix}/libexec/pacemaker
 %{_sbindir}/attrd_updater

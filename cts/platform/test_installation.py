@@ -31,21 +31,30 @@ dpkg --purge --force-depends pacemaker pacemaker-cli-utils pacemaker-resource-ag
 rm -rf /usr/share/javascript /var/lib/pacemaker /var/log/pacemaker
 sed -i '/^hacl\\|^muster/d' /etc/passwd /etc/shadow /etc/group /etc/gshadow"""
 # The part of Pacemaker's package that matters when it is replaced.
-PACEMAKER = """%description
+PACEMAKER = """Provides: pacemaker-ticket-support = 2.0, pacemaker-cli = 2.1.7
+%description
 %install
 mkdir -p %{buildroot}/usr/lib/systemd/system
 printf '[Service]\\nExecStart=/bin/true\\n' >%{buildroot}/usr/lib/systemd/system/pacemaker.service
+install -D /usr/lib/ocf/resource.d/heartbeat/Dummy %{buildroot}/usr/lib/ocf/resource.d/pacemaker/Dummy
 %preun
 systemctl daemon-reload; systemctl disable --now pacemaker.service
 %files
+/usr/lib/ocf/resource.d/pacemaker
 /usr/lib/systemd/system/pacemaker.service
+"""
+# What SUSE's booth, pcs 0.11 and pcs 0.12 require.
+CLIENTS = """Requires: pacemaker-ticket-support >= 2.0, pacemaker-cli < 3.0.0, pacemaker >= 3.0.0
+%description
+%files
 """
 # One transaction, as "dnf swap" runs it.
 SWAP = """import os, rpm, sys
 ts, path = rpm.TransactionSet(), sys.argv[2]
 ts.addErase(sys.argv[1])
 ts.addInstall(ts.hdrFromFdno(os.open(path, os.O_RDONLY)), path, "u")
-assert not ts.check()
+ts.check()
+assert not ts.problems(), list(map(str, ts.problems()))
 ts.order()
 assert ts.run(lambda *_: os.open(path, os.O_RDONLY), None) is None
 """
@@ -158,6 +167,7 @@ class Rpm(Installation):
     def test_install_upgrade_and_erase(self):
         run = self.boot()
         self.install_stand_in("pacemaker", PACEMAKER)
+        self.install_stand_in("clients", CLIENTS)
         run(f"! rpm -i {files(1, 'muster-web')}")
         self.rpm(f"-i {files(1, NODE)}")
         run(f"rpm -V {NODE} && systemctl is-active muster-witness")
@@ -180,8 +190,9 @@ class Rpm(Installation):
         self.assertEqual(set(run(restarted).split()) & {"0", *processes}, set())
         self.assertNotIn("deleted", run("readlink /proc/$(systemctl show -P MainPID muster-guard)/exe"))
         self.check_names()
+        run("test -x /usr/lib/ocf/resource.d/pacemaker/Dummy")
 
-        self.rpm(f"-e {NODE} muster-pacemaker-compat")
+        self.rpm(f"-e clients {NODE} muster-pacemaker-compat")
         self.check_removed()
 
     def test_remote_node(self):
