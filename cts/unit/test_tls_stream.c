@@ -244,8 +244,8 @@ START_TEST(a_key_depends_on_name_and_salt_and_never_changes)
 }
 END_TEST
 
-int
-main(void)
+static int
+tests_run(void)
 {
     Suite *suite = suite_create("tls_stream");
     TCase *all = tcase_create("all");
@@ -267,4 +267,17 @@ main(void)
     failed_count = srunner_ntests_failed(runner);
     srunner_free(runner);
     return failed_count == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+int
+main(int argc, char **argv)
+{
+    /* GnuTLS loads this machine's policy before main(), and cannot replace an allowlist. */
+    if (argc == 1) {
+        (void)setenv("GNUTLS_SYSTEM_PRIORITY_FILE", "/dev/null", 1);
+        (void)execl(argv[0], argv[0], "--no-policy", (char *)NULL);
+        perror(argv[0]);
+        return EXIT_FAILURE;
+    }
+    return tests_run();
 }
