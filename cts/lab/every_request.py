@@ -49,7 +49,8 @@ def values(kind: dict[str, list[dict[str, str]]], newest: str) -> list[dict[str,
         tried = [needed | {"name": name} for name in ("status", "cib", "revisions")]
     elif "name" in every and "node" not in every and "value" not in every:
         tried += [{"name": 'nodelist {"remove": "node9"}'}, {"name": "job-output 1 0"},
-                  {"name": DEVICE_QUERY}]
+                  {"name": DEVICE_QUERY},
+                  {"name": 'corosync {"action": "observe"}'}, {"name": "remote-key node1 new"}]
     if "limit" in every:
         tried.append({"limit": every["limit"]})  # Without the filters.
     return tried

@@ -257,7 +257,8 @@ class Access(Users):
                         "fence", "unfence", "confirm", "alert-test", "job-submit"):
             self.assertTrue(all(one.startswith("refused: ") for one in told[request]),
                             (request, told[request]))
-        self.assertIn("permission denied", told["survey"][-1])  # The query of a fence device.
+        for answer in told["survey"][-3:]:  # The queries of a fence device and of the keys.
+            self.assertIn("permission denied", answer)
         for request in ("status", "cib", "history", "plan"):
             self.assertFalse(told[request][0].startswith(("refused", "no answer")),
                              (request, told[request]))
