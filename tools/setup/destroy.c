@@ -146,6 +146,23 @@ file_move_aside(struct mu_tool *tool, const struct mu_setup_file *file, const ch
     return MU_TOOL_OK;
 }
 
+/* The next cluster on this machine would take them for its own unfinished rotation. */
+static int
+rotation_keys_move_aside(struct mu_tool *tool, const char *key_path, const char *directory)
+{
+    static const char *const suffixes[] = {MU_RINGCONF_NEXT_KEY, MU_RINGCONF_OLD_KEY, NULL};
+    int code = MU_TOOL_OK;
+
+    for (const char *const *suffix = suffixes; *suffix && !code; suffix++) {
+        struct mu_setup_file file = {.path = mu_text_make(&tool->arena, "%s%s", key_path, *suffix)};
+
+        if (mu_tool_read_file(tool, file.path, &file.before, &file.size) == 0) {
+            code = file_move_aside(tool, &file, directory);
+        }
+    }
+    return code;
+}
+
 static int
 local_destroy(struct mu_tool *tool, const struct destroy *destroy)
 {
@@ -180,6 +197,9 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     }
     if (retired) {
         mu_output_format("Moved the state to %s\n", retired);
+    }
+    if (!code && !destroy->keeps_corosync) {
+        code = rotation_keys_move_aside(tool, machine->files[1].path, retired);
     }
     for (size_t i = 0; i < MU_SETUP_FILES_COUNT && !code && !destroy->keeps_corosync; i++) {
         code = file_move_aside(tool, &machine->files[i], retired);

@@ -112,11 +112,16 @@ machine_check(struct mu_tool *tool, struct restore *restore)
         return MU_TOOL_OK;
     }
     if (!mu_ringconf_is_example(here)) {
-        return mu_tool_fail(tool,
-                            "this machine is a node of cluster \"%s\", which "
-                            "is not the cluster in the backup; run \"muster "
-                            "cluster destroy\" first",
-                            here->cluster_name);
+        return mu_tool_fail(
+            tool,
+            "this machine is a node of cluster \"%s\", which "
+            "is not the cluster in the backup; run \"muster "
+            "cluster destroy\" first%s",
+            here->cluster_name,
+            (!here->cluster_uuid || !saved->cluster_uuid) &&
+                    mu_text_equal_or_null(here->cluster_name, saved->cluster_name)
+                ? ", unless only its key was rotated since: then load cib.xml from the backup with \"muster configure load\""
+                : "");
     }
     if (!node || !node->addresses[0] || !mu_setup_machine_has_address(node->addresses[0])) {
         return mu_tool_fail(tool,
