@@ -113,6 +113,10 @@ class ThreeNodes(Changes):
         lab = self.lab
         lab.wait_remotes(["remote1"])
         before = self.digest(), self.digest("remote1", "/etc/muster/remote.key")
+        self.good("configure", "property", "no-quorum-policy=ignore")
+        self.refused("rotate-keys", "no-quorum-policy")
+        self.good("configure", "property", "no-quorum-policy=stop", "maintenance-mode=false")
+        configuration = self.configuration()
         self.change("rotate-keys --dry-run")
         self.refused("rotate-keys", "interrupted", True, steps=2)
         self.assertIn("differs from the running key", str(self.findings()))
@@ -126,6 +130,7 @@ class ThreeNodes(Changes):
         lab.shell("node3", f"sed -i 's/coefficient: 01/coefficient: 0/' {CONF}")
 
         self.stepwise("rotate-keys", 5)
+        self.assertEqual(self.configuration(), configuration)
         self.assertNotEqual(self.digest(), before[0])
         self.assertNotEqual(self.digest("remote1", "/etc/muster/remote.key"), before[1])
         self.assertEqual(lab.shell("node2", "wc -c </var/lib/muster/remote-secrets"), "32\n")

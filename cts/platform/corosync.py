@@ -156,6 +156,45 @@ sleep 2; ip rule del priority 6""")
         self.lab.shell("node3", "rm -r /etc/pve")
 
 
+class Settings(Changes):
+    arguments = (3, "--watchdog", *TOKEN)
+
+    def test_ipv6(self) -> None:
+        for node in self.lab.nodes:
+            self.lab.shell(node, f"ip address add fd00::{node[-1]}/64 dev eth0 nodad")
+        self.change("link change " + " ".join(f"{node}=FD00:0::{node[-1]}" for node in self.lab.nodes))
+        self.assertEqual([(one["address"], one["state"]) for one in self.change("link", False)["links"]],
+                         [(f"fd00::{host}", "up") for host in (1, 2, 3)])
+        self.assert_undisturbed()
+
+    def test_maintenance_of_the_operator(self) -> None:
+        for option in "", "--for=1h", "--for=55s":
+            self.good("maintenance", "start", *option.split())
+            before = self.configuration()
+            self.change("rotate-keys")
+            self.assertEqual(self.configuration(), before)
+            self.good("maintenance", "stop")
+        for option in "", "--for=1h":
+            with ThreadPoolExecutor() as pool:
+                result = pool.submit(self.change, "rotate-keys")
+                self.lab.shell("node2", "until muster configure show | grep -q cli-maint; do sleep 0.05; done;"
+                                        f" muster maintenance start {option}")
+                result.result()
+            self.good("maintenance", "stop")
+        self.assert_undisturbed()
+
+    def test_unused_keys(self) -> None:
+        self.good("maintenance", "start")
+        for node in self.lab.nodes:
+            self.lab.shell(node, f"sed -i -E 's/(crypto_(cipher|hash)):.*/\\1:  none/; 1i# {node}' {CONF}")
+        self.lab.shell("node1", "corosync-cfgtool -R")
+        self.lab.wait(lambda: not self.findings(), "no findings")
+        self.lab.shell("node3", f"echo >>{KEY}")
+        self.assertEqual(["does not use it" in one for one in self.findings()], [True])
+        self.good("maintenance", "stop")
+        self.lab.shell("node1", f"echo other >{KEY}.next; muster cluster destroy --force --yes && ! ls {KEY}.next")
+
+
 class WitnessAndQuorumDevice(Crashes):
     arguments = (2, "--watchdog", "--witness", "--quorum-device", "ffsplit", *TOKEN)
 

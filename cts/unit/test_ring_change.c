@@ -352,6 +352,18 @@ START_TEST(an_unsafe_rotation_is_refused)
 }
 END_TEST
 
+START_TEST(no_node_that_would_run_alone_is_left_out)
+{
+    struct world world = world_make(ONE("::2") "quorum {\ntwo_node: 1\nwait_for_all: 0\n}\n");
+
+    world.is_forced = true;
+    world.nodes[1].presence = MU_RING_DOWN;
+    ck_assert_int_eq(command_run(&world, &scenarios[CHANGE], 0, ALL), MU_RING_REFUSE);
+    ck_assert_int_eq(command_finish(&world, &scenarios[ADD]), MU_RING_DONE);
+    ck_assert_int_eq(command_run(&world, &scenarios[REMOVE], 0, ALL), MU_RING_REFUSE);
+}
+END_TEST
+
 START_TEST(a_node_joins_a_cluster_without_link_0)
 {
     const struct mu_ringconf_node node = {.name = "n4", .id = 4, .addresses = {"1::4"}};
@@ -385,6 +397,7 @@ main(void)
     tcase_add_test(tcase, the_last_working_link_stays);
     tcase_add_test(tcase, files_that_were_edited_are_repaired_or_refused);
     tcase_add_loop_test(tcase, an_unsafe_rotation_is_refused, 0, 3);
+    tcase_add_test(tcase, no_node_that_would_run_alone_is_left_out);
     tcase_add_test(tcase, a_node_joins_a_cluster_without_link_0);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);

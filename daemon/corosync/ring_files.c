@@ -16,6 +16,7 @@
 #include "base/field.h"
 #include "base/limits.h"
 #include "guard/packet.h"
+#include "model/ring_change.h"
 #include "sys/atomic_file.h"
 #include "sys/file_io.h"
 
@@ -231,10 +232,11 @@ mu_ring_files_report(struct mu_arena *arena, const struct mu_ring_files *files, 
         }
     }
     return json_pack(
-        "{s:s, s:s, s:s?, s:o, s:s?, s:s?, s:s?, s:b}", "settings", files->summary.settings,
+        "{s:s, s:s, s:s?, s:o, s:s?, s:s?, s:s?, s:b, s:b}", "settings", files->summary.settings,
         "options", files->summary.options, "unloaded", unloaded_setting_find(arena, files, cmap),
         "links", rows, "key_id", key_id_read(arena, files, ""), "running_key_id",
         value_read(arena, cmap, key_record), "next_key_id",
         key_id_read(arena, files, MU_RINGCONF_NEXT_KEY), "has_former_key",
-        access(mu_text_make(arena, "%s" MU_RINGCONF_OLD_KEY, files->key_path), F_OK) == 0);
+        access(mu_text_make(arena, "%s" MU_RINGCONF_OLD_KEY, files->key_path), F_OK) == 0,
+        "uses_key", mu_ring_change_uses_key_file(&files->summary));
 }

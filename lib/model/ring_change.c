@@ -387,7 +387,7 @@ static struct mu_ring_step
 links_step(const struct view *view, const struct mu_ring_node *marked)
 {
     const struct mu_ring_node *odd =
-        FIND(view, differs(node->key, view->first->key) ||
+        FIND(view, (!node->is_key_unused && differs(node->key, view->first->key)) ||
                        (node->running_key && differs(node->key, node->running_key)));
 
     if (odd) {
@@ -440,6 +440,36 @@ has_setting(const struct view *view, const char *name, const char *fallback, con
     return !differs(mu_ringconf_get_setting(view->change->summary, name, fallback), value);
 }
 
+static bool
+has_crypto(const struct mu_ringconf_summary *summary, const char *name)
+{
+    const char *value = mu_ringconf_get_setting(summary, name, NULL);
+
+    return value ? differs(value, "none")
+                 : !differs(mu_ringconf_get_setting(summary, "totem.secauth", NULL), "on");
+}
+
+bool
+mu_ring_change_uses_key_file(const struct mu_ringconf_summary *summary)
+{
+    return (has_crypto(summary, "totem.crypto_cipher") ||
+            has_crypto(summary, "totem.crypto_hash")) &&
+           (!summary->has_inline_key || mu_ringconf_get_setting(summary, "totem.keyfile", NULL));
+}
+
+/* Returns null if a node that boots without its peers stays passive; otherwise the remedy. */
+static const char *
+lone_node_remedy(const struct view *view)
+{
+    if (has_setting(view, "quorum.two_node", "0", "1") &&
+        has_setting(view, "quorum.wait_for_all", "1", "0")) {
+        return "remove \"wait_for_all: 0\" from corosync.conf on both nodes";
+    }
+    return view->change->ignores_quorum && view->change->nodes_count > 1
+               ? "set no-quorum-policy to another value than ignore"
+               : NULL;
+}
+
 static struct mu_ring_step
 prepare_step(const struct view *view)
 {
@@ -450,11 +480,11 @@ prepare_step(const struct view *view)
             view, MU_RING_REFUSE,
             "the key is in corosync.conf; first replace totem.key with a key file on all nodes");
     }
-    if (has_setting(view, "quorum.two_node", "0", "1") &&
-        has_setting(view, "quorum.wait_for_all", "1", "0")) {
+    if (lone_node_remedy(view)) {
         return step_make(
             view, MU_RING_REFUSE,
-            "a node that rebooted during the rotation would have quorum alone; first remove \"wait_for_all: 0\" from corosync.conf on both nodes");
+            "a node that rebooted during the rotation would run the resources alone; first %s",
+            lone_node_remedy(view));
     }
     if (!FIND(view, node->key || node->running_key)) {
         return step_make(
@@ -462,9 +492,7 @@ prepare_step(const struct view *view)
             "the cluster has no key file; create one with corosync-keygen, and copy it to all nodes");
     }
     if (!key || FIND(view, differs(node->next_key, key) || !differs(node->key, key))) {
-        if (has_setting(view, "totem.crypto_cipher",
-                        has_setting(view, "totem.secauth", "off", "on") ? "aes256" : "none",
-                        "none")) {
+        if (!has_crypto(view->change->summary, "totem.crypto_cipher")) {
             return step_make(
                 view, MU_RING_REFUSE,
                 "Corosync would send the new key unencrypted; set crypto_cipher, or supply the key as KEYS in muster-corosync(8) describes");
@@ -583,6 +611,13 @@ mu_ring_change_next_step(struct mu_arena *arena, const struct mu_ring_change *ch
         return step_make(
             &view, MU_RING_REFUSE,
             "node \"%s\" is offline; start it, or see OFFLINE NODES in muster-corosync(8)",
+            down->name);
+    }
+    if (down && lone_node_remedy(&view) && change->goal != MU_RING_ADD_LINK &&
+        (step.type == MU_RING_PROBE_LINK || step.type == MU_RING_WRITE_LINK)) {
+        return step_make(
+            &view, MU_RING_REFUSE,
+            "node \"%s\" is offline, and might run the resources alone with its outdated files; start it, or remove it from the cluster",
             down->name);
     }
     if (pending) {

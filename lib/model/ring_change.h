@@ -33,6 +33,7 @@ struct mu_ring_node {
         *faults[MU_RINGCONF_LINKS_COUNT_MAX]; /* Why a running link does not work; or null. */
     bool has_reload_failed;                   /* It might still run a link that 'running' lacks. */
     bool is_lease_pending;                    /* Its guard has not followed the last reload yet. */
+    bool is_key_unused;                       /* Its Corosync does not read the key file. */
     const char *key;
     const char *running_key;
     const char *next_key; /* Exists from the first step of a rotation to the last. */
@@ -58,6 +59,7 @@ struct mu_ring_change {
     bool has_witness;
     const struct mu_ringconf_summary *summary; /* Of any node. */
     bool has_remotes;
+    bool ignores_quorum; /* no-quorum-policy=ignore */
 
     /* The steps of this run that leave no trace on the members. A new run repeats them. */
     const char *probed[MU_RINGCONF_LINKS_COUNT_MAX];
@@ -87,6 +89,9 @@ struct mu_ring_step {
     struct mu_ringconf_link link; /* For PROBE_LINK and WRITE_LINK. */
     const char *key;              /* The new key, for PROBE_WITNESS, INSTALL_KEY and RESTORE_KEY. */
 };
+
+/* Returns whether Corosync reads the key file with these settings. */
+bool mu_ring_change_uses_key_file(const struct mu_ringconf_summary *summary);
 
 struct mu_ring_step mu_ring_change_next_step(struct mu_arena *arena,
                                              const struct mu_ring_change *change);

@@ -35,7 +35,8 @@ keys_equal(const struct mu_ring_node *a, const struct mu_ring_node *b)
 static bool
 is_key_unloaded(const struct mu_ring_node *node)
 {
-    return node->running_key && !mu_text_equal_or_null(node->key, node->running_key);
+    return !node->is_key_unused && node->running_key &&
+           !mu_text_equal_or_null(node->key, node->running_key);
 }
 
 static const char *
@@ -110,7 +111,12 @@ keys_compare(const struct mu_ring_node *nodes, uint32_t count, struct mu_diagnos
     const struct mu_ring_node *reference = reference_choose(nodes, count, keys_equal);
 
     for (const struct mu_ring_node *node = nodes; node < nodes + count; node++) {
-        if (!keys_equal(node, reference)) {
+        if (node->is_key_unused && !keys_equal(node, reference)) {
+            mu_finding_add(
+                findings, MU_SEVERITY_NOTICE, node->name, "copy one authkey to all nodes",
+                "the authkey %s that of node \"%s\"; Corosync does not use it, but self-fencing and remote nodes do",
+                node->key ? "differs from" : "is missing, unlike", reference->name);
+        } else if (!keys_equal(node, reference)) {
             mu_finding_add(
                 findings, MU_SEVERITY_ERROR, node->name, rotate,
                 "Corosync's authkey %s that of node \"%s\": a reload or a reboot can isolate the node",

@@ -190,7 +190,8 @@ mu_setup_members_reload(struct mu_errbuf *err)
     return 0;
 }
 
-/* The reload would also load a key file that isolates its node. */
+/* The reload would also load a key file that isolates its node, or a new key without maintenance.
+ */
 static int
 reload_check(struct mu_tool *tool, const struct mu_setup_members_change *change,
              struct mu_errbuf *err)
@@ -202,6 +203,7 @@ reload_check(struct mu_tool *tool, const struct mu_setup_members_change *change,
         mu_field_text_equals(json_object_get(update, "procedure"), "kind", "corosync");
 
     if (mu_machines_query(tool, NULL, &machines)) {
+        mu_errbuf_set(err, "cannot query the nodes; see \"muster status\"");
         return -EIO;
     }
     mu_field_foreach_in(one, machines)
@@ -213,7 +215,14 @@ reload_check(struct mu_tool *tool, const struct mu_setup_members_change *change,
             continue;
         }
         first = first.key ? first : node;
-        if (node.key && strcmp(node.key, first.key) != 0) {
+        if (node.has_old_key && node.running_key &&
+            !mu_text_equal_or_null(node.key, node.running_key)) {
+            mu_errbuf_set(
+                err,
+                "a rotation of Corosync's authkey is unfinished; first run \"muster cluster rotate-keys\"");
+            return -EIO;
+        }
+        if (node.key && !node.is_key_unused && strcmp(node.key, first.key) != 0) {
             mu_errbuf_set(
                 err,
                 "Corosync's authkey differs between nodes \"%s\" and \"%s\"; first run \"muster cluster rotate-keys\"",

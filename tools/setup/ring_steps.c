@@ -7,14 +7,20 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/time.h"
+#include "base/value.h"
+#include "crm/edit.h"
+#include "doc/doc_query.h"
 #include "sys/clock.h"
-#include "sys/spawn.h"
+#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/result.h"
+#include "tools/common/cli/timespec.h"
 #include "tools/common/client/admission.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/machines.h"
+#include "tools/common/config/cib_edit.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/members.h"
 
@@ -25,6 +31,7 @@ enum {
     REJOIN_MS = 30000,
     PAUSE_US = 400000,
     REPEATS_COUNT_MAX = 3,
+    NO_EDIT = -1, /* Ends an edit without the result "unchanged". */
 };
 
 struct run {
@@ -264,20 +271,98 @@ corosync_reload(const struct run *run)
     return MU_TOOL_OK;
 }
 
-/* 'option' may be null. */
-static int
-maintenance_run(const struct run *run, const char *verb, const char *option)
-{
-    const char *const argv[] = {
-        "muster", "--message=muster cluster rotate-keys", "maintenance", verb, option, NULL};
-    const struct mu_spawn spawn = {.argv = argv, .options = {MU_SPAWN_DETACHED}};
+/* The maintenance of a key reload, and the operator's settings that it displaces. */
+struct maintenance {
+    int64_t until_ms;
+    const char *until;        /* Null if the operator's maintenance lasts long enough. */
+    const char *former_until; /* Or null. */
+    const char *former_mode;  /* An explicit "false", or null. */
+};
 
-    return mu_spawn_run(&spawn, WAIT_MS) == 0
-               ? MU_TOOL_OK
-               : mu_tool_fail(
-                     run->tool,
-                     "\"muster maintenance %s\" failed; see \"muster status\", then repeat this command",
-                     verb);
+static const char *
+maintenance_end_get(const struct mu_cib_edit *edit)
+{
+    const struct mu_doc_element *date =
+        mu_doc_find(mu_doc_root(edit->doc), "cli-maintenance-lifetime");
+
+    return date ? mu_arena_strdup(&edit->tool->arena, mu_doc_get(date, "end")) : NULL;
+}
+
+static const char *
+maintenance_mode_get(const struct mu_cib_edit *edit)
+{
+    const struct mu_doc_element *set = mu_doc_find(mu_doc_root(edit->doc), "cib-bootstrap-options");
+    const struct mu_doc_element *pair =
+        set ? mu_doc_first_with(set, "nvpair", "name", "maintenance-mode") : NULL;
+
+    return pair ? mu_arena_strdup(&edit->tool->arena, mu_doc_get(pair, "value")) : NULL;
+}
+
+/* Null removes the timed maintenance, or leaves the property out. */
+static int
+maintenance_write(struct mu_cib_edit *edit, const char *until, const char *mode)
+{
+    const struct mu_edit_timed timed = {.kind = MU_EDIT_TIMED_MAINTENANCE, .until = until};
+    struct mu_report report;
+
+    edit->is_silent = true;
+    mu_report_init(&report, &edit->tool->arena);
+    if (mu_edit_timed(edit->doc, &timed, &report) ||
+        (mode && mu_edit_property(edit->doc, "maintenance-mode", mode, &report))) {
+        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+        return MU_TOOL_FAILED;
+    }
+    return MU_TOOL_OK;
+}
+
+static bool
+is_later(const char *time, int64_t than_ms)
+{
+    int64_t time_ms;
+
+    return time && mu_time_parse(time, &time_ms) == 0 && time_ms > than_ms;
+}
+
+static int
+maintenance_begin(struct mu_cib_edit *edit, void *context)
+{
+    struct maintenance *own = context;
+
+    own->former_until = maintenance_end_get(edit);
+    own->former_mode = maintenance_mode_get(edit);
+    own->until = mu_value_bool(own->former_mode, is_later(own->former_until, own->until_ms))
+                     ? NULL
+                     : mu_moment_text(edit->tool, own->until_ms);
+    return own->until ? maintenance_write(edit, own->until, NULL) : NO_EDIT;
+}
+
+/* What the operator has set meanwhile stays. */
+static int
+maintenance_end(struct mu_cib_edit *edit, void *context)
+{
+    const struct maintenance *own = context;
+    const char *mode = maintenance_mode_get(edit);
+
+    if (!mu_text_equal_or_null(maintenance_end_get(edit), own->until)) {
+        return NO_EDIT;
+    }
+    return maintenance_write(
+        edit, is_later(own->former_until, mu_tool_now_ms()) ? own->former_until : NULL,
+        mode ? mode : own->former_mode);
+}
+
+/* The edit is a part of a step, so it has no output or result of its own. */
+static int
+maintenance_edit(struct mu_tool *tool, mu_cib_edit_change *change, struct maintenance *own)
+{
+    const bool was_quiet = tool->is_quiet;
+    int code;
+
+    tool->is_quiet = true;
+    tool->message = tool->message ? tool->message : "muster cluster rotate-keys";
+    code = mu_cib_edit_run(tool, change, own);
+    tool->is_quiet = was_quiet;
+    return code == NO_EDIT ? MU_TOOL_OK : code;
 }
 
 /* Corosync's nodes switch keys without waiting for each other. A slow node can miss a message, and
@@ -290,17 +375,14 @@ key_reload(struct run *run)
     const struct mu_token_profile *pace = &ring->conf.pace;
     const int64_t rejoin_ms =
         REJOIN_MS + 3 * (pace->token_ms + (int64_t)pace->step_ms * ring->conf.nodes_count);
-    json_auto_t *status = NULL;
-    int code = mu_client_get(run->tool, "status", &status);
+    struct maintenance own = {.until_ms = mu_tool_now_ms() + rejoin_ms + REJOIN_MS};
     int64_t end_ms;
+    int code;
 
-    if (code || mu_field_is_true(json_object_get(status, "cluster"), "maintenance")) {
-        return code ? code : corosync_reload(run);
-    }
-    if (maintenance_run(run, "start",
-                        mu_text_make(&run->tool->arena, "--for=%llds",
-                                     (long long)(rejoin_ms + REJOIN_MS) / 1000))) {
-        return MU_TOOL_FAILED;
+    if (maintenance_edit(run->tool, maintenance_begin, &own)) {
+        return mu_tool_fail(
+            run->tool,
+            "cannot start maintenance, so the new key is not loaded; repeat this command, or use --abort");
     }
     code = corosync_reload(run);
     end_ms = mu_clock_now().ms + rejoin_ms;
@@ -309,7 +391,7 @@ key_reload(struct run *run)
             mu_ring_change_next_step(&run->tool->arena, &ring->change).type == MU_RING_WAIT)) {
         (void)usleep(PAUSE_US);
     }
-    return maintenance_run(run, "stop", NULL) ? MU_TOOL_FAILED : code;
+    return own.until && maintenance_edit(run->tool, maintenance_end, &own) ? MU_TOOL_FAILED : code;
 }
 
 static int
@@ -504,6 +586,25 @@ step_advance(struct run *run, const struct mu_ring_step *step)
                : condition_await(run, "the nodes respond too slowly; reduce their load");
 }
 
+static int
+quorum_policy_read(struct mu_setup_ring *ring)
+{
+    MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
+    const int code = mu_cib_edit_open(ring->tool, false, &edit);
+
+    if (code) {
+        return code;
+    }
+    /* A value counts under any rule, because a node can stay outside for any time. */
+    MU_DOC_FOREACH_IN_TREE(pair, mu_doc_root(edit.doc))
+    {
+        ring->change.ignores_quorum |=
+            mu_text_equal_or_null(mu_doc_get(pair, "name"), "no-quorum-policy") &&
+            mu_text_casecmp(mu_doc_get_or(pair, "value", ""), "ignore") == 0;
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_setup_ring_run_steps(struct mu_setup_ring *ring)
 {
@@ -517,7 +618,7 @@ mu_setup_ring_run_steps(struct mu_setup_ring *ring)
                       .duration_ms = PROCEDURE_MS},
         .progress_ms = mu_clock_now().ms,
         .steps_left = limit ? strtol(limit, NULL, 10) : -1};
-    int code = MU_TOOL_OK;
+    int code = quorum_policy_read(ring);
 
     if (access(MU_NODELIST_PROXMOX, F_OK) == 0) {
         return mu_tool_fail(
@@ -527,6 +628,7 @@ mu_setup_ring_run_steps(struct mu_setup_ring *ring)
     (void)signal(SIGINT, on_signal);
     (void)signal(SIGTERM, on_signal);
     (void)signal(SIGHUP, on_signal);
+    (void)signal(SIGPIPE, on_signal);
     while (!code) {
         const struct mu_ring_step step = mu_ring_change_next_step(&tool->arena, &ring->change);
 

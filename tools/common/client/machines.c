@@ -202,6 +202,7 @@ mu_machines_read_ring_node(const char *name, const json_t *report)
         .unloaded = mu_field_text(report, "unloaded"),
         .has_reload_failed = mu_field_is_true(report, "reload_failed"),
         .is_lease_pending = mu_field_is_true(report, "lease_pending"),
+        .is_key_unused = json_is_false(json_object_get(report, "uses_key")),
         .key = mu_field_text(report, "key_id"),
         .running_key = mu_field_text(report, "running_key_id"),
         .next_key = mu_field_text(report, "next_key_id"),
