@@ -12,6 +12,7 @@
 #include "crm/kinds.h"
 #include "crm/lexer.h"
 #include "model/names.h"
+#include "model/secret.h"
 
 enum {
     SENTENCE_SIZE_MAX = 512,
@@ -44,6 +45,22 @@ message_add(struct mu_report *report, const struct mu_word *word,
     return message;
 }
 
+/* Masks the value of a misplaced password='a b' in 'text'. The word has lost its quotes, so
+ * mu_secret_mask() could not find the end of that value. */
+static const char *
+quoted_secret_mask(struct mu_arena *arena, const struct mu_word *word, const char *text)
+{
+    const char *shown = mu_text_make(arena, "%.80s", word->text);
+    const char *equals = strchr(shown, '=');
+    mu_secret_values values = {0};
+
+    if (equals && strpbrk(equals, " \t\"'") &&
+        mu_names_is_secret(shown, (size_t)(equals - shown))) {
+        mu_secret_values_add(arena, &values, equals + 1);
+    }
+    return mu_secret_values_mask(arena, &values, NULL, text);
+}
+
 int
 mu_report_error(struct mu_report *report, enum mu_code reason,
                 const struct mu_word *word, const char *format, ...)
@@ -54,6 +71,9 @@ mu_report_error(struct mu_report *report, enum mu_code reason,
     va_start(args, format);
     message = message_add(report, word, format, args);
     va_end(args);
+    if (word && word->is_quoted && reason == MU_CODE_SYNTAX) {
+        message->message = quoted_secret_mask(report->arena, word, message->message);
+    }
     if (word && word->is_continued &&
         mu_kinds_by_keyword(word->text) != MU_KIND_NONE) {
         message->message =
