@@ -126,6 +126,10 @@ class Protect(unittest.TestCase):
         self.assertEqual(self.both(process), ["0", pid])
         self.assertEqual(self.fetch(), "node2")
         self.assertIn("nothing to change", self.one.run(f"{command} 2>&1"))
+        self.one.run("muster --wait resource maintenance nginx on && systemctl start nginx")
+        self.assertIn("nothing to change", self.two.run(f"{command} 2>&1"))
+        self.one.run("systemctl is-active nginx && systemctl stop nginx && "
+                     "muster --wait resource maintenance nginx off")
         self.refused(f"{PROTECT} test-good --ip {VIP}", "already protects")
         self.refused(f"{PROTECT} --name other --ip {VIP}", 'in use by resource "nginx-ip"')
         for part in "nginx-ip", "nginx.service", VIP:

@@ -208,6 +208,10 @@ nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *s
     struct mu_takeover *takeover = &protect->takeover;
     const struct mu_snapshot *snapshot = protect->snapshot;
     const struct mu_plan *plan = mu_sched_plan(takeover->arena, snapshot, 0);
+    /* A repeated command must not stop an instance that an administrator is working on. */
+    const bool is_unmanaged =
+        takeover->unit && !takeover->is_unit_new && !takeover->is_address_new &&
+        json_is_false(json_object_get(mu_live_resource(status, protect->unit_id), "managed"));
 
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
         const char *name = snapshot->status->nodes[i].name;
@@ -224,8 +228,8 @@ nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *s
                     : mu_protect_keep_json(protect, json_pack("{s:s}", "error", "it is offline")),
             .is_local = mu_field_text_equals(json_object_get(status, "cluster"), "local", name),
             .is_standby = state->is_standby,
-            .is_in_maintenance =
-                state->is_in_maintenance || snapshot->config->options.maintenance_mode,
+            .is_in_maintenance = is_unmanaged || state->is_in_maintenance ||
+                                 snapshot->config->options.maintenance_mode,
             .lacked_unit = is_recorded_as_missing(&snapshot->status->nodes[i], protect->unit_id),
             .is_banned = mu_doc_find(mu_doc_root(cib), mu_protect_make_ban_id(protect, name))};
     }
