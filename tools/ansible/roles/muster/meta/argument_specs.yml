@@ -35,7 +35,7 @@ argument_specs:
           - A directory on the control node with Muster's .deb or .rpm files. Without it, the
             packages come from the host's repositories.
       muster_packages:
-        description: Further packages, such as fence agents or muster-postgresql.
+        description: The exact names of further packages, such as fence agents or muster-postgresql.
         type: list
         elements: str
       muster_fence_agent:

@@ -4,9 +4,9 @@
 - name: Configure the fence device of each host
   muster.cluster.config:
     content: >-
-      primitive fence-{{ ansible_facts.hostname }} stonith:{{ muster_fence_agent }} params
+      primitive fence-{{ ansible_facts.hostname }} stonith:{{ muster_fence_agent | quote }} params
       {% for name, value in ({'pcmk_host_list': ansible_facts.hostname} | combine(muster_fence_params)).items() %}
-      {{ name }}={{ (value | lower if value is boolean else value) | quote }}
+      {{ name | quote }}={{ (value | lower if value is boolean else value) | quote }}
       {% endfor %}
       op monitor interval=60s
     reason: fence device of {{ ansible_facts.hostname }}, by Ansible

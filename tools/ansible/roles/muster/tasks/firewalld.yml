@@ -25,7 +25,7 @@
 
     - name: Allow the service
       ansible.builtin.command:
-        argv: "{{ ['true'] if ansible_check_mode else ['firewall-cmd', '--add-service', __muster_base] + __muster_zone + item.item }}"
+        argv: "{{ ['true'] if __muster_is_check else ['firewall-cmd', '--add-service', __muster_base] + __muster_zone + item.item }}"
       loop: "{{ __muster_allowed.results }}"
       loop_control:
         label: "{{ item.item }}"

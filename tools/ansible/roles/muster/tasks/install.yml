@@ -21,13 +21,15 @@
 - name: Install the missing packages
   when: __muster_missing | length > 0
   vars:
-    __muster_pattern: "{{ muster_package_dir }}/{{ __muster_manager.files | format(item) }}"
+    __muster_pattern: "{{ muster_package_dir }}/{{ __muster_manager.files | format(item, __muster_version or '[0-9]*') }}"
     __muster_files: "{{ query('fileglob', __muster_pattern | expanduser) | reject('search', '[.]src[.]rpm$') | list }}"
   block:
     - name: Check the package files
       ansible.builtin.assert:
         that: __muster_files | length == 1
-        fail_msg: expected one file {{ __muster_pattern }}, found {{ __muster_files | length }}; check muster_package_dir
+        fail_msg: >-
+          expected one file {{ __muster_pattern }}, found {{ __muster_files | length }}; check
+          muster_package_dir{{ ', or upgrade the cluster first' if __muster_version else '' }}
         quiet: true
       loop: "{{ __muster_local }}"
 
@@ -39,28 +41,28 @@
       loop: "{{ __muster_local }}"
       register: __muster_copies
       diff: false
-      when: not ansible_check_mode
+      when: not __muster_is_check
 
     - name: Update the package lists
       ansible.builtin.apt:
         update_cache: true
-      when: ansible_facts.pkg_mgr == 'apt' and not ansible_check_mode
+      when: ansible_facts.pkg_mgr == 'apt' and not __muster_is_check
 
     - name: Run the package manager
       ansible.builtin.command:
         argv: >-
-          {{ __muster_manager.install + __muster_missing | difference(__muster_local)
+          {{ __muster_manager.install + __muster_missing | difference(__muster_own) + __muster_pinned
              + __muster_copies.results | map(attribute='dest') | list }}
       environment:
         DEBIAN_FRONTEND: noninteractive
       changed_when: true
-      when: not ansible_check_mode
+      when: not __muster_is_check
 
     - name: Preview the installation
       ansible.builtin.debug:
         msg: would install {{ __muster_missing | join(', ') }}
       changed_when: true
-      when: ansible_check_mode
+      when: __muster_is_check
   always:
     - name: Delete the package files
       ansible.builtin.file:

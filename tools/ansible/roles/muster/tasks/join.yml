@@ -18,7 +18,7 @@
 
 # In the background, because the machines wait for each other, and can outnumber the forks.
 - name: Create or join the cluster
-  when: __muster_preview.changed and not ansible_check_mode
+  when: __muster_preview.changed and not __muster_is_check
   block:
     - name: Start the setup
       muster.cluster.member: *member

@@ -1,31 +1,42 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ---
+__muster_is_check: "{{ __muster_probe is skipped }}"
 __muster_is_remote: "{{ inventory_hostname in muster_remote_nodes }}"
 # The name of both the package and the firewalld service.
 __muster_base: "{{ 'muster-remote' if __muster_is_remote else 'muster' }}"
 __muster_has_console: "{{ muster_console is defined and not __muster_is_remote }}"
 __muster_packages: >-
-  {{ [__muster_base] + (['muster-web'] if __muster_has_console and muster_console | bool else []) + muster_packages }}
+  {{ [__muster_base] + (['muster-web'] if __muster_has_console and muster_console | bool else [])
+     + (['corosync-qdevice'] if muster_quorum_device is defined and not __muster_is_remote else []) + muster_packages }}
 
 # Commands, because ansible-core has no module for zypper, and its module for apt cannot install
 # files that depend on each other.
 __muster_managers:
   apt:
-    query: [dpkg-query, --show, "--showformat=${db:Status-Status}"]
+    query: [dpkg-query, --show, "--showformat=${db:Status-Status} ${Version}"]
     install: [apt-get, install, --yes, --no-remove, -oDPkg::Lock::Timeout=300]
-    files: "%s_*.deb"
+    files: "%s_%s_*.deb"
+    before_version: "="
   dnf: &dnf
-    query: [rpm, --query, --queryformat=installed]
+    query: [rpm, --query, "--queryformat=installed %{VERSION}-%{RELEASE}"]
     install: [dnf, install, --assumeyes]
-    files: "%s-[0-9]*.rpm"
+    files: "%s-%s.*.rpm"
+    before_version: "-"
   dnf5: *dnf
   zypper:
-    query: [rpm, --query, --queryformat=installed]
+    query: [rpm, --query, "--queryformat=installed %{VERSION}-%{RELEASE}"]
     install: [zypper, --non-interactive, install, --allow-unsigned-rpm]
-    files: "%s-[0-9]*.rpm"
+    files: "%s-%s.*.rpm"
+    before_version: "="
 __muster_manager: "{{ __muster_managers[ansible_facts.pkg_mgr] }}"
 __muster_missing: "{{ __muster_query.results | rejectattr('stdout', 'match', 'installed') | map(attribute='item') | list }}"
-__muster_local: "{{ __muster_missing | select('match', '(lib)?muster') | list if muster_package_dir is defined else [] }}"
+__muster_own: "{{ __muster_missing | select('match', '(lib)?muster') | list }}"
+__muster_local: "{{ __muster_own if muster_package_dir is defined else [] }}"
+# An added package must have the installed version, or its dependency would upgrade all nodes at once.
+__muster_version: "{{ '' if __muster_base in __muster_missing else __muster_query.results[0].stdout.split()[1] }}"
+__muster_pinned: >-
+  {{ __muster_own | difference(__muster_local)
+     | product([__muster_manager.before_version ~ __muster_version if __muster_version else '']) | map('join') | list }}
 
 # From the inventory alone: a host that is unreachable or outside --limit has no facts.
 __muster_addresses: >-
