@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The Ansible collection as a user installs it: its lint, its reference, and its modules in a lab.
-cts/platform/test_playbook.py tests the role. NODE_PYTHON names another Python for the modules."""
+cts/platform/test_playbook.py tests the role on real machines.
+NODE_PYTHON names another Python for the modules."""
 
 import json
 import os
@@ -18,7 +19,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import SKIPPED, Lab, LabTest, run_tests
 
 TOP = Path(__file__).resolve().parents[2]
-WEB = "primitive web Dummy params fake=HIDDEN1 meta password='a\"HIDDEN2' op monitor interval=10s"
+WEB = "primitive web Dummy params fake='HIDDEN\\1' meta password='a\"HIDDEN2' op monitor interval=10s"
 CHECK = {"check_mode": True}
 
 
@@ -57,6 +58,36 @@ class Collection(unittest.TestCase):
         self.assertEqual(set(json.loads(run("ansible-doc", "--json", *modules))), modules)
 
 
+class Installation(unittest.TestCase):
+    """The role on a host that has Muster 0.10-1. Its programs only record their arguments."""
+
+    PROGRAMS = {"rpm": 'test "$3" = muster && echo installed 0.10-1', "dnf": "", "firewall-cmd": "echo ssh",
+                "muster": """echo '{"changed": false, "cluster": {}}'"""}
+
+    def play(self, **keywords):
+        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(TOP / "tools/ansible", home / "collections/ansible_collections/muster/cluster")
+        for name, body in self.PROGRAMS.items():
+            (home / name).write_text(f'#!/bin/sh\necho {name} "$@" >>{home}/calls\n{body}\n')
+            (home / name).chmod(0o755)
+        (home / "play.yml").write_text(json.dumps([{
+            "hosts": "localhost", "gather_facts": False, "roles": ["muster.cluster.muster"], **keywords,
+            "vars": {"ansible_facts": {"pkg_mgr": "dnf", "hostname": "node1"}, "muster_nodes": ["localhost"],
+                     "muster_secret": "HIDDEN", "muster_console": True, "muster_quorum_device": "arbiter"}}]))
+        done = subprocess.run(["ansible-playbook", "play.yml"], cwd=home, input="", capture_output=True, text=True,
+                              timeout=300, env={"PATH": f"{home}:{os.environ['PATH']}", "HOME": str(home),
+                                                "LANG": "C.UTF-8", "ANSIBLE_PIPELINING": "1"})
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return re.findall(r"^dnf .*|--add-service|--reload", (home / "calls").read_text(), re.M)
+
+    def test_an_added_package_upgrades_nothing(self):
+        self.assertEqual(self.play(), ["dnf install --assumeyes corosync-qdevice muster-web-0.10-1",
+                                       "--reload", "--add-service", "--add-service"])
+
+    def test_the_keyword_check_mode_changes_nothing(self):
+        self.assertEqual(self.play(check_mode=True), [])
+
+
 class Modules(LabTest):
     @classmethod
     def make_lab(cls):
@@ -78,7 +109,7 @@ class Modules(LabTest):
         self.assertFalse(re.findall(".*HIDDEN.*", done.stdout + done.stderr + self.good("revisions")))
 
     def test_modules(self):
-        web = {"content": WEB, "secrets": ["HIDDEN1"]}
+        web = {"content": WEB, "secrets": ["HIDDEN\\1"]}
         address = {"name": "vip", "ip": "10.77.0.150", "check": "/bin/true --password HIDDEN3"}
         self.good("configure", "property", "stonith-enabled=false")
         self.play(
@@ -86,11 +117,16 @@ class Modules(LabTest):
             changes("protect", **address),
             changes("config", CHECK, "start web", **web),
             changes("config", reason="it's $HOME", **web),
-            task("config", "'line 2' in r.msg", content="primitive db Dummy\npassword=HIDDEN4"),
-            task("config", "'running' in r.msg", CHECK, absent=["web"], secrets=["HIDDEN1"]),
-            keeps("node", state="online"),
+            task("config", "'line 2' in r.msg", content="primitive db Dummy\npassword='a\"b HIDDEN4'"),
+            task("config", "'running' in r.msg", CHECK, absent=["web"], secrets=["HIDDEN\\1"]),
+            task("config", "'empty' in r.msg", content="# none\n", exclusive=True, force=True),
+            task("protect", "'invalid value' in r.msg", name="vip", check="true --password HIDDEN5"),
+            task("node", "'empty' in r.msg", name="", state="standby"),
+            task("node", "'deadline' in r.msg", state="online", deadline="1min"),
+            keeps("node", name="NODE1", state="online"),
             changes("node", name="node2", state="drained", deadline="2min"),
             keeps("node", name="node2", state="drained"),
+            changes("node", CHECK, "web would not run", state="standby"),
             changes("node", state="maintenance"),
             {"command": "muster resource stop web"},
             keeps("config", **web),
@@ -100,7 +136,7 @@ class Modules(LabTest):
             changes("node", state="ready"),
             {"command": "muster --wait node standby node2 reboot"},
             changes("node", name="node2", state="online"),
-            changes("config", absent=["web", "gone"], secrets=["HIDDEN1"]),
+            changes("config", absent=["web", "gone"], secrets=["HIDDEN\\1"]),
             changes("protect", name="vip", state="absent"),
             keeps("protect", name="vip", state="absent"),
             task("facts", "r.ansible_facts.muster.resources == [] and not r.ansible_facts.muster.nodes[1].standby"))

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import json
 import shlex
+import subprocess
 from typing import Any, NamedTuple
+from xml.sax.saxutils import escape
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -25,6 +27,13 @@ class Reply(NamedTuple):
 class MusterModule(AnsibleModule):
     def __init__(self, argument_spec: dict[str, Any], **rules: Any) -> None:
         super().__init__(argument_spec, supports_check_mode=True, **rules)
+        self.private_values: set[str] = set()
+
+    def mask(self, secret: str) -> None:
+        """Also masks the escaped forms that a diff has, which Ansible would not recognize."""
+        if secret:
+            self.no_log_values.update((secret, secret.replace("\\", "\\\\").replace('"', '\\"'),
+                                       escape(secret, {'"': "&quot;"})))
 
     def take_private(self, name: str) -> str | None:
         """Returns a no_log parameter in which muster masks the secrets itself. Ansible would mask
@@ -33,6 +42,7 @@ class MusterModule(AnsibleModule):
         if value is not None:
             self.params[name] = "NOT_LOGGING_PARAMETER"
             self.no_log_values.discard(value)
+            self.private_values.add(value)
         return value
 
     def format_options(self, *names: str) -> list[str]:
@@ -55,8 +65,10 @@ class MusterModule(AnsibleModule):
             arguments, stdin = ["--run", "-"], shlex.join(arguments)
             if "\n" in stdin:
                 self.fail_json(msg="invalid value: a parameter contains a line break")
-        status, stdout, stderr = self.run_command(
-            [program, "--format=json", "--yes", *arguments], data=stdin or "\n", expand_user_and_vars=False)
+        # run_command() fails with "Broken pipe" if muster exits before its input is written.
+        done = subprocess.run([program, "--format=json", *arguments], input=stdin, capture_output=True,
+                              encoding="utf-8", errors="replace", check=False)
+        status, stdout, stderr = done.returncode, done.stdout, done.stderr
         try:
             return Reply(status, json.loads(stdout), stderr)
         except ValueError:
@@ -69,6 +81,8 @@ class MusterModule(AnsibleModule):
             self.warn(f"cannot preview this task, so it is reported as changed: {cause}")
             self.exit_json(changed=True)
         if reply.status:
+            for value in self.private_values:  # An error can quote an invalid value.
+                self.mask(value)
             self.fail_json(msg=cause, rc=reply.status, stderr=reply.stderr, result=reply.fields, **result)
         return reply.fields
 
@@ -88,13 +102,14 @@ class MusterModule(AnsibleModule):
 
     def change_machine(self, arguments: list[str], stdin: str = "") -> None:
         """Ends the module with a setup command, which reports itself whether it changes anything."""
-        reply = self.ask(arguments + ["--dry-run"] * self.check_mode, stdin)
+        reply = self.ask(arguments + ["--yes"] + ["--dry-run"] * self.check_mode, stdin)
         self.finish(reply, reply.fields.get("changed", False),
                     reply.fields.get("steps") or reply.fields.get("messages") or [])
 
     def change_cluster(self, arguments: list[str], stdin: str = "", is_private: bool = False,
                        always_runs: bool = False) -> None:
-        """Ends the module with a command that runs only if its preview shows a change."""
+        """Ends the module with a command that runs only if its preview shows a change. Adds no
+        --yes, which would suppress the warning that a resource is left without a primary."""
         arguments = arguments + self.format_options("timeout")
         if self.params["reason"]:
             arguments.append(f"--message={self.params['reason']}")
@@ -114,7 +129,12 @@ class MusterModule(AnsibleModule):
 def describe_preview(preview: dict[str, Any]) -> list[str]:
     lines = (preview.get("difference", "") + preview.get("state", "")).splitlines()
     lines += [step["text"] for step in preview.get("steps", [])]
+    last = preview.get("next_plan") or preview.get("plan")
     for plan in (preview[name] for name in ("plan", "next_plan") if preview.get(name)):
         lines += [f"{one['node']}: {one['task']} {one['resource'] or ''} ({one['cause']})"
                   for one in plan["actions"] if not one["routine"]]
-    return lines + [preview[name] for name in ("deferred", "alarm") if preview.get(name)]
+        lines += [f"{one['resource']} would not run: {one['reason']}" for one in plan["stopped"] if plan is last]
+        lines += plan["warnings"]
+    if preview.get("self_fencing"):
+        lines.append(f"self-fencing: {preview['self_fencing']}")
+    return lines + [preview[name] for name in ("balance", "deferred", "alarm") if preview.get(name)]

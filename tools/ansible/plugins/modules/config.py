@@ -83,8 +83,13 @@ def main() -> None:
          **{name: {"type": "bool", "default": False} for name in ("exclusive", *flags)}},
         required_one_of=[("content", "absent")], mutually_exclusive=[("content", "absent")])
     content = module.take_private("content")
+    for secret in module.params["secrets"] or []:
+        module.mask(secret)
     if module.params["absent"] is not None:
         delete_objects(module)
+    elif module.params["exclusive"] and all(line.strip()[:1] in ("", "#") for line in (content or "").splitlines()):
+        # A playbook sets "force" for other refusals, and a template can be empty by mistake.
+        module.fail_json(msg='parameter "content" is empty; to delete everything, run "muster configure erase"')
     else:
         scope = [] if module.params["exclusive"] else ["--update"]
         module.change_cluster(["apply", "-", *scope, *module.format_options(*flags)], content or "")

@@ -51,8 +51,15 @@ def main() -> None:
         "state": {"choices": ["standby", "drained", "online", "maintenance", "ready"], "required": True},
         "name": {}, "deadline": {}, "reason": {}, "timeout": {}})
     state = module.params["state"]
+    if module.params["name"] == "":
+        module.fail_json(msg='parameter "name" is empty; specify a node, or omit it for the host of the task')
+    if module.params["deadline"] is not None and state != "drained":
+        module.fail_json(msg='parameter "deadline" applies only to the state "drained"; use "timeout"')
     status = module.require(module.read_status())
     name = module.params["name"] or status["cluster"]["local"]
+    names = [node["name"] for node in status["nodes"]]
+    if name not in names:
+        name = next((one for one in names if one.lower() == name.lower()), name)
     # The command would write "off" for a node that has never had the attribute.
     if state in ENDS and status["cluster"]["quorate"] and any(
             node["name"] == name and not node[ENDS[state]] for node in status["nodes"]):

@@ -68,10 +68,10 @@ def main() -> None:
         required_if=[("state", "absent", ["name"])])
     check, unit, name = module.take_private("check"), module.params["unit"], module.params["name"]
     if module.params["state"] == "present":
-        arguments = ["protect", *([unit] if unit else []), *module.format_options(*VALUES, *FLAGS)]
+        arguments = ["protect", "--yes", *([unit] if unit else []), *module.format_options(*VALUES, *FLAGS)]
         module.change_cluster(arguments + ([] if check is None else [f"--check={check}"]), is_private=True)
     elif any(one["id"] == name for one in module.require(module.read_status())["resources"]):
-        module.change_cluster(["unprotect", name, *module.format_options("force")])
+        module.change_cluster(["unprotect", "--yes", name, *module.format_options("force")])
     else:
         module.exit_json(changed=False)
 
