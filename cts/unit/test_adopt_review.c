@@ -209,6 +209,45 @@ START_TEST(a_setting_of_the_cib_is_obeyed_or_named)
 }
 END_TEST
 
+#define NODE_RULE(set) \
+    "<" set \
+    " id='s'><rule id='u'><expression id='e' attribute='a' operation='defined'/></rule></" set ">"
+#define COLOCATION(score) \
+    "<constraints><rsc_colocation id='c' with-rsc-role='Promoted' score='" score "'/></constraints>"
+
+static const struct {
+    const char *schema, *configuration, *warning;
+} meanings[] = {
+    {"4.0", "<op_defaults>" NODE_RULE("meta_attributes") "</op_defaults>", "node attributes"},
+    {"3.9", "<op_defaults>" NODE_RULE("meta_attributes") "</op_defaults>", NULL},
+    {"4.0", RESOURCE(DUMMY, NODE_RULE("instance_attributes")), NULL},
+    {"4.0", COLOCATION("2000"), "promotion priority"},
+    {"4.0", COLOCATION("INFINITY"), NULL},
+    {"4.0",
+     "<resources><clone id='c'><group id='g'/>" PAIR("meta_attributes", "promotable",
+                                                     "true") "</clone></resources>",
+     "promotion priority"},
+};
+
+START_TEST(a_meaning_that_pacemaker_3_changed_is_named)
+{
+    const char *xml = mu_text_make(
+        &arena, "<cib validate-with='pacemaker-%s'><configuration>%s</configuration></cib>",
+        meanings[_i].schema, meanings[_i].configuration);
+    struct mu_cib_review_pacemaker pacemaker = {0};
+    struct mu_doc *cib = NULL;
+
+    mu_cib_review_add_options(
+        &arena, "<a><parameter name='batch-limit'><content default='0'/></parameter></a>",
+        &pacemaker);
+    ck_assert_int_eq(
+        mu_doc_parse((struct mu_span){(const unsigned char *)xml, strlen(xml)}, &cib, NULL), 0);
+    mu_cib_review_run(&review, cib, &pacemaker, 0);
+    mu_doc_free(cib);
+    warning_assert(meanings[_i].warning);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -222,6 +261,7 @@ main(void)
     tcase_add_test(all, a_second_copy_replaces_the_first);
     tcase_add_test(all, a_return_names_the_watchdog);
     tcase_add_loop_test(all, a_setting_of_the_cib_is_obeyed_or_named, 0, MU_COUNT(cibs));
+    tcase_add_loop_test(all, a_meaning_that_pacemaker_3_changed_is_named, 0, MU_COUNT(meanings));
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -3,8 +3,10 @@
 
 #include "base/array.h"
 #include "base/index.h"
+#include "base/limits.h"
 #include "base/value.h"
 #include "doc/doc_query.h"
+#include "model/cib_pacemaker3.h"
 #include "model/cib_request.h"
 #include "model/names.h"
 #include "model/option.h"
@@ -431,6 +433,69 @@ unreachable_review(struct mu_review *review, const struct mu_doc_element *elemen
     }
 }
 
+static bool
+is_in_operation_meta(const struct mu_doc_element *expression)
+{
+    const struct mu_doc_element *set = mu_doc_parent(expression);
+
+    while (mu_doc_is(set, "rule")) {
+        set = mu_doc_parent(set);
+    }
+    return mu_doc_is(set, "meta_attributes") &&
+           mu_names_is_among(mu_doc_name(mu_doc_parent(set)), "op op_defaults");
+}
+
+static bool
+names_promoted_role(const struct mu_doc_element *element)
+{
+    MU_DOC_FOREACH_IN_TREE(one, element)
+    {
+        for (unsigned i = 0; i < mu_doc_attributes_count(one); i++) {
+            if (strstr(mu_doc_attribute_name(one, i), "role") &&
+                mu_names_is_among(mu_doc_attribute_value(one, i), "Promoted Master")) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Returns whether 'element' is an optional colocation with a promoted role, or makes a cloned
+ * group promotable. */
+static bool
+affects_promotion_priority(const struct mu_doc_element *element)
+{
+    int32_t score = mu_value_score(mu_doc_get(element, "score"), 0);
+
+    if (mu_doc_is(element, "rsc_colocation") && score > -MU_SCORE_INFINITY &&
+        score < MU_SCORE_INFINITY) {
+        return names_promoted_role(element);
+    }
+    return mu_doc_is(element, "nvpair") && mu_doc_attribute_equals(element, "name", "promotable") &&
+           mu_value_bool(mu_doc_get(element, "value"), false) &&
+           mu_doc_first_named(mu_doc_parent(mu_doc_parent(element)), "group");
+}
+
+/* Names the settings to which Pacemaker 3 gives another meaning than 2.1 and Muster do. */
+static void
+pacemaker3_review(struct mu_review *review, const struct mu_doc_element *element)
+{
+    const char *difference = NULL;
+
+    if (mu_doc_is(element, "expression") && is_in_operation_meta(element)) {
+        difference =
+            "Muster tests node attributes in the rules of operations, but Pacemaker 3 does not; remove the expression";
+    } else if (mu_doc_is(element, "date_spec") && mu_doc_get(element, "moon")) {
+        difference = "Muster obeys the attribute moon, but Pacemaker 3 does not; use dates";
+    } else if (affects_promotion_priority(element)) {
+        difference =
+            "Muster and Pacemaker 3 compute its promotion priority differently, so they can promote different nodes; compare the scores of \"crm_simulate -sL\"";
+    }
+    if (difference) {
+        mu_review_warn(review, "%s: %s", owner_describe(review->arena, element), difference);
+    }
+}
+
 void
 mu_cib_review_run(struct mu_review *review, const struct mu_doc *cib,
                   const struct mu_cib_review_pacemaker *pacemaker, int64_t now_ms)
@@ -441,6 +506,9 @@ mu_cib_review_run(struct mu_review *review, const struct mu_doc *cib,
             review->is_back ? muster_feature_find(one, pacemaker) : pacemaker_feature_find(one);
 
         unreachable_review(review, one);
+        if (mu_cib_pacemaker3_is_required(mu_doc_root(cib))) {
+            pacemaker3_review(review, one);
+        }
         if (feature) {
             mu_review_warn(review, "%s: %s", owner_describe(review->arena, one), feature);
             /* Without musterd, its supervisor cannot keep the database safe. */
