@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The conversion from schema 3.10 to 4.0. New elements get the ids that Pacemaker gives them. */
+/* The conversion from schema 3.10 to 4.0. New elements get the ids that Pacemaker gives them.
+ * A setting that Muster obeys and 4.0 cannot express is kept, so the conversion fails. */
 
 #include <string.h>
 
@@ -94,7 +95,7 @@ pair_convert(const struct upgrade *upgrade, struct mu_doc_element *pair)
         mu_doc_set(pair, "name",
                    mu_text_make(upgrade->arena, "%s%s", strstr(name, "timeout") ? "join-" : "",
                                 name + strlen("crmd-")));
-    } else {
+    } else if (strcmp(name, "remove-after-stop") != 0 || !mu_value_bool(value, false)) {
         mu_doc_remove(pair);
     }
 }
@@ -178,8 +179,6 @@ element_convert(const struct upgrade *upgrade, struct mu_doc_element *element)
         ping_node_convert(upgrade, element);
     } else if (mu_doc_is(element, "rsc_location")) {
         location_split(upgrade, element);
-    } else if (mu_doc_is(element, "date_spec")) {
-        mu_doc_unset(element, "moon");
     } else if (mu_doc_get(element, "masters")) {
         mu_doc_set(element, "promoted-max", mu_doc_get(element, "masters"));
         mu_doc_unset(element, "masters");

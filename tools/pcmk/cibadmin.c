@@ -13,6 +13,7 @@
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
 #include "model/cib_pacemaker3.h"
+#include "model/cib_schema.h"
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"
@@ -379,6 +380,19 @@ failed_update_print(struct mu_tool *tool, const struct mu_doc_element *failed, c
     mu_pcmk_xml_print(tool, mu_doc_root(doc));
 }
 
+/* Says why an upgrade of a file ended one step early. */
+static void
+upgrade_stop_report(struct mu_tool *tool)
+{
+    MU_XML_AUTO struct mu_doc *doc = NULL;
+
+    if (!mu_cib_file_load(tool, &doc) && mu_cib_schema_doc_version(doc) == MU_CIB_SCHEMA_3_10) {
+        (void)fputs("cibadmin: the upgrade stopped at pacemaker-3.10, because pacemaker-4.0 would "
+                    "lose settings; remove those that muster-pacemaker(7) lists for --upgrade\n",
+                    stderr);
+    }
+}
+
 static int
 change(struct mu_tool *tool, struct call *call)
 {
@@ -402,6 +416,9 @@ change(struct mu_tool *tool, struct call *call)
     }
     outcome = mu_pcmk_xml_apply_request(tool, request);
     code = call_failure_report(tool, request_names[request->kind], outcome);
+    if (!code && call->what == 'u' && mu_pcmk_is_v3()) {
+        upgrade_stop_report(tool);
+    }
     if (request->subject && outcome.reason && !call->is_path) {
         failed_update_print(tool, request->subject, outcome.reason);
     }
