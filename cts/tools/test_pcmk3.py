@@ -93,6 +93,39 @@ num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_
         self.assertEqual(self.saved().get("validate-with"), "pacemaker-3.10")
         self.assertEqual([one.tag for one in self.saved().find("*/resources")], ["clone", "master", "primitive"])
 
+    def test_an_upgrade_keeps_what_muster_obeys(self):
+        moon = ('<rsc_location id="l" rsc="workers"><rule id="r" score="-INFINITY"><date_expression id="e" '
+                'operation="date_spec"><date_spec id="d" moon="4"/></date_expression></rule></rsc_location>')
+        for line, kept in ((f"cibadmin -C -o constraints -X '{moon}'", "moon"),
+                           ("crm_attribute -n remove-after-stop -v true", "remove-after-stop")):
+            self.write(schema="3.9")
+            self.call(line)
+            self.call("crm_simulate -x cib.xml --in-place")
+            self.assertIn("stopped at pacemaker-3.10", self.call("cibadmin --upgrade --force"))
+            self.assertIn(kept, self.call("cibadmin -Q"))
+
+    def test_a_new_attribute_is_incremented(self):
+        self.call("crm_attribute -N a -n n -v value++ --score")
+        self.assertEqual(self.call("crm_attribute -N a -n n -q"), "1\n")
+
+    def test_replacements(self):
+        self.call("crm_shadow -b -c s")
+        self.call("crm_shadow --commit s --force")
+        self.assertEqual((self.saved().get("epoch"), self.saved().get("num_updates")), ("1", "1"))
+        self.call("""cibadmin -R -o alerts -X '<alert id="a" path="/a"/>'""", 70)
+
+    def test_old_spellings_work_unless_the_user_chooses(self):
+        for line, code in (("crm_failcount -r worker -N a", 64), ("iso8601 -p 2020-01-01/P0D", 2)):
+            self.call(line)
+            self.call(line, code, MUSTER_PACEMAKER="3")
+        self.assertIn("Usage:", self.call("crm_mon -1 -h -", MUSTER_PACEMAKER="3"))
+
+    def test_saved_input_and_graph(self):
+        self.call("crm_attribute -n batch-limit -v 7")
+        self.call("crm_simulate -x cib.xml -I in.xml -G graph.xml -i worker:0_monitor_10000@a=1")
+        self.assertEqual(ET.parse(self.top / "in.xml").find(".//*[@rsc-id='worker:0']").get("uname"), "a")
+        self.assertEqual(ET.parse(self.top / "graph.xml").getroot().get("batch-limit"), "7")
+
     def test_exit_codes_follow_the_cib_unless_the_user_chooses(self):
         for line, old, new in (("crm_ticket -t t --grant", 4, 107), ("crm_resource -D -r no -t primitive", 105, 0),
                                ("crm_resource -r worker -d no", 0, 105), ("crm_shadow -b --reset no", 105, 64),

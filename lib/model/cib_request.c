@@ -183,10 +183,9 @@ input_append(const struct work *work, struct mu_doc_element *parent)
 static void
 element_replace_with_input(const struct work *work, const struct mu_doc_element *old)
 {
-    struct mu_doc_element *copy = mu_doc_make_copy(work->doc, work->input);
-
-    work->request->touched = work->request->is_v3 ? copy : NULL;
-    mu_doc_insert_before(mu_doc_edit(work->doc, old), copy);
+    /* So an identical <configuration> keeps the epoch, but an identical part of it does not. */
+    work->request->touched = work->request->is_v3 ? mu_doc_parent(old) : NULL;
+    mu_doc_insert_before(mu_doc_edit(work->doc, old), mu_doc_make_copy(work->doc, work->input));
     mu_doc_remove(mu_doc_edit(work->doc, old));
 }
 
@@ -340,7 +339,7 @@ replace_apply(struct work *work)
         found = section_get(work, true);
     }
     if (!found) {
-        return -ENXIO;
+        return work->request->is_v3 && !section_get(work, false) ? -EINVAL : -ENXIO;
     }
     element_replace_with_input(work, found);
     return 0;

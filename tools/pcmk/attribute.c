@@ -234,8 +234,8 @@ update(struct work *work)
     if (!pair) {
         return change_fail(work, MU_CIB_FILE_MISSING);
     }
-    if (!mu_doc_get(pair, "value") && !mu_pcmk_is_v3()) {
-        mu_doc_set(pair, "value", "0"); /* For "value++", which Pacemaker 3 stores as it is. */
+    if (!mu_doc_get(pair, "value")) {
+        mu_doc_set(pair, "value", "0"); /* For "value++". Pacemaker 3.0.0 loses this increment. */
     }
     mu_cib_update_set_attribute(pair, "value", call->value);
     return MU_PCMK_OK;
@@ -339,6 +339,12 @@ options_validate(const struct call *call)
     if (is_transient && pairs->is_utilization && !call->tool->file && mu_pcmk_is_v3()) {
         return fail(call, MU_PCMK_USAGE,
                     "for transient utilization, use \"attrd_updater --utilization\"");
+    }
+    if (is_transient && pairs->is_utilization && !call->tool->file && call->command == 'v') {
+        (void)fputs(
+            "crm_attribute: warning: as in Pacemaker 2.1.5, this sets an ordinary attribute; "
+            "for transient utilization, use \"attrd_updater --utilization\"\n",
+            stderr);
     }
     if (pairs->section == MU_PCMK_SECTION_UNKNOWN) {
         return fail(call, MU_PCMK_NO_CIB, FAILED "No message of desired type");

@@ -426,6 +426,10 @@ mu_classic_options_read(struct mu_arena *arena, int argc,
         for (const char *at = word + 1; *at && !call->trouble; at++) {
             const struct option *one = find_letter(*at);
 
+            if (*at == 'h' && mu_pcmk_dialect_is_forced_v3()) {
+                call->is_help = true; /* Pacemaker 3 has no --as-html. */
+                return;
+            }
             if (one && one->value != WITHOUT) {
                 const char *value = at[1] ? at + 1 : NULL;
 

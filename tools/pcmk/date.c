@@ -259,6 +259,15 @@ fail_invalid(struct mu_tool *tool, const char *what, const char *text)
     return mu_pcmk_result_error(tool, INVALID_PARAMETER, "Invalid %s specified: %s", what, text);
 }
 
+static bool
+is_refused_as_zero(const char *text)
+{
+    const char *duration = strchr(text, 'P');
+
+    return mu_pcmk_dialect_is_forced_v3() && duration &&
+           strcspn(duration, "123456789") >= strcspn(duration, "/");
+}
+
 static int
 iso8601_options_run(struct mu_tool *tool, const struct call *call)
 {
@@ -277,7 +286,7 @@ iso8601_options_run(struct mu_tool *tool, const struct call *call)
     }
     if (call->duration) {
         if (!mu_pcmk_date_parse_duration(call->duration, &duration) ||
-            (mu_pcmk_dialect_is_forced_v3() && !strpbrk(call->duration, "123456789"))) {
+            is_refused_as_zero(call->duration)) {
             return fail_invalid(tool, "duration", call->duration);
         }
         value_print(tool, "duration", "Duration", duration_format(arena, &duration));
@@ -286,7 +295,7 @@ iso8601_options_run(struct mu_tool *tool, const struct call *call)
         struct mu_pcmk_date start;
         struct mu_pcmk_date end;
 
-        if (!period_parse(arena, call->period, &start, &end) ||
+        if (!period_parse(arena, call->period, &start, &end) || is_refused_as_zero(call->period) ||
             (strchr(call->period, 'P') &&
              !(is_in_supported_range(start) && is_in_supported_range(end)))) {
             return fail_invalid(tool, "interval", call->period);

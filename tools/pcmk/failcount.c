@@ -51,6 +51,7 @@ options_read(struct mu_tool *tool, int argc, char **argv, struct mu_pcmk_resourc
     static const char letters[] = "rNUnI";
     const char **texts[] = {&call->resource, &call->node, &call->node, &call->operation,
                             &call->interval};
+    bool has_command = false;
     int option;
 
     while ((option = mu_pcmk_result_getopt(tool, argc, argv, mu_pcmk_failures_options)) != -1) {
@@ -61,6 +62,7 @@ options_read(struct mu_tool *tool, int argc, char **argv, struct mu_pcmk_resourc
             *texts[strchr(letters, option) - letters] = optarg;
         } else if (option == 'G' || option == 'D' || (option == 'v' && strcmp(optarg, "0") == 0)) {
             call->what = option == 'G' ? 0 : 'C';
+            has_command = true;
         } else if (option == 'v') {
             return mu_pcmk_result_error(
                 tool, MU_PCMK_USAGE,
@@ -72,6 +74,10 @@ options_read(struct mu_tool *tool, int argc, char **argv, struct mu_pcmk_resourc
         } else {
             call->is_quiet = true;
         }
+    }
+    if (!has_command && mu_pcmk_dialect_is_forced_v3()) {
+        return mu_pcmk_result_error(tool, MU_PCMK_USAGE,
+                                    "Pacemaker 3 requires a command; add --query or --delete");
     }
     if (!call->resource) {
         mu_pcmk_result_error_unprefixed(tool, "error: resource name required");

@@ -72,6 +72,29 @@ meta_attributes_add(struct mu_arena *arena, struct mu_doc_element *parent,
     }
 }
 
+static const char *
+duration_text(struct mu_arena *arena, int64_t ms)
+{
+    return ms % 1000 ? mu_text_make(arena, "%" PRId64 "ms", ms)
+                     : mu_text_make(arena, "%" PRId64 "s", ms / 1000);
+}
+
+/* Adds the cluster properties that govern the execution of a graph. */
+static void
+properties_add(struct mu_arena *arena, struct mu_doc_element *root, const struct mu_config *config)
+{
+    mu_doc_set(root, "cluster-delay", duration_text(arena, config->options.cluster_delay_ms));
+    mu_doc_set(root, "stonith-timeout", duration_text(arena, config->options.fencing_timeout_ms));
+    mu_doc_set(root, "failed-stop-offset", "INFINITY");
+    mu_doc_set(root, "failed-start-offset",
+               config->options.start_failure_is_fatal ? "INFINITY" : "1");
+    mu_doc_set(root, "batch-limit", mu_classic_number(arena, config->options.batch_limit));
+    if (config->options.migration_limit > 0) {
+        mu_doc_set(root, "migration-limit",
+                   mu_classic_number(arena, config->options.migration_limit));
+    }
+}
+
 struct mu_doc *
 mu_pcmk_graph_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                    const struct mu_plan *plan)
@@ -79,7 +102,8 @@ mu_pcmk_graph_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     struct mu_doc *doc = mu_doc_new("transition_graph");
     struct mu_doc_element *root = mu_doc_edit(doc, mu_doc_root(doc));
 
-    mu_doc_set(root, "transition_id", "0");
+    properties_add(arena, root, snapshot->config);
+    mu_doc_set(root, "transition_id", mu_pcmk_dialect_choose("0", "1"));
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
         struct mu_doc_element *synapse = mu_doc_add(root, "synapse");
@@ -119,11 +143,11 @@ static void
 vertex_add(struct mu_text_buffer *text, const struct mu_snapshot *snapshot,
            const struct mu_action *action)
 {
-    quoted_add(text, mu_text_make(text->arena, "%s%s%s", action_key_text(text->arena, action),
-                                  action->node == MU_PLAN_NONE ? "" : " ",
-                                  action->node == MU_PLAN_NONE
-                                      ? ""
-                                      : snapshot->status->nodes[action->node].name));
+    quoted_add(text,
+               mu_text_make(
+                   text->arena, "%s%s%s%s", action->task == MU_TASK_CANCEL ? "Cancel " : "",
+                   action_key_text(text->arena, action), action->node == MU_PLAN_NONE ? "" : " ",
+                   action->node == MU_PLAN_NONE ? "" : snapshot->status->nodes[action->node].name));
 }
 
 void

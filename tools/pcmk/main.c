@@ -121,6 +121,9 @@ help(const char *program, const struct option *options)
     for (; options->name; options++) {
         bool has_letter = options->val > ' ' && options->val < 127;
 
+        if (mu_pcmk_dialect_refuses_option(program, options->name)) {
+            continue;
+        }
         (void)printf("  %c%c%c --%s%s\n", has_letter ? '-' : ' ',
                      has_letter ? options->val : ' ', has_letter ? ',' : ' ',
                      options->name,

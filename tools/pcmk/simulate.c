@@ -372,6 +372,43 @@ cib_write(struct run *run, const char *path)
     return file_write(run, path, &text, MU_PCMK_CANNOT_CREATE);
 }
 
+/* Adds the node and the resource to the history entry of a failure. */
+static void
+failure_label(struct mu_doc *doc, const char *node, const struct mu_classic_failure *failure)
+{
+    const struct mu_doc_element *state = mu_doc_first_with(
+        mu_doc_first_named(mu_doc_root(doc), "status"), "node_state", "uname", node);
+    const struct mu_doc_element *entry =
+        state && failure->op->id ? mu_xml_search(state, "lrm_rsc_op", "id", failure->op->id) : NULL;
+
+    if (entry) {
+        mu_doc_set(mu_doc_edit(doc, entry), "uname", node);
+        mu_doc_set(mu_doc_edit(doc, entry), "rsc-id", failure->resource);
+    }
+}
+
+/* As in Pacemaker, the saved input labels the failed actions. */
+static int
+input_save(struct run *run)
+{
+    struct mu_classic_origin origin = {.now_ms = run->now_ms, .xml = cib_serialize(run)};
+    MU_XML_AUTO struct mu_doc *doc = mu_doc_copy(run->simulation.doc);
+    struct mu_errbuf err = {.text = ""};
+    struct mu_text_buffer text;
+    struct mu_classic classic;
+
+    if (!mu_classic_run_make(&run->tool->arena, &origin, &classic, &err)) {
+        for (size_t i = 0; i < classic.failures.count; i++) {
+            const struct mu_classic_failure *failure = &classic.failures.items[i];
+
+            failure_label(doc, classic.snapshot->status->nodes[failure->node].name, failure);
+        }
+    }
+    mu_text_buffer_init(&text, &run->tool->arena);
+    mu_doc_write_file(doc, &text);
+    return file_write(run, option_value(run, 'I'), &text, MU_PCMK_CANNOT_CREATE);
+}
+
 static int
 graphs_write(struct run *run, const struct mu_snapshot *snapshot, const struct mu_plan *plan)
 {
@@ -501,7 +538,7 @@ simulate(struct run *run)
     if (!code && has_option(run, "udfigrbeqw")) {
         code = events_inject(run);
     }
-    code = code ? code : cib_write(run, option_value(run, 'I'));
+    code = code || !has_option(run, "I") ? code : input_save(run);
     /* Agents read the summary of a running cluster without asking for it. */
     if (!code && (has_option(run, "RSXFsUGD") || (!run->source && !run->tool->file))) {
         code = plan_compute_and_simulate(run);

@@ -593,6 +593,12 @@ mu_pcmk_ticket_run(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return mu_pcmk_exit_of(code);
     }
+    if (mu_pcmk_dialect_is_forced_v3() &&
+        !mu_doc_get(mu_doc_root(call.edit.doc), "validate-with")) {
+        mu_cib_edit_close(&call.edit);
+        return mu_pcmk_result_error(tool, MU_PCMK_ERROR,
+                                    "Pacemaker 3 requires read access to the <cib> element");
+    }
     mu_cib_file_warn_unvalidated(call.edit.doc);
     code = !call.what                ? state_change(&call)
            : call.what == 'C'        ? state_delete(&call)

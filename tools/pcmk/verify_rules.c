@@ -239,7 +239,7 @@ node_state_check(struct check *check, const struct mu_doc_element *state, const 
     const struct mu_doc_element *nodes = mu_cib_request_find_section(check->cib, "nodes");
     const char *name = mu_doc_get(state, "uname");
 
-    if (nodes && name && !mu_doc_get(state, "remote_node") &&
+    if (!mu_pcmk_is_v3() && nodes && name && !mu_doc_get(state, "remote_node") &&
         !mu_doc_first_with(nodes, "node", "id", id) &&
         !mu_doc_first_with(nodes, "node", "uname", name)) {
         WARNING(check, "unpack_node_state",
