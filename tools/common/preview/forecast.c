@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/panic.h"
 #include "base/text.h"
 #include "crm/edit.h"
 #include "explain/annotate.h"
@@ -246,6 +247,7 @@ mu_forecast_return(struct mu_tool *tool, const struct mu_doc *cib,
     if (code) {
         return code;
     }
+    mu_assert(later.snapshot);
     /* The nodes are the same ones, so their numbers fit. */
     snapshot = mu_inject_plan(&tool->arena, foresee->snapshot, foresee->plan);
     snapshot->config = later.snapshot->config;
