@@ -117,6 +117,9 @@ class Stages(InDirectory):
         tests = [step for step in steps if step.directory == self.work / "gcc"]
         run = {f"cts/lab/{SCENARIOS[step.title][0]}" if step.stage == "scenarios" else step.title for step in tests}
         programs = {str(path.relative_to(CTS.parent)) for path in CTS.glob("*/test_*.py")}
+        # These need another platform or too much time, and are run by hand.
+        listed = (plan.source / "cts/platform/README").read_text(encoding="utf-8").split()
+        programs -= {f"cts/platform/{name}" for name in listed}
         self.assertEqual((programs | set(plan.make_variable("TESTS"))) - run, set())
         for step in tests:
             self.assertFalse({"HOME", "REWRITE"} & set(step.environment), step.name)

@@ -274,7 +274,7 @@ echo '<resource-agent name="A"><parameters><parameter name="version{version}"/><
 
     def test_words_that_are_not_taken_say_what_to_do(self):
         self.refused("cluster", "copy", "/etc/hosts", code=2, holds="scp")
-        self.refused("corosync", "status", code=2, holds="corosync.conf(5)")
+        self.refused("corosync", "status", code=2, holds="muster-corosync(8)")
         self.refused("script", "list", code=2, holds="-f FILE")
         self.refused("cluster", "start", "beta", holds="ssh beta")
         self.refused("node", "fence", "beta", holds="CIB_file")

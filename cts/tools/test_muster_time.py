@@ -18,7 +18,8 @@ ON_FILE = ("node standby n1 --for {}", "node drain n1 --dry-run --for {}", "main
            "resource move app n2 --for {}", "resource ban app n3 --for {}", "resource ban app n3 {}",
            "simulate --time {}", "simulate time {}", "simulate time={}")
 IN_UTC = (*ON_FILE, "status --at {}", "why --at {}", "simulate --at {}", "configure show --at {}",
-          "history --since {}", "events --until {}", "report --from {} -o /dev/null/report.tar.gz")
+          "history --since {}", "events --until {}", "report --from {} -o /dev/null/report.tar.gz",
+          "report --to {} -o /dev/null/report.tar.gz")
 IN_LOCAL_TIME = ("job submit --at {} -- true", "job submit --begin-by {} -- true",
                  "cluster update --at {} -- true", "schedule preview daily --from {}")
 
