@@ -21,8 +21,8 @@ enum {
 #define NODE(n, rings) "\tnode {\n\t\tname: n" #n "\n" rings "\t}\n"
 #define RING(link, address) "\t\tring" #link "_addr: " address "\n"
 #define CONF(options, a, b, c) \
-    "\xef\xbb\xbftotem {\n\tcrypto_cipher: aes256\n" options "}\nnodelist {\n" NODE(1, a) \
-        NODE(2, b) NODE(3, c) "}\n"
+    "\xef\xbb\xbftotem {\n\tcrypto_cipher: aes256\n\ttoken_coefficient: 0\n" options \
+    "}\nnodelist {\n" NODE(1, a) NODE(2, b) NODE(3, c) "}\n"
 #define PORT "\tinterface {\n\t\tmcastport: 6000\n\t}\n"
 #define ONE(b) CONF(PORT, RING(0, "::1"), RING(0, b), RING(0, "::3"))
 #define TWO(b) \
@@ -322,6 +322,18 @@ START_TEST(the_last_working_link_stays)
 }
 END_TEST
 
+START_TEST(link_0_stays_if_the_token_timeout_depends_on_it)
+{
+    struct scenario move = {NULL, NULL, MU_RING_CHANGE_ADDRESSES, 0, {"1::1", "1::2", "1::3"}};
+    struct scenario other = {NULL, NULL, MU_RING_REMOVE_LINK, 1, {0}};
+    struct world world = world_make(TWO("1::2") "totem {\ntoken_coefficient: 200\n}\n");
+
+    ck_assert_int_eq(command_run(&world, &scenarios[REMOVE], 0, ALL), MU_RING_REFUSE);
+    ck_assert_int_eq(command_finish(&world, &move), MU_RING_DONE);
+    ck_assert_int_eq(command_finish(&world, &other), MU_RING_DONE);
+}
+END_TEST
+
 START_TEST(files_that_were_edited_are_repaired_or_refused)
 {
     struct world world = world_make(ONE("::2"));
@@ -395,6 +407,7 @@ main(void)
     tcase_add_loop_test(tcase, nothing_changes_while_a_node_is_away, 0, MU_COUNT(scenarios));
     tcase_add_test(tcase, an_interrupted_change_can_be_taken_back);
     tcase_add_test(tcase, the_last_working_link_stays);
+    tcase_add_test(tcase, link_0_stays_if_the_token_timeout_depends_on_it);
     tcase_add_test(tcase, files_that_were_edited_are_repaired_or_refused);
     tcase_add_loop_test(tcase, an_unsafe_rotation_is_refused, 0, 3);
     tcase_add_test(tcase, no_node_that_would_run_alone_is_left_out);

@@ -41,6 +41,12 @@ step_make(const struct view *view, enum mu_ring_step_type type, const char *form
     return step;
 }
 
+static bool
+has_setting(const struct view *view, const char *name, const char *fallback, const char *value)
+{
+    return !differs(mu_ringconf_get_setting(view->change->summary, name, fallback), value);
+}
+
 /* ---- Links ---- */
 
 static bool
@@ -287,6 +293,13 @@ remove_step(const struct view *view)
     const struct mu_ringconf_link link = {.number = view->change->link, .replaces = NO_LINK};
     const struct mu_ring_step step = other_links_check(view, link.number, NO_LINK);
 
+    /* Corosync multiplies token_coefficient by the nodes of link 0. A pair can grow later. */
+    if (link.number == 0 && !FIND(view, !node->file.addresses[0]) &&
+        !has_setting(view, "totem.token_coefficient", NULL, "0")) {
+        return step_make(
+            view, MU_RING_REFUSE,
+            "cannot remove link 0: Corosync would ignore token_coefficient, which extends its timeout; move the link with \"muster cluster link change --link 0 NODE=ADDRESS...\", and remove another one");
+    }
     return step.type != MU_RING_DONE ? step : link_remove_step(view, link);
 }
 
@@ -432,12 +445,6 @@ install_step(const struct view *view, const char *key)
     }
     return (struct mu_ring_step){
         .type = MU_RING_INSTALL_KEY, .text = "install the new key", .key = key};
-}
-
-static bool
-has_setting(const struct view *view, const char *name, const char *fallback, const char *value)
-{
-    return !differs(mu_ringconf_get_setting(view->change->summary, name, fallback), value);
 }
 
 static bool

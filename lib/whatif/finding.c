@@ -888,8 +888,11 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
                              "set \"token: %u\" and \"token_coefficient: %u\" "
                              "in corosync.conf on all nodes, or remove the \"# "
                              "failover\" line, which names the profile, from "
-                             "that file",
-                             pace.token_ms, pace.step_ms),
+                             "that file%s",
+                             pace.token_ms, pace.step_ms,
+                             machine->token_ms == pace.token_ms
+                                 ? "; token_coefficient also needs link 0 (see \"muster cluster link\")"
+                                 : ""),
                 "the failover profile \"%s\" requires a token timeout of %lld "
                 "ms, but Corosync uses %lld ms",
                 machine->failover, (long long)wanted_ms,
