@@ -118,7 +118,15 @@ class Unattended(Machines):
         self.twice(alpha, "muster cluster destroy --yes --force")
         self.good(beta, line, False)
         self.stall(far, "192.0.2.2")
-        self.good(alpha, line, True)
+        # The listed addresses are outside the link's subnet.
+        for machine, number in (alpha, 1), (beta, 2):
+            machine.run(f"ip address add 198.51.100.{number}/24 dev eth0")
+        outside = line.replace("192.0.2.", "198.51.100.")
+        self.refused(alpha, f"{outside} --address 198.51.100.1", "exists with the address 192.0.2.1")
+        alpha.run("ip address add 192.0.2.11/24 dev eth0")
+        self.refused(alpha, outside, "several addresses")
+        alpha.run("ip address del 192.0.2.11/24 dev eth0")
+        self.good(alpha, outside, True)
         self.assertEqual(alpha.run(FILES), files)
 
         # A stopped node cannot tell that alpha is online.

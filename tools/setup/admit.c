@@ -382,7 +382,8 @@ join_request_serve(struct admit *admit, struct mu_setup_channel *channel, const 
     if (mu_field_is_true(hello, "no_self_fencing") && mu_setup_self_fencing_is_on(tool)) {
         mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
     } else if (mu_local_settings_read_corosync(tool, &conf) &&
-               mu_setup_admit_parse_hello(hello, &conf, &node, &err)) {
+               mu_setup_admit_parse_hello(hello, &conf, &node, &err) &&
+               mu_setup_contact_choose_address(hello, &conf, &node, &err)) {
         error = node_add(admit, &conf, &node, round_trip_us, &err);
     }
     if (error) {

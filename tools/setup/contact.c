@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Contact: how the machines of an unattended setup reach each other; see unattended.h. */
 #include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/array.h"
+#include "base/ip.h"
 #include "base/text.h"
 #include "sys/clock.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/setup/secret.h"
@@ -16,6 +20,7 @@
 #include "tools/setup/unattended.h"
 
 enum { CONNECT_MS = 2000, HELLO_MS = 10000, ANSWER_MS = 180000, PAUSE_MS = 1000 };
+enum { SUBNETS_COUNT_MAX = 64 };
 
 /* A loopback address counts as none: Debian resolves the local host name to one. */
 static bool
@@ -79,6 +84,98 @@ mu_setup_contact_is_local(struct mu_setup_unattended *setup, const char *host)
     return true;
 }
 
+static struct mu_ip
+ip_from_socket_address(const struct sockaddr *address)
+{
+    struct mu_ip ip = {0};
+
+    if (address && address->sa_family == AF_INET) {
+        ip.size = MU_IP_V4_SIZE;
+        memcpy(ip.bytes, &((const struct sockaddr_in *)(const void *)address)->sin_addr, ip.size);
+    } else if (address && address->sa_family == AF_INET6) {
+        ip.size = MU_IP_V6_SIZE;
+        memcpy(ip.bytes, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, ip.size);
+    }
+    return ip;
+}
+
+/* Returns the addresses of this machine, with their prefix lengths. */
+static json_t *
+subnets_pack(void)
+{
+    json_t *subnets = json_array();
+    struct ifaddrs *all = NULL;
+
+    if (getifaddrs(&all) < 0) {
+        return subnets;
+    }
+    for (const struct ifaddrs *one = all; one && json_array_size(subnets) < SUBNETS_COUNT_MAX;
+         one = one->ifa_next) {
+        const struct mu_ip ip = ip_from_socket_address(one->ifa_addr);
+        const struct mu_ip mask = ip_from_socket_address(one->ifa_netmask);
+        int prefix = 0;
+
+        for (size_t i = 0; i < mask.size; i++) {
+            prefix += __builtin_popcount(mask.bytes[i]);
+        }
+        if (prefix > 0 && (one->ifa_flags & IFF_UP) && !mu_ip_is_link_local(&ip)) {
+            (void)json_array_append_new(
+                subnets,
+                json_pack("{s:s, s:i}", "address", mu_ip_format(&ip).text, "prefix", prefix));
+        }
+    }
+    freeifaddrs(all);
+    return subnets;
+}
+
+static bool
+is_in_subnet(const char *host, const json_t *subnet)
+{
+    const int64_t prefix = mu_field_number(subnet, "prefix");
+    char address[MU_SETUP_ADDRESS_SIZE];
+    struct mu_ip own;
+    struct mu_ip ip;
+
+    return mu_ip_parse(mu_field_text(subnet, "address"), &own) && prefix > 0 &&
+           prefix <= (int64_t)own.size * 8 && host && host_resolve(host, address) &&
+           mu_ip_parse(address, &ip) && mu_ip_is_in_subnet(&ip, &own, (unsigned)prefix);
+}
+
+static bool
+has_node_in_subnet(const struct mu_ringconf *conf, const json_t *subnet)
+{
+    return MU_ANY(node, conf->nodes, conf->nodes_count, is_in_subnet(node->addresses[0], subnet));
+}
+
+bool
+mu_setup_contact_choose_address(const json_t *hello, const struct mu_ringconf *conf,
+                                struct mu_ringconf_node *node, struct mu_errbuf *err)
+{
+    const char *chosen = node->addresses[0];
+    unsigned count = 0;
+
+    mu_field_foreach(subnet, hello, "subnets")
+    {
+        if (!has_node_in_subnet(conf, subnet)) {
+            continue;
+        }
+        if (mu_field_text_equals(subnet, "address", node->addresses[0])) {
+            return true;
+        }
+        chosen = mu_field_text(subnet, "address");
+        count++;
+    }
+    if (count > 1) {
+        mu_errbuf_set(
+            err,
+            "this machine has several addresses in the subnet of the Corosync link, such as %s; select one with --address",
+            chosen);
+        return false;
+    }
+    node->addresses[0] = chosen;
+    return true;
+}
+
 /* Returns 0 with a channel and an answer, or a negative errno. */
 static int
 host_ask(struct mu_setup_unattended *setup, const char *host)
@@ -103,6 +200,9 @@ host_ask(struct mu_setup_unattended *setup, const char *host)
     (void)json_object_update_new(setup->hello,
                                  json_pack("{s:s, s:o}", "address", node.addresses[0], "addresses",
                                            mu_setup_join_pack_addresses(&node)));
+    if (!mu_arguments_has(setup->tool, "--address")) {
+        (void)json_object_set_new(setup->hello, "subnets", subnets_pack());
+    }
     left_ms = left_ms < HELLO_MS ? HELLO_MS : left_ms;
     return mu_setup_channel_ask(setup->channel, json_incref(setup->hello),
                                 left_ms < ANSWER_MS ? left_ms : ANSWER_MS, &setup->answer);

@@ -47,6 +47,11 @@ MU_NODISCARD int mu_setup_unattended_run(struct mu_tool *tool, const char *hosts
 bool mu_setup_contact_is_node(const char *host, const struct mu_ringconf_node *node);
 bool mu_setup_contact_is_in_nodelist(const char *host, const struct mu_ringconf *conf);
 
+/* Replaces the default address of a joining node if only another address in 'hello' shares a subnet
+ * with the link. Returns false with a message if several do. */
+bool mu_setup_contact_choose_address(const json_t *hello, const struct mu_ringconf *conf,
+                                     struct mu_ringconf_node *node, struct mu_errbuf *err);
+
 /* Returns whether 'host' denotes this machine. If so, it is the default for the node's address. */
 bool mu_setup_contact_is_local(struct mu_setup_unattended *setup, const char *host);
 
