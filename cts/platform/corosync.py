@@ -77,6 +77,26 @@ class CrashInOtherChanges(Crashes):
         self.change("rotate-keys")
         self.assert_consistent()
 
+    def test_node_with_the_other_key(self) -> None:
+        """The node has only staged the key that the members run, or is the first to run it."""
+        for steps in 1, 2:
+            self.refused("rotate-keys", "interrupted", True, steps=steps)
+            self.cut()
+            if steps == 1:
+                self.change("rotate-keys --force")
+            self.lab.boot("node2")
+            self.lab.wait(lambda: self.lab.cluster("node2").get("waiting_for"), "node2 waits")
+            self.assertIn("authkey", self.lab.shell("node2", "muster status", check=False))
+            before = self.digest("node2", KEY)
+            self.change("rotate-keys --dry-run", node="node2")
+            self.lab.shell("node2", "ip rule add priority 6 ipproto udp dport 5405 blackhole")
+            self.refused("rotate-keys --timeout 2s", "either key", True, node="node2")
+            self.lab.shell("node2", "ip rule del priority 6")
+            self.assertEqual(self.digest("node2", KEY), before)
+            self.change("rotate-keys", node="node2")
+            self.restore()
+            self.assert_consistent()
+
     def test_node_that_missed_everything(self) -> None:
         self.cut()
         self.change("rotate-keys --force")

@@ -19,8 +19,8 @@ static const int64_t WITHDRAW_MS = 1000;
 
 static const char waiting_text[] =
     "the cluster has not started: this node is waiting for other nodes; see "
-    "\"muster status\"; if the missing nodes are powered off, run \"muster "
-    "cluster force-start\"";
+    "\"muster status\"; if they are running, compare Corosync's authkey and links; "
+    "if they are powered off, run \"muster cluster force-start\"";
 
 static void
 target_note(const struct mu_core *core, struct mu_outbox_entry *owed, const char *name)

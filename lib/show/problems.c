@@ -133,6 +133,8 @@ add_waiting(struct report *report)
                                          "cluster force-start",
                                          daemonless)
                           : "the cluster starts when enough nodes have joined; "
+                            "if they are running, check the network, and whether this node has "
+                            "missed a change of the authkey or links (see muster-corosync(8)); "
                             "if the missing nodes are powered off and will stay "
                             "off, run: muster cluster force-start",
             .remedies.command = daemonless ? "muster cluster start --all"
@@ -512,8 +514,9 @@ add_nodes(struct report *report)
                                                : "offline: shut down cleanly";
             problem.detail = node->was_fenced
                                  ? "if the node is powered off, boot it; it rejoins when musterd "
-                                   "is started on it"
-                                 : "the node rejoins when musterd is started on it";
+                                   "is started on it, if its authkey and links are current"
+                                 : "the node rejoins when musterd is started on it, if its "
+                                   "authkey and links are current";
             break;
         case MU_NODE_STATE_LEAVING:
         case MU_NODE_STATE_ACTIVE:

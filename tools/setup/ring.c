@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Ring: the commands "cluster link" and "cluster rotate-keys"; see muster-corosync(8). */
 
+#include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "base/ip.h"
 #include "doc/doc_query.h"
+#include "sys/clock.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
@@ -13,10 +16,15 @@
 #include "tools/common/cli/table.h"
 #include "tools/common/client/client.h"
 #include "tools/common/config/cib_edit.h"
+#include "tools/common/host/local_settings.h"
+#include "tools/setup/machine.h"
+#include "tools/setup/members.h"
 #include "tools/setup/ring_steps.h"
 #include "tools/setup/setup.h"
 
 #define RING_AUTO __attribute__((cleanup(mu_setup_ring_close)))
+
+enum { REJOIN_MS = 60000, PAUSE_US = 400000 };
 
 static const char *
 link_state_name(const struct mu_ring_node *node, int link)
@@ -190,7 +198,7 @@ result_print(const struct mu_setup_ring *ring, const char *advice)
         if (ring->change.nodes[i].presence == MU_RING_DOWN) {
             mu_tool_warn(
                 tool,
-                "node \"%s\" is offline, and its files might be outdated; see OFFLINE NODES in muster-corosync(8)",
+                "node \"%s\" is offline, and might not rejoin until you copy corosync.conf and the authkey to it; see OFFLINE NODES in muster-corosync(8)",
                 ring->change.nodes[i].name);
         }
     }
@@ -269,6 +277,105 @@ mu_setup_link_run(struct mu_tool *tool, int argc, char **argv)
     return link_change_run(&ring, is_removal ? 0 : argc - 1, argv + 1);
 }
 
+/* ---- A node that has booted with the wrong key of an unfinished rotation ---- */
+
+struct key_file {
+    const char *path;
+    char *data;
+    size_t size; /* 0 if it is missing. */
+};
+
+static struct key_file
+key_file_read(struct mu_tool *tool, const struct mu_ringconf *conf, const char *suffix)
+{
+    struct key_file file = {.path = mu_text_make(&tool->arena, "%s%s",
+                                                 conf->key_path ? conf->key_path : MU_SETUP_KEY,
+                                                 suffix)};
+
+    if (mu_tool_read_file(tool, file.path, &file.data, &file.size)) {
+        file.size = 0;
+    }
+    return file;
+}
+
+static int
+key_file_write(const struct mu_tool *tool, const char *path, const struct key_file *key)
+{
+    const int fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0400); /* Saving keeps the mode. */
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return mu_tool_save(tool, path, key->data, key->size);
+}
+
+static int
+key_load(const struct mu_tool *tool, const char *path, const struct key_file *key)
+{
+    struct mu_errbuf err;
+    const int code = key_file_write(tool, path, key);
+
+    return !code && mu_setup_members_reload(&err) ? mu_tool_fail(tool, "%s", err.text) : code;
+}
+
+static bool
+is_waiting(void)
+{
+    json_auto_t *status = mu_client_try_status();
+
+    return mu_field_text(json_object_get(status, "cluster"), "waiting_for") != NULL;
+}
+
+static bool
+is_alone(void)
+{
+    json_auto_t *counts = mu_client_try("counts");
+
+    return json_array_size(json_object_get(json_object_get(counts, "corosync"), "members")) == 1;
+}
+
+/* Such a node has both keys, and cannot know which one the members run, so it tries the other one.
+ * That is safe while it waits alone: it has started nothing, and its reload reaches no other node.
+ */
+static int
+other_key_try(struct mu_tool *tool, bool *ret_is_tried)
+{
+    const int64_t end_ms = mu_clock_now().ms + mu_tool_timeout_ms(tool, REJOIN_MS);
+    struct mu_ringconf conf = {0};
+    const bool has_conf = mu_local_settings_read_corosync(tool, &conf);
+    const struct key_file own = key_file_read(tool, &conf, "");
+    const struct key_file next = key_file_read(tool, &conf, MU_RINGCONF_NEXT_KEY);
+    const struct key_file former = key_file_read(tool, &conf, MU_RINGCONF_OLD_KEY);
+    const bool is_installed =
+        own.size > 0 && own.size == next.size && memcmp(own.data, next.data, own.size) == 0;
+    const struct key_file *other = is_installed ? &former : &next;
+    int code;
+
+    *ret_is_tried = has_conf && own.size > 0 && other->size > 0 && is_waiting() && is_alone();
+    if (!*ret_is_tried) {
+        return MU_TOOL_OK;
+    }
+    mu_result_set_changed(tool, true);
+    if (!tool->is_quiet) {
+        mu_output_format("%srejoin with %s\n", tool->is_dry_run ? "would " : "", other->path);
+        (void)fflush(stdout);
+    }
+    if (tool->is_dry_run) {
+        return MU_TOOL_OK;
+    }
+    code = is_installed ? MU_TOOL_OK : key_file_write(tool, former.path, &own);
+    code = code ? code : key_load(tool, own.path, other);
+    while (!code && mu_clock_now().ms < end_ms && is_waiting()) {
+        (void)usleep(PAUSE_US);
+    }
+    if (is_alone() && key_load(tool, own.path, &own) == MU_TOOL_OK && !code) {
+        return mu_tool_fail(
+            tool,
+            "no node answers with either key of the unfinished rotation; start the other nodes, or see OFFLINE NODES in muster-corosync(8)");
+    }
+    return code;
+}
+
 int
 mu_setup_rotate_keys_run(struct mu_tool *tool, int argc, char **argv)
 {
@@ -276,10 +383,17 @@ mu_setup_rotate_keys_run(struct mu_tool *tool, int argc, char **argv)
     const bool is_abort = mu_arguments_has(tool, "--abort");
     json_auto_t *status = NULL;
     const json_t *leases;
-    int code = mu_setup_ring_open(tool, &ring);
+    bool is_tried = false;
+    int code = other_key_try(tool, &is_tried);
 
     (void)argc;
     (void)argv;
+    if (code || (is_tried && tool->is_dry_run)) {
+        return code;
+    }
+    code = mu_setup_ring_open(tool, &ring);
+    ring.is_changed = is_tried;
+    mu_result_set_changed(tool, is_tried);
     code = code ? code : mu_client_get(tool, "status", &status);
     leases = json_object_get(json_object_get(status, "cluster"), "self_fencing");
     ring.witness = mu_field_text(json_object_get(leases, "witness"), "address");
