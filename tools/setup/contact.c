@@ -211,9 +211,7 @@ host_ask(struct mu_setup_unattended *setup, const char *host)
 static const char *
 error_describe(int error)
 {
-    return error == -EDESTADDRREQ ? "its name cannot be resolved"
-           : error == -EPIPE      ? "it is busy"
-                                  : strerror(-error);
+    return error == -EDESTADDRREQ ? "its name cannot be resolved" : strerror(-error);
 }
 
 int
@@ -245,6 +243,8 @@ mu_setup_contact_ask_all(struct mu_setup_unattended *setup)
         } else if (error == -EPROTONOSUPPORT) {
             mu_errbuf_set(&setup->cause, "no common TLS cipher with %s; " MU_TLS_POLICY_REMEDY,
                           host);
+        } else if (error == -EPIPE && !setup->cause.text[0]) {
+            mu_errbuf_set(&setup->cause, "%s is busy, and has closed the connection", host);
         } else if (!setup->cause.text[0]) {
             mu_errbuf_set(&setup->cause,
                           "no listed machine answers on TCP port %d (%s: %s); check the firewall, "

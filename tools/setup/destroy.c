@@ -82,6 +82,11 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
     if (mu_setup_self_fencing_is_on(tool)) {
         mu_output_line("  disarm self-fencing, and stop muster-guard");
     }
+    mu_output_line("  leave the units of protected services disabled");
+    if (mu_setup_machine_systemctl("is-active", "muster-web")) {
+        mu_output_line(
+            "  leave muster-web running; to stop it, run \"systemctl disable --now muster-web\"");
+    }
     mu_output_format("  move the state%s to %s/retired\n",
                      destroy->keeps_corosync ? "" : ", corosync.conf and the key",
                      mu_setup_state_directory(tool));

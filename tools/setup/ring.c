@@ -181,7 +181,9 @@ former_addresses_report(const struct mu_setup_ring *ring, const struct mu_doc *c
         for (int k = 0; k < MU_RINGCONF_LINKS_COUNT_MAX; k++) {
             const char *address = ring->conf.nodes[i].addresses[k];
 
-            if (address && !uses_address(&now->file, address)) {
+            /* A node keeps its name, by which fence devices select it. */
+            if (address && !uses_address(&now->file, address) &&
+                mu_text_casecmp(address, ring->conf.nodes[i].name) != 0) {
                 address_users_warn(ring->tool, cib, address);
             }
         }

@@ -195,9 +195,10 @@ hosts_check(struct mu_setup_unattended *setup)
         if (mu_setup_contact_is_in_nodelist(host, conf) || mu_setup_contact_is_local(setup, host)) {
             has_member = true;
         } else {
-            mu_tool_warn(setup->tool,
-                         "%s is not in the nodelist; to add that machine, run this command on it",
-                         host);
+            mu_tool_warn(
+                setup->tool,
+                "%s is not in the nodelist; unless it is another address of a member, run this command on that machine to add it",
+                host);
         }
     }
     return has_member ? MU_TOOL_OK

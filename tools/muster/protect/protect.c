@@ -212,7 +212,7 @@ check_try(struct mu_protect *protect, const struct mu_snapshot *after)
         mu_takeover_check_needs_address(takeover->check, takeover->address)) {
         return mu_tool_reject(protect->tool, MU_TOOL_FAILED, "--check",
                               "cannot test the health check before the address has changed; change "
-                              "the address with \"--check none\", and then set the check");
+                              "the address with the check \"none\", and then set the check");
     }
     if (!takeover->holder || (takeover->unit && !mu_takeover_is_running(takeover->holder))) {
         mu_tool_warn(protect->tool, "the health check is untested, because the service is not "
