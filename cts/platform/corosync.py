@@ -187,6 +187,12 @@ class Settings(Changes):
                          [(f"fd00::{host}", "up") for host in (1, 2, 3)])
         self.assert_undisturbed()
 
+    def test_link_0_replaces_another(self) -> None:
+        self.change(f"link add {self.pairs}")
+        self.change(f"link change --link 0 {self.pairs}")
+        self.change("link remove 1")
+        self.assert_undisturbed()
+
     def test_maintenance_of_the_operator(self) -> None:
         for option in "", "--for=1h", "--for=55s":
             self.good("maintenance", "start", *option.split())
