@@ -18,6 +18,7 @@ from lab import run_tests  # noqa: E402
 CONF = test_setup.CONF
 SECRET = "7c1e9a40b3f85d26e0a47b91c5d3f862"
 OTHER = "echo 05b8e2d7a1c94f63b07e5a28d1f4c693 |"
+PACEMAKER = "/etc/systemd/system/pacemaker.service"
 FILES = f"cat {CONF}; sha256sum /etc/corosync/authkey"
 # More connections than a listener keeps, which stall before or in their first TLS record.
 STALL = ("setsid -f bash -c 'for i in {1..70}; do exec {a}<>/dev/tcp/$0/5407 {b}<>/dev/tcp/$0/5407;"
@@ -135,6 +136,11 @@ class Unattended(Machines):
         self.refused(far, "muster cluster join 192.0.2.2 --secret-file /root/secret --timeout 1",
                      "stopped or has no quorum")
         self.refused(beta, f"{line} --no-self-fencing", "musterd is not running")
+        beta.run(rf"rm -f {PACEMAKER}; printf '[Service]\nExecStart=sleep 600\n' >{PACEMAKER};"
+                 " systemctl daemon-reload; systemctl start pacemaker")
+        for command in line, "muster cluster init", "muster cluster join 192.0.2.1 --secret-file /root/secret":
+            self.refused(beta, command, "muster cluster adopt")
+        beta.run("systemctl is-active pacemaker && systemctl stop pacemaker")
         self.twice(beta, "muster cluster init")
         beta.run("systemctl is-active musterd")
         self.refused(far, f"hostname Alpha; {line}", "only in case")

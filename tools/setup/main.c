@@ -5,9 +5,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "tools/common/cli/result.h"
 #include "tools/common/client/client.h"
 #include "tools/common/host/local_daemon.h"
+#include "tools/common/host/local_settings.h"
 #include "tools/muster/cli/command_row.h"
+#include "tools/setup/manager.h"
 #include "tools/setup/setup.h"
 
 #define ARENA_SIZE_MAX ((size_t)1024 << 20)
@@ -64,6 +67,25 @@ node_kind_check(const struct mu_tool *tool, enum place place)
     return MU_TOOL_OK;
 }
 
+/* Starting musterd stops Pacemaker and its resources. A package's example cluster does not count.
+ */
+static int
+pacemaker_check(struct mu_tool *tool)
+{
+    const struct mu_setup_manager pacemaker = mu_setup_manager_get(tool, false);
+    const struct mu_setup_manager muster = mu_setup_manager_get(tool, true);
+    struct mu_ringconf conf;
+
+    if (!mu_local_settings_read_corosync(tool, &conf) || mu_ringconf_is_example(&conf) ||
+        !mu_setup_manager_is_active(&pacemaker) || mu_setup_manager_is_active(&muster)) {
+        return MU_TOOL_OK;
+    }
+    mu_result_set_changed(tool, false);
+    return mu_tool_fail(
+        tool,
+        "this machine runs Pacemaker, whose resources would stop; to take them over, run \"muster cluster adopt\"; to abandon them, first run \"systemctl disable --now pacemaker\"");
+}
+
 static int
 run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
 {
@@ -80,6 +102,9 @@ run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
         }
     }
     code = code ? code : node_kind_check(tool, command->place);
+    if (!code && (command->run == mu_setup_init_run || command->run == mu_setup_join_run)) {
+        code = pacemaker_check(tool);
+    }
     code = code ? code : command->run(tool, argc, argv);
     return !code && command->settles ? mu_client_settle(tool) : code;
 }
