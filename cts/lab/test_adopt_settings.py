@@ -155,6 +155,8 @@ class Settings(test_adopt.PacemakerTest):
         if is_3:
             first.run("attrd_updater --utilization -n cpu -U 4")
             first.wait("cibadmin -Q --xpath //status//utilization", "the capacity is written")
+        for command in "init --yes", "join 192.0.2.1 CODE", "start", "restart", "start --all", "restore /root/none":
+            self.assertIn("runs Pacemaker", first.run(f"! muster cluster {command} 2>&1"))
         self.assert_options_known(first)
         self.assert_variables_known(first)
         bound = "/etc/systemd/system/test-good.service.d/bound.conf"

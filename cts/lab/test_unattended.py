@@ -83,6 +83,11 @@ class Unattended(Machines):
         self.good(alpha, f"{line} --dry-run", True)
         self.assertEqual(alpha.run(f"cat {CONF}"), test_setup.EXAMPLE.strip())
 
+        far.write("etc/systemd/system/pacemaker_remote.service", "[Service]\nExecStart=sleep 600\n")
+        far.run("systemctl daemon-reload; systemctl start pacemaker_remote")
+        self.refused(far, f"{line} --remote", "runs pacemaker_remote")
+        far.run("systemctl stop pacemaker_remote")
+
         remote, first = self.start(far, f"{line} --remote"), self.start(alpha, line)
         self.refused(beta, f"{OTHER} {piped}", "wrong secret")
         self.stall(far, "192.0.2.1")

@@ -259,6 +259,10 @@ machine_check(const struct join *join)
         return mu_tool_fail(join->tool, "this machine is set up as a cluster node; run \"muster "
                                         "cluster destroy\" first");
     }
+    if (mu_setup_machine_systemctl("is-active", "pacemaker_remote")) {
+        return mu_tool_fail(join->tool, "this machine runs pacemaker_remote, whose resources would "
+                                        "stop; see MIGRATING FROM PACEMAKER in muster-remote(7)");
+    }
     return MU_TOOL_OK;
 }
 

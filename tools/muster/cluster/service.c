@@ -75,6 +75,23 @@ is_done_already(struct mu_tool *tool, const char *verb, const char *unit)
     return false;
 }
 
+/* The units conflict. With muster-pacemaker-compat, they are one unit. */
+static int
+pacemaker_check(struct mu_tool *tool, const char *unit)
+{
+    const char *other = mu_local_daemon_is_remote() ? "pacemaker_remote" : "pacemaker";
+
+    if (!is_done_already(tool, "start", other) || is_done_already(tool, "start", unit)) {
+        return MU_TOOL_OK;
+    }
+    mu_result_set_changed(tool, false);
+    return mu_tool_fail(tool,
+                        "this machine runs Pacemaker, whose resources would stop; to take them "
+                        "over, run \"muster cluster adopt\" on the cluster nodes; to abandon "
+                        "them, first run \"systemctl disable --now %s\"",
+                        other);
+}
+
 static int
 service_control(struct mu_tool *tool, int argc, char **argv)
 {
@@ -93,7 +110,10 @@ service_control(struct mu_tool *tool, int argc, char **argv)
                             "command on that node: ssh %s %s cluster %s",
                             argv[0], argv[0], tool->program, verb);
     }
-    if (is_leaving) {
+    if (strstr(verb, "start")) {
+        code = pacemaker_check(tool, unit);
+    }
+    if (!code && is_leaving) {
         block_warn(tool);
         code = mu_no_primary_check_shutdown(tool);
     }
