@@ -9,12 +9,6 @@
 #include "model/params.h"
 
 bool
-mu_cib_pacemaker3_has_feature_set(const char *feature_set)
-{
-    return feature_set && mu_text_natural_cmp(feature_set, MU_CIB_PACEMAKER3_FEATURE_SET) >= 0;
-}
-
-bool
 mu_cib_pacemaker3_is_required(const struct mu_doc_element *cib)
 {
     static const char prefix[] = "pacemaker-4.";
