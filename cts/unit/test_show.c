@@ -315,8 +315,8 @@ END_TEST
 
 START_TEST(an_outdated_verdict_is_not_shown)
 {
-    struct mu_resilience_answer outlook = {.text = "tolerates 1 node failure",
-                                        .tolerates = 1, .is_unverified = true};
+    static struct mu_resilience_answer outlook = {.text = "tolerates 1 node failure",
+                                                  .tolerates = 1, .is_unverified = true};
 
     sight.outlook = &outlook;
     for (int round = 0; round < 3; round++) {
@@ -553,11 +553,11 @@ END_TEST
  * may be down for long. */
 START_TEST(what_the_plan_brings_up_is_no_problem)
 {
-    struct mu_action actions[] = {{.kind = MU_ACTION_RESOURCE,
-                                   .task = MU_TASK_START,
-                                   .op.resource = "web",
-                                   .op.name = "start"},
-                                  {.kind = MU_ACTION_FENCE}};
+    static struct mu_action actions[] = {{.kind = MU_ACTION_RESOURCE,
+                                          .task = MU_TASK_START,
+                                          .op.resource = "web",
+                                          .op.name = "start"},
+                                         {.kind = MU_ACTION_FENCE}};
     const json_t *web;
     json_t *answer;
 
