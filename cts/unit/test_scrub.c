@@ -43,6 +43,15 @@ clean(const char *what)
     return text.data ? text.data : "";
 }
 
+START_TEST(json_stays_valid)
+{
+    static const char json[] = "{\"key_id\": null, \"uses_key\": true, \"has_key\": false\n}";
+
+    ck_assert_str_eq(clean(json), json);
+    ck_assert_ptr_null(strstr(clean("password=true \"password\": \"true\""), "true"));
+}
+END_TEST
+
 /* The configuration is the first thing that is asked for, and it holds the
  * passwords of all power switches. */
 START_TEST(values_are_taken_out_of_a_configuration)
@@ -132,6 +141,7 @@ main(void)
 
     tcase_add_checked_fixture(all, setup, teardown);
     tcase_add_test(all, values_are_taken_out_of_a_configuration);
+    tcase_add_test(all, json_stays_valid);
     tcase_add_test(all, values_with_telling_names_are_taken_out_of_texts);
     tcase_add_test(all, what_only_looks_alike_is_left);
     suite_add_tcase(suite, all);

@@ -148,6 +148,14 @@ quoted_length(const char *quote, const char *end)
     return (size_t)(at - quote - 1);
 }
 
+/* These are no secrets, and a mask in their place would make the JSON invalid. */
+static bool
+is_json_literal(const char *at, size_t length)
+{
+    return (length == 4 && (memcmp(at, "null", 4) == 0 || memcmp(at, "true", 4) == 0)) ||
+           (length == 5 && memcmp(at, "false", 5) == 0);
+}
+
 /* Finds the value behind a name: after = or :, maybe quoted (also with escaped
  * quotes), or in the attribute "value" that follows. Behind an option, a space
  * suffices. Returns where it begins, counted from 'at'. */
@@ -198,7 +206,9 @@ value_after(const char *at, const char *end, bool is_option, size_t *ret_length)
                                            : !strchr("\"'\\ \t\n,;&", *stop));
          stop++) {
     }
-    *ret_length = (size_t)(stop - from);
+    if (quote || *at != '"' || !is_json_literal(from, (size_t)(stop - from))) {
+        *ret_length = (size_t)(stop - from);
+    }
     return (size_t)(from - at);
 }
 
