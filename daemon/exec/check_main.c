@@ -6,6 +6,7 @@
  * says nothing that a restart of the service could fix. It prints the cause, and never the URL. */
 
 #include <curl/curl.h>
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -167,17 +168,17 @@ obstacle_find(const struct check *check, CURLcode code)
 
 /* Simple servers end a response without a length by closing the connection, and omit the closure
  * alert of TLS. Their clients accept that, but GnuTLS does not. Chunks and HTTP/2 mark the end
- * themselves. */
+ * themselves. With libcurl 8, 'error' can be that of an earlier address of the host. */
 static bool
-has_ended_by_close(const struct check *check, CURLcode code)
+has_ended_by_close(const struct check *check, CURLcode code, long error)
 {
     curl_off_t length = 0;
     long version = 0;
 
     (void)curl_easy_getinfo(check->curl, CURLINFO_HTTP_VERSION, &version);
     (void)curl_easy_getinfo(check->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    return code == CURLE_RECV_ERROR && length < 0 && !check->is_chunked &&
-           version <= CURL_HTTP_VERSION_1_1;
+    return code == CURLE_RECV_ERROR && error != ECONNRESET && error != ETIMEDOUT && length < 0 &&
+           !check->is_chunked && version <= CURL_HTTP_VERSION_1_1;
 }
 
 static int
@@ -191,8 +192,7 @@ result_report(const struct check *check, CURLcode code)
     (void)curl_easy_getinfo(check->curl, CURLINFO_OS_ERRNO, &error);
     if (status >= 400 || (code == CURLE_OK && !check->is_tcp && status < 200)) {
         (void)fprintf(stderr, "HTTP status %ld\n", status);
-    } else if (code == CURLE_OK ||
-               (status >= 200 && error == 0 && has_ended_by_close(check, code))) {
+    } else if (code == CURLE_OK || (status >= 200 && has_ended_by_close(check, code, error))) {
         /* A rule can give a text to a TCP check, which reads no body. */
         if (check->is_tcp || !*check->missing_text) {
             return EXIT_SUCCESS;
