@@ -157,6 +157,12 @@ class Settings(test_adopt.PacemakerTest):
             first.wait("cibadmin -Q --xpath //status//utilization", "the capacity is written")
         for command in "init --yes", "join 192.0.2.1 CODE", "start", "restart", "start --all", "restore /root/none":
             self.assertIn("runs Pacemaker", first.run(f"! muster cluster {command} 2>&1"))
+        self.assertIn("would stop Pacemaker", first.run("! muster status 2>&1"))
+        first.run("cd /etc/corosync && cp corosync.conf kept")
+        first.write("/etc/corosync/corosync.conf", "totem {\nversion: 2\ncluster_name: debian\n}\n"
+                    "nodelist {\nnode {\nname: node1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n")
+        self.assertIn("runs Pacemaker", first.run("! muster cluster init --yes 2>&1"))
+        first.run("cd /etc/corosync && mv kept corosync.conf")
         self.assert_options_known(first)
         self.assert_variables_known(first)
         bound = "/etc/systemd/system/test-good.service.d/bound.conf"

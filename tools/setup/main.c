@@ -67,17 +67,20 @@ node_kind_check(const struct mu_tool *tool, enum place place)
     return MU_TOOL_OK;
 }
 
-/* Starting musterd stops Pacemaker and its resources. A package's example cluster does not count.
- */
+/* Starting musterd stops Pacemaker and its resources. A package's example cluster counts only if
+ * it has any. */
 static int
 pacemaker_check(struct mu_tool *tool)
 {
     const struct mu_setup_manager pacemaker = mu_setup_manager_get(tool, false);
     const struct mu_setup_manager muster = mu_setup_manager_get(tool, true);
+    const char *const query[] = {"cibadmin", "--query", "--xpath", "//primitive", NULL};
     struct mu_ringconf conf;
 
-    if (!mu_local_settings_read_corosync(tool, &conf) || mu_ringconf_is_example(&conf) ||
-        !mu_setup_manager_is_active(&pacemaker) || mu_setup_manager_is_active(&muster)) {
+    if (!mu_local_settings_read_corosync(tool, &conf) || !mu_setup_manager_is_active(&pacemaker) ||
+        mu_setup_manager_is_active(&muster) ||
+        (mu_ringconf_is_example(&conf) &&
+         mu_setup_manager_run_tool(tool, &pacemaker, query, NULL) != 0)) {
         return MU_TOOL_OK;
     }
     mu_result_set_changed(tool, false);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "client/connection.h"
@@ -57,6 +58,15 @@ mu_client_refuse_file(const struct mu_tool *tool)
                : MU_TOOL_OK;
 }
 
+/* systemd keeps this link while the unit is active, but none for an alias. */
+static bool
+is_pacemaker_active(void)
+{
+    char target;
+
+    return readlink("/run/systemd/units/invocation:pacemaker.service", &target, 1) > 0;
+}
+
 int
 mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
 {
@@ -71,6 +81,10 @@ mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
     is_absent = error == -ENOENT || error == -ECONNREFUSED;
     if (is_absent && !getenv("MUSTER_SOCKET") && mu_local_daemon_is_remote()) {
         mu_errbuf_set(&err, "%s", mu_local_daemon_explain_absence());
+    } else if (is_absent && !getenv("MUSTER_SOCKET") && is_pacemaker_active()) {
+        mu_errbuf_set(&err, "musterd is not running, and its start would stop Pacemaker; run "
+                            "\"muster cluster adopt\" to take over that cluster, or \"muster "
+                            "cluster init\" if it is a package's empty example");
     } else if (is_absent && is_alone(tool)) {
         mu_errbuf_set(&err, "musterd is not running, and corosync.conf lists "
                             "no other nodes; run \"muster cluster init\" to "
