@@ -10,7 +10,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from on_file import DUMMY, EMPTY, PROGRAM, OnFile, needs_agents, run_tests  # noqa: E402
+from on_file import EMPTY, PROGRAM, OnFile, needs_agents, run_tests  # noqa: E402
 
 AGENT = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 
@@ -368,23 +368,6 @@ class ParameterValues(OnFile):
         self.good("resource", "param", "muster", "set", "max_lag", "1MB")
         done = self.run_tool("verify")
         self.assertEqual((done.stdout + done.stderr).count('"snyc"'), 1)
-
-
-@needs_agents
-class Repetition(OnFile):
-    def test_a_script_can_be_repeated_and_keeps_overrides(self):
-        script = (f"primitive a {DUMMY} params fake=1 op monitor interval=10s meta priority=2\n"
-                  f"primitive b {DUMMY}\nprimitive c {DUMMY}\ngroup g a b\nclone all c\n"
-                  "location l g 5: alpha\norder o Mandatory: all g\n")
-        self.good("configure", text=script)
-        self.good("resource", "stop", "g")
-        self.good("maintenance", "start", "resource", "a", "--for", "1h")
-        before = self.good("configure", "show", "xml")
-        self.good("configure", text=script)
-        self.assertIn('"changed": false', self.good("--format=json", "configure", "clone", "all", "c"))
-        for other in f"primitive a {DUMMY}", "group g b a", "group g a b meta target-role=Started":
-            self.refused("configure", *other.split(), holds="already in use")
-        self.assertEqual(self.good("configure", "show", "xml"), before)
 
 
 if __name__ == "__main__":

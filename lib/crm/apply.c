@@ -6,7 +6,6 @@
 
 #include "base/panic.h"
 #include "base/text.h"
-#include "crm/compare.h"
 #include "crm/grammar.h"
 #include "crm/refs.h"
 #include "crm/values.h"
@@ -275,8 +274,7 @@ node_apply(struct mu_apply *apply, struct mu_doc_element *object)
     return mu_workspace_identify(workspace, object, old);
 }
 
-/* Finds the object that 'object' replaces, and refuses a name that is taken. Returns 1 for a
- * typed statement that only repeats the object. */
+/* Finds the object that 'object' replaces, and refuses a name that is taken. */
 static int
 name_check(struct mu_apply *apply, enum mu_kind kind,
            const struct mu_doc_element *object, const struct mu_word *word,
@@ -302,9 +300,6 @@ name_check(struct mu_apply *apply, enum mu_kind kind,
     if (!apply->is_typed && mu_kinds_of(old) == kind) {
         *ret_old = old;
         return 0;
-    }
-    if (mu_kinds_of(old) == kind && mu_compare_declaration(apply->workspace, object, old)) {
-        return 1;
     }
     what = mu_kinds_of(old) == MU_KIND_NONE
                ? "object's child element"
@@ -454,8 +449,8 @@ mu_apply_object(struct mu_apply *apply, enum mu_kind kind,
         old = mu_workspace_section_find(apply->workspace, "fencing-topology");
     } else {
         r = name_check(apply, kind, object, word, &old);
-        if (r != 0) {
-            return r < 0 ? r : 0;
+        if (r < 0) {
+            return r;
         }
     }
     return object_put(apply, kind, object, old);
@@ -595,8 +590,8 @@ mu_apply_xml(struct mu_apply *apply, struct mu_doc_element *object,
         /* XML says all of an object, sets of options included. */
         whole.is_typed = apply->is_typed && !mu_kinds_is_options(kind);
         r = name_check(&whole, kind, object, word, &old);
-        if (r != 0) {
-            return r < 0 ? r : 0;
+        if (r < 0) {
+            return r;
         }
     }
     r = xml_members_free(apply, object);

@@ -10,7 +10,6 @@
 #include "crm/lexer.h"
 #include "crm/workspace.h"
 #include "doc/doc_query.h"
-#include "model/override.h"
 
 /* Returns a copy with members as place holders, behind everything else in a
  * group or clone, and without the sets that say nothing. */
@@ -40,56 +39,6 @@ normal_form(struct mu_doc *doc, const struct mu_doc_element *object)
         }
     }
     return copy;
-}
-
-static bool
-is_unstated_override(const struct mu_doc_element *pair, const struct mu_doc_element *read)
-{
-    const char *name = mu_doc_get(pair, "name");
-    const char *value = mu_doc_get(pair, "value");
-    bool is_on;
-
-    if (!name || !value || !mu_override_read_pair(MU_SCOPE_RESOURCE, name, value, &is_on)) {
-        return false;
-    }
-    MU_DOC_FOREACH_NAMED (set, read, "meta_attributes") {
-        if (mu_doc_first_with(set, "nvpair", "name", name)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* A set that has nothing else goes too, with the rule that limits its time. */
-static void
-overrides_remove(struct mu_doc_element *set, const struct mu_doc_element *read)
-{
-    struct mu_doc_element *next;
-
-    for (struct mu_doc_element *pair = mu_doc_first_named(set, "nvpair"); pair; pair = next) {
-        next = mu_doc_next_named(pair, "nvpair");
-        if (is_unstated_override(pair, read)) {
-            mu_doc_remove(pair);
-        }
-        if (!mu_doc_first_named(set, "nvpair")) {
-            mu_doc_remove(set);
-        }
-    }
-}
-
-bool
-mu_compare_declaration(const struct mu_workspace *workspace, const struct mu_doc_element *read,
-                       const struct mu_doc_element *object)
-{
-    struct mu_doc_element *copy = normal_form(workspace->doc, object);
-    struct mu_doc_element *next;
-
-    for (struct mu_doc_element *set = mu_doc_first_named(copy, "meta_attributes"); set;
-         set = next) {
-        next = mu_doc_next_named(set, "meta_attributes");
-        overrides_remove(set, read);
-    }
-    return mu_compare_elements(read, copy, true);
 }
 
 bool

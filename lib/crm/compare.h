@@ -19,13 +19,8 @@
 bool mu_compare_text(const struct mu_workspace *workspace, const char *text,
                      const struct mu_doc_element *object, bool is_full);
 
-/* Returns whether 'read', as the grammar made it, describes 'object', apart from the ids and the
- * overrides (such as a stop or a maintenance) that it does not state. */
-bool mu_compare_declaration(const struct mu_workspace *workspace, const struct mu_doc_element *read,
-                            const struct mu_doc_element *object);
-
 /* Tells whether two elements are the same; 'ignores_ids' as above. */
-bool mu_compare_elements(const struct mu_doc_element *read, const struct mu_doc_element *object,
-                         bool ignores_ids);
+bool mu_compare_elements(const struct mu_doc_element *read,
+                         const struct mu_doc_element *object, bool ignores_ids);
 
 #endif /* MU_CRM_COMPARE_H */
