@@ -116,7 +116,7 @@ class Package(unittest.TestCase):
         self.assertEqual(run("stat -c '%U %a' /etc/muster/web-self-signed.key"), "muster-web 400")
         self.assertIn(first["fingerprint"], run(f"openssl x509 -noout -fingerprint -sha256 -in {WEB_PEM}"))
         run(f"curl -fsS --noproxy '*' --cacert {WEB_PEM} -o /dev/null https://localhost:7630/library/codemirror.js")
-        self.assertEqual(web("enable"), {**first, "steps": []})
+        self.assertEqual(web("enable"), {**first, "steps": [], "changed": False})
         self.assertIn(first["fingerprint"], run("muster cluster web status"))
 
         self.assertFalse(web("disable")["responds"])
