@@ -48,7 +48,8 @@ SCENARIOS = {
 # Together they run musterd, muster-remoted, muster-guard, muster-witness and muster-job.
 SANITIZED_SCENARIOS = ("self-fencing", "jobs", "remote nodes", "daemon restarts")
 
-PACKAGE_LABS = ("test_guides", "test_adopt", "test_adopt_settings", "test_adopt_sbd", "test_package", "test_guard_units")
+PACKAGE_LABS = ("test_guides", "test_adopt", "test_adopt_settings", "test_adopt_sbd", "test_package",
+                "test_guard_units")
 # They start first, so that none is left to run alone at the end.
 LONG_TESTS = (*PACKAGE_LABS, "test_chaos", "test_minority", "test_self_fencing", "test_recovery",
               "test_upgrade", "test_update_database", "sim", "growth", "reasons", "test_daemon", "test_http")
