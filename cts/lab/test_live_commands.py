@@ -127,7 +127,7 @@ class LiveCommands(LabTest):
         self.call("attrd_updater -n hidden -U 1 -p && attrd_updater -n hidden -U 2 -W cluster")
         self.assertIn('value="2"', self.call("attrd_updater -n hidden -N node1", node="node2"))
         self.find_pairs("hidden", 105)
-        self.call("attrd_updater -n standby -U on -p", 64)
+        self.call("attrd_updater -n standby -U on -z", 64)
         self.call("attrd_updater -n cpu -U 4 -z && attrd_updater -n rack -U 4 -s place")
         self.assertIn("<utilization", self.find_pairs("cpu"))
         self.assertIn('<instance_attributes id="place"', self.find_pairs("rack"))
