@@ -11,7 +11,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import kernel, run_tests  # noqa: E402
+from lab import Lab, LabTest, kernel, run_tests  # noqa: E402
 from test_self_fencing import SelfFencing  # noqa: E402
 
 CONF = "/etc/corosync/corosync.conf"
@@ -139,6 +139,23 @@ class ThreeNodes(Changes):
         self.good("--wait", "resource", "restart", "remote1")
         lab.wait_remotes(["remote1"])
         self.assert_undisturbed()
+
+
+class OtherKey(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, "--remote", "0")  # This option turns encryption on.
+
+    def test_force_start_finds_the_running_members(self):
+        self.good("configure", "property", "fencing-enabled=false")
+        self.lab.shell("node3", f"head -c 256 /dev/urandom >{KEY}; corosync-cfgtool -R")
+        self.lab.wait(lambda: self.lab.online("node3") == ["node3"], "node3 is alone")
+        self.assertIn('node "node1" as powered off: it answers',
+                      self.tool("cluster", "force-start", "--yes", node="node3").stderr)
+        self.good("cluster", "force-start", "--force", "--dry-run", node="node3")
+        self.lab.cut("node1")
+        self.lab.cut("node2")
+        self.good("cluster", "force-start", "--yes", node="node3")
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ mu_local_settings_read_corosync(struct mu_tool *tool, struct mu_ringconf *ret_co
     char *text;
     size_t size;
 
-    if (mu_tool_read_file(tool, "/etc/corosync/corosync.conf", &text, &size)) {
+    if (mu_tool_read_file(tool, MU_LOCAL_SETTINGS_COROSYNC, &text, &size)) {
         return false;
     }
     mu_ringconf_read(&tool->arena, text, ret_conf);

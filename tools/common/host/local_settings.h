@@ -8,6 +8,8 @@
 #include "sys/settings.h"
 #include "tools/common/cli/tool.h"
 
+#define MU_LOCAL_SETTINGS_COROSYNC "/etc/corosync/corosync.conf"
+
 /* Returns the settings on the tool's arena. An invalid file causes a warning. */
 const struct mu_settings *mu_local_settings_read(struct mu_tool *tool);
 

@@ -7,6 +7,7 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/host/adoption.h"
+#include "tools/common/host/corosync_probe.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/common/status/status_fold.h"
 #include "tools/muster/commands.h"
@@ -88,6 +89,24 @@ describe_remote_risk(struct mu_tool *tool, const json_t *cluster)
                         changed ? " (" : "", changed ? changed : "", changed ? ")" : "");
 }
 
+/* A node with another key or address looks to itself as if all others were off. */
+static int
+outsiders_check(struct mu_tool *tool, const json_t *counts)
+{
+    const json_t *members = json_object_get(json_object_get(counts, "corosync"), "members");
+    const char *node = tool->is_forced ? NULL : mu_corosync_probe_find_outsider(tool, members);
+
+    if (!node) {
+        return MU_TOOL_OK;
+    }
+    return mu_tool_fail(tool,
+                        "cannot treat node \"%s\" as powered off: it answers, and its Corosync "
+                        "port is open, so resources could run twice; compare its corosync.conf "
+                        "and authkey with this node's (see OFFLINE NODES in muster-corosync(8)), "
+                        "or power it off; if another machine has its address, use --force",
+                        node);
+}
+
 static int
 confirm(struct mu_tool *tool, const char *effect)
 {
@@ -156,6 +175,7 @@ mu_muster_cluster_force_start(struct mu_tool *tool, int argc, char **argv)
         code = mu_client_ask(tool, json_pack("{s:s}", "request", "counts"), &counts);
     }
     missing = missing_nodes_text(tool, status, counts);
+    code = code || !*missing ? code : outsiders_check(tool, counts);
     cluster = json_object_get(status, "cluster");
     takes_device_votes =
         !mu_field_is_true(cluster, "quorate") &&

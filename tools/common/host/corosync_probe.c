@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/common/host/corosync_probe.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/vec.h"
+#include "model/ringconf.h"
+#include "tools/common/cli/field.h"
+#include "tools/common/host/local_settings.h"
+
+enum { ANSWER_MS = 1000 };
+
+struct probe {
+    const char *node;
+    int stream_fd;
+    int datagram_fd;
+};
+
+struct probes {
+    struct mu_arena *arena;
+    MU_VEC(struct probe) all;
+};
+
+/* Returns a connecting socket, or -1. */
+static int
+socket_connect(const struct addrinfo *address, int type)
+{
+    int fd = socket(address->ai_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+    if (fd >= 0 && connect(fd, address->ai_addr, address->ai_addrlen) < 0 && errno != EINPROGRESS) {
+        (void)close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+static void
+probe_start(struct probes *probes, const char *node, const char *host, uint16_t port)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICSERV};
+    struct probe probe = {.node = node};
+    struct addrinfo *address = NULL;
+
+    if (!*host ||
+        getaddrinfo(host, mu_text_make(probes->arena, "%u", (unsigned)port), &hints, &address)) {
+        return;
+    }
+    probe.stream_fd = socket_connect(address, SOCK_STREAM);
+    probe.datagram_fd = socket_connect(address, SOCK_DGRAM);
+    freeaddrinfo(address);
+    /* Corosync discards a datagram that it cannot authenticate. */
+    if (probe.datagram_fd >= 0 && send(probe.datagram_fd, "?", 1, 0) < 0) {
+        (void)close(probe.datagram_fd);
+        probe.datagram_fd = -1;
+    }
+    *mu_vec_add(probes->arena, &probes->all) = probe;
+}
+
+static int
+socket_error(int fd)
+{
+    int error = 0;
+
+    return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)}) ? errno
+                                                                                     : error;
+}
+
+/* Closes the sockets, and returns whether the probe has found Corosync. */
+static bool
+probe_finish(const struct probe *probe)
+{
+    struct pollfd stream = {.fd = probe->stream_fd, .events = POLLOUT};
+    const int error = poll(&stream, 1, 0) > 0 ? socket_error(stream.fd) : ETIMEDOUT;
+    const bool is_found = (error == 0 || error == ECONNREFUSED) && probe->datagram_fd >= 0 &&
+                          socket_error(probe->datagram_fd) == 0;
+
+    if (probe->stream_fd >= 0) {
+        (void)close(probe->stream_fd);
+    }
+    if (probe->datagram_fd >= 0) {
+        (void)close(probe->datagram_fd);
+    }
+    return is_found;
+}
+
+static bool
+is_member(const json_t *members, uint32_t id)
+{
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        if (mu_field_number(json_array_get(members, i), "id") == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *
+mu_corosync_probe_find_outsider(struct mu_tool *tool, const json_t *members)
+{
+    struct probes probes = {.arena = &tool->arena};
+    struct mu_ringconf_summary summary;
+    struct mu_ringconf conf;
+    const char *found = NULL;
+    char *text = NULL;
+    size_t size;
+
+    if (!members || mu_tool_read_file(tool, MU_LOCAL_SETTINGS_COROSYNC, &text, &size)) {
+        return NULL;
+    }
+    mu_ringconf_read(&tool->arena, text, &conf);
+    mu_ringconf_summarize(&tool->arena, text, &summary);
+    for (int link = 0; link < MU_RINGCONF_LINKS_COUNT_MAX; link++) {
+        const uint16_t port = mu_ringconf_get_link_port(&tool->arena, text, link);
+
+        for (uint32_t i = 0; i < conf.nodes_count; i++) {
+            /* Without a nodeid, an entry cannot be told from a member. */
+            if (conf.nodes[i].id != 0 && !is_member(members, conf.nodes[i].id)) {
+                probe_start(&probes, conf.nodes[i].name,
+                            mu_ringconf_get_address(&tool->arena, summary.links.addresses[link], i),
+                            port);
+            }
+        }
+    }
+    /* An open UDP port shows only as the absence of an error. */
+    (void)poll(NULL, 0, probes.all.count > 0 ? ANSWER_MS : 0);
+    for (size_t i = 0; i < probes.all.count; i++) {
+        if (probe_finish(&probes.all.items[i]) && !found) {
+            found = probes.all.items[i].node;
+        }
+    }
+    return found;
+}
