@@ -145,6 +145,7 @@ class Unattended(Machines):
                  " systemctl daemon-reload; systemctl start pacemaker")
         for command in line, "muster cluster init", "muster cluster join 192.0.2.1 --secret-file /root/secret":
             self.refused(beta, command, "muster cluster adopt")
+        self.assertIn("at the next boot", str(self.result(beta, "muster cluster enable")["warnings"]))
         beta.run("systemctl is-active pacemaker && systemctl stop pacemaker")
         self.twice(beta, "muster cluster init")
         beta.run("systemctl is-active musterd")

@@ -77,11 +77,22 @@ is_done_already(struct mu_tool *tool, const char *verb, const char *unit)
 
 /* The units conflict. With muster-pacemaker-compat, they are one unit. */
 static int
-pacemaker_check(struct mu_tool *tool, const char *unit)
+pacemaker_check(struct mu_tool *tool, const char *verb, const char *unit)
 {
     const char *other = mu_local_daemon_is_remote() ? "pacemaker_remote" : "pacemaker";
 
-    if (!is_done_already(tool, "start", other) || is_done_already(tool, "start", unit)) {
+    if (strcmp(verb, "enable") == 0) {
+        if ((is_done_already(tool, "start", other) && !is_done_already(tool, "start", unit)) ||
+            is_done_already(tool, "enable", other)) {
+            mu_tool_warn(tool,
+                         "%s is running or enabled, and conflicts with %s at the next boot; to "
+                         "take its resources over, run \"muster cluster adopt\"; to keep it, run "
+                         "\"muster cluster disable\"",
+                         other, unit);
+        }
+        return MU_TOOL_OK;
+    }
+    if (!strstr(verb, "start") || !is_done_already(tool, "start", other) || is_done_already(tool, "start", unit)) {
         return MU_TOOL_OK;
     }
     mu_result_set_changed(tool, false);
@@ -99,7 +110,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     bool is_leaving = strcmp(verb, "stop") == 0 || strcmp(verb, "restart") == 0;
     const char *unit = mu_local_daemon_name();
     const char *const systemctl[] = {"systemctl", verb, unit, NULL};
-    int code = MU_TOOL_OK;
+    int code;
 
     if (mu_arguments_has(tool, "--all")) {
         return mu_muster_setup_run_program(tool, argc, argv);
@@ -110,9 +121,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
                             "command on that node: ssh %s %s cluster %s",
                             argv[0], argv[0], tool->program, verb);
     }
-    if (strstr(verb, "start")) {
-        code = pacemaker_check(tool, unit);
-    }
+    code = pacemaker_check(tool, verb, unit);
     if (!code && is_leaving) {
         block_warn(tool);
         code = mu_no_primary_check_shutdown(tool);
