@@ -83,6 +83,13 @@ class Faults(Machines):
             new = boot(name, number, number + 10)
             first.wait(f"muster status | grep -i '{name}.*unclean'", "the node is lost", 150)
             self.refused(new, f"{command} --timeout 8", "is not fenced yet")
+            code = first.run(f"muster cluster add --force {'--remote' * (name == 'far')} | tail -n 1")
+            self.refused(new, f"{code} {'--address 2001:db8::2,198.51.100.2' * (name == 'n2')}", "is not fenced yet")
+            if name == "n2":
+                for path in CONF, "/etc/corosync/authkey":
+                    new.run(f"echo {old.run(f'base64 -w0 {path}')} | base64 -d >{path}")
+                self.refused(new, f"{command} --timeout 8", "is not fenced yet")
+                new.run(f"! systemctl is-active corosync && rm {CONF} /etc/corosync/authkey")
             old.end()
             first.run(f"muster node clearstate {name} --yes --force")
             if name == "n2":

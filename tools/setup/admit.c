@@ -71,6 +71,12 @@ struct admit {
     int64_t left; /* Machines that may still use the code; 0: each gets a new code. */
 };
 
+struct candidate {
+    struct mu_ringconf_node node;
+    uint32_t round_trip_us;
+    bool has_state; /* The machine has been this node, so it replaces no other machine. */
+};
+
 static int
 join_code_generate(struct admit *admit)
 {
@@ -227,8 +233,7 @@ mu_setup_admit_may_replace(const json_t *status, const char *name, struct mu_err
 /* Without quorum, this node cannot tell who is online, and might itself have been removed. Returns
  * false with a message. */
 static bool
-may_admit_unattended(struct mu_tool *tool, const json_t *status, const char *name,
-                     struct mu_errbuf *err)
+may_admit_unattended(struct mu_tool *tool, const json_t *status, struct mu_errbuf *err)
 {
     if (!mu_setup_state_has_config(tool)) {
         return true; /* The first nodes are fetching their files. */
@@ -238,20 +243,24 @@ may_admit_unattended(struct mu_tool *tool, const json_t *status, const char *nam
                            "nodes are left, join with a code from \"muster cluster add\"");
         return false;
     }
-    return mu_setup_admit_may_replace(status, name, err);
+    return true;
 }
 
 /* Adds the node to the nodelist, unless an interrupted attempt has left it there. Returns 0,
- * -EEXIST for a lasting conflict, or another negative errno. */
+ * -EEXIST for a lasting conflict, -EBUSY until the node is fenced, or another negative errno. */
 static int
-node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ringconf_node *node,
-         uint32_t round_trip_us, struct mu_errbuf *err)
+node_add(struct admit *admit, const struct mu_ringconf *conf, const struct candidate *candidate,
+         struct mu_errbuf *err)
 {
+    const struct mu_ringconf_node *node = &candidate->node;
     const struct mu_ringconf_node *known = mu_ringconf_find_node(conf, node->name);
     json_auto_t *status = mu_setup_machine_daemon_status(admit->tool);
 
-    if (admit->has_secret && !may_admit_unattended(admit->tool, status, node->name, err)) {
+    if (admit->has_secret && !may_admit_unattended(admit->tool, status, err)) {
         return -EAGAIN;
+    }
+    if (!candidate->has_state && !mu_setup_admit_may_replace(status, node->name, err)) {
+        return -EBUSY;
     }
     if (is_remote_node(status, node->name)) {
         mu_errbuf_set(err,
@@ -275,9 +284,9 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct mu_ri
     if (!known) {
         return mu_setup_members_change(
             admit->tool,
-            &(struct mu_setup_members_change){.change =
-                                                  mu_setup_members_add_request(node, round_trip_us),
-                                              .undo = mu_setup_members_remove_request(node->name)},
+            &(struct mu_setup_members_change){
+                .change = mu_setup_members_add_request(node, candidate->round_trip_us),
+                .undo = mu_setup_members_remove_request(node->name)},
             err);
     }
     if (mu_field_is_true(mu_live_node(status, node->name), "online")) {
@@ -368,41 +377,42 @@ static bool
 join_request_serve(struct admit *admit, struct mu_setup_channel *channel, const json_t *hello)
 {
     struct mu_tool *tool = admit->tool;
-    struct mu_ringconf_node node;
+    struct candidate candidate = {.has_state = mu_field_is_true(hello, "has_state")};
+    struct mu_ringconf_node *node = &candidate.node;
     struct mu_ringconf conf = {0};
     struct mu_errbuf err = {.text = "cannot read corosync.conf on the existing cluster node"};
-    uint32_t round_trip_us = 0;
     int error = -EEXIST;
     json_t *package;
     bool is_known;
 
-    if (mu_setup_admit_measure_round_trip(channel, &round_trip_us)) {
+    if (mu_setup_admit_measure_round_trip(channel, &candidate.round_trip_us)) {
         return false;
     }
     if (mu_field_is_true(hello, "no_self_fencing") && mu_setup_self_fencing_is_on(tool)) {
         mu_errbuf_set(&err, MU_SETUP_SELF_FENCING_CONFLICT);
     } else if (mu_local_settings_read_corosync(tool, &conf) &&
-               mu_setup_admit_parse_hello(hello, &conf, &node, &err) &&
-               mu_setup_contact_choose_address(hello, &conf, &node, &err)) {
-        error = node_add(admit, &conf, &node, round_trip_us, &err);
+               mu_setup_admit_parse_hello(hello, &conf, node, &err) &&
+               mu_setup_contact_choose_address(hello, &conf, node, &err)) {
+        error = node_add(admit, &conf, &candidate, &err);
     }
     if (error) {
         (void)mu_setup_channel_send(
-            channel, json_pack("{s:s}", admit->has_secret && error != -EEXIST ? "wait" : "refused",
-                               err.text));
+            channel,
+            json_pack("{s:s, s:b}", admit->has_secret && error != -EEXIST ? "wait" : "refused",
+                      err.text, "unfenced", error == -EBUSY));
         return false;
     }
-    syslog(LOG_NOTICE, "node \"%s\" is joining the cluster", node.name);
+    syslog(LOG_NOTICE, "node \"%s\" is joining the cluster", node->name);
     if (!admit->has_secret) {
         (void)unlink(invitation_path); /* The code is used up. */
     }
     /* The first nodes of a cluster need each other for quorum, so none is waited for. */
-    is_known = admit->has_secret && mu_ringconf_find_node(&conf, node.name);
+    is_known = admit->has_secret && mu_ringconf_find_node(&conf, node->name);
     package = config_and_keys_pack(tool, conf.key_path);
     (void)json_object_set_new(package, "known", json_boolean(is_known));
     (void)mu_setup_channel_send(channel, package);
     if (!is_known) {
-        join_result_wait(admit, channel, &node);
+        join_result_wait(admit, channel, node);
     }
     return true;
 }

@@ -220,6 +220,7 @@ mu_setup_contact_ask_all(struct mu_setup_unattended *setup)
     const char *rejecting = NULL;
 
     setup->is_answered = false;
+    setup->is_unfenced = false;
     setup->cause.text[0] = '\0';
     for (size_t i = 0; i <= setup->hosts.count; i++) {
         const char *host = i < setup->hosts.count ? setup->hosts.items[i] : setup->unlisted;
@@ -238,6 +239,7 @@ mu_setup_contact_ask_all(struct mu_setup_unattended *setup)
             mu_errbuf_set(&setup->cause, "%s reports: %s", host,
                           mu_field_text(setup->answer, "wait"));
             setup->is_answered = true;
+            setup->is_unfenced |= mu_field_is_true(setup->answer, "unfenced");
         } else if (error == -EACCES) {
             rejecting = rejecting ? rejecting : host;
         } else if (error == -EPROTONOSUPPORT) {

@@ -71,9 +71,10 @@ mu_setup_join_pack_addresses(const struct mu_ringconf_node *node)
 static int
 config_and_keys_receive(struct mu_tool *tool, struct join *join)
 {
-    json_t *hello = json_pack("{s:s, s:o, s:s?, s:b}", "name", join->machine.name, "addresses",
-                              mu_setup_join_pack_addresses(&join->node), "cluster", join->cluster,
-                              "no_self_fencing", join->self_fencing.is_declined);
+    json_t *hello =
+        json_pack("{s:s, s:o, s:s?, s:b, s:b}", "name", join->machine.name, "addresses",
+                  mu_setup_join_pack_addresses(&join->node), "cluster", join->cluster,
+                  "no_self_fencing", join->self_fencing.is_declined, "has_state", join->is_set_up);
     json_t *message = NULL;
 
     if (mu_setup_channel_ask(join->channel, hello, MEMBERS_MS, &message)) {

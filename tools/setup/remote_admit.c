@@ -15,6 +15,7 @@
 #include "tools/common/config/cib_edit.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/remote_entry.h"
+#include "tools/setup/setup.h"
 
 enum { REACH_MS = 2000, READY_MS = 30000 };
 #define ARENA_SIZE_MAX ((size_t)1024 << 20)
@@ -122,6 +123,9 @@ is_unique_and_reachable(const struct batch *batch, const struct joiner *joiner,
                       "node \"%s\" already exists and is online; give this machine a different "
                       "host name",
                       entry->name);
+        return false;
+    }
+    if (!mu_setup_admit_may_replace(status, entry->name, err)) {
         return false;
     }
     fd = mu_tls_connect(entry->address, entry->port, REACH_MS);

@@ -16,6 +16,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/result.h"
 #include "tools/common/host/local_daemon.h"
+#include "tools/setup/peers.h"
 #include "tools/setup/remote.h"
 #include "tools/setup/secret.h"
 #include "tools/setup/setup.h"
@@ -237,6 +238,12 @@ existing_node_run(struct mu_setup_unattended *setup)
     setup->node = *mu_ringconf_find_node(conf, setup->machine.name);
     (void)json_object_set_new(setup->hello, "cluster", json_string(conf->cluster_name));
     code = mu_setup_contact_ask_all(setup);
+    /* The files can also come from an image, while the previous machine still runs resources. */
+    while (!code && !setup->answer && setup->is_unfenced &&
+           !mu_setup_peers_is_member(setup->node.id)) {
+        code = mu_setup_contact_pause(setup, -1);
+        code = code ? code : mu_setup_contact_ask_all(setup);
+    }
     return code ? code : setup->answer ? package_install(setup) : node_start(setup);
 }
 
