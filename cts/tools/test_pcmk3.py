@@ -131,7 +131,9 @@ num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_
                                ("crm_resource -r worker -d no", 0, 105), ("crm_shadow -b --reset no", 105, 64),
                                ("crm_attribute -N a -P no -D", 64, 0), ("crm_ticket -t t -D owner", 0, 105)):
             self.write()
-            self.call(line, new)
+            # What release 0.3 could do is refused only on request.
+            self.call(line, new if old and "--reset" not in line else 0)
+            (self.top / "shadow.no").unlink(missing_ok=True)
             self.call(line, old, MUSTER_PACEMAKER="2")
             self.write(*OLD)
             self.call(line, old)

@@ -321,7 +321,7 @@ options_validate(const struct call *call)
     if (call->command == 'D' && !pairs->name && !call->pattern) {
         return fail(call, MU_PCMK_USAGE, "Error: must specify attribute name or pattern to delete");
     }
-    if (call->pattern && pairs->name && mu_pcmk_is_v3()) {
+    if (call->pattern && pairs->name && mu_pcmk_dialect_is_forced_v3()) {
         return fail(call, MU_PCMK_USAGE,
                     "Error: --name and --pattern cannot be used at the same time");
     }
@@ -332,7 +332,7 @@ options_validate(const struct call *call)
                     "till-reboot update or delete");
     }
     if (call->command == 'v' && !pairs->name && !call->pattern &&
-        (!pairs->id || mu_pcmk_is_v3() || (is_transient && !call->tool->file))) {
+        (!pairs->id || mu_pcmk_dialect_is_forced_v3() || (is_transient && !call->tool->file))) {
         return fail(call, mu_pcmk_is_v3() ? MU_PCMK_USAGE : SOFTWARE_ERROR,
                     "Error: must specify attribute name or pattern to update");
     }

@@ -354,7 +354,7 @@ pair_delete(struct mu_pcmk_change *change, const struct mu_tree_item *item,
     const char *id;
 
     if (code) {
-        return code == MU_PCMK_NOT_THERE && !mu_pcmk_is_v3() ? MU_PCMK_OK : code;
+        return code == MU_PCMK_NOT_THERE && !mu_pcmk_dialect_is_forced_v3() ? MU_PCMK_OK : code;
     }
     id = mu_arena_strdup(change->ctx->arena, mu_doc_get(pair, "id"));
     mu_doc_remove(pair);

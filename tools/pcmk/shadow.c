@@ -365,7 +365,7 @@ run(struct mu_tool *tool, const struct call *call)
 static int
 v3_force_check(const struct call *call, const char *active)
 {
-    if (call->is_forced || !strchr("CDr", call->what)) {
+    if (call->is_forced || !strchr(mu_pcmk_dialect_is_forced_v3() ? "CDr" : "CD", call->what)) {
         return MU_PCMK_OK;
     }
     return fail(

@@ -468,7 +468,7 @@ state_change(struct call *call)
     bool was_granted = state && mu_value_bool(mu_doc_get(state, "granted"), false);
     int code;
 
-    if (!state && call->deleted.all.count > 0 && mu_pcmk_is_v3() &&
+    if (!state && call->deleted.all.count > 0 && mu_pcmk_dialect_is_forced_v3() &&
         (call->is_forced || !mu_pcmk_pairs_get(&call->deleted, "granted"))) {
         return mu_pcmk_result_error(call->tool, MU_PCMK_NOT_THERE,
                                     "Could not modify ticket: No such device or address");
