@@ -20,6 +20,9 @@ struct library {
 /* clang-format on */
 
 static const struct library libraries[] = {
+    /* The console needs neither of the first two, but release 0.3 served them. */
+    LIBRARY("chart.min.js", "/usr/share/javascript/chart.js/chart.min.js"),
+    LIBRARY("dagre.min.js", "/usr/share/nodejs/dagre/dist/dagre.min.js"),
     LIBRARY("codemirror.css", "/usr/share/javascript/codemirror/lib/codemirror.css"),
     LIBRARY("codemirror.js", "/usr/share/javascript/codemirror/lib/codemirror.js"),
 };
