@@ -7,6 +7,7 @@ cts/platform/corosync.py adds crashes and other shapes of cluster.
 
 import json
 import os
+import signal
 import sys
 
 sys.dont_write_bytecode = True
@@ -154,7 +155,9 @@ class OtherKey(LabTest):
                       self.tool("cluster", "force-start", "--yes", node="node3").stderr)
         self.good("cluster", "force-start", "--force", "--dry-run", node="node3")
         self.lab.cut("node1")
-        self.lab.cut("node2")
+        self.lab.stop_daemon("node2")
+        for pid in self.lab.processes("node2", "^[^ ]*corosync"):
+            os.kill(pid, signal.SIGKILL)
         self.good("cluster", "force-start", "--yes", node="node3")
 
 

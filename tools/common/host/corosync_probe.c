@@ -12,12 +12,14 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/host/local_settings.h"
 
-enum { ANSWER_MS = 1000 };
+/* Linux rejects one datagram per second, and the local Corosync competes for those rejections. */
+enum { ROUND_MS = 10, CONNECT_ROUNDS = 100, ROUNDS = 450 };
 
 struct probe {
     const char *node;
     int stream_fd;
-    int datagram_fd;
+    int datagram_fd; /* -1 once a datagram was rejected. */
+    bool is_up;
 };
 
 struct probes {
@@ -52,39 +54,63 @@ probe_start(struct probes *probes, const char *node, const char *host, uint16_t 
     probe.stream_fd = socket_connect(address, SOCK_STREAM);
     probe.datagram_fd = socket_connect(address, SOCK_DGRAM);
     freeaddrinfo(address);
-    /* Corosync discards a datagram that it cannot authenticate. */
-    if (probe.datagram_fd >= 0 && send(probe.datagram_fd, "?", 1, 0) < 0) {
-        (void)close(probe.datagram_fd);
-        probe.datagram_fd = -1;
-    }
     *mu_vec_add(probes->arena, &probes->all) = probe;
 }
 
-static int
-socket_error(int fd)
+static void
+socket_close(int *fd)
 {
-    int error = 0;
-
-    return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)}) ? errno
-                                                                                     : error;
+    if (*fd >= 0) {
+        (void)close(*fd);
+        *fd = -1;
+    }
 }
 
-/* Closes the sockets, and returns whether the probe has found Corosync. */
+/* Returns whether the node can still turn out to run Corosync. */
 static bool
-probe_finish(const struct probe *probe)
+probe_advance(struct probe *probe, int round)
 {
     struct pollfd stream = {.fd = probe->stream_fd, .events = POLLOUT};
-    const int error = poll(&stream, 1, 0) > 0 ? socket_error(stream.fd) : ETIMEDOUT;
-    const bool is_found = (error == 0 || error == ECONNREFUSED) && probe->datagram_fd >= 0 &&
-                          socket_error(probe->datagram_fd) == 0;
+    int error = 0;
 
-    if (probe->stream_fd >= 0) {
-        (void)close(probe->stream_fd);
+    if (poll(&stream, 1, 0) > 0) {
+        probe->is_up =
+            getsockopt(stream.fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)}) == 0 &&
+            (error == 0 || error == ECONNREFUSED);
+        socket_close(&probe->stream_fd);
     }
-    if (probe->datagram_fd >= 0) {
-        (void)close(probe->datagram_fd);
+    if (!probe->is_up) {
+        return probe->stream_fd >= 0 && round < CONNECT_ROUNDS;
     }
-    return is_found;
+    /* Corosync ignores an empty datagram. A send reports the rejection of an earlier one. */
+    if (probe->datagram_fd >= 0 && send(probe->datagram_fd, "", 0, 0) < 0 && errno != EAGAIN) {
+        socket_close(&probe->datagram_fd);
+    }
+    return probe->datagram_fd >= 0;
+}
+
+/* Closes the sockets, and returns the first node that runs Corosync, or null. */
+static const char *
+probes_run(struct probes *probes)
+{
+    const char *found = NULL;
+    bool is_open = true;
+
+    for (int round = 0; is_open && round < ROUNDS; round++) {
+        is_open = false;
+        (void)poll(NULL, 0, ROUND_MS);
+        for (size_t i = 0; i < probes->all.count; i++) {
+            is_open |= probe_advance(&probes->all.items[i], round);
+        }
+    }
+    for (size_t i = 0; i < probes->all.count; i++) {
+        struct probe *probe = &probes->all.items[i];
+
+        found = !found && probe->is_up && probe->datagram_fd >= 0 ? probe->node : found;
+        socket_close(&probe->stream_fd);
+        socket_close(&probe->datagram_fd);
+    }
+    return found;
 }
 
 static bool
@@ -104,7 +130,6 @@ mu_corosync_probe_find_outsider(struct mu_tool *tool, const json_t *members)
     struct probes probes = {.arena = &tool->arena};
     struct mu_ringconf_summary summary;
     struct mu_ringconf conf;
-    const char *found = NULL;
     char *text = NULL;
     size_t size;
 
@@ -125,12 +150,5 @@ mu_corosync_probe_find_outsider(struct mu_tool *tool, const json_t *members)
             }
         }
     }
-    /* An open UDP port shows only as the absence of an error. */
-    (void)poll(NULL, 0, probes.all.count > 0 ? ANSWER_MS : 0);
-    for (size_t i = 0; i < probes.all.count; i++) {
-        if (probe_finish(&probes.all.items[i]) && !found) {
-            found = probes.all.items[i].node;
-        }
-    }
-    return found;
+    return probes_run(&probes);
 }

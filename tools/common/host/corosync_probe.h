@@ -11,7 +11,7 @@
 #include "tools/common/cli/tool.h"
 
 /* Returns the first such node of corosync.conf that 'members' lacks, or null. 'members' is a JSON
- * array of objects with the field "id". Takes up to a second, after names are resolved. */
+ * array of objects with the field "id". Takes up to 5 s, after names are resolved. */
 const char *mu_corosync_probe_find_outsider(struct mu_tool *tool, const json_t *members);
 
 #endif /* MU_TOOLS_COMMON_COROSYNC_PROBE_H */
