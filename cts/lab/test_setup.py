@@ -239,7 +239,7 @@ class Setup(unittest.TestCase):
         # In place of ssh, the test carries the command to the other machine.
         alpha.run("printf '#!/bin/sh\\nshift 5; echo \"$1\" >>/run/ssh\\n' >/usr/local/bin/ssh;"
                   " chmod +x /usr/local/bin/ssh; muster cluster start --all >/run/said 2>&1 &")
-        alpha.wait("grep systemctl /run/ssh", "the command for beta is recorded")
+        alpha.wait("grep 'systemctl start' /run/ssh", "the command for beta is recorded")
         beta.run(alpha.run("cat /run/ssh"))
         alpha.wait(f"grep 'All nodes are online' /run/said && {runs}", "it runs again")
 

@@ -146,6 +146,10 @@ class Unattended(Machines):
         for command in line, "muster cluster init", "muster cluster join 192.0.2.1 --secret-file /root/secret":
             self.refused(beta, command, "muster cluster adopt")
         self.assertIn("at the next boot", str(self.result(beta, "muster cluster enable")["warnings"]))
+        # In place of ssh, the test carries the command to beta.
+        alpha.run("printf '#!/bin/sh\\nshift 5; echo \"$1\" >/run/ssh; exit 1\\n' >/usr/local/bin/ssh;"
+                  " chmod +x /usr/local/bin/ssh; ! muster cluster start --all")
+        self.assertIn("runs Pacemaker", beta.run(f"! ({alpha.run('cat /run/ssh')}) 2>&1"))
         beta.run("systemctl is-active pacemaker && systemctl stop pacemaker")
         self.twice(beta, "muster cluster init")
         beta.run("systemctl is-active musterd")

@@ -198,6 +198,11 @@ run_on_other_nodes(struct mu_tool *tool, const struct mu_ringconf *conf, const c
     return is_good;
 }
 
+/* A start of musterd would stop Pacemaker. With muster-pacemaker-compat, they are one unit. */
+static const char pacemaker_check[] =
+    "if systemctl -q is-active pacemaker && ! systemctl -q is-active musterd; then "
+    "echo 'it runs Pacemaker, whose resources would stop' >&2; exit 1; fi";
+
 int
 mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
 {
@@ -216,11 +221,10 @@ mu_setup_all_start(struct mu_tool *tool, int argc, char **argv)
     command = machine.conf.has_device ? "systemctl start --no-block musterd corosync-qdevice"
                                       : "systemctl start --no-block musterd";
     has_failed = mu_arena_new(&tool->arena, bool, machine.conf.nodes_count);
-    if (!run_on_other_nodes(tool, &machine.conf, "true", has_failed) && !tool->is_forced) {
-        return mu_tool_fail(tool, "no node was started: some nodes are unreachable, "
-                                  "and the others might gain quorum and fence the "
-                                  "unreachable nodes; use --force to start only the "
-                                  "reachable nodes");
+    if (!run_on_other_nodes(tool, &machine.conf, pacemaker_check, has_failed) && !tool->is_forced) {
+        return mu_tool_fail(tool, "no node was started: some nodes are unreachable or run "
+                                  "Pacemaker, and the others might gain quorum and fence them; "
+                                  "use --force to start only the others");
     }
     running = mu_setup_peers_list_running(tool, &machine.conf, true);
     mu_result_set_changed(tool, MU_ANY(node, machine.conf.nodes, machine.conf.nodes_count,
