@@ -221,10 +221,15 @@ mu_setup_admit_may_replace(const json_t *status, const char *name, struct mu_err
                         : json_array_size(json_object_get(status, "resources")) > 0);
 
     if (may_run && (mu_field_is_true(node, "unclean") || mu_field_is_true(node, "pending"))) {
+        /* Before the cluster has started, only the confirmation of all missing nodes has effect. */
+        const bool is_waiting = mu_field_text(json_object_get(status, "cluster"), "waiting_for");
+
         mu_errbuf_set(err,
-                      "node \"%s\" is not fenced yet, and might still run resources; if its "
-                      "previous machine is off or erased, run \"muster node clearstate %s\"",
-                      name, name);
+                      "node \"%s\" is not fenced yet, and might still run resources; if %s off or "
+                      "erased, run \"muster %s%s\" on a cluster node",
+                      name, is_waiting ? "all missing machines are" : "its previous machine is",
+                      is_waiting ? "cluster force-start" : "node clearstate ",
+                      is_waiting ? "" : name);
         return false;
     }
     return true;
@@ -256,10 +261,17 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct candi
     const struct mu_ringconf_node *known = mu_ringconf_find_node(conf, node->name);
     json_auto_t *status = mu_setup_machine_daemon_status(admit->tool);
 
+    if (!candidate->has_state && !mu_setup_admit_may_replace(status, node->name, err)) {
+        return -EBUSY;
+    }
     if (admit->has_secret && !may_admit_unattended(admit->tool, status, err)) {
         return -EAGAIN;
     }
-    if (!candidate->has_state && !mu_setup_admit_may_replace(status, node->name, err)) {
+    if (known && !status && !candidate->has_state && mu_setup_state_has_config(admit->tool)) {
+        mu_errbuf_set(err,
+                      "cannot tell whether node \"%s\" is fenced: musterd on the cluster node "
+                      "is not responding; run \"muster status\" there",
+                      node->name);
         return -EBUSY;
     }
     if (is_remote_node(status, node->name)) {
@@ -295,7 +307,7 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct candi
                       "member; give this machine a different host name",
                       node->name);
         /* The cluster might not have noticed yet that the machine was replaced. */
-        return mu_setup_contact_is_node(node->addresses[0], known) ? -EAGAIN : -EEXIST;
+        return mu_setup_contact_is_node(node->addresses[0], known) ? -EBUSY : -EEXIST;
     }
     for (size_t i = 0; i < MU_RINGCONF_LINKS_COUNT_MAX; i++) {
         if (known->addresses[i] &&
@@ -377,7 +389,7 @@ static bool
 join_request_serve(struct admit *admit, struct mu_setup_channel *channel, const json_t *hello)
 {
     struct mu_tool *tool = admit->tool;
-    struct candidate candidate = {.has_state = mu_field_is_true(hello, "has_state")};
+    struct candidate candidate = {0};
     struct mu_ringconf_node *node = &candidate.node;
     struct mu_ringconf conf = {0};
     struct mu_errbuf err = {.text = "cannot read corosync.conf on the existing cluster node"};
@@ -393,6 +405,9 @@ join_request_serve(struct admit *admit, struct mu_setup_channel *channel, const 
     } else if (mu_local_settings_read_corosync(tool, &conf) &&
                mu_setup_admit_parse_hello(hello, &conf, node, &err) &&
                mu_setup_contact_choose_address(hello, &conf, node, &err)) {
+        candidate.has_state =
+            mu_field_is_true(hello, "has_state") &&
+            mu_text_equal_or_null(mu_field_text(hello, "uuid"), conf.cluster_uuid);
         error = node_add(admit, &conf, &candidate, &err);
     }
     if (error) {

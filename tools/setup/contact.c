@@ -220,7 +220,6 @@ mu_setup_contact_ask_all(struct mu_setup_unattended *setup)
     const char *rejecting = NULL;
 
     setup->is_answered = false;
-    setup->is_unfenced = false;
     setup->cause.text[0] = '\0';
     for (size_t i = 0; i <= setup->hosts.count; i++) {
         const char *host = i < setup->hosts.count ? setup->hosts.items[i] : setup->unlisted;

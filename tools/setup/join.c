@@ -72,9 +72,10 @@ static int
 config_and_keys_receive(struct mu_tool *tool, struct join *join)
 {
     json_t *hello =
-        json_pack("{s:s, s:o, s:s?, s:b, s:b}", "name", join->machine.name, "addresses",
+        json_pack("{s:s, s:o, s:s?, s:b, s:b, s:s*}", "name", join->machine.name, "addresses",
                   mu_setup_join_pack_addresses(&join->node), "cluster", join->cluster,
-                  "no_self_fencing", join->self_fencing.is_declined, "has_state", join->is_set_up);
+                  "no_self_fencing", join->self_fencing.is_declined, "has_state", join->is_set_up,
+                  "uuid", join->machine.conf.cluster_uuid);
     json_t *message = NULL;
 
     if (mu_setup_channel_ask(join->channel, hello, MEMBERS_MS, &message)) {

@@ -31,10 +31,10 @@ struct mu_setup_unattended {
     struct mu_ringconf_node node; /* This machine; it has no address until that is known. */
     json_t *hello;
     int64_t end_ms;
-    struct mu_errbuf cause;   /* Why the command is waiting. */
-    struct mu_errbuf printed; /* The last cause that was printed. */
-    bool is_answered;         /* A machine has accepted the secret in the last round. */
-    bool is_unfenced;         /* A member has reported then that this node awaits fencing. */
+    struct mu_errbuf cause;           /* Why the command is waiting. */
+    struct mu_errbuf printed;         /* The last cause that was printed. */
+    bool is_answered;                 /* A machine has accepted the secret in the last round. */
+    bool is_unfenced;                 /* A member has reported that this node awaits fencing. */
     struct mu_setup_channel *channel; /* To the member that admits this machine, or null. */
     json_t *answer;                   /* The first answer of that member, or null. */
 };
