@@ -138,6 +138,9 @@ num_updates="0" admin_epoch="0" have-quorum="1" dc-uuid="1"><configuration><crm_
             self.write(*OLD)
             self.call(line, old)
             self.call(line, new, MUSTER_PACEMAKER="3")
+        self.write()
+        self.call("crm_shadow -b --create work")
+        self.call("crm_shadow -b --reset other", 64, CIB_shadow="work")
         self.call("cibadmin -Q", 64, MUSTER_PACEMAKER="yes")
 
     def test_removed_options_work_unless_the_user_chooses(self):

@@ -365,7 +365,7 @@ run(struct mu_tool *tool, const struct call *call)
 static int
 v3_force_check(const struct call *call, const char *active)
 {
-    if (call->is_forced || !strchr(mu_pcmk_dialect_is_forced_v3() ? "CDr" : "CD", call->what)) {
+    if (call->is_forced || !strchr("CDr", call->what)) {
         return MU_PCMK_OK;
     }
     return fail(
@@ -413,7 +413,7 @@ options_parse(int argc, char **argv, struct call *call)
     if (!call->name) {
         return fail(call, MU_PCMK_NOT_THERE, "No shadow instance provided");
     }
-    if (mu_pcmk_is_v3()) {
+    if (mu_pcmk_is_v3() && (call->what != 'r' || mu_pcmk_dialect_is_forced_v3())) {
         return v3_force_check(call, active);
     }
     if (!call->is_forced && !strchr("sc", call->what) && active && *active &&
