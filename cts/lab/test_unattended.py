@@ -114,6 +114,10 @@ class Unattended(Machines):
         self.assertEqual(self.good(beta, "muster cluster init", False)["join_code"], code)
         self.assertEqual(self.good(far, f"muster cluster join 192.0.2.2 {code} --remote",
                                    False)["warnings"], [])
+        far.run(f"muster cluster stop; cp /etc/systemd/system/pacemaker_remote.service {PACEMAKER}.new;"
+                f" mv {PACEMAKER}.new {PACEMAKER}; systemctl daemon-reload; systemctl start pacemaker")
+        self.refused(far, "muster cluster start", "runs Pacemaker")
+        far.run("systemctl stop pacemaker && muster cluster start")
         self.twice(beta, "muster cluster remove far")
 
         self.good(alpha, f"{line} --no-self-fencing", False)

@@ -106,6 +106,7 @@ class FileRunner:
         os.mkdir(f"{self.folder}/bin")
         for name in ("muster", "crm"):
             os.symlink(PROGRAM, f"{self.folder}/bin/{name}")
+        os.symlink("/bin/false", f"{self.folder}/bin/systemctl")  # This machine's units do not count.
         self.agents = tempfile.mkdtemp(prefix="muster-agents-")
         self.ocf_root = own_agents.make(self.agents)
         os.mkdir(f"{self.ocf_root}/resource.d/muster")

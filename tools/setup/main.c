@@ -106,7 +106,8 @@ run(struct mu_tool *tool, const struct command *command, int argc, char **argv)
     }
     code = code ? code : node_kind_check(tool, command->place);
     if (!code && (command->run == mu_setup_init_run || command->run == mu_setup_join_run ||
-                  command->run == mu_setup_restore_run || command->run == mu_setup_all_start)) {
+                  command->run == mu_setup_admit_run || command->run == mu_setup_restore_run ||
+                  command->run == mu_setup_all_start)) {
         code = pacemaker_check(tool);
     }
     code = code ? code : command->run(tool, argc, argv);

@@ -33,8 +33,8 @@ const char *
 mu_local_daemon_explain_absence(void)
 {
     return exists(MU_REMOTE_KEY_PATH) || exists(MU_REMOTE_KEY_PACEMAKER_PATH)
-               ? "muster-remoted is not running on this remote node; run \"systemctl start "
-                 "muster-remoted\""
+               ? "muster-remoted is not running on this remote node; run \"muster cluster "
+                 "start\""
                : "this machine has not joined a cluster; to get the join command, run \"muster "
                  "cluster add --remote\" on a cluster node";
 }

@@ -77,22 +77,21 @@ is_done_already(struct mu_tool *tool, const char *verb, const char *unit)
 
 /* The units conflict. With muster-pacemaker-compat, they are one unit. */
 static int
-pacemaker_check(struct mu_tool *tool, const char *verb, const char *unit)
+pacemaker_check(struct mu_tool *tool, const char *verb, const char *unit, const char *other)
 {
-    const char *other = mu_local_daemon_is_remote() ? "pacemaker_remote" : "pacemaker";
+    const bool is_enabling = strcmp(verb, "enable") == 0;
+    const bool is_running = (is_enabling || strstr(verb, "start")) &&
+                            is_done_already(tool, "start", other) &&
+                            !is_done_already(tool, "start", unit);
 
-    if (strcmp(verb, "enable") == 0) {
-        if ((is_done_already(tool, "start", other) && !is_done_already(tool, "start", unit)) ||
-            is_done_already(tool, "enable", other)) {
-            mu_tool_warn(tool,
-                         "%s is running or enabled, and conflicts with %s at the next boot; to "
-                         "take its resources over, run \"muster cluster adopt\"; to keep it, run "
-                         "\"muster cluster disable\"",
-                         other, unit);
-        }
-        return MU_TOOL_OK;
+    if (is_enabling && (is_running || is_done_already(tool, "enable", other))) {
+        mu_tool_warn(tool,
+                     "%s is running or enabled, and conflicts with %s at the next boot; to "
+                     "take its resources over, run \"muster cluster adopt\"; to keep it, run "
+                     "\"muster cluster disable\"",
+                     other, unit);
     }
-    if (!strstr(verb, "start") || !is_done_already(tool, "start", other) || is_done_already(tool, "start", unit)) {
+    if (is_enabling || !is_running) {
         return MU_TOOL_OK;
     }
     mu_result_set_changed(tool, false);
@@ -121,7 +120,10 @@ service_control(struct mu_tool *tool, int argc, char **argv)
                             "command on that node: ssh %s %s cluster %s",
                             argv[0], argv[0], tool->program, verb);
     }
-    code = pacemaker_check(tool, verb, unit);
+    code = pacemaker_check(tool, verb, unit, "pacemaker");
+    if (!code && mu_local_daemon_is_remote()) {
+        code = pacemaker_check(tool, verb, unit, "pacemaker_remote");
+    }
     if (!code && is_leaving) {
         block_warn(tool);
         code = mu_no_primary_check_shutdown(tool);
