@@ -151,6 +151,8 @@ class OtherKey(LabTest):
         self.good("configure", "property", "fencing-enabled=false")
         self.lab.shell("node3", f"head -c 256 /dev/urandom >{KEY}; corosync-cfgtool -R")
         self.lab.wait(lambda: self.lab.online("node3") == ["node3"], "node3 is alone")
+        self.lab.shell("node1", "nft 'add table inet f; add chain inet f in { type filter hook input priority 0; };"
+                                " add rule inet f in ip saddr 10.77.0.3 meta l4proto tcp drop'")
         self.assertIn('node "node1" as powered off: it answers',
                       self.tool("cluster", "force-start", "--yes", node="node3").stderr)
         self.good("cluster", "force-start", "--force", "--dry-run", node="node3")
@@ -158,7 +160,7 @@ class OtherKey(LabTest):
         self.lab.stop_daemon("node2")
         for pid in self.lab.processes("node2", "^[^ ]*corosync"):
             os.kill(pid, signal.SIGKILL)
-        self.good("cluster", "force-start", "--yes", node="node3")
+        self.assertIn('"node2" is not powered off', self.done("cluster", "force-start", "--yes", node="node3").stderr)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,11 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/icmp6.h>
+#include <netinet/ip_icmp.h>
 #include <poll.h>
+#include <stddef.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -18,6 +22,7 @@ enum { ROUND_MS = 10, CONNECT_ROUNDS = 100, ROUNDS = 450 };
 struct probe {
     const char *node;
     int stream_fd;
+    int ping_fd;     /* Only root gets one. */
     int datagram_fd; /* -1 once a datagram was rejected. */
     bool is_up;
 };
@@ -29,13 +34,31 @@ struct probes {
 
 /* Returns a connecting socket, or -1. */
 static int
-socket_connect(const struct addrinfo *address, int type)
+socket_connect(const struct addrinfo *address, int type, int protocol)
 {
-    int fd = socket(address->ai_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = socket(address->ai_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
 
     if (fd >= 0 && connect(fd, address->ai_addr, address->ai_addrlen) < 0 && errno != EINPROGRESS) {
         (void)close(fd);
         return -1;
+    }
+    return fd;
+}
+
+/* Returns a socket that receives all ICMP from the address, or -1. Clears the port. */
+static int
+ping_send(const struct addrinfo *address)
+{
+    /* An echo request with its checksum. For IPv6, the kernel computes that. */
+    const bool is_v4 = address->ai_family == AF_INET;
+    const unsigned char echo[8] = {is_v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST, 0, 0xf7, 0xff};
+    int fd;
+
+    /* The port is at the same offset in both families. */
+    memset((char *)address->ai_addr + offsetof(struct sockaddr_in, sin_port), 0, sizeof(in_port_t));
+    fd = socket_connect(address, SOCK_RAW, is_v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
+    if (fd >= 0) {
+        (void)send(fd, echo, sizeof(echo), 0);
     }
     return fd;
 }
@@ -51,8 +74,9 @@ probe_start(struct probes *probes, const char *node, const char *host, uint16_t 
         getaddrinfo(host, mu_text_make(probes->arena, "%u", (unsigned)port), &hints, &address)) {
         return;
     }
-    probe.stream_fd = socket_connect(address, SOCK_STREAM);
-    probe.datagram_fd = socket_connect(address, SOCK_DGRAM);
+    probe.stream_fd = socket_connect(address, SOCK_STREAM, 0);
+    probe.datagram_fd = socket_connect(address, SOCK_DGRAM, 0);
+    probe.ping_fd = ping_send(address);
     freeaddrinfo(address);
     *mu_vec_add(probes->arena, &probes->all) = probe;
 }
@@ -74,26 +98,28 @@ probe_advance(struct probe *probe, int round)
     int error = 0;
 
     if (poll(&stream, 1, 0) > 0) {
-        probe->is_up =
+        probe->is_up |=
             getsockopt(stream.fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)}) == 0 &&
             (error == 0 || error == ECONNREFUSED);
         socket_close(&probe->stream_fd);
     }
+    probe->is_up |= probe->ping_fd >= 0 && recv(probe->ping_fd, &(char){0}, 1, 0) > 0;
     if (!probe->is_up) {
-        return probe->stream_fd >= 0 && round < CONNECT_ROUNDS;
+        return round < CONNECT_ROUNDS;
     }
     /* Corosync ignores an empty datagram. A send reports the rejection of an earlier one. */
-    if (probe->datagram_fd >= 0 && send(probe->datagram_fd, "", 0, 0) < 0 && errno != EAGAIN) {
+    if (probe->datagram_fd >= 0 && send(probe->datagram_fd, "", 0, 0) < 0 &&
+        errno == ECONNREFUSED) {
         socket_close(&probe->datagram_fd);
     }
     return probe->datagram_fd >= 0;
 }
 
-/* Closes the sockets, and returns the first node that runs Corosync, or null. */
-static const char *
+/* Also closes the sockets. */
+static struct mu_corosync_probe_result
 probes_run(struct probes *probes)
 {
-    const char *found = NULL;
+    struct mu_corosync_probe_result found = {0};
     bool is_open = true;
 
     for (int round = 0; is_open && round < ROUNDS; round++) {
@@ -105,8 +131,10 @@ probes_run(struct probes *probes)
     }
     for (size_t i = 0; i < probes->all.count; i++) {
         struct probe *probe = &probes->all.items[i];
+        const char **first = probe->datagram_fd >= 0 ? &found.running : &found.answering;
 
-        found = !found && probe->is_up && probe->datagram_fd >= 0 ? probe->node : found;
+        *first = !*first && probe->is_up ? probe->node : *first;
+        socket_close(&probe->ping_fd);
         socket_close(&probe->stream_fd);
         socket_close(&probe->datagram_fd);
     }
@@ -124,8 +152,8 @@ is_member(const json_t *members, uint32_t id)
     return false;
 }
 
-const char *
-mu_corosync_probe_find_outsider(struct mu_tool *tool, const json_t *members)
+struct mu_corosync_probe_result
+mu_corosync_probe_find_outsiders(struct mu_tool *tool, const json_t *members)
 {
     struct probes probes = {.arena = &tool->arena};
     struct mu_ringconf_summary summary;
@@ -134,7 +162,7 @@ mu_corosync_probe_find_outsider(struct mu_tool *tool, const json_t *members)
     size_t size;
 
     if (!members || mu_tool_read_file(tool, MU_LOCAL_SETTINGS_COROSYNC, &text, &size)) {
-        return NULL;
+        return (struct mu_corosync_probe_result){0};
     }
     mu_ringconf_read(&tool->arena, text, &conf);
     mu_ringconf_summarize(&tool->arena, text, &summary);

@@ -94,8 +94,16 @@ static int
 outsiders_check(struct mu_tool *tool, const json_t *counts)
 {
     const json_t *members = json_object_get(json_object_get(counts, "corosync"), "members");
-    const char *node = tool->is_forced ? NULL : mu_corosync_probe_find_outsider(tool, members);
+    const struct mu_corosync_probe_result found =
+        mu_corosync_probe_find_outsiders(tool, tool->is_forced ? NULL : members);
+    const char *node = found.running;
 
+    if (!node && found.answering) {
+        mu_tool_warn(tool,
+                     "node \"%s\" is not powered off: it answers, although not on its Corosync "
+                     "port; if Corosync runs there with another address, resources will run twice",
+                     found.answering);
+    }
     if (!node) {
         return MU_TOOL_OK;
     }
