@@ -302,10 +302,11 @@ node_add(struct admit *admit, const struct mu_ringconf *conf, const struct candi
             err);
     }
     if (mu_field_is_true(mu_live_node(status, node->name), "online")) {
-        mu_errbuf_set(err,
-                      "node \"%s\" already exists and is a cluster "
-                      "member; give this machine a different host name",
-                      node->name);
+        mu_errbuf_set(
+            err,
+            "node \"%s\" already exists and is a cluster "
+            "member; give this machine a different host name, or, if it replaces that node, wait until the node is fenced",
+            node->name);
         /* The cluster might not have noticed yet that the machine was replaced. */
         return mu_setup_contact_is_node(node->addresses[0], known) ? -EBUSY : -EEXIST;
     }

@@ -156,7 +156,8 @@ plan_print(const struct restore *restore)
                    "  load the configuration when all nodes are online, unless the "
                    "cluster already has resources\n"
                    "If the cluster is still running on machines that this machine cannot "
-                   "reach, its resources will run twice.");
+                   "reach, or on the previous machine of this node, its resources will run twice. "
+                   "To replace a node of a running cluster, use \"muster cluster join\" instead.");
 }
 
 static int
