@@ -1033,9 +1033,16 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
 void
 mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
 {
+    static const char how[] = "the node has rejoined after a reboot";
+    struct mu_state_fence *fence = mu_state_find_fence(apply->state, target->id);
     bool is_unmet = mu_fence_request_is_off_pending(apply->state, target);
 
-    mu_fence_end(apply, target->id, !is_unmet, "the node has rejoined after a reboot");
+    /* A device that has only failed gets no credit. */
+    if (fence && fence->rounds > 0 && !is_unmet &&
+        mu_state_level(apply->state) >= MU_FEATURE_REASON_CODES) {
+        fence->device = how;
+    }
+    mu_fence_end(apply, target->id, !is_unmet, how);
     if (is_unmet) {
         target_set_down(apply, target);
     }
