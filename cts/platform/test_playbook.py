@@ -130,6 +130,7 @@ class Playbook(test_guides.Guides):
         self.assert_no_secret(one.run("journalctl -o export | strings; muster revisions; cat /root/.ansible_async/*"))
 
         self.event_crash("node1")
+        one.process.wait(timeout=60)
         self.assertNotEqual(self.visit(), "node1")
         two.run("muster wait")
         self.assertEqual(self.play(unreachable=("node1",)), ())
