@@ -301,6 +301,28 @@ START_TEST(the_network_bounds_the_pace)
 }
 END_TEST
 
+START_TEST(each_link_of_the_fast_profile_has_a_ping_timeout)
+{
+    struct mu_ringconf_link link = {2, "198.51.100.1", MU_RINGCONF_NO_LINK};
+    struct mu_ringconf conf;
+    char *added;
+    char *text;
+
+    ck_assert_ptr_nonnull(strstr(fresh(), "linknumber: 0\n        knet_ping_interval: 200\n"
+                                          "        knet_ping_timeout: 500\n    }\n"));
+    ck_assert_int_eq(mu_ringconf_set_link(&arena, fresh(), &link, &added, NULL), 0);
+    ck_assert_ptr_nonnull(strstr(added, "linknumber: 2\n        knet_ping_interval: 200\n"));
+    ck_assert_int_eq(mu_ringconf_set_link(&arena, added, &link, &text, NULL), 0);
+    ck_assert_str_eq(text, added);
+    link.addresses = NULL;
+    ck_assert_int_eq(mu_ringconf_set_link(&arena, added, &link, &text, NULL), 0);
+    ck_assert_str_eq(text, fresh());
+    mu_ringconf_read(&arena, text, &conf);
+    ck_assert(mu_token_profile_choose("normal", 0, &conf.pace));
+    ck_assert_ptr_null(strstr(mu_ringconf_format(&arena, &conf, false), "interface"));
+}
+END_TEST
+
 START_TEST(codes_survive_people)
 {
     unsigned char random[MU_INVITE_RANDOM_SIZE] = {0, 1, 33, 3, 250, 31, 6};
@@ -363,6 +385,7 @@ main(void)
     tcase_add_test(tests, a_device_is_written_and_read_again);
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, the_network_bounds_the_pace);
+    tcase_add_test(tests, each_link_of_the_fast_profile_has_a_ping_timeout);
     tcase_add_test(tests, codes_survive_people);
     tcase_add_test(tests, weak_secrets_are_refused);
     suite_add_tcase(suite, tests);

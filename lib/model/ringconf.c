@@ -2,6 +2,7 @@
 #include "model/ringconf.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -367,6 +368,8 @@ qdevice_section_format(struct mu_arena *arena, const char *host)
                 : "";
 }
 
+static char *ping_timers_add(struct mu_arena *arena, char *text, unsigned links);
+
 char *
 mu_ringconf_format(struct mu_arena *arena, const struct mu_ringconf *conf, bool is_container)
 {
@@ -410,7 +413,8 @@ mu_ringconf_format(struct mu_arena *arena, const struct mu_ringconf *conf, bool 
                                     "    allow_knet_handle_fallback: yes\n"
                                     "}\n");
     }
-    return mu_ringconf_set_token_profile(arena, buffer.data, &conf->pace);
+    return ping_timers_add(arena, mu_ringconf_set_token_profile(arena, buffer.data, &conf->pace),
+                           UINT_MAX);
 }
 
 static void
@@ -1085,6 +1089,37 @@ interface_find(const struct lines *lines, int link)
     return (struct interface){0};
 }
 
+/* Gives those of 'links' a usable ping timeout that would get none from the profile. */
+static char *
+ping_timers_add(struct mu_arena *arena, char *text, unsigned links)
+{
+    const struct lines lines = lines_read(arena, text);
+    const struct line *end =
+        MU_FIND(line, lines.items, lines.count,
+                line->is_closing && line->depth == 1 && strcmp(line->section, "totem") == 0);
+    const char *eol = lines.newline;
+    struct mu_ringconf conf;
+    struct edit edit = {0};
+
+    mu_ringconf_read(arena, text, &conf);
+    if (!end || !conf.pace.name || conf.pace.token_ms == 0 ||
+        conf.pace.token_ms / 2 >= MU_TOKEN_PROFILE_PING_TIMEOUT_MS) {
+        return text;
+    }
+    for (int link = 0; link < MU_RINGCONF_LINKS_COUNT_MAX; link++) {
+        if ((links & conf.links) >> link & 1 && interface_find(&lines, link).end == 0) {
+            edit_add_splice(&edit, end->begin, 0,
+                            mu_text_make(arena,
+                                         "    interface {%s        linknumber: %d%s"
+                                         "        knet_ping_interval: %d%s"
+                                         "        knet_ping_timeout: %d%s    }%s",
+                                         eol, link, eol, MU_TOKEN_PROFILE_PING_INTERVAL_MS, eol,
+                                         MU_TOKEN_PROFILE_PING_TIMEOUT_MS, eol, eol));
+        }
+    }
+    return edit_apply(arena, text, &edit);
+}
+
 uint16_t
 mu_ringconf_get_link_port(struct mu_arena *arena, const char *text, int link)
 {
@@ -1212,6 +1247,6 @@ mu_ringconf_set_link(struct mu_arena *arena, const char *text, const struct mu_r
                                mark_format(arena, link->number, link->replaces), lines.newline);
         }
     }
-    *ret_text = buffer.data;
+    *ret_text = ping_timers_add(arena, buffer.data, 1U << link->number);
     return 0;
 }

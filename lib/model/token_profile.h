@@ -24,6 +24,11 @@ enum {
     /* With a quorum device Corosync holds a new ring back until qnetd has given
      * up the lost node: up to 1.5 heartbeats of 8 s. */
     MU_TOKEN_PROFILE_DEVICE_MS = 12000,
+    /* knet pings only once in this time, whatever its settings. With a shorter ping timeout, it
+     * declares healthy links down. The default is half of the token timeout. */
+    MU_TOKEN_PROFILE_PING_INTERVAL_MS = 200,
+    /* Tolerates one lost ping, and changes links before the fastest profile loses a node. */
+    MU_TOKEN_PROFILE_PING_TIMEOUT_MS = 500,
 };
 
 /* Sets '*ret_pace' for the profile 'name' in a network with this round trip; 0 us: not measured.

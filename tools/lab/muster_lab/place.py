@@ -137,8 +137,11 @@ def corosync_conf(options):
     lines = [
         "totem {", " version: 2", f" cluster_name: {options['lab']}",
         " transport: knet", f" crypto_cipher: {cipher}", f" crypto_hash: {digest}",
-        f" token: {options['token_ms']}", " token_coefficient: 0", "}",
-        "nodelist {"]
+        f" token: {options['token_ms']}", " token_coefficient: 0"]
+    if options["token_ms"] < 1000:  # As for the profile "fast"; see lib/model/token_profile.h.
+        lines += [" interface {", "  linknumber: 0", "  knet_ping_interval: 200",
+                  "  knet_ping_timeout: 500", " }"]
+    lines += ["}", "nodelist {"]
     for number, node in enumerate(node_names(options["count"]), 1):
         lines += [" node {", f"  ring0_addr: {address_of(options, node)}",
                   f"  name: {node}", f"  nodeid: {number}", " }"]
