@@ -415,6 +415,39 @@ START_TEST(a_quorum_device_needs_a_vote_and_ffsplit_an_even_number)
 }
 END_TEST
 
+START_TEST(a_ping_timeout_must_exceed_the_interval_of_knet)
+{
+    machines[0].ping_timeout_ms = 175;
+    machines[1].ping_timeout_ms = 500;
+    judge();
+    ck_assert_int_eq(told("a", "ping timeout of 175 ms"), 1);
+    ck_assert_uint_eq(findings.count, 1);
+}
+END_TEST
+
+START_TEST(many_remote_nodes_need_higher_kernel_limits)
+{
+    struct mu_config config = *snapshot->config;
+    struct mu_config_node *nodes = mu_arena_new(&arena, struct mu_config_node, 1002);
+
+    machines[0].neighbors_max = machines[0].files_max = 1024;
+    machines[1].neighbors_max = machines[1].files_max = 8192;
+    judge();
+    ck_assert_uint_eq(findings.count, 0);
+    for (uint32_t i = 0; i < 1002; i++) {
+        nodes[i] = config.nodes[i % 2];
+        nodes[i].remote_kind = i < 2 ? MU_REMOTE_KIND_NONE : MU_REMOTE_KIND_REMOTE;
+    }
+    config.nodes = nodes;
+    config.nodes_count = 1002;
+    snapshot->config = &config;
+    judge();
+    ck_assert_int_eq(told("a", "holds 1024 entries (gc_thresh3): if the 1000 remote nodes"), 1);
+    ck_assert_int_eq(told("a", "may open 1024 files"), 1);
+    ck_assert_uint_eq(findings.count, 2);
+}
+END_TEST
+
 START_TEST(only_a_delay_that_differs_prevents_a_fence_race)
 {
     static const struct {
@@ -546,6 +579,8 @@ main(void)
     tcase_add_test(tcase, two_nodes_without_a_delay_are_warned_of_a_fence_race);
     tcase_add_test(tcase, a_stop_timeout_is_compared_with_the_unit_of_each_node);
     tcase_add_test(tcase, a_missing_program_is_found_unless_the_cluster_mounts_it);
+    tcase_add_test(tcase, a_ping_timeout_must_exceed_the_interval_of_knet);
+    tcase_add_test(tcase, many_remote_nodes_need_higher_kernel_limits);
     tcase_add_test(tcase, a_quorum_device_needs_a_vote_and_ffsplit_an_even_number);
     tcase_add_test(tcase, there_is_no_fence_race_if_only_one_side_keeps_quorum);
     tcase_add_loop_test(tcase, only_a_delay_that_differs_prevents_a_fence_race, 0, 5);

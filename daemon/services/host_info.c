@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/limits.h"
@@ -206,6 +207,31 @@ files_build(cmap_handle_t handle)
     return report;
 }
 
+/* Returns the shortest ping timeout of all links; 0: unknown. */
+static uint32_t
+ping_timeout_find(cmap_handle_t handle)
+{
+    uint32_t shortest_ms = 0;
+
+    for (unsigned i = 0; i < LINKS_COUNT_MAX; i++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        char *address = NULL;
+        uint32_t ms = 0;
+
+        /* The runtime keys of a removed link remain. */
+        mu_text_format(key, sizeof(key), "nodelist.node.0.ring%u_addr", i);
+        if (mu_ring_map_get_string(handle, key, &address) != CS_OK) {
+            continue;
+        }
+        free(address);
+        mu_text_format(key, sizeof(key), "runtime.config.totem.interface.%u.knet_ping_timeout", i);
+        if (cmap_get_uint32(handle, key, &ms) == CS_OK && (shortest_ms == 0 || ms < shortest_ms)) {
+            shortest_ms = ms;
+        }
+    }
+    return shortest_ms;
+}
+
 /* What Corosync says; nothing when it does not answer. */
 static void
 ring_add(json_t *facts, uint32_t node_id)
@@ -229,6 +255,7 @@ ring_add(json_t *facts, uint32_t node_id)
     free(failover);
     (void)json_object_set_new(facts, "round_trip_us",
                               json_integer((json_int_t)round_trip_find()));
+    (void)json_object_set_new(facts, "ping_timeout_ms", json_integer(ping_timeout_find(handle)));
     (void)json_object_set_new(facts, "links", links_build(handle, node_id));
     (void)json_object_set_new(facts, "quorum", quorum_build(handle, node_id));
     (void)json_object_set_new(facts, "corosync", files_build(handle));
@@ -250,6 +277,29 @@ self_fencing_build(void)
     return facts;
 }
 
+/* Only the initial network namespace shows the size of the neighbor tables. */
+static void
+limits_add(json_t *facts)
+{
+    static const char *const paths[] = {"/proc/sys/net/ipv4/neigh/default/gc_thresh3",
+                                        "/proc/sys/net/ipv6/neigh/default/gc_thresh3"};
+    struct rlimit files;
+    long smallest = 0;
+
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        char text[32] = "";
+        long size = mu_file_read(paths[i], 0, text, sizeof(text) - 1) > 0 ? strtol(text, NULL, 10) : 0;
+
+        smallest = size > 0 && (smallest == 0 || size < smallest) ? size : smallest;
+    }
+    if (smallest > 0) {
+        (void)json_object_set_new(facts, "neighbors_max", json_integer(smallest));
+    }
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < INT32_MAX) {
+        (void)json_object_set_new(facts, "files_max", json_integer((json_int_t)files.rlim_cur));
+    }
+}
+
 char *
 mu_host_info_make(const struct mu_host_info_context *context)
 {
@@ -267,6 +317,7 @@ mu_host_info_make(const struct mu_host_info_context *context)
     }
     (void)json_object_set_new(facts, "alerts", alerts_build(context));
     (void)json_object_set_new(facts, "self_fencing", self_fencing_build());
+    limits_add(facts);
     ring_add(facts, context->node_id);
     text = json_dumps(facts, JSON_COMPACT);
     json_decref(facts);

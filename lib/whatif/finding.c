@@ -813,6 +813,53 @@ judge_disks(const struct mu_machine *machine, struct mu_diagnostics *findings)
 }
 
 static void
+judge_ping_timeout(const struct mu_machine *machine, struct mu_diagnostics *findings)
+{
+    if (machine->ping_timeout_ms > 0 &&
+        machine->ping_timeout_ms <= MU_TOKEN_PROFILE_PING_INTERVAL_MS * 5 / 4) {
+        mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node,
+                       mu_text_make(findings->arena,
+                                    "in the totem section of corosync.conf on all nodes, give each "
+                                    "link an interface section with linknumber, "
+                                    "\"knet_ping_interval: %d\" and \"knet_ping_timeout: %d\", "
+                                    "and run \"corosync-cfgtool -R\"",
+                                    MU_TOKEN_PROFILE_PING_INTERVAL_MS,
+                                    MU_TOKEN_PROFILE_PING_TIMEOUT_MS),
+                       "a Corosync link has a ping timeout of %lld ms, but is pinged only every %d "
+                       "ms: it can be declared down while healthy, and a node fenced",
+                       (long long)machine->ping_timeout_ms, MU_TOKEN_PROFILE_PING_INTERVAL_MS);
+    }
+}
+
+/* After a failure, one member can hold the connections of all remote nodes. */
+static void
+judge_kernel_limits(const struct mu_config *config, const struct mu_machine *machine,
+                    struct mu_diagnostics *findings)
+{
+    enum { RESERVE = 256 }; /* For clients, other members and agents. */
+    long long remotes = 0;
+
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        remotes += config->nodes[i].remote_kind != MU_REMOTE_KIND_NONE;
+    }
+    if (remotes > 0 && machine->neighbors_max > 0 && machine->neighbors_max < remotes + RESERVE) {
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
+                       "set net.ipv4.neigh.default.gc_thresh2 to 4096 and gc_thresh3 to 8192 in "
+                       "/etc/sysctl.d, and the same for ipv6",
+                       "the kernel's neighbor table holds %lld entries (gc_thresh3): if the %lld "
+                       "remote nodes are on a local subnet, it can overflow and cut off nodes "
+                       "and clients",
+                       (long long)machine->neighbors_max, remotes);
+    }
+    if (remotes > 0 && machine->files_max > 0 && machine->files_max < remotes + RESERVE) {
+        mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
+                       "start musterd with a limit of 8192, such as LimitNOFILE in its unit",
+                       "musterd may open %lld files, which is too few for %lld remote nodes",
+                       (long long)machine->files_max, remotes);
+    }
+}
+
+static void
 judge_versions(const struct mu_machine *machines, uint32_t count,
                struct mu_diagnostics *findings)
 {
@@ -1031,6 +1078,8 @@ mu_finding_judge_machines(const struct mu_finding_view *view,
         judge_alerts(machine, findings);
         judge_clock(machine, findings);
         judge_disks(machine, findings);
+        judge_ping_timeout(machine, findings);
+        judge_kernel_limits(view->snapshot->config, machine, findings);
         if (machine->hostname && !machine->is_remote &&
             strcmp(machine->hostname, machine->node) != 0) {
             mu_finding_add(findings, MU_SEVERITY_NOTICE, machine->node,

@@ -185,6 +185,9 @@ machine_read(struct check *check, struct mu_machine *machine,
     machine->token_ms = mu_field_number(facts, "token_ms");
     machine->failover = mu_field_text(facts, "failover");
     machine->round_trip_us = mu_field_number(facts, "round_trip_us");
+    machine->ping_timeout_ms = mu_field_number(facts, "ping_timeout_ms");
+    machine->neighbors_max = mu_field_number(facts, "neighbors_max");
+    machine->files_max = mu_field_number(facts, "files_max");
     machine->is_clock_synchronized =
         mu_field_is_true(facts, "clock_synchronized");
     machine->addresses =
