@@ -24,9 +24,10 @@
 #include "wire/msg.h"
 
 enum {
-    CIB_WRITER = 0,    /* The others write scheduler inputs. */
-    WRITERS_COUNT = 5, /* An input for which none is free is left out. */
-    REAP_MS = 200,     /* Also the least time between two copies of the CIB. */
+    CIB_WRITER = 0,          /* The others write scheduler inputs. */
+    WRITERS_COUNT = 9,       /* An input for which none is free is left out. */
+    REAP_MS = 200,           /* Also the longest delay of a copy of the CIB. */
+    INPUT_DELAY_US = 100000, /* The actions of the plan come first. */
     WRITER_SECONDS_MAX = 120,
     WRITER_PRIORITY = 10,
     EXIT_WAIT_MS = 3000,
@@ -92,6 +93,7 @@ writer_run(const struct mu_pcmk_files *files, bool is_input)
 
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     if (is_input) {
+        (void)usleep(INPUT_DELAY_US);
         context.snapshot = mu_core_make_snapshot(files->core, &arena, context.wall_ms);
     }
     json_decref(mu_show_cib_apart(&context, is_input, &arena, &xml));
@@ -169,14 +171,22 @@ writers_reap(struct mu_pcmk_files *files)
     return is_running;
 }
 
+static bool
+is_cib_outdated(const struct mu_pcmk_files *files)
+{
+    const struct mu_state *state = mu_core_get_state(files->core);
+
+    return state && state->config &&
+           (state->config_epoch != files->epoch ||
+            !mu_digest_is_equal(state->config_digest, files->digest));
+}
+
 static void
 cib_update(struct mu_pcmk_files *files)
 {
     const struct mu_state *state = mu_core_get_state(files->core);
 
-    if (!files->writers[CIB_WRITER] && state && state->config &&
-        (state->config_epoch != files->epoch ||
-         !mu_digest_is_equal(state->config_digest, files->digest))) {
+    if (!files->writers[CIB_WRITER] && is_cib_outdated(files)) {
         files->epoch = state->config_epoch;
         files->digest = state->config_digest;
         writer_start(files, CIB_WRITER);
@@ -314,5 +324,10 @@ mu_pcmk_files_update(struct mu_pcmk_files *files)
     }
     files->has_plan = false;
     files->has_actions = false;
-    cib_update(files);
+    /* The copy must not delay the actions that a change causes. */
+    if (is_cib_outdated(files) && mu_core_is_idle(files->core)) {
+        cib_update(files);
+    } else if (is_cib_outdated(files)) {
+        timer_arm(files);
+    }
 }
