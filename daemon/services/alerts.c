@@ -302,6 +302,14 @@ mu_alerts_check_while_inactive(struct mu_alerts *alerts, const struct mu_core *c
     return mu_instant_after(moment.now, WAIT_CHECK_MS);
 }
 
+static bool
+has_alerts(const struct mu_core *core)
+{
+    const struct mu_config *config = mu_core_get_state(core)->config;
+
+    return config && config->alerts_count > 0;
+}
+
 struct mu_instant
 mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
                      const struct mu_zone *zone)
@@ -314,7 +322,18 @@ mu_alerts_scan_state(struct mu_alerts *alerts, const struct mu_core *core,
     if (mu_core_get_phase(core) != MU_CORE_ACTIVE) {
         return MU_INSTANT_NEVER; /* The local state is stale, or not the cluster's. */
     }
+    if (!has_alerts(core)) {
+        alerts->is_unscanned = true;
+        return MU_INSTANT_NEVER;
+    }
     mu_arena_reset(&alerts->scratch);
+    if (alerts->is_unscanned) {
+        /* What happened before the first alert was configured is no event. */
+        (void)mu_alert_find_events(&alerts->queue.seen, mu_core_get_state(core), moment.node_id,
+                                   &alerts->scratch);
+        alerts->is_unscanned = false;
+        save_after_scan(alerts, false);
+    }
     lost = mu_alert_queue_add_events(&alerts->queue, mu_core_get_state(core), &moment,
                                      &alerts->scratch, &is_changed);
     overflow_log(alerts, lost);

@@ -36,6 +36,7 @@ struct mu_alerts {
     uint32_t ended_count;
     uint32_t ended_capacity;
     struct mu_alerts_trial test; /* The newest; one at a time. */
+    bool is_unscanned;           /* The state has changed while no alert was configured. */
     bool is_overflow_logged;
     bool has_user;
     struct mu_spawn_user user;
