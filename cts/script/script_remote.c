@@ -91,6 +91,12 @@ member_act(struct mu_sim *sim, uint32_t member, char *const *words, unsigned cou
     } else if (strcmp(words[0], "fence-remote") == 0 && count == 3) {
         event.request = (struct mu_request){.type = MU_REQUEST_FENCE,
                                             .node = mu_arena_strdup(&sim->world.arena, words[2])};
+    } else if (strcmp(words[0], "refresh-remote") == 0 && count == 4) {
+        event.request =
+            (struct mu_request){.type = MU_REQUEST_CLEANUP,
+                                .is_all = true,
+                                .resource = mu_arena_strdup(&sim->world.arena, words[2]),
+                                .node = mu_arena_strdup(&sim->world.arena, words[3])};
     } else if (strcmp(words[0], "terminate") == 0 && count == 3) {
         event.request = (struct mu_request){.type = MU_REQUEST_ATTRIBUTE,
                                             .node = mu_arena_strdup(&sim->world.arena, words[2]),

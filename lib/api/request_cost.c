@@ -68,6 +68,9 @@ mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_
     for (uint32_t i = 0; i < state->node_histories_count; i++) {
         rows += state->node_histories[i].count;
     }
+    for (uint32_t i = 0; i < state->inactive_count; i++) {
+        rows += mu_node_set_count(&state->inactive[i].nodes);
+    }
     return state->config_xml.size <= CONFIG_SIZE_MAX && rows <= HISTORY_ROWS_MAX &&
            is_node_state_small(state);
 }

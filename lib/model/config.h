@@ -418,6 +418,8 @@ struct mu_config {
                                        the connections of guest nodes. */
     uint32_t resources_count;
     struct mu_index resources_index; /* Id to index into 'resources'. */
+    const uint32_t *devices; /* The indexes of the fence devices in 'resources', ascending. */
+    uint32_t devices_count;
     const struct mu_config_location *locations;
     uint32_t locations_count;
     const struct mu_config_colocation *colocations;

@@ -95,6 +95,21 @@ properties_read(struct mu_config_reader *reader)
     config->op_defaults = defaults_read(reader, "op_defaults");
 }
 
+static void
+devices_index(struct mu_arena *arena, struct mu_config *config)
+{
+    MU_VEC(uint32_t) devices = {0};
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (config->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+            config->resources[i].agent_class == MU_AGENT_FENCE) {
+            *mu_vec_add(arena, &devices) = i;
+        }
+    }
+    config->devices = devices.items;
+    config->devices_count = (uint32_t)devices.count;
+}
+
 int
 mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
                enum mu_config_strictness strictness,
@@ -134,6 +149,7 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
     if (reader.result < 0) {
         return reader.result;
     }
+    devices_index(arena, reader.config);
     reader.config->warnings = reader.warnings.items;
     reader.config->warnings_count = (uint32_t)reader.warnings.count;
     reader.config->faults = reader.faults.items;

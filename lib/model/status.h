@@ -18,6 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/node_set.h"
 #include "base/pair.h"
 #include "model/config.h"
 #include "model/op.h"
@@ -104,6 +105,12 @@ struct mu_status_resource {
     int64_t shutdown_lock_ms; /* Wall clock; 0: not locked. */
     const struct mu_status_op *ops;
     uint32_t ops_count;
+};
+
+/* The history that many remote nodes have of a resource; see model/inactive.h. */
+struct mu_status_inactive {
+    struct mu_status_resource history;
+    struct mu_node_set nodes;
 };
 
 enum mu_join { /* As in node_state/join. */
@@ -217,6 +224,9 @@ struct mu_status_duration {
 struct mu_status {
     struct mu_status_node *nodes;
     uint32_t nodes_count;
+    struct mu_status_inactive *inactive; /* Sorted by id. */
+    uint32_t inactive_count;
+    bool has_probe_sets; /* The cluster can run the actions of sched/probe_set.h. */
     struct mu_status_ticket *tickets;
     uint32_t tickets_count;
     struct mu_status_flight *flights;

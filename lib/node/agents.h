@@ -56,7 +56,6 @@ struct mu_core_recurring {
     struct mu_instant reported;    /* When a change was last sent. */
     int64_t reported_call_id;      /* Of the history entry that this change replaces. */
     bool is_expedited;             /* It runs again as soon as it has finished. */
-    bool is_wanted;                /* Seen in the state in this pass. */
     struct mu_instant rests_until; /* A plan is about to cancel it; or 0. */
     bool is_to_choose;             /* It has not run since a demotion; see no_primary.c. */
 };

@@ -14,6 +14,7 @@
 
 static const int64_t TICK_MS = 1000;
 static const int64_t TICK_MS_MIN = 20;
+static const uint32_t TIMED_OPS_MAX = 64;
 static const int64_t HOLD_MS_MAX = 30000;
 static const int64_t CHECK_MS = 5000;
 static const int64_t DECIDE_LOST_MS = 2000;
@@ -64,7 +65,8 @@ static int64_t
 cluster_deadline_ms(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    int64_t due_ms = mu_runner_deadline(state);
+    /* The regular TICK is precise enough for that many deadlines. */
+    int64_t due_ms = state->pending_ops_count > TIMED_OPS_MAX ? INT64_MAX : mu_runner_deadline(state);
     int64_t fence_ms = mu_fence_deadline(state);
 
     due_ms = fence_ms < due_ms ? fence_ms : due_ms;
@@ -155,8 +157,13 @@ is_waiting_for_nodes(const struct mu_state *state)
         state->time_ms - state->quorate_since_ms >= MU_STATE_UNSEEN_GRACE_MS) {
         return false;
     }
-    return MU_ANY(node, state->nodes, state->nodes_count,
-                  mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNKNOWN);
+    for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL); node;
+         node = mu_remotes_next_voter(state, node)) {
+        if (node->state == MU_NODE_STATE_UNKNOWN) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Whether nodes have just been lost that may be well, and are not being fenced yet:
@@ -373,6 +380,30 @@ fence_cause_add(const struct mu_plan *plan, const struct mu_action *from,
     }
 }
 
+/* The scheduler sorts the nodes by name, and the state by id. */
+static void
+probe_sets_fill(const struct mu_state *state, const struct mu_status *status,
+                const struct mu_plan *plan, struct mu_arena *arena, struct mu_body_decide *decide)
+{
+    uint32_t *positions;
+
+    if (!MU_ANY(action, plan->actions, decide->actions_count, action->nodes)) {
+        return;
+    }
+    positions = mu_arena_new(arena, uint32_t, status->nodes_count);
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        positions[i] =
+            (uint32_t)(mu_state_find_node_by_name(state, status->nodes[i].name) - state->nodes);
+    }
+    for (uint32_t i = 0; i < decide->actions_count; i++) {
+        if (plan->actions[i].nodes) {
+            decide->actions[i].nodes = mu_arena_new(arena, struct mu_node_set, 1);
+            *decide->actions[i].nodes =
+                mu_node_set_permute(plan->actions[i].nodes, positions, status->nodes_count);
+        }
+    }
+}
+
 static struct mu_body_decide
 decide_make(struct mu_core *core, const struct mu_snapshot *snapshot,
             const struct mu_plan *plan)
@@ -390,6 +421,7 @@ decide_make(struct mu_core *core, const struct mu_snapshot *snapshot,
                     &core->coordination.plan_arena, &decide.actions[i]);
         fence_cause_add(plan, &plan->actions[i], &decide.actions[i]);
     }
+    probe_sets_fill(&core->state, snapshot->status, plan, &core->coordination.plan_arena, &decide);
     return decide;
 }
 

@@ -109,10 +109,13 @@ is_by_former_agent(const struct mu_core *core, const struct mu_pending_op *fligh
 void
 mu_execution_report(struct mu_core *core, struct mu_body_result *result)
 {
-    struct mu_outbox_entry *owed =
-        mu_outbox_enqueue(core, MU_MSG_RESULT, MU_LANE_RESULT,
-                          mu_body_encode(&core->scratch, mu_body_result, result));
+    const struct mu_pending_op *op = mu_state_find_pending_op(&core->state, result->op_id);
+    /* There is a probe for each remote node and resource. */
+    const bool is_batched = op && op->sequence != 0 && op->task == MU_TASK_MONITOR;
+    struct mu_outbox_entry *owed = (is_batched ? mu_outbox_add : mu_outbox_enqueue)(
+        core, MU_MSG_RESULT, MU_LANE_RESULT, mu_body_encode(&core->scratch, mu_body_result, result));
 
+    owed->is_batched = is_batched;
     owed->op_id = result->op_id;
 }
 

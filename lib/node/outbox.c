@@ -6,6 +6,7 @@
 #include "base/panic.h"
 #include "node/core_private.h"
 #include "replica/difference.h"
+#include "replica/feature.h"
 
 /* A sending that was not delivered to ourselves within this time is taken to
  * be lost (Corosync drops accepted messages when it is overloaded). A long one
@@ -148,7 +149,7 @@ is_heartbeat(struct mu_core *core, const struct mu_core_held *message)
 }
 
 static void
-message_apply(struct mu_core *core, const struct mu_core_held *message)
+single_message_apply(struct mu_core *core, const struct mu_core_held *message)
 {
     struct mu_apply apply =
         mu_core_make_apply(core, message->node_id, message->incarnation);
@@ -192,6 +193,31 @@ message_apply(struct mu_core *core, const struct mu_core_held *message)
     mu_core_settle_outcomes(core, &apply);
 }
 
+static bool
+has_batches(const struct mu_core *core)
+{
+    return mu_state_level(&core->state) >= MU_FEATURE_PROBE_SETS;
+}
+
+/* A batch can arrive after a member of release 0.3 has joined, which ignores it. So do all others,
+ * and that view has made its sender repeat the results. */
+static void
+message_apply(struct mu_core *core, const struct mu_core_held *message)
+{
+    struct mu_core_held result = *message;
+    struct mu_reader reader;
+
+    if (message->type != MU_MSG_RESULTS) {
+        single_message_apply(core, message);
+        return;
+    }
+    result.type = MU_MSG_RESULT;
+    mu_reader_init(&reader, message->body);
+    while (has_batches(core) && (result.body = mu_reader_span(&reader)).size > 0) {
+        single_message_apply(core, &result);
+    }
+}
+
 static void
 message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
                  const struct mu_core_held *message)
@@ -230,8 +256,8 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
     case MU_MSG_JOBS:
     case MU_MSG_LINKS:
     case MU_MSG_EXTEND:
+    case MU_MSG_RESULTS:
         break;
-        return;
     }
     if (!core->membership.is_decided) {
         return;
@@ -341,7 +367,9 @@ mu_outbox_add(struct mu_core *core, enum mu_msg_type type, enum mu_lane lane, st
 {
     struct mu_outbox_entry *owed;
 
-    outbox_tidy(core);
+    if (type != MU_MSG_RESULT) { /* Every delivery tidies, too. */
+        outbox_tidy(core);
+    }
     owed = mu_vec_add(&core->outbox.arena, &core->outbox.entries);
     owed->type = type;
     owed->lane = lane;
@@ -372,14 +400,56 @@ patience_ms(const struct mu_outbox_entry *owed)
                : RESEND_MS + (int64_t)(owed->body.size / BYTES_PER_MS);
 }
 
+static bool
+is_awaiting_batch(const struct mu_outbox_entry *owed)
+{
+    return owed->is_batched && owed->sequence == 0 && !owed->is_done;
+}
+
+/* As in Nagle's algorithm, results wait only while an earlier batch is under way. */
+static void
+batch_send(struct mu_core *core)
+{
+    struct mu_outbox_entry *entries = core->outbox.entries.items;
+    const size_t count = core->outbox.entries.count;
+    struct mu_writer writer;
+    uint64_t sequence;
+
+    if (MU_ANY(one, entries, count, one->is_batched && one->sequence != 0 && !one->is_done) ||
+        !MU_ANY(one, entries, count, is_awaiting_batch(one))) {
+        return;
+    }
+    mu_writer_init(&writer, &core->scratch);
+    for (size_t i = 0; i < count; i++) {
+        if (is_awaiting_batch(&entries[i])) {
+            mu_writer_span(&writer, entries[i].body);
+        }
+    }
+    sequence = mu_outbox_send(core, MU_MSG_RESULTS, MU_LANE_RESULT, mu_writer_get(&writer));
+    for (size_t i = 0; i < count; i++) {
+        if (is_awaiting_batch(&entries[i])) {
+            entries[i].sequence = sequence;
+            entries[i].sent = core->now;
+        }
+    }
+}
+
 void
 mu_outbox_resend(struct mu_core *core, bool is_all)
 {
+    const bool is_batching = !is_all && has_batches(core);
+
+    if (core->phase != MU_CORE_ACTIVE) {
+        return;
+    }
+    if (is_batching) {
+        batch_send(core);
+    }
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
-        if (owed->is_done || core->phase != MU_CORE_ACTIVE ||
-            mu_client_is_outdated(core, owed)) {
+        if (owed->is_done || (is_batching && is_awaiting_batch(owed)) ||
+            (owed->is_request && mu_client_is_outdated(core, owed))) {
             continue;
         }
         if (is_all || (owed->sequence == 0 && owed->sent.ms <= core->now.ms) ||
@@ -406,13 +476,15 @@ struct mu_instant
 mu_outbox_deadline(const struct mu_core *core)
 {
     struct mu_instant deadline = MU_INSTANT_NEVER;
+    bool is_batch_sent = false;
 
     for (size_t i = 0; i < core->outbox.entries.count; i++) {
         const struct mu_outbox_entry *owed = &core->outbox.entries.items[i];
 
-        if (owed->is_done) {
+        if (owed->is_done || (is_batch_sent && is_awaiting_batch(owed))) {
             continue;
         }
+        is_batch_sent |= owed->is_batched && owed->sequence != 0 && has_batches(core);
         deadline = mu_instant_min(deadline, owed->deadline);
         if (core->phase == MU_CORE_ACTIVE) {
             deadline = mu_instant_min(

@@ -62,6 +62,7 @@ struct mu_outbox_entry {
     bool is_force;          /* Asks for forced operation. */
     bool is_delivered;      /* The newest sending, to ourselves. */
     bool is_doubtful;       /* Others may have taken an earlier sending. */
+    bool is_batched;        /* A RESULT that can wait for the delivery of the previous batch. */
     bool is_done;
     struct mu_instant sent; /* Or delivered. */
     struct mu_instant deadline; /* When the client is told; or NEVER. */

@@ -146,16 +146,12 @@ mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
 static void
 recurring_add(struct mu_core *core, struct mu_agents *agents, const struct mu_state_history *row)
 {
-    struct mu_core_recurring *recurring = recurring_find(agents, row->op);
+    struct mu_core_recurring *recurring = NULL;
     int64_t half_ms = row->op.interval_ms / 2;
     struct mu_params params = {.has_origin = false};
     uint32_t primitive;
     uint64_t spread;
 
-    if (recurring) {
-        recurring->is_wanted = true;
-        return;
-    }
     for (size_t i = 0; i < agents->recurring.count && !recurring; i++) {
         if (!agents->recurring.items[i].op.resource[0]) {
             recurring = &agents->recurring.items[i];
@@ -164,7 +160,7 @@ recurring_add(struct mu_core *core, struct mu_agents *agents, const struct mu_st
     if (!recurring) {
         recurring = mu_vec_add(&core->execution.arena, &agents->recurring);
     }
-    *recurring = (struct mu_core_recurring){.is_wanted = true};
+    *recurring = (struct mu_core_recurring){0};
     mu_op_copy_to_buffer(&recurring->op, row->op);
     spread = mu_digest_of(row->op.resource, strlen(row->op.resource)).low ^
              (agents->link ? agents->node_id : 0);
@@ -184,22 +180,28 @@ monitors_refresh(struct mu_core *core, struct mu_agents *agents)
 {
     const struct mu_state_node_history *history =
         mu_state_node_history(&core->state, agents->node_id);
+    bool *is_listed = mu_arena_new(&core->scratch, bool, history->count + 1);
 
     agents->serial = core->execution.serial;
     for (size_t i = 0; i < agents->recurring.count; i++) {
-        agents->recurring.items[i].is_wanted = false;
+        struct mu_core_recurring *recurring = &agents->recurring.items[i];
+        const struct mu_state_history *row =
+            recurring->op.resource[0]
+                ? history_row_find(core, agents->node_id, mu_op_from_buffer(&recurring->op))
+                : NULL;
+
+        if (row) {
+            is_listed[row - history->rows] = true;
+        } else {
+            recurring->op.resource[0] = '\0';
+        }
     }
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (row->slot == MU_SLOT_RECURRING &&
+        if (row->slot == MU_SLOT_RECURRING && !is_listed[i] &&
             !mu_config_is_connection(row->agent.provider, row->agent.type)) {
             recurring_add(core, agents, row);
-        }
-    }
-    for (size_t i = 0; i < agents->recurring.count; i++) {
-        if (!agents->recurring.items[i].is_wanted) {
-            agents->recurring.items[i].op.resource[0] = '\0';
         }
     }
 }

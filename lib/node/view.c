@@ -15,6 +15,7 @@
 #include "node/core_private.h"
 #include "node/provisional.h"
 #include "replica/fence.h"
+#include "replica/remotes.h"
 
 /* A joiner that has not got the state within this time begins anew. */
 static const int64_t SYNC_MS = 15000;
@@ -1034,8 +1035,9 @@ is_nodelist_news(const struct mu_core *core)
                               mu_apply_may_rename(state, listed->name)
                         : mu_apply_may_add_voter(state);
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        is_news |= mu_apply_is_unlisted(&state->nodes[i], core->nodelist, core->nodelist_count);
+    for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL); node;
+         node = mu_remotes_next_voter(state, node)) {
+        is_news |= mu_apply_is_unlisted(node, core->nodelist, core->nodelist_count);
     }
     return is_news;
 }

@@ -113,12 +113,16 @@ has_history(const struct mu_state *state, uint32_t node_id, const char *id)
 static bool
 might_probe_be_pending(const struct mu_state *state, uint32_t node_id)
 {
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+
     if (state->is_plan_dropped || state->plan_version != state->version) {
         return true;
     }
     return MU_ANY(action, state->actions, state->actions_count,
-                  action->node_id == node_id && action->task == MU_TASK_MONITOR &&
-                      action->op.interval_ms == 0 && action->run != MU_RUN_DONE);
+                  mu_state_is_probe(action) && action->run != MU_RUN_DONE &&
+                      (action->nodes && node
+                           ? mu_node_set_has(action->nodes, (uint32_t)(node - state->nodes))
+                           : action->node_id == node_id));
 }
 
 /* Returns whether the scheduler probes the primitive on every member; see sched/probe.c. To wait

@@ -110,6 +110,7 @@ mask_message(struct mu_redaction *redaction, const struct mu_applied_message *me
     case MU_MSG_TICK:
     case MU_MSG_STORED:
     case MU_MSG_EXTEND:
+    case MU_MSG_RESULTS:      /* Recorded one by one. */
         return message->body; /* No user and no agent writes into these. */
     case MU_MSG_HELLO:
     case MU_MSG_EXCLUDE:

@@ -47,6 +47,7 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
             i++;
         }
     }
+    mu_state_forget_inactive(state, node->id);
     history = mu_state_get_node_history(state, node->id);
     if (!history) {
         return;
@@ -266,6 +267,7 @@ mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
     case MU_MSG_SNAPSHOT:
     case MU_MSG_LOAD:
     case MU_MSG_LOADS:
+    case MU_MSG_RESULTS:
         break; /* These belong to lib/node. */
     }
 }

@@ -69,6 +69,7 @@ struct mu_apply {
     MU_VEC(struct mu_outcome) outcomes;
     struct mu_revision_author forced_by; /* With has_forced_start; on 'scratch'. */
     bool has_forced_start;       /* A user's force-start was applied. */
+    bool has_new_probe_set; /* The runner has yet to offer it to all nodes. */
     bool has_full_cleanup;       /* A cleanup of all resources on all nodes was applied. */
 };
 

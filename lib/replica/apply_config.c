@@ -19,6 +19,7 @@
 #include "replica/difference.h"
 #include "replica/failure_record.h"
 #include "replica/fence.h"
+#include "replica/inactive_set.h"
 #include "replica/removed.h"
 #include "replica/revision.h"
 #include "wire/delta.h"
@@ -516,7 +517,9 @@ proposal_commit(struct mu_apply *apply)
     if (mu_apply_is_fencing_only(state)) {
         mu_fence_retry(state);
     }
+    mu_inactive_set_expand_changed(state);
     mu_removed_record_primitives(state, &former);
+    mu_inactive_set_drop_removed(state);
     mu_state_forget_durations(state);
     mu_failure_record_revise(apply);
     mu_state_forget_locks(state);

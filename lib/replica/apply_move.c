@@ -146,9 +146,9 @@ mu_apply_moves_doubt(struct mu_state *state, const struct mu_state_node *node,
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
     bool is_any = false;
-    uint32_t i = 0;
+    uint32_t i = resource ? mu_state_find_first_row(history, resource) : 0;
 
-    while (i < history->count) {
+    while (i < history->count && (!resource || strcmp(history->rows[i].op.resource, resource) == 0)) {
         const struct mu_state_history row = history->rows[i++];
         struct mu_state_history key = {.op.resource = row.op.resource,
                                        .slot = MU_SLOT_LAST};
@@ -156,8 +156,7 @@ mu_apply_moves_doubt(struct mu_state *state, const struct mu_state_node *node,
         const struct mu_state_node *target;
 
         if (row.slot != MU_SLOT_LAST || row.status == MU_OP_STATUS_PENDING ||
-            strcmp(row.op.name, "migrate_to") != 0 ||
-            (resource && strcmp(row.op.resource, resource) != 0)) {
+            strcmp(row.op.name, "migrate_to") != 0) {
             continue;
         }
         target = mu_state_find_node_by_name(state, row.migrate_target);

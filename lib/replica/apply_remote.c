@@ -270,9 +270,7 @@ obsolete_nodes_remove(struct mu_apply *apply)
         mu_apply_node_forget(apply, node);
         (void)mu_state_end_locks(state, node->id, NULL);
         mu_apply_add(apply, MU_OUTCOME_LINK)->node_id = node->id;
-        state->nodes_count--;
-        state->remotes_count--;
-        memmove(node, node + 1, (state->nodes_count - i) * sizeof(*node));
+        mu_state_remove_node(state, i);
     }
 }
 
@@ -582,6 +580,7 @@ probed_nodes_mark(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     bool *is_probed = mu_arena_new(apply->scratch, bool, state->nodes_count);
+    struct mu_node_set in_sets = {0};
     bool is_any = false;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -597,8 +596,12 @@ probed_nodes_mark(struct mu_apply *apply)
         if (node) {
             is_probed[node - state->nodes] = false;
         }
+        if (action->nodes) {
+            mu_node_set_add_all(&in_sets, action->nodes);
+        }
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
+        is_probed[i] &= !mu_node_set_has(&in_sets, i);
         is_any |= is_probed[i];
     }
     if (is_any) {

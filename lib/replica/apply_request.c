@@ -232,6 +232,14 @@ cleanup_node(struct mu_apply *apply, struct mu_state_node *node, const char *res
             i++;
         }
     }
+    for (i = 0; is_all && i < state->inactive_count; i++) {
+        const struct mu_state_inactive *set = &state->inactive[i];
+
+        if (mu_node_set_has(&set->nodes, (uint32_t)(node - state->nodes)) &&
+            is_covered(state->config, set->row.op.resource, resource)) {
+            is_changed |= cleanup_one(apply, node, set->row.op.resource, true);
+        }
+    }
     return is_changed;
 }
 

@@ -17,6 +17,7 @@
 #include "replica/former_agent.h"
 #include "replica/former_params.h"
 #include "replica/guest_record.h"
+#include "replica/inactive_set.h"
 #include "replica/runner.h"
 
 static enum mu_op_status
@@ -162,6 +163,9 @@ newest_write(struct mu_apply *apply, const struct mu_pending_op *flight,
 {
     struct mu_state *state = apply->state;
 
+    if (mu_inactive_set_record(state, entry)) {
+        return;
+    }
     row_write(apply, *entry, entry->op.interval_ms > 0 ? MU_SLOT_RECURRING : MU_SLOT_LAST);
     if (mark->is_expected && flight->lock_ms > 0 && may_lock(state, flight->op.resource)) {
         mu_state_put_lock(state, &(struct mu_state_lock){flight->node_id,
@@ -434,7 +438,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     }
     result_trace(apply, &entry, &body->result, flight.task, mark.is_expected);
     mu_former_agent_on_result(apply, &flight, &body->result);
-    mu_runner_end(apply, flight.action, mark.is_expected);
+    mu_runner_end_op(apply, &flight, mark.is_expected);
     if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
         (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {
         mu_apply_touch(apply);

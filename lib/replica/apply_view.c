@@ -15,6 +15,7 @@
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
+#include "replica/inactive_set.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 
@@ -51,7 +52,6 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
     struct mu_state *state = apply->state;
     /* Who is added to a cluster that lives has run nothing of it. */
     bool is_living = mu_state_count_voters(state) > 0;
-    uint32_t kept = 0;
 
     for (uint32_t i = 0; i < view->nodelist_count; i++) {
         const struct mu_body_node *listed = &view->nodelist[i];
@@ -69,16 +69,12 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
                 is_living ? MU_NODE_STATE_DOWN : MU_NODE_STATE_UNKNOWN;
         }
     }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node node = state->nodes[i];
-
-        if (!mu_apply_is_unlisted(&node, view->nodelist, view->nodelist_count)) {
-            state->nodes[kept++] = node;
-        } else {
-            (void)mu_state_end_locks(state, node.id, NULL);
+    for (uint32_t i = state->nodes_count; i-- > 0;) {
+        if (mu_apply_is_unlisted(&state->nodes[i], view->nodelist, view->nodelist_count)) {
+            (void)mu_state_end_locks(state, state->nodes[i].id, NULL);
+            mu_state_remove_node(state, i);
         }
     }
-    state->nodes_count = kept;
 }
 
 static bool
@@ -291,6 +287,13 @@ level_settle(struct mu_state *state)
     }
     if (mu_state_level(state) < MU_FEATURE_REASON_CODES) {
         mu_old_reason_downgrade(state);
+    }
+    if (mu_state_level(state) < MU_FEATURE_PROBE_SETS) {
+        mu_inactive_set_expand_all(state);
+        for (uint32_t i = 0; i < state->actions_count; i++) {
+            state->actions[i].nodes = NULL; /* The view has dropped the plan. */
+        }
+        state->probe_sets_count = 0;
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/body.h"
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "wire/list.h"
 
@@ -212,6 +213,41 @@ mu_body_decide(struct mu_archive *archive, struct mu_body_decide *body)
     mu_archive_u64(archive, &body->number);
     mu_archive_u64(archive, &body->version);
     MU_ARCHIVE_LIST(archive, body->actions, body->actions_count, mu_body_action);
+    if (mu_archive_more(archive, MU_ANY(one, body->actions, body->actions_count, one->nodes))) {
+        mu_body_probe_sets(archive, body->actions, body->actions_count);
+    }
+}
+
+void
+mu_body_node_set(struct mu_archive *archive, struct mu_node_set *set)
+{
+    unsigned count = MU_NODE_SET_WORDS;
+
+    while (count > 0 && set->words[count - 1] == 0) {
+        count--;
+    }
+    count = mu_archive_enum(archive, count, MU_NODE_SET_WORDS + 1);
+    for (unsigned i = 0; i < count; i++) {
+        mu_archive_u64(archive, &set->words[i]);
+    }
+}
+
+void
+mu_body_probe_sets(struct mu_archive *archive, struct mu_state_action *actions, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        bool is_set = actions[i].nodes != NULL;
+
+        if (mu_state_is_probe(&actions[i])) {
+            mu_archive_bool(archive, &is_set);
+        }
+        if (is_set && archive->reader) {
+            actions[i].nodes = mu_arena_new(archive->arena, struct mu_node_set, 1);
+        }
+        if (is_set) {
+            mu_body_node_set(archive, actions[i].nodes);
+        }
+    }
 }
 
 void

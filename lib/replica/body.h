@@ -266,6 +266,9 @@ void mu_body_zone(struct mu_archive *archive, struct mu_zone *zone);
 void mu_body_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count);
 
 /* Visits one action of a plan; shared with the state. */
+void mu_body_node_set(struct mu_archive *archive, struct mu_node_set *set);
+/* Follows the actions that mu_body_action() has visited. */
+void mu_body_probe_sets(struct mu_archive *archive, struct mu_state_action *actions, uint32_t count);
 void mu_body_action(struct mu_archive *archive, struct mu_state_action *action);
 
 /* Encodes 'body' with 'visit' on 'arena'. */

@@ -90,11 +90,12 @@ static const struct mu_state_history *
 later_monitor_find(const struct mu_state *state, const struct mu_state_history *last)
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, last->node_id);
-    const struct mu_state_history *end = history->rows + history->count;
     const struct mu_state_history *newest = last;
 
     for (const struct mu_state_history *row = last + 1;
-         row < end && strcmp(row->op.resource, last->op.resource) == 0; row++) {
+         history->count > 0 && row < history->rows + history->count &&
+         strcmp(row->op.resource, last->op.resource) == 0;
+         row++) {
         if (row->op.interval_ms > 0 && row->call_id > newest->call_id &&
             (reports_promoted(row) || reports_unpromoted(row))) {
             newest = row;

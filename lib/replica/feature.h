@@ -76,6 +76,9 @@ enum {
     MU_FEATURE_CRASH_LOOP = 9,
     /* A stateless resource needs neither quorum nor fencing. */
     MU_FEATURE_STATELESS = 9,
+    /* Probes of remote nodes are planned and recorded as sets of nodes, and all probes yield to
+     * other operations. */
+    MU_FEATURE_PROBE_SETS = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

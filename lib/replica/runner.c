@@ -29,6 +29,9 @@ static const int64_t YIELD_MS = 10000;
 /* How long a start on a remote node waits for a member's disk. */
 static const int64_t KEPT_MS = 5000;
 
+/* The probes of sets that run at once, on all nodes together. More would only delay other messages. */
+enum { SET_PROBES_MAX = 1024 };
+
 enum limit {
     LIMIT_NONE, /* It may go. */
     LIMIT_BUSY, /* Another operation of its resource is in flight. */
@@ -47,6 +50,7 @@ action_copy(struct mu_state *state, const struct mu_state_action *from,
     to->agent.provider = mu_state_text(state, from->agent.provider);
     to->agent.type = mu_state_text(state, from->agent.type);
     to->run = MU_RUN_WAITING;
+    to->nodes = from->nodes ? mu_arena_copy(state->arena, from->nodes, sizeof(*from->nodes)) : NULL;
     to->meta = mu_arena_new(state->arena, struct mu_pair, from->meta_count + 1);
     for (uint32_t i = 0; i < from->meta_count; i++) {
         to->meta[i].name = mu_state_text(state, from->meta[i].name);
@@ -138,20 +142,23 @@ is_suspended(const struct mu_state *state, uint32_t index)
 /* A limit that somebody has set counts an operation for as long as it runs. The
  * one that holds by itself only keeps bursts off the processors: what has been
  * under way for a while waits for something else, and must not make the
- * recovery of others wait with it. */
+ * recovery of others wait with it. Nor must probes. */
 static struct load
 load_measure(const struct mu_state *state, const struct mu_state_action *action,
              const struct mu_config_options *options)
 {
     const struct mu_state_node *node = mu_state_find_node(state, action->node_id);
     const struct mu_pending_op *flight = NULL;
+    const bool counts_probes =
+        mu_state_is_probe(action) || mu_state_level(state) < MU_FEATURE_PROBE_SETS;
     struct load load = {0};
 
     for (uint32_t i = 0; options->batch_limit > 0 && i < state->pending_ops_count; i++) {
         load.in_batch += state->pending_ops[i].remote_id == 0 && !is_suspended(state, i);
     }
     while (node && (flight = mu_state_next_pending_op(state, node, flight))) {
-        bool is_fresh = released_ms(state, flight) + FRESH_MS > state->time_ms;
+        bool is_fresh = released_ms(state, flight) + FRESH_MS > state->time_ms &&
+                        (counts_probes || flight->task != MU_TASK_MONITOR || flight->op.interval_ms > 0);
 
         load.on_node += flight->remote_id == 0 && (is_fresh || options->node_action_limit > 0);
         load.is_busy |= strcmp(flight->op.resource, action->op.resource) == 0 &&
@@ -253,6 +260,9 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
         if (state->members[i].node_id == action->node_id) {
             node_limit = 2 * state->members[i].processors;
         }
+    }
+    if (action->nodes && node_limit * state->remotes_count > SET_PROBES_MAX) {
+        node_limit = SET_PROBES_MAX / state->remotes_count;
     }
     if (options->node_action_limit > 0) {
         node_limit = (uint32_t)options->node_action_limit;
@@ -372,10 +382,9 @@ flight_keep_agent(const struct mu_state *state, struct mu_pending_op *flight)
 }
 
 static void
-flight_begin(struct mu_apply *apply, uint32_t index)
+flight_begin(struct mu_apply *apply, struct mu_state_action *action, uint32_t index)
 {
     struct mu_state *state = apply->state;
-    struct mu_state_action *action = &state->actions[index];
     struct mu_outcome *outcome;
     struct mu_pending_op *flight;
 
@@ -394,6 +403,12 @@ flight_begin(struct mu_apply *apply, uint32_t index)
         mu_state_text(state, mu_state_get_meta(action, "migrate_source"));
     flight->migrate_target =
         mu_state_text(state, mu_state_get_meta(action, "migrate_target"));
+    if (action->task == MU_TASK_MIGRATE_TO && state->inactive_count > 0) {
+        const struct mu_state_node *target = mu_state_find_node_by_name(state, flight->migrate_target);
+
+        /* An arrival is found by the rows of its node. */
+        mu_state_expand_inactive(state, target ? target->id : 0, flight->op.resource);
+    }
     flight->meta = action->meta;
     flight->meta_count = action->meta_count;
     flight->deadline_ms = state->time_ms + action->start_delay_ms +
@@ -515,7 +530,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
             monitor_end(state, &state->actions[i]);
         }
     }
-    flight_begin(apply, index);
+    flight_begin(apply, action, index);
     mu_apply_trace(
         apply, action->task == MU_TASK_MONITOR ? MU_TRACE_DEBUG : MU_TRACE_INFO,
         MU_TOPIC_RELEASE, &about,
@@ -591,6 +606,11 @@ release(struct mu_apply *apply, uint32_t index)
 
     switch (action->kind) {
     case MU_ACTION_RESOURCE:
+        if (action->nodes) {
+            action->run = MU_RUN_RUNNING; /* See set_probe_release(). */
+            apply->has_new_probe_set = true;
+            break;
+        }
         release_resource(apply, index);
         break;
     case MU_ACTION_FENCE:
@@ -616,7 +636,8 @@ queue_release(struct mu_apply *apply, uint32_t queue)
     uint32_t index = state->ready[queue].head;
 
     while (index != MU_PLAN_NONE) {
-        enum limit limit = limit_find(state, &state->actions[index]);
+        enum limit limit =
+            state->actions[index].nodes ? LIMIT_NONE : limit_find(state, &state->actions[index]);
         uint32_t next = state->ready_next[index];
 
         if (limit == LIMIT_FULL) {
@@ -640,23 +661,89 @@ queue_release(struct mu_apply *apply, uint32_t queue)
     return false;
 }
 
+/* Releases the next probe of a set on the node at 'position'. All nodes take the sets in the same
+ * order, so a resource starts long before the last one is probed. Returns false if none may go. */
+static bool
+set_probe_release(struct mu_apply *apply, uint32_t position)
+{
+    struct mu_state *state = apply->state;
+
+    for (uint32_t i = 0; i < state->probe_sets_count; i++) {
+        const struct mu_state_action *set = &state->actions[state->probe_sets[i]];
+        struct mu_state_action probe;
+        struct mu_errbuf err;
+        enum limit limit;
+
+        if (set->run != MU_RUN_RUNNING || !mu_node_set_has(set->nodes, position)) {
+            continue;
+        }
+        probe = *set;
+        probe.node_id = state->nodes[position].id;
+        limit = limit_find(state, &probe);
+        if (limit == LIMIT_FULL || state->nodes[position].executor_id == 0) {
+            return false;
+        }
+        if (limit == LIMIT_NONE && mu_safety_may_release(state, &probe, &err)) {
+            flight_begin(apply, &probe, state->probe_sets[i]);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+all_queues_mark(struct mu_state *state)
+{
+    for (uint32_t i = 0; i + 1 < state->ready_count; i++) {
+        mu_node_set_add(&state->due, i);
+    }
+}
+
+static void
+set_probes_release(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    if (state->probe_sets_count == 0 || state->is_plan_dropped) {
+        return;
+    }
+    if (apply->has_new_probe_set) {
+        apply->has_new_probe_set = false;
+        all_queues_mark(state);
+    }
+    MU_NODE_SET_FOREACH(i, &state->due) {
+        while (i < state->nodes_count && state->nodes[i].is_remote && set_probe_release(apply, i)) {
+        }
+    }
+}
+
+static bool
+queue_drain(struct mu_apply *apply, uint32_t queue)
+{
+    bool is_released = false;
+
+    while (!apply->state->is_plan_dropped && queue_release(apply, queue)) {
+        is_released = true;
+    }
+    return is_released;
+}
+
 /* Releases until nothing more may go. Releasing can finish actions at once
  * (pseudo actions) and so make others ready. */
 static void
 advance(struct mu_apply *apply)
 {
     const struct mu_state *state = apply->state;
-    bool is_released = true;
+    bool is_released = state->ready_count > 0;
 
     while (is_released) {
         is_released = false;
-        for (uint32_t queue = 0; queue < state->ready_count; queue++) {
-            while (state->ready[queue].is_due && !state->is_plan_dropped &&
-                   queue_release(apply, queue)) {
-                is_released = true;
-            }
+        MU_NODE_SET_FOREACH(queue, &state->due) {
+            is_released |= queue + 1 < state->ready_count && queue_drain(apply, queue);
         }
+        is_released |= queue_drain(apply, state->ready_count - 1);
     }
+    set_probes_release(apply);
 }
 
 static void
@@ -664,8 +751,8 @@ queue_mark(struct mu_state *state, uint32_t node_id)
 {
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
-    if (node && (uint32_t)(node - state->nodes) < state->ready_count) {
-        state->ready[node - state->nodes].is_due = true;
+    if (node) {
+        mu_node_set_add(&state->due, (uint32_t)(node - state->nodes));
     }
 }
 
@@ -674,13 +761,13 @@ queue_mark(struct mu_state *state, uint32_t node_id)
 static void
 queues_mark(struct mu_state *state, const struct mu_state_action *ended)
 {
-    bool is_all = !ended || state->remotes_count == 0 || ended->task == MU_TASK_MIGRATE_FROM ||
-                  (state->config && state->config->options.batch_limit > 0);
-
-    for (uint32_t i = 0; i < state->ready_count; i++) {
-        state->ready[i].is_due = is_all || i + 1 == state->ready_count;
+    state->due = (struct mu_node_set){0};
+    if (!ended || state->remotes_count == 0 || ended->task == MU_TASK_MIGRATE_FROM ||
+        (state->config && state->config->options.batch_limit > 0)) {
+        all_queues_mark(state);
+        return;
     }
-    for (uint32_t i = 0; !is_all && i <= state->members_count; i++) {
+    for (uint32_t i = ended->nodes ? state->members_count : 0; i <= state->members_count; i++) {
         queue_mark(state, i < state->members_count ? state->members[i].node_id : ended->node_id);
     }
 }
@@ -768,6 +855,26 @@ mu_runner_end(struct mu_apply *apply, uint32_t action, bool is_success)
     }
     queues_mark(state, &state->actions[action]);
     action_done(state, action);
+    advance(apply);
+}
+
+void
+mu_runner_end_op(struct mu_apply *apply, const struct mu_pending_op *op, bool is_success)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node *node = mu_state_find_node(state, op->node_id);
+    struct mu_state_action *set = op->action < state->actions_count ? &state->actions[op->action] : NULL;
+
+    if (!set || !set->nodes || set->run != MU_RUN_RUNNING || !is_success || !node) {
+        mu_runner_end(apply, op->action, is_success);
+        return;
+    }
+    mu_node_set_remove(set->nodes, (uint32_t)(node - state->nodes));
+    queues_mark(state, &(struct mu_state_action){.node_id = node->id, .nodes = set->nodes});
+    if (mu_node_set_is_empty(set->nodes)) {
+        MU_KEEP_IF(index, state->probe_sets, state->probe_sets_count, *index != op->action);
+        action_done(state, op->action);
+    }
     advance(apply);
 }
 

@@ -25,6 +25,9 @@ void mu_runner_drop(struct mu_apply *apply);
  * accepted: the plan that knew the action is gone. */
 void mu_runner_end(struct mu_apply *apply, uint32_t action, bool is_success);
 
+/* The same for the action of 'op', which can be one probe of a set. */
+void mu_runner_end_op(struct mu_apply *apply, const struct mu_pending_op *op, bool is_success);
+
 /* Lets a node go that has nothing left to do here, and tells it so; false with the
  * reason if it still has. */
 bool mu_runner_let_leave(struct mu_apply *apply, struct mu_state_node *node,

@@ -23,6 +23,7 @@ enum { TARGETS_MAX = 4, PROBES_MAX = 32 };
 struct subject {
     const char *resource; /* History id. */
     uint32_t primitive;
+    const struct mu_state_inactive *inactive; /* Or null. */
     bool is_probed_everywhere;
     bool is_probed_in_part;           /* Constraints decide where; only the plan has the result. */
     uint32_t probes[PROBES_MAX];      /* Then the first nodes whose probe is outstanding. */
@@ -132,19 +133,30 @@ probes_find(const struct mu_state *state, struct subject *subject)
 
     for (uint32_t i = 0; i < state->actions_count && subject->probes_count < PROBES_MAX; i++) {
         const struct mu_state_action *action = &state->actions[i];
+        uint32_t at;
 
-        if (action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_MONITOR &&
-            action->op.interval_ms == 0 && action->run != MU_RUN_DONE &&
-            mu_text_is_instance(action->op.resource, id)) {
-            subject->probes[subject->probes_count++] = action->node_id;
+        if (!mu_state_is_probe(action) || action->run == MU_RUN_DONE ||
+            !mu_text_is_instance(action->op.resource, id)) {
+            continue;
         }
+        at = action->nodes ? mu_node_set_find_next(action->nodes, 0) : MU_NODE_SET_END;
+        subject->probes[subject->probes_count++] =
+            at < state->nodes_count ? state->nodes[at].id : action->node_id;
     }
+}
+
+static bool
+is_in_set(const struct mu_state *state, const struct mu_state_inactive *set,
+          const struct mu_state_node *node)
+{
+    return set && mu_node_set_has(&set->nodes, (uint32_t)(node - state->nodes));
 }
 
 static struct subject
 subject_make(const struct mu_state *state, const char *resource)
 {
     struct subject subject = {.resource = resource,
+                              .inactive = mu_state_find_inactive(state, resource),
                               .primitive = mu_state_find_primitive(state->config, resource)};
 
     subject.is_probed_everywhere = mu_safety_is_probed_everywhere(state->config, subject.primitive);
@@ -170,7 +182,9 @@ subject_make(const struct mu_state *state, const char *resource)
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *row =
-            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
+            is_in_set(state, subject.inactive, &state->nodes[i])
+                ? NULL
+                : mu_evidence_find_last_op(state, state->nodes[i].id, resource);
 
         if (row && strcmp(row->op.name, "migrate_to") == 0) {
             target_add(&subject, row->migrate_target);
@@ -188,6 +202,10 @@ subject_hold(const struct mu_state *state, const struct mu_state_node *node,
 
     for (uint32_t i = 0; !may_arrive && i < subject->targets_count; i++) {
         may_arrive = strcmp(subject->targets[i], node->name) == 0;
+    }
+    if (!may_arrive && is_in_set(state, subject->inactive, node) &&
+        !mu_state_next_pending_op(state, node, NULL)) {
+        return MU_HOLD_NO;
     }
     return hold_find(state, node, subject->resource, may_arrive);
 }
@@ -507,8 +525,15 @@ is_looked_for(const struct mu_state *state, const struct mu_state_node *node,
               const char *id)
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    const size_t length = strlen(id);
 
-    return MU_ANY(row, history->rows, history->count, mu_text_is_instance(row->op.resource, id));
+    for (uint32_t at = mu_state_find_first_row(history, id);
+         at < history->count && strncmp(history->rows[at].op.resource, id, length) == 0; at++) {
+        if (mu_text_is_instance(history->rows[at].op.resource, id)) {
+            return true;
+        }
+    }
+    return is_in_set(state, mu_state_find_inactive(state, id), node);
 }
 
 bool
@@ -937,16 +962,26 @@ void
 mu_safety_keep_probed(const struct mu_state *state, bool *is_probed)
 {
     const struct mu_config *config = state->config;
+    struct mu_node_set asked = {0};
 
+    for (uint32_t k = 0; k < state->nodes_count; k++) {
+        if (is_probed[k]) {
+            mu_node_set_add(&asked, k);
+        }
+    }
     for (uint32_t i = 0; config && i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
+        const struct mu_state_inactive *set;
+        struct mu_node_set rest;
 
         if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
             resource->remote_node != MU_CONFIG_NONE ||
             !mu_safety_is_probed_everywhere(config, i)) {
             continue;
         }
-        for (uint32_t k = 0; k < state->nodes_count; k++) {
+        set = mu_state_find_inactive(state, resource->id);
+        rest = set ? mu_node_set_subtract(&asked, &set->nodes) : asked;
+        MU_NODE_SET_FOREACH (k, &rest) {
             is_probed[k] = is_probed[k] && (is_looked_for(state, &state->nodes[k], resource->id) ||
                                             !is_probe_required(state, i, &state->nodes[k]));
         }

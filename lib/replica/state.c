@@ -8,6 +8,7 @@
 #include "base/rows.h"
 #include "doc/doc.h"
 #include "model/status_edit.h"
+#include "replica/feature.h"
 #include "replica/remotes.h"
 
 enum {
@@ -206,6 +207,30 @@ mu_state_get_node(struct mu_state *state, uint32_t id)
     return found ? &state->nodes[found - state->nodes] : NULL;
 }
 
+static void
+node_sets_shift(struct mu_state *state, void (*shift)(struct mu_node_set *, uint32_t),
+                uint32_t position)
+{
+    for (uint32_t i = 0; i < state->inactive_count; i++) {
+        shift(&state->inactive[i].nodes, position);
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        if (state->actions[i].nodes) {
+            shift(state->actions[i].nodes, position);
+        }
+    }
+}
+
+void
+mu_state_remove_node(struct mu_state *state, uint32_t position)
+{
+    state->remotes_count -= state->nodes[position].is_remote;
+    state->nodes_count--;
+    memmove(&state->nodes[position], &state->nodes[position + 1],
+            (state->nodes_count - position) * sizeof(*state->nodes));
+    node_sets_shift(state, mu_node_set_delete_position, position);
+}
+
 struct mu_state_node *
 mu_state_add_node(struct mu_state *state, uint32_t id, const char *name)
 {
@@ -219,6 +244,7 @@ mu_state_add_node(struct mu_state *state, uint32_t id, const char *name)
     state->nodes[at] =
         (struct mu_state_node){.id = id, .name = mu_state_text(state, name), .boot_id = ""};
     state->nodes_count++;
+    node_sets_shift(state, mu_node_set_insert_position, at);
     if (state->actions_count > 0 && !state->is_plan_dropped) {
         mu_state_index_plan(state); /* Queues are numbered as nodes are. */
     }
@@ -379,21 +405,54 @@ history_lookup(const struct mu_state *state, const struct mu_state_history *key)
     return is_found ? &history->rows[at] : NULL;
 }
 
+uint32_t
+mu_state_find_first_row(const struct mu_state_node_history *history, const char *resource)
+{
+    return MU_LOWER_BOUND(row, history->rows, history->count, strcmp(row->op.resource, resource) < 0);
+}
+
+struct mu_state_inactive *
+mu_state_find_inactive(const struct mu_state *state, const char *resource)
+{
+    struct mu_state_inactive *all = state->inactive;
+    const uint32_t at = MU_LOWER_BOUND(set, all, state->inactive_count,
+                                       strcmp(set->row.op.resource, resource) < 0);
+
+    return at < state->inactive_count && strcmp(all[at].row.op.resource, resource) == 0 ? &all[at]
+                                                                                        : NULL;
+}
+
+/* Returns the set of 'resource' if the node is in it, or null. */
+static struct mu_state_inactive *
+inactive_lookup(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    struct mu_state_inactive *set = mu_state_find_inactive(state, resource);
+    const struct mu_state_node *node = set ? mu_state_find_node(state, node_id) : NULL;
+
+    return node && mu_node_set_has(&set->nodes, (uint32_t)(node - state->nodes)) ? set : NULL;
+}
+
 const struct mu_state_history *
 mu_state_find_history(const struct mu_state *state,
                       const struct mu_state_history *key)
 {
-    return history_lookup(state, key);
+    const struct mu_state_history *row = history_lookup(state, key);
+    const struct mu_state_inactive *set =
+        !row && key->slot == MU_SLOT_LAST ? inactive_lookup(state, key->node_id, key->op.resource)
+                                          : NULL;
+
+    return set ? &set->row : row;
 }
 
 struct mu_state_history *
 mu_state_get_history(struct mu_state *state, const struct mu_state_history *key)
 {
+    mu_state_expand_inactive(state, key->node_id, key->op.resource);
     return history_lookup(state, key);
 }
 
-struct mu_state_history *
-mu_state_put_history(struct mu_state *state, const struct mu_state_history *key)
+static struct mu_state_history *
+history_put(struct mu_state *state, const struct mu_state_history *key)
 {
     struct mu_state_node_history *history = node_history_put(state, key->node_id);
     bool is_found;
@@ -422,7 +481,29 @@ mu_state_put_history(struct mu_state *state, const struct mu_state_history *key)
     row->exit_reason = row->params_digest = "";
     row->migrate_source = row->migrate_target = "";
     row->parts = mu_state_no_parts();
+    history->call_id_max = state->next_call_id;
     return row;
+}
+
+void
+mu_state_expand_inactive(struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    struct mu_state_inactive *set = inactive_lookup(state, node_id, resource);
+    struct mu_state_history own;
+
+    if (set) {
+        own = set->row;
+        own.node_id = node_id;
+        *history_put(state, &own) = own;
+        mu_node_set_remove(&set->nodes, node_position(state, node_id));
+    }
+}
+
+struct mu_state_history *
+mu_state_put_history(struct mu_state *state, const struct mu_state_history *key)
+{
+    mu_state_expand_inactive(state, key->node_id, key->op.resource);
+    return history_put(state, key);
 }
 
 static bool
@@ -458,15 +539,45 @@ node_history_forget(struct mu_state_node_history *history,
     return before - history->count;
 }
 
+static uint32_t
+inactive_forget(struct mu_state *state, const struct mu_state_filter *filter)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, filter->node_id);
+    struct mu_state_inactive *sets =
+        filter->resource ? mu_state_find_inactive(state, filter->resource) : state->inactive;
+    const uint32_t count = filter->resource ? sets != NULL : state->inactive_count;
+    uint32_t forgotten = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (!filter_matches(filter, &sets[i].row)) {
+            continue;
+        }
+        if (filter->node_id == 0) {
+            forgotten += mu_node_set_count(&sets[i].nodes);
+            sets[i].nodes = (struct mu_node_set){0};
+        } else if (node && mu_node_set_has(&sets[i].nodes, (uint32_t)(node - state->nodes))) {
+            mu_node_set_remove(&sets[i].nodes, (uint32_t)(node - state->nodes));
+            forgotten++;
+        }
+    }
+    return forgotten;
+}
+
+void
+mu_state_forget_inactive(struct mu_state *state, uint32_t node_id)
+{
+    (void)inactive_forget(state, &(struct mu_state_filter){.node_id = node_id});
+}
+
 uint32_t
 mu_state_forget(struct mu_state *state, const struct mu_state_filter *filter)
 {
-    uint32_t forgotten = 0;
+    uint32_t forgotten = state->inactive_count > 0 ? inactive_forget(state, filter) : 0;
 
     if (filter->node_id != 0) {
         struct mu_state_node_history *history = node_history_find(state, filter->node_id);
 
-        return history ? node_history_forget(history, filter) : 0;
+        return forgotten + (history ? node_history_forget(history, filter) : 0);
     }
     for (uint32_t i = 0; i < state->node_histories_count; i++) {
         forgotten += node_history_forget(&state->node_histories[i], filter);
@@ -682,6 +793,37 @@ mu_state_get_attribute(const struct mu_state_node *node, const char *name)
     return mu_pair_find(node->attributes, node->attributes_count, name);
 }
 
+/* Probes come last, and among them those that no action waits for. */
+static int
+release_rank(const struct mu_state *state, uint32_t index)
+{
+    if (!mu_state_is_probe(&state->actions[index]) ||
+        mu_state_level(state) < MU_FEATURE_PROBE_SETS) {
+        return 0;
+    }
+    return state->successors_start[index + 1] > state->successors_start[index] ? 1 : 2;
+}
+
+static void
+probe_sets_index(struct mu_state *state)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        count += state->actions[i].nodes != NULL;
+    }
+    state->probe_sets = count > 0 ? mu_arena_new(state->arena, uint32_t, count) : NULL;
+    state->probe_sets_count = 0;
+    for (int rank = 1; count > 0 && rank <= 2; rank++) {
+        for (uint32_t i = 0; i < state->actions_count; i++) {
+            if (state->actions[i].nodes && state->actions[i].run != MU_RUN_DONE &&
+                release_rank(state, i) == rank) {
+                state->probe_sets[state->probe_sets_count++] = i;
+            }
+        }
+    }
+}
+
 void
 mu_state_index_plan(struct mu_state *state)
 {
@@ -722,6 +864,7 @@ mu_state_index_plan(struct mu_state *state)
     for (uint32_t i = 0; i < state->ready_count; i++) {
         state->ready[i] = (struct mu_state_queue){.head = MU_PLAN_NONE, .tail = MU_PLAN_NONE};
     }
+    probe_sets_index(state);
     state->done_count = state->held_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         state->done_count += state->actions[i].run == MU_RUN_DONE;
@@ -740,7 +883,11 @@ goes_before(const struct mu_state *state, uint32_t a, uint32_t b)
 {
     int32_t a_priority = state->actions[a].priority;
     int32_t b_priority = state->actions[b].priority;
+    int ranks = release_rank(state, a) - release_rank(state, b);
 
+    if (ranks != 0) {
+        return ranks < 0;
+    }
     return a_priority != b_priority ? a_priority > b_priority : a < b;
 }
 
@@ -751,7 +898,8 @@ mu_state_queue_action(struct mu_state *state, uint32_t index)
 {
     const struct mu_state_action *action = &state->actions[index];
     const struct mu_state_node *node =
-        action->kind == MU_ACTION_RESOURCE && !mu_remotes_is_connection(state, &action->agent)
+        action->kind == MU_ACTION_RESOURCE && !action->nodes &&
+                !mu_remotes_is_connection(state, &action->agent)
             ? mu_state_find_node(state, action->node_id)
             : NULL;
     struct mu_state_queue *queue =
@@ -767,7 +915,9 @@ mu_state_queue_action(struct mu_state *state, uint32_t index)
     }
     state->ready_next[index] = *link;
     *link = index;
-    queue->is_due = true;
+    if (queue != &state->ready[state->ready_count - 1]) {
+        mu_node_set_add(&state->due, (uint32_t)(queue - state->ready));
+    }
     if (state->ready_next[index] == MU_PLAN_NONE) {
         queue->tail = index;
     }

@@ -18,6 +18,7 @@
 #include "base/arena.h"
 #include "base/digest.h"
 #include "base/limits.h"
+#include "base/node_set.h"
 #include "base/span.h"
 #include "job/job.h"
 #include "model/config.h"
@@ -155,6 +156,13 @@ struct mu_state_node_history {
     uint32_t count;
     uint32_t capacity;
     struct mu_state_history *rows; /* Sorted by resource and slot. */
+    int32_t call_id_max;           /* Derived: no row has a greater call id. */
+};
+
+/* The remote nodes on which a probe has found a resource not running; see inactive_set.h. */
+struct mu_state_inactive {
+    struct mu_state_history row; /* Its node id is 0. */
+    struct mu_node_set nodes;    /* Positions in the nodes of the state. */
 };
 
 /* A position among the history entries of all nodes. Zero is the first. */
@@ -256,6 +264,8 @@ struct mu_state_action {
     const char *instance;
     struct mu_agent_spec agent;
     uint32_t node_id;      /* 0 for pseudo actions. */
+    struct mu_node_set *nodes; /* A probe set: the positions of the nodes whose result is
+                                  outstanding. Else null. */
     int64_t timeout_ms;
     int64_t start_delay_ms;
     int64_t fence_delay_ms;
@@ -378,7 +388,6 @@ struct mu_state_job_entry {
 struct mu_state_queue {
     uint32_t head; /* Index of an action; MU_PLAN_NONE: the queue is empty. */
     uint32_t tail;
-    bool is_due;   /* The runner is to visit it; valid within one message. */
 };
 
 struct mu_state {
@@ -418,6 +427,9 @@ struct mu_state {
     struct mu_state_node_history *node_histories; /* Sorted by node id. */
     uint32_t node_histories_count;
     uint32_t node_histories_capacity;
+    struct mu_state_inactive *inactive; /* Sorted by resource. */
+    uint32_t inactive_count;
+    uint32_t inactive_capacity;
     struct mu_pending_op *pending_ops;
     uint32_t pending_ops_count;
     uint32_t pending_ops_capacity;
@@ -481,6 +493,10 @@ struct mu_state {
     struct mu_state_queue *ready;   /* One per position in 'nodes', and a last one for
                                        the actions that no limit concerns. */
     uint32_t ready_count;
+    struct mu_node_set due;         /* The nodes whose queues the runner is to visit; valid
+                                       within one message. */
+    uint32_t *probe_sets;           /* Such actions that are not done, in the order of release. */
+    uint32_t probe_sets_count;
     uint32_t done_count;            /* Actions that are MU_RUN_DONE. */
     uint32_t held_count;            /* Actions that are MU_RUN_HELD. */
     uint32_t remotes_count;         /* Nodes that are no voters. */
@@ -572,11 +588,31 @@ const struct mu_state_history *
 mu_state_find_history(const struct mu_state *state,
                       const struct mu_state_history *key);
 
+/* Returns the position that the first row of 'resource' has or would get. */
+uint32_t mu_state_find_first_row(const struct mu_state_node_history *history, const char *resource);
+
+/* Returns the set of 'resource', or null. */
+struct mu_state_inactive *mu_state_find_inactive(const struct mu_state *state, const char *resource);
+
+/* If the node is in the set of 'resource', moves it from there to a row. */
+void mu_state_expand_inactive(struct mu_state *state, uint32_t node_id, const char *resource);
+
+/* Removes the node from all sets. */
+void mu_state_forget_inactive(struct mu_state *state, uint32_t node_id);
+
+static inline bool
+mu_state_is_probe(const struct mu_state_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_MONITOR &&
+           action->op.interval_ms == 0;
+}
+
 /* Writing rows. Each returns a row that may be filled in at once and is not
  * to be kept: the next insertion moves it. */
 struct mu_state_node *mu_state_get_node(struct mu_state *state, uint32_t id);
 struct mu_state_node *mu_state_add_node(struct mu_state *state, uint32_t id,
                                         const char *name);
+void mu_state_remove_node(struct mu_state *state, uint32_t position);
 /* Adds a remote node that is DOWN. No node may have the id mu_state_remote_id(name). */
 struct mu_state_node *mu_state_add_remote(struct mu_state *state, const char *name,
                                           enum mu_remote_kind kind);

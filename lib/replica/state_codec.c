@@ -114,6 +114,9 @@ histories_split(struct mu_state *state, struct mu_state_history *rows, uint32_t 
                 (struct mu_state_node_history){.node_id = rows[i].node_id, .rows = &rows[i]};
         }
         history->capacity = ++history->count;
+        if (rows[i].call_id > history->call_id_max) {
+            history->call_id_max = rows[i].call_id;
+        }
     }
     return true;
 }
@@ -530,6 +533,13 @@ visit_writers(struct mu_archive *archive, struct mu_state *state)
 }
 
 static void
+visit_inactive(struct mu_archive *archive, struct mu_state_inactive *set)
+{
+    visit_history(archive, &set->row);
+    mu_body_node_set(archive, &set->nodes);
+}
+
+static void
 visit_additions_0_4(struct mu_archive *archive, struct mu_state *state, bool is_own)
 {
     /* A state without members has no level, and can be a recording of release 0.3. */
@@ -573,6 +583,11 @@ visit_additions_0_4(struct mu_archive *archive, struct mu_state *state, bool is_
                 mu_archive_bool(archive, &state->nodes[i].is_newly_down);
             }
         }
+    }
+    if (is_own || level >= MU_FEATURE_PROBE_SETS) {
+        MU_ARCHIVE_ROWS(archive, state->inactive, state->inactive_count, state->inactive_capacity,
+                        visit_inactive);
+        mu_body_probe_sets(archive, state->actions, state->actions_count);
     }
 }
 
@@ -639,6 +654,11 @@ nodes_are_sound(const struct mu_state *state)
     }
     for (uint32_t i = 1; i < state->pending_ops_count; i++) {
         if (state->pending_ops[i - 1].op_id >= state->pending_ops[i].op_id) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < state->inactive_count; i++) {
+        if (mu_node_set_find_next(&state->inactive[i].nodes, state->nodes_count) < MU_NODE_SET_END) {
             return false;
         }
     }

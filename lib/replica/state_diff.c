@@ -249,7 +249,10 @@ find_results(struct scan *scan, int32_t first_call_id)
     mu_map_init(&recorded, scan->scratch);
     for (uint32_t i = 0; i < state->node_histories_count; i++) {
         const struct mu_state_node_history *history = &state->node_histories[i];
-        const uint32_t count = has_results_in_scope(scan, history->node_id) ? history->count : 0;
+        const uint32_t count =
+            history->call_id_max >= first_call_id && has_results_in_scope(scan, history->node_id)
+                ? history->count
+                : 0;
 
         for (uint32_t k = 0; k < count; k++) {
             const struct mu_state_history *row = &history->rows[k];

@@ -13,6 +13,7 @@
 #include "model/lease.h"
 #include "model/names.h"
 #include "model/update_mark.h"
+#include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/old_reason.h"
 #include "replica/remotes.h"
@@ -32,9 +33,7 @@ earlier_fill(const struct mu_state *state, struct mu_snapshot *snapshot, struct 
     MU_VEC(struct mu_snapshot_earlier) list = {0};
     struct mu_removed removed;
 
-    if (state->removed_count == 0 || !config->options.fencing_enabled ||
-        MU_ANY(one, config->resources, config->resources_count,
-               one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class == MU_AGENT_FENCE) ||
+    if (state->removed_count == 0 || !config->options.fencing_enabled || config->devices_count > 0 ||
         mu_lease_read_policy(arena, config, snapshot->now_ms).is_on) {
         return;
     }
@@ -481,6 +480,42 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
 }
 
 static void
+inactive_fill(const struct mu_state *state, const struct order *order, struct mu_arena *arena,
+              struct mu_status *status)
+{
+    struct mu_node_set written_off = {0};
+
+    status->has_probe_sets =
+        state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_PROBE_SETS;
+    if (state->inactive_count == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (is_written_off(state, &state->nodes[i])) {
+            mu_node_set_add(&written_off, i);
+        }
+    }
+    status->inactive = mu_arena_new(arena, struct mu_status_inactive, state->inactive_count);
+    status->inactive_count = state->inactive_count;
+    for (uint32_t i = 0; i < state->inactive_count; i++) {
+        const struct mu_state_history *row = &state->inactive[i].row;
+        const struct mu_node_set nodes =
+            mu_node_set_subtract(&state->inactive[i].nodes, &written_off);
+        struct mu_status_op *op = mu_arena_new(arena, struct mu_status_op, 1);
+
+        op_fill(row, arena, op);
+        status->inactive[i] = (struct mu_status_inactive){
+            .history = {.id = row->op.resource,
+                        .class_name = row->agent.class_name,
+                        .provider = null_if_empty(row->agent.provider),
+                        .type = row->agent.type,
+                        .ops = op,
+                        .ops_count = 1},
+            .nodes = mu_node_set_permute(&nodes, order->indexes, state->nodes_count)};
+    }
+}
+
+static void
 flights_fill(const struct mu_state *state, const struct order *order,
              struct mu_arena *arena, struct mu_status *status)
 {
@@ -716,6 +751,7 @@ mu_state_make_status(const struct mu_state *state, struct mu_arena *arena)
     status->is_remote_fencing_paused = mu_remotes_count_unreachable(state).is_paused;
     status->tickets = state->tickets;
     status->tickets_count = state->tickets_count;
+    inactive_fill(state, &order, arena, status);
     flights_fill(state, &order, arena, status);
     notices_fill(state, &order, arena, status);
     status->durations = mu_arena_new(arena, struct mu_status_duration,

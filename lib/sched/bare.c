@@ -2,6 +2,7 @@
 #include "sched/bare.h"
 
 #include "base/array.h"
+#include "model/inactive.h"
 #include "model/stateless.h"
 #include "sched/bundle.h"
 #include "sched/change.h"
@@ -20,6 +21,7 @@
 #include "sched/order.h"
 #include "sched/place.h"
 #include "sched/probe.h"
+#include "sched/probe_set.h"
 #include "sched/propagate.h"
 #include "sched/remote.h"
 #include "sched/remote_order.h"
@@ -75,7 +77,7 @@ snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     sched->arena = arena;
     sched->snapshot = snapshot;
     sched->config = snapshot->config;
-    sched->status = snapshot->status;
+    sched->status = mu_inactive_adapt(arena, snapshot->status, snapshot->config);
     sched->flags = flags;
     sched->annotator = annotator;
     sched->now_ms = snapshot->now_ms;
@@ -151,6 +153,7 @@ mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_flight_act(sched);
     mu_migrate_order(sched);
     mu_propagate_run(sched);
+    mu_probe_set_prune(sched);
     mu_notify_run(sched);
     mu_flight_release(sched);
     mu_clone_order_instances(sched);

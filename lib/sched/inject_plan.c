@@ -3,9 +3,12 @@
 
 #include <string.h>
 
+#include "base/array.h"
+#include "base/rows.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/failcount.h"
+#include "model/inactive.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "model/status_edit.h"
@@ -24,6 +27,7 @@ struct simulation {
     uint32_t *by_config; /* Configured node to index in 'status', or NONE. */
     struct mu_params_cache *params;
     int32_t next_call_id;
+    uint32_t inactive_capacity;
 };
 
 void
@@ -61,11 +65,15 @@ next_call_id_advance(struct simulation *simulation, const struct mu_status_resou
 static void
 histories_copy_in(struct simulation *simulation)
 {
-    const struct mu_status *old = simulation->snapshot->status;
+    const struct mu_status *old = mu_inactive_adapt(simulation->arena, simulation->snapshot->status,
+                                                    simulation->snapshot->config);
     uint32_t configured = simulation->snapshot->config->nodes_count;
     struct mu_status *status = mu_arena_new(simulation->arena, struct mu_status, 1);
 
     *status = *old;
+    status->inactive = mu_arena_copy(simulation->arena, old->inactive,
+                                     old->inactive_count * sizeof(*old->inactive));
+    simulation->inactive_capacity = old->inactive_count;
     status->flights = NULL;
     status->flights_count = 0;
     status->notices = NULL;
@@ -87,6 +95,9 @@ histories_copy_in(struct simulation *simulation)
             *mu_vec_add(simulation->arena, &simulation->nodes[i].items) = *row;
             next_call_id_advance(simulation, row);
         }
+    }
+    for (uint32_t i = 0; i < old->inactive_count; i++) {
+        next_call_id_advance(simulation, &old->inactive[i].history);
     }
     simulation->status = status;
 }
@@ -137,11 +148,13 @@ history_find_or_add(struct simulation *simulation, const struct mu_action *actio
 {
     struct rows *rows = &simulation->nodes[action->node];
     struct mu_status_resource *row = history_find(rows, action);
+    struct mu_status_inactive *set;
     size_t at = 0;
 
     if (row) {
         return row;
     }
+    set = mu_inactive_find(simulation->status, action->op.resource);
     while (at < rows->items.count && strcmp(rows->items.items[at].id, action->op.resource) < 0) {
         at++;
     }
@@ -149,6 +162,10 @@ history_find_or_add(struct simulation *simulation, const struct mu_action *actio
     memmove(&rows->items.items[at + 1], &rows->items.items[at],
             (rows->items.count - 1 - at) * sizeof(rows->items.items[0]));
     rows->items.items[at] = (struct mu_status_resource){.id = action->op.resource};
+    if (set && mu_node_set_has(&set->nodes, action->node)) {
+        rows->items.items[at] = set->history;
+        mu_node_set_remove(&set->nodes, action->node);
+    }
     return &rows->items.items[at];
 }
 
@@ -280,6 +297,35 @@ resource_action_apply(struct simulation *simulation, const struct mu_action *act
     }
 }
 
+static void
+probe_set_apply(struct simulation *simulation, const struct mu_action *action)
+{
+    struct mu_status *status = simulation->status;
+    struct mu_status_inactive *set = mu_inactive_find(status, action->op.resource);
+
+    if (!set) {
+        const uint32_t at = MU_LOWER_BOUND(one, status->inactive, status->inactive_count,
+                                           strcmp(one->history.id, action->op.resource) < 0);
+
+        MU_ROWS_ROOM(simulation->arena, status->inactive, status->inactive_count,
+                     simulation->inactive_capacity);
+        set = &status->inactive[at];
+        memmove(set + 1, set, (status->inactive_count++ - at) * sizeof(*set));
+        *set = (struct mu_status_inactive){.history.id = action->op.resource};
+        op_result_record(simulation, &set->history, action, MU_RC_NOT_RUNNING);
+    }
+    MU_NODE_SET_FOREACH(node, action->nodes) {
+        struct mu_action one = *action;
+
+        one.node = node;
+        if (history_find(&simulation->nodes[node], &one)) {
+            resource_action_apply(simulation, &one, true);
+        } else {
+            mu_node_set_add(&set->nodes, node);
+        }
+    }
+}
+
 /* A node that was fenced, or left in order, runs nothing. */
 static void
 node_set_down(struct simulation *simulation, uint32_t node)
@@ -288,6 +334,9 @@ node_set_down(struct simulation *simulation, uint32_t node)
     for (size_t i = 0; i < simulation->nodes[node].items.count; i++) {
         /* Shutdown locks are kept. */
         simulation->nodes[node].items.items[i].ops_count = 0;
+    }
+    for (uint32_t i = 0; i < simulation->status->inactive_count; i++) {
+        mu_node_set_remove(&simulation->status->inactive[i].nodes, node);
     }
 }
 
@@ -404,6 +453,10 @@ action_apply(struct simulation *simulation, const struct mu_action *action)
 {
     switch (action->kind) {
     case MU_ACTION_RESOURCE:
+        if (action->nodes) {
+            probe_set_apply(simulation, action);
+            return;
+        }
         resource_action_apply(simulation, action, true);
         connection_action_apply(simulation, action);
         container_action_apply(simulation, action);

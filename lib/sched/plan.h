@@ -59,6 +59,7 @@ struct mu_action {
                              resources, fencing). */
     uint32_t node;        /* Index into status->nodes: where it runs, or the
                              target of fencing; NONE for pseudo actions. */
+    const struct mu_node_set *nodes; /* A probe set: all its nodes, 'node' first. Else null. */
     int64_t timeout_ms;
     int64_t extension_ms;   /* The part of it that Pacemaker would not give: model/advice.h. */
     int64_t start_delay_ms; /* Delay before it runs; for a recurring

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/probe.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
@@ -9,6 +10,7 @@
 #include "sched/instance.h"
 #include "sched/node_state.h"
 #include "sched/order.h"
+#include "sched/probe_set.h"
 #include "sched/remote.h"
 #include "sched/remote_order.h"
 
@@ -69,19 +71,14 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
            (!sched->nodes[node].is_remote || mu_remote_order_should_probe(sched, resource, node));
 }
 
-static bool
-primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
-                uint32_t node)
+static struct mu_sched_action *
+probe_add(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
     struct mu_sched_resource *clone = mu_state_clone_of(resource);
     struct mu_sched_resource *starting = clone ? clone : resource;
-    struct mu_sched_action *probe;
+    struct mu_sched_action *probe = mu_action_new_probe(sched, resource, node);
     uint32_t flags = MU_ORDER_ORDERED;
 
-    if (!is_wanted(sched, resource, node)) {
-        return false;
-    }
-    probe = mu_action_new_probe(sched, resource, node);
     mu_fence_unfence_before(sched, resource, node, probe, MU_ORDER_ORDERED);
     probe->expected_rc = MU_RC_NOT_RUNNING;
     if (mu_state_runs_on(resource, node)) {
@@ -101,7 +98,14 @@ primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (starting->is_reload) {
         mu_order_before(sched, probe, starting, MU_VERB_RELOAD, MU_ORDER_ORDERED);
     }
-    return true;
+    return probe;
+}
+
+static bool
+primitive_probe(struct mu_sched *sched, struct mu_sched_resource *resource,
+                uint32_t node)
+{
+    return is_wanted(sched, resource, node) && probe_add(sched, resource, node);
 }
 
 static bool resource_probe(struct mu_sched *sched,
@@ -181,33 +185,111 @@ is_former_replica(struct mu_sched *sched, const struct mu_sched_node *node)
            mu_bundle_former_container(sched, node->connection->id);
 }
 
-void
-mu_probe_run(struct mu_sched *sched)
+/* Probes 'resource' on 'unknown', after the start of the connections of 'gated' (or null). */
+static void
+set_probe(struct mu_sched *sched, struct mu_sched_resource *resource, struct mu_node_set unknown,
+          const struct mu_node_set *gated)
 {
-    MU_VEC(struct mu_sched_resource *) probed = {0};
+    const uint32_t first = mu_node_set_find_next(&unknown, 0);
+    struct mu_sched_action *probe;
 
-    /* A live cluster knows where its connections are. */
-    for (size_t i = 0; i < sched->top.count; i++) {
-        if (!mu_remote_has_reported_state(sched, sched->top.items[i])) {
-            *mu_vec_add(sched->arena, &probed) = sched->top.items[i];
+    for (size_t i = 0; i < resource->running_on.count; i++) {
+        if (mu_node_set_has(&unknown, resource->running_on.items[i])) {
+            mu_node_set_remove(&unknown, resource->running_on.items[i]);
+            (void)probe_add(sched, resource, resource->running_on.items[i]);
         }
     }
+    /* A rule can give each node another timeout. */
+    if (mu_node_set_count(&unknown) < 2 ||
+        mu_action_params(sched, resource, first, "monitor", 0)->needs_node) {
+        MU_NODE_SET_FOREACH (node, &unknown) {
+            (void)probe_add(sched, resource, node);
+        }
+        return;
+    }
+    probe = probe_add(sched, resource, mu_node_set_find_next(&unknown, 0));
+    probe->nodes = mu_arena_copy(sched->arena, &unknown, sizeof(unknown));
+    *mu_vec_add(sched->arena, &sched->probe_sets) = probe;
+    if (sched->annotator) {
+        mu_explain_set_cause(sched, probe,
+                             mu_text_make(sched->arena,
+                                          "its state on this and %u other remote node(s) is unknown",
+                                          mu_node_set_count(&unknown) - 1));
+    }
+    if (gated) {
+        (void)mu_order_edge(sched, mu_probe_set_get_gate(sched, gated), probe, MU_ORDER_ORDERED);
+    }
+}
+
+/* Returns false if 'top' must be probed node by node. */
+static bool
+sets_probe(struct mu_sched *sched, struct mu_sched_resource *top,
+           const struct mu_probe_set_nodes *nodes)
+{
+    struct mu_sched_resource **primitives = top->kind == MU_RESOURCE_GROUP ? top->children : &top;
+    const uint32_t count = top->kind == MU_RESOURCE_GROUP ? top->children_count : 1;
+
+    if (!nodes->is_any || MU_ANY(one, primitives, count, !mu_probe_set_applies(sched, *one))) {
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        set_probe(sched, primitives[i],
+                  mu_probe_set_find_unknown(sched, primitives[i], &nodes->connected), NULL);
+        set_probe(sched, primitives[i],
+                  mu_probe_set_find_unknown(sched, primitives[i], &nodes->connecting),
+                  &nodes->connecting);
+    }
+    return true;
+}
+
+static const bool *
+probed_nodes_mark(struct mu_sched *sched)
+{
+    bool *is_probed = mu_arena_new(sched->arena, bool, sched->nodes_count + 1);
+
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
         if (!node->is_online && mu_remote_order_is_unrecoverable(sched, node)) {
             mu_node_state_set_unreachable(sched, i);
         }
-        if (!node->is_online || node->is_unclean || !node->discovers || node->is_held ||
-            is_not_waited_for(sched, node) || is_former_replica(sched, node) ||
-            !sched->options->enable_startup_probes) {
+        is_probed[i] = node->is_online && !node->is_unclean && node->discovers && !node->is_held &&
+                       !is_not_waited_for(sched, node) && !is_former_replica(sched, node) &&
+                       sched->options->enable_startup_probes;
+    }
+    return is_probed;
+}
+
+void
+mu_probe_run(struct mu_sched *sched)
+{
+    const bool *is_probed = probed_nodes_mark(sched);
+    const struct mu_probe_set_nodes sets = mu_probe_set_classify_nodes(sched, is_probed);
+    /* All resources to probe, and those that no set covers. */
+    MU_VEC(struct mu_sched_resource *) probed[2] = {0};
+
+    for (size_t i = 0; i < sched->top.count; i++) {
+        struct mu_sched_resource *top = sched->top.items[i];
+
+        /* A live cluster knows where its connections are. */
+        if (mu_remote_has_reported_state(sched, top)) {
             continue;
         }
-        if (node->replica && node->replica->instance) {
+        *mu_vec_add(sched->arena, &probed[0]) = top;
+        if (!sets_probe(sched, top, &sets)) {
+            *mu_vec_add(sched->arena, &probed[1]) = top;
+        }
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_sched_node *node = &sched->nodes[i];
+        const bool is_in_sets =
+            mu_node_set_has(&sets.connected, i) || mu_node_set_has(&sets.connecting, i);
+
+        if (is_probed[i] && node->replica && node->replica->instance) {
             (void)primitive_probe(sched, node->replica->instance, i);
         }
-        for (size_t j = 0; !node->replica && j < probed.count; j++) {
-            (void)resource_probe(sched, probed.items[j], i);
+        for (size_t j = 0; is_probed[i] && !node->replica && j < probed[is_in_sets].count; j++) {
+            (void)resource_probe(sched, probed[is_in_sets].items[j], i);
         }
     }
 }

@@ -1005,7 +1005,7 @@ edge_update(struct mu_sched *sched, struct mu_edge *edge,
     uint32_t then_flags;
 
     if ((edge->flags & MU_ORDER_SAME_NODE) && nodes[0] != MU_STATE_NONE &&
-        nodes[1] != MU_STATE_NONE && nodes[0] != nodes[1]) {
+        nodes[1] != MU_STATE_NONE && nodes[0] != nodes[1] && !first->nodes) {
         edge->flags = 0;
         return 0;
     }

@@ -50,6 +50,20 @@ mu_remote_order_is_unrecoverable(const struct mu_sched *sched, const struct mu_s
     return node->connection && !node->is_guest && reachability_of(sched, node) == REACH_FAILED;
 }
 
+bool
+mu_remote_order_is_connected(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return reachability_of(sched, node) == REACH_ALIVE;
+}
+
+bool
+mu_remote_order_is_connecting(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    const enum reach reach = reachability_of(sched, node);
+
+    return reach == REACH_UNKNOWN || reach == REACH_RESTING;
+}
+
 static void
 order_after_start(struct mu_sched *sched, struct mu_sched_resource *resource,
                   struct mu_sched_action *action, uint32_t flags)
@@ -216,7 +230,7 @@ mu_remote_order_add_orderings(struct mu_sched *sched)
     for (size_t i = 0; sched->has_remote && i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];
 
-        if (!action->resource) {
+        if (!action->resource || action->nodes) {
             continue;
         }
         if (action->resource->is_connection && action->verb == MU_VERB_CLEAR_FAILCOUNT) {

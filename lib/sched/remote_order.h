@@ -28,6 +28,11 @@ bool mu_remote_order_should_probe(struct mu_sched *sched, struct mu_sched_resour
  * that is being fenced, or to one that is not up; a live cluster stops and starts instead. */
 bool mu_remote_order_may_migrate(const struct mu_sched *sched, uint32_t source, uint32_t target);
 
+/* Return whether a probe on the live remote node 'node' can run at once, or after the start of its
+ * connection. */
+bool mu_remote_order_is_connected(const struct mu_sched *sched, const struct mu_sched_node *node);
+bool mu_remote_order_is_connecting(const struct mu_sched *sched, const struct mu_sched_node *node);
+
 /* Returns whether 'node' is a machine whose connection has failed and cannot be restored. */
 bool mu_remote_order_is_unrecoverable(const struct mu_sched *sched,
                                       const struct mu_sched_node *node);

@@ -131,11 +131,11 @@ edge_counts_here(const struct mu_edge *edge)
                             ? then->resource->assigned
                             : then->node;
 
-        return first->node == node && !mu_action_has(first, MU_FLAG_OPTIONAL);
+        return mu_state_acts_on(first, node) && !mu_action_has(first, MU_FLAG_OPTIONAL);
     }
     if (edge->flags == MU_ORDER_SAME_NODE_REQUIRED) {
         return (first->node == MU_STATE_NONE || then->node == MU_STATE_NONE ||
-                first->node == then->node) &&
+                mu_state_acts_on(first, then->node)) &&
                !mu_action_has(first, MU_FLAG_OPTIONAL);
     }
     return true;
@@ -583,6 +583,7 @@ action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
         .op.name = op_name_of(sched, action),
         .primitive = MU_PLAN_NONE,
         .node = action->node == MU_STATE_NONE ? MU_PLAN_NONE : action->node,
+        .nodes = action->nodes,
         .op.interval_ms = mu_key_interval_ms(action->key),
         .expected_rc = action->expected_rc,
         .priority = action->priority,

@@ -184,6 +184,7 @@ struct mu_sched_action {
     enum mu_verb verb;
     struct mu_sched_resource *resource; /* Null: node action or point. */
     uint32_t node;
+    struct mu_node_set *nodes; /* A probe set: all its nodes, 'node' first. Else null. */
     uint32_t flags;   /* MU_FLAG_* */
     const char *name; /* MU_VERB_POINT, and odd operation names. */
     const char *cause; /* With reasons only, as the next ones. */
@@ -413,6 +414,7 @@ struct mu_sched_resource {
     uint8_t *discovery; /* Per node, enum mu_discovery; null: always. */
     uint32_t *counts;   /* Clones: instances per node while they are placed. */
     uint64_t *known;    /* Bit set: nodes where its state is known. */
+    const struct mu_node_set *inactive; /* See model/inactive.h; or null. */
     MU_VEC(uint32_t) running_on;
     uint32_t assigned;           /* Node, or NONE. */
     int32_t promotion_best;      /* Instances: what its agent says for it on the
@@ -495,6 +497,7 @@ struct mu_sched_node {
     int32_t score;
     int32_t priority; /* For priority-fencing-delay. */
     uint32_t assigned_count;
+    uint32_t name_rank; /* Its position in the order of strcmp(). */
     struct mu_amounts utilization; /* What is left. */
     struct mu_sched_action *fence;
     struct mu_sched_action *unfence;
@@ -564,6 +567,7 @@ struct mu_sched {
     struct mu_index nodes_by_name;
     MU_VEC(uint32_t) awaited; /* Remote nodes that are about to be connected for the first time. */
     int32_t *remote_bans; /* With reasons only: -INFINITY for every remote node. */
+    int32_t *initial_scores; /* A cache of the scores that a new resource gets; or null. */
     uint32_t words; /* 64-bit words of a bit set of nodes. */
     uint32_t coordinator;
 
@@ -589,6 +593,9 @@ struct mu_sched {
     MU_VEC(struct mu_sched_action *) fences;
     MU_VEC(struct mu_sched_action *) queue;
     MU_VEC(struct mu_sched_action *) checks; /* Deferred re-probes. */
+    MU_VEC(struct mu_sched_action *) probe_sets;
+    struct mu_sched_action *probe_set_gate; /* Or null. */
+    struct mu_node_set replayed; /* The remote nodes whose history has been read. */
     MU_VEC(struct mu_old_agent) old_agents;
     MU_VEC(struct mu_sched_changed) changed; /* With reasons only. */
     MU_VEC(const char *) warnings;
@@ -620,6 +627,12 @@ static inline void
 mu_state_add_node(uint64_t *set, uint32_t node)
 {
     set[node / 64] |= (uint64_t)1 << (node % 64);
+}
+
+static inline bool
+mu_state_acts_on(const struct mu_sched_action *action, uint32_t node)
+{
+    return action->nodes ? mu_node_set_has(action->nodes, node) : action->node == node;
 }
 
 static inline bool

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "doc/doc_pattern.h"
+#include "model/inactive.h"
 #include "model/names.h"
 #include "show/acl_status.h"
 #include "show/show.h"
@@ -211,7 +212,7 @@ status_add(struct mu_acl_view *view, const char *resource)
         mu_acl_estimate_cost(arena, view->cib, &view->user) > FRUGAL_WEIGHT_MAX) {
         return false;
     }
-    whole = mu_state_make_status(view->state, arena);
+    whole = mu_inactive_expand(arena, mu_state_make_status(view->state, arena));
     status = mu_acl_status_deduplicate(arena, whole, view->cib, &view->user, resource);
     if (view->is_frugal && ops_count(status) > FRUGAL_OPS_MAX) {
         return false;

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "doc/doc.h"
 #include "model/cib_status.h"
+#include "model/inactive.h"
 #include "show/show.h"
 
 static void
@@ -84,10 +85,10 @@ mu_show_cib_apart(const struct mu_status_context *sight, bool with_status,
     if (with_status) {
         /* There is no snapshot without a configuration, but nodes are there,
          * and what was granted. */
-        mu_cib_status_write(sight->snapshot
-                                ? sight->snapshot->status
-                                : mu_state_make_status(state, scratch),
-                            1, &text);
+        const struct mu_status *status =
+            sight->snapshot ? sight->snapshot->status : mu_state_make_status(state, scratch);
+
+        mu_cib_status_write(mu_inactive_expand(scratch, status), 1, &text);
     }
     mu_text_buffer_add(&text, "</cib>\n");
     *ret_xml = (struct mu_span){(const unsigned char *)text.data, text.length};

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "model/failcount.h"
 #include "model/failure_mark.h"
+#include "model/inactive.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "model/status_edit.h"
@@ -37,6 +38,15 @@ snapshot_copy(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32
     mu_assert(node < next->status->nodes_count);
     *ret_node = &next->status->nodes[node];
     return next;
+}
+
+static void
+history_clear(struct mu_arena *arena, struct mu_snapshot *copy, uint32_t node)
+{
+    struct mu_status *status = mu_arena_copy(arena, copy->status, sizeof(*status));
+
+    mu_inactive_clear_history(arena, status, node);
+    copy->status = status;
 }
 
 static bool
@@ -93,7 +103,7 @@ mu_inject_node_lost(struct mu_arena *arena, const struct mu_snapshot *snapshot, 
         if (!is_guest &&
             (!next->config->options.fencing_enabled || has_no_active_resources(lost))) {
             lost->remote_state = MU_REMOTE_STATE_DOWN;
-            lost->resources_count = 0;
+            history_clear(arena, next, node);
         }
         connection_drop(arena, next, lost);
         return next;
@@ -233,7 +243,7 @@ mu_inject_node_down(struct mu_arena *arena, const struct mu_snapshot *snapshot, 
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &down);
 
     mu_status_set_node_down(down);
-    down->resources_count = 0;
+    history_clear(arena, next, node);
     if (down->is_remote) {
         down->remote_state = MU_REMOTE_STATE_DOWN;
         connection_drop(arena, next, down);

@@ -264,6 +264,21 @@ history_copy(struct mu_arena *arena, struct mu_status_resource *row)
     }
 }
 
+static void
+inactive_copy(struct mu_arena *arena, struct simulation *simulation)
+{
+    struct mu_snapshot *snapshot = mu_arena_copy(arena, simulation->snapshot, sizeof(*snapshot));
+    struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
+
+    status->inactive =
+        mu_arena_copy(arena, status->inactive, status->inactive_count * sizeof(*status->inactive));
+    for (uint32_t i = 0; i < status->inactive_count; i++) {
+        history_copy(arena, &status->inactive[i].history);
+    }
+    snapshot->status = status;
+    simulation->snapshot = snapshot;
+}
+
 /* A simulated snapshot borrows from all plans before it. Copies those parts and frees the plans,
  * which would fill the memory in an update of hundreds of steps. */
 static void
@@ -290,6 +305,7 @@ scratch_compact(struct simulation *simulation)
         node->attributes = pairs;
         node->resources = rows;
     }
+    inactive_copy(arena, simulation);
     simulation->plan = NULL;
     mu_arena_done(&old);
 }

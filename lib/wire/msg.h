@@ -38,9 +38,10 @@ enum mu_msg_type {
     MU_MSG_LINKS,    /* News of the sender's links to remote nodes. */
     MU_MSG_LOADS,    /* What its remote nodes have measured; changes no state. */
     MU_MSG_EXTEND,   /* A pending operation needs more time. */
+    MU_MSG_RESULTS,  /* The bodies of several RESULT messages, which apply one by one. */
 };
 
-#define MU_MSG_TYPES_COUNT (MU_MSG_EXTEND + 1)
+#define MU_MSG_TYPES_COUNT (MU_MSG_RESULTS + 1)
 
 struct mu_msg {
     enum mu_msg_type type;
