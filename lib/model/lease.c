@@ -77,7 +77,8 @@ mu_lease_read_policy(struct mu_arena *arena, const struct mu_config *config, int
         policy.witness = options.self_fencing_witness;
     }
     policy.is_on = options.self_fencing || policy.least_ms != 0;
-    for (uint32_t i = 0; i < config->resources_count; i++) {
+    for (uint32_t at = 0; at < config->devices_count; at++) {
+        const uint32_t i = config->devices[at];
         const struct mu_params_context device = {.config = config, .resource = i, .now_ms = now_ms};
         const char **disks;
         uint32_t count;
@@ -168,7 +169,9 @@ mu_lease_allows_target(struct mu_arena *arena, const struct mu_params_context *c
     bool has_device = false;
 
     *ret_device = MU_CONFIG_NONE;
-    for (uint32_t i = 0; policy.is_on && i < context->config->resources_count; i++) {
+    for (uint32_t at = 0; policy.is_on && at < context->config->devices_count; at++) {
+        const uint32_t i = context->config->devices[at];
+
         if (!is_enabled_device(context->config, i)) {
             continue;
         }

@@ -20,6 +20,7 @@
 #include "replica/fence_request.h"
 #include "replica/former_agent.h"
 #include "replica/old_reason.h"
+#include "replica/remotes.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -271,9 +272,8 @@ executor_choose(const struct mu_state *state,
         }
     }
     for (unsigned round = 0; round < 2; round++) {
-        for (uint32_t i = 0; i < state->nodes_count; i++) {
-            const struct mu_state_node *node = &state->nodes[i];
-
+        for (const struct mu_state_node *node = mu_remotes_next_voter(state, NULL); node;
+             node = mu_remotes_next_voter(state, node)) {
             if (!may_execute(state, fence, node) ||
                 node_has_device(state, node->id, id) != (round == 0) ||
                 is_banned(state, device, node->id, arena)) {
@@ -426,10 +426,7 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
     for (uint32_t i = 0; i < config->levels_count; i++) {
         most += 2 * config->levels[i].devices_count;
     }
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        most += config->resources[i].agent_class == MU_AGENT_FENCE;
-    }
-    steps.items = mu_arena_new(arena, struct step, most + 1);
+    steps.items = mu_arena_new(arena, struct step, most + config->devices_count + 1);
     if (strcmp(fence->action, "on") == 0) {
         unfence_steps_make(state, target, arena, &steps);
         if (steps.count > 0 || !fence->client) {
@@ -447,8 +444,8 @@ steps_make(const struct mu_state *state, const struct mu_state_fence *fence,
             level_add(state, levels[i], fence->action, lease_device, &steps);
         }
     }
-    for (uint32_t i = 0; levels_count == 0 && i < config->resources_count;
-         i++) {
+    for (uint32_t at = 0; levels_count == 0 && at < config->devices_count; at++) {
+        const uint32_t i = config->devices[at];
         const struct mu_params_context device = device_of(state, i);
 
         if (mu_device_is_enabled(config, i) && !(has_lease && mu_lease_is_device(config, i)) &&

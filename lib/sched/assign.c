@@ -194,7 +194,7 @@ mu_assign_nodes_cmp(const struct mu_sched *sched, const int32_t *scores,
             return 1;
         }
     }
-    return strcmp(left->name, right->name);
+    return (left->name_rank > right->name_rank) - (left->name_rank < right->name_rank);
 }
 
 uint32_t

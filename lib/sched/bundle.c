@@ -61,6 +61,7 @@ connection_link(struct mu_sched *sched, struct mu_sched_replica *replica)
     if (replica->node != MU_STATE_NONE) {
         sched->nodes[replica->node].replica = replica;
         sched->nodes[replica->node].score = -MU_SCORE_INFINITY;
+        sched->initial_scores = NULL;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (sched->nodes[i].is_remote && !sched->nodes[i].connection &&

@@ -400,6 +400,20 @@ best_stay(struct mu_sched *sched, const struct mu_sched_resource *resource,
     return running;
 }
 
+/* A shortcut for the most frequent result of mu_assign_nodes_cmp() among many nodes. Returns true
+ * only if 'node', which has no greater score, does not beat 'best'. */
+static inline bool
+loses_tie(const struct mu_sched *sched, uint32_t node, uint32_t best, uint32_t current)
+{
+    const struct mu_sched_node *one = &sched->nodes[node];
+    const struct mu_sched_node *other = &sched->nodes[best];
+
+    return !sched->is_balanced && !sched->is_minimal && !sched->is_updating && node != current &&
+           (one->assigned_count == other->assigned_count
+                ? best == current || one->name_rank > other->name_rank
+                : one->assigned_count > other->assigned_count);
+}
+
 /* Notes which node is the next best one, and what decided between the two. */
 static void
 choice_note(struct mu_sched *sched, struct mu_sched_resource *resource,
@@ -417,7 +431,9 @@ choice_note(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (i == best || scores[i] < 0 ||
-            (next != MU_STATE_NONE && scores[i] < scores[next]) ||
+            (next != MU_STATE_NONE &&
+             (scores[i] < scores[next] ||
+              (scores[i] == scores[next] && loses_tie(sched, i, next, current)))) ||
             !mu_node_state_is_available(&sched->nodes[i])) {
             continue;
         }
@@ -460,10 +476,13 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         preferred = roomiest;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (resource->scores[i] >= least &&
-            (best == MU_STATE_NONE ||
-             mu_assign_nodes_cmp(sched, resource->scores, current,
-                                 (uint32_t[2]){best, i}) > 0)) {
+        if (resource->scores[i] < least ||
+            (best != MU_STATE_NONE && resource->scores[i] == least &&
+             loses_tie(sched, i, best, current))) {
+            continue;
+        }
+        if (best == MU_STATE_NONE ||
+            mu_assign_nodes_cmp(sched, resource->scores, current, (uint32_t[2]){best, i}) > 0) {
             best = i;
             least = mu_assign_usable_score(sched, resource->scores, i);
         }

@@ -73,6 +73,28 @@ is_removed_node(const struct mu_sched_node *node)
     return node->is_remote && !node->config;
 }
 
+static int
+name_cmp(const void *a, const void *b)
+{
+    return strcmp((*(struct mu_sched_node *const *)a)->name,
+                  (*(struct mu_sched_node *const *)b)->name);
+}
+
+static void
+names_rank(struct mu_sched *sched)
+{
+    struct mu_sched_node **sorted =
+        mu_arena_new(sched->arena, struct mu_sched_node *, sched->nodes_count + 1);
+
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        sorted[i] = &sched->nodes[i];
+    }
+    qsort((void *)sorted, sched->nodes_count, sizeof(struct mu_sched_node *), name_cmp);
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        sorted[i]->name_rank = i;
+    }
+}
+
 static void
 nodes_make(struct mu_sched *sched)
 {
@@ -104,6 +126,7 @@ nodes_make(struct mu_sched *sched)
             sched->near_count = node->status->resources_count;
         }
     }
+    names_rank(sched);
     sched->near =
         mu_arena_new(sched->arena, struct mu_sched_near, sched->near_count + 1);
 }
@@ -480,10 +503,18 @@ scores_init(struct mu_sched *sched, struct mu_sched_resource *resource)
         mu_arena_new(sched->arena, int32_t, sched->nodes_count + 1);
     resource->known =
         mu_arena_new(sched->arena, uint64_t, (size_t)sched->words + 1);
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        resource->scores[i] = is_anywhere && !is_removed_node(&sched->nodes[i])
-                                  ? sched->nodes[i].score
-                                  : MU_SCORE_ABSENT;
+    if (is_anywhere && !sched->initial_scores) {
+        sched->initial_scores = mu_arena_new(sched->arena, int32_t, sched->nodes_count + 1);
+        for (uint32_t i = 0; i < sched->nodes_count; i++) {
+            sched->initial_scores[i] =
+                is_removed_node(&sched->nodes[i]) ? MU_SCORE_ABSENT : sched->nodes[i].score;
+        }
+    }
+    if (is_anywhere) {
+        memcpy(resource->scores, sched->initial_scores, sched->nodes_count * sizeof(int32_t));
+    }
+    for (uint32_t i = 0; !is_anywhere && i < sched->nodes_count; i++) {
+        resource->scores[i] = MU_SCORE_ABSENT;
     }
 }
 
@@ -771,14 +802,7 @@ mu_setup_run(struct mu_sched *sched)
     sched->named = mu_arena_new(sched->arena, struct mu_sched_resource *,
                                 config->resources_count + 1);
 
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        const struct mu_config_resource *resource = &config->resources[i];
-
-        if (resource->kind == MU_RESOURCE_PRIMITIVE &&
-            resource->agent_class == MU_AGENT_FENCE) {
-            sched->has_fence_device = true;
-        }
-    }
+    sched->has_fence_device = config->devices_count > 0;
     if (sched->is_fencing_enabled &&
         (sched->options->have_watchdog ||
          mu_lease_read_policy(sched->arena, config, sched->now_ms).is_on)) {
