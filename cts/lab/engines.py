@@ -39,6 +39,14 @@ class Muster:
                 text=text, timeout_s=120)
 
     @staticmethod
+    def create(lab, name):
+        lab.run("node1", "muster", "configure", "primitive", name, "ocf:heartbeat:Dummy")
+
+    @staticmethod
+    def delete(lab, names):
+        lab.run("node1", "muster", "--force", "configure", "delete", *names)
+
+    @staticmethod
     def standby(lab, via, node, is_standby):
         lab.run(via, "muster", "node",
                 "standby" if is_standby else "online", node)
@@ -87,9 +95,45 @@ class Pacemaker:
                 "/tmp/muster-lab.crm", timeout_s=120)
 
     @staticmethod
+    def create(lab, name):
+        lab.run("node1", "cibadmin", "--create", "--scope", "resources", "--xml-text",
+                f'<primitive id="{name}" class="ocf" provider="heartbeat" type="Dummy"/>')
+
+    @staticmethod
+    def delete(lab, names):
+        lab.run("node1", "crm", "--force", "configure", "delete", *names)
+
+    @staticmethod
     def standby(lab, via, node, is_standby):
         lab.run(via, "crm", "node",
                 "standby" if is_standby else "online", node)
+
+
+class Floor:
+    """cts/bench/floor.c, which only fails over the service "victim"."""
+
+    name = "floor"
+    daemons = r"(^|/)floor( |$)"
+
+    def __init__(self, program):
+        self.options = {}
+        self.arguments = ["--musterd", program]
+
+    @staticmethod
+    def online(lab, by):
+        groups = lab.run(by, "corosync-cpgtool", check=False).stdout
+        return [f"node{number}" for number in sorted(re.findall(r"^\s+\d+\s+(\d+) ", groups, re.M))]
+
+    @staticmethod
+    def coordinator(lab, by):
+        return min(Floor.online(lab, by), default=None)
+
+    @staticmethod
+    def configure(lab, text):
+        for home in re.findall(r"location victim-home victim \d+: (\w+)", text):
+            for node in lab.nodes:
+                lab.shell(node, "mkdir -p /run/resource-agents; cd /run/resource-agents;"
+                                f" {'touch' if node == home else 'rm -f'} Dummy-victim.state")
 
 
 ENGINES = {"muster": Muster, "pacemaker": Pacemaker}
