@@ -38,6 +38,7 @@ program_run(char *const argv[])
 }
 
 static void
+/* Corosync defines the parameters. NOLINTNEXTLINE(readability-function-size) */
 on_deliver(cpg_handle_t handle, const struct cpg_name *name, uint32_t node, uint32_t pid,
            void *data, size_t size)
 {

@@ -42,9 +42,9 @@ agent_play(struct node *node, const struct mu_op *op)
     const bool is_started =
         MU_ANY(one, node->started.items, node->started.count, strcmp(*one, op->resource) == 0);
 
-    if (strcmp(op->name, "stop") == 0) {
-        MU_KEEP_IF(one, node->started.items, node->started.count, strcmp(*one, op->resource) != 0);
-    } else if (strcmp(op->name, "start") == 0) {
+    MU_KEEP_IF(one, node->started.items, node->started.count,
+               strcmp(op->name, "stop") != 0 || strcmp(*one, op->resource) != 0);
+    if (strcmp(op->name, "start") == 0) {
         *mu_vec_add(&arena, &node->started) = mu_arena_strdup(&arena, op->resource);
     }
     return strcmp(op->name, "monitor") == 0 && !is_started ? MU_RC_NOT_RUNNING : MU_RC_OK;

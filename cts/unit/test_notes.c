@@ -145,6 +145,7 @@ start_ends(int32_t rc)
                                              .exit_reason = "",
                                              .exec_ms = 40};
     node_history.count = 1;
+    node_history.call_id_max = histories[0].call_id;
 }
 
 /* A person who sees a start at night must be able to go back, link by link, to

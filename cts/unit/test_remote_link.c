@@ -852,7 +852,9 @@ START_TEST(probes_cost_no_plans_while_an_action_is_held)
     peers[1].is_cut_off = true;
     configure_promotable(100);
     ck_assert_uint_gt(state->held_count, 0);
-    ck_assert_uint_gt(mu_state_node_history(state, mu_state_remote_id("r3"))->count, 100);
+    ck_assert_ptr_nonnull(
+        mu_state_find_history(state, &(struct mu_state_history){.node_id = mu_state_remote_id("r3"),
+                                                                .op.resource = "db99"}));
     ck_assert_uint_lt(state->plan_number, 20);
 }
 END_TEST

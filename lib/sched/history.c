@@ -17,6 +17,7 @@
 #include "sched/fence.h"
 #include "sched/location.h"
 #include "sched/node_state.h"
+#include "sched/probe_set.h"
 #include "sched/recurring.h"
 #include "sched/remote.h"
 #include "sched/score.h"
@@ -1360,40 +1361,6 @@ retried_stop_clear(struct mu_history *history)
     }
 }
 
-/* Replays the probes of model/inactive.h on the nodes that have been passed since the last call.
- * They all have the same effect, so one step stands for any number of them. */
-static void
-inactive_replay(const struct mu_sched *sched, struct mu_sched_resource *resource)
-{
-    uint64_t unread = 0;
-
-    for (uint32_t i = 0; resource->inactive && i < sched->words; i++) {
-        const uint64_t passed = resource->inactive->words[i] & sched->replayed.words[i];
-
-        unread |= passed & ~resource->known[i];
-        resource->known[i] |= passed;
-    }
-    if (unread != 0) {
-        resource->role = resource->role > MU_ROLE_STOPPED ? resource->role : MU_ROLE_STOPPED;
-        resource->next_role = MU_ROLE_UNKNOWN;
-        target_role_apply(resource);
-    }
-}
-
-static void
-inactive_attach(struct mu_sched *sched)
-{
-    for (uint32_t i = 0; i < sched->status->inactive_count; i++) {
-        const struct mu_status_inactive *set = &sched->status->inactive[i];
-        struct mu_sched_resource *resource =
-            sched->by_config[mu_config_find_resource(sched->config, set->history.id)];
-
-        if (resource) {
-            resource->inactive = &set->nodes;
-        }
-    }
-}
-
 static void
 resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
 {
@@ -1425,7 +1392,9 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
     if (sched->options->shutdown_lock && known->shutdown_lock_ms != 0) {
         mu_location_read_lock(sched, node, history.resource, known);
     }
-    inactive_replay(sched, history.resource);
+    if (mu_probe_set_replay(sched, history.resource)) {
+        target_role_apply(history.resource);
+    }
     saved_role = history.resource->role;
     history.resource->role = MU_ROLE_UNKNOWN;
     for (uint32_t i = 0; i < known->ops_count; i++) {
@@ -1515,14 +1484,14 @@ mu_history_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         order[i] = (uint32_t)(keys[i] & 0xffffff);
     }
-    inactive_attach(sched);
+    mu_probe_set_attach(sched);
     mu_remote_presume_node_states(sched);
     while (nodes_replay(sched, order, false) && sched->has_remote) {
     }
     (void)nodes_replay(sched, order, true);
     /* What no history speaks of still has a wanted role. */
     for (size_t i = 0; i < sched->resources.count; i++) {
-        inactive_replay(sched, sched->resources.items[i]);
+        (void)mu_probe_set_replay(sched, sched->resources.items[i]);
         target_role_apply(sched->resources.items[i]);
     }
     mu_remote_finalize_node_states(sched);
