@@ -804,6 +804,21 @@ release_rank(const struct mu_state *state, uint32_t index)
     return state->successors_start[index + 1] > state->successors_start[index] ? 1 : 2;
 }
 
+/* A total order: a member that got the state in the middle of a plan must
+ * release in the same order as those who saw it from the beginning. */
+static bool
+goes_before(const struct mu_state *state, uint32_t a, uint32_t b)
+{
+    int32_t a_priority = state->actions[a].priority;
+    int32_t b_priority = state->actions[b].priority;
+    int ranks = release_rank(state, a) - release_rank(state, b);
+
+    if (ranks != 0) {
+        return ranks < 0;
+    }
+    return a_priority != b_priority ? a_priority > b_priority : a < b;
+}
+
 static void
 probe_sets_index(struct mu_state *state)
 {
@@ -814,12 +829,14 @@ probe_sets_index(struct mu_state *state)
     }
     state->probe_sets = count > 0 ? mu_arena_new(state->arena, uint32_t, count) : NULL;
     state->probe_sets_count = 0;
-    for (int rank = 1; count > 0 && rank <= 2; rank++) {
-        for (uint32_t i = 0; i < state->actions_count; i++) {
-            if (state->actions[i].nodes && state->actions[i].run != MU_RUN_DONE &&
-                release_rank(state, i) == rank) {
-                state->probe_sets[state->probe_sets_count++] = i;
-            }
+    for (uint32_t i = 0; count > 0 && i < state->actions_count; i++) {
+        if (state->actions[i].nodes && state->actions[i].run != MU_RUN_DONE) {
+            const uint32_t at = MU_LOWER_BOUND(other, state->probe_sets, state->probe_sets_count,
+                                               goes_before(state, *other, i));
+
+            memmove(&state->probe_sets[at + 1], &state->probe_sets[at],
+                    (state->probe_sets_count++ - at) * sizeof(*state->probe_sets));
+            state->probe_sets[at] = i;
         }
     }
 }
@@ -874,21 +891,6 @@ mu_state_index_plan(struct mu_state *state)
             mu_state_queue_action(state, i);
         }
     }
-}
-
-/* A total order: a member that got the state in the middle of a plan must
- * release in the same order as those who saw it from the beginning. */
-static bool
-goes_before(const struct mu_state *state, uint32_t a, uint32_t b)
-{
-    int32_t a_priority = state->actions[a].priority;
-    int32_t b_priority = state->actions[b].priority;
-    int ranks = release_rank(state, a) - release_rank(state, b);
-
-    if (ranks != 0) {
-        return ranks < 0;
-    }
-    return a_priority != b_priority ? a_priority > b_priority : a < b;
 }
 
 /* Mostly all priorities are equal and what becomes ready later stands later in

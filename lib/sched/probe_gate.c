@@ -19,6 +19,7 @@ struct gating {
     uint32_t *probes; /* Actions that are probes. */
     uint32_t probes_count;
     bool *is_before; /* Per action: a probe waits for it. */
+    bool *is_moved;  /* Per resource: it is only moved, and waits for all probes. */
 };
 
 static bool
@@ -243,10 +244,34 @@ action_order_after_gate(struct gating *gating, uint32_t index)
         }
         action->after_by = after_by;
     }
+    gating->is_moved[action->primitive] |= waits_for_all;
     after[action->after_count] = gate;
     action->is_gated = true;
     action->after = after;
     action->after_count++;
+}
+
+/* The gate for all probes makes each of them an awaited one. Those that a recovery needs must still
+ * run first. */
+static void
+urgent_probes_raise(struct gating *gating)
+{
+    const uint32_t count = gating->snapshot->config->resources_count;
+    bool *is_urgent = mu_arena_new(gating->arena, bool, count + 1);
+
+    for (uint32_t i = 0; i < gating->plan->actions_count; i++) {
+        const struct mu_action *action = &gating->actions[i];
+
+        if (action->kind == MU_ACTION_RESOURCE && action->primitive != MU_CONFIG_NONE &&
+            action->task != MU_TASK_MONITOR && !gating->is_moved[action->primitive]) {
+            is_urgent[component_find(gating, action->primitive)] = true;
+        }
+    }
+    for (uint32_t i = 0; i < gating->probes_count; i++) {
+        struct mu_action *probe = &gating->actions[gating->probes[i]];
+
+        probe->priority += is_urgent[component_find(gating, probe->primitive)] ? 1 : 0;
+    }
 }
 
 const struct mu_plan *
@@ -267,10 +292,14 @@ mu_probe_gate_defer_actions(struct mu_arena *arena, const struct mu_snapshot *sn
     components_make(&gating);
     gates_make(&gating);
     probe_predecessors_mark(&gating);
+    gating.is_moved = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         if (is_disruptive(snapshot->config, &plan->actions[i]) && !gating.is_before[i]) {
             action_order_after_gate(&gating, i);
         }
+    }
+    if (gating.gates[snapshot->config->resources_count] != MU_PLAN_NONE) {
+        urgent_probes_raise(&gating);
     }
     gated = mu_arena_new(arena, struct mu_plan, 1);
     *gated = *plan;
