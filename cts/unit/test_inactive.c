@@ -180,6 +180,19 @@ START_TEST(a_cib_lists_the_probes_of_the_same_nodes)
 }
 END_TEST
 
+START_TEST(a_status_with_other_nodes_inherits_the_sets)
+{
+    const struct mu_status *former = mu_state_make_status(&state, &arena);
+    const struct mu_status_node nodes[] = {{.name = "r2"}, {.name = "r3"}, {.name = "new"}};
+    const struct mu_status *status = mu_inactive_inherit(
+        &arena,
+        &(struct mu_status){.nodes = mu_arena_copy(&arena, nodes, sizeof(nodes)), .nodes_count = 3},
+        former);
+
+    ck_assert_uint_eq(mu_inactive_find(status, "web")->nodes.words[0], 1);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -195,6 +208,7 @@ main(void)
     tcase_add_test(tcase, a_new_agent_gives_each_node_a_row);
     tcase_add_test(tcase, a_resource_that_is_added_again_is_unknown);
     tcase_add_test(tcase, a_cib_lists_the_probes_of_the_same_nodes);
+    tcase_add_test(tcase, a_status_with_other_nodes_inherits_the_sets);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -140,6 +140,31 @@ mu_inactive_expand(struct mu_arena *arena, const struct mu_status *status)
                         probes <= MU_INACTIVE_LISTED_MAX ? status->inactive_count : 0);
 }
 
+const struct mu_status *
+mu_inactive_inherit(struct mu_arena *arena, const struct mu_status *status,
+                    const struct mu_status *former)
+{
+    struct mu_status *copy = mu_arena_copy(arena, status, sizeof(*status));
+
+    copy->has_probe_sets = former->has_probe_sets;
+    copy->inactive_count = former->inactive_count;
+    copy->inactive = mu_arena_new(arena, struct mu_status_inactive, former->inactive_count + 1);
+    for (uint32_t i = 0; i < former->inactive_count; i++) {
+        copy->inactive[i].history = former->inactive[i].history;
+    }
+    for (uint32_t at = 0; former->inactive_count > 0 && at < former->nodes_count; at++) {
+        const struct mu_status_node *node = MU_FIND(one, status->nodes, status->nodes_count,
+                                                    strcmp(one->name, former->nodes[at].name) == 0);
+
+        for (uint32_t i = 0; node && i < former->inactive_count; i++) {
+            if (mu_node_set_has(&former->inactive[i].nodes, at)) {
+                mu_node_set_add(&copy->inactive[i].nodes, (uint32_t)(node - status->nodes));
+            }
+        }
+    }
+    return copy;
+}
+
 void
 mu_inactive_clear_history(struct mu_arena *arena, struct mu_status *status, uint32_t node)
 {

@@ -31,6 +31,10 @@ const struct mu_status *mu_inactive_adapt(struct mu_arena *arena, const struct m
 /* Returns 'status' or a copy without sets, for a CIB. */
 const struct mu_status *mu_inactive_expand(struct mu_arena *arena, const struct mu_status *status);
 
+/* Returns a copy of 'status' with the sets of 'former', whose nodes are matched by name. */
+const struct mu_status *mu_inactive_inherit(struct mu_arena *arena, const struct mu_status *status,
+                                            const struct mu_status *former);
+
 /* Discards the whole history of a node. 'status' and its nodes must be the caller's own copy. */
 void mu_inactive_clear_history(struct mu_arena *arena, struct mu_status *status, uint32_t node);
 

@@ -27,7 +27,7 @@ enum {
     /* knet pings only once in this time, whatever its settings. With a shorter ping timeout, it
      * declares healthy links down. The default is half of the token timeout. */
     MU_TOKEN_PROFILE_PING_INTERVAL_MS = 200,
-    /* Tolerates one lost ping, and changes links before the fastest profile loses a node. */
+    /* The shortest that tolerates a lost ping; a longer one would delay a change of links. */
     MU_TOKEN_PROFILE_PING_TIMEOUT_MS = 500,
 };
 

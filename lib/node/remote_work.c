@@ -184,13 +184,22 @@ mu_remote_work_check_send_window(struct mu_core *core, uint32_t node_id)
 
 /* The primitives that were probed on the node: it has seen their agents already. */
 static void
-probed_resources_list(struct mu_core *core, uint32_t node_id, struct mu_work_query *query)
+probed_resources_list(const struct mu_state *state, uint32_t node_id, struct mu_arena *arena,
+                      struct mu_work_query *query)
 {
-    const struct mu_config *config = core->state.config;
-    const struct mu_state_node_history *history = mu_state_node_history(&core->state, node_id);
+    const struct mu_config *config = state->config;
+    const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
+    const uint32_t position = (uint32_t)(mu_state_find_node(state, node_id) - state->nodes);
     uint32_t last = MU_CONFIG_NONE;
 
-    query->resources = mu_arena_new(&core->scratch, struct mu_config_resource, history->count + 1);
+    query->resources =
+        mu_arena_new(arena, struct mu_config_resource, history->count + state->inactive_count + 1);
+    for (uint32_t i = 0; i < state->inactive_count; i++) {
+        if (mu_node_set_has(&state->inactive[i].nodes, position)) {
+            query->resources[query->resources_count++] = config->resources[mu_state_find_primitive(
+                config, state->inactive[i].row.op.resource)];
+        }
+    }
     for (uint32_t i = 0; config && i < history->count; i++) {
         uint32_t primitive = mu_state_find_primitive(config, history->rows[i].op.resource);
 
@@ -207,17 +216,20 @@ query_relay(struct mu_core *core, struct mu_remote_work_node *node,
             const struct mu_event_remote_query *event)
 {
     struct mu_work_query query = {.text = event->text};
+    struct mu_arena arena;
 
     if (!node || node->session == 0 || node->askers_count >= MU_REMOTE_WORK_QUERIES_MAX ||
         !mu_job_context_is_job_host(&core->state, node->runs.node_id)) {
         return;
     }
+    mu_arena_init(&arena, SIZE_MAX / 2); /* One step can send a list to each of many nodes. */
     if (event->is_about_resources) {
-        probed_resources_list(core, node->runs.node_id, &query);
+        probed_resources_list(&core->state, node->runs.node_id, &arena, &query);
     }
     query_send(
         core, node, query,
         (struct mu_remote_work_asker){.node_id = event->asker_id, .request = event->request});
+    mu_arena_done(&arena);
 }
 
 void

@@ -188,11 +188,15 @@ unfinished_action_find(const struct mu_update_replicas *now, const bool *is_chec
 {
     for (uint32_t i = 0; i < now->plan->actions_count; i++) {
         const struct mu_action *action = &now->plan->actions[i];
+        uint32_t node = action->node;
 
-        if (action->kind == MU_ACTION_RESOURCE && is_checked[action->node]) {
+        while (action->nodes && node != MU_NODE_SET_END && !is_checked[node]) {
+            node = mu_node_set_find_next(action->nodes, node + 1);
+        }
+        if (action->kind == MU_ACTION_RESOURCE && node != MU_NODE_SET_END && is_checked[node]) {
             return mu_text_make(now->arena, "%s of resource \"%s\" on node \"%s\" has not finished",
                                 mu_plan_word(action->task, action->op.name), action->op.resource,
-                                now->snapshot->status->nodes[action->node].name);
+                                now->snapshot->status->nodes[node].name);
         }
     }
     return NULL;

@@ -10,6 +10,7 @@
 #include "doc/doc.h"
 #include "load/level.h"
 #include "model/cib_pacemaker3.h"
+#include "model/inactive.h"
 #include "sched/sched.h"
 #include "sched/sched.h"
 #include "tools/common/agent/agents.h"
@@ -651,6 +652,7 @@ config_happen(struct mu_simulation *simulation, char **words, int count)
                     MU_CONFIG_STRICT, &snapshot, &err)) {
         return mu_tool_fail_errbuf(tool, words[1], &err);
     }
+    snapshot->status = mu_inactive_inherit(&tool->arena, snapshot->status, old->status);
     snapshot->now_ms = old->now_ms;
     snapshot->had_quorum = old->had_quorum;
     for (uint32_t i = 0; old->coordinator != MU_CONFIG_NONE &&
