@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "config.h"
 
+#include "base/array.h"
 #include "base/size.h"
 #include "daemon/services/pcmk_files.h"
 
@@ -24,10 +25,12 @@
 #include "wire/msg.h"
 
 enum {
-    CIB_WRITER = 0,          /* The others write scheduler inputs. */
-    WRITERS_COUNT = 9,       /* An input for which none is free is left out. */
-    REAP_MS = 200,           /* Also the longest delay of a copy of the CIB. */
-    INPUT_DELAY_US = 100000, /* The actions of the plan come first. */
+    CIB_WRITER = 0,
+    INPUT_WRITER = 1,
+    WRITERS_COUNT = 2,
+    INPUTS_MAX = 16, /* More inputs than these, or their size, are left out while a writer runs. */
+    INPUTS_SIZE_MAX = 16 << 20,
+    REAP_MS = 200, /* Also the time for which a file waits for the actions of a plan. */
     WRITER_SECONDS_MAX = 120,
     WRITER_PRIORITY = 10,
     EXIT_WAIT_MS = 3000,
@@ -35,12 +38,23 @@ enum {
 };
 #define ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
+/* A copy of the state is cheaper than a fork, which would delay the plan. */
+struct input {
+    unsigned char *copy; /* The encoded state, on the heap. */
+    size_t size;
+    struct mu_status_context context;
+    uint32_t number;
+};
+
 struct mu_pcmk_files {
     const struct mu_core *core;
     struct mu_loop_timer timer;
-    pid_t writers[WRITERS_COUNT]; /* 0: free. */
-    struct mu_digest digest;      /* The digest of the configuration in cib.xml. */
-    int64_t epoch;                /* The epoch of the configuration in cib.xml. */
+    pid_t writers[WRITERS_COUNT];    /* 0: free. */
+    struct mu_digest digest;         /* The digest of the configuration in cib.xml. */
+    int64_t epoch;                   /* The epoch of the configuration in cib.xml. */
+    struct input inputs[INPUTS_MAX]; /* Not yet given to a writer. */
+    size_t inputs_count;
+    size_t inputs_size;
     uint32_t next_input;
     int cib_error; /* The last results, so that each is logged once. */
     int input_error;
@@ -76,29 +90,64 @@ status_strip(struct mu_arena *arena, struct mu_span xml)
     return (struct mu_span){(const unsigned char *)text.data, text.length};
 }
 
-/* Runs in the child. Returns its exit status: 0, an errno, or
- * MU_PCMK_DISK_FOUND. */
-static int
-writer_run(const struct mu_pcmk_files *files, bool is_input)
+static struct mu_status_context
+context_make(const struct mu_pcmk_files *files)
 {
-    struct mu_status_context context = {
+    return (struct mu_status_context){
         .state = mu_core_get_state(files->core),
         .phase = mu_core_get_phase(files->core),
         .coordinator = mu_core_get_coordinator(files->core),
         .is_quorate = mu_core_is_quorate(files->core),
         .wall_ms = mu_clock_wall_ms(),
     };
+}
+
+static int
+input_write(const struct input *input)
+{
+    struct mu_status_context context = input->context;
+    struct mu_span xml = {0};
+    struct mu_arena arenas[3];
+    struct mu_state state;
+    int error;
+
+    for (size_t i = 0; i < MU_COUNT(arenas); i++) {
+        mu_arena_init(&arenas[i], ARENA_SIZE_MAX);
+    }
+    mu_state_init(&state, &arenas[0], &arenas[1]);
+    error = mu_state_decode(&state, (struct mu_span){input->copy, input->size});
+    if (!error) {
+        context.state = &state;
+        context.snapshot =
+            mu_state_make_snapshot(&state, context.coordinator, context.wall_ms, &arenas[2]);
+        json_decref(mu_show_cib_apart(&context, true, &arenas[2], &xml));
+        error = mu_pcmk_disk_write_pe_input(MU_PCMK_DISK_TOP, input->number, xml);
+    }
+    for (size_t i = 0; i < MU_COUNT(arenas); i++) {
+        mu_arena_done(&arenas[i]);
+    }
+    return error;
+}
+
+/* Runs in the child. Returns its exit status: 0, an errno, or
+ * MU_PCMK_DISK_FOUND. */
+static int
+writer_run(const struct mu_pcmk_files *files, size_t writer)
+{
+    const struct mu_status_context context = context_make(files);
     struct mu_span xml = {0};
     struct mu_arena arena;
+    int error = 0;
 
-    mu_arena_init(&arena, ARENA_SIZE_MAX);
-    if (is_input) {
-        (void)usleep(INPUT_DELAY_US);
-        context.snapshot = mu_core_make_snapshot(files->core, &arena, context.wall_ms);
+    if (writer == INPUT_WRITER) {
+        for (size_t i = 0; !error && i < files->inputs_count; i++) {
+            error = input_write(&files->inputs[i]);
+        }
+        return abs(error);
     }
-    json_decref(mu_show_cib_apart(&context, is_input, &arena, &xml));
-    return abs(is_input ? mu_pcmk_disk_write_pe_input(MU_PCMK_DISK_TOP, files->next_input, xml)
-                        : mu_pcmk_disk_write_cib(MU_PCMK_DISK_TOP, status_strip(&arena, xml)));
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    json_decref(mu_show_cib_apart(&context, false, &arena, &xml));
+    return abs(mu_pcmk_disk_write_cib(MU_PCMK_DISK_TOP, status_strip(&arena, xml)));
 }
 
 static void
@@ -143,7 +192,7 @@ writer_start(struct mu_pcmk_files *files, size_t writer)
                                                         .options.niceness = WRITER_PRIORITY});
 
     if (pid == 0) {
-        _exit(writer_run(files, writer != CIB_WRITER));
+        _exit(writer_run(files, writer));
     }
     if (pid < 0) {
         result_log(files, writer, -pid);
@@ -194,22 +243,49 @@ cib_update(struct mu_pcmk_files *files)
 }
 
 static void
+inputs_drop(struct mu_pcmk_files *files)
+{
+    while (files->inputs_count > 0) {
+        free(files->inputs[--files->inputs_count].copy);
+    }
+    files->inputs_size = 0;
+}
+
+static void
+inputs_flush(struct mu_pcmk_files *files)
+{
+    if (!files->writers[INPUT_WRITER] && files->inputs_count > 0) {
+        writer_start(files, INPUT_WRITER);
+        inputs_drop(files);
+    }
+}
+
+static void
 pe_input_save(struct mu_pcmk_files *files)
 {
     const struct mu_state *state = mu_core_get_state(files->core);
     int64_t count_max = state->config ? state->config->options.inputs_max : 0;
-    size_t writer = CIB_WRITER + 1;
+    struct input *input = &files->inputs[files->inputs_count];
+    struct mu_arena arena;
+    struct mu_span encoded;
 
-    while (writer < WRITERS_COUNT && files->writers[writer]) {
-        writer++;
-    }
-    if (count_max == 0 || writer == WRITERS_COUNT) {
+    if (count_max == 0 || files->inputs_count == INPUTS_MAX ||
+        files->inputs_size > INPUTS_SIZE_MAX) {
         return;
     }
     if (count_max > 0 && files->next_input >= count_max) {
         files->next_input = 0;
     }
-    writer_start(files, writer);
+    mu_arena_init(&arena, ARENA_SIZE_MAX);
+    encoded = mu_state_encode(state, &arena);
+    *input =
+        (struct input){malloc(encoded.size), encoded.size, context_make(files), files->next_input};
+    mu_assert(input->copy);
+    memcpy(input->copy, encoded.data, encoded.size);
+    mu_arena_done(&arena);
+    files->inputs_count++;
+    files->inputs_size += input->size;
+    timer_arm(files);
     /* "crm history" finds transitions by this form. */
     if (!files->input_error) {
         files->open_plan = state->plan_number + 1;
@@ -253,6 +329,7 @@ on_timer(void *user)
         timer_arm(files);
     }
     cib_update(files);
+    inputs_flush(files);
 }
 
 struct mu_pcmk_files *
@@ -279,11 +356,13 @@ mu_pcmk_files_free(struct mu_pcmk_files *files)
         bool is_running = writers_reap(files);
 
         cib_update(files);
-        if (!is_running && !files->writers[CIB_WRITER]) {
+        inputs_flush(files);
+        if (!is_running && !files->writers[CIB_WRITER] && !files->writers[INPUT_WRITER]) {
             break;
         }
         (void)usleep(EXIT_PAUSE_US);
     }
+    inputs_drop(files);
     mu_loop_timer_disarm(&files->timer);
     free(files);
 }
