@@ -44,6 +44,8 @@ struct connection {
     cmap_handle_t map;
     votequorum_handle_t quorum;
     struct mu_ring_links links;
+    json_t *nodelist; /* The name, ID and addresses of each node; null: to be read. */
+    int links_count;
     uint32_t local_id;
     bool is_open;
 };
@@ -120,33 +122,6 @@ addresses_add(cmap_handle_t map, const struct mu_ring_map *ring, json_t *nodes)
     }
 }
 
-static json_t *
-nodes_read(const struct connection *connection)
-{
-    struct mu_ring_map map = {0};
-    json_t *nodes;
-
-    if (mu_ring_map_read(connection->map, &map) < 0) {
-        return NULL;
-    }
-    nodes = json_array();
-    for (uint32_t i = 0; i < map.nodes_count; i++) {
-        struct votequorum_info info = {0};
-        bool is_member = votequorum_getinfo(connection->quorum, map.nodes[i].id, &info) == CS_OK &&
-                         info.node_state == VOTEQUORUM_NODESTATE_MEMBER;
-
-        (void)json_array_append_new(
-            nodes, json_pack("{s:s, s:I, s:I, s:b, s:b}", "name", map.nodes[i].name, "id",
-                             (json_int_t)map.nodes[i].id, "votes",
-                             (json_int_t)(is_member ? info.node_votes : 0), "member", is_member,
-                             "device_vote",
-                             is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE)));
-    }
-    addresses_add(connection->map, &map, nodes);
-    mu_ring_map_done(&map);
-    return nodes;
-}
-
 /* All nodes have the same links. */
 static int
 links_count(cmap_handle_t map)
@@ -163,9 +138,71 @@ links_count(cmap_handle_t map)
 }
 
 static void
+nodelist_drop(struct connection *connection)
+{
+    json_decref(connection->nodelist);
+    connection->nodelist = NULL;
+}
+
+static void
+/* Corosync defines the parameters. NOLINTNEXTLINE(readability-function-size) */
+on_nodelist_change(cmap_handle_t map, cmap_track_handle_t track, int32_t event, const char *key,
+                   struct cmap_notify_value value, struct cmap_notify_value former, void *user)
+{
+    (void)map, (void)track, (void)event, (void)key, (void)value, (void)former;
+    nodelist_drop(user);
+}
+
+/* Each key costs Corosync a request, which would also compete with a failover. */
+static bool
+nodelist_update(struct connection *connection)
+{
+    struct mu_ring_map map = {0};
+
+    if (cmap_dispatch(connection->map, CS_DISPATCH_ALL) != CS_OK) {
+        return false;
+    }
+    if (connection->nodelist || mu_ring_map_read(connection->map, &map) < 0) {
+        return connection->nodelist != NULL;
+    }
+    connection->nodelist = json_array();
+    for (uint32_t i = 0; i < map.nodes_count; i++) {
+        (void)json_array_append_new(
+            connection->nodelist,
+            json_pack("{s:s, s:I}", "name", map.nodes[i].name, "id", (json_int_t)map.nodes[i].id));
+    }
+    addresses_add(connection->map, &map, connection->nodelist);
+    connection->links_count = links_count(connection->map);
+    mu_ring_map_done(&map);
+    return true;
+}
+
+static json_t *
+nodes_read(struct connection *connection)
+{
+    json_t *nodes = nodelist_update(connection) ? json_deep_copy(connection->nodelist) : NULL;
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        json_t *node = json_array_get(nodes, i);
+        const uint32_t id = (uint32_t)json_integer_value(json_object_get(node, "id"));
+        struct votequorum_info info = {0};
+        bool is_member = votequorum_getinfo(connection->quorum, id, &info) == CS_OK &&
+                         info.node_state == VOTEQUORUM_NODESTATE_MEMBER;
+
+        (void)json_object_set_new(node, "votes", json_integer(is_member ? info.node_votes : 0));
+        (void)json_object_set_new(node, "member", json_boolean(is_member));
+        (void)json_object_set_new(
+            node, "device_vote",
+            json_boolean(is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE)));
+    }
+    return nodes;
+}
+
+static void
 connection_close(struct connection *connection)
 {
     if (connection->is_open) {
+        nodelist_drop(connection);
         mu_ring_links_close(&connection->links);
         (void)MU_RING_LOCKED(votequorum_finalize(connection->quorum));
         (void)MU_RING_LOCKED(cmap_finalize(connection->map));
@@ -177,7 +214,13 @@ static bool
 connection_open(struct connection *connection)
 {
     if (!connection->is_open && MU_RING_LOCKED(cmap_initialize(&connection->map)) == CS_OK) {
+        cmap_track_handle_t track;
+
         connection->is_open =
+            MU_RING_LOCKED(cmap_track_add(connection->map, "nodelist.",
+                                          CMAP_TRACK_ADD | CMAP_TRACK_DELETE | CMAP_TRACK_MODIFY |
+                                              CMAP_TRACK_PREFIX,
+                                          on_nodelist_change, connection, &track)) == CS_OK &&
             MU_RING_LOCKED(votequorum_initialize(&connection->quorum, NULL)) == CS_OK;
         if (!connection->is_open) {
             (void)MU_RING_LOCKED(cmap_finalize(connection->map));
@@ -219,7 +262,7 @@ votes_read(struct connection *connection)
             ? cmap_string_read(connection->map, "quorum.auto_tie_breaker_node", "lowest")
             : NULL,
         "device", quorum_device_read(connection->map, &own), "nodes", nodes, "links",
-        links_count(connection->map));
+        connection->links_count);
 }
 
 static json_t *
