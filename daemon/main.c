@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/corosync/ring_lock.h"
 #include "daemon/driver.h"
 #include "daemon/services/startup.h"
 #include "daemon/services/unit_job.h"
@@ -118,7 +119,7 @@ static void
 memory_tune(void)
 {
     (void)mallopt(M_ARENA_MAX, 1);
-    (void)mallopt(M_MMAP_THRESHOLD, 32 << 20);
+    (void)mallopt(M_MMAP_THRESHOLD, MU_RING_LOCK_MMAP_THRESHOLD);
     (void)mallopt(M_TRIM_THRESHOLD, 512 << 20);
     (void)mallopt(M_TOP_PAD, 256 << 10);
 }

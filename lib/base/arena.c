@@ -11,6 +11,7 @@ enum {
     BLOCK_SIZE_FIRST = 4 * 1024,
     BLOCK_SIZE_MIN = 64 * 1024,
     BLOCK_SIZE_BIG = 1024 * 1024,
+    BLOCKS_BIG_FROM = 8 * BLOCK_SIZE_BIG, /* An unused block is then a small part of the arena. */
 };
 
 struct mu_arena_block {
@@ -36,7 +37,7 @@ mu_arena_init(struct mu_arena *arena, size_t size_max)
 static struct mu_arena_block *
 block_add(struct mu_arena *arena, size_t bytes)
 {
-    size_t size = arena->used < BLOCK_SIZE_BIG ? BLOCK_SIZE_MIN : BLOCK_SIZE_BIG;
+    size_t size = arena->used < BLOCKS_BIG_FROM ? BLOCK_SIZE_MIN : BLOCK_SIZE_BIG;
     struct mu_arena_block *block;
 
     if (!arena->block) {

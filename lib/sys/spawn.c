@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -22,6 +23,7 @@
 
 enum {
     STACK_SIZE = 64 << 10,
+    USUAL_STACK_SIZE = 2 * STACK_SIZE,
     EXIT_NOT_STARTED = 127,
     FALLBACK_FDS_COUNT = 1024,
     FALLBACK_POLL_MS = 5,
@@ -201,14 +203,36 @@ mu_spawn_environment(struct mu_arena *arena, char *const *variables)
     return envp;
 }
 
+/* A stack of the usual size is kept, because mapping one costs a tenth of a launch. */
+static char *_Atomic spare_stack;
+
+static char *
+stack_get(size_t size)
+{
+    char *stack = size == USUAL_STACK_SIZE ? atomic_exchange(&spare_stack, NULL) : NULL;
+
+    return stack ? stack
+                 : mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK,
+                        -1, 0);
+}
+
+static void
+stack_put(char *stack, size_t size)
+{
+    char *unused = size == USUAL_STACK_SIZE ? atomic_exchange(&spare_stack, stack) : stack;
+
+    if (unused) {
+        (void)munmap(unused, size);
+    }
+}
+
 pid_t
 mu_spawn_start(const struct mu_spawn *spawn, int *ret_pidfd)
 {
     struct launch launch = {.spawn = spawn};
     /* execvpe() may copy the argument vector to the stack. */
     size_t size = STACK_SIZE * (2 + strings_count(spawn->argv) * sizeof(char *) / STACK_SIZE);
-    char *stack =
-        mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+    char *stack = stack_get(size);
     int flags = CLONE_VM | CLONE_VFORK | SIGCHLD | (ret_pidfd ? CLONE_PIDFD : 0);
     sigset_t all;
     sigset_t before;
@@ -228,7 +252,7 @@ mu_spawn_start(const struct mu_spawn *spawn, int *ret_pidfd)
         launch.error = -errno;
     }
     (void)sigprocmask(SIG_SETMASK, &before, NULL);
-    (void)munmap(stack, size);
+    stack_put(stack, size);
     if (launch.error && pid > 0) {
         (void)mu_spawn_wait(pid, MU_SPAWN_NO_TIMEOUT);
         if (pidfd >= 0) {
