@@ -24,6 +24,7 @@
 
 enum {
     DISPATCH_COUNT_MAX = 64,   /* Callbacks in one turn of the loop. */
+    DISPATCH_MS_MAX = 5,       /* A message can cause a plan, which is long in a large cluster. */
     WINDOW_COUNT_MAX = 64,     /* Messages sent and not seen again. */
     WINDOW_SIZE_MAX = 1 << 20, /* The same in bytes. */
     WINDOW_STUCK_MS = 2000,    /* After this what is out counts as lost. */
@@ -353,11 +354,12 @@ dispatch_check(struct mu_ring *ring, uint32_t count, int events)
 static void
 cpg_is_ready(void *user, int fd, int events)
 {
+    const struct mu_instant end = mu_instant_after(mu_clock_now(), DISPATCH_MS_MAX);
     struct mu_ring *ring = user;
     uint32_t count = 0;
 
     (void)fd;
-    while (count < DISPATCH_COUNT_MAX &&
+    while (count < DISPATCH_COUNT_MAX && (count == 0 || !mu_instant_is_due(end, mu_clock_now())) &&
            dispatch_goes_on(
                ring, cpg_dispatch(ring->cpg, CS_DISPATCH_ONE_NONBLOCKING),
                "group")) {

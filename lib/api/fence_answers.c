@@ -35,27 +35,26 @@ device_problem_describe(const json_t *way, bool is_member)
     return text ? text : "does not respond";
 }
 
-/* Adds what a node has found out about a device for 'node'. */
+/* Adds what the node 'by' has found out about a device to 'target', a row of the result. */
 static void
-device_result_add(json_t *ways, const json_t *way, const char *node, const char *by, bool is_member)
+device_result_add(const json_t *target, const json_t *way, const char *by)
 {
-    const char *target = mu_field_text(way, "node");
-    const char *fault = device_problem_describe(way, is_member);
+    const char *fault = device_problem_describe(way, mu_field_is_true(target, "member"));
 
-    if (target && strcmp(target, node) == 0) {
-        (void)json_array_append_new(
-            ways, json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*}", "device",
-                            mu_field_text(way, "device"), "level", device_fencing_level(way), "by",
-                            by, "state", mu_field_text(way, "state"), "good", !fault, "text", fault,
-                            "lease", json_object_get(way, "lease")));
-    }
+    (void)json_array_append_new(json_object_get(target, "devices"),
+                                json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*}", "device",
+                                          mu_field_text(way, "device"), "level",
+                                          device_fencing_level(way), "by", by, "state",
+                                          mu_field_text(way, "state"), "good", !fault, "text",
+                                          fault, "lease", json_object_get(way, "lease")));
 }
 
-/* Collects what all nodes have found out about the devices for 'node'. */
+/* Returns a new object that has, for the name of each machine, what all nodes have found out about
+ * its devices. */
 static json_t *
-device_results_collect(const json_t *machines, const char *node, bool is_member)
+device_results_collect(const json_t *machines)
 {
-    json_t *ways = json_array();
+    json_t *targets = json_object();
     const json_t *machine;
     const json_t *way;
     size_t i;
@@ -63,14 +62,22 @@ device_results_collect(const json_t *machines, const char *node, bool is_member)
 
     json_array_foreach(machines, i, machine)
     {
-        const json_t *facts = json_object_get(machine, "facts");
-
-        json_array_foreach(json_object_get(facts, "fencing"), k, way)
+        (void)json_object_set_new(
+            targets, mu_field_text_or(machine, "node", ""),
+            json_pack("{s:b, s:[]}", "member", mu_field_is_true(machine, "member"), "devices"));
+    }
+    json_array_foreach(machines, i, machine)
+    {
+        json_array_foreach(json_object_get(json_object_get(machine, "facts"), "fencing"), k, way)
         {
-            device_result_add(ways, way, node, mu_field_text(machine, "node"), is_member);
+            const json_t *target = json_object_get(targets, mu_field_text(way, "node"));
+
+            if (target) {
+                device_result_add(target, way, mu_field_text(machine, "node"));
+            }
         }
     }
-    return ways;
+    return targets;
 }
 
 /* One level is enough, if all its devices are good. */
@@ -130,22 +137,30 @@ missing_device_hint(const json_t *machines, const char *node)
 json_t *
 mu_fence_answers_evaluate(const json_t *machines)
 {
+    json_t *targets = device_results_collect(machines);
+    json_t *sources = json_array(); /* The few machines that can explain a missing device. */
     json_t *nodes = json_array();
-    const json_t *machine;
+    json_t *machine;
     size_t i;
 
     json_array_foreach(machines, i, machine)
     {
-        const char *name = mu_field_text(machine, "node");
-        json_t *ways =
-            device_results_collect(machines, name ? name : "", mu_field_is_true(machine, "member"));
+        if (json_object_get(json_object_get(machine, "facts"), "hints") ||
+            (mu_field_is_true(machine, "member") && !mu_field_is_true(machine, "remote"))) {
+            (void)json_array_append(sources, machine);
+        }
+    }
+    json_array_foreach(machines, i, machine)
+    {
+        const char *name = mu_field_text_or(machine, "node", "");
+        json_t *ways = json_object_get(json_object_get(targets, name), "devices");
 
         (void)json_array_append_new(
-            nodes,
-            json_pack("{s:s?, s:b, s:o, s:o*}", "node", name, "can_be_fenced", can_be_fenced(ways),
-                      "devices", ways, "hint",
-                      json_array_size(ways) ? NULL
-                                            : missing_device_hint(machines, name ? name : "")));
+            nodes, json_pack("{s:s?, s:b, s:O, s:o*}", "node", mu_field_text(machine, "node"),
+                             "can_be_fenced", can_be_fenced(ways), "devices", ways, "hint",
+                             json_array_size(ways) ? NULL : missing_device_hint(sources, name)));
     }
+    json_decref(sources);
+    json_decref(targets);
     return nodes;
 }

@@ -92,31 +92,29 @@ unfenceable_reason(const struct mu_state *state, const struct mu_state_node *nod
 
 /* The same by the results of the last fence check. */
 static const char *
-fence_check_failure(const json_t *results, const char *name, struct mu_arena *arena)
+fence_check_failure(const json_t *results, size_t position, const char *name,
+                    struct mu_arena *arena)
 {
-    const char *fault = NULL;
-    const json_t *node;
+    const json_t *node = json_array_get(results, position); /* Unless nodes have changed since. */
     const json_t *way;
-    size_t i;
     size_t k;
 
-    json_array_foreach(results, i, node)
-    {
-        if (json_is_true(json_object_get(node, "can_be_fenced")) ||
-            !mu_text_equal_or_null(json_string_value(json_object_get(node, "node")), name)) {
-            continue;
+    for (size_t i = 0; !mu_field_text_equals(node, "node", name); i++) {
+        if (i == json_array_size(results)) {
+            return NULL;
         }
-        json_array_foreach(json_object_get(node, "devices"), k, way)
-        {
-            const char *text = json_string_value(json_object_get(way, "text"));
-            const char *device = json_string_value(json_object_get(way, "device"));
+        node = json_array_get(results, i);
+    }
+    json_array_foreach(json_object_get(node, "devices"), k, way)
+    {
+        const char *text = json_string_value(json_object_get(way, "text"));
+        const char *device = json_string_value(json_object_get(way, "device"));
 
-            if (text && device && !fault) {
-                fault = mu_text_make(arena, "%s: %s", device, text);
-            }
+        if (text && device && !mu_field_is_true(node, "can_be_fenced")) {
+            return mu_text_make(arena, "%s: %s", device, text);
         }
     }
-    return fault;
+    return NULL;
 }
 
 /* A guest is fenced by the stop of its container, and an armed remote node by its lease. */
@@ -142,7 +140,9 @@ node_faults_collect(const struct mu_status_context *context, const struct mu_sta
     if (config && config->options.fencing_enabled) {
         fault.fencing = unfenceable_reason(context->state, node, arena);
         if (!fault.fencing) {
-            fault.fencing = fence_check_failure(context->readings.fencing, node->name, arena);
+            fault.fencing =
+                fence_check_failure(context->readings.fencing,
+                                    (size_t)(node - context->state->nodes), node->name, arena);
         }
     }
     return fault;
