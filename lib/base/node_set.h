@@ -83,7 +83,7 @@ mu_node_set_count(const struct mu_node_set *set)
 static inline struct mu_node_set
 mu_node_set_subtract(const struct mu_node_set *set, const struct mu_node_set *other)
 {
-    struct mu_node_set rest;
+    struct mu_node_set rest = {0};
 
     for (uint32_t i = 0; i < MU_NODE_SET_WORDS; i++) {
         rest.words[i] = set->words[i] & ~other->words[i];
