@@ -158,12 +158,13 @@ full_name(const char *resource, const char *instance)
     return instance ? instance : resource;
 }
 
-/* A failure, or a node that must be emptied: that is not a matter of taste. */
+/* A failure, a second copy, or a node that must be emptied: that is not a matter of taste. */
 static bool
 is_action_unavoidable(const struct gating *gating, const struct mu_action *action)
 {
     const struct mu_plan *plan = gating->plan;
     const struct mu_plan_node *node = &plan->nodes_before[action->node];
+    uint32_t copies = 0;
 
     if (!node->is_online || node->is_unclean || node->is_standby || node->is_standby_on_fail ||
         node->has_no_lease || node->is_shutting_down) {
@@ -172,13 +173,17 @@ is_action_unavoidable(const struct gating *gating, const struct mu_action *actio
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *placement = &plan->before[i];
 
-        if (placement->node == action->node &&
+        if (placement->node == MU_PLAN_NONE ||
             strcmp(full_name(placement->resource, placement->instance),
-                   full_name(action->op.resource, action->instance)) == 0) {
-            return placement->is_failed;
+                   full_name(action->op.resource, action->instance)) != 0) {
+            continue;
         }
+        if (placement->node == action->node && placement->is_failed) {
+            return true;
+        }
+        copies++;
     }
-    return false;
+    return copies > 1;
 }
 
 /* It is stopped only to be started again, here or elsewhere. */
