@@ -144,6 +144,15 @@ START_TEST(a_change_affects_only_its_node)
 }
 END_TEST
 
+START_TEST(a_refresh_of_all_nodes_renews_the_time)
+{
+    state.wall_ms = 5000;
+    (void)mu_state_forget(&state, &(struct mu_state_filter){.resource = "web"});
+    ck_assert(probe(remote_id(1), MU_RC_NOT_RUNNING));
+    ck_assert_int_eq(history_find(remote_id(1))->changed_ms, 5000);
+}
+END_TEST
+
 /* The scheduler must see that the probes were made with the former agent. */
 START_TEST(a_new_agent_gives_each_node_a_row)
 {
@@ -205,6 +214,7 @@ main(void)
     tcase_add_test(tcase, a_set_follows_added_and_removed_nodes);
     tcase_add_test(tcase, other_results_need_a_row);
     tcase_add_test(tcase, a_change_affects_only_its_node);
+    tcase_add_test(tcase, a_refresh_of_all_nodes_renews_the_time);
     tcase_add_test(tcase, a_new_agent_gives_each_node_a_row);
     tcase_add_test(tcase, a_resource_that_is_added_again_is_unknown);
     tcase_add_test(tcase, a_cib_lists_the_probes_of_the_same_nodes);

@@ -91,6 +91,11 @@ mu_inactive_set_record(struct mu_state *state, const struct mu_state_history *en
         return false;
     }
     set = mu_state_find_inactive(state, resource);
+    if (set && mu_node_set_is_empty(&set->nodes)) {
+        set->row.call_id = state->next_call_id++;
+        set->row.changed_ms = state->wall_ms;
+        set->row.exec_ms = entry->exec_ms;
+    }
     set = set ? set : set_add(state, entry);
     mu_node_set_add(&set->nodes, (uint32_t)(node - state->nodes));
     return true;
