@@ -140,6 +140,12 @@ mu_inactive_expand(struct mu_arena *arena, const struct mu_status *status)
                         probes <= MU_INACTIVE_LISTED_MAX ? status->inactive_count : 0);
 }
 
+static const struct mu_status_node *
+node_find(const struct mu_status *status, const char *name)
+{
+    return MU_FIND(one, status->nodes, status->nodes_count, strcmp(one->name, name) == 0);
+}
+
 const struct mu_status *
 mu_inactive_inherit(struct mu_arena *arena, const struct mu_status *status,
                     const struct mu_status *former)
@@ -153,8 +159,7 @@ mu_inactive_inherit(struct mu_arena *arena, const struct mu_status *status,
         copy->inactive[i].history = former->inactive[i].history;
     }
     for (uint32_t at = 0; former->inactive_count > 0 && at < former->nodes_count; at++) {
-        const struct mu_status_node *node = MU_FIND(one, status->nodes, status->nodes_count,
-                                                    strcmp(one->name, former->nodes[at].name) == 0);
+        const struct mu_status_node *node = node_find(status, former->nodes[at].name);
 
         for (uint32_t i = 0; node && i < former->inactive_count; i++) {
             if (mu_node_set_has(&former->inactive[i].nodes, at)) {

@@ -297,23 +297,29 @@ resource_action_apply(struct simulation *simulation, const struct mu_action *act
     }
 }
 
+static struct mu_status_inactive *
+inactive_add(struct simulation *simulation, const struct mu_action *action)
+{
+    struct mu_status *status = simulation->status;
+    const uint32_t at = MU_LOWER_BOUND(one, status->inactive, status->inactive_count,
+                                       strcmp(one->history.id, action->op.resource) < 0);
+    struct mu_status_inactive *set;
+
+    MU_ROWS_ROOM(simulation->arena, status->inactive, status->inactive_count,
+                 simulation->inactive_capacity);
+    set = &status->inactive[at];
+    memmove(set + 1, set, (status->inactive_count++ - at) * sizeof(*set));
+    *set = (struct mu_status_inactive){.history.id = action->op.resource};
+    op_result_record(simulation, &set->history, action, MU_RC_NOT_RUNNING);
+    return set;
+}
+
 static void
 probe_set_apply(struct simulation *simulation, const struct mu_action *action)
 {
-    struct mu_status *status = simulation->status;
-    struct mu_status_inactive *set = mu_inactive_find(status, action->op.resource);
+    struct mu_status_inactive *set = mu_inactive_find(simulation->status, action->op.resource);
 
-    if (!set) {
-        const uint32_t at = MU_LOWER_BOUND(one, status->inactive, status->inactive_count,
-                                           strcmp(one->history.id, action->op.resource) < 0);
-
-        MU_ROWS_ROOM(simulation->arena, status->inactive, status->inactive_count,
-                     simulation->inactive_capacity);
-        set = &status->inactive[at];
-        memmove(set + 1, set, (status->inactive_count++ - at) * sizeof(*set));
-        *set = (struct mu_status_inactive){.history.id = action->op.resource};
-        op_result_record(simulation, &set->history, action, MU_RC_NOT_RUNNING);
-    }
+    set = set ? set : inactive_add(simulation, action);
     MU_NODE_SET_FOREACH(node, action->nodes) {
         struct mu_action one = *action;
 
