@@ -240,7 +240,7 @@ def pass_on(hierarchy: Hierarchy, folder: str) -> None:
 
 def start_cleaner(tops: list[str]) -> None:
     """Start a process that removes the cgroups when the caller exits, even by SIGKILL."""
-    keeper = os.pidfd_open(os.getpid())
+    keeper = kernel.pidfd_open(os.getpid())
     if os.fork() == 0:
         try:
             kernel.set_process_name("lab:cgroups")

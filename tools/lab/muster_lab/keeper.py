@@ -113,7 +113,7 @@ class Keeper:
     def watch_owner(self):
         """End with the process that this lab is for."""
         try:
-            owner = os.pidfd_open(self.options["owner"])
+            owner = kernel.pidfd_open(self.options["owner"])
         except OSError:
             self.loop.end()
             return

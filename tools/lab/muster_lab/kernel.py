@@ -30,6 +30,15 @@ def set_namespace(fd, flags):
     check_call(LIBC.setns(fd, flags), "setns")
 
 
+def pidfd_open(pid):
+    """Builds of Python for old kernels lack os.pidfd_open()."""
+    if hasattr(os, "pidfd_open"):
+        return os.pidfd_open(pid)
+    fd = LIBC.syscall(434, pid, 0)  # The same number on all architectures but Alpha and MIPS.
+    check_call(fd, "pidfd_open")
+    return fd
+
+
 def mount(source, target, kind=None, flags=0, data=None):
     def text(value):
         return None if value is None else os.fsencode(value)
