@@ -15,9 +15,9 @@
 #include "sched/explain.h"
 #include "sched/failure.h"
 #include "sched/fence.h"
+#include "sched/inactive_history.h"
 #include "sched/location.h"
 #include "sched/node_state.h"
-#include "sched/probe_set.h"
 #include "sched/recurring.h"
 #include "sched/remote.h"
 #include "sched/score.h"
@@ -1392,7 +1392,7 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
     if (sched->options->shutdown_lock && known->shutdown_lock_ms != 0) {
         mu_location_read_lock(sched, node, history.resource, known);
     }
-    if (mu_probe_set_replay(sched, history.resource)) {
+    if (mu_inactive_history_replay(sched, history.resource)) {
         target_role_apply(history.resource);
     }
     saved_role = history.resource->role;
@@ -1484,14 +1484,14 @@ mu_history_run(struct mu_sched *sched)
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         order[i] = (uint32_t)(keys[i] & 0xffffff);
     }
-    mu_probe_set_attach(sched);
+    mu_inactive_history_attach(sched);
     mu_remote_presume_node_states(sched);
     while (nodes_replay(sched, order, false) && sched->has_remote) {
     }
     (void)nodes_replay(sched, order, true);
     /* What no history speaks of still has a wanted role. */
     for (size_t i = 0; i < sched->resources.count; i++) {
-        (void)mu_probe_set_replay(sched, sched->resources.items[i]);
+        (void)mu_inactive_history_replay(sched, sched->resources.items[i]);
         target_role_apply(sched->resources.items[i]);
     }
     mu_remote_finalize_node_states(sched);

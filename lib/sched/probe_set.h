@@ -18,13 +18,6 @@ struct mu_probe_set_nodes {
     bool is_any;
 };
 
-/* Gives each resource its set of model/inactive.h. */
-void mu_probe_set_attach(struct mu_sched *sched);
-
-/* Replays the probes of that set on the nodes that the history has passed since the last call. They
- * all have the same effect, so one step stands for any number. Returns whether there was one. */
-bool mu_probe_set_replay(const struct mu_sched *sched, struct mu_sched_resource *resource);
-
 /* 'probed' has the nodes on which resources are to be probed. */
 struct mu_probe_set_nodes mu_probe_set_classify_nodes(struct mu_sched *sched, const bool *probed);
 
