@@ -14,7 +14,7 @@ mask_below(uint32_t word, uint32_t position)
 struct mu_node_set
 mu_node_set_permute(const struct mu_node_set *set, const uint32_t *map, uint32_t count)
 {
-    /* A set usually has nearly all nodes, and then its complement takes fewer steps. */
+    /* Most sets contain almost all nodes, so iterating over the complement is faster. */
     const bool is_inverted = mu_node_set_count(set) > count / 2;
     struct mu_node_set mapped = {0};
     struct mu_node_set all;
