@@ -140,12 +140,6 @@ mu_inactive_expand(struct mu_arena *arena, const struct mu_status *status)
                         probes <= MU_INACTIVE_LISTED_MAX ? status->inactive_count : 0);
 }
 
-static const struct mu_status_node *
-node_find(const struct mu_status *status, const char *name)
-{
-    return MU_FIND(one, status->nodes, status->nodes_count, strcmp(one->name, name) == 0);
-}
-
 const struct mu_status *
 mu_inactive_inherit(struct mu_arena *arena, const struct mu_status *status,
                     const struct mu_status *former)
@@ -159,11 +153,11 @@ mu_inactive_inherit(struct mu_arena *arena, const struct mu_status *status,
         copy->inactive[i].history = former->inactive[i].history;
     }
     for (uint32_t at = 0; former->inactive_count > 0 && at < former->nodes_count; at++) {
-        const struct mu_status_node *node = node_find(status, former->nodes[at].name);
+        const uint32_t node = mu_status_find_node(status, former->nodes[at].name);
 
-        for (uint32_t i = 0; node && i < former->inactive_count; i++) {
+        for (uint32_t i = 0; node < status->nodes_count && i < former->inactive_count; i++) {
             if (mu_node_set_has(&former->inactive[i].nodes, at)) {
-                mu_node_set_add(&copy->inactive[i].nodes, (uint32_t)(node - status->nodes));
+                mu_node_set_add(&copy->inactive[i].nodes, node);
             }
         }
     }
