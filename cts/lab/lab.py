@@ -132,7 +132,7 @@ class Lab:
         self.is_sanitized = bool(tree) and is_sanitized(tree)
         if self.is_sanitized:
             for name in "ASAN_OPTIONS", "UBSAN_OPTIONS":
-                self.command += ["--env", f"{name}=log_path=/var/log/sanitizer"]
+                self.command += ["--env", f"{name}=log_path=/var/log/sanitizer:handle_abort=1"]
         if trace:
             self.command.append("--trace")
         self.places = place.Places(self.name)

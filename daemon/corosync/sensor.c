@@ -382,7 +382,7 @@ mu_sensor_new(struct mu_loop *loop, const char *directory, mu_sensor_function *f
                 ? errno
                 : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_reading_ready, sensor);
     if (!error) {
-        error = -mu_thread_start(thread_run, sensor, MU_THREAD_STACK_NORMAL);
+        error = -mu_thread_start(thread_run, sensor, MU_THREAD_STACK_LARGE);
         if (!error) {
             return sensor;
         }
