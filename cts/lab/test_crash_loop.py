@@ -152,6 +152,7 @@ class CrashLoop(LabTest):
         self.await_health("healthy", 1)
 
     def start_drill(self, node, words):
+        self.addCleanup(self.tool, "drill", "--abort")
         self.lab.shell(node, f"rm -rf /run/code /run/first; (muster drill --live {words} --yes --output"
                        " /run/first; echo $? >/run/new; mv /run/new /run/code) >/run/drill.log 2>&1 &")
 

@@ -195,7 +195,9 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     result = mu_drill_step(arena, &facts, &next.drill);
     if (result == MU_DRILL_STEP_EDIT) {
         step.request = drill_request_make(arena, state, &facts);
-        step.is_disruptive = next.drill.progress.stage == MU_DRILL_LEAVING;
+        /* The standby of a fenced node moves nothing, and must precede the end of its reboot. */
+        step.is_disruptive =
+            next.drill.progress.stage == MU_DRILL_LEAVING && !next.drill.progress.is_fenced;
         result = step.request.xml.size == 0 ? mu_drill_step(arena, &facts, &next.drill) : result;
     }
     if (result == MU_DRILL_STEP_STORE) {
