@@ -8,6 +8,7 @@ import json
 import os
 import shutil
 import sys
+import time
 from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -18,6 +19,8 @@ from lab import SKIPPED, Lab, LabTest, run_tests  # noqa: E402
 PASSWORD = "correct horse"
 USERS = {"anna": "muster", "bert": "muster-view", "carl": "muster"}
 PORT = 7630
+LOGIN_ATTEMPTS_MAX = 30
+HAS_PAGE = "!!document.querySelector('#page h1')"
 AXE = "/var/cache/muster-test-tools/node_modules/axe-core/axe.min.js"
 # What systemd does where it runs.
 SERVE = """
@@ -92,8 +95,15 @@ class Console(Browser):
             self.wait("!window.isLeft")  # Logging out reloads the page.
         else:
             self.open(self.address)
-        self.log_in(user, PASSWORD)
-        self.wait("!!document.querySelector('#page h1')")
+        for _ in range(LOGIN_ATTEMPTS_MAX):
+            self.log_in(user, PASSWORD)
+            self.wait(f"{HAS_PAGE} || document.body.innerText.includes('Too many login attempts')")
+            if self.value(HAS_PAGE):
+                return
+            time.sleep(2)  # The server allows five logins a minute, which quick tests exceed.
+            self.value("window.isLeft = true; location.reload()")
+            self.wait("!window.isLeft")
+        raise BrowserError(f"{user} cannot log in")
 
     def go(self, path: str) -> None:
         """Opens the view at "#/path" and waits until it replaces the current one."""
